@@ -14,13 +14,13 @@ export class TreeCounters {
   recursiveGets = 0;
   watchRequests = 0;
 
-  /** An event that the cluster has agreed to, by whichever member. */
-  happened({ action }: TreeEvent): void {
+  /** Counts a committed event, whichever member proposed it. */
+  recordEvent({ action }: TreeEvent): void {
     if (action === 'expire') this.expired++;
     else this.#of(action).good++;
   }
 
-  /** A write by way of this member that the tree has refused. */
+  /** Counts a write through this member that failed with a TreeError. */
   refused(action: Exclude<WriteAction, 'expire'>): void {
     this.#of(action).failed++;
   }

@@ -1,4 +1,4 @@
-/** The errors of the v2 API: a number, a text that belongs to it, and a cause. */
+/** v2 API errors: an error code, its fixed message, and a cause. */
 import { CodedError } from '../base/coded-error.ts';
 
 /** The texts by error number, as etcd sends them. */
@@ -15,11 +15,11 @@ export const TREE_ERROR_TEXTS = {
 
 export type TreeErrorNumber = keyof typeof TREE_ERROR_TEXTS;
 
-/** A request that the tree refuses. It has changed nothing. */
+/** Thrown when the v2 store rejects a request. The store is unchanged. */
 export class TreeError extends CodedError<'V2_REFUSED'> {
   override readonly name = 'TreeError';
   readonly number: TreeErrorNumber;
-  /** Mostly a path. */
+  /** The `cause` field of the response, usually a path. */
   readonly reason: string;
 
   constructor(number: TreeErrorNumber, reason: string) {

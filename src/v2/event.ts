@@ -1,5 +1,5 @@
-/** The event of a write, which its answer and all watchers get. */
-import type { ShownNode } from './node.ts';
+/** The event that a write produces. It is both the response and the watch notification. */
+import type { NodeView } from './node.ts';
 
 export type WriteAction =
   | 'set'
@@ -12,19 +12,19 @@ export type WriteAction =
 
 export interface TreeEvent {
   readonly action: WriteAction;
-  readonly node: ShownNode;
+  readonly node: NodeView;
   /** The node before the write. */
-  readonly prevNode: ShownNode | undefined;
-  /** A new time to live, and nothing else: no watcher is told. */
+  readonly prevNode: NodeView | undefined;
+  /** Only the TTL was refreshed, so watchers are not notified. */
   readonly isRefresh: boolean;
 }
 
-/** The index of an event: that of the tree after it. */
+/** The store index after the event. */
 export function indexOf(event: TreeEvent): number {
   return event.node.modifiedIndex;
 }
 
-/** Whether the event took something away, and with a directory all that was in it. */
+/** Whether the event deleted its node, including a directory's contents. */
 export function isRemoval({ action }: TreeEvent): boolean {
   return action === 'delete' || action === 'compareAndDelete' || action === 'expire';
 }

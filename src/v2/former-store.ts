@@ -1,19 +1,19 @@
 /**
- * The store of an etcd that served this API itself, up to 3.5: reads its document, and carries out the
- * writes that its log has behind it. What comes out are rows for {@link Replica}.
+ * Rebuilds the v2 store of etcd 3.5 or older: loads its JSON snapshot, then replays the WAL entries
+ * after it. Produces rows for {@link Replica}.
  */
 import { latin1 } from '../base/bytes.ts';
 import { utf8Bytes } from '../base/utf8.ts';
 import type { V2Request } from '../pb/index.ts';
 import type { TreeEvent, WriteAction } from './event.ts';
-import { type ExpiryNs, type ShownNode, STAYS, type V2Node } from './node.ts';
+import { type ExpiryNs, NO_EXPIRY, type NodeView, type V2Node } from './node.ts';
 import { childOf, isBelow, ROOT } from './paths.ts';
 import { Replica } from './replica.ts';
 import type { WriteRequest } from './requests.ts';
 import { eventRow, indexRow, nodeRow, type Row } from './rows.ts';
 
-/** The directory that such an etcd keeps its own members in. */
-const OWN_DIRECTORY = '/0';
+/** The directory in which etcd stores the cluster membership. */
+const MEMBERSHIP_DIRECTORY = '/0';
 const KEYS_DIRECTORY = '/1';
 const NO_TIME = '0001-01-01T00:00:00Z';
 const NS_PER_MS = 1_000_000n;
@@ -44,7 +44,7 @@ interface EventNode {
   readonly createdIndex?: number;
 }
 
-/** The document in a .snap file, as far as it is wanted here. */
+/** The fields that are used from the JSON in a .snap file. */
 export interface StoreDocument {
   readonly Root: DocumentNode;
   readonly CurrentIndex?: number;
@@ -57,34 +57,34 @@ export interface StoreDocument {
 
 export class FormerStore {
   readonly #replica = new Replica([KEYS_DIRECTORY]);
-  /** By key. */
   readonly #rows = new Map<string, Uint8Array>();
   #index = 0;
 
-  /** Whether clients have left anything. */
+  /** Whether the store contains client data. */
   get hasContent(): boolean {
     return this.#rows.size > 0;
   }
 
-  /** Reads the document of the newest .snap file. */
+  /** Loads the JSON of the newest .snap file. */
   read(document: StoreDocument): void {
     this.#index = document.CurrentIndex ?? 0;
-    for (const [path, node] of nodesOf(document.Root)) this.#keep(nodeRow(path, node));
+    for (const [path, node] of nodesOf(document.Root)) this.#putRow(nodeRow(path, node));
     const events = document.WatcherHub?.EventHistory?.Queue?.Events ?? [];
     for (const event of events) {
-      const kept = event === null ? undefined : eventOf(event);
-      if (kept !== undefined && this.hasContent) this.#keep(eventRow(kept, momentOf(kept)));
+      const converted = event === null ? undefined : eventOf(event);
+      if (converted !== undefined && this.hasContent)
+        this.#putRow(eventRow(converted, estimateTimeNs(converted)));
     }
     this.#load([indexRow(this.#index)]);
   }
 
-  /** Something happened that is not kept here, but counts: a member was added, or told its name. */
+  /** Advances the index for a write that is not imported: a member add or attribute update. */
   skipIndex(): void {
     this.#index++;
     this.#load([indexRow(this.#index)]);
   }
 
-  /** Carries out an entry of the log. One that the store refused then, it refuses again. */
+  /** Replays a WAL entry. A request that etcd rejected is rejected here too. */
   apply(request: V2Request): void {
     const nowNs = request.time;
     const { changes } =
@@ -93,29 +93,29 @@ export class FormerStore {
         : this.#replica.try(writesOf(request), nowNs);
     if (changes === undefined) return;
     const { put, removed, removedBelow } = changes;
-    for (const key of removed) this.#drop(key);
+    for (const key of removed) this.#deleteRow(key);
     for (const prefix of removedBelow) {
-      for (const key of this.#rows.keys()) if (key.startsWith(prefix)) this.#drop(key);
+      for (const key of this.#rows.keys()) if (key.startsWith(prefix)) this.#deleteRow(key);
     }
-    for (const row of put) this.#keep(row);
+    for (const row of put) this.#putRow(row);
     this.#index = this.#replica.index;
-    // A sweep takes so many nodes at a time.
+    // `tryExpiry` handles a limited number of nodes, so repeat until none is left.
     if (request.method === 'SYNC') this.apply(request);
   }
 
-  /** All rows; the one with the index comes last. */
+  /** All rows, with the index row last. */
   get rows(): readonly Row[] {
     const rows = Array.from(this.#rows, ([key, value]) => ({ key, value }));
     const index = indexRow(this.#index);
     return [...rows.filter(({ key }) => key !== index.key), index];
   }
 
-  #drop(key: string): void {
+  #deleteRow(key: string): void {
     this.#rows.delete(key);
     this.#replica.load([{ key, value: undefined }]);
   }
 
-  #keep(row: Row): void {
+  #putRow(row: Row): void {
     this.#rows.set(row.key, row.value);
     this.#load([row]);
   }
@@ -146,15 +146,15 @@ function writesOf(request: V2Request): WriteRequest[] {
   }
 }
 
-/** Nodes of clients by path, directories before what they hold. */
+/** Yields the client-created nodes with their paths, parents before children. */
 function* nodesOf(root: DocumentNode): Iterable<[string, V2Node]> {
-  const ahead: [string, DocumentNode][] = [[ROOT, root]];
-  for (let next = ahead.pop(); next !== undefined; next = ahead.pop()) {
+  const stack: [string, DocumentNode][] = [[ROOT, root]];
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
     const [path, node] = next;
-    if (path === OWN_DIRECTORY) continue;
+    if (path === MEMBERSHIP_DIRECTORY) continue;
     if (path !== ROOT && path !== KEYS_DIRECTORY) yield [path, treeNode(node)];
     for (const [name, child] of Object.entries(node.Children ?? {})) {
-      ahead.push([childOf(path, bytesOf(name)), child]);
+      stack.push([childOf(path, bytesOf(name)), child]);
     }
   }
 }
@@ -169,15 +169,15 @@ function treeNode(node: DocumentNode): V2Node {
   };
 }
 
-/** Undefined for an event about etcd's own members. */
+/** Returns undefined for a membership event. */
 function eventOf({ action, node, prevNode, refresh }: DocumentEvent): TreeEvent | undefined {
   const path = bytesOf(node.key ?? ROOT);
-  if (path === OWN_DIRECTORY || isBelow(path, OWN_DIRECTORY)) return undefined;
-  const former = prevNode === undefined ? undefined : shownNode(path, prevNode);
-  return { action, node: shownNode(path, node), prevNode: former, isRefresh: refresh ?? false };
+  if (path === MEMBERSHIP_DIRECTORY || isBelow(path, MEMBERSHIP_DIRECTORY)) return undefined;
+  const previous = prevNode === undefined ? undefined : nodeView(path, prevNode);
+  return { action, node: nodeView(path, node), prevNode: previous, isRefresh: refresh ?? false };
 }
 
-function shownNode(path: string, node: EventNode): ShownNode {
+function nodeView(path: string, node: EventNode): NodeView {
   return {
     path,
     value: node.value === undefined ? undefined : bytesOf(node.value),
@@ -195,16 +195,17 @@ function bytesOf(text: string): string {
 
 const TIME = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(?:\.(\d{1,9}))?(Z|[+-]\d\d:\d\d)$/;
 
-/** A time as Go writes it, in the zone of the server. */
+/** Parses a time in Go's RFC3339Nano format, with the server's zone offset. */
 function timeOf(text: string): ExpiryNs {
   const [, seconds = '', decimals = '', zone = 'Z'] = TIME.exec(text) ?? [];
-  if (text === NO_TIME || seconds === '') return STAYS;
-  // oxlint-disable-next-line no-restricted-globals -- a text with its zone is read, no clock
+  if (text === NO_TIME || seconds === '') return NO_EXPIRY;
+  // oxlint-disable-next-line no-restricted-globals -- parses a zoned time; reads no clock
   return BigInt(Date.parse(seconds + zone)) * NS_PER_MS + BigInt(decimals.padEnd(9, '0'));
 }
 
-/** About when an event happened: the time to live that it shows was left then. */
-function momentOf({ node, prevNode }: TreeEvent): bigint {
-  const { expiresNs, ttlS } = node.expiresNs === STAYS && prevNode !== undefined ? prevNode : node;
-  return expiresNs === STAYS ? 0n : expiresNs - BigInt(ttlS) * 1000n * NS_PER_MS;
+/** Estimates when an event happened, as its expiration time minus its remaining TTL. */
+function estimateTimeNs({ node, prevNode }: TreeEvent): bigint {
+  const { expiresNs, ttlS } =
+    node.expiresNs === NO_EXPIRY && prevNode !== undefined ? prevNode : node;
+  return expiresNs === NO_EXPIRY ? 0n : expiresNs - BigInt(ttlS) * 1000n * NS_PER_MS;
 }

@@ -1,20 +1,20 @@
-/** The last events, for clients that ask what has happened since an index. */
+/** The most recent events, for watches that start at a past index. */
 import { assert } from '../base/assert.ts';
 import { TreeError } from './errors.ts';
 import { indexOf, isRemoval, type TreeEvent } from './event.ts';
 import { isBelow } from './paths.ts';
 
-/** Events that are kept. */
+/** Capacity of the event history. */
 export const HISTORY_EVENTS = 1000;
 
-/** A node, or a directory with all that is below it. */
+/** What a watch covers: one node or, if recursive, its whole subtree. */
 export interface Scope {
   readonly path: string;
   readonly isRecursive: boolean;
 }
 
 export class EventHistory {
-  /** By index modulo {@link HISTORY_EVENTS}. */
+  /** Ring buffer, indexed by event index modulo {@link HISTORY_EVENTS}. */
   readonly #events: (TreeEvent | undefined)[] = [];
 
   add(event: TreeEvent): void {
@@ -27,8 +27,8 @@ export class EventHistory {
   }
 
   /**
-   * The first event in `scope` from `since` to `last`, the newest index. Throws TreeError 401 when
-   * events since then are gone.
+   * The first event in `scope` with an index in `[since, last]`, where `last` is the current index.
+   * Throws TreeError 401 if `since` is older than the history.
    */
   first(scope: Scope, since: number, last: number): TreeEvent | undefined {
     assert(since > 0, 'indexes begin at 1');
@@ -44,7 +44,7 @@ export class EventHistory {
   }
 }
 
-/** Whether an event is about something in `scope`, or took it away with a directory above. */
+/** Whether an event affects a node in `scope`, or deletes one of its ancestors. */
 export function isIn({ path, isRecursive }: Scope, event: TreeEvent): boolean {
   const at = event.node.path;
   if (at === path) return true;

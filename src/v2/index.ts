@@ -3,8 +3,14 @@ export { TREE_ERROR_TEXTS, TreeError, type TreeErrorNumber } from './errors.ts';
 export { indexOf, isRemoval, type TreeEvent } from './event.ts';
 export { FormerStore, type StoreDocument } from './former-store.ts';
 export type { Scope } from './history.ts';
-export { type ExpiryNs, type ShownNode, STAYS, type V2Node } from './node.ts';
-export { type CommittedRow, FIRST_INDEX, Replica, TRIED_MAX, type TreeChanges } from './replica.ts';
+export { type ExpiryNs, NO_EXPIRY, type NodeView, type V2Node } from './node.ts';
+export {
+  type CommittedRow,
+  DRY_RUN_WRITES_MAX,
+  FIRST_INDEX,
+  Replica,
+  type TreeChanges,
+} from './replica.ts';
 export type { AddRequest, DeleteRequest, SetRequest, WriteRequest } from './requests.ts';
 export { INDEX_KEY, ROW_PREFIX, type Row } from './rows.ts';
 export type { Watch } from './watchers.ts';

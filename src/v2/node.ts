@@ -1,55 +1,55 @@
-/** Nodes of the tree, and what events and answers show of them. */
+/** v2 nodes, as stored and as they appear in events and responses. */
 
-/** Nanoseconds since the Unix epoch; 0 for a node that stays. */
+/** Nanoseconds since the Unix epoch; 0 for a node that never expires. */
 export type ExpiryNs = bigint;
 
-export const STAYS: ExpiryNs = 0n;
+export const NO_EXPIRY: ExpiryNs = 0n;
 
-/** A file or a directory. Never changed: a write puts another one in its place. */
+/** A file or a directory. Immutable: a write replaces the node. */
 export interface V2Node {
   readonly isDirectory: boolean;
-  /** One character a byte; empty for a directory. */
+  /** Bytes as a latin1 string; empty for a directory. */
   readonly value: string;
   readonly createdIndex: number;
   readonly modifiedIndex: number;
   readonly expiresNs: ExpiryNs;
 }
 
-/** A directory that nobody has made. */
+/** The node of a built-in directory, such as the root. */
 export const EMPTY_DIRECTORY: V2Node = {
   isDirectory: true,
   value: '',
   createdIndex: 0,
   modifiedIndex: 0,
-  expiresNs: STAYS,
+  expiresNs: NO_EXPIRY,
 };
 
-/** A node in an event or an answer. */
-export interface ShownNode {
+/** A node in an event or a response, like etcd's `NodeExtern`. */
+export interface NodeView {
   readonly path: string;
-  /** Undefined for a directory, and for what was deleted. */
+  /** Undefined for a directory or a deleted node. */
   readonly value?: string | undefined;
   readonly isDirectory: boolean;
   readonly createdIndex: number;
   readonly modifiedIndex: number;
   readonly expiresNs: ExpiryNs;
-  /** Seconds that were left when it was looked at; 0 when it stays. */
+  /** Remaining TTL at the time of the read or event; 0 if the node never expires. */
   readonly ttlS: number;
-  /** The nodes in a directory; only in answers to reads. */
-  readonly nodes?: readonly ShownNode[] | undefined;
+  /** A directory's children. Set only in read responses. */
+  readonly nodes?: readonly NodeView[] | undefined;
 }
 
 const NS_PER_S = 1_000_000_000n;
 
-/** The seconds until `expiresNs`, rounded up; 0 for a node that stays. */
+/** The seconds until `expiresNs`, rounded up; 0 for a node that never expires. */
 export function secondsLeft(expiresNs: ExpiryNs, nowNs: bigint): number {
-  if (expiresNs === STAYS) return 0;
+  if (expiresNs === NO_EXPIRY) return 0;
   const left = expiresNs - nowNs;
   const whole = left / NS_PER_S;
   return Number(left > 0n && left % NS_PER_S !== 0n ? whole + 1n : whole);
 }
 
-export function shown(path: string, node: V2Node, nowNs: bigint): ShownNode {
+export function shown(path: string, node: V2Node, nowNs: bigint): NodeView {
   const { isDirectory, value, createdIndex, modifiedIndex, expiresNs } = node;
   return {
     path,

@@ -1,10 +1,10 @@
-/** Paths in the tree: clean, begin with a slash, one character a byte. The root is `/`. */
+/** v2 paths: normalized, absolute byte strings (latin1). The root is `/`. */
 
 export const ROOT = '/';
 
 export function parentOf(path: string): string {
-  const cut = path.lastIndexOf('/');
-  return cut <= 0 ? ROOT : path.slice(0, cut);
+  const slash = path.lastIndexOf('/');
+  return slash <= 0 ? ROOT : path.slice(0, slash);
 }
 
 export function nameOf(path: string): string {
@@ -15,7 +15,7 @@ export function childOf(directory: string, name: string): string {
   return directory === ROOT ? `/${name}` : `${directory}/${name}`;
 }
 
-/** The parts of a path from below the root on: `/a`, `/a/b` for `/a/b`. */
+/** A path's ancestors, excluding the root, then the path itself: `/a`, `/a/b` for `/a/b`. */
 export function stepsTo(path: string): string[] {
   const steps: string[] = [];
   for (let at = path.indexOf('/', 1); at > 0; at = path.indexOf('/', at + 1)) {
@@ -31,12 +31,12 @@ export function isBelow(path: string, directory: string): boolean {
   return path.startsWith(directory) && path[directory.length] === '/';
 }
 
-/** Whether listings leave out what has this name. */
+/** Whether directory listings omit a node with this name. */
 export function isHidden(name: string): boolean {
   return name.startsWith('_');
 }
 
-/** Whether something between `directory` and `path`, which is inside it, is hidden. */
+/** Whether any component of `path` below its ancestor `directory` is hidden. */
 export function isHiddenIn(path: string, directory: string): boolean {
   return path.slice(directory === ROOT ? 0 : directory.length).includes('/_');
 }

@@ -1,13 +1,13 @@
 /**
- * One member's copy of the tree. It changes by committed rows alone. A write is tried on it, which
- * gives the outcome and the rows to propose, and leaves it as it was.
+ * One member's copy of the v2 tree. Only committed rows change it. A write is dry-run on it, which
+ * yields the outcome and the rows to propose.
  */
 import { assert } from '../base/assert.ts';
 import { TreeCounters } from './counters.ts';
 import { TreeError } from './errors.ts';
 import type { TreeEvent } from './event.ts';
 import { EventHistory, type Scope } from './history.ts';
-import { EMPTY_DIRECTORY, type ShownNode, type V2Node } from './node.ts';
+import { EMPTY_DIRECTORY, type NodeView, type V2Node } from './node.ts';
 import { parentOf, ROOT } from './paths.ts';
 import type { WriteRequest } from './requests.ts';
 import {
@@ -16,40 +16,40 @@ import {
   decodeNode,
   eventRow,
   indexRow,
-  meaningOf,
   nodeKey,
   nodeRow,
+  parseRowKey,
   type Row,
 } from './rows.ts';
 import { type Listing, V2Tree } from './tree.ts';
 import { type Watch, Watchers } from './watchers.ts';
-import { expire, type Moment, write } from './writes.ts';
+import { expire, type WriteContext, write } from './writes.ts';
 
-/** The index of a tree that nobody has written to: a real member counts its own start up to it. */
+/** The index of an empty store. etcd reaches it through its own writes during bootstrap. */
 export const FIRST_INDEX = 3;
 
-/** Writes that can be tried at once: the history has room for the events of all of them. */
-export const TRIED_MAX = 500;
+/** Maximum writes per dry run, so that all their events fit in the history. */
+export const DRY_RUN_WRITES_MAX = 500;
 
 type Outcome = TreeEvent | TreeError;
 
-/** The changes of the store by which tried writes become true. */
+/** The v3 key changes that commit the writes of a dry run. */
 export interface TreeChanges {
-  /** Keys that go, alone. */
+  /** Single keys to delete. */
   readonly removed: readonly string[];
-  /** Key prefixes that go with all that begins so. */
+  /** Key prefixes to delete. */
   readonly removedBelow: readonly string[];
   readonly put: readonly Row[];
 }
 
-export interface Tried {
-  /** For each request, in order. */
+export interface DryRunResult {
+  /** One outcome per request, in order. */
   readonly outcomes: readonly Outcome[];
   /** Undefined when nothing changes. */
   readonly changes: TreeChanges | undefined;
 }
 
-/** A committed change of one row; without a value it is gone. */
+/** A committed change to one row. `value` is undefined for a deletion. */
 export interface CommittedRow {
   readonly key: string;
   readonly value: Uint8Array | undefined;
@@ -63,7 +63,7 @@ export class Replica {
   readonly #watchers = new Watchers();
   #index = FIRST_INDEX;
 
-  /** `fixed`: directories that are always there. Requests change what is in them, not them. */
+  /** `fixed`: built-in directories. They are read-only, but their contents are writable. */
   constructor(fixed: readonly string[] = []) {
     this.#isReadOnly = (path) => path === ROOT || fixed.includes(path);
     for (const path of fixed) this.#tree.put(path, EMPTY_DIRECTORY);
@@ -82,8 +82,8 @@ export class Replica {
     return this.#tree.find(path);
   }
 
-  /** A node, with what it holds. Throws TreeError 100 and 104. */
-  list(path: string, listing: Listing): ShownNode {
+  /** Returns a node and its children. Throws TreeError 100 or 104. */
+  list(path: string, listing: Listing): NodeView {
     const { gets } = this.counters;
     if (listing.isRecursive) this.counters.recursiveGets++;
     gets.failed++;
@@ -93,7 +93,7 @@ export class Replica {
     return node;
   }
 
-  /** Names in a directory, in no order. */
+  /** The names of a directory's children, unsorted. */
   namesIn(path: string): ReadonlySet<string> {
     return this.#tree.namesIn(path);
   }
@@ -111,54 +111,54 @@ export class Replica {
     this.#watchers.remove(watch);
   }
 
-  /** Another copy takes the place of this one: all waits end, so that clients ask again. */
+  /** Closes all watches when this replica is replaced, so that clients watch again. */
   retire(): void {
     this.#watchers.endAll();
   }
 
-  /** Whether something's time is over. */
+  /** Whether any node has expired. */
   hasEnded(nowNs: bigint): boolean {
     return this.#tree.hasEnded(nowNs);
   }
 
-  /** Tries requests one after the other; at most {@link TRIED_MAX}. */
-  try(requests: readonly WriteRequest[], nowNs: bigint): Tried {
-    assert(requests.length <= TRIED_MAX, 'the history has room for all events');
+  /** Dry-runs up to {@link DRY_RUN_WRITES_MAX} requests in order. */
+  try(requests: readonly WriteRequest[], nowNs: bigint): DryRunResult {
+    assert(requests.length <= DRY_RUN_WRITES_MAX, 'the history has room for all events');
     return this.#try(nowNs, (attempt) =>
-      requests.map((request) => attempt((moment) => write(request, moment))),
+      requests.map((request) => attempt((context) => write(request, context))),
     );
   }
 
-  /** Tries to take away what has ended, up to {@link TRIED_MAX} nodes. */
-  tryExpiry(nowNs: bigint): Tried {
+  /** Dry-runs the deletion of up to {@link DRY_RUN_WRITES_MAX} expired nodes. */
+  tryExpiry(nowNs: bigint): DryRunResult {
     return this.#try(nowNs, (attempt) => {
       const outcomes: Outcome[] = [];
-      for (const path of this.#tree.ended(nowNs).slice(0, TRIED_MAX)) {
-        // What was in a directory has gone with it.
+      for (const path of this.#tree.expiredPaths(nowNs).slice(0, DRY_RUN_WRITES_MAX)) {
+        // Already deleted together with an expired ancestor.
         if (this.#tree.find(path) === undefined) continue;
-        outcomes.push(attempt((moment) => expire(path, moment)));
+        outcomes.push(attempt((context) => expire(path, context)));
       }
       return outcomes;
     });
   }
 
-  /** Takes in what has been committed, and tells those who wait for it. */
+  /** Applies committed rows and notifies watchers. */
   apply(changes: readonly CommittedRow[]): void {
     for (const event of this.load(changes)) {
-      this.counters.happened(event);
+      this.counters.recordEvent(event);
       this.#watchers.tell(event);
     }
   }
 
-  /** Takes in rows that were there before; returns the events among them, the oldest first. */
+  /** Loads rows without notifying watchers. Returns the events among them, oldest first. */
   load(changes: readonly CommittedRow[]): TreeEvent[] {
     const events: TreeEvent[] = [];
     for (const { key, value } of changes) {
-      const meaning = meaningOf(key);
-      if (meaning?.kind === 'node') this.#applyNode(meaning.path, value);
+      const parsed = parseRowKey(key);
+      if (parsed?.kind === 'node') this.#applyNode(parsed.path, value);
       else if (value === undefined) continue;
-      else if (meaning?.kind === 'index') this.#index = decodeIndex(value);
-      else if (meaning?.kind === 'event') events.push(decodeEvent(value));
+      else if (parsed?.kind === 'index') this.#index = decodeIndex(value);
+      else if (parsed?.kind === 'event') events.push(decodeEvent(value));
     }
     events.sort((a, b) => a.node.modifiedIndex - b.node.modifiedIndex);
     for (const event of events) this.#history.add(event);
@@ -172,14 +172,14 @@ export class Replica {
 
   #try(
     nowNs: bigint,
-    run: (attempt: (step: (moment: Moment) => TreeEvent) => Outcome) => Outcome[],
-  ): Tried {
+    run: (attempt: (step: (context: WriteContext) => TreeEvent) => Outcome) => Outcome[],
+  ): DryRunResult {
     const events: TreeEvent[] = [];
-    const { result: outcomes, touched } = this.#tree.tried(() =>
+    const { result: outcomes, touched } = this.#tree.dryRun(() =>
       run((step) => {
         const index = this.#index + events.length + 1;
         const { tree, isReadOnly } = { tree: this.#tree, isReadOnly: this.#isReadOnly };
-        const outcome = attempted(() => step({ tree, index, nowNs, isReadOnly }));
+        const outcome = catchTreeError(() => step({ tree, index, nowNs, isReadOnly }));
         if (!(outcome instanceof TreeError)) events.push(outcome);
         return outcome;
       }),
@@ -193,7 +193,7 @@ export class Replica {
   }
 }
 
-function attempted(step: () => TreeEvent): Outcome {
+function catchTreeError(step: () => TreeEvent): Outcome {
   try {
     return step();
   } catch (error) {
@@ -207,19 +207,19 @@ function changesOf(
   rows: readonly Row[],
 ): TreeChanges {
   const put = [...rows];
-  const gone = new Set<string>();
+  const deleted = new Set<string>();
   for (const [path, node] of touched) {
-    if (node === undefined) gone.add(path);
+    if (node === undefined) deleted.add(path);
     else put.push(nodeRow(path, node));
   }
   const removed: string[] = [];
   const below = new Set<string>();
-  for (const path of gone) {
+  for (const path of deleted) {
     const directory = parentOf(path);
-    if (gone.has(directory)) below.add(directory);
+    if (deleted.has(directory)) below.add(directory);
     else removed.push(path);
   }
-  // One range takes all that was in a directory, at any depth.
+  // One range delete covers a directory's whole subtree.
   const emptied = removed.filter((path) => below.has(path));
   return {
     put,

@@ -1,7 +1,7 @@
 /** Requests that write to the tree. */
 import type { ExpiryNs } from './node.ts';
 
-/** Conditions on the file that is there; an empty value or 0 is none. */
+/** Conditions for compare-and-swap and compare-and-delete. `''` and 0 mean no condition. */
 export interface Conditions {
   readonly prevValue: string;
   readonly prevIndex: number;
@@ -13,13 +13,13 @@ export interface SetRequest extends Conditions {
   readonly value: string;
   readonly isDirectory: boolean;
   readonly expiresNs: ExpiryNs;
-  /** Whether something must be there, or must not; undefined for either. */
+  /** Whether the node must exist, or must not; undefined for no condition. */
   readonly prevExist: boolean | undefined;
-  /** Keeps the value, and tells no watcher. */
+  /** Updates only the TTL, and does not notify watchers. */
   readonly isRefresh: boolean;
 }
 
-/** Makes a file or directory in `path`, named by its index. */
+/** Creates an in-order key (POST): a node in the directory `path`, named after its index. */
 export interface AddRequest {
   readonly kind: 'add';
   readonly path: string;
@@ -31,9 +31,9 @@ export interface AddRequest {
 export interface DeleteRequest extends Conditions {
   readonly kind: 'delete';
   readonly path: string;
-  /** It may be an empty directory. */
+  /** Allows deleting an empty directory. */
   readonly isDirectory: boolean;
-  /** It may be a directory with all that it holds. */
+  /** Allows deleting a directory with its contents. */
   readonly isRecursive: boolean;
 }
 

@@ -10,27 +10,27 @@ import { fromLatin1, latin1 } from '../base/bytes.ts';
 import { StoredEvent, StoredNode } from '../pb/index.ts';
 import { indexOf, isRemoval, type TreeEvent, type WriteAction } from './event.ts';
 import { HISTORY_EVENTS } from './history.ts';
-import { type ShownNode, shown, type V2Node } from './node.ts';
+import { type NodeView, shown, type V2Node } from './node.ts';
 
-/** Keys that begin so belong to the tree. */
+/** The v3 key prefix reserved for the v2 tree. */
 export const ROW_PREFIX = '_etcd-ts/v2/';
 export const INDEX_KEY: string = `${ROW_PREFIX}index`;
 const NODE_PREFIX = `${ROW_PREFIX}node`;
 const EVENT_PREFIX = `${ROW_PREFIX}event/`;
 
-/** Keys and values with one character a byte. */
+/** A v3 key-value pair. The key is a byte string (latin1). */
 export interface Row {
   readonly key: string;
   readonly value: Uint8Array;
 }
 
-/** The meaning of a row; undefined for a key that is none of the tree's. */
-export type Meaning =
+/** What a row stores, according to its key. */
+export type ParsedRowKey =
   | { readonly kind: 'index' }
   | { readonly kind: 'node'; readonly path: string }
   | { readonly kind: 'event' };
 
-export function meaningOf(key: string): Meaning | undefined {
+export function parseRowKey(key: string): ParsedRowKey | undefined {
   if (key === INDEX_KEY) return { kind: 'index' };
   if (key.startsWith(EVENT_PREFIX)) return { kind: 'event' };
   if (key.startsWith(`${NODE_PREFIX}/`))
@@ -85,7 +85,7 @@ export function decodeEvent(bytes: Uint8Array): TreeEvent {
   return isRemoval(event) ? { ...event, node: { ...node, value: undefined } } : event;
 }
 
-function storedNode(node: V2Node | ShownNode): StoredNode {
+function storedNode(node: V2Node | NodeView): StoredNode {
   const { isDirectory: directory, createdIndex, modifiedIndex, expiresNs } = node;
   const value = fromLatin1(node.value ?? '');
   return { directory, value, createdIndex, modifiedIndex, expiresNs };

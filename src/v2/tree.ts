@@ -1,21 +1,21 @@
 /**
- * The tree of files and directories: looks nodes up, lists them, and changes them one by one. A
- * change can be taken back, so that requests are tried before the cluster has agreed to them.
+ * The in-memory tree of v2 files and directories. Changes can be rolled back, so that requests can
+ * be dry-run before they are committed.
  */
 import { assert, defined } from '../base/assert.ts';
 import { TreeError } from './errors.ts';
 import {
   EMPTY_DIRECTORY,
   type ExpiryNs,
-  type ShownNode,
-  STAYS,
+  NO_EXPIRY,
+  type NodeView,
   shown,
   type V2Node,
 } from './node.ts';
 import { childOf, isHidden, nameOf, parentOf, ROOT, stepsTo } from './paths.ts';
 
 export interface Listing {
-  /** With all that is below, not only with what lies directly in a directory. */
+  /** Lists the whole subtree, not only the direct children. */
   readonly isRecursive: boolean;
   readonly isSorted: boolean;
   readonly nowNs: bigint;
@@ -23,14 +23,14 @@ export interface Listing {
 
 export class V2Tree {
   readonly #nodes = new Map<string, V2Node>([[ROOT, EMPTY_DIRECTORY]]);
-  /** Names in each directory that has any. */
+  /** The child names of each non-empty directory. */
   readonly #names = new Map<string, Set<string>>();
-  /** Nodes that do not stay. */
-  readonly #ending = new Map<string, ExpiryNs>();
-  /** While something is tried: what each changed path had before, undefined for nothing. */
-  #former: Map<string, V2Node | undefined> | undefined;
+  /** The expiration time of each node that has a TTL. */
+  readonly #expirations = new Map<string, ExpiryNs>();
+  /** During a dry run: the original node at each changed path, or undefined if there was none. */
+  #undoLog: Map<string, V2Node | undefined> | undefined;
 
-  /** Nodes without the root. */
+  /** The number of nodes, excluding the root. */
   get size(): number {
     return this.#nodes.size - 1;
   }
@@ -39,7 +39,7 @@ export class V2Tree {
     return this.#nodes.get(path);
   }
 
-  /** Throws TreeError 100 or 104, which name the first part of the path that is missing or a file. */
+  /** Throws TreeError 100 or 104 for the first path component that is missing or is a file. */
   get(path: string): V2Node {
     const found = this.#nodes.get(path);
     if (found !== undefined) return found;
@@ -51,36 +51,36 @@ export class V2Tree {
     throw new TreeError(100, path);
   }
 
-  /** Names in a directory, in no order. */
+  /** The names of a directory's children, unsorted. */
   namesIn(path: string): ReadonlySet<string> {
     return this.#names.get(path) ?? NO_NAMES;
   }
 
-  /** A node with what it holds, without what is hidden. Throws as {@link get} does. */
-  list(path: string, listing: Listing): ShownNode {
+  /** Returns a node and its children, except hidden ones. Throws as {@link get} does. */
+  list(path: string, listing: Listing): NodeView {
     const node = this.get(path);
     const itself = shown(path, node, listing.nowNs);
-    return node.isDirectory ? { ...itself, nodes: this.#listed(path, listing) } : itself;
+    return node.isDirectory ? { ...itself, nodes: this.#listChildren(path, listing) } : itself;
   }
 
   hasEnded(nowNs: bigint): boolean {
-    for (const expiresNs of this.#ending.values()) if (expiresNs <= nowNs) return true;
+    for (const expiresNs of this.#expirations.values()) if (expiresNs <= nowNs) return true;
     return false;
   }
 
-  /** Paths of nodes whose time is over at `nowNs`, the earliest first. */
-  ended(nowNs: bigint): string[] {
-    const over = [...this.#ending].filter(([, expiresNs]) => expiresNs <= nowNs);
-    over.sort(([a, aNs], [b, bNs]) => (aNs === bNs ? (a < b ? -1 : 1) : aNs < bNs ? -1 : 1));
-    return over.map(([path]) => path);
+  /** The paths of the nodes that have expired at `nowNs`, earliest first. */
+  expiredPaths(nowNs: bigint): string[] {
+    const expired = [...this.#expirations].filter(([, expiresNs]) => expiresNs <= nowNs);
+    expired.sort(([a, aNs], [b, bNs]) => (aNs === bNs ? (a < b ? -1 : 1) : aNs < bNs ? -1 : 1));
+    return expired.map(([path]) => path);
   }
 
-  /** Puts a node in its place; its directory may follow later. */
+  /** Inserts or replaces a node. Its parent need not exist yet. */
   put(path: string, node: V2Node): void {
-    this.#remember(path);
+    this.#recordUndo(path);
     this.#nodes.set(path, node);
-    if (node.expiresNs === STAYS) this.#ending.delete(path);
-    else this.#ending.set(path, node.expiresNs);
+    if (node.expiresNs === NO_EXPIRY) this.#expirations.delete(path);
+    else this.#expirations.set(path, node.expiresNs);
     if (path === ROOT) return;
     const directory = parentOf(path);
     const names = this.#names.get(directory);
@@ -88,60 +88,60 @@ export class V2Tree {
     else names.add(nameOf(path));
   }
 
-  /** Takes one node away. What it holds, if anything, has to be taken away, too. */
+  /** Removes one node. The caller must remove its children. */
   remove(path: string): void {
     assert(path !== ROOT, 'the root stays');
     if (!this.#nodes.has(path)) return;
-    this.#remember(path);
+    this.#recordUndo(path);
     this.#nodes.delete(path);
-    this.#ending.delete(path);
+    this.#expirations.delete(path);
     const directory = parentOf(path);
     const names = this.#names.get(directory);
     names?.delete(nameOf(path));
     if (names?.size === 0) this.#names.delete(directory);
   }
 
-  /** All paths below a directory, each before what it holds. */
+  /** The paths of all descendants, parents before children. */
   below(directory: string): string[] {
     const found: string[] = [];
-    const ahead = [directory];
-    for (let at = ahead.pop(); at !== undefined; at = ahead.pop()) {
+    const stack = [directory];
+    for (let at = stack.pop(); at !== undefined; at = stack.pop()) {
       for (const name of this.namesIn(at)) {
         const path = childOf(at, name);
         found.push(path);
-        ahead.push(path);
+        stack.push(path);
       }
     }
     return found;
   }
 
   /**
-   * Runs `change`, takes back all that it did, and returns what it returned, with the paths that it
-   * touched and what they had in the end; undefined for nothing.
+   * Runs `change` and rolls it back. Returns its result, and the final node at each path that it
+   * touched (undefined if deleted).
    */
-  tried<T>(change: () => T): { result: T; touched: ReadonlyMap<string, V2Node | undefined> } {
-    assert(this.#former === undefined, 'one change is tried at a time');
-    const former = new Map<string, V2Node | undefined>();
-    this.#former = former;
+  dryRun<T>(change: () => T): { result: T; touched: ReadonlyMap<string, V2Node | undefined> } {
+    assert(this.#undoLog === undefined, 'one change is tried at a time');
+    const undoLog = new Map<string, V2Node | undefined>();
+    this.#undoLog = undoLog;
     try {
       const result = change();
-      const touched = new Map([...former.keys()].map((path) => [path, this.#nodes.get(path)]));
+      const touched = new Map([...undoLog.keys()].map((path) => [path, this.#nodes.get(path)]));
       return { result, touched };
     } finally {
-      this.#former = undefined;
-      for (const [path, node] of former) {
+      this.#undoLog = undefined;
+      for (const [path, node] of undoLog) {
         if (node === undefined) this.remove(path);
         else this.put(path, node);
       }
     }
   }
 
-  #remember(path: string): void {
-    if (this.#former === undefined || this.#former.has(path)) return;
-    this.#former.set(path, this.#nodes.get(path));
+  #recordUndo(path: string): void {
+    if (this.#undoLog === undefined || this.#undoLog.has(path)) return;
+    this.#undoLog.set(path, this.#nodes.get(path));
   }
 
-  #listed(directory: string, listing: Listing): ShownNode[] {
+  #listChildren(directory: string, listing: Listing): NodeView[] {
     const names = [...this.namesIn(directory)].filter((name) => !isHidden(name));
     if (listing.isSorted) names.sort();
     return names.map((name) => {

@@ -1,14 +1,14 @@
-/** The watches that wait for events, each for a node or for all below a directory. */
+/** The active v2 watches, each on a node or a subtree. */
 import { indexOf, type TreeEvent } from './event.ts';
 import { isIn, type Scope } from './history.ts';
 import { isBelow, isHiddenIn, parentOf, ROOT } from './paths.ts';
 
 export interface Watch extends Scope {
-  /** Events before this index are not wanted. */
+  /** Events before this index are skipped. */
   readonly since: number;
-  /** Called for each event; the watch goes on until it is removed. */
+  /** Called for each event until the watch is removed. */
   readonly tell: (event: TreeEvent) => void;
-  /** Called when no event will come any more. */
+  /** Called when the store closes the watch. */
   readonly end?: () => void;
 }
 
@@ -21,22 +21,22 @@ export class Watchers {
   }
 
   add(watch: Watch): void {
-    const there = this.#byPath.get(watch.path);
-    if (there === undefined) this.#byPath.set(watch.path, new Set([watch]));
-    else there.add(watch);
+    const atPath = this.#byPath.get(watch.path);
+    if (atPath === undefined) this.#byPath.set(watch.path, new Set([watch]));
+    else atPath.add(watch);
     this.#count++;
   }
 
   remove(watch: Watch): void {
-    const there = this.#byPath.get(watch.path);
-    if (there?.delete(watch) !== true) return;
-    if (there.size === 0) this.#byPath.delete(watch.path);
+    const atPath = this.#byPath.get(watch.path);
+    if (atPath?.delete(watch) !== true) return;
+    if (atPath.size === 0) this.#byPath.delete(watch.path);
     this.#count--;
   }
 
   endAll(): void {
-    for (const there of this.#byPath.values()) {
-      for (const watch of there) {
+    for (const atPath of this.#byPath.values()) {
+      for (const watch of atPath) {
         this.remove(watch);
         watch.end?.();
       }
@@ -45,22 +45,22 @@ export class Watchers {
 
   tell(event: TreeEvent): void {
     if (event.isRefresh || this.#count === 0) return;
-    for (const watch of this.#concerned(event)) {
+    for (const watch of this.#candidatesFor(event)) {
       if (indexOf(event) >= watch.since && isIn(watch, event)) watch.tell(event);
     }
   }
 
   /** The watches at the path of the event, above it, and below it. */
-  #concerned(event: TreeEvent): Watch[] {
+  #candidatesFor(event: TreeEvent): Watch[] {
     const { path, isDirectory } = event.node;
     const watches: Watch[] = [];
     for (let at = path; ; at = parentOf(at)) {
-      // Who watches a directory does not see what is hidden in it.
+      // A watch on a directory does not see its hidden descendants.
       if (at === path || !isHiddenIn(path, at)) watches.push(...(this.#byPath.get(at) ?? []));
       if (at === ROOT) break;
     }
     if (!isDirectory) return watches;
-    for (const [at, there] of this.#byPath) if (isBelow(at, path)) watches.push(...there);
+    for (const [at, atPath] of this.#byPath) if (isBelow(at, path)) watches.push(...atPath);
     return watches;
   }
 }

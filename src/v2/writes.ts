@@ -1,10 +1,7 @@
-/**
- * Carries requests out on the tree. The order of the checks is etcd's, since the first one that
- * fails is what clients are told.
- */
+/** Executes v2 writes. Checks run in etcd's order, because clients see only the first error. */
 import { TreeError } from './errors.ts';
 import type { TreeEvent, WriteAction } from './event.ts';
-import { type ExpiryNs, STAYS, shown, type V2Node } from './node.ts';
+import { type ExpiryNs, NO_EXPIRY, shown, type V2Node } from './node.ts';
 import { childOf, parentOf, ROOT, stepsTo } from './paths.ts';
 import type {
   AddRequest,
@@ -15,20 +12,20 @@ import type {
 } from './requests.ts';
 import type { V2Tree } from './tree.ts';
 
-/** Digits of the name that an added node gets, so that names sort by age. */
+/** In-order keys are zero-padded to this length, so that they sort by creation. */
 const NAME_DIGITS = 20;
 
-/** Where and when a write happens. */
-export interface Moment {
+/** The tree, index and time with which a write executes. */
+export interface WriteContext {
   readonly tree: V2Tree;
   /** The index that the event gets. */
   readonly index: number;
   readonly nowNs: bigint;
-  /** Paths that nobody may change. */
+  /** Whether writes to `path` are forbidden. */
   readonly isReadOnly: (path: string) => boolean;
 }
 
-/** The action of a request, by its conditions. */
+/** Derives the event action from a request's kind and conditions. */
 export function actionOf(request: WriteRequest): Exclude<WriteAction, 'expire'> {
   if (request.kind === 'add') return 'create';
   if (request.kind === 'delete') return isConditional(request) ? 'compareAndDelete' : 'delete';
@@ -37,130 +34,145 @@ export function actionOf(request: WriteRequest): Exclude<WriteAction, 'expire'> 
   return request.prevExist === true ? 'update' : 'set';
 }
 
-/** Carries out one request. Throws TreeError, and changes nothing then. */
-export function write(request: WriteRequest, moment: Moment): TreeEvent {
-  if (request.kind === 'add') return add(request, moment);
+/** Executes one request. If it throws TreeError, the tree is unchanged. */
+export function write(request: WriteRequest, context: WriteContext): TreeEvent {
+  if (request.kind === 'add') return add(request, context);
   if (request.kind === 'delete') {
-    return isConditional(request) ? compareAndDelete(request, moment) : remove(request, moment);
+    return isConditional(request) ? compareAndDelete(request, context) : remove(request, context);
   }
-  return SETTERS[actionOf(request) as keyof typeof SETTERS](request, moment);
+  return SETTERS[actionOf(request) as keyof typeof SETTERS](request, context);
 }
 
-/** Takes away a node whose time is over, with all that it holds. */
-export function expire(path: string, moment: Moment): TreeEvent {
-  return removed(path, moment.tree.get(path), 'expire', moment);
+/** Deletes an expired node and its descendants. */
+export function expire(path: string, context: WriteContext): TreeEvent {
+  return deleteNode(path, context.tree.get(path), 'expire', context);
 }
 
 const SETTERS = { create, compareAndSwap, update, set } as const;
 
-function set(request: SetRequest, moment: Moment): TreeEvent {
+function set(request: SetRequest, context: WriteContext): TreeEvent {
   const { path, isRefresh } = request;
-  const { tree, nowNs } = moment;
-  const former = found(path, tree);
-  if (isRefresh && former === undefined) tree.get(path);
-  checkWritable(path, moment);
-  if (former?.isDirectory === true) throw new TreeError(102, path);
-  const value = isRefresh ? (former?.value ?? '') : request.value;
-  const event = made('set', { ...request, value }, moment);
-  const prevNode = former === undefined ? undefined : shown(path, former, nowNs);
+  const { tree, nowNs } = context;
+  const existing = findNode(path, tree);
+  if (isRefresh && existing === undefined) tree.get(path);
+  checkWritable(path, context);
+  if (existing?.isDirectory === true) throw new TreeError(102, path);
+  const value = isRefresh ? (existing?.value ?? '') : request.value;
+  const event = createNode('set', { ...request, value }, context);
+  const prevNode = existing === undefined ? undefined : shown(path, existing, nowNs);
   return { ...event, prevNode, isRefresh };
 }
 
-function create(request: SetRequest, moment: Moment): TreeEvent {
-  checkWritable(request.path, moment);
-  if (found(request.path, moment.tree) !== undefined) throw new TreeError(105, request.path);
-  return made('create', request, moment);
+function create(request: SetRequest, context: WriteContext): TreeEvent {
+  checkWritable(request.path, context);
+  if (findNode(request.path, context.tree) !== undefined) throw new TreeError(105, request.path);
+  return createNode('create', request, context);
 }
 
-function add(request: AddRequest, moment: Moment): TreeEvent {
-  const name = String(moment.index).padStart(NAME_DIGITS, '0');
-  return made('create', { ...request, path: childOf(request.path, name) }, moment);
+function add(request: AddRequest, context: WriteContext): TreeEvent {
+  const name = String(context.index).padStart(NAME_DIGITS, '0');
+  return createNode('create', { ...request, path: childOf(request.path, name) }, context);
 }
 
-function update(request: SetRequest, moment: Moment): TreeEvent {
+function update(request: SetRequest, context: WriteContext): TreeEvent {
   const { path, isRefresh } = request;
-  checkWritable(path, moment);
-  const former = moment.tree.get(path);
-  if (former.isDirectory && request.value !== '') throw new TreeError(102, path);
-  const value = isRefresh ? former.value : request.value;
-  return changed('update', { ...request, value }, former, moment);
+  checkWritable(path, context);
+  const existing = context.tree.get(path);
+  if (existing.isDirectory && request.value !== '') throw new TreeError(102, path);
+  const value = isRefresh ? existing.value : request.value;
+  return updateNode('update', { ...request, value }, existing, context);
 }
 
-function compareAndSwap(request: SetRequest, moment: Moment): TreeEvent {
+function compareAndSwap(request: SetRequest, context: WriteContext): TreeEvent {
   const { path, isRefresh } = request;
-  checkWritable(path, moment);
-  const former = moment.tree.get(path);
-  if (former.isDirectory) throw new TreeError(102, path);
-  checkConditions(request, former);
-  const value = isRefresh ? former.value : request.value;
-  return changed('compareAndSwap', { ...request, value }, former, moment);
+  checkWritable(path, context);
+  const existing = context.tree.get(path);
+  if (existing.isDirectory) throw new TreeError(102, path);
+  checkConditions(request, existing);
+  const value = isRefresh ? existing.value : request.value;
+  return updateNode('compareAndSwap', { ...request, value }, existing, context);
 }
 
-function remove({ path, isDirectory, isRecursive }: DeleteRequest, moment: Moment): TreeEvent {
-  checkWritable(path, moment);
-  const { tree } = moment;
-  const former = tree.get(path);
-  if (former.isDirectory && !isRecursive) {
+function remove(
+  { path, isDirectory, isRecursive }: DeleteRequest,
+  context: WriteContext,
+): TreeEvent {
+  checkWritable(path, context);
+  const { tree } = context;
+  const existing = tree.get(path);
+  if (existing.isDirectory && !isRecursive) {
     if (!isDirectory) throw new TreeError(102, path);
     if (tree.namesIn(path).size > 0) throw new TreeError(108, path);
   }
-  return removed(path, former, 'delete', moment);
+  return deleteNode(path, existing, 'delete', context);
 }
 
-function compareAndDelete(request: DeleteRequest, moment: Moment): TreeEvent {
+function compareAndDelete(request: DeleteRequest, context: WriteContext): TreeEvent {
   const { path } = request;
-  const former = moment.tree.get(path);
-  if (former.isDirectory) throw new TreeError(102, path);
-  checkConditions(request, former);
-  return removed(path, former, 'compareAndDelete', moment);
+  const existing = context.tree.get(path);
+  if (existing.isDirectory) throw new TreeError(102, path);
+  checkConditions(request, existing);
+  return deleteNode(path, existing, 'compareAndDelete', context);
 }
 
-/** Puts a new node in its place, and the directories on the way that are missing. */
-function made(
+/** Creates a node and any missing parent directories. */
+function createNode(
   action: WriteAction,
   { path, value, isDirectory, expiresNs }: Omit<AddRequest, 'kind'>,
-  { tree, index, nowNs }: Moment,
+  { tree, index, nowNs }: WriteContext,
 ): TreeEvent {
-  const born = { createdIndex: index, modifiedIndex: index };
+  const indexes = { createdIndex: index, modifiedIndex: index };
   for (const step of stepsTo(parentOf(path))) {
     const node = tree.find(step);
     if (node === undefined) {
-      tree.put(step, { isDirectory: true, value: '', ...born, expiresNs: STAYS });
+      tree.put(step, { isDirectory: true, value: '', ...indexes, expiresNs: NO_EXPIRY });
     } else if (!node.isDirectory) {
       throw new TreeError(104, step);
     }
   }
-  const node = { isDirectory, value: isDirectory ? '' : value, ...born, expiresNs };
+  const node = { isDirectory, value: isDirectory ? '' : value, ...indexes, expiresNs };
   tree.put(path, node);
   return { action, node: shown(path, node, nowNs), prevNode: undefined, isRefresh: false };
 }
 
-/** Gives the node that is there another value and time; it keeps the index of its making. */
-function changed(
+/** Updates a node's value and expiration time, keeping its `createdIndex`. */
+function updateNode(
   action: WriteAction,
   request: { path: string; value: string; expiresNs: ExpiryNs; isRefresh: boolean },
-  former: V2Node,
-  { tree, index, nowNs }: Moment,
+  existing: V2Node,
+  { tree, index, nowNs }: WriteContext,
 ): TreeEvent {
   const { path, value, expiresNs, isRefresh } = request;
-  const node = { ...former, value, expiresNs, modifiedIndex: index };
-  // A directory keeps its index, though the event has the new one.
-  tree.put(path, former.isDirectory ? { ...node, modifiedIndex: former.modifiedIndex } : node);
-  const prevNode = shown(path, former, nowNs);
+  const node = { ...existing, value, expiresNs, modifiedIndex: index };
+  // A directory keeps its stored `modifiedIndex`, though the event has the new one.
+  tree.put(path, existing.isDirectory ? { ...node, modifiedIndex: existing.modifiedIndex } : node);
+  const prevNode = shown(path, existing, nowNs);
   return { action, node: shown(path, node, nowNs), prevNode, isRefresh };
 }
 
-function removed(path: string, former: V2Node, action: WriteAction, moment: Moment): TreeEvent {
-  const { tree, index, nowNs } = moment;
+function deleteNode(
+  path: string,
+  existing: V2Node,
+  action: WriteAction,
+  context: WriteContext,
+): TreeEvent {
+  const { tree, index, nowNs } = context;
   for (const below of tree.below(path)) tree.remove(below);
   tree.remove(path);
-  const { isDirectory, createdIndex } = former;
-  const node = { path, isDirectory, createdIndex, modifiedIndex: index, expiresNs: STAYS, ttlS: 0 };
-  return { action, node, prevNode: shown(path, former, nowNs), isRefresh: false };
+  const { isDirectory, createdIndex } = existing;
+  const node = {
+    path,
+    isDirectory,
+    createdIndex,
+    modifiedIndex: index,
+    expiresNs: NO_EXPIRY,
+    ttlS: 0,
+  };
+  return { action, node, prevNode: shown(path, existing, nowNs), isRefresh: false };
 }
 
-/** The node, if it is there. Throws TreeError 104 when there is a file on the way to it. */
-function found(path: string, tree: V2Tree): V2Node | undefined {
+/** Returns the node if it exists. Throws TreeError 104 if an ancestor is a file. */
+function findNode(path: string, tree: V2Tree): V2Node | undefined {
   try {
     return tree.get(path);
   } catch (error) {
@@ -169,7 +181,7 @@ function found(path: string, tree: V2Tree): V2Node | undefined {
   }
 }
 
-function checkWritable(path: string, { isReadOnly }: Moment): void {
+function checkWritable(path: string, { isReadOnly }: WriteContext): void {
   if (isReadOnly(path)) throw new TreeError(107, ROOT);
 }
 
@@ -178,10 +190,11 @@ function isConditional({ prevValue, prevIndex }: Conditions): boolean {
 }
 
 function checkConditions({ prevValue, prevIndex }: Conditions, node: V2Node): void {
-  const wrong: string[] = [];
-  if (prevValue !== '' && prevValue !== node.value) wrong.push(`[${prevValue} != ${node.value}]`);
+  const mismatches: string[] = [];
+  if (prevValue !== '' && prevValue !== node.value)
+    mismatches.push(`[${prevValue} != ${node.value}]`);
   if (prevIndex !== 0 && prevIndex !== node.modifiedIndex) {
-    wrong.push(`[${prevIndex} != ${node.modifiedIndex}]`);
+    mismatches.push(`[${prevIndex} != ${node.modifiedIndex}]`);
   }
-  if (wrong.length > 0) throw new TreeError(101, wrong.join(' '));
+  if (mismatches.length > 0) throw new TreeError(101, mismatches.join(' '));
 }

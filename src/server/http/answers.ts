@@ -1,11 +1,8 @@
-/**
- * Answers that the client port, the peer port and proxies have in common, as Go's server writes
- * them.
- */
+/** HTTP responses shared by the client port, peer port and proxies, in Go's `net/http` format. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { ETCD_VERSION } from '../cluster/release.ts';
 
-/** Sends a text with the headers of Go's `http.Error`; `body` includes its line end. */
+/** Sends plain text with the headers of Go's `http.Error`. No newline is appended to `body`. */
 export function sendText(response: ServerResponse, status: number, body: string): void {
   response.statusCode = status;
   response.setHeader('Content-Type', 'text/plain; charset=utf-8');
@@ -14,7 +11,7 @@ export function sendText(response: ServerResponse, status: number, body: string)
   response.end(body);
 }
 
-/** Sends `json`, a text that is JSON already. */
+/** Sends already serialized JSON. */
 export function sendJson(response: ServerResponse, status: number, json: string): void {
   response.statusCode = status;
   response.setHeader('Content-Type', 'application/json');
@@ -22,7 +19,7 @@ export function sendJson(response: ServerResponse, status: number, json: string)
   response.end(json);
 }
 
-/** Whether the request has the one method that is allowed here; any other is answered with 405. */
+/** Returns true if the request uses `method`. Otherwise responds with 405 and returns false. */
 export function allowMethod(
   request: IncomingMessage,
   response: ServerResponse,
@@ -36,15 +33,15 @@ export function allowMethod(
 
 /** The versions that `/version` shows. */
 export interface VersionView {
-  /** Replaces the release of this server. */
+  /** Overrides the reported server version. */
   readonly serverVersion?: string;
   /** The version of the cluster, for example `3.7.0`; undefined until it is decided. */
   readonly clusterVersion: string | undefined;
-  /** The version of the data on disk; undefined when it does not name one. */
+  /** The storage version; undefined if the backend records none. */
   readonly storageVersion: string | undefined;
 }
 
-/** Answers `GET /version`, which the client port and the peer port both serve. */
+/** Handles `GET /version` on both the client port and the peer port. */
 export function answerVersion(response: ServerResponse, view: VersionView): void {
   const versions = {
     etcdserver: view.serverVersion ?? ETCD_VERSION,

@@ -1,4 +1,4 @@
-/** `/livez` and `/readyz`: named checks, which the answer lists when one fails, in etcd's words. */
+/** `/livez` and `/readyz`: named checks. If one fails, the response lists all, as in etcd. */
 
 import { AlarmType } from '../../pb/index.ts';
 import type { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
@@ -14,7 +14,7 @@ export type CheckName =
   | 'started'
   | (typeof UNREADY_CONDITIONS)[number];
 
-/** The checks of a member that lives (`livez`) and of one that is ready for clients (`readyz`). */
+/** The liveness and readiness checks. */
 export const CHECKS = {
   livez: ['serializable_read'],
   readyz: ['data_corruption', 'serializable_read', 'linearizable_read', 'non_learner'],
@@ -25,16 +25,16 @@ export interface CheckGroup {
   readonly names: readonly CheckName[];
 }
 
-/** Runs checks one after the other. Answers 200 when all hold, else 503 with a line for each. */
-export function answerChecks(group: CheckGroup, exchange: Exchange, probe: HealthProbe): void {
+/** Runs the checks in sequence. Responds 200 if all pass, else 503 with one line per check. */
+export function serveChecks(group: CheckGroup, exchange: Exchange, probe: HealthProbe): void {
   const { response, path, query } = exchange;
-  void run(group, probe).then(({ isHealthy, lines }) => {
+  void runChecks(group, probe).then(({ isHealthy, lines }) => {
     if (isHealthy) {
       sendText(response, 200, `${query.has('verbose') ? lines : ''}ok\n`);
       return;
     }
     probe.logger.error('Health check error', { path, reason: lines, 'status-code': 503 });
-    // Go adds a line end to every error text, so an empty line follows the last check.
+    // Go's `http.Error` appends a newline, so an empty line follows the last check.
     sendText(response, 503, `${lines}\n`);
   });
 }
@@ -45,16 +45,16 @@ interface CheckResults {
   readonly lines: string;
 }
 
-async function run({ type, names }: CheckGroup, probe: HealthProbe): Promise<CheckResults> {
+async function runChecks({ type, names }: CheckGroup, probe: HealthProbe): Promise<CheckResults> {
   let isHealthy = true;
   let lines = '';
   const isStalled = names.includes('stall');
   for (const name of names) {
-    // While one of etcd's checks fails, the response is etcd's.
+    // etcd has no `started` check. Omit it if another check failed, to match etcd's response.
     if (name === 'started' && !isHealthy) continue;
     // The read would wait for the disk until it times out.
     if (name === 'linearizable_read' && isStalled) continue;
-    const failure = await failureOf(name, probe);
+    const failure = await runCheck(name, probe);
     probe.meters.checked({ type, name }, failure === undefined);
     if (failure !== undefined) isHealthy = false;
     lines += failure === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${failure}\n`;
@@ -62,7 +62,7 @@ async function run({ type, names }: CheckGroup, probe: HealthProbe): Promise<Che
   return { isHealthy, lines };
 }
 
-async function failureOf(name: CheckName, probe: HealthProbe): Promise<string | undefined> {
+async function runCheck(name: CheckName, probe: HealthProbe): Promise<string | undefined> {
   switch (name) {
     case 'data_corruption': {
       const isCorrupt = probe.alarms.some(({ alarm }) => alarm === AlarmType.CORRUPT);

@@ -1,4 +1,4 @@
-/** `/health`: looks at alarms, then for a leader, then reads a key, in etcd's order and words. */
+/** `/health`: checks alarms, then the leader, then a read, in etcd's order and with its texts. */
 
 import type { ServerResponse } from 'node:http';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -12,7 +12,7 @@ import type { HealthMeters } from '../meters/health-meters.ts';
 import { sendText } from './answers.ts';
 import type { Exchange } from './routes.ts';
 
-/** The health of a member, as `/health`, `/livez` and `/readyz` look at it. */
+/** The member state that `/health`, `/livez` and `/readyz` check. */
 export interface HealthProbe {
   readonly hasLeader: boolean;
   readonly isLearner: boolean;
@@ -21,16 +21,16 @@ export interface HealthProbe {
   /** The client port is not served yet. */
   readonly isStarting?: boolean;
   readonly meters: HealthMeters;
-  /** Gets a line for every answer but a healthy one. */
+  /** Logs every unhealthy response. */
   readonly logger: Logger;
   /** Reads one key. `done` gets the text of the error that a client would get, or undefined. */
   read(serializable: boolean, done: (failure: string | undefined) => void): void;
 }
 
-/** Reads the smallest key there can be: it only matters that a read works, not what it finds. */
+/** Reads the smallest possible key. Only success matters, not the result. */
 const PROBE = RangeRequest.create({ key: Uint8Array.of(0), limit: 1, keysOnly: true });
 
-/** The health of a member of this process. */
+/** Creates the health probe of a local member. */
 export function memberHealth(
   member: MemberView,
   logger: Logger,
@@ -66,20 +66,20 @@ export function memberHealth(
   };
 }
 
-/** Answers `/health`. */
-export function answerHealth({ query, response }: Exchange, probe: HealthProbe): void {
+/** Handles `/health`. */
+export function serveHealth({ query, response }: Exchange, probe: HealthProbe): void {
   const serializable = query.get('serializable') === 'true';
   const reason =
     alarmReason(probe.alarms, new Set(query.getAll('exclude'))) ??
     (serializable ? undefined : (probe.conditions?.state ?? probe.conditions?.stall)) ??
     (serializable || probe.hasLeader ? undefined : 'RAFT NO LEADER');
   if (reason !== undefined) {
-    unhealthy(response, probe, reason);
+    sendUnhealthy(response, probe, reason);
     return;
   }
   probe.read(serializable, (failure) => {
-    if (failure !== undefined) unhealthy(response, probe, `RANGE ERROR:${failure}`);
-    else healthy(response, probe);
+    if (failure !== undefined) sendUnhealthy(response, probe, `RANGE ERROR:${failure}`);
+    else sendHealthy(response, probe);
   });
 }
 
@@ -102,7 +102,7 @@ function alarmName(type: AlarmType): string {
   }
 }
 
-function healthy(response: ServerResponse, { meters, conditions = {} }: HealthProbe): void {
+function sendHealthy(response: ServerResponse, { meters, conditions = {} }: HealthProbe): void {
   meters.successes++;
   const body = healthJson(
     'true',
@@ -115,7 +115,7 @@ function healthy(response: ServerResponse, { meters, conditions = {} }: HealthPr
   response.end(body);
 }
 
-function unhealthy(response: ServerResponse, probe: HealthProbe, reason: string): void {
+function sendUnhealthy(response: ServerResponse, probe: HealthProbe, reason: string): void {
   const output = healthJson('false', reason);
   probe.meters.failures++;
   probe.logger.warn('/health error', { output, 'status-code': 503 });

@@ -1,27 +1,25 @@
-/**
- * Refuses HTTP requests by host or certificate, and tells browsers which origins may read answers.
- */
+/** HTTP access control: the host whitelist, the client certificate check and CORS headers. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { originOf } from '../net/connection-origin.ts';
 import { isApiPath } from './json/api-paths.ts';
 
 export interface HttpAccessOptions {
-  /** `--cors`: the browser origins that may read answers; empty for all. */
+  /** `--cors`: the allowed origins; empty allows all. */
   readonly corsOrigins: readonly string[];
-  /** `--host-whitelist`: the `Host` names that are answered without TLS; empty for all. */
+  /** `--host-whitelist`: the `Host` names accepted without TLS; empty allows all. */
   readonly hostWhitelist: readonly string[];
 }
 
-export interface HttpRefusal {
+export interface HttpRejection {
   readonly status: number;
   readonly text: string;
 }
 
 /**
- * The refusal for a caller of the JSON API whose certificate has a name, while auth is on. Over
- * gRPC the name would make it that user; here it does not, and etcd refuses the call to say so.
+ * Sent to a JSON gateway client whose certificate has a common name while auth is enabled. Over
+ * gRPC that name would authenticate the user. The gateway ignores it, so etcd rejects the call.
  */
-const NAMED_CALLER: HttpRefusal = {
+const COMMON_NAME_REJECTION: HttpRejection = {
   status: 400,
   text:
     'CommonName of client sending a request against gateway will be ignored ' +
@@ -34,51 +32,48 @@ export class HttpAccess {
   readonly #auth: () => { readonly isEnabled: boolean };
 
   constructor(options: HttpAccessOptions, auth: () => { readonly isEnabled: boolean }) {
-    this.#origins = new Set(options.corsOrigins.map(normalOrigin));
+    this.#origins = new Set(options.corsOrigins.map(normalizeOrigin));
     this.#hosts = new Set(options.hostWhitelist);
     this.#auth = auth;
   }
 
   /**
-   * The answer to a request that is refused; undefined for any other. The whitelist of hosts is
-   * against "DNS rebinding": a web page can have its own name resolve to this member, so that the
-   * browser lets it read the answers. Without TLS, nothing but the `Host` header gives that away.
+   * Returns the error response if the request must be rejected. The host whitelist prevents DNS
+   * rebinding, where a web page resolves its own host name to this member to bypass the same-origin
+   * policy. Without TLS, only the `Host` header reveals that.
    */
-  refusal(request: IncomingMessage, path: string): HttpRefusal | undefined {
+  refusal(request: IncomingMessage, path: string): HttpRejection | undefined {
     const { isTls, clientCommonName } = originOf(request.socket);
     const host = hostName(request.headers.host ?? '');
     if (!isTls && this.#hosts.size > 0 && !this.#hosts.has(host)) return misdirected(host);
-    const isNamed = clientCommonName !== undefined && clientCommonName !== '';
-    return isNamed && this.#auth().isEnabled && isApiPath(path) ? NAMED_CALLER : undefined;
+    const hasCommonName = clientCommonName !== undefined && clientCommonName !== '';
+    return hasCommonName && this.#auth().isEnabled && isApiPath(path)
+      ? COMMON_NAME_REJECTION
+      : undefined;
   }
 
-  /** Adds the headers by which a browser lets the page that asked read the answer, if it may. */
+  /** Adds CORS headers if the request's origin is allowed. */
   allowOrigin(request: IncomingMessage, response: ServerResponse): void {
     const { origin = '' } = request.headers;
-    if (this.#origins.size > 0 && !this.#origins.has(normalOrigin(origin))) return;
+    if (this.#origins.size > 0 && !this.#origins.has(normalizeOrigin(origin))) return;
     response.setHeader('Access-Control-Allow-Methods', 'POST, GET, OPTIONS, PUT, DELETE');
     response.setHeader('Access-Control-Allow-Origin', this.#origins.size === 0 ? '*' : origin);
     response.setHeader('Access-Control-Allow-Headers', 'accept, content-type, authorization');
   }
 }
 
-/**
- * An origin as browsers write it, without the usual port of its scheme: `http://a` for
- * `http://a:80`.
- */
-function normalOrigin(text: string): string {
+/** Drops the scheme's default port, as browsers do: `http://a:80` becomes `http://a`. */
+function normalizeOrigin(text: string): string {
   return URL.canParse(text) ? new URL(text).origin : text;
 }
 
-/**
- * The host in a `Host` header, without its port: `::1` for `[::1]:2379`; without a port, all of it.
- */
+/** Strips the port from a `Host` header: `[::1]:2379` becomes `::1`. No-op if it has no port. */
 function hostName(host: string): string {
   const [, bracketed, plain] = /^(?:\[([^\]]*)\]|([^:[\]]*)):[^:]*$/.exec(host) ?? [];
   return bracketed ?? plain ?? host;
 }
 
-function misdirected(host: string): HttpRefusal {
+function misdirected(host: string): HttpRejection {
   const name = JSON.stringify(host);
   const text = [
     '',

@@ -9,7 +9,7 @@ import type { HttpAccess } from './http-access.ts';
 import { currentPath, isApiPath } from './json/api-paths.ts';
 import type { JsonGateway } from './json/json-gateway.ts';
 import { type MonitoringPorts, monitoringRoutes } from './monitoring-routes.ts';
-import { answerByRoute, onGet, type PageHandler, requestUrl } from './routes.ts';
+import { dispatchByPath, onGet, type PageHandler, requestUrl } from './routes.ts';
 import { isV2Path, type V2Api } from './v2/v2-api.ts';
 
 export interface HttpPorts extends MonitoringPorts {
@@ -22,27 +22,27 @@ export interface HttpPorts extends MonitoringPorts {
   readonly debug: DebugPorts;
 }
 
-/** The parts of the JSON API, which need no member beside them. */
+/** Dependencies of the JSON gateway. None of them needs direct access to the member. */
 export interface ApiPorts {
   readonly access: HttpAccess;
   readonly gateway: Pick<JsonGateway, 'answer' | 'upgrade'> | undefined;
 }
 
-/** The server does not listen itself: the client port hands it the connections that speak HTTP. */
+/** The returned server does not listen: the client listener passes it the HTTP connections. */
 export function clientHttpServer(ports: HttpPorts & ApiPorts): HttpServer {
   return withWebSockets(ports, httpHandler(ports));
 }
 
-/** A server of the JSON API alone, which leaves all other requests to `elsewhere`, untouched. */
-export function apiHttpServer(ports: ApiPorts, elsewhere: RequestListener): HttpServer {
+/** Serves only the JSON gateway, and passes all other requests unchanged to `fallback`. */
+export function apiHttpServer(ports: ApiPorts, fallback: RequestListener): HttpServer {
   const api = handlerOf(ports, new Map());
   return withWebSockets(ports, (request, response) =>
-    (isApiPath(pathOf(request)) ? api : elsewhere)(request, response),
+    (isApiPath(pathOf(request)) ? api : fallback)(request, response),
   );
 }
 
 function withWebSockets({ access, gateway }: ApiPorts, onRequest: RequestListener): HttpServer {
-  const takesWebSocket = (request: IncomingMessage): boolean => {
+  const acceptsWebSocket = (request: IncomingMessage): boolean => {
     const path = pathOf(request);
     return (
       gateway !== undefined &&
@@ -51,15 +51,16 @@ function withWebSockets({ access, gateway }: ApiPorts, onRequest: RequestListene
       access.refusal(request, path) === undefined
     );
   };
-  const server = httpServer(onRequest, takesWebSocket);
+  const server = httpServer(onRequest, acceptsWebSocket);
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
-    if (takesWebSocket(request)) void gateway?.upgrade({ request, socket, head }, pathOf(request));
+    if (acceptsWebSocket(request))
+      void gateway?.upgrade({ request, socket, head }, pathOf(request));
     else ignoreUpgrade(server, { request, socket, head });
   });
   return server;
 }
 
-/** Answers one request; a listener for the `request` event of `node:http`. */
+/** Creates the `request` listener of the client port. */
 export function httpHandler(ports: HttpPorts): RequestListener {
   const routes: ReadonlyMap<string, PageHandler> = new Map([
     ...monitoringRoutes(ports),
@@ -85,19 +86,19 @@ function handlerOf(
     else if (v2 !== undefined && isV2Path(path)) v2.answer(request, response);
     else if (redirectsToClean(request, response)) return;
     else if (gateway !== undefined && isApiPath(path)) gateway.answer(request, response, path);
-    else answerByRoute(routes, request, response);
+    else dispatchByPath(routes, request, response);
   };
 }
 
-/** The path that decides over a request, that of the API in its current release. */
+/** The path used for routing, with `/v3beta/` and `/v3alpha/` rewritten to `/v3/`. */
 function pathOf(request: IncomingMessage): string {
   return currentPath(requestUrl(request)?.pathname ?? '');
 }
 
 /**
- * Serves a request that asks to switch to another protocol as if it did not ask: HTTP lets a server
- * ignore protocols that it does not speak. Node before 22.21 takes such a connection away from its server, so it
- * is handed back with the request, without its `Upgrade` header, in front of what follows.
+ * Serves an upgrade request as a normal request: HTTP lets a server ignore unsupported protocols.
+ * Node before 22.21 detaches such a socket from the server, so this pushes the request back onto
+ * the socket without its `Upgrade` header, and emits the connection again.
  */
 function ignoreUpgrade(
   server: HttpServer,

@@ -3,16 +3,14 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { constants, gzipSync } from 'node:zlib';
 import { sendText } from './answers.ts';
 
-/**
- * The type that etcd sends; `escaping=underscores`: names have only letters, digits, underscores.
- */
+/** As in etcd. `escaping=underscores` means that names have only letters, digits, underscores. */
 const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8; escaping=underscores';
 
 export interface MetricsSource {
   text(): Promise<string>;
 }
 
-export function answerMetrics(
+export function serveMetrics(
   request: IncomingMessage,
   response: ServerResponse,
   source: MetricsSource,
@@ -21,20 +19,20 @@ export function answerMetrics(
     .text()
     .then((text) => {
       response.setHeader('Content-Type', CONTENT_TYPE);
-      if (acceptsGzip(request)) zipped(text, response);
+      if (acceptsGzip(request)) sendGzipped(text, response);
       else response.end(text);
     })
-    .catch((error: unknown) => failed(response, error));
+    .catch((error: unknown) => sendError(response, error));
 }
 
-/** Not in the thread pool, which a hung disk can occupy. It takes about a millisecond. */
-function zipped(text: string, response: ServerResponse): void {
+/** Compresses synchronously (about 1 ms), because a hung disk can exhaust the thread pool. */
+function sendGzipped(text: string, response: ServerResponse): void {
   const bytes = gzipSync(text, { level: constants.Z_BEST_SPEED });
   response.setHeader('Content-Encoding', 'gzip');
   response.end(bytes);
 }
 
-function failed(response: ServerResponse, error: unknown): void {
+function sendError(response: ServerResponse, error: unknown): void {
   sendText(response, 500, `An error has occurred while serving metrics:\n\n${String(error)}\n`);
 }
 

@@ -2,10 +2,10 @@
 
 import type { RequestListener } from 'node:http';
 import { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
-import { answerHealth, type HealthProbe } from './health.ts';
-import { answerChecks, CHECKS } from './health-checks.ts';
-import { answerMetrics, type MetricsSource } from './metrics.ts';
-import { answerByRoute, onGet, type Route } from './routes.ts';
+import { type HealthProbe, serveHealth } from './health.ts';
+import { CHECKS, serveChecks } from './health-checks.ts';
+import { type MetricsSource, serveMetrics } from './metrics.ts';
+import { dispatchByPath, onGet, type Route } from './routes.ts';
 
 export interface MonitoringPorts {
   readonly health: HealthProbe;
@@ -14,41 +14,38 @@ export interface MonitoringPorts {
 
 export function monitoringRoutes({ health, metrics }: MonitoringPorts): readonly Route[] {
   return [
-    ['/metrics', ({ request, response }) => answerMetrics(request, response, metrics)],
-    ['/health', onGet((exchange) => answerHealth(exchange, health))],
+    ['/metrics', ({ request, response }) => serveMetrics(request, response, metrics)],
+    ['/health', onGet((exchange) => serveHealth(exchange, health))],
     ...checkRoutes('livez', health),
     ...checkRoutes('readyz', health),
   ];
 }
 
-/**
- * Serves a port of `--listen-metrics-urls`: these pages alone, and as in etcd without CORS headers.
- */
+/** Serves `--listen-metrics-urls`: only the monitoring endpoints and, as in etcd, no CORS. */
 export function monitoringHandler(ports: MonitoringPorts): RequestListener {
   const routes = new Map(monitoringRoutes(ports));
-  return (request, response) => answerByRoute(routes, request, response);
+  return (request, response) => dispatchByPath(routes, request, response);
 }
 
-/**
- * `/readyz` for all checks but those in `?exclude=`, and `/readyz/<check>` for each; so for
- * `livez`.
- */
+/** `/<type>` runs all checks except those in `?exclude=`; `/<type>/<check>` runs one. */
 function checkRoutes(type: keyof typeof CHECKS, probe: HealthProbe): readonly Route[] {
   const single = CHECKS[type].map((name): Route => {
-    const answer = onGet((exchange) => answerChecks({ type, names: [name] }, exchange, probe));
-    return [`/${type}/${name}`, answer];
+    const handler = onGet((exchange) => serveChecks({ type, names: [name] }, exchange, probe));
+    return [`/${type}/${name}`, handler];
   });
   const all = onGet((exchange) => {
     const excluded = exchange.query.getAll('exclude');
-    // Checks that etcd has not are listed only while they fail.
-    const own = UNREADY_CONDITIONS.filter(
+    // Checks specific to etcd-ts are listed only while they fail.
+    const failing = UNREADY_CONDITIONS.filter(
       (name) => type === 'readyz' && probe.conditions?.[name] !== undefined,
     );
-    // As in etcd, a probe that does without a quorum passes early.
+    // As in etcd, a probe that needs no quorum can pass before startup completes.
     const needsQuorum = type === 'readyz' && !excluded.includes('linearizable_read');
     const starting = needsQuorum && probe.isStarting === true ? ['started' as const] : [];
-    const names = [...CHECKS[type], ...own, ...starting].filter((name) => !excluded.includes(name));
-    answerChecks({ type, names }, exchange, probe);
+    const names = [...CHECKS[type], ...failing, ...starting].filter(
+      (name) => !excluded.includes(name),
+    );
+    serveChecks({ type, names }, exchange, probe);
   });
   return [[`/${type}`, all], ...single];
 }

@@ -12,14 +12,14 @@ export interface Exchange {
   readonly query: URLSearchParams;
 }
 
-/** Answers the requests to one path, for example `/health`. */
+/** Handles the requests for one path, for example `/health`. */
 export type PageHandler = (exchange: Exchange) => void;
 
 /** A path and its handler. Only the exact path matches, nothing below it. */
-export type Route = readonly [path: string, answer: PageHandler];
+export type Route = readonly [path: string, handler: PageHandler];
 
-/** Hands a request to the handler of its path; a path without one is answered with 404. */
-export function answerByRoute(
+/** Dispatches a request by its path. An unknown path gets a 404. */
+export function dispatchByPath(
   routes: ReadonlyMap<string, PageHandler>,
   request: IncomingMessage,
   response: ServerResponse,
@@ -30,19 +30,19 @@ export function answerByRoute(
     return;
   }
   const { pathname: path, searchParams: query } = url;
-  const answer = routes.get(path);
-  if (answer === undefined) sendText(response, 404, '404 page not found\n');
-  else answer({ request, response, path, query });
+  const handler = routes.get(path);
+  if (handler === undefined) sendText(response, 404, '404 page not found\n');
+  else handler({ request, response, path, query });
 }
 
-/** Limits a handler to GET: any other method is answered with 405. */
-export function onGet(answer: PageHandler): PageHandler {
+/** Restricts a handler to GET. Other methods get a 405. */
+export function onGet(handler: PageHandler): PageHandler {
   return (exchange) => {
-    if (allowMethod(exchange.request, exchange.response, 'GET')) answer(exchange);
+    if (allowMethod(exchange.request, exchange.response, 'GET')) handler(exchange);
   };
 }
 
-/** The decoded path and the query of a request; undefined when its target is none. */
+/** The decoded path and the query of a request; undefined if the request target is invalid. */
 export function requestUrl(
   request: IncomingMessage,
 ): { readonly pathname: string; readonly searchParams: URLSearchParams } | undefined {

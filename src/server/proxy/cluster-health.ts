@@ -1,21 +1,18 @@
 /**
- * Checks whether the cluster behind a proxy answers, for `/health` and `/proxy/health`. Reasons are
- * in etcd's words.
+ * Checks that the upstream cluster responds, for `/health` and `/proxy/health`. The failure reasons
+ * match etcd's.
  */
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { KVService, WatchCreateRequest, WatchRequest, WatchService } from '../../pb/index.ts';
 import { ask, type Upstream } from './upstream.ts';
 
-/** The key `a`. Any key will do: what matters is that the cluster answers. */
+/** The key `a`. It is arbitrary: only getting a response matters. */
 const KEY = Uint8Array.of(0x61);
 const READ_MS_MAX = 1000;
 const WATCH_MS_MAX = 3000;
 
-/**
- * Reads a key; resolves to what went wrong, or undefined. A refusal for lack of permission is an
- * answer, too.
- */
+/** Reads a key; resolves to the failure reason, or undefined. PermissionDenied is healthy. */
 export async function readProblem(upstream: Upstream): Promise<string | undefined> {
   try {
     await ask(upstream, KVService.methods.Range, { key: KEY }, { timeoutMs: READ_MS_MAX });
@@ -26,7 +23,7 @@ export async function readProblem(upstream: Upstream): Promise<string | undefine
   }
 }
 
-/** Opens a watch; resolves to what went wrong, or undefined. */
+/** Opens a watch; resolves to the failure reason, or undefined. */
 export function watchProblem(
   upstream: Upstream,
   scheduler: Pick<Scheduler, 'after'>,

@@ -25,8 +25,8 @@ const DIAL_TIMEOUT_MS = 5000;
 const METRICS_TIMEOUT_MS = 5000;
 
 /**
- * The certificate for members has a common name. Members with `--client-cert-auth` would take every
- * client of the proxy for the user of that name.
+ * The proxy's client certificate has a common name. Members with `--client-cert-auth` would
+ * authenticate every client of the proxy as that user.
  */
 export type ProxyErrorCode = 'PROXY_NAMED_CERTIFICATE';
 
@@ -44,7 +44,9 @@ export class ClusterLink {
   readonly metrics: MemberMetricsSource;
   readonly #sync: Timer | undefined;
 
-  /** Connects with the first call. Throws TlsError, ClientError or ProxyError. */
+  /**
+   * The connection is made lazily, on the first call. Throws TlsError, ClientError or ProxyError.
+   */
   static async open(config: ClusterConfig, logger: NamedLogger): Promise<ClusterLink> {
     const tls = config.tls && (await dialTls(config.tls, logger));
     const endpoints = await findEndpoints(config, { names: dnsResolver, logger });
@@ -74,7 +76,7 @@ export class ClusterLink {
       this.client.useEndpoints(found);
       if (found.join() === known) return;
       known = found.join();
-      // etcd has this line at level debug, and its gRPC library tells of changes at level info.
+      // etcd logs this at debug level, but its gRPC library logs endpoint changes at info level.
       logger.info('set etcd endpoints by autoSync', { endpoints: found });
     };
     this.#sync = realScheduler.every(syncIntervalMs, () => {
@@ -92,7 +94,7 @@ export class ClusterLink {
 }
 
 async function dialTls(config: DialTlsConfig, logger: NamedLogger): Promise<DialTls> {
-  if (config.shown !== undefined) checkNameless(config.shown.certFile);
+  if (config.shown !== undefined) requireNoCommonName(config.shown.certFile);
   if (!config.verifiesServer) {
     logger.warn(
       '--insecure-skip-tls-verify was given: the certificates of members are not verified. ' +
@@ -103,8 +105,8 @@ async function dialTls(config: DialTlsConfig, logger: NamedLogger): Promise<Dial
   return (to) => tls.connect(to);
 }
 
-/** Refuses a certificate with a common name: see PROXY_NAMED_CERTIFICATE. */
-function checkNameless(certFile: string): void {
+/** Rejects a certificate with a common name: see PROXY_NAMED_CERTIFICATE. */
+function requireNoCommonName(certFile: string): void {
   const name = commonName(new X509Certificate(readFileSync(certFile)));
   if (name === '') return;
   const message = `cert has non empty Common Name (${name}): ${certFile}`;
@@ -112,8 +114,8 @@ function checkNameless(certFile: string): void {
 }
 
 /**
- * The endpoints that a domain names in DNS (`--discovery-srv`), or else the configured ones.
- * Rejects as {@link discoverEndpoints} does.
+ * The endpoints from DNS SRV records (`--discovery-srv`), or else the configured endpoints. Rejects
+ * as {@link discoverEndpoints} does.
  */
 export async function findEndpoints(
   { endpoints, discovery }: Pick<ClusterConfig, 'endpoints' | 'discovery'>,
@@ -124,7 +126,7 @@ export async function findEndpoints(
   return found.length === 0 ? endpoints : found.map(({ url }) => url);
 }
 
-/** Addresses for clients of all members that have started and vote. */
+/** The client URLs of all voting members that have started. */
 async function membersEndpoints(upstream: Upstream): Promise<readonly string[]> {
   const { members } = await ask(upstream, ClusterService.methods.MemberList, {});
   return members

@@ -1,24 +1,21 @@
-/**
- * Passes calls on to the cluster as they are: the bytes of requests there, the bytes of answers
- * back.
- */
+/** Forwards calls to the cluster without decoding requests or responses. */
 import { copyBytes } from '../../base/bytes.ts';
 import type { ServerStreamCall, ServiceMethod, ServiceTable, UnaryCall } from '../../grpc/index.ts';
 import { HealthService, SERVICES } from '../../pb/index.ts';
 import { methodAt } from '../api/methods.ts';
-import { failureBy, optionsFor, type Upstream } from './upstream.ts';
+import { asRpcFailure, optionsFor, type Upstream } from './upstream.ts';
 
-/** The method that a call is passed on to, and the cluster that it goes to. */
+/** The gRPC method and the upstream to which a call is forwarded. */
 interface Route {
   readonly path: string;
   readonly upstream: Upstream;
-  /** Called after success and failure, before the client gets the answer. */
-  readonly onAnswer?: () => void;
+  /** Called on both success and failure, before the response is sent to the client. */
+  readonly onResponse?: () => void;
 }
 
 /**
- * Serves all methods of etcd's services that take a single request. Those with a stream of requests
- * have services of their own here, and gRPC's health service is a member's business.
+ * Forwards all unary and server-streaming methods of etcd's services. Client-streaming methods have
+ * dedicated proxy services, and only members serve the gRPC health service.
  */
 export function forwardedTable(upstream: Upstream): ServiceTable {
   return new Map(
@@ -33,7 +30,7 @@ export function forwardedTable(upstream: Upstream): ServiceTable {
 }
 
 function unary(route: Route): ServiceMethod {
-  const forward = methodAt(route.path).proxy === 'cancel' ? forwardWaiting : forwardUnary;
+  const forward = methodAt(route.path).proxy === 'cancel' ? forwardCancellable : forwardUnary;
   return { kind: 'unary', handler: (call, request) => forward(call, request, route) };
 }
 
@@ -47,22 +44,22 @@ function streamed(route: Route): ServiceMethod {
 export function forwardUnary(
   call: UnaryCall,
   request: Uint8Array,
-  { path, upstream, onAnswer }: Route,
+  { path, upstream, onResponse }: Route,
 ): void {
   const isRepeatable = methodAt(path).proxy === 'retry';
   upstream.call(path, request, { ...optionsFor(call), isRepeatable }).then(
     (response) => {
-      onAnswer?.();
+      onResponse?.();
       call.reply(response);
     },
     (error: unknown) => {
-      onAnswer?.();
-      call.fail(failureBy(error));
+      onResponse?.();
+      call.fail(asRpcFailure(error));
     },
   );
 }
 
-function forwardWaiting(call: UnaryCall, request: Uint8Array, { path, upstream }: Route): void {
+function forwardCancellable(call: UnaryCall, request: Uint8Array, { path, upstream }: Route): void {
   let response: Uint8Array | undefined;
   const remote = upstream.open(path, optionsFor(call), {
     onMessage: (message) => {
@@ -80,7 +77,7 @@ function forwardWaiting(call: UnaryCall, request: Uint8Array, { path, upstream }
   call.onCancel(() => remote.cancel());
 }
 
-/** Passes a stream of answers on. The member has to wait while the client does not read. */
+/** Forwards a response stream, propagating the client's backpressure to the member. */
 function forwardStream(
   call: ServerStreamCall,
   request: Uint8Array,

@@ -1,6 +1,6 @@
 /**
- * The LeaseKeepAlive service of a proxy. All clients of one user share one stream to the cluster,
- * and a lease that several clients ask for at once is asked for once.
+ * The proxy's LeaseKeepAlive service. All clients of one user share one upstream stream, and
+ * concurrent keep-alives for the same lease are coalesced.
  */
 import { copyBytes } from '../../base/bytes.ts';
 import type { LeaseId } from '../../base/ids.ts';
@@ -12,39 +12,39 @@ import type { OpenCalls } from '../api/open-calls.ts';
 import { metadataOf, type Upstream, type UpstreamCall } from './upstream.ts';
 
 export function keepAliveService(upstream: Upstream, calls: OpenCalls): ServiceEntry {
-  const lines = new Map<string, KeepAliveLine>();
+  const streams = new Map<string, SharedStream>();
   const handler = (call: BidiCall): void => {
     const metadata = metadataOf(call);
     const id = JSON.stringify(metadata);
-    const line =
-      lines.get(id) ?? new KeepAliveLine({ upstream, metadata, onIdle: () => lines.delete(id) });
-    lines.set(id, line);
+    const stream =
+      streams.get(id) ?? new SharedStream({ upstream, metadata, onIdle: () => streams.delete(id) });
+    streams.set(id, stream);
     calls.add(call, { leader: false });
-    new KeepAliveCall(call, line).serve();
+    new KeepAliveCall(call, stream).serve();
   };
   return [LeaseService.methods.LeaseKeepAlive.path, { kind: 'bidi', handler }];
 }
 
-/** The stream of one client, which gets one answer for each of its requests. */
+/** One client's stream. Each request gets exactly one response. */
 class KeepAliveCall {
   readonly #call: BidiCall;
-  readonly #line: KeepAliveLine;
+  readonly #stream: SharedStream;
   #waiting = 0;
   #isFull = false;
   #isHalfClosed = false;
 
-  constructor(call: BidiCall, line: KeepAliveLine) {
+  constructor(call: BidiCall, stream: SharedStream) {
     this.#call = call;
-    this.#line = line;
+    this.#stream = stream;
   }
 
   serve(): void {
-    this.#line.join(this);
-    this.#call.onCancel(() => this.#line.leave(this));
+    this.#stream.join(this);
+    this.#call.onCancel(() => this.#stream.leave(this));
     this.#call.onMessage((bytes) => this.#accept(bytes));
     this.#call.onDrain(() => {
       this.#isFull = false;
-      this.#pace();
+      this.#updateBackpressure();
     });
     this.#call.onHalfClose(() => {
       this.#isHalfClosed = true;
@@ -52,27 +52,27 @@ class KeepAliveCall {
     });
   }
 
-  answer(response: Uint8Array): void {
+  respond(response: Uint8Array): void {
     this.#waiting--;
     if (!this.#call.send(response)) this.#isFull = true;
-    this.#pace();
+    this.#updateBackpressure();
     this.#endWhenDone();
   }
 
   fail(failure: RpcFailure): void {
     this.#call.fail(failure);
-    this.#line.leave(this);
+    this.#stream.leave(this);
   }
 
   #accept(bytes: Uint8Array): void {
     const request = decoded(LeaseKeepAliveRequest, bytes, 'stream');
     if (request instanceof RpcError) return this.fail(request);
     this.#waiting++;
-    this.#pace();
-    this.#line.ask(request.ID, this);
+    this.#updateBackpressure();
+    this.#stream.renew(request.ID, this);
   }
 
-  #pace(): void {
+  #updateBackpressure(): void {
     if (this.#isFull || this.#waiting >= KEEP_ALIVES_WAITING_MAX) this.#call.pause();
     else this.#call.resume();
   }
@@ -80,27 +80,27 @@ class KeepAliveCall {
   #endWhenDone(): void {
     if (!this.#isHalfClosed || this.#waiting > 0) return;
     this.#call.end();
-    this.#line.leave(this);
+    this.#stream.leave(this);
   }
 }
 
-interface LinePorts {
+interface SharedStreamPorts {
   readonly upstream: Upstream;
   readonly metadata: Readonly<Record<string, string>>;
-  /** Called when no client uses the line any more. */
+  /** Called when the last client leaves the stream. */
   readonly onIdle: () => void;
 }
 
 /** The stream to the cluster that all clients of one user share. */
-class KeepAliveLine {
-  readonly #ports: LinePorts;
+class SharedStream {
+  readonly #ports: SharedStreamPorts;
   readonly #calls = new Set<KeepAliveCall>();
-  /** Calls that wait for an answer about a lease, each as often as it has asked. */
-  readonly #asked = new Map<LeaseId, KeepAliveCall[]>();
+  /** Calls waiting for a response, by lease. A call appears once per request. */
+  readonly #pending = new Map<LeaseId, KeepAliveCall[]>();
   #remote: UpstreamCall | undefined = undefined;
-  #hasAnswered = false;
+  #hasResponded = false;
 
-  constructor(ports: LinePorts) {
+  constructor(ports: SharedStreamPorts) {
     this.#ports = ports;
   }
 
@@ -114,57 +114,58 @@ class KeepAliveLine {
     this.#ports.onIdle();
   }
 
-  ask(ID: LeaseId, call: KeepAliveCall): void {
-    const others = this.#asked.get(ID);
+  renew(ID: LeaseId, call: KeepAliveCall): void {
+    const others = this.#pending.get(ID);
     if (others !== undefined) {
       others.push(call);
       return;
     }
-    this.#asked.set(ID, [call]);
+    this.#pending.set(ID, [call]);
     this.#remote ??= this.#open();
     this.#remote.send(LeaseKeepAliveRequest.encode({ ID }));
   }
 
   #open(): UpstreamCall {
     const { upstream, metadata } = this.#ports;
-    this.#hasAnswered = false;
+    this.#hasResponded = false;
     return upstream.open(
       LeaseService.methods.LeaseKeepAlive.path,
       { metadata },
       {
-        onMessage: (message) => this.#answer(copyBytes(message)),
-        onEnd: (failure) => this.#lost(failure ?? ENDED),
+        onMessage: (message) => this.#onResponse(copyBytes(message)),
+        onEnd: (failure) => this.#onStreamEnd(failure ?? ENDED),
       },
     );
   }
 
-  #answer(bytes: Uint8Array): void {
+  #onResponse(bytes: Uint8Array): void {
     const response = decoded(LeaseKeepAliveResponse, bytes, 'stream');
     if (response instanceof RpcError) {
       this.#remote?.cancel();
-      this.#lost(response);
+      this.#onStreamEnd(response);
       return;
     }
-    this.#hasAnswered = true;
-    const calls = this.#asked.get(response.ID) ?? [];
-    this.#asked.delete(response.ID);
-    for (const call of calls) call.answer(bytes);
+    this.#hasResponded = true;
+    const calls = this.#pending.get(response.ID) ?? [];
+    this.#pending.delete(response.ID);
+    for (const call of calls) call.respond(bytes);
   }
 
   /**
-   * The stream to the cluster has ended. If it had worked and the member went away, another one is
-   * asked everything that is unanswered; otherwise those who wait get the failure.
+   * If a stream that had worked ends with Unavailable, resends the pending keep-alives on a new
+   * stream. Otherwise fails the waiting calls.
    */
-  #lost(failure: RpcFailure): void {
+  #onStreamEnd(failure: RpcFailure): void {
     this.#remote = undefined;
-    if (this.#asked.size === 0) return;
-    if (this.#hasAnswered && failure.code === 'Unavailable') {
+    if (this.#pending.size === 0) return;
+    if (this.#hasResponded && failure.code === 'Unavailable') {
       this.#remote = this.#open();
-      for (const ID of this.#asked.keys()) this.#remote.send(LeaseKeepAliveRequest.encode({ ID }));
+      for (const ID of this.#pending.keys())
+        this.#remote.send(LeaseKeepAliveRequest.encode({ ID }));
       return;
     }
-    const calls = new Set([...this.#asked.values()].flat());
-    this.#asked.clear();
+    const calls = new Set([...this.#pending.values()].flat());
+    this.#pending.clear();
     for (const call of calls) call.fail(failure);
   }
 }

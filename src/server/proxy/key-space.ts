@@ -6,7 +6,7 @@ import { concatBytes } from '../../base/bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { Event, KeyValue } from '../../pb/index.ts';
 
-/** Keys as requests name them: `rangeEnd` is empty for one key, and `\0` for all from `key` on. */
+/** A request's key range: `rangeEnd` is empty for one key, and `\0` for all keys from `key`. */
 export interface ProxyKeyRange {
   key: Uint8Array;
   rangeEnd: Uint8Array;
@@ -32,7 +32,7 @@ export class KeySpace {
     return concatBytes([this.#prefix, name]);
   }
 
-  /** Puts the prefix before a key. An empty key stays empty: the cluster refuses it as such. */
+  /** Prepends the prefix. An empty key stays empty, so that the cluster still rejects it. */
   insideKey(key: Uint8Array): Uint8Array {
     return key.length === 0 ? key : this.inside(key);
   }

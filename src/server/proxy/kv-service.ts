@@ -1,7 +1,4 @@
-/**
- * The KV service of a proxy: serializable ranges are answered from a cache, and writes remove from
- * it what they change.
- */
+/** The proxy's KV service: serves serializable ranges from a cache that writes invalidate. */
 import { latin1 } from '../../base/bytes.ts';
 import { type Call, RpcError, type UnaryCall } from '../../grpc/index.ts';
 import {
@@ -14,7 +11,7 @@ import {
 import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
 import { forwardUnary } from './forwarded.ts';
 import { keysOf, type RangeCache } from './range-cache.ts';
-import { failureBy, optionsFor, type Upstream } from './upstream.ts';
+import { asRpcFailure, optionsFor, type Upstream } from './upstream.ts';
 
 export interface KvPorts {
   readonly upstream: Upstream;
@@ -22,7 +19,7 @@ export interface KvPorts {
   readonly counters: CacheCounters;
 }
 
-/** How many serializable ranges the cache had an answer for, and how many it had not. */
+/** Cache hits and misses of serializable ranges. */
 export interface CacheCounters {
   hits: number;
   misses: number;
@@ -31,17 +28,19 @@ export interface CacheCounters {
 export function kvService(ports: KvPorts): ServiceEntry[] {
   const { Range, Put, DeleteRange, Txn, Compact } = KVService.methods;
   const { cache } = ports;
-  const range = (call: UnaryCall, bytes: Uint8Array): void => answerRange(call, bytes, ports);
+  const range = (call: UnaryCall, bytes: Uint8Array): void => serveRange(call, bytes, ports);
   return [
     [Range.path, { kind: 'unary', handler: range }],
-    changing(Put, ports, ({ key }) => cache.invalidate(keysOf(key))),
-    changing(DeleteRange, ports, ({ key, rangeEnd }) => cache.invalidate(keysOf(key, rangeEnd))),
-    changing(Txn, ports, (txn) => invalidateTxn(txn, cache)),
-    changing(Compact, ports, ({ revision }) => cache.compact(revision)),
+    invalidatingMethod(Put, ports, ({ key }) => cache.invalidate(keysOf(key))),
+    invalidatingMethod(DeleteRange, ports, ({ key, rangeEnd }) =>
+      cache.invalidate(keysOf(key, rangeEnd)),
+    ),
+    invalidatingMethod(Txn, ports, (txn) => invalidateTxn(txn, cache)),
+    invalidatingMethod(Compact, ports, ({ revision }) => cache.compact(revision)),
   ];
 }
 
-function answerRange(
+function serveRange(
   call: UnaryCall,
   bytes: Uint8Array,
   { upstream, cache, counters }: KvPorts,
@@ -49,44 +48,43 @@ function answerRange(
   const request = decoded(RangeRequest, bytes, 'unary');
   if (request instanceof RpcError) return call.fail(request);
   const { key, rangeEnd, revision, serializable } = request;
-  const id = idOf(call, request);
+  const id = cacheKeyOf(call, request);
   if (serializable) {
-    const kept = cache.get(id);
-    if (kept !== undefined) {
+    const cached = cache.get(id);
+    if (cached !== undefined) {
       counters.hits++;
-      return call.reply(kept);
+      return call.reply(cached);
     }
     counters.misses++;
   }
-  const expected = cache.expect(id, keysOf(key, rangeEnd), revision);
+  const pending = cache.expect(id, keysOf(key, rangeEnd), revision);
   const options = { ...optionsFor(call), isRepeatable: true };
   upstream.call(KVService.methods.Range.path, bytes, options).then(
     (response) => {
-      cache.keep(expected, response);
+      cache.keep(pending, response);
       call.reply(response);
     },
     (error: unknown) => {
-      cache.abandon(expected);
-      call.fail(failureBy(error));
+      cache.abandon(pending);
+      call.fail(asRpcFailure(error));
     },
   );
 }
 
 /**
- * Name of an answer in the cache. Answers belong to a user. That of a linearizable range also
- * serves serializable ones, so both have one name.
+ * The cache key includes the token, so users never share responses. It ignores `serializable`, so a
+ * linearizable response also serves later serializable reads.
  */
-function idOf(call: Call, request: RangeRequest): string {
+function cacheKeyOf(call: Call, request: RangeRequest): string {
   const user = call.metadata('token') ?? call.metadata('authorization') ?? '';
   return `${user}\n${latin1(RangeRequest.encode({ ...request, serializable: true }))}`;
 }
 
 /**
- * Passes a call that may change keys on. `invalidate` runs before the caller is answered, even with
- * a failure: a client that has heard of a change, or of a comparison that failed, must not read
- * older data from the cache.
+ * Forwards a write. `invalidate` runs before the response is sent, even on failure: a client that
+ * has seen a change or a failed comparison must not then read older data from the cache.
  */
-function changing<Request, Response>(
+function invalidatingMethod<Request, Response>(
   { path, request: codec }: MethodDescriptor<Request, Response>,
   { upstream }: KvPorts,
   invalidate: (request: Request) => void,
@@ -94,7 +92,7 @@ function changing<Request, Response>(
   const handler = (call: UnaryCall, bytes: Uint8Array): void => {
     const request = decoded(codec, bytes, 'unary');
     if (request instanceof RpcError) call.fail(request);
-    else forwardUnary(call, bytes, { path, upstream, onAnswer: () => invalidate(request) });
+    else forwardUnary(call, bytes, { path, upstream, onResponse: () => invalidate(request) });
   };
   return [path, { kind: 'unary', handler }];
 }

@@ -1,7 +1,4 @@
-/**
- * Knows for each method which fields of its messages hold keys, and moves them into a namespace or
- * out of it.
- */
+/** Per-method rules that add the namespace prefix to requests and strip it from responses. */
 import { RpcError } from '../../grpc/index.ts';
 import {
   type CampaignResponse,
@@ -24,13 +21,13 @@ import {
 import { decoded } from '../api/decoded-request.ts';
 import type { KeySpace } from './key-space.ts';
 
-/** Rewrites encoded messages of one method. Throws RpcError for bytes that are none. */
+/** Rewrites the encoded messages of one method. Throws RpcError for a malformed message. */
 export interface MethodRule {
   readonly enter: (request: Uint8Array) => Uint8Array;
   readonly leave: (response: Uint8Array) => Uint8Array;
 }
 
-/** The rules by path of the method. Methods whose messages hold no keys have none. */
+/** The rules by gRPC method path. Methods whose messages contain no keys have no rule. */
 export function methodRules(space: KeySpace): ReadonlyMap<string, MethodRule> {
   return new Map([...kvRules(space), ...otherRules(space), ...lockQueueRules(space)]);
 }
@@ -46,13 +43,13 @@ function rule<Request, Response>(
   return [
     path,
     {
-      enter: (bytes) => changed(request, bytes, 'unary', enter),
-      leave: (bytes) => changed(response, bytes, 'stream', leave),
+      enter: (bytes) => rewrite(request, bytes, 'unary', enter),
+      leave: (bytes) => rewrite(response, bytes, 'stream', leave),
     },
   ];
 }
 
-function changed<T>(
+function rewrite<T>(
   codec: MessageCodec<T>,
   bytes: Uint8Array,
   from: Parameters<typeof decoded>[2],
@@ -116,7 +113,7 @@ function otherRules(space: KeySpace): Entry[] {
   ];
 }
 
-/** Rules for locks and elections, whose names are the beginnings of keys. */
+/** Rules for locks and elections, whose names are key prefixes. */
 function lockQueueRules(space: KeySpace): Entry[] {
   const { Lock, Unlock } = LockService.methods;
   const { Campaign, Proclaim, Leader, Observe, Resign } = ElectionService.methods;

@@ -1,11 +1,11 @@
 /**
- * Shows a cluster through a namespace: keys of requests get its prefix, and keys of answers lose
- * it. Users, roles, members and snapshots are still those of the whole cluster.
+ * An upstream that adds a namespace prefix to request keys and strips it from response keys. Users,
+ * roles, members and snapshots are not namespaced.
  */
 import { KeySpace } from './key-space.ts';
 import { type MethodRule, methodRules } from './namespace-rules.ts';
 import {
-  failureBy,
+  asRpcFailure,
   type Upstream,
   type UpstreamCall,
   type UpstreamEvents,
@@ -39,23 +39,26 @@ class Namespaced implements Upstream {
   open(path: string, options: UpstreamOptions, events: UpstreamEvents): UpstreamCall {
     const rule = this.#rules.get(path);
     if (rule === undefined) return this.#upstream.open(path, options, events);
-    /** Passes a message on with changed keys; ends the call when the message cannot be decoded. */
-    const pass = <T>(change: () => Uint8Array, to: (message: Uint8Array) => T): T | undefined => {
+    /** Rewrites and forwards a message. Fails the call if the message cannot be decoded. */
+    const forward = <T>(
+      change: () => Uint8Array,
+      to: (message: Uint8Array) => T,
+    ): T | undefined => {
       let message: Uint8Array;
       try {
         message = change();
       } catch (error) {
         call.cancel();
-        events.onEnd(failureBy(error));
+        events.onEnd(asRpcFailure(error));
         return undefined;
       }
       return to(message);
     };
     const call = this.#upstream.open(path, options, {
       onMessage: (message) => {
-        pass(
+        forward(
           () => rule.leave(message),
-          (left) => events.onMessage(left),
+          (response) => events.onMessage(response),
         );
       },
       onDrain: () => events.onDrain?.(),
@@ -63,9 +66,9 @@ class Namespaced implements Upstream {
     });
     return {
       send: (message) =>
-        pass(
+        forward(
           () => rule.enter(message),
-          (entered) => call.send(entered),
+          (prefixed) => call.send(prefixed),
         ) ?? true,
       halfClose: () => call.halfClose(),
       pause: () => call.pause(),

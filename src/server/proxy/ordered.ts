@@ -1,7 +1,6 @@
 /**
- * Keeps ranges from going back in time (`--experimental-serializable-ordering`): when a member
- * answers with an older revision than clients have seen, the range is read again through the
- * leader.
+ * Monotonic reads (`--experimental-serializable-ordering`): if a member responds with an older
+ * revision than clients have seen, the range is retried as a linearizable read.
  */
 
 import type { Revision } from '../../base/ids.ts';
@@ -14,7 +13,7 @@ const RANGE = KVService.methods.Range.path;
 
 export class Ordered implements Upstream {
   readonly #upstream: Upstream;
-  /** The newest revision that any client has seen in an answer to a range. */
+  /** The highest revision that any client has seen in a range response. */
   #newest: Revision = 0;
 
   constructor(upstream: Upstream) {
@@ -27,22 +26,21 @@ export class Ordered implements Upstream {
     options: Parameters<Upstream['call']>[2],
   ): Promise<Uint8Array> {
     if (path !== RANGE) return this.#upstream.call(path, request, options);
-    // The first range goes through the leader, as nobody knows what clients saw before the proxy
-    // began.
+    // The first range is linearizable: what clients saw before the proxy started is unknown.
     if (this.#newest > 0) {
-      const answer = await this.#upstream.call(path, request, options);
-      if (this.#isInOrder(answer)) return answer;
+      const response = await this.#upstream.call(path, request, options);
+      if (this.#acceptRevision(response)) return response;
     }
     const range = decoded(RangeRequest, request, 'unary');
     if (range instanceof RpcError) throw range;
     const linearizable = RangeRequest.encode({ ...range, serializable: false });
-    const answer = await this.#upstream.call(path, linearizable, options);
-    this.#isInOrder(answer);
-    return answer;
+    const response = await this.#upstream.call(path, linearizable, options);
+    this.#acceptRevision(response);
+    return response;
   }
 
-  #isInOrder(answer: Uint8Array): boolean {
-    const revision = RangeResponse.decode(answer).header?.revision ?? 0;
+  #acceptRevision(response: Uint8Array): boolean {
+    const revision = RangeResponse.decode(response).header?.revision ?? 0;
     const isInOrder = revision >= this.#newest;
     if (isInOrder) this.#newest = revision;
     return isInOrder;

@@ -1,4 +1,4 @@
-/** Follows the keys below a prefix for the proxy itself: reads them, then watches them. */
+/** Lists and then watches the keys under a prefix, for the proxy's own use. */
 import type { Revision } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
@@ -44,7 +44,7 @@ export class PrefixFollower implements Follower {
   }
 
   start(): void {
-    this.#read().catch((error: unknown) => this.#lost(error));
+    this.#read().catch((error: unknown) => this.#scheduleRetry(error));
   }
 
   stop(): void {
@@ -53,11 +53,11 @@ export class PrefixFollower implements Follower {
     this.feed?.remove(this);
   }
 
-  hasRoom(): boolean {
+  isWritable(): boolean {
     return true;
   }
 
-  hear({ events, last }: WatchUpdate): void {
+  onUpdate({ events, last }: WatchUpdate): void {
     for (const event of events) {
       const { type, kv = new Uint8Array(0) } = Event.decode(event);
       if (type === EventType.DELETE) this.#listener.onDelete(KeyValue.decode(kv).key);
@@ -67,11 +67,11 @@ export class PrefixFollower implements Follower {
   }
 
   cancelled(): void {
-    this.#lost('watch closed');
+    this.#scheduleRetry('watch closed');
   }
 
-  refused(reason: string): void {
-    this.#lost(reason);
+  onDenied(reason: string): void {
+    this.#scheduleRetry(reason);
   }
 
   leaderLost(): void {}
@@ -87,7 +87,7 @@ export class PrefixFollower implements Follower {
     watches.follow(WatchCreateRequest.create(this.#range), this);
   }
 
-  #lost(error: unknown): void {
+  #scheduleRetry(error: unknown): void {
     if (this.#isStopped) return;
     this.#ports.logger.warn('failed to establish endpoint watch', { error });
     this.#retry = this.#ports.scheduler.after(RETRY_MS, () => this.start());

@@ -29,7 +29,7 @@ export interface ClusterConfig {
   readonly endpoints: readonly string[];
   /** The domain whose SRV records name the endpoints; `endpoints` are used when it has none. */
   readonly discovery: ClientDiscovery | undefined;
-  /** How often members are asked for the current endpoints; 0: never. */
+  /** Interval at which endpoints are synced from the member list; 0 disables. */
   readonly syncIntervalMs: number;
   readonly tls: DialTlsConfig | undefined;
   readonly keepAlive: KeepAliveRules | undefined;

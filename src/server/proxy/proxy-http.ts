@@ -1,10 +1,10 @@
 /** Serves HTTP on the ports of a proxy: health and metrics of the cluster and of the proxy. */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { allowMethod, sendText } from '../http/answers.ts';
-import { answerMetrics, type MetricsSource } from '../http/metrics.ts';
+import { type MetricsSource, serveMetrics } from '../http/metrics.ts';
 import { requestUrl } from '../http/routes.ts';
 
-/** Resolves to what is wrong, or to undefined. */
+/** Resolves to the failure reason, or to undefined if healthy. */
 export type ProxyHealthCheck = () => Promise<string | undefined>;
 
 export interface ProxyHttpPorts {
@@ -15,23 +15,23 @@ export interface ProxyHttpPorts {
   readonly proxyMetrics: MetricsSource;
 }
 
-type Answerer = (request: IncomingMessage, response: ServerResponse) => void;
+type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 export function proxyHttpHandler(ports: ProxyHttpPorts): RequestListener {
-  const routes: ReadonlyMap<string, Answerer> = new Map([
-    ['/health', healthAnswerer(ports.clusterHealth)],
-    ['/proxy/health', healthAnswerer(ports.proxyHealth)],
-    ['/metrics', (request, response) => answerMetrics(request, response, ports.clusterMetrics)],
-    ['/proxy/metrics', (request, response) => answerMetrics(request, response, ports.proxyMetrics)],
+  const routes: ReadonlyMap<string, Handler> = new Map([
+    ['/health', healthHandler(ports.clusterHealth)],
+    ['/proxy/health', healthHandler(ports.proxyHealth)],
+    ['/metrics', (request, response) => serveMetrics(request, response, ports.clusterMetrics)],
+    ['/proxy/metrics', (request, response) => serveMetrics(request, response, ports.proxyMetrics)],
   ]);
   return (request, response) => {
-    const answer = routes.get(requestUrl(request)?.pathname ?? '');
-    if (answer === undefined) sendText(response, 404, '404 page not found\n');
-    else answer(request, response);
+    const handler = routes.get(requestUrl(request)?.pathname ?? '');
+    if (handler === undefined) sendText(response, 404, '404 page not found\n');
+    else handler(request, response);
   };
 }
 
-function healthAnswerer(check: ProxyHealthCheck): Answerer {
+function healthHandler(check: ProxyHealthCheck): Handler {
   return (request, response) => {
     if (!allowMethod(request, response, 'GET')) return;
     void check().then((reason) => {

@@ -4,7 +4,7 @@
  */
 import { utf8Bytes } from '../../base/utf8.ts';
 
-/** A proxy as others know it. */
+/** The registration that a proxy publishes. */
 export interface ProxyRecord {
   /** Where clients reach the proxy. */
   readonly address: string;
@@ -29,7 +29,7 @@ export function readProxyValue(value: Uint8Array): ProxyRecord | undefined {
   return typeof address === 'string' && typeof name === 'string' ? { address, name } : undefined;
 }
 
-/** The fields of a JSON object; none of anything else. */
+/** Parses a JSON object. Returns `{}` for any other input. */
 function fieldsOf(text: unknown): Readonly<Record<string, unknown>> {
   if (typeof text !== 'string') return {};
   try {

@@ -1,7 +1,7 @@
 /**
- * Registers a proxy, so that other proxies and clients find it, and knows all that have: by a key
- * under a common prefix, with a lease that the proxy keeps alive. Key and value are those of etcd's
- * client library (`naming/endpoints`).
+ * Registers this proxy for discovery by clients and other proxies, and tracks all registered
+ * proxies. Each has a key under a common prefix, attached to a lease that it keeps alive. The
+ * format is that of etcd's client library (`naming/endpoints`).
  */
 import { latin1 } from '../../base/bytes.ts';
 import { KVService } from '../../pb/index.ts';

@@ -1,4 +1,4 @@
-/** The grpc-proxy as a process runs it: its ports, its way to the cluster, health and metrics. */
+/** Runs the gRPC proxy in a process: listeners, cluster connection, health and metrics. */
 import type { RequestListener } from 'node:http';
 import { hostname } from 'node:os';
 import { InvariantError } from '../../base/assert.ts';
@@ -22,10 +22,10 @@ import { proxyHttpHandler } from './proxy-http.ts';
 import { proxySeries } from './proxy-series.ts';
 
 const TIME = { clock: realClock, scheduler: realScheduler };
-/** How long running calls may go on when the proxy stops. */
+/** Time that in-flight calls get to complete during shutdown. */
 const SHUTDOWN_GRACE_MS = 2000;
 
-/** The two sides of a proxy: where clients connect, and its way to the cluster. */
+/** The proxy's client listeners and its connection to the cluster. */
 interface ProxyConnections {
   readonly ports: ListeningPorts;
   readonly port: ListeningPort;
@@ -33,14 +33,14 @@ interface ProxyConnections {
 }
 
 export class ProxyServer {
-  /** Rejects when the proxy cannot go on; the process has to end then. */
+  /** Rejects on a fatal error, after which the process must exit. */
   readonly failed: Promise<never>;
   readonly #ports: ListeningPorts;
   readonly #cluster: ClusterLink;
   readonly #proxy: Proxy;
   readonly #grpc: GrpcServer;
 
-  /** Resolves when it serves clients, whether or not the cluster answers yet. */
+  /** Resolves once clients are served, even if the cluster is not reachable yet. */
   static async start(config: ProxyConfig, logger: NamedLogger): Promise<ProxyServer> {
     const { points, tls } = config;
     const ports = new ListeningPorts(config, logger);
@@ -82,7 +82,7 @@ export class ProxyServer {
     this.#proxy.start();
   }
 
-  /** Ends endless calls (watches), lets others end, and takes the proxy out of the list of proxies. */
+  /** Closes long-lived streams such as watches, deregisters the proxy, and drains other calls. */
   async stop(): Promise<void> {
     this.#ports.stopAccepting();
     await this.#proxy.stop();

@@ -1,7 +1,4 @@
-/**
- * One running proxy without ports and sockets: the services it has, and the tasks it runs by
- * itself.
- */
+/** The gRPC proxy's services and background tasks, without listeners or sockets. */
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
@@ -25,7 +22,7 @@ import { watchService } from './watch-service.ts';
 export interface ProxyOptions {
   /** Prefix that all keys of clients have in the cluster; may be empty. */
   readonly namespace: string;
-  /** No range is answered with an older revision than clients have seen. */
+  /** Whether ranges never return an older revision than clients have already seen. */
   readonly isOrdered: boolean;
   /** The prefix of the claims on leased keys; when it is empty, no key is leased. */
   readonly leasingPrefix: string;
@@ -36,7 +33,7 @@ export interface ProxyOptions {
   readonly address: string;
   /** Name of the machine that the proxy runs on. */
   readonly hostName: string;
-  /** The prefix under which proxies register, and the TTL of their leases; undefined: none do. */
+  /** The key prefix and lease TTL for proxy registration; undefined disables it. */
   readonly resolver: { readonly prefix: string; readonly ttlS: number } | undefined;
 }
 
@@ -52,7 +49,7 @@ export class Proxy {
   readonly cache: RangeCache;
   readonly watches: SharedWatches;
   readonly cacheCounters: CacheCounters = { hits: 0, misses: 0 };
-  /** Watches and keep-alives, which end when the proxy stops. */
+  /** Watch and keep-alive streams, which are closed when the proxy stops. */
   readonly #calls = new OpenCalls();
   readonly #registration: ProxyRegistration | undefined;
   readonly #leased: Leased | undefined;
@@ -65,15 +62,15 @@ export class Proxy {
     this.watches = new SharedWatches({
       upstream: direct,
       scheduler: ports.scheduler,
-      onEvent: (event) => this.#changed(event),
+      onEvent: (event) => this.#invalidateForEvent(event),
     });
     const { cache, cacheCounters: counters, watches } = this;
-    const own = { ...ports, upstream: direct, watches };
-    if (leasingPrefix !== '') this.#leased = new Leased(leasingPrefix, own);
+    const directPorts = { ...ports, upstream: direct, watches };
+    if (leasingPrefix !== '') this.#leased = new Leased(leasingPrefix, directPorts);
     const upstream = this.#leased ?? direct;
     if (resolver !== undefined && address !== '') {
       const registered = { ...resolver, address, name: hostName };
-      this.#registration = new ProxyRegistration(registered, own);
+      this.#registration = new ProxyRegistration(registered, directPorts);
     }
     const self = [{ address, name: hostName }];
     const proxies = (): typeof self => {
@@ -82,7 +79,7 @@ export class Proxy {
     };
     this.table = new Map([
       ...forwardedTable(upstream),
-      // The cache may hold older answers than clients have seen, so ordered proxies have none.
+      // Cached responses may be older than what clients have seen, so ordering disables the cache.
       ...(isOrdered ? [] : kvService({ upstream, cache, counters })),
       watchService({ upstream: direct, watches, calls: this.#calls }),
       keepAliveService(upstream, this.#calls),
@@ -100,19 +97,16 @@ export class Proxy {
     await Promise.all([this.#registration?.stop(), this.#leased?.owned.stop()]);
   }
 
-  /**
-   * Removes from the cache what a watch event changes: a client that has seen the event must not
-   * read older data.
-   */
-  #changed(event: Uint8Array): void {
+  /** A client that has seen a watch event must not then read older data from the cache. */
+  #invalidateForEvent(event: Uint8Array): void {
     const { kv } = Event.decode(event);
     if (kv !== undefined) this.cache.invalidate(keysOf(KeyValue.decode(kv).key));
   }
 }
 
 /**
- * Serves Cluster.MemberList: the proxies stand in for the members, so that clients that look for
- * others stay with the proxies. `proxies` returns at least one.
+ * Serves Cluster.MemberList with the proxies in place of the members, so that clients that
+ * auto-sync their endpoints keep using proxies. `proxies` returns at least one.
  */
 function memberListService(proxies: () => readonly ProxyRecord[]): ServiceEntry {
   return [

@@ -1,18 +1,17 @@
 /**
- * Keeps the last used answers to ranges for serializable reads, until something is written to their
- * keys. Writes that do not pass through this proxy are not seen, so answers are used for a short
- * time only.
+ * An LRU cache of range responses for serializable reads, invalidated by writes. It cannot see
+ * writes that bypass this proxy, so entries also expire after a short time.
  */
 import { latin1 } from '../../base/bytes.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 
-/** Most answers that are kept, as in etcd's proxy; the ones used longest ago are dropped. */
+/** Maximum number of entries, as in etcd's proxy. The least recently used are evicted. */
 export const CACHED_RANGES_MAX = 2048;
-/** Most bytes of all answers together; the ones used longest ago are dropped. */
+/** Maximum total size of the cached responses. The least recently used are evicted. */
 export const CACHED_BYTES_MAX = 64 * 1024 * 1024;
-/** A larger answer is not kept: it would drive out many others. */
-const ANSWER_BYTES_MAX = CACHED_BYTES_MAX / 64;
-/** An answer that is as old as this is not given any more. */
+/** A larger response is not cached, because it would evict many others. */
+const RESPONSE_BYTES_MAX = CACHED_BYTES_MAX / 64;
+/** The age at which an entry expires. */
 export const CACHED_MS_MAX = 10_000;
 
 /** Keys as latin1 text. `end` is as in requests: `''` for one key, `\0` for all from `key` on. */
@@ -25,39 +24,39 @@ export function keysOf(key: Uint8Array, rangeEnd?: Uint8Array): CachedKeys {
   return { key: latin1(key), end: rangeEnd === undefined ? '' : latin1(rangeEnd) };
 }
 
-/** How many answers a cache keeps, and for how long. */
+/** A cache's maximum entry count and entry age. */
 export interface CacheBounds {
   readonly rangesMax: number;
   readonly msMax: number;
 }
 
-/** An answer that is kept, or still awaited. */
+/** A cache entry, whose response may still be pending. */
 export class CachedRange {
   readonly id: string;
   readonly keys: CachedKeys;
-  /** The past revision that was asked for, whose answer no write changes; 0: the current one. */
+  /** The requested revision; 0 for the current one. Writes do not invalidate historical reads. */
   readonly revision: number;
-  readonly askedMs: number;
+  readonly requestedMs: number;
   response: Uint8Array | undefined = undefined;
-  /** Something has been written to its keys, so the answer must not be kept. */
+  /** The entry was invalidated, so a pending response must not be cached. */
   isStale = false;
 
-  constructor(id: string, keys: CachedKeys, revision: number, askedMs: number) {
+  constructor(id: string, keys: CachedKeys, revision: number, requestedMs: number) {
     this.id = id;
     this.keys = keys;
     this.revision = revision;
-    this.askedMs = askedMs;
+    this.requestedMs = requestedMs;
   }
 }
 
 export class RangeCache {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  /** The kept answers by the name of their request; those used last are at the end. */
-  readonly #kept = new Map<string, CachedRange>();
-  /** Kept and awaited answers that writes can change: those about a single key by that key. */
-  readonly #ofKey = new Map<string, Set<CachedRange>>();
-  /** Kept and awaited answers that writes can change and that are about more than one key. */
-  readonly #ofMany = new Set<CachedRange>();
+  /** Completed entries by request ID, least recently used first. */
+  readonly #entries = new Map<string, CachedRange>();
+  /** Invalidation index of single-key entries at the current revision, including pending ones. */
+  readonly #byKey = new Map<string, Set<CachedRange>>();
+  /** Multi-key entries at the current revision, including pending ones. Every write scans them. */
+  readonly #multiKey = new Set<CachedRange>();
   readonly #bounds: CacheBounds;
   #bytes = 0;
 
@@ -70,46 +69,46 @@ export class RangeCache {
   }
 
   get size(): number {
-    return this.#kept.size;
+    return this.#entries.size;
   }
 
-  /** The kept answer to the request with this name; undefined when there is none. */
+  /** The cached response for `id`; undefined if it is missing or has expired. */
   get(id: string): Uint8Array | undefined {
-    const range = this.#kept.get(id);
+    const range = this.#entries.get(id);
     if (range === undefined) return undefined;
-    this.#kept.delete(id);
-    if (this.#clock.monotonicMs() - range.askedMs >= this.#bounds.msMax) {
+    this.#entries.delete(id);
+    if (this.#clock.monotonicMs() - range.requestedMs >= this.#bounds.msMax) {
       this.#forget(range);
       return undefined;
     }
-    this.#kept.set(id, range);
+    this.#entries.set(id, range);
     return range.response;
   }
 
-  /** Announces an answer that is awaited. It must end in {@link keep} or {@link abandon}. */
+  /** Registers an in-flight range. The caller must follow with {@link keep} or {@link abandon}. */
   expect(id: string, keys: CachedKeys, revision: number): CachedRange {
     const range = new CachedRange(id, keys, revision, this.#clock.monotonicMs());
     if (revision !== 0) return range;
     if (keys.end !== '') {
-      this.#ofMany.add(range);
+      this.#multiKey.add(range);
     } else {
-      const others = this.#ofKey.get(keys.key);
-      if (others === undefined) this.#ofKey.set(keys.key, new Set([range]));
+      const others = this.#byKey.get(keys.key);
+      if (others === undefined) this.#byKey.set(keys.key, new Set([range]));
       else others.add(range);
     }
     return range;
   }
 
-  /** Keeps an answer, whose bytes must not change any more. */
+  /** Caches a response without copying it, unless it is stale or too large. */
   keep(range: CachedRange, response: Uint8Array): void {
-    if (range.isStale || response.length > ANSWER_BYTES_MAX) return this.#forget(range);
-    const former = this.#kept.get(range.id);
-    if (former !== undefined) this.#remove(former);
+    if (range.isStale || response.length > RESPONSE_BYTES_MAX) return this.#forget(range);
+    const previous = this.#entries.get(range.id);
+    if (previous !== undefined) this.#remove(previous);
     range.response = response;
-    this.#kept.set(range.id, range);
+    this.#entries.set(range.id, range);
     this.#bytes += response.length;
-    for (const oldest of this.#kept.values()) {
-      if (this.#kept.size <= this.#bounds.rangesMax && this.#bytes <= CACHED_BYTES_MAX) break;
+    for (const oldest of this.#entries.values()) {
+      if (this.#entries.size <= this.#bounds.rangesMax && this.#bytes <= CACHED_BYTES_MAX) break;
       this.#remove(oldest);
     }
   }
@@ -118,39 +117,39 @@ export class RangeCache {
     this.#forget(range);
   }
 
-  /** Drops answers about `key`, or about keys from there to `end`: something was written there. */
+  /** Drops the entries that overlap the written keys. */
   invalidate({ key, end }: CachedKeys): void {
     if (end === '') {
-      for (const range of this.#ofKey.get(key) ?? []) this.#remove(range);
+      for (const range of this.#byKey.get(key) ?? []) this.#remove(range);
     } else {
-      for (const [each, ranges] of this.#ofKey) {
+      for (const [each, ranges] of this.#byKey) {
         if (!overlap({ key, end }, { key: each, end: '' })) continue;
         for (const range of ranges) this.#remove(range);
       }
     }
-    for (const range of this.#ofMany) if (overlap({ key, end }, range.keys)) this.#remove(range);
+    for (const range of this.#multiKey) if (overlap({ key, end }, range.keys)) this.#remove(range);
   }
 
-  /** Drops answers from before `revision`: the cluster has compacted them and would refuse them. */
+  /** Drops entries for revisions before `revision`, which the cluster now rejects as compacted. */
   compact(revision: number): void {
-    for (const range of this.#kept.values()) {
+    for (const range of this.#entries.values()) {
       if (range.revision !== 0 && range.revision < revision) this.#remove(range);
     }
   }
 
   #remove(range: CachedRange): void {
-    if (this.#kept.get(range.id) === range) this.#kept.delete(range.id);
+    if (this.#entries.get(range.id) === range) this.#entries.delete(range.id);
     this.#forget(range);
   }
 
-  /** Marks a range as stale, and removes it from everything but `#kept`. */
+  /** Marks a range as stale, and removes it from everything but `#entries`. */
   #forget(range: CachedRange): void {
     this.#bytes -= range.response?.length ?? 0;
     range.response = undefined;
     range.isStale = true;
-    this.#ofMany.delete(range);
-    const ofKey = this.#ofKey.get(range.keys.key);
-    if (ofKey?.delete(range) === true && ofKey.size === 0) this.#ofKey.delete(range.keys.key);
+    this.#multiKey.delete(range);
+    const ofKey = this.#byKey.get(range.keys.key);
+    if (ofKey?.delete(range) === true && ofKey.size === 0) this.#byKey.delete(range.keys.key);
   }
 }
 

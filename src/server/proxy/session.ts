@@ -1,4 +1,4 @@
-/** A lease of the proxy itself: granted, kept alive, and granted again whenever it has expired. */
+/** The proxy's own lease: granted, kept alive, and replaced whenever it expires. */
 import type { LeaseId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -13,7 +13,7 @@ export interface SessionPorts {
   readonly logger: Logger;
 }
 
-/** Wait after an attempt that has failed. */
+/** Delay before retrying a failed grant or renewal. */
 const RETRY_MS = 1000;
 
 const { LeaseGrant, LeaseKeepAlive, LeaseRevoke } = LeaseService.methods;
@@ -29,7 +29,7 @@ export class ProxySession {
   #timer: Timer | undefined = undefined;
   #isStopped = false;
 
-  /** `prepare` runs for each new lease before anybody gets it. If it fails, another is granted. */
+  /** `prepare` runs before a new lease is exposed. If it fails, another lease is granted. */
   constructor(
     ttlS: number,
     ports: SessionPorts,
@@ -40,16 +40,16 @@ export class ProxySession {
     this.#prepare = prepare;
   }
 
-  /** The lease, while it is sure not to have expired. */
+  /** The lease; undefined if it may have expired. */
   get lease(): LeaseId | undefined {
     return this.#ports.clock.monotonicMs() < this.#aliveUntilMs ? this.#lease : undefined;
   }
 
   start(): void {
-    this.#grant().catch((error: unknown) => this.#lost('failed to create a session', error));
+    this.#grant().catch((error: unknown) => this.#restart('failed to create a session', error));
   }
 
-  /** Revokes the lease, so that its keys go at once. */
+  /** Revokes the lease, so that its keys are deleted immediately. */
   async stop(): Promise<void> {
     const ID = this.#lease;
     this.#isStopped = true;
@@ -64,44 +64,44 @@ export class ProxySession {
   }
 
   async #grant(): Promise<void> {
-    const askedMs = this.#ports.clock.monotonicMs();
+    const sentMs = this.#ports.clock.monotonicMs();
     const { ID } = await ask(this.#ports.upstream, LeaseGrant, { TTL: this.#ttlMs / 1000 });
     await this.#prepare(ID);
     if (this.#isStopped) return;
     this.#lease = ID;
-    this.#renewed(ID, askedMs);
+    this.#onRenewed(ID, sentMs);
   }
 
-  #renewed(ID: LeaseId, askedMs: number): void {
-    this.#aliveUntilMs = askedMs + this.#ttlMs;
-    this.#later(this.#ttlMs / 3, () => this.#renew(ID));
+  #onRenewed(ID: LeaseId, sentMs: number): void {
+    this.#aliveUntilMs = sentMs + this.#ttlMs;
+    this.#schedule(this.#ttlMs / 3, () => this.#renew(ID));
   }
 
   #renew(ID: LeaseId): void {
-    const askedMs = this.#ports.clock.monotonicMs();
+    const sentMs = this.#ports.clock.monotonicMs();
     this.#renewal = this.#ports.upstream.open(
       LeaseKeepAlive.path,
       { timeoutMs: Math.ceil(this.#ttlMs / 3) },
       {
         onMessage: (message) => {
           this.#renewal?.cancel();
-          if (LeaseKeepAliveResponse.decode(message).TTL > 0) this.#renewed(ID, askedMs);
-          else this.#lost('session expired; possible network partition or server restart');
+          if (LeaseKeepAliveResponse.decode(message).TTL > 0) this.#onRenewed(ID, sentMs);
+          else this.#restart('session expired; possible network partition or server restart');
         },
-        onEnd: () => this.#later(RETRY_MS, () => this.#renew(ID)),
+        onEnd: () => this.#schedule(RETRY_MS, () => this.#renew(ID)),
       },
     );
     this.#renewal.send(LeaseKeepAliveRequest.encode({ ID }));
   }
 
-  #lost(message: string, error?: unknown): void {
+  #restart(message: string, error?: unknown): void {
     if (this.#isStopped) return;
     this.#lease = undefined;
     this.#ports.logger.warn(message, { error });
-    this.#later(RETRY_MS, () => this.start());
+    this.#schedule(RETRY_MS, () => this.start());
   }
 
-  #later(delayMs: number, task: () => void): void {
+  #schedule(delayMs: number, task: () => void): void {
     this.#timer = this.#ports.scheduler.after(delayMs, task);
   }
 }

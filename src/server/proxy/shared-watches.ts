@@ -1,12 +1,12 @@
-/** Brings equal watches of clients together, so that the cluster has one watcher for them. */
+/** Coalesces identical client watches into one upstream watcher. */
 import { latin1 } from '../../base/bytes.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { WatchCreateRequest } from '../../pb/index.ts';
 import type { Upstream } from './upstream.ts';
 import { type FeedPorts, type Follower, WatchFeed } from './watch-feed.ts';
 
-/** How often feeds that lag behind the first one ask for their progress, so as to join it. */
-const JOIN_MS = 250;
+/** How often lagging feeds request progress, so that they can merge into the main feed. */
+const MERGE_INTERVAL_MS = 250;
 
 export interface SharedWatchesPorts {
   readonly upstream: Upstream;
@@ -18,33 +18,33 @@ export interface SharedWatchesPorts {
 export class SharedWatches {
   readonly #ports: SharedWatchesPorts;
   readonly #groups = new Map<string, WatchGroup>();
-  /** Number of events that clients got without one of their own from the cluster. */
+  /** The number of upstream events saved by coalescing. */
   sharedEvents = 0;
 
   constructor(ports: SharedWatchesPorts) {
     this.#ports = ports;
   }
 
-  /** Number of clients' watchers without one of their own in the cluster. */
+  /** The number of upstream watchers saved by coalescing. */
   get sharedWatchers(): number {
     const feeds = [...this.#groups.values()].flatMap((group) => group.feeds);
     return feeds.reduce((sum, { followers }) => sum + followers.size - 1, 0);
   }
 
   /**
-   * Sends `follower` the changes that `asks` names, from the revision `follower.next` on.
-   * `asks.startRevision` is ignored.
+   * Subscribes `follower` to the events that match `request`, starting at revision `follower.next`.
+   * `request.startRevision` is ignored.
    */
-  follow(asks: WatchCreateRequest, follower: Follower): void {
-    const same = { ...asks, startRevision: 0, watchId: 0n, progressNotify: false };
-    const id = latin1(WatchCreateRequest.encode(same));
+  follow(request: WatchCreateRequest, follower: Follower): void {
+    const normalized = { ...request, startRevision: 0, watchId: 0n, progressNotify: false };
+    const id = latin1(WatchCreateRequest.encode(normalized));
     let group = this.#groups.get(id);
     if (group === undefined) {
       const { upstream, scheduler, onEvent } = this.#ports;
-      group = new WatchGroup(same, {
+      group = new WatchGroup(normalized, {
         upstream,
         scheduler,
-        onNews: ({ events }, { followers }) => {
+        onUpdate: ({ events }, { followers }) => {
           this.sharedEvents += events.length * (followers.size - 1);
           for (const event of events) onEvent(event);
         },
@@ -52,57 +52,57 @@ export class SharedWatches {
       });
       this.#groups.set(id, group);
     }
-    group.take(follower);
+    group.attach(follower);
   }
 }
 
-interface GroupPorts extends Pick<FeedPorts, 'upstream' | 'onNews'> {
+interface GroupPorts extends Pick<FeedPorts, 'upstream' | 'onUpdate'> {
   readonly scheduler: SharedWatchesPorts['scheduler'];
   readonly onEmpty: () => void;
 }
 
 /**
- * The feeds of equal watches. Followers that are behind have feeds of their own, which join the
- * first one when they have caught up.
+ * The feeds of identical watches. `feeds[0]` is the main feed. Lagging watchers get separate feeds,
+ * which merge into it once they have caught up.
  */
 class WatchGroup {
   readonly feeds: WatchFeed[] = [];
-  readonly #asks: WatchCreateRequest;
+  readonly #request: WatchCreateRequest;
   readonly #ports: GroupPorts;
   readonly #feedPorts: FeedPorts;
-  #joining: Timer | undefined = undefined;
+  #mergeTimer: Timer | undefined = undefined;
 
-  constructor(asks: WatchCreateRequest, ports: GroupPorts) {
-    this.#asks = asks;
+  constructor(request: WatchCreateRequest, ports: GroupPorts) {
+    this.#request = request;
     this.#ports = ports;
     this.#feedPorts = {
       ...ports,
-      onQuiet: (feed) => this.#join(feed),
-      onLeftBehind: (follower) => this.take(follower),
+      onDrained: (feed) => this.#tryMerge(feed),
+      onEvicted: (follower) => this.attach(follower),
       onEmpty: (feed) => this.#remove(feed),
     };
   }
 
-  take(follower: Follower): void {
-    const feed = this.feeds.find((each) => each.reaches(follower.next));
+  attach(follower: Follower): void {
+    const feed = this.feeds.find((each) => each.canServeFrom(follower.next));
     if (feed !== undefined) {
       feed.add(follower);
       return;
     }
-    this.feeds.push(new WatchFeed(this.#asks, follower, this.#feedPorts));
+    this.feeds.push(new WatchFeed(this.#request, follower, this.#feedPorts));
     if (this.feeds.length === 1) return;
-    this.#joining ??= this.#ports.scheduler.every(JOIN_MS, () => {
-      for (const behind of this.feeds.slice(1)) behind.askProgress();
+    this.#mergeTimer ??= this.#ports.scheduler.every(MERGE_INTERVAL_MS, () => {
+      for (const behind of this.feeds.slice(1)) behind.requestProgress();
     });
   }
 
   /**
-   * Called when all followers of `feed` have heard everything. If the first feed is no further,
-   * they move to it.
+   * Called when `feed` has delivered all its updates. Moves its watchers to the main feed, unless
+   * the main feed is ahead.
    */
-  #join(feed: WatchFeed): void {
+  #tryMerge(feed: WatchFeed): void {
     const [first] = this.feeds;
-    if (first === undefined || first === feed || !first.reaches(feed.next)) return;
+    if (first === undefined || first === feed || !first.canServeFrom(feed.next)) return;
     for (const follower of feed.followers) {
       feed.remove(follower);
       first.add(follower);
@@ -112,8 +112,8 @@ class WatchGroup {
   #remove(feed: WatchFeed): void {
     this.feeds.splice(this.feeds.indexOf(feed), 1);
     if (this.feeds.length > 1) return;
-    this.#joining?.cancel();
-    this.#joining = undefined;
+    this.#mergeTimer?.cancel();
+    this.#mergeTimer = undefined;
     if (this.feeds.length === 0) this.#ports.onEmpty();
   }
 }

@@ -1,9 +1,9 @@
 /**
- * One watcher in the cluster that many watchers of clients follow.
+ * A feed is one upstream watcher shared by many client watchers, its followers.
  *
- * News is kept until every follower has it, up to a bound. At the bound the stream from the member
- * is paused while all followers are slow. As soon as one has heard everything, the slow ones that
- * hold the log up are dismissed, and go on with a feed of their own.
+ * Updates are buffered until every follower has received them. When the buffer is full and all
+ * followers are slow, the upstream stream is paused. As soon as one has caught up, the slowest are
+ * evicted and continue on a separate feed.
  */
 import { defined } from '../../base/assert.ts';
 import { copyBytes } from '../../base/bytes.ts';
@@ -22,20 +22,17 @@ import { failureOf } from '../api/rpc-errors.ts';
 import type { Upstream, UpstreamCall } from './upstream.ts';
 import { WatchUpdate, wholeRevisions } from './watch-update.ts';
 
-/**
- * Bytes of events that may wait for followers. News that exceeds it is kept, but then the stream
- * from the member is paused.
- */
+/** High-water mark of a feed's buffer. An update that crosses it is kept, and pauses the stream. */
 export const FEED_BYTES_MAX = 256 * 1024;
 /** Wait between two attempts to open the watcher. */
 const RETRY_MS = 250;
 /** How long the watcher stays open while its stream is paused. */
 const PAUSE_MS_MAX = 1000;
-/** Requests for progress that follow one another sooner than this are sent once. */
+/** Minimum interval between progress requests. More frequent ones are dropped. */
 const PROGRESS_MS = 100;
 
 const NO_LEADER = failureOf('SERVER_NO_LEADER').message;
-const REFUSALS: ReadonlySet<RpcFailure['code']> = new Set([
+const DENIAL_CODES: ReadonlySet<RpcFailure['code']> = new Set([
   'Unauthenticated',
   'PermissionDenied',
   'InvalidArgument',
@@ -43,72 +40,72 @@ const REFUSALS: ReadonlySet<RpcFailure['code']> = new Set([
 
 /** A watcher of a client, or of the proxy itself. */
 export interface Follower {
-  /** The feed that it follows; set by the feed. */
+  /** The feed that serves this watcher. Set by the feed. */
   feed: WatchFeed | undefined;
-  /** Number of the next news of that feed that it gets; set by the feed. */
+  /** Sequence number of the next update to deliver. Set by the feed. */
   at: number;
-  /** The first revision that it has not heard of. It does not get older events. */
+  /** The next revision that this watcher needs. Older events are skipped. */
   next: Revision;
-  /** Headers of its call, with the user's token; the feed's watcher is opened with them. */
+  /** The call's metadata, including the auth token, for opening the upstream watcher. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** When it returns false, the follower calls {@link WatchFeed.serve} once it has room. */
-  hasRoom(): boolean;
-  /** Takes news, and moves `next` behind it. */
-  hear(news: WatchUpdate): void;
-  /** The cluster has ended the watch, for example since its revision is compacted. */
+  /** False on backpressure. The follower then calls {@link WatchFeed.serve} once it has drained. */
+  isWritable(): boolean;
+  /** Receives an update, and advances `next` past it. */
+  onUpdate(update: WatchUpdate): void;
+  /** The cluster cancelled the watch, for example because its revision was compacted. */
   cancelled(by: WatchResponse): void;
-  /** The cluster refuses the watch to this user now, for the given reason. */
-  refused(reason: string): void;
-  /** The member has lost its leader; there will be no news until there is one again. */
+  /** The cluster denied the watch to this follower's user. */
+  onDenied(reason: string): void;
+  /** The member has lost its leader. No updates arrive until one is elected. */
   leaderLost(failure: RpcFailure): void;
 }
 
 export interface FeedPorts {
   readonly upstream: Upstream;
   readonly scheduler: Pick<Scheduler, 'after'>;
-  /** Called with news before the followers get it. */
-  readonly onNews: (news: WatchUpdate, feed: WatchFeed) => void;
-  /** Called when all followers have heard everything. */
-  readonly onQuiet: (feed: WatchFeed) => void;
-  /** Called when a follower was too slow and has been dismissed. */
-  readonly onLeftBehind: (follower: Follower) => void;
+  /** Called with each update before it is delivered. */
+  readonly onUpdate: (update: WatchUpdate, feed: WatchFeed) => void;
+  /** Called when all buffered updates have been delivered to all followers. */
+  readonly onDrained: (feed: WatchFeed) => void;
+  /** Called when a follower was evicted for being too slow. */
+  readonly onEvicted: (follower: Follower) => void;
   /** Called when the last follower has left, and the feed is closed. */
   readonly onEmpty: (feed: WatchFeed) => void;
 }
 
 interface Entry {
-  readonly news: WatchUpdate;
-  /** Number of followers that have not heard it yet. */
+  readonly update: WatchUpdate;
+  /** The number of followers that have not received the update yet. */
   waiting: number;
 }
 
 export class WatchFeed {
   readonly followers: Set<Follower> = new Set();
-  readonly #asks: WatchCreateRequest;
+  readonly #request: WatchCreateRequest;
   readonly #ports: FeedPorts;
-  /** The first revision that no news has covered yet. */
+  /** The revision after the last received update. */
   #next: Revision;
-  /** News that a follower still waits for. Its numbers are [#end - #log.length, #end). */
-  readonly #log: Entry[] = [];
+  /** Updates not yet delivered to every follower. Their sequence numbers are `[#start, #end)`. */
+  readonly #buffer: Entry[] = [];
   #end = 0;
   #bytes = 0;
   #call: UpstreamCall | undefined = undefined;
-  /** The follower whose user the watcher was opened for. */
+  /** The follower whose credentials opened the upstream watcher. */
   #opener: Follower | undefined = undefined;
   #isPaused = false;
   /** Closes the watcher when the stream has been paused for too long. */
-  #patience: Timer | undefined = undefined;
-  /** The beginning of a revision whose other events are yet to come. */
+  #pauseTimer: Timer | undefined = undefined;
+  /** The fragments received so far of an incomplete revision. */
   #fragments: readonly WatchResponse[] = [];
   #retry: Timer | undefined = undefined;
   #progress: Timer | undefined = undefined;
 
-  /** Watches what `asks` names, from the revision that `first` needs next. */
-  constructor(asks: WatchCreateRequest, first: Follower, ports: FeedPorts) {
-    this.#asks = asks;
+  /** Opens an upstream watcher for `request`, starting at revision `first.next`. */
+  constructor(request: WatchCreateRequest, first: Follower, ports: FeedPorts) {
+    this.#request = request;
     this.#next = first.next;
     this.#ports = ports;
-    this.#enrol(first);
+    this.#attach(first);
     this.#open();
   }
 
@@ -117,31 +114,31 @@ export class WatchFeed {
   }
 
   /** Whether a follower that needs `next` as its next revision can join without missing events. */
-  reaches(next: Revision): boolean {
+  canServeFrom(next: Revision): boolean {
     return next >= this.#next;
   }
 
   add(follower: Follower): void {
-    this.#enrol(follower);
-    this.#pace();
+    this.#attach(follower);
+    this.#updateBackpressure();
   }
 
   remove(follower: Follower): void {
     if (!this.followers.has(follower)) return;
-    this.#dismiss(follower);
+    this.#detach(follower);
     if (this.followers.size === 0) this.#close();
-    else this.#pace();
+    else this.#updateBackpressure();
   }
 
-  /** Sends a follower the news that it has not heard, as long as it has room. */
+  /** Delivers buffered updates to `follower` until it applies backpressure. */
   serve(follower: Follower): void {
-    this.#tell(follower);
-    this.#pace();
-    this.#settle();
+    this.#deliver(follower);
+    this.#updateBackpressure();
+    this.#notifyIfDrained();
   }
 
   /** Asks the member which revision the watcher has reached. */
-  askProgress(): void {
+  requestProgress(): void {
     if (this.#progress !== undefined) return;
     this.#progress = this.#ports.scheduler.after(PROGRESS_MS, () => {
       this.#progress = undefined;
@@ -151,17 +148,17 @@ export class WatchFeed {
   }
 
   get #start(): number {
-    return this.#end - this.#log.length;
+    return this.#end - this.#buffer.length;
   }
 
-  #enrol(follower: Follower): void {
+  #attach(follower: Follower): void {
     follower.feed = this;
     follower.at = this.#end;
     this.followers.add(follower);
   }
 
-  #dismiss(follower: Follower): void {
-    for (const entry of this.#log.slice(follower.at - this.#start)) entry.waiting--;
+  #detach(follower: Follower): void {
+    for (const entry of this.#buffer.slice(follower.at - this.#start)) entry.waiting--;
     follower.feed = undefined;
     this.followers.delete(follower);
   }
@@ -169,18 +166,21 @@ export class WatchFeed {
   #open(): void {
     const [opener] = this.followers;
     this.#opener = defined(opener, 'a feed without followers is closed');
-    // Makes a member without a leader refuse the watch, as it would hear of nothing.
+    // Require a leader: a member without one would accept the watch but deliver no events.
     const metadata = { ...this.#opener.metadata, hasleader: 'true' };
     this.#fragments = [];
     const call = this.#ports.upstream.open(
       WatchService.methods.Watch.path,
       { metadata },
-      { onMessage: (bytes) => this.#receive(bytes), onEnd: (failure) => this.#lost(failure) },
+      {
+        onMessage: (bytes) => this.#receive(bytes),
+        onEnd: (failure) => this.#onStreamEnd(failure),
+      },
     );
     this.#call = call;
     // Without fragments a member may put a thousand revisions into one message.
-    const how = { progressNotify: true, fragment: true };
-    const createRequest = { ...this.#asks, ...how, startRevision: this.#next };
+    const flags = { progressNotify: true, fragment: true };
+    const createRequest = { ...this.#request, ...flags, startRevision: this.#next };
     call.send(WatchRequest.encode(WatchRequest.create({ createRequest })));
     if (this.#isPaused) call.pause();
   }
@@ -189,7 +189,7 @@ export class WatchFeed {
     this.#call?.cancel();
     this.#call = undefined;
     this.#retry?.cancel();
-    this.#patience?.cancel();
+    this.#pauseTimer?.cancel();
     this.#progress?.cancel();
     this.#ports.onEmpty(this);
   }
@@ -198,55 +198,55 @@ export class WatchFeed {
     const response = decoded(WatchResponse, copyBytes(bytes), 'stream');
     if (response instanceof RpcError) {
       this.#call?.cancel();
-      this.#lost(response);
+      this.#onStreamEnd(response);
     } else if (response.canceled) {
-      this.#cancelled(response);
+      this.#onCancelled(response);
     } else if (!response.created) {
       const [whole, rest] = wholeRevisions([...this.#fragments, response]);
       this.#fragments = rest;
-      if (whole.length > 0) this.#publish(new WatchUpdate(whole, this.#asks.fragment));
+      if (whole.length > 0) this.#publish(new WatchUpdate(whole, this.#request.fragment));
     }
   }
 
-  #publish(news: WatchUpdate): void {
-    if (news.last + 1 < this.#next) return;
-    this.#next = news.last + 1;
-    this.#ports.onNews(news, this);
-    this.#log.push({ news, waiting: this.followers.size });
+  #publish(update: WatchUpdate): void {
+    if (update.last + 1 < this.#next) return;
+    this.#next = update.last + 1;
+    this.#ports.onUpdate(update, this);
+    this.#buffer.push({ update, waiting: this.followers.size });
     this.#end++;
-    this.#bytes += news.bytes;
-    for (const follower of this.followers) this.#tell(follower);
-    this.#pace();
-    this.#settle();
+    this.#bytes += update.bytes;
+    for (const follower of this.followers) this.#deliver(follower);
+    this.#updateBackpressure();
+    this.#notifyIfDrained();
   }
 
-  #tell(follower: Follower): void {
-    while (follower.at < this.#end && follower.hasRoom()) {
-      const entry = defined(this.#log[follower.at - this.#start], 'what is waited for is kept');
+  #deliver(follower: Follower): void {
+    while (follower.at < this.#end && follower.isWritable()) {
+      const entry = defined(this.#buffer[follower.at - this.#start], 'what is waited for is kept');
       follower.at++;
       entry.waiting--;
-      follower.hear(entry.news);
+      follower.onUpdate(entry.update);
     }
   }
 
-  /** Drops news that every follower has heard, and pauses the stream when the rest is too much. */
-  #pace(): void {
+  /** Drops delivered updates, evicts slow followers, and pauses or resumes the upstream stream. */
+  #updateBackpressure(): void {
     this.#trim();
-    if (this.#bytes >= FEED_BYTES_MAX && this.#isAwaited) this.#leaveBehind();
+    if (this.#bytes >= FEED_BYTES_MAX && this.#hasCaughtUpFollower) this.#evictSlowest();
     const isFull = this.#bytes >= FEED_BYTES_MAX;
     if (isFull === this.#isPaused) return;
     this.#isPaused = isFull;
-    if (isFull) this.#holdBack();
-    else this.#goOn();
+    if (isFull) this.#pause();
+    else this.#resume();
   }
 
   /**
-   * Pauses the stream. What the member sends meanwhile fills buffers on the way, so after a while
-   * the watcher is closed, to be opened again later.
+   * Pauses the stream. The member keeps filling network buffers meanwhile, so after `PAUSE_MS_MAX`
+   * the upstream watcher is closed. `#resume` reopens it.
    */
-  #holdBack(): void {
+  #pause(): void {
     this.#call?.pause();
-    this.#patience = this.#ports.scheduler.after(PAUSE_MS_MAX, () => {
+    this.#pauseTimer = this.#ports.scheduler.after(PAUSE_MS_MAX, () => {
       this.#call?.cancel();
       this.#call = undefined;
       this.#retry?.cancel();
@@ -254,43 +254,43 @@ export class WatchFeed {
     });
   }
 
-  #goOn(): void {
-    this.#patience?.cancel();
+  #resume(): void {
+    this.#pauseTimer?.cancel();
     if (this.#call !== undefined) this.#call.resume();
     else if (this.#retry === undefined) this.#open();
   }
 
-  #settle(): void {
-    if (this.#log.length === 0) this.#ports.onQuiet(this);
+  #notifyIfDrained(): void {
+    if (this.#buffer.length === 0) this.#ports.onDrained(this);
   }
 
   #trim(): void {
     let count = 0;
-    for (const { news, waiting } of this.#log) {
+    for (const { update, waiting } of this.#buffer) {
       if (waiting > 0) break;
-      this.#bytes -= news.bytes;
+      this.#bytes -= update.bytes;
       count++;
     }
-    this.#log.splice(0, count);
+    this.#buffer.splice(0, count);
   }
 
-  /** Whether a follower has heard everything and waits for more. */
-  get #isAwaited(): boolean {
-    return (this.#log.at(-1)?.waiting ?? 0) < this.followers.size;
+  /** Whether some follower has received every buffered update. */
+  get #hasCaughtUpFollower(): boolean {
+    return (this.#buffer.at(-1)?.waiting ?? 0) < this.followers.size;
   }
 
-  #leaveBehind(): void {
+  #evictSlowest(): void {
     while (this.#bytes >= FEED_BYTES_MAX) {
       const slow = [...this.followers].filter(({ at }) => at === this.#start);
-      for (const follower of slow) this.#dismiss(follower);
+      for (const follower of slow) this.#detach(follower);
       this.#trim();
-      for (const follower of slow) this.#ports.onLeftBehind(follower);
+      for (const follower of slow) this.#ports.onEvicted(follower);
     }
   }
 
-  #cancelled(response: WatchResponse): void {
+  #onCancelled(response: WatchResponse): void {
     const { compactRevision, created, cancelReason } = response;
-    if (compactRevision === 0 && created) return this.#refused(cancelReason);
+    if (compactRevision === 0 && created) return this.#onDenied(cancelReason);
     for (const follower of this.followers) {
       this.remove(follower);
       follower.cancelled(response);
@@ -298,22 +298,23 @@ export class WatchFeed {
   }
 
   /**
-   * The cluster refuses the watch to the user it was opened for. Others may still be allowed, so it
-   * is opened again for the next follower.
+   * The cluster denied the watch to the user who opened it. Other users may still have permission,
+   * so it is reopened with the next follower's credentials.
    */
-  #refused(reason: string): void {
+  #onDenied(reason: string): void {
     const opener = defined(this.#opener, 'somebody has asked');
-    const isHere = this.followers.has(opener);
-    if (isHere) this.#dismiss(opener);
+    const isAttached = this.followers.has(opener);
+    if (isAttached) this.#detach(opener);
     this.#call?.cancel();
     if (this.followers.size === 0) this.#close();
     else this.#open();
-    if (isHere) opener.refused(reason);
+    if (isAttached) opener.onDenied(reason);
   }
 
-  #lost(failure: RpcFailure | undefined): void {
+  #onStreamEnd(failure: RpcFailure | undefined): void {
     this.#call = undefined;
-    if (failure !== undefined && REFUSALS.has(failure.code)) return this.#refused(failure.message);
+    if (failure !== undefined && DENIAL_CODES.has(failure.code))
+      return this.#onDenied(failure.message);
     this.#retry = this.#ports.scheduler.after(RETRY_MS, () => {
       this.#retry = undefined;
       this.#open();

@@ -1,7 +1,4 @@
-/**
- * The Watch service of a proxy. Each watcher in a client's stream follows a feed, which equal
- * watchers share.
- */
+/** The proxy's Watch service. Identical client watchers share one upstream `WatchFeed`. */
 import { compareBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
@@ -17,7 +14,7 @@ import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
 import type { OpenCalls } from '../api/open-calls.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import type { SharedWatches } from './shared-watches.ts';
-import { ask, failureBy, metadataOf, type Upstream } from './upstream.ts';
+import { ask, asRpcFailure, metadataOf, type Upstream } from './upstream.ts';
 import type { Follower, WatchFeed } from './watch-feed.ts';
 import type { WatchUpdate } from './watch-update.ts';
 
@@ -29,21 +26,21 @@ export interface WatchPorts {
 
 export function watchService(ports: WatchPorts): ServiceEntry {
   const handler = (call: BidiCall): void => {
-    // Feeds end the calls that need a leader (`leaderLost`), so this need not.
+    // Leader loss is handled by the feeds (`leaderLost`), not by `OpenCalls`.
     ports.calls.add(call, { leader: false });
     new WatchCall(call, ports).serve();
   };
   return [WatchService.methods.Watch.path, { kind: 'bidi', handler }];
 }
 
-/** Watch id of a response that is about no watcher, or about all of them. */
+/** The watch ID of a failed create, or of a progress notification for the whole stream. */
 const NO_WATCHER = -1n;
-/** Reasons why a watcher is refused, in the words of members. */
+/** Cancel reasons for a failed create, identical to a member's. */
 const EMPTY_RANGE = 'mvcc: watcher range is empty';
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream';
 
-/** Codes by which the cluster refuses a request or its user. Others mean that it has a problem. */
-const REFUSALS: ReadonlySet<RpcFailure['code']> = new Set([
+/** Codes that reject only the new watcher. Other codes are cluster faults, and fail the stream. */
+const REJECTION_CODES: ReadonlySet<RpcFailure['code']> = new Set([
   'Unauthenticated',
   'PermissionDenied',
   'InvalidArgument',
@@ -58,12 +55,12 @@ class WatchCall {
   #nextId = 0n;
   /** The client is slow: nothing is sent, and no request read, until it has caught up. */
   #isFull = false;
-  /** A question to the cluster is under way; the client's next request waits for the answer. */
-  #isAsking = false;
-  /** Watchers with news for which the client has no room yet, in the order in which they get it. */
+  /** A permission check is in flight. The client's next request waits for its result. */
+  #isCheckingAccess = false;
+  /** Watchers whose updates are blocked by backpressure, in round-robin order. */
   readonly #waiting = new Set<ClientWatcher>();
-  /** Watchers that have not said how far they are since the client asked for progress. */
-  #unsure = new Set<ClientWatcher>();
+  /** Watchers that have had no progress notification since the client's progress request. */
+  #awaitingProgress = new Set<ClientWatcher>();
   #header: ResponseHeader | undefined = undefined;
 
   constructor(call: BidiCall, ports: WatchPorts) {
@@ -74,17 +71,17 @@ class WatchCall {
 
   serve(): void {
     this.#call.onMessage((bytes) => this.#accept(bytes));
-    this.#call.onDrain(() => this.#drained());
+    this.#call.onDrain(() => this.#onDrain());
     this.#call.onCancel(() => this.#close());
   }
 
-  /** Ends the whole call with a failure. The client opens another one, and goes on where it was. */
+  /** Fails the whole stream. The client reconnects and resumes from its last revision. */
   fail(failure: RpcFailure): void {
     this.#call.fail(failure);
     this.#close();
   }
 
-  hasRoomFor(watcher: ClientWatcher): boolean {
+  isWritableFor(watcher: ClientWatcher): boolean {
     if (this.#isFull) this.#waiting.add(watcher);
     return !this.#isFull;
   }
@@ -96,28 +93,28 @@ class WatchCall {
     this.#call.pause();
   }
 
-  /** Ends one watcher. `by` has what the client is told about the reason. */
-  end(watcher: ClientWatcher, by: Partial<WatchResponse>): void {
+  /** Cancels one watcher. `reason` holds fields for the cancel response. */
+  end(watcher: ClientWatcher, reason: Partial<WatchResponse>): void {
     this.#watchers.delete(watcher.id);
     this.#waiting.delete(watcher);
-    this.#answer({ ...by, watchId: watcher.id, canceled: true });
-    this.sure(watcher);
+    this.#respond({ ...reason, watchId: watcher.id, canceled: true });
+    this.confirmProgress(watcher);
   }
 
-  heard(news: WatchUpdate): void {
-    this.#header = news.header;
+  recordHeader(update: WatchUpdate): void {
+    this.#header = update.header;
   }
 
   /**
-   * The watcher has sent everything up to the client's request for progress, or has ended. When
-   * this is so for all, the client gets its answer.
+   * Records that `watcher` has caught up with the progress request, or was cancelled. After the
+   * last such watcher, sends the progress notification.
    */
-  sure(watcher: ClientWatcher): void {
-    if (!this.#unsure.delete(watcher) || this.#unsure.size > 0) return;
+  confirmProgress(watcher: ClientWatcher): void {
+    if (!this.#awaitingProgress.delete(watcher) || this.#awaitingProgress.size > 0) return;
     const nexts = [...this.#watchers.values()].map(({ next }) => next);
     if (nexts.length === 0 || this.#isFull) return;
     const header = { ...this.#lastHeader, revision: Math.min(...nexts) - 1 };
-    this.#answer({ header, watchId: NO_WATCHER });
+    this.#respond({ header, watchId: NO_WATCHER });
   }
 
   #accept(bytes: Uint8Array): void {
@@ -126,52 +123,52 @@ class WatchCall {
     const { createRequest, cancelRequest, progressRequest } = request;
     if (createRequest !== undefined) this.#create(createRequest);
     else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId);
-    else if (progressRequest !== undefined) this.#askProgress();
+    else if (progressRequest !== undefined) this.#requestProgress();
   }
 
   #create(request: WatchCreateRequest): void {
     const { startRevision, watchId } = request;
-    const asks = withFirstKey(request);
-    if (startRevision < 0) this.#refuse(failureOf('MVCC_COMPACTED').message);
-    else if (isEmptyRange(asks)) this.#refuse(EMPTY_RANGE);
-    else if (watchId !== 0n && this.#watchers.has(watchId)) this.#refuse(DUPLICATE_ID);
-    else this.#ask(asks);
+    const watch = withFirstKey(request);
+    if (startRevision < 0) this.#rejectCreate(failureOf('MVCC_COMPACTED').message);
+    else if (isEmptyRange(watch)) this.#rejectCreate(EMPTY_RANGE);
+    else if (watchId !== 0n && this.#watchers.has(watchId)) this.#rejectCreate(DUPLICATE_ID);
+    else this.#checkAccess(watch);
   }
 
   /** Asks the cluster whether the user may read these keys, and what the current revision is. */
-  #ask(asks: WatchCreateRequest): void {
-    const { key, rangeEnd } = asks;
-    // Without users, counting one key answers that as well, and costs the member less.
+  #checkAccess(watch: WatchCreateRequest): void {
+    const { key, rangeEnd } = watch;
+    // Without a token only the revision is needed, and counting a single key is cheaper.
     const end = 'token' in this.metadata || 'authorization' in this.metadata ? { rangeEnd } : {};
     const range = { key, ...end, serializable: true, countOnly: true, limit: 1 };
     const options = { metadata: this.metadata, isRepeatable: true };
-    this.#isAsking = true;
+    this.#isCheckingAccess = true;
     this.#call.pause();
     ask(this.#ports.upstream, KVService.methods.Range, range, options)
       .then(
-        ({ header }) => this.#allowed(asks, header),
-        (error: unknown) => this.#denied(failureBy(error)),
+        ({ header }) => this.#addWatcher(watch, header),
+        (error: unknown) => this.#onCheckFailed(asRpcFailure(error)),
       )
       .finally(() => {
-        this.#isAsking = false;
-        this.#readOn();
+        this.#isCheckingAccess = false;
+        this.#resumeReading();
       });
   }
 
-  #denied(failure: RpcFailure): void {
-    if (REFUSALS.has(failure.code)) this.#refuse(failure.message);
+  #onCheckFailed(failure: RpcFailure): void {
+    if (REJECTION_CODES.has(failure.code)) this.#rejectCreate(failure.message);
     else this.fail(failure);
   }
 
-  #allowed(asks: WatchCreateRequest, header: ResponseHeader | undefined): void {
+  #addWatcher(watch: WatchCreateRequest, header: ResponseHeader | undefined): void {
     if (this.#call.cancelled) return;
     this.#header = header;
-    const id = asks.watchId === 0n ? this.#freeId() : asks.watchId;
-    const next = asks.startRevision === 0 ? this.#lastHeader.revision + 1 : asks.startRevision;
-    const watcher = new ClientWatcher(this, { id, next, wantsProgress: asks.progressNotify });
+    const id = watch.watchId === 0n ? this.#freeId() : watch.watchId;
+    const next = watch.startRevision === 0 ? this.#lastHeader.revision + 1 : watch.startRevision;
+    const watcher = new ClientWatcher(this, { id, next, wantsProgress: watch.progressNotify });
     this.#watchers.set(id, watcher);
-    this.#answer({ watchId: id, created: true });
-    this.#ports.watches.follow(asks, watcher);
+    this.#respond({ watchId: id, created: true });
+    this.#ports.watches.follow(watch, watcher);
   }
 
   #freeId(): bigint {
@@ -179,8 +176,8 @@ class WatchCall {
     return this.#nextId++;
   }
 
-  #refuse(cancelReason: string): void {
-    this.#answer({ watchId: NO_WATCHER, created: true, canceled: true, cancelReason });
+  #rejectCreate(cancelReason: string): void {
+    this.#respond({ watchId: NO_WATCHER, created: true, canceled: true, cancelReason });
   }
 
   #cancel(id: bigint): void {
@@ -190,12 +187,12 @@ class WatchCall {
     this.end(watcher, {});
   }
 
-  #askProgress(): void {
-    this.#unsure = new Set(this.#watchers.values());
-    for (const { feed } of this.#unsure) feed?.askProgress();
+  #requestProgress(): void {
+    this.#awaitingProgress = new Set(this.#watchers.values());
+    for (const { feed } of this.#awaitingProgress) feed?.requestProgress();
   }
 
-  #answer(fields: Partial<WatchResponse>): void {
+  #respond(fields: Partial<WatchResponse>): void {
     this.send(WatchResponse.create({ header: this.#lastHeader, ...fields }));
   }
 
@@ -203,19 +200,19 @@ class WatchCall {
     return this.#header ?? { clusterId: 0n, memberId: 0n, revision: 0, raftTerm: 0 };
   }
 
-  #drained(): void {
+  #onDrain(): void {
     this.#isFull = false;
     for (const watcher of this.#waiting) {
       if (this.#isFull) break;
-      // A watcher that does not get room for all its news queues up again, behind the others.
+      // A watcher that hits backpressure again is requeued at the end.
       this.#waiting.delete(watcher);
       watcher.feed?.serve(watcher);
     }
-    this.#readOn();
+    this.#resumeReading();
   }
 
-  #readOn(): void {
-    if (!this.#isFull && !this.#isAsking) this.#call.resume();
+  #resumeReading(): void {
+    if (!this.#isFull && !this.#isCheckingAccess) this.#call.resume();
   }
 
   #close(): void {
@@ -248,24 +245,24 @@ class ClientWatcher implements Follower {
     return this.#call.metadata;
   }
 
-  hasRoom(): boolean {
-    return this.#call.hasRoomFor(this);
+  isWritable(): boolean {
+    return this.#call.isWritableFor(this);
   }
 
-  hear(news: WatchUpdate): void {
-    this.#call.heard(news);
-    if (!news.isProgress || this.#wantsProgress) {
-      for (const message of news.messages(this.id, this.next)) this.#call.send(message);
+  onUpdate(update: WatchUpdate): void {
+    this.#call.recordHeader(update);
+    if (!update.isProgress || this.#wantsProgress) {
+      for (const message of update.messages(this.id, this.next)) this.#call.send(message);
     }
-    this.next = Math.max(this.next, news.last + 1);
-    if (news.isProgress) this.#call.sure(this);
+    this.next = Math.max(this.next, update.last + 1);
+    if (update.isProgress) this.#call.confirmProgress(this);
   }
 
   cancelled({ header, compactRevision, cancelReason }: WatchResponse): void {
     this.#call.end(this, { header, compactRevision, cancelReason });
   }
 
-  refused(message: string): void {
+  onDenied(message: string): void {
     this.#call.fail({ code: 'Unavailable', message });
   }
 
@@ -276,7 +273,7 @@ class ClientWatcher implements Follower {
 
 const FIRST_KEY = Uint8Array.of(0);
 
-/** Gives a range without a first key the smallest key there is. */
+/** Replaces an empty start key with the smallest possible key. */
 function withFirstKey(request: WatchCreateRequest): WatchCreateRequest {
   return request.key.length === 0 ? { ...request, key: FIRST_KEY } : request;
 }

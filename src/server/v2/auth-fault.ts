@@ -1,4 +1,4 @@
-/** A request about users and roles of the v2 API that is refused, with its HTTP status. */
+/** Thrown when a v2 auth request is rejected. Carries the HTTP status. */
 export class AuthFault extends Error {
   override readonly name = 'AuthFault';
   readonly status: number;

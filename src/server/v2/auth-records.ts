@@ -1,12 +1,12 @@
-/** Users and roles of the v2 API, as they are kept in its tree. */
+/** The stored form of v2 users and roles. */
 import { fromLatin1, latin1 } from '../../base/bytes.ts';
 import { utf8Bytes, utf8Text } from '../../base/utf8.ts';
 
 export const ROOT_NAME = 'root';
-/** The role of those who do not say who they are. */
+/** The role of unauthenticated clients. */
 export const GUEST_NAME = 'guest';
 
-/** Patterns of keys. One that ends with `*` stands for all that begins so; null: never set. */
+/** Key patterns. A trailing `*` matches a prefix. A list is null if it was never set. */
 export interface Permissions {
   readonly read: readonly string[] | null;
   readonly write: readonly string[] | null;
@@ -19,7 +19,7 @@ export interface Role {
 
 export interface User {
   readonly user: string;
-  /** Its bcrypt hash, as text. */
+  /** The bcrypt hash of the password. */
   readonly password: string;
   readonly roles: readonly string[] | null;
 }
@@ -31,12 +31,12 @@ export function fullRole(role: string): Role {
   return { role, permissions: { kv: { read: ALL_KEYS, write: ALL_KEYS } } };
 }
 
-/** The value of a node for a user or role. */
+/** Serializes a user or role as a node value. */
 export function recordText(record: User | Role): string {
   return latin1(utf8Bytes(JSON.stringify(record)));
 }
 
-/** Undefined for a value that is no object: somebody else has written it. */
+/** Returns undefined unless `value` is a JSON object, as every value from `recordText` is. */
 export function parseRecord<T extends User | Role>(value: string): T | undefined {
   try {
     const record: unknown = JSON.parse(utf8Text(fromLatin1(value)) ?? '');
@@ -47,7 +47,7 @@ export function parseRecord<T extends User | Role>(value: string): T | undefined
   }
 }
 
-/** Whether a pattern of `permissions` stands for a key; for all below it, too, if `isRecursive`. */
+/** Whether any pattern matches `key` and, if `isRecursive`, everything under it. */
 export function permits(
   patterns: readonly string[] | null,
   key: string,

@@ -1,7 +1,7 @@
 /**
- * The tree of the v2 API, kept in the cluster's keys. A write is tried on this member's copy;
- * what it changes is proposed as one transaction, which fails if anybody wrote in between. All writes
- * that wait go together.
+ * The v2 store, replicated in v3 keys with optimistic concurrency. Queued writes are dry-run on the
+ * local replica, and their changes are proposed as one transaction, which fails if another member
+ * wrote in between.
  */
 import { defined } from '../../base/assert.ts';
 import type { CodedError } from '../../base/coded-error.ts';
@@ -11,8 +11,8 @@ import type { WatchHub } from '../../mvcc/index.ts';
 import type { TxnRequest } from '../../pb/index.ts';
 import {
   actionOf,
+  DRY_RUN_WRITES_MAX,
   type Replica,
-  TRIED_MAX,
   type TreeChanges,
   TreeError,
   type TreeEvent,
@@ -27,16 +27,16 @@ import { TreeFollower } from './tree-follower.ts';
 import type { TreeImport } from './tree-import.ts';
 import { Turns } from './turns.ts';
 
-/** Time between two looks for nodes that have ended. */
-const EXPIRY_MS = 500;
-/** So much later other members take away what the leader has not: it may not serve this API. */
+/** Interval between checks for expired nodes. */
+const EXPIRY_INTERVAL_MS = 500;
+/** Followers expire nodes this much later, as a fallback for a leader without `--enable-v2`. */
 const EXPIRY_GRACE_NS = 1_500_000_000n;
-/** New values of one transaction, unless a single one is larger. */
+/** A batch is closed once its paths and values exceed this size. */
 const BATCH_BYTES: number = 512 * 1024;
-/** The clock tells milliseconds; etcd's answers have nanoseconds. */
+/** The clock returns milliseconds, but v2 expiration times are in nanoseconds. */
 const NS_PER_MS = 1_000_000n;
 
-/** The end of a write: an event, a refusal of the tree, or why the cluster did not take it. */
+/** The result of a write: its event, a v2 store error, or the error of the failed proposal. */
 export type WriteOutcome = TreeEvent | TreeError | CodedError<string>;
 
 interface WaitingWrite {
@@ -48,10 +48,10 @@ export interface ReplicatedTreePorts {
   readonly member: MemberView & Pick<Member, 'proposeOwn'> & { readonly hub: WatchHub };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  /** Makes a copy of a tree that is empty. */
+  /** Creates an empty replica. */
   readonly empty: () => Replica;
-  /** Keys of a former store, which have to be in the tree before anybody uses it. */
-  readonly former?: TreeImport | undefined;
+  /** An import of etcd's v2 data, which must finish before requests are served. */
+  readonly pendingImport?: TreeImport | undefined;
 }
 
 export class ReplicatedTree {
@@ -59,23 +59,23 @@ export class ReplicatedTree {
   readonly #follower: TreeFollower;
   readonly #turns: Turns;
   #writes: WaitingWrite[] = [];
-  /** Reads that wait for the first complete copy. */
-  readonly #early: (() => void)[] = [];
-  #former: TreeImport | undefined;
-  /** False until the keys of a former store are in the tree. */
+  /** Reads that wait for the replica to load. */
+  readonly #pendingReads: (() => void)[] = [];
+  #pendingImport: TreeImport | undefined;
+  /** False until the import of etcd's v2 data has finished. */
   #isOpen: boolean;
   #isProposing = false;
-  #isPlanned = false;
+  #isScheduled = false;
   #isExpiryDue = false;
   #timer: Timer | undefined;
 
   constructor(ports: ReplicatedTreePorts) {
     this.#ports = ports;
-    const { member, scheduler, empty, former } = ports;
-    this.#former = former;
-    this.#isOpen = former === undefined;
+    const { member, scheduler, empty, pendingImport } = ports;
+    this.#pendingImport = pendingImport;
+    this.#isOpen = pendingImport === undefined;
     const turns = new Turns(member.cluster.localId, ports.clock);
-    const onChange = (): void => this.#changed();
+    const onChange = (): void => this.#onReplicaChange();
     this.#turns = turns;
     this.#follower = new TreeFollower({
       member,
@@ -89,19 +89,19 @@ export class ReplicatedTree {
 
   start(): void {
     this.#follower.start();
-    this.#timer = this.#ports.scheduler.every(EXPIRY_MS, () => {
+    this.#timer = this.#ports.scheduler.every(EXPIRY_INTERVAL_MS, () => {
       this.#isExpiryDue = this.replica.hasEnded(this.#expiryNs);
-      this.#plan();
+      this.#schedule();
     });
   }
 
   stop(): void {
     this.#timer?.cancel();
-    this.#ports.former?.stop();
+    this.#ports.pendingImport?.stop();
     this.#follower.stop();
   }
 
-  /** This member's copy. Ask for it at each use: another one may take its place. */
+  /** The local replica. Do not cache it: a reload replaces it. */
   get replica(): Replica {
     return this.#follower.replica;
   }
@@ -110,42 +110,42 @@ export class ReplicatedTree {
     return BigInt(Math.floor(this.#ports.clock.wallMs())) * NS_PER_MS;
   }
 
-  /** Calls `run` as soon as this member has a copy of the tree, which may be a little old. */
+  /** Calls `run` once the replica is loaded. Its data may be stale. */
   whenReady(run: () => void): void {
     if (this.#isOpen && this.#follower.isReady) run();
-    else this.#early.push(run);
+    else this.#pendingReads.push(run);
   }
 
-  /** Calls `run` when this member's copy has everything that was answered before now. */
+  /** Linearizable read: calls `run` once the replica has every write acknowledged before now. */
   whenCurrent(run: () => void, fail: (error: ServerError) => void): void {
     const catchUp = (): void => this.#follower.whenCaughtUp(() => this.whenReady(run));
     this.#ports.member.linearizable({ run: catchUp, fail });
   }
 
-  /** Writes; `done` is called once. */
+  /** Queues a write. `done` is called exactly once. */
   write(request: WriteRequest, done: (outcome: WriteOutcome) => void): void {
     this.#writes.push({ request, done });
-    this.#plan();
+    this.#schedule();
   }
 
-  #changed(): void {
-    const former = this.#former;
-    this.#former = undefined;
-    former?.run(() => {
+  #onReplicaChange(): void {
+    const pendingImport = this.#pendingImport;
+    this.#pendingImport = undefined;
+    pendingImport?.run(() => {
       this.#isOpen = true;
-      this.#changed();
+      this.#onReplicaChange();
     });
-    for (const run of this.#early.splice(0)) this.whenReady(run);
-    this.#plan();
+    for (const run of this.#pendingReads.splice(0)) this.whenReady(run);
+    this.#schedule();
   }
 
-  /** All writes of a turn go together, and those that come while a transaction is under way. */
-  #plan(): void {
+  /** Batches the writes of one event loop turn, and those that arrive during a proposal. */
+  #schedule(): void {
     const hasWork = this.#writes.length > 0 || this.#isExpiryDue || this.#turns.hasTicket;
-    if (this.#isPlanned || this.#isProposing || !hasWork) return;
-    this.#isPlanned = true;
+    if (this.#isScheduled || this.#isProposing || !hasWork) return;
+    this.#isScheduled = true;
     this.#ports.scheduler.defer(() => {
-      this.#isPlanned = false;
+      this.#isScheduled = false;
       if (this.#isOpen && this.#follower.isReady) this.#next();
     });
   }
@@ -157,15 +157,15 @@ export class ReplicatedTree {
     } else if (!turns.mayWrite) {
       if (!turns.hasTicket) this.#changeTicket(this.#newTicket);
     } else if (this.#isExpiryDue) this.#expire();
-    else this.#carryOut(this.#writes.splice(0, batchSize(this.#writes)), false);
+    else this.#executeBatch(this.#writes.splice(0, batchSize(this.#writes)), false);
   }
 
-  /** `isCurrent`: this member's copy has all that was written before the batch came. */
-  #carryOut(batch: readonly WaitingWrite[], isCurrent: boolean): void {
+  /** `isCurrent`: the replica is known to have every write committed before the batch arrived. */
+  #executeBatch(batch: readonly WaitingWrite[], isCurrent: boolean): void {
     const requests = batch.map(({ request }) => request);
     const { outcomes, changes } = this.replica.try(requests, this.nowNs);
     this.#isProposing = true;
-    const settled = (result: Settled): void => {
+    const onResult = (result: BatchResult): void => {
       this.#isProposing = false;
       if (result === 'outdated') this.#writes = [...batch, ...this.#writes];
       else {
@@ -176,29 +176,29 @@ export class ReplicatedTree {
           done(outcome);
         });
       }
-      this.#plan();
+      this.#schedule();
     };
-    if (changes !== undefined) this.#propose(this.#guarded(changes), settled);
-    else if (isCurrent) settled('done');
-    // Nothing but refusals, which an old copy may have got wrong.
-    else this.whenCurrent(() => this.#carryOut(batch, true), settled);
+    if (changes !== undefined) this.#propose(this.#guarded(changes), onResult);
+    else if (isCurrent) onResult('done');
+    // Every write failed, perhaps only because the replica is stale. Catch up and retry.
+    else this.whenCurrent(() => this.#executeBatch(batch, true), onResult);
   }
 
-  /** Nodes whose time was over at this moment are this member's to take away. */
+  /** This member deletes nodes whose expiration time is at or before this cutoff. */
   get #expiryNs(): bigint {
     return this.#ports.member.raft.isLeader ? this.nowNs : this.nowNs - EXPIRY_GRACE_NS;
   }
 
-  /** Stays due until nothing is left: there may be more than fits into one transaction. */
+  /** Deletes expired nodes. Repeats until none is left, as they may need several transactions. */
   #expire(): void {
     const { changes } = this.replica.tryExpiry(this.#expiryNs);
     this.#isExpiryDue = false;
-    if (changes === undefined) return this.#plan();
+    if (changes === undefined) return this.#schedule();
     this.#isProposing = true;
     this.#propose(this.#guarded(changes), (result) => {
       this.#isProposing = false;
       this.#isExpiryDue = typeof result === 'string';
-      this.#plan();
+      this.#schedule();
     });
   }
 
@@ -206,49 +206,49 @@ export class ReplicatedTree {
     return { put: [{ key: this.#turns.ticket, value: new Uint8Array(0) }] };
   }
 
-  /** After a refusal of the cluster, the timer makes the next attempt. */
+  /** Takes or releases this member's write ticket. On failure, the periodic timer retries. */
   #changeTicket(changes: Partial<TreeChanges>): void {
     this.#isProposing = true;
     this.#propose(unguarded(changes), (result) => {
       this.#isProposing = false;
-      if (result === 'done') this.#plan();
+      if (result === 'done') this.#schedule();
     });
   }
 
-  /** Makes the changes if nobody has written since they were tried, and else takes a ticket. */
+  /** Applies `changes` if the tree is unchanged since the dry run; else takes a write ticket. */
   #guarded(changes: TreeChanges): TxnRequest {
     const removed = [...changes.removed, ...this.#turns.used];
     return transaction({ ...changes, removed }, this.#follower.indexRevision, this.#newTicket);
   }
 
-  #propose(request: TxnRequest, settled: (result: Settled) => void): void {
+  #propose(request: TxnRequest, onResult: (result: BatchResult) => void): void {
     const { member } = this.#ports;
     if (!member.quota.hasRoomFor(spaceCost({ kind: 'txn', request }))) {
       const noSpace = new ServerError('SERVER_NO_SPACE', 'database space exceeded');
-      member.quota.raiseAlarm(() => settled(noSpace));
+      member.quota.raiseAlarm(() => onResult(noSpace));
       return;
     }
     proposeAsRoot(member, request, (outcome) => {
-      if (outcome.error === undefined) settled(outcome.response.succeeded ? 'done' : 'outdated');
-      else settled(outcome.error.code === 'AUTH_OLD_REVISION' ? 'outdated' : outcome.error);
+      if (outcome.error === undefined) onResult(outcome.response.succeeded ? 'done' : 'outdated');
+      else onResult(outcome.error.code === 'AUTH_OLD_REVISION' ? 'outdated' : outcome.error);
     });
   }
 }
 
-/** The tree as those see it who answer requests. */
+/** The part of the tree that request handlers use. */
 export type SharedTree = Pick<
   ReplicatedTree,
   'replica' | 'nowNs' | 'whenReady' | 'whenCurrent' | 'write'
 >;
 
-/** How a batch came out: carried out, to be tried again, or refused by the cluster. */
-type Settled = 'done' | 'outdated' | CodedError<string>;
+/** The batch was committed, lost a race and must be retried, or failed with an error. */
+type BatchResult = 'done' | 'outdated' | CodedError<string>;
 
-/** How many of the writes go into one transaction: always one, and no more than a few large ones. */
+/** How many writes the next transaction takes: at least one, limited by count and by size. */
 function batchSize(writes: readonly WaitingWrite[]): number {
   let bytes = 0;
   for (const [at, { request }] of writes.entries()) {
-    if (at === TRIED_MAX || bytes > BATCH_BYTES) return at;
+    if (at === DRY_RUN_WRITES_MAX || bytes > BATCH_BYTES) return at;
     bytes += request.path.length;
     if (request.kind !== 'delete') bytes += request.value.length;
   }

@@ -1,4 +1,4 @@
-/** Changes of the tree as transactions on the keys that store it, and how they are proposed. */
+/** Builds and proposes the v3 transactions that store changes to the v2 tree. */
 import { fromLatin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import {
@@ -17,7 +17,7 @@ import type { MemberView } from '../member/member-view.ts';
 
 export type Proposer = Pick<MemberView, 'auth'> & Pick<Member, 'proposeOwn'>;
 
-/** Proposes as root of the current API: the tree has users of its own, who are checked before. */
+/** Proposes as the v3 root user. The v2 API has separate users, and has already checked them. */
 export function proposeAsRoot(
   member: Proposer,
   request: TxnRequest,
@@ -28,8 +28,8 @@ export function proposeAsRoot(
 }
 
 /**
- * Makes `changes` if the tree was written last at revision `unchanged` (0: if it never was), and
- * else `otherwise`.
+ * Applies `changes` if the index key's mod revision is `unchanged` (0 if the key does not exist),
+ * and `otherwise` if not.
  */
 export function transaction(
   changes: Partial<TreeChanges>,
@@ -49,7 +49,7 @@ export function transaction(
   });
 }
 
-/** Makes `changes` whatever the tree holds. */
+/** Applies `changes` unconditionally. */
 export function unguarded(changes: Partial<TreeChanges>): TxnRequest {
   return TxnRequest.create({ success: operations(changes) });
 }
@@ -73,7 +73,7 @@ function operations({
   ];
 }
 
-/** The first key behind all that begin with `prefix`, which ends with a slash. */
+/** The range end for `prefix`, which must end with a slash. */
 function endOf(prefix: string): Uint8Array {
   return fromLatin1(`${prefix.slice(0, -1)}0`);
 }

@@ -1,7 +1,4 @@
-/**
- * Users, roles and rights of the v2 API. They have nothing to do with those of the current
- * one, and are stored in the tree beside the keys.
- */
+/** v2 users, roles and permissions. Independent of v3 auth, and stored in the tree under `/2`. */
 import { CodedError } from '../../base/coded-error.ts';
 import type { Caller } from '../../mvcc/index.ts';
 import { TreeError, type WriteRequest } from '../../v2/index.ts';
@@ -63,14 +60,14 @@ export class TreeAuth {
     return value === undefined ? undefined : parseRecord<Role>(value);
   }
 
-  /** Resolves when this member knows all that was changed before now. */
+  /** Resolves once the local replica has every change committed before this call. */
   current(): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#ports.tree.whenCurrent(resolve, reject);
     });
   }
 
-  /** Needs a user root. Makes the role guest, which may do everything until somebody limits it. */
+  /** Requires the root user. Creates the guest role, with full access, if it is missing. */
   async enable(): Promise<void> {
     if (this.isEnabled) throw new AuthFault(409, 'auth: already enabled');
     if (this.user(ROOT_NAME) === undefined) {
@@ -79,37 +76,37 @@ export class TreeAuth {
     if (this.role(GUEST_NAME) === undefined) {
       await this.create(`roles/${GUEST_NAME}`, fullRole(GUEST_NAME));
     }
-    await this.#write(setting(ENABLED, 'true', undefined));
+    await this.#write(setRequest(ENABLED, 'true', undefined));
   }
 
   async disable(): Promise<void> {
     if (!this.isEnabled) throw new AuthFault(409, 'auth: already disabled');
-    await this.#write(setting(ENABLED, 'false', undefined));
+    await this.#write(setRequest(ENABLED, 'false', undefined));
   }
 
-  /** Stores a new user or role; false when there is one of that name. */
+  /** Stores a new user or role. Returns false if it already exists. */
   async create(name: `${'users' | 'roles'}/${string}`, record: User | Role): Promise<boolean> {
     const directories = [DIRECTORY, USERS, ROLES].map((path) =>
-      this.#write({ ...setting(path, '', false), isDirectory: true }),
+      this.#write({ ...setRequest(path, '', false), isDirectory: true }),
     );
-    const made = [...directories, this.#write(setting(ENABLED, 'false', false))];
-    const outcome = this.#write(setting(`${DIRECTORY}/${name}`, recordText(record), false));
-    await Promise.all(made);
+    const setup = [...directories, this.#write(setRequest(ENABLED, 'false', false))];
+    const outcome = this.#write(setRequest(`${DIRECTORY}/${name}`, recordText(record), false));
+    await Promise.all(setup);
     return !((await outcome) instanceof TreeError);
   }
 
-  /** Stores a user or role in the place of the one of that name. */
+  /** Overwrites an existing user or role. */
   async replace(name: `${'users' | 'roles'}/${string}`, record: User | Role): Promise<void> {
-    await this.#write(setting(`${DIRECTORY}/${name}`, recordText(record), true));
+    await this.#write(setRequest(`${DIRECTORY}/${name}`, recordText(record), true));
   }
 
-  /** False when there is none of that name. */
+  /** Returns false if the user or role does not exist. */
   async remove(name: `${'users' | 'roles'}/${string}`): Promise<boolean> {
     const path = `${DIRECTORY}/${name}`;
     const conditions = { prevValue: '', prevIndex: 0 };
-    const how = { isDirectory: false, isRecursive: false };
+    const flags = { isDirectory: false, isRecursive: false };
     return !(
-      (await this.#write({ kind: 'delete', path, ...how, ...conditions })) instanceof TreeError
+      (await this.#write({ kind: 'delete', path, ...flags, ...conditions })) instanceof TreeError
     );
   }
 
@@ -118,7 +115,7 @@ export class TreeAuth {
     return atob(await this.#ports.passwords.hash(password));
   }
 
-  /** The user, if the password is right. */
+  /** Returns the user if the password matches. */
   async login(name: string, password: string, caller: Caller): Promise<User | undefined> {
     const user = this.user(name);
     const hash = user === undefined ? undefined : Uint8Array.from(user.password, codeOf);
@@ -129,7 +126,7 @@ export class TreeAuth {
     return this.#ports.tree.replica.find(path)?.value;
   }
 
-  /** Rejects when the cluster does not take the write; refusals of the tree are outcomes. */
+  /** Rejects if the proposal fails. A TreeError is returned as an outcome instead. */
   #write(request: WriteRequest): Promise<WriteOutcome> {
     return new Promise((resolve, reject) => {
       this.#ports.tree.write(request, (outcome) => {
@@ -145,7 +142,7 @@ function codeOf(character: string): number {
   return character.charCodeAt(0);
 }
 
-function setting(
+function setRequest(
   path: string,
   value: string,
   prevExist: boolean | undefined,

@@ -1,7 +1,4 @@
-/**
- * Keeps this member's copy of the tree as its store is: reads the rows once, then takes in each
- * change as it is committed.
- */
+/** Keeps the local v2 replica in sync with the MVCC store: loads its rows, then watches them. */
 
 import { assert, defined } from '../../base/assert.ts';
 import { fromLatin1, keySuccessor, latin1 } from '../../base/bytes.ts';
@@ -22,19 +19,19 @@ import type { MemberView } from '../member/member-view.ts';
 import type { Turns } from './turns.ts';
 
 const FIRST_KEY = fromLatin1(ROW_PREFIX);
-/** The key behind all that begin with the prefix, whose last character is a slash. */
+/** The range end for `ROW_PREFIX`, which ends with a slash. */
 const END_KEY = fromLatin1(`${ROW_PREFIX.slice(0, -1)}0`);
-/** Rows that are read at once. */
+/** Page size for loading the rows. */
 const PAGE_ROWS = 1000;
 
 export interface FollowerPorts {
   readonly member: Pick<MemberView, 'store' | 'fatal'>;
   readonly hub: WatchHub;
   readonly scheduler: Scheduler;
-  /** Makes a copy of a tree that is empty. */
+  /** Creates an empty replica. */
   readonly empty: () => Replica;
   readonly turns: Pick<Turns, 'note' | 'clear'>;
-  /** Called when the copy has become complete, and after each change of it. */
+  /** Called when the replica has loaded, and after each change. */
   readonly onChange: () => void;
 }
 
@@ -42,13 +39,13 @@ export class TreeFollower {
   readonly #ports: FollowerPorts;
   #replica: Replica;
   #stream: WatchStream | undefined;
-  /** Changes that were committed while the rows are read. */
-  #later: KeyValue[] = [];
-  /** Readers that wait for the copy to reach a revision. */
+  /** Changes committed while the replica is loading. */
+  #bufferedChanges: KeyValue[] = [];
+  /** Readers that wait for the replica to reach a revision. */
   #waiting: { readonly revision: Revision; readonly run: () => void }[] = [];
-  /** The copy has every change up to here. */
+  /** The replica has every change up to this revision. */
   #revision: Revision = 0;
-  /** Where the index was written last; 0 for never. */
+  /** Mod revision of `INDEX_KEY`; 0 if the key does not exist. */
   #indexRevision: Revision = 0;
   #isReady = false;
   #isStopped = false;
@@ -58,12 +55,12 @@ export class TreeFollower {
     this.#replica = ports.empty();
   }
 
-  /** The copy. Ask for it at each use: another one may take its place. */
+  /** The local replica. Do not cache it: a reload replaces it. */
   get replica(): Replica {
     return this.#replica;
   }
 
-  /** Revision of the row that changes with every write. */
+  /** Mod revision of `INDEX_KEY`, which every v2 write updates. */
   get indexRevision(): Revision {
     return this.#indexRevision;
   }
@@ -84,14 +81,14 @@ export class TreeFollower {
     this.#stream = undefined;
   }
 
-  /** Calls `run` when the copy has all that the store has now. After a snapshot it is behind. */
+  /** Calls `run` once the replica has caught up with the MVCC store. It lags after a snapshot. */
   whenCaughtUp(run: () => void): void {
     const { member } = this.#ports;
     const request = RangeRequest.create({ key: fromLatin1(INDEX_KEY), keysOnly: true });
     Promise.resolve(member.store.range(request))
-      .then((answer) => {
-        if (answer instanceof MvccError) return this.whenCaughtUp(run);
-        const [row] = answer.kvs.map((kv) => KeyValue.decode(kv));
+      .then((response) => {
+        if (response instanceof MvccError) return this.whenCaughtUp(run);
+        const [row] = response.kvs.map((kv) => KeyValue.decode(kv));
         this.#waiting.push({ revision: row?.modRevision ?? 0, run });
         this.#wake();
       })
@@ -109,33 +106,33 @@ export class TreeFollower {
     const replica = this.#ports.empty();
     const revision = this.#ports.member.store.currentRevision;
     this.#indexRevision = 0;
-    this.#later = [];
+    this.#bufferedChanges = [];
     this.#ports.turns.clear();
     const stream = this.#follow(revision + 1);
-    const isWhole = await this.#read(revision, (rows) => {
+    const isComplete = await this.#read(revision, (rows) => {
       if (this.#stream === stream) replica.load(rows.map((row) => this.#change(row)));
     });
     if (this.#stream !== stream) return;
-    if (!isWhole) return this.#startOver();
+    if (!isComplete) return this.#reload();
     this.#replica.retire();
     this.#replica = replica;
     this.#revision = revision;
     this.#isReady = true;
-    this.#apply(this.#later.splice(0));
+    this.#apply(this.#bufferedChanges.splice(0));
   }
 
-  /** Hands all rows of a revision to `take`; false when it was compacted meanwhile. */
-  async #read(revision: Revision, take: (rows: KeyValue[]) => void): Promise<boolean> {
+  /** Pages through all rows at `revision`. Returns false if it was compacted meanwhile. */
+  async #read(revision: Revision, onPage: (rows: KeyValue[]) => void): Promise<boolean> {
     let key = FIRST_KEY;
     for (;;) {
       const { store } = this.#ports.member;
       const request = RangeRequest.create({ key, rangeEnd: END_KEY, revision, limit: PAGE_ROWS });
-      const answer = await store.range(request);
-      if (answer instanceof MvccError) return false;
-      const rows = answer.kvs.map((kv) => KeyValue.decode(kv));
-      take(rows);
+      const response = await store.range(request);
+      if (response instanceof MvccError) return false;
+      const rows = response.kvs.map((kv) => KeyValue.decode(kv));
+      onPage(rows);
       const last = rows.at(-1);
-      if (!answer.more || last === undefined) return true;
+      if (!response.more || last === undefined) return true;
       key = keySuccessor(last.key);
     }
   }
@@ -144,35 +141,36 @@ export class TreeFollower {
     const stream = this.#ports.hub.openStream({
       readsEvents: true,
       send: (response) => {
-        if (this.#stream === stream) this.#take(WatchResponse.decode(joinUnspooled(response)));
+        if (this.#stream === stream)
+          this.#onWatchResponse(WatchResponse.decode(joinUnspooled(response)));
         return true;
       },
     });
     this.#stream = stream;
     const range = { key: FIRST_KEY, rangeEnd: END_KEY };
     const createRequest = WatchCreateRequest.create({ ...range, startRevision });
-    const isTaken = stream.handle(WatchRequest.create({ createRequest }));
-    assert(isTaken, 'a stream that always takes more is never full');
+    const isAccepted = stream.handle(WatchRequest.create({ createRequest }));
+    assert(isAccepted, 'a stream that always takes more is never full');
     return stream;
   }
 
-  #take({ canceled, events }: WatchResponse): void {
+  #onWatchResponse({ canceled, events }: WatchResponse): void {
     const rows = events.map((event) =>
       KeyValue.decode(defined(Event.decode(event).kv, 'an event has its key')),
     );
-    // Canceled: another member's state has taken the place of this one's, and what happened in
-    // between is compacted. The index is deleted by way of a member that does not guard it.
-    if (canceled || rows.some((row) => isGone(row) && latin1(row.key) === INDEX_KEY)) {
-      this.#startOver();
+    // The watch is cancelled if a snapshot was installed and the missed revisions are compacted.
+    // The index key can be deleted through a member that does not protect the v2 prefix.
+    if (canceled || rows.some((row) => isTombstone(row) && latin1(row.key) === INDEX_KEY)) {
+      this.#reload();
     } else if (this.#isReady) this.#apply(rows);
-    else for (const row of rows) this.#later.push(row);
+    else for (const row of rows) this.#bufferedChanges.push(row);
   }
 
-  #startOver(): void {
+  #reload(): void {
     const stream = this.#stream;
     this.#stream = undefined;
     this.#isReady = false;
-    // A stream must not be closed while it sends.
+    // Deferred, because a stream must not be closed from within its `send` callback.
     this.#ports.scheduler.defer(() => {
       stream?.close();
       if (!this.#isStopped) this.start();
@@ -190,10 +188,10 @@ export class TreeFollower {
     const key = latin1(row.key);
     if (key === INDEX_KEY) this.#indexRevision = row.modRevision;
     this.#ports.turns.note(key, row.createRevision);
-    return { key, value: isGone(row) ? undefined : row.value };
+    return { key, value: isTombstone(row) ? undefined : row.value };
   }
 }
 
-function isGone(row: KeyValue): boolean {
+function isTombstone(row: KeyValue): boolean {
   return row.version === 0;
 }

@@ -1,23 +1,20 @@
-/**
- * Brings the keys that a real etcd had in its own store for this API into the cluster's: once, when
- * nobody has written to the tree yet.
- */
+/** Imports etcd's v2 store into the replicated tree, once, and only if the tree is unwritten. */
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { INDEX_KEY, type Row } from '../../v2/index.ts';
 import { type Proposer, proposeAsRoot, transaction } from './transaction.ts';
 
-/** Rows and bytes of one transaction, so that it stays far below what a request may take. */
-const ROWS_AT_ONCE = 500;
-const BYTES_AT_ONCE: number = 256 * 1024;
-/** Time until another try, when the cluster has no leader, for example. */
+/** Batch limits, which keep each transaction well below the request size limit. */
+const BATCH_ROWS = 500;
+const BATCH_BYTES: number = 256 * 1024;
+/** Delay before retrying a failed proposal, for example while there is no leader. */
 const RETRY_MS = 500;
 
 export interface TreeImportPorts {
   readonly member: Proposer;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
-  /** Called when the cluster has the rows for good, or has others already. */
+  /** Called once the import is committed, or skipped because the cluster already has v2 data. */
   readonly settled: () => void;
 }
 
@@ -26,7 +23,7 @@ export class TreeImport {
   readonly #ports: TreeImportPorts;
   #isStopped = false;
 
-  /** `rows`: the one with the index comes last, and makes all others count. */
+  /** The index row is written last, because it marks the import as complete. */
   constructor(rows: readonly Row[], ports: TreeImportPorts) {
     this.#rows = [
       ...rows.filter(({ key }) => key !== INDEX_KEY),
@@ -39,18 +36,18 @@ export class TreeImport {
     this.#isStopped = true;
   }
 
-  /** Calls `done` when it has ended. */
+  /** Calls `done` once the import has completed or was skipped. */
   run(done: () => void): void {
     const { logger, settled } = this.#ports;
-    this.#from(0, (isTaken) => {
-      if (isTaken) logger.info("imported etcd's v2 keys", { rows: this.#rows.length });
+    this.#importFrom(0, (isImported) => {
+      if (isImported) logger.info("imported etcd's v2 keys", { rows: this.#rows.length });
       else logger.warn("did not import etcd's v2 keys: the cluster already has other v2 keys");
       settled();
       done();
     });
   }
 
-  #from(first: number, done: (isTaken: boolean) => void): void {
+  #importFrom(first: number, done: (isImported: boolean) => void): void {
     if (this.#isStopped) return;
     if (first >= this.#rows.length) return done(true);
     const { member, scheduler, logger } = this.#ports;
@@ -59,8 +56,8 @@ export class TreeImport {
       const { error } = outcome;
       if (error !== undefined) {
         logger.warn("failed to import etcd's v2 keys; retrying", { error });
-        scheduler.after(RETRY_MS, () => this.#from(first, done));
-      } else if (outcome.response.succeeded) this.#from(first + put.length, done);
+        scheduler.after(RETRY_MS, () => this.#importFrom(first, done));
+      } else if (outcome.response.succeeded) this.#importFrom(first + put.length, done);
       else done(false);
     });
   }
@@ -68,8 +65,8 @@ export class TreeImport {
   #batch(first: number): Row[] {
     const batch: Row[] = [];
     let bytes = 0;
-    for (const row of this.#rows.slice(first, first + ROWS_AT_ONCE)) {
-      if (batch.length > 0 && bytes + row.value.length > BYTES_AT_ONCE) break;
+    for (const row of this.#rows.slice(first, first + BATCH_ROWS)) {
+      if (batch.length > 0 && bytes + row.value.length > BATCH_BYTES) break;
       batch.push(row);
       bytes += row.value.length + row.key.length;
     }

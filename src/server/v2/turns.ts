@@ -1,7 +1,7 @@
 /**
- * Members that write to the tree at the same time take turns. Else the leader, which learns of each
- * write first, would win every race. A member that has lost one puts a ticket beside the tree, and
- * the others let it go first. Tickets are a courtesy: no write is wrong for ignoring them.
+ * Fair queueing for members that write to the v2 tree concurrently. Without it the leader, which
+ * sees each commit first, would win every race. A member that loses a race writes a ticket key, and
+ * the others let it go first. Tickets affect only fairness, not correctness.
  */
 import type { MemberId, Revision } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -9,16 +9,16 @@ import { ROW_PREFIX } from '../../v2/index.ts';
 import { hexId } from '../cluster/member.ts';
 
 const TICKET_PREFIX = `${ROW_PREFIX}turn/`;
-/** When no ticket has come or gone for so long, their holders are taken for dead. */
+/** If no ticket is created or deleted for this long, the holders are presumed dead. */
 const TURN_MS_MAX = 500;
 
 export class Turns {
   /** The key of this member's ticket. */
   readonly ticket: string;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
-  /** Tickets by their keys, with the revision at which they were made. */
+  /** The create revision of each ticket, by key. */
   readonly #tickets = new Map<string, Revision>();
-  #movedMs = 0;
+  #lastChangeMs = 0;
 
   constructor(member: MemberId, clock: Pick<Clock, 'monotonicMs'>) {
     this.ticket = TICKET_PREFIX + hexId(member);
@@ -29,23 +29,25 @@ export class Turns {
     return this.#tickets.has(this.ticket);
   }
 
-  /** The tickets that a write of this member does away with: its own, and all before it. */
+  /** The tickets that this member's next write deletes: its own and all older ones. */
   get used(): string[] {
     const own = this.#tickets.get(this.ticket) ?? Infinity;
-    return [...this.#tickets].filter(([, made]) => made <= own).map(([key]) => key);
+    return [...this.#tickets]
+      .filter(([, createRevision]) => createRevision <= own)
+      .map(([key]) => key);
   }
 
   get mayWrite(): boolean {
     if (this.used.every((key) => key === this.ticket)) return true;
-    return this.#clock.monotonicMs() - this.#movedMs >= TURN_MS_MAX;
+    return this.#clock.monotonicMs() - this.#lastChangeMs >= TURN_MS_MAX;
   }
 
-  /** Takes in a committed row, which may be a ticket; `made` is 0 when it is gone. */
-  note(key: string, made: Revision): void {
+  /** Tracks a committed row if it is a ticket. `createRevision` is 0 for a deletion. */
+  note(key: string, createRevision: Revision): void {
     if (!key.startsWith(TICKET_PREFIX)) return;
-    if (made === 0) this.#tickets.delete(key);
-    else this.#tickets.set(key, made);
-    this.#movedMs = this.#clock.monotonicMs();
+    if (createRevision === 0) this.#tickets.delete(key);
+    else this.#tickets.set(key, createRevision);
+    this.#lastChangeMs = this.#clock.monotonicMs();
   }
 
   clear(): void {

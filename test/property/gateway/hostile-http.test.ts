@@ -1,6 +1,6 @@
 /**
- * Damaged HTTP/1.1 and JSON on the client port: each connection gets whole answers with a clear
- * status or is closed, no handler fails, nothing piles up, and the next client is served.
+ * Sends corrupted HTTP/1.1 and JSON to the client port. Each connection must get a valid response
+ * or be closed, no handler may throw, buffering stays bounded, and later clients are served.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -26,10 +26,10 @@ import { JsonEndpoint } from '../../support/server/json-endpoint.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261219);
 const CONNECTIONS = Number(process.env['CONNECTIONS'] ?? 400);
-const AT_A_TIME = 20;
+const CONCURRENCY = 20;
 
-/** Every method answers with the empty message. */
-function answering({ requestStream, responseStream }: ApiMethod): ServiceMethod {
+/** A method that responds with an empty message. */
+function stubMethod({ requestStream, responseStream }: ApiMethod): ServiceMethod {
   if (!responseStream) return { kind: 'unary', handler: (call) => call.reply(EMPTY_BYTES) };
   if (!requestStream) {
     const handler = (call: ServerStreamCall): void => {
@@ -46,12 +46,12 @@ function answering({ requestStream, responseStream }: ApiMethod): ServiceMethod 
 }
 
 const TABLE: ServiceTable = new Map(
-  [...ROUTES.values()].map((method) => [method.path, answering(method)]),
+  [...ROUTES.values()].map((method) => [method.path, stubMethod(method)]),
 );
 
 const random = new SeededRandom(SEED);
 
-function someRequest(): Uint8Array {
+function randomRequest(): Uint8Array {
   const routes = [...ROUTES];
   const [path, { request }] = routes[random.below(routes.length)] as [string, ApiMethod];
   const [pair] = fc.sample(arbitraryMessage(request), { seed: random.below(2 ** 31), numRuns: 1 });
@@ -63,8 +63,8 @@ function someRequest(): Uint8Array {
   return bytes;
 }
 
-/** All that the server says on one connection, which the client then leaves. */
-async function answersTo(port: number, request: Uint8Array): Promise<string> {
+/** Sends `request`, half-closes the connection, and returns everything that the server sends. */
+async function exchange(port: number, request: Uint8Array): Promise<string> {
   const socket = connect(port, '127.0.0.1');
   socket.on('error', () => socket.destroy());
   socket.end(request);
@@ -80,14 +80,14 @@ describe(`hostile HTTP (SEED=${SEED})`, () => {
   });
   after(() => endpoint.close());
 
-  it('GATEWAY-I8: an answer with a clear status, or none; the server goes on', async (t) => {
+  it('GATEWAY-I8: corrupt requests get 200, 4xx, 501 or a close, and no crash', async (t) => {
     const statuses = new Map<string, number>();
-    for (let made = 0; made < CONNECTIONS; made += AT_A_TIME) {
-      const requests = Array.from({ length: AT_A_TIME }, someRequest);
-      const answers = await Promise.all(requests.map((each) => answersTo(endpoint.port, each)));
-      for (const [at, answer] of answers.entries()) {
-        const status = /^HTTP\/1\.1 ((?:200|4\d\d|501) )/.exec(answer)?.[1] ?? 'none';
-        assert.ok(status !== 'none' || answer === '', `${String(requests[at])}\n${answer}`);
+    for (let made = 0; made < CONNECTIONS; made += CONCURRENCY) {
+      const requests = Array.from({ length: CONCURRENCY }, randomRequest);
+      const responses = await Promise.all(requests.map((each) => exchange(endpoint.port, each)));
+      for (const [at, response] of responses.entries()) {
+        const status = /^HTTP\/1\.1 ((?:200|4\d\d|501) )/.exec(response)?.[1] ?? 'none';
+        assert.ok(status !== 'none' || response === '', `${String(requests[at])}\n${response}`);
         statuses.set(status, (statuses.get(status) ?? 0) + 1);
       }
     }
@@ -97,23 +97,23 @@ describe(`hostile HTTP (SEED=${SEED})`, () => {
     t.diagnostic(JSON.stringify([...statuses]));
   });
 
-  it('GATEWAY-I8: a value without an end is refused at its limit, not kept', async () => {
+  it('GATEWAY-I8: an unterminated JSON value is rejected at the size or depth limit', async () => {
     const socket = connect(endpoint.port, '127.0.0.1');
     socket.on('error', () => socket.destroy());
     socket.write('POST /v3/kv/put HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: chunked\r\n\r\n');
     socket.write('1\r\n"\r\n');
-    let answer = '';
+    let response = '';
     socket.on('data', (bytes: Buffer) => {
-      answer += bytes.toString();
+      response += bytes.toString();
     });
     const plain = Buffer.from(`10000\r\n${'a'.repeat(0x10000)}\r\n`);
-    for (let sent = 0; answer === ''; sent++) {
-      assert.ok(sent < 1000, 'it is refused');
+    for (let sent = 0; response === ''; sent++) {
+      assert.ok(sent < 1000, 'the value was never rejected');
       if (!socket.write(plain)) await once(socket, 'drain');
       await sleep(0);
     }
-    assert.match(answer, /^HTTP\/1\.1 429 /);
-    assert.match(answer, /received JSON value larger than max/);
+    assert.match(response, /^HTTP\/1\.1 429 /);
+    assert.match(response, /received JSON value larger than max/);
     socket.destroy();
     const deep = await endpoint.post('/v3/kv/put', '['.repeat(JSON_DEPTH_MAX + 1));
     assert.match(await deep.text(), /exceeded max depth/);

@@ -1,4 +1,4 @@
-/** Messages as JSON and back, and JSON in pieces, whatever is in them. */
+/** Property tests of the protobuf-JSON round trip, and of parsing JSON in arbitrary chunks. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -22,8 +22,8 @@ const CODECS = [
   ),
 ];
 
-/** The values that a splitter finds in these pieces, or the error that ends them. */
-function valuesIn(pieces: readonly Uint8Array[]): (string | Error)[] {
+/** The values that a splitter finds in `chunks`, followed by its error, if any. */
+function valuesIn(chunks: readonly Uint8Array[]): (string | Error)[] {
   const splitter = new ValueSplitter({ valueBytesMax: VALUE_BYTES_MAX });
   const found: (string | Error)[] = [];
   const takeAll = (next: () => Uint8Array | undefined): void => {
@@ -32,8 +32,8 @@ function valuesIn(pieces: readonly Uint8Array[]): (string | Error)[] {
     }
   };
   try {
-    for (const piece of pieces) {
-      splitter.push(piece);
+    for (const chunk of chunks) {
+      splitter.push(chunk);
       takeAll(() => splitter.next());
     }
     takeAll(() => splitter.end());
@@ -44,8 +44,8 @@ function valuesIn(pieces: readonly Uint8Array[]): (string | Error)[] {
   return found;
 }
 
-function cut(bytes: Uint8Array, places: readonly number[]): Uint8Array[] {
-  const ends = [...places.map((place) => place % (bytes.length + 1)), bytes.length];
+function splitAt(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
+  const ends = [...offsets.map((offset) => offset % (bytes.length + 1)), bytes.length];
   return ends.sort((a, b) => a - b).map((end, at) => bytes.subarray(ends[at - 1] ?? 0, end));
 }
 
@@ -58,7 +58,7 @@ function isJson(text: string): boolean {
   }
 }
 
-/** JSON with a character more, or less, or another. */
+/** JSON with one character inserted, deleted or replaced. */
 const nearlyJson = fc
   .tuple(
     fc.json(),
@@ -67,8 +67,8 @@ const nearlyJson = fc
   )
   .chain(([text, at, more]) =>
     fc.boolean().map((replaces) => {
-      const place = at % (text.length + 1);
-      return text.slice(0, place) + more + text.slice(place + (replaces ? 1 : 0));
+      const offset = at % (text.length + 1);
+      return text.slice(0, offset) + more + text.slice(offset + (replaces ? 1 : 0));
     }),
   );
 
@@ -87,19 +87,19 @@ describe(`JSON of the gateway (SEED=${SEED})`, () => {
     });
   }
 
-  it('GATEWAY-I7: what is JSON for Node is for us, and nothing else; however it is cut', () => {
-    let refused = 0;
+  it('GATEWAY-I7: accepts exactly what JSON.parse accepts, however the input is chunked', () => {
+    let rejected = 0;
     fc.assert(
-      fc.property(fc.oneof(fc.json(), nearlyJson), fc.array(fc.nat()), (text, places) => {
+      fc.property(fc.oneof(fc.json(), nearlyJson), fc.array(fc.nat()), (text, offsets) => {
         const bytes = utf8Bytes(text);
-        const found = valuesIn(cut(bytes, places));
+        const found = valuesIn(splitAt(bytes, offsets));
         assert.deepEqual(found, valuesIn([bytes]));
         const isOne = found.length === 1 && typeof found[0] === 'string';
         assert.equal(isOne, isJson(text), text);
-        if (!isOne) refused++;
+        if (!isOne) rejected++;
       }),
       { seed: SEED, numRuns: 5000 },
     );
-    assert.ok(refused > 500, `${refused} were no JSON`);
+    assert.ok(rejected > 500, `${rejected} inputs were invalid JSON`);
   });
 });

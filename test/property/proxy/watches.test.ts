@@ -1,7 +1,7 @@
 /**
- * Watches through a proxy against a dumb model: a list of all writes, from which each watcher's due
- * events are filtered. Clients read now and then, start anywhere, and come and go; the member is lost
- * and comes back; some values fill a feed by themselves.
+ * Checks proxied watches against a reference model: a list of all writes, filtered per watcher.
+ * Clients read at random times, start at random revisions, and connect and cancel. The member fails
+ * and recovers, and large values fill the feed buffers.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -27,7 +27,7 @@ interface Watch {
   readonly rangeEnd: string;
   /** Start relative to the current revision; undefined = from now on. */
   readonly ahead: number | undefined;
-  /** Reads only when told to, one message at a time. */
+  /** Reads only on a `read` step, one message at a time. */
   readonly isSlow: boolean;
 }
 
@@ -83,10 +83,14 @@ class Run {
     this.#bench.upstream.isDown = false;
     await this.#settle();
     for (const watched of this.#watched) {
-      assert.deepEqual(watched.client.events(), this.#due(watched), JSON.stringify(watched.watch));
+      assert.deepEqual(
+        watched.client.events(),
+        this.#expectedEvents(watched),
+        JSON.stringify(watched.watch),
+      );
     }
     const kinds = new Set(this.#watched.map(({ watch }) => `${watch.key}-${watch.rangeEnd}`));
-    assert.ok(this.#bench.upstreamWatchers <= kinds.size, 'equal watches have come together');
+    assert.ok(this.#bench.upstreamWatchers <= kinds.size, 'identical watches are coalesced');
   }
 
   async #perform(one: Step): Promise<void> {
@@ -134,7 +138,7 @@ class Run {
     return this.#watched[nth];
   }
 
-  #due({ watch: { key, rangeEnd }, from }: Watched): string[] {
+  #expectedEvents({ watch: { key, rangeEnd }, from }: Watched): string[] {
     return this.#log
       .filter((write) => write.revision >= from && write.key >= key)
       .filter((write) =>
@@ -143,7 +147,7 @@ class Run {
       .map((write) => `${write.key}@${write.revision}`);
   }
 
-  /** Everybody reads until there is nothing new for long enough to come together. */
+  /** Drains all clients, until they have been idle long enough for the feeds to merge. */
   async #settle(): Promise<void> {
     for (let quietRounds = 0; quietRounds < 15; quietRounds++) {
       await this.#bench.sim.pass(100);

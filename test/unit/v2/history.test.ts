@@ -8,7 +8,7 @@ import { deletion, setting } from '../../support/v2/requests.ts';
 const FIRST = 4;
 
 describe('history', () => {
-  it('TREE-I2: the last thousand events are kept, and older ones are refused', () => {
+  it('TREE-I2: keeps the last 1000 events, and rejects an older index with error 401', () => {
     const tree = new StoredTree();
     for (let at = 0; at < HISTORY_EVENTS + 1; at++) tree.write(setting('/a', { value: `${at}` }));
     const scope = { path: '/a', isRecursive: false };
@@ -19,14 +19,14 @@ describe('history', () => {
     );
   });
 
-  it('a refresh is no event', () => {
+  it('a TTL refresh is not returned as an event', () => {
     const tree = new StoredTree();
     tree.write(setting('/a', { expiresNs: 1n }));
     tree.write(setting('/a', { expiresNs: 2n, isRefresh: true }));
     assert.equal(tree.replica.eventSince({ path: '/a', isRecursive: false }, FIRST + 1), undefined);
   });
 
-  it('a directory that went concerns what was in it, and no neighbour of like name', () => {
+  it('a directory deletion matches its descendants, not a sibling with the same prefix', () => {
     const tree = new StoredTree();
     tree.write(setting('/a/b'));
     tree.write(deletion('/a', { isRecursive: true }));

@@ -17,12 +17,12 @@ describe('paths', () => {
     ['/a/b/c', '/a/b', 'c'],
   ];
   for (const [path, parent, name] of PARTS) {
-    it(`${path} is ${name} in ${parent}`, () => {
+    it(`${path} has name ${name} and parent ${parent}`, () => {
       assert.deepEqual([parentOf(path), nameOf(path), childOf(parent, name)], [parent, name, path]);
     });
   }
 
-  it('the steps to a path begin below the root and end with the path', () => {
+  it('stepsTo lists the ancestors, excluding the root, and then the path itself', () => {
     assert.deepEqual(stepsTo('/a/b/c'), ['/a', '/a/b', '/a/b/c']);
     assert.deepEqual(stepsTo('/'), []);
   });
@@ -53,7 +53,7 @@ describe('paths', () => {
     ['/a/b_c', '/a', false],
   ];
   for (const [path, directory, expected] of HIDDEN) {
-    it(`${path} is hidden from who looks at ${directory}: ${expected}`, () => {
+    it(`${path} is hidden relative to ${directory}: ${expected}`, () => {
       assert.equal(isHiddenIn(path, directory), expected);
     });
   }

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvariantError } from '../../../src/base/assert.ts';
-import { FIRST_INDEX, INDEX_KEY, TRIED_MAX } from '../../../src/v2/index.ts';
+import { DRY_RUN_WRITES_MAX, FIRST_INDEX, INDEX_KEY } from '../../../src/v2/index.ts';
 import { StoredTree } from '../../support/v2/replicas.ts';
 import { deletion, setting } from '../../support/v2/requests.ts';
 
 describe('replica', () => {
-  it('TREE-I1: a tried write leaves no trace', () => {
+  it('TREE-I1: a dry run leaves the replica unchanged', () => {
     const { replica } = new StoredTree();
     replica.try([setting('/a/b', { expiresNs: 5n })], 0n);
     assert.deepEqual(
@@ -15,7 +15,7 @@ describe('replica', () => {
     );
   });
 
-  it('writes that are tried together see one another', () => {
+  it('a write sees earlier writes of the same dry run', () => {
     const { replica } = new StoredTree();
     const { outcomes } = replica.try([setting('/a'), setting('/a', { prevExist: false })], 0n);
     assert.deepEqual(
@@ -24,12 +24,12 @@ describe('replica', () => {
     );
   });
 
-  it('refusals change no row', () => {
+  it('a rejected write changes no rows', () => {
     const { replica } = new StoredTree();
     assert.equal(replica.try([deletion('/a')], 0n).changes, undefined);
   });
 
-  it('a directory goes as one range of rows', () => {
+  it("a directory's contents are deleted with one range delete", () => {
     const tree = new StoredTree();
     for (const path of ['/d/a', '/d/b/c', '/e']) tree.write(setting(path));
     const { changes } = tree.replica.try([deletion('/d', { isRecursive: true })], 0n);
@@ -37,16 +37,17 @@ describe('replica', () => {
     assert.deepEqual(changes.removedBelow, ['_etcd-ts/v2/node/d/']);
   });
 
-  it('as many writes as the history has room for are tried at once, and no more', () => {
+  it('a dry run accepts at most DRY_RUN_WRITES_MAX writes', () => {
     const { replica } = new StoredTree();
-    const writes = Array.from({ length: TRIED_MAX }, (_, at) => setting(`/${at}`));
-    assert.equal(replica.try(writes, 0n).outcomes.length, TRIED_MAX);
+    const writes = Array.from({ length: DRY_RUN_WRITES_MAX }, (_, at) => setting(`/${at}`));
+    assert.equal(replica.try(writes, 0n).outcomes.length, DRY_RUN_WRITES_MAX);
     assert.throws(() => replica.try([...writes, setting('/more')], 0n), InvariantError);
   });
 
-  it('nodes that end together go in parts that the history has room for', () => {
+  it('expires at most DRY_RUN_WRITES_MAX nodes per batch', () => {
     const tree = new StoredTree();
-    for (let at = 0; at <= TRIED_MAX; at++) tree.write(setting(`/${at}`, { expiresNs: 1n }));
+    for (let at = 0; at <= DRY_RUN_WRITES_MAX; at++)
+      tree.write(setting(`/${at}`, { expiresNs: 1n }));
     tree.nowNs = 1n;
     tree.expire();
     assert.equal(tree.replica.namesIn('/').size, 1);
@@ -54,7 +55,7 @@ describe('replica', () => {
     assert.equal(tree.replica.namesIn('/').size, 0);
   });
 
-  it('a read that fails is counted as such', () => {
+  it('counts successful and failed reads separately', () => {
     const { replica } = new StoredTree();
     const listing = { isRecursive: false, isSorted: false, nowNs: 0n };
     assert.throws(() => replica.list('/none', listing));
@@ -62,7 +63,7 @@ describe('replica', () => {
     assert.deepEqual(replica.counters.gets, { good: 1, failed: 1 });
   });
 
-  it('the row of the index changes with every write', () => {
+  it('a write updates the index row', () => {
     const tree = new StoredTree();
     tree.write(setting('/a'));
     const row = tree.store.rows.find(({ key }) => key === INDEX_KEY);

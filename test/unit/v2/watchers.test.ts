@@ -4,8 +4,8 @@ import type { TreeEvent, Watch } from '../../../src/v2/index.ts';
 import { StoredTree } from '../../support/v2/replicas.ts';
 import { deletion, setting } from '../../support/v2/requests.ts';
 
-/** What a watcher is told while these things happen. */
-function told(
+/** Runs `requests`, and returns the events that the watcher receives. */
+function eventsFor(
   watched: Pick<Watch, 'path' | 'isRecursive'> & { readonly since?: number },
   ...requests: Parameters<StoredTree['write']>[0][]
 ): string[] {
@@ -19,37 +19,41 @@ function told(
 }
 
 describe('watchers', () => {
-  it('of a file: that file alone', () => {
+  it('a file watch sees only that file', () => {
     const watched = { path: '/dir/file', isRecursive: false };
-    assert.deepEqual(told(watched, setting('/dir/other'), setting('/dir/file')), ['set /dir/file']);
+    assert.deepEqual(eventsFor(watched, setting('/dir/other'), setting('/dir/file')), [
+      'set /dir/file',
+    ]);
   });
 
-  it('of a directory: what is below it, if asked', () => {
+  it('a directory watch sees descendants only if it is recursive', () => {
     const writes = [setting('/dir/sub/a'), setting('/dirt')];
-    assert.deepEqual(told({ path: '/dir', isRecursive: true }, ...writes), ['set /dir/sub/a']);
-    assert.deepEqual(told({ path: '/dir', isRecursive: false }, ...writes), []);
+    assert.deepEqual(eventsFor({ path: '/dir', isRecursive: true }, ...writes), ['set /dir/sub/a']);
+    assert.deepEqual(eventsFor({ path: '/dir', isRecursive: false }, ...writes), []);
   });
 
-  it('of a directory: not what is hidden in it', () => {
+  it('a directory watch does not see hidden descendants', () => {
     const writes = [setting('/dir/_a'), setting('/dir/_b/c')];
-    assert.deepEqual(told({ path: '/dir', isRecursive: true }, ...writes), []);
-    assert.deepEqual(told({ path: '/dir/_b', isRecursive: true }, ...writes), ['set /dir/_b/c']);
+    assert.deepEqual(eventsFor({ path: '/dir', isRecursive: true }, ...writes), []);
+    assert.deepEqual(eventsFor({ path: '/dir/_b', isRecursive: true }, ...writes), [
+      'set /dir/_b/c',
+    ]);
   });
 
-  it('below a directory that goes: once, also when they watch the directory itself', () => {
-    const gone = deletion('/dir', { isRecursive: true });
+  it('a directory deletion notifies watches on, above and below it exactly once', () => {
+    const removal = deletion('/dir', { isRecursive: true });
     for (const path of ['/dir/file', '/dir/none', '/dir', '/']) {
-      assert.deepEqual(told({ path, isRecursive: true }, gone), ['delete /dir'], path);
+      assert.deepEqual(eventsFor({ path, isRecursive: true }, removal), ['delete /dir'], path);
     }
   });
 
-  it('nothing from before the index that they ask for', () => {
+  it('events before the start index are skipped', () => {
     const watched = { path: '/a', isRecursive: false, since: 6 };
     const writes = [setting('/a'), deletion('/a'), setting('/a')];
-    assert.deepEqual(told(watched, ...writes), ['delete /a', 'set /a']);
+    assert.deepEqual(eventsFor(watched, ...writes), ['delete /a', 'set /a']);
   });
 
-  it('nothing after they have gone', () => {
+  it('unwatch removes the watch, and is idempotent', () => {
     const { replica } = new StoredTree();
     const watch = { path: '/a', isRecursive: false, since: 0, tell: () => undefined };
     replica.watch(watch);

@@ -7,9 +7,7 @@ import { type Exchange, onGet, type Route } from '../routes.ts';
 export type Profiler = Pick<MainThreadProfiler, 'cpu' | 'heap'>;
 
 const PROFILE_DEFAULT_S = 30;
-/**
- * Longest CPU profile, in seconds: it is made in memory, and grows with its time. More gets a 400.
- */
+/** Maximum CPU profile duration, because the profile grows in memory. A longer one gets a 400. */
 export const PROFILE_S_MAX = 600;
 
 const IN_USE = 'Could not enable CPU profiling: cpu profiling already in use\n';
@@ -36,24 +34,24 @@ export function profileRoutes(profiler: Profiler): readonly Route[] {
       '/debug/pprof',
       ({ response }) => response.writeHead(301, { Location: '/debug/pprof/' }).end(),
     ],
-    ['/debug/pprof/', ({ response }) => answerIndex(response)],
+    ['/debug/pprof/', ({ response }) => serveIndex(response)],
     ['/debug/pprof/cmdline', ({ response }) => sendText(response, 200, process.argv.join('\0'))],
-    ['/debug/pprof/profile', (exchange) => answerCpu(exchange, profiler)],
+    ['/debug/pprof/profile', (exchange) => serveCpuProfile(exchange, profiler)],
     [
       '/debug/pprof/heap',
-      ({ response }) => answerProfile(response, 'heap.heapprofile', profiler.heap()),
+      ({ response }) => sendProfile(response, 'heap.heapprofile', profiler.heap()),
     ],
   ];
-  return routes.map(([path, answer]) => [path, onGet(answer)]);
+  return routes.map(([path, handler]) => [path, onGet(handler)]);
 }
 
-function answerIndex(response: ServerResponse): void {
+function serveIndex(response: ServerResponse): void {
   response.setHeader('Content-Type', 'text/html; charset=utf-8');
   response.end(INDEX);
 }
 
-/** Records for `?seconds=`; as in Go, anything but a positive number there means the default. */
-function answerCpu({ response, query }: Exchange, profiler: Profiler): void {
+/** Profiles for `?seconds=`. As in Go, a value that is not positive selects the default. */
+function serveCpuProfile({ response, query }: Exchange, profiler: Profiler): void {
   const given = Number(query.get('seconds'));
   const seconds = given > 0 ? given : PROFILE_DEFAULT_S;
   if (seconds > PROFILE_S_MAX) {
@@ -62,19 +60,19 @@ function answerCpu({ response, query }: Exchange, profiler: Profiler): void {
   }
   const end = new Promise<void>((resolve) => {
     const timer = setTimeout(resolve, seconds * 1000);
-    // A client that has gone waits for no profile.
+    // Stop profiling early if the client disconnects.
     response.once('close', () => {
       clearTimeout(timer);
       resolve();
     });
   });
-  answerProfile(response, 'profile.cpuprofile', profiler.cpu(end));
+  sendProfile(response, 'profile.cpuprofile', profiler.cpu(end));
 }
 
 /**
  * Sends a profile as a file; `profile` resolves with undefined while another one is being recorded.
  */
-function answerProfile(
+function sendProfile(
   response: ServerResponse,
   file: string,
   profile: Promise<string | undefined>,

@@ -1,7 +1,4 @@
-/**
- * `/debug/vars`: the variables that etcd shows by Go's `expvar`, as far as they mean something
- * here.
- */
+/** `/debug/vars`: those of etcd's `expvar` variables that have an equivalent here. */
 import type { MemberProgress, RoleName } from '../../../raft/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { RaftStatusView } from '../../member/node/raft-status-view.ts';
@@ -9,7 +6,7 @@ import { readProcessFacts } from '../../platform/process-facts.ts';
 import { sendText } from '../answers.ts';
 import type { Exchange } from '../routes.ts';
 
-export function answerVars({ response }: Exchange, raft: RaftStatusView): void {
+export function serveVars({ response }: Exchange, raft: RaftStatusView): void {
   try {
     const { openFilesLimit } = readProcessFacts();
     const vars = {
@@ -28,10 +25,7 @@ export function answerVars({ response }: Exchange, raft: RaftStatusView): void {
   }
 }
 
-/**
- * Memory in bytes, by Go's names where V8 has the same thing, by Node's where Go has nothing like
- * it.
- */
+/** Memory usage in bytes. Uses Go's field names where they apply, and Node's otherwise. */
 function memoryStatistics(): object {
   const { heapUsed, heapTotal, rss, external, arrayBuffers } = process.memoryUsage();
   return {
@@ -72,10 +66,7 @@ function raftStatus(raft: RaftStatusView): object {
   };
 }
 
-/**
- * The progress of each member's log, by its id. Only a leader knows it: others show an empty
- * object.
- */
+/** Replication progress by member ID. Empty unless this member is the leader. */
 function progressOfAll(raft: RaftStatusView): [string, object][] {
   const { voters, learners } = raft.confState;
   return [...voters, ...learners].flatMap((id) => {

@@ -1,4 +1,4 @@
-/** The paths of the JSON API, all of them for POST, and the gRPC method that each one calls. */
+/** Maps the JSON gateway's paths, all POST-only, to gRPC methods. */
 import type { MethodDescriptor } from '../../../pb/index.ts';
 import { METHODS, type Method } from '../../api/methods.ts';
 
@@ -6,21 +6,21 @@ export type ApiMethod = MethodDescriptor<object, object>;
 
 const ROOT = '/v3/';
 
-/** Roots of the API in older releases of etcd, which clients still ask for. */
-const FORMER_ROOTS: readonly string[] = ['/v3beta/', '/v3alpha/'];
+/** Path prefixes of older etcd releases that clients still use. */
+const LEGACY_ROOTS: readonly string[] = ['/v3beta/', '/v3alpha/'];
 
-/** The path below `/v3/` for one below a former root; any other path as it is. */
+/** Rewrites a legacy prefix to `/v3/`. Other paths are returned unchanged. */
 export function currentPath(path: string): string {
-  const root = FORMER_ROOTS.find((former) => path.startsWith(former));
+  const root = LEGACY_ROOTS.find((legacy) => path.startsWith(legacy));
   return root === undefined ? path : ROOT + path.slice(root.length);
 }
 
-/** Whether a path is for the JSON gateway, if that is switched on. */
+/** Whether a path belongs to the JSON gateway, enabled or not. */
 export function isApiPath(path: string): boolean {
   return path.startsWith(ROOT);
 }
 
-/** The methods by whole path, for example `/v3/kv/range`. */
+/** The gRPC methods by full HTTP path, for example `/v3/kv/range`. */
 export const ROUTES: ReadonlyMap<string, ApiMethod & Pick<Method, 'console'>> = new Map(
   METHODS.flatMap((method) => method.http.map((path) => [`${ROOT}${path}`, method] as const)),
 );

@@ -5,17 +5,15 @@ import type { RequestField } from '../../../http2/index.ts';
 
 const METADATA_PREFIX = 'grpc-metadata-';
 
-/**
- * Metadata that clients cannot set: names that gRPC keeps to itself, and binary values (`-bin`).
- */
+/** Metadata that clients cannot set: names reserved by gRPC, and binary values (`-bin`). */
 const RESERVED = /^(?:grpc-.*|content-type|user-agent|te|host|.*-bin)$/;
 const PRINTABLE_ASCII = /^[ -~]*$/;
 const TIMEOUT = /^\d{1,8}[HMSmun]$/;
 
 /**
- * The metadata of a call over HTTP: `Authorization`, `Grpc-Timeout`, and each `Grpc-Metadata-X` as
- * `x`. Values that metadata cannot carry are left out. `headers` has names and values in turn, as
- * `rawHeaders` of `node:http`. Fails for a timeout that gRPC would not understand.
+ * Builds gRPC metadata from `Authorization`, `Grpc-Timeout`, and each `Grpc-Metadata-X` (as `x`).
+ * Drops values that are not printable ASCII. `headers` alternates names and values, like Node's
+ * `rawHeaders`. Returns a failure for a malformed timeout.
  */
 export function callFields(headers: readonly string[]): RequestField[] | RpcFailure {
   const fields: RequestField[] = [];
@@ -36,8 +34,8 @@ export function callFields(headers: readonly string[]): RequestField[] | RpcFail
 }
 
 /**
- * The metadata of a call over a WebSocket: its token. Browsers cannot set headers on such a
- * request, so the token comes in the cookie `token`, or as the subprotocol behind `Bearer`.
+ * Builds the gRPC metadata of a WebSocket call, which is only the auth token. Browsers cannot set
+ * WebSocket headers, so the token is in the `token` cookie or is the subprotocol after `Bearer`.
  */
 export function tokenFields({ cookie, ...headers }: IncomingHttpHeaders): RequestField[] {
   const protocols = headers['sec-websocket-protocol'] ?? '';

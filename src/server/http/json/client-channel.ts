@@ -3,41 +3,38 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 
 /** The client's side of one call. */
 export interface ClientChannel {
-  /** Sends status and headers of the answer; called once, before any text. */
-  begin(head: AnswerHead): void;
+  /** Sends the response status and headers. Called once, before any write. */
+  begin(head: ResponseHead): void;
   /**
-   * Adds text to the answer. It has at most one line end, as its last character. Returns false when
-   * the client is slow: the next text should wait for {@link ChannelUser.drained}.
+   * Writes response text, which may contain a newline only as its last character. Returns false on
+   * backpressure: the next write should wait for {@link ChannelListener.drained}.
    */
   write(text: string): boolean;
-  /** Says that the next texts, of `bytes` together, are one line. */
+  /** Announces that the following writes, `bytes` in total, form one line. */
   beginLine?(bytes: number): void;
-  /** Adds the last text, if there is one, and ends the answer. */
+  /** Writes `text`, if given, and ends the response. */
   end(text?: string): void;
-  /** Breaks the connection off, so that the client sees that the answer is not whole. */
+  /** Aborts the connection, so that the client can tell that the response is incomplete. */
   cut(): void;
   /** Stops reading what the client sends, until {@link resume}. */
   pause(): void;
   resume(): void;
 }
 
-export interface AnswerHead {
+export interface ResponseHead {
   readonly httpStatus: number;
   readonly fields: readonly (readonly [name: string, value: string])[];
 }
 
-/** The call behind a channel, which hears what its client does. */
-export interface ChannelUser {
-  /**
-   * Takes a piece of the client's JSON, which may end anywhere. The bytes are valid until it
-   * returns.
-   */
+/** Receives the events of a channel. Implemented by the gateway call. */
+export interface ChannelListener {
+  /** Receives a chunk of JSON, split at any byte. `bytes` is valid only during the call. */
   take(bytes: Uint8Array): void;
   /** The client has sent all of its JSON. */
   end(): void;
-  /** The client has taken enough for more text to be written. */
+  /** Backpressure has ended, and writing can resume. */
   drained(): void;
-  /** The answer has been sent, or the client is gone. */
+  /** The response is complete, or the client has disconnected. */
   closed(): void;
 }
 
@@ -45,7 +42,7 @@ export interface ChannelUser {
 export class HttpChannel implements ClientChannel {
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;
-  /** Bytes that the open HTTP chunk still lacks. */
+  /** Bytes left to write in the current HTTP chunk. */
   #chunkBytesLeft = 0;
 
   constructor(request: IncomingMessage, response: ServerResponse) {
@@ -53,18 +50,19 @@ export class HttpChannel implements ClientChannel {
     this.#response = response;
   }
 
-  /** Begins to read the request, for `user`. */
-  attach(user: ChannelUser): void {
-    // For a fast client, Node emits 'drain' within the same turn, and a long response would never yield.
-    this.#response.on('drain', () => setImmediate(() => user.drained()));
-    this.#response.on('close', () => user.closed());
+  /** Starts reading the request and delivering events to `listener`. */
+  attach(listener: ChannelListener): void {
+    // For a fast client, Node emits 'drain' within the same event loop turn. Defer it, or a long
+    // response would never yield.
+    this.#response.on('drain', () => setImmediate(() => listener.drained()));
+    this.#response.on('close', () => listener.closed());
     this.#request.on('data', ({ buffer, byteOffset, length }: Buffer) =>
-      user.take(new Uint8Array(buffer, byteOffset, length)),
+      listener.take(new Uint8Array(buffer, byteOffset, length)),
     );
-    this.#request.on('end', () => user.end());
+    this.#request.on('end', () => listener.end());
   }
 
-  begin({ httpStatus, fields }: AnswerHead): void {
+  begin({ httpStatus, fields }: ResponseHead): void {
     this.#response.statusCode = httpStatus;
     for (const [name, value] of fields) this.#response.setHeader(name, value);
   }
@@ -88,9 +86,9 @@ export class HttpChannel implements ClientChannel {
     if (this.#chunkBytesLeft === 0) return response.write(text);
     this.#chunkBytesLeft -= Buffer.byteLength(text);
     if (this.#chunkBytesLeft > 0) return response.write(text);
-    const hasRoom = response.write(`${text}\r\n`);
+    const canContinue = response.write(`${text}\r\n`);
     response.chunkedEncoding = true;
-    return hasRoom;
+    return canContinue;
   }
 
   end(text?: string): void {

@@ -1,4 +1,4 @@
-/** Finds the fields of a message type, by name for JSON and by number for its encoding. */
+/** Looks up the fields of a message type: by name for JSON, by number for protobuf. */
 import type { FieldDescriptor, MessageCodec } from '../../../pb/index.ts';
 
 export interface FieldTable {
@@ -9,7 +9,7 @@ export interface FieldTable {
 
 const tables = new WeakMap<MessageCodec<object>, FieldTable>();
 
-/** The table of a message type, made once. */
+/** Returns the cached table of a message type, building it on first use. */
 export function fieldTable(codec: MessageCodec<object>): FieldTable {
   let table = tables.get(codec);
   if (table === undefined) {

@@ -1,7 +1,7 @@
-/** Answers of the JSON gateway: one message, a line for each message of a stream, or an error. */
+/** JSON gateway responses: a single message, one line per stream message, or an error. */
 import { type RpcFailure, StatusCode, type StatusCodeName } from '../../../grpc/index.ts';
 import type { MessageCodec } from '../../../pb/index.ts';
-import type { AnswerHead, ClientChannel } from './client-channel.ts';
+import type { ClientChannel, ResponseHead } from './client-channel.ts';
 import { jsonFromMessage } from './json-from-message.ts';
 
 /** The HTTP status that stands for each gRPC code. */
@@ -25,40 +25,43 @@ const HTTP_STATUS: Readonly<Record<StatusCodeName, number>> = {
   Unauthenticated: 401,
 };
 
-/** The text before and behind each message of a stream. */
+/** The prefix and suffix of each stream message. */
 const RESULT = ['{"result":', '}\n'] as const;
 
-/** A stream message of up to this length becomes one text. A longer one is measured first. */
+/**
+ * A stream message up to this size is sent in one write. A larger one is sent in chunks, after a
+ * first pass that computes its JSON length.
+ */
 export const JOINED_MESSAGE_BYTES_MAX = 131_072;
-/** Bytes of JSON that are measured in one turn. */
+/** Bytes of JSON that the length pass covers per event loop turn. */
 const MEASURED_BYTES_PER_TURN = 1024 * 1024;
 
-/** Text; or the length of the line that follows; or the end of a slice of measuring. */
-type Piece = string | number | typeof NEXT_TURN;
+/** Text to write, the byte length of the next line, or a signal to yield to the event loop. */
+type Chunk = string | number | typeof NEXT_TURN;
 const NEXT_TURN = Symbol('next turn');
 
 const JSON_FIELD = ['Content-Type', 'application/json'] as const;
-const MESSAGES: AnswerHead = {
+const OK_HEAD: ResponseHead = {
   httpStatus: 200,
   fields: [JSON_FIELD, ['Grpc-Metadata-Content-Type', 'application/grpc']],
 };
 
 /**
- * Writes JSON as fast as the client takes it. Messages wait in their binary form, and become text
- * piece by piece, so that a slow client costs no more memory than its messages.
+ * Writes a JSON response with backpressure. Messages are queued as protobuf and converted chunk by
+ * chunk, so a slow client costs no more memory than the encoded messages.
  */
-export class JsonAnswer {
+export class JsonResponse {
   readonly #channel: ClientChannel;
   readonly #codec: MessageCodec<object>;
   readonly #isStream: boolean;
   readonly #onNextTurn: () => void;
-  /** Texts still to be written, each as its pieces; some pieces of the first one may be out. */
-  readonly #waiting: Iterator<Piece>[] = [];
-  /** The next piece. It is made ahead, so that the last piece is known to be the last. */
-  #piece: Piece | undefined;
-  #hasBegun = false;
+  /** One chunk iterator per unsent message. The first may be partly consumed. */
+  readonly #queue: Iterator<Chunk>[] = [];
+  /** One chunk of lookahead, so that the last chunk can be passed to `channel.end`. */
+  #chunk: Chunk | undefined;
+  #isHeadSent = false;
   #isBlocked = false;
-  /** The answer ends with what waits, and the channel has not been told yet. */
+  /** `end` was called; the channel is ended once the queue is empty. */
   #isEnding = false;
 
   /** `onNextTurn` must call {@link drained}, as after backpressure. */
@@ -74,29 +77,27 @@ export class JsonAnswer {
   }
 
   /**
-   * Adds a message, whose bytes must not change any more. Returns false when the client is slow:
-   * the next message should wait until {@link drained} returns true.
+   * Queues a message without copying it. Returns false on backpressure: the next message should
+   * wait until {@link drained} returns true.
    */
   message(message: Uint8Array): boolean {
-    this.#begin(MESSAGES);
-    this.#waiting.push(
-      this.#isStream ? this.#line(message) : jsonFromMessage(this.#codec, message),
-    );
-    // The message of a unary call waits for `end`: an answer that is written at once and ended gets
-    // a Content-Length from Node.
+    this.#begin(OK_HEAD);
+    this.#queue.push(this.#isStream ? this.#line(message) : jsonFromMessage(this.#codec, message));
+    // A unary response is deferred until `end`, because Node sets Content-Length only if the whole
+    // body is passed to `end`.
     if (this.#isStream) this.#write();
     return !this.#isBlocked;
   }
 
-  /** Ends the answer when all that waits is written. */
+  /** Ends the response once the queue is flushed. */
   end(failure?: RpcFailure): void {
     if (failure !== undefined && !this.#isStream) {
-      refuse(this.#channel, failure);
+      sendCallError(this.#channel, failure);
       return;
     }
     if (failure !== undefined) {
       this.#begin({ httpStatus: HTTP_STATUS[failure.code], fields: [JSON_FIELD] });
-      this.#waiting.push([`{"error":${errorText(failure)}}\n`].values());
+      this.#queue.push([`{"error":${errorText(failure)}}\n`].values());
     }
     this.#isEnding = true;
     this.#write();
@@ -111,8 +112,8 @@ export class JsonAnswer {
     return !this.#isBlocked;
   }
 
-  /** One message of a stream, which the channel must be able to frame as a whole. */
-  *#line(message: Uint8Array): Generator<Piece, void, undefined> {
+  /** Yields one stream message, either whole or after its length, so the channel can frame it. */
+  *#line(message: Uint8Array): Generator<Chunk, void, undefined> {
     const texts = (): Iterable<string> => jsonFromMessage(this.#codec, message, RESULT);
     if (message.length <= JOINED_MESSAGE_BYTES_MAX) return yield [...texts()].join('');
     if (this.#channel.beginLine !== undefined) {
@@ -128,25 +129,25 @@ export class JsonAnswer {
     yield* texts();
   }
 
-  #begin(head: AnswerHead): void {
-    if (this.#hasBegun) return;
-    this.#hasBegun = true;
+  #begin(head: ResponseHead): void {
+    if (this.#isHeadSent) return;
+    this.#isHeadSent = true;
     this.#channel.begin(head);
   }
 
   #write(): void {
-    this.#piece ??= this.#makePiece();
-    while (this.#piece !== undefined && !this.#isBlocked) {
-      const piece = this.#piece;
-      this.#piece = this.#makePiece();
-      if (piece === NEXT_TURN) {
+    this.#chunk ??= this.#nextChunk();
+    while (this.#chunk !== undefined && !this.#isBlocked) {
+      const chunk = this.#chunk;
+      this.#chunk = this.#nextChunk();
+      if (chunk === NEXT_TURN) {
         this.#isBlocked = true;
         setImmediate(this.#onNextTurn);
-      } else if (typeof piece === 'number') this.#channel.beginLine?.(piece);
-      else if (this.#piece === undefined && this.#isEnding) this.#endWith(piece);
-      else this.#isBlocked = !this.#channel.write(piece);
+      } else if (typeof chunk === 'number') this.#channel.beginLine?.(chunk);
+      else if (this.#chunk === undefined && this.#isEnding) this.#endWith(chunk);
+      else this.#isBlocked = !this.#channel.write(chunk);
     }
-    if (this.#piece === undefined && this.#isEnding) this.#endWith();
+    if (this.#chunk === undefined && this.#isEnding) this.#endWith();
   }
 
   #endWith(text?: string): void {
@@ -154,18 +155,18 @@ export class JsonAnswer {
     this.#channel.end(text);
   }
 
-  #makePiece(): Piece | undefined {
-    for (let text = this.#waiting[0]; text !== undefined; text = this.#waiting[0]) {
+  #nextChunk(): Chunk | undefined {
+    for (let text = this.#queue[0]; text !== undefined; text = this.#queue[0]) {
       const { done, value } = text.next();
       if (done !== true) return value;
-      this.#waiting.shift();
+      this.#queue.shift();
     }
     return undefined;
   }
 }
 
-/** Answers a call that has failed with nothing sent so far: status, and the error as JSON. */
-export function refuse(channel: ClientChannel, failure: RpcFailure): void {
+/** Sends an HTTP error status and a JSON error body. Nothing may have been sent before. */
+export function sendCallError(channel: ClientChannel, failure: RpcFailure): void {
   const { code, message } = failure;
   const challenge = code === 'Unauthenticated' ? [['WWW-Authenticate', message] as const] : [];
   channel.begin({ httpStatus: HTTP_STATUS[code], fields: [JSON_FIELD, ...challenge] });

@@ -7,8 +7,8 @@ import {
   type RpcFailure,
 } from '../../../grpc/index.ts';
 import type { ApiMethod } from './api-paths.ts';
-import type { ChannelUser, ClientChannel } from './client-channel.ts';
-import { JsonAnswer, refuse } from './json-answer.ts';
+import type { ChannelListener, ClientChannel } from './client-channel.ts';
+import { JsonResponse, sendCallError } from './json-answer.ts';
 import { JsonError } from './json-error.ts';
 import { messageFromJson } from './message-from-json.ts';
 import { ValueSplitter } from './value-splitter.ts';
@@ -16,69 +16,67 @@ import { ValueSplitter } from './value-splitter.ts';
 export interface JsonCallOptions {
   readonly method: ApiMethod;
   readonly target: CallTarget;
-  /** Bytes of one JSON value of the client; a longer one is refused. */
+  /** Maximum size of one JSON request value; a larger one is rejected. */
   readonly valueBytesMax: number;
 }
 
 /**
- * A method with a stream of requests gets every JSON value that the client sends. Any other method
- * gets the first one, or an empty message if there is none; further values are dropped.
+ * A client-streaming method receives every JSON value that the client sends. Any other method
+ * receives the first, or an empty message if there is none; further values are dropped.
  *
- * JSON that cannot be read refuses the call. Once a request was passed on, it only ends the stream
- * of requests, as in etcd, since part of the answer may have been sent.
+ * Invalid JSON fails the call. If a request was already forwarded, it only half-closes the call, as
+ * in etcd, since part of the response may have been sent.
  */
-export class JsonCall implements ChannelUser, CallClient {
+export class JsonCall implements ChannelListener, CallClient {
   readonly #channel: ClientChannel;
   readonly #method: ApiMethod;
   readonly #target: CallTarget;
   readonly #values: ValueSplitter;
-  readonly #answer: JsonAnswer;
+  readonly #response: JsonResponse;
   #call: InProcessCall | undefined;
-  /**
-   * `open`: the client's JSON is read; `waiting`: it waits for the service; `over`: it is dropped.
-   */
-  #intake: 'open' | 'waiting' | 'over' = 'open';
+  /** Input is parsed (`open`), paused by backpressure (`waiting`), or discarded (`over`). */
+  #inputState: 'open' | 'waiting' | 'over' = 'open';
 
   constructor(channel: ClientChannel, { method, target, valueBytesMax }: JsonCallOptions) {
     this.#channel = channel;
     this.#method = method;
     this.#target = target;
     this.#values = new ValueSplitter({ valueBytesMax });
-    this.#answer = new JsonAnswer(channel, method, () => this.drained());
+    this.#response = new JsonResponse(channel, method, () => this.drained());
   }
 
   take(bytes: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#isInputClosed) return;
     this.#values.push(bytes);
-    // A paused channel may still hand over what it had read.
-    if (this.#intake === 'open') this.#read(() => this.#values.next());
+    // A paused channel may still deliver data that it had buffered.
+    if (this.#inputState === 'open') this.#read(() => this.#values.next());
   }
 
   end(): void {
-    if (this.#isOver) return;
+    if (this.#isInputClosed) return;
     this.#read(() => this.#values.end());
-    if (this.#isOver) return;
-    // A method with one request has got none, or the intake would be over: it gets an empty one.
+    if (this.#isInputClosed) return;
+    // Input is still open, so a single-request method has had no request: send an empty one.
     if (!this.#method.requestStream) this.#send(EMPTY_BYTES);
     this.#finish();
   }
 
   drained(): void {
-    if (this.#answer.drained()) this.#call?.drained();
+    if (this.#response.drained()) this.#call?.drained();
   }
 
   closed(): void {
-    this.#intake = 'over';
+    this.#inputState = 'over';
     this.#call?.cancel();
   }
 
   onMessage(message: Uint8Array): boolean {
-    return this.#answer.message(message);
+    return this.#response.message(message);
   }
 
   onEnd(failure: RpcFailure | undefined): void {
-    this.#dropRest();
-    this.#answer.end(failure);
+    this.#discardInput();
+    this.#response.end(failure);
   }
 
   onReset(): void {
@@ -86,32 +84,32 @@ export class JsonCall implements ChannelUser, CallClient {
   }
 
   onDrain(): void {
-    if (this.#intake !== 'waiting') return;
-    this.#intake = 'open';
+    if (this.#inputState !== 'waiting') return;
+    this.#inputState = 'open';
     this.#channel.resume();
     this.#read(() => this.#values.next());
   }
 
-  get #isOver(): boolean {
-    return this.#intake === 'over';
+  get #isInputClosed(): boolean {
+    return this.#inputState === 'over';
   }
 
-  /** Passes on the values that `next` gives, until there are none or the service has no room. */
+  /** Forwards values from `next` until none is left or the service applies backpressure. */
   #read(next: () => Uint8Array | undefined): void {
     try {
       for (let json = next(); json !== undefined; json = next()) {
-        const hasRoom = this.#send(messageFromJson(this.#method.request, json));
+        const canContinue = this.#send(messageFromJson(this.#method.request, json));
         if (!this.#method.requestStream) this.#finish();
-        if (this.#isOver) return;
-        if (!hasRoom) {
-          this.#intake = 'waiting';
+        if (this.#isInputClosed) return;
+        if (!canContinue) {
+          this.#inputState = 'waiting';
           this.#channel.pause();
           return;
         }
       }
     } catch (error) {
       if (!(error instanceof JsonError)) throw error;
-      this.#refuse(error);
+      this.#handleJsonError(error);
     }
   }
 
@@ -121,23 +119,23 @@ export class JsonCall implements ChannelUser, CallClient {
   }
 
   #finish(): void {
-    this.#dropRest();
+    this.#discardInput();
     this.#call ??= new InProcessCall(this.#target, this);
     this.#call.closeSend();
   }
 
-  #refuse({ code, message }: JsonError): void {
+  #handleJsonError({ code, message }: JsonError): void {
     if (this.#call !== undefined) {
       this.#finish();
       return;
     }
-    this.#dropRest();
+    this.#discardInput();
     const status = code === 'JSON_TOO_LARGE' ? 'ResourceExhausted' : 'InvalidArgument';
-    refuse(this.#channel, { code: status, message });
+    sendCallError(this.#channel, { code: status, message });
   }
 
-  #dropRest(): void {
-    this.#intake = 'over';
+  #discardInput(): void {
+    this.#inputState = 'over';
     this.#channel.resume();
   }
 }

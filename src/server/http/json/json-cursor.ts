@@ -10,9 +10,7 @@ const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /** A string, number or literal. */
 export interface Scalar {
   readonly isString: boolean;
-  /**
-   * The value of a string, without quotes and escapes; of anything else the characters as they are.
-   */
+  /** The unquoted, unescaped value of a string; the source text of other tokens. */
   readonly text: string;
 }
 
@@ -31,10 +29,7 @@ export class JsonCursor {
     return String.fromCharCode(this.#bytes[this.at] as number);
   }
 
-  /**
-   * Steps over the next token if it is `character`, a bracket or a separator. Returns whether it
-   * was.
-   */
+  /** Consumes the next token and returns true if it is `character`, a bracket or separator. */
   take(character: string): boolean {
     if (this.peek() !== character) return false;
     this.at++;
@@ -42,8 +37,8 @@ export class JsonCursor {
   }
 
   /**
-   * Reads the next token. A bracket is returned as if it were a scalar, whose text then fits no
-   * field. Throws JSON_VALUE for a string that is not valid Unicode.
+   * Reads the next token. A bracket is returned as a scalar that no field type accepts. Throws
+   * JSON_VALUE for a string that is not valid Unicode.
    */
   scalar(): Scalar {
     const isString = this.peek() === '"';
@@ -53,13 +48,13 @@ export class JsonCursor {
     return { isString, text: this.#stringText(start) };
   }
 
-  /** The token at a position as it was written, for error texts. Moves the cursor there. */
+  /** Moves the cursor to `at` and returns the source text of that token, for error messages. */
   tokenAt(at: number): string {
     this.at = at;
     return this.#bytes.toString('utf8', at, this.#tokenEnd());
   }
 
-  /** Steps over the next value, with all that is in it. */
+  /** Skips the next value, including nested values. */
   skip(): void {
     let depth = 0;
     do {
@@ -70,8 +65,8 @@ export class JsonCursor {
     } while (depth > 0);
   }
 
-  /** A position as error texts name it: `(line 1:12)`, line and column, counted in characters. */
-  place(at: number): string {
+  /** Formats an offset as `(line 1:12)` for error messages. Columns count characters. */
+  location(at: number): string {
     let line = 1;
     let column = 1;
     for (const byte of this.#bytes.subarray(0, at)) {
@@ -94,7 +89,7 @@ export class JsonCursor {
     return end;
   }
 
-  /** The position behind the closing quote, which is the first one that is not escaped. */
+  /** The offset after the closing quote, which is the first unescaped one. */
   #stringEnd(start: number): number {
     for (
       let at = this.#bytes.indexOf(QUOTE, start + 1);
@@ -107,26 +102,26 @@ export class JsonCursor {
     }
   }
 
-  /** The value of the string that stands between `start` and the cursor. */
+  /** Decodes the string token between `start` and the cursor. */
   #stringText(start: number): string {
     let raw: string;
     try {
       raw = utf8.decode(this.#bytes.subarray(start, this.at));
     } catch {
-      throw syntaxError(this.place(start), 'invalid UTF-8 in string');
+      throw syntaxError(this.location(start), 'invalid UTF-8 in string');
     }
     if (!raw.includes('\\')) return raw.slice(1, -1);
     const text = JSON.parse(raw) as string;
     if (/\p{Surrogate}/u.test(text)) {
-      throw syntaxError(this.place(start), 'invalid escape code in string');
+      throw syntaxError(this.location(start), 'invalid escape code in string');
     }
     return text;
   }
 }
 
-/** The error for a token in the wrong place, in the words of Go's `protojson`. */
-export function syntaxError(place: string, what: string): JsonError {
-  return new JsonError('JSON_VALUE', `proto: syntax error ${place}: ${what}`);
+/** Creates a syntax error in the format of Go's `protojson`. */
+export function syntaxError(location: string, what: string): JsonError {
+  return new JsonError('JSON_VALUE', `proto: syntax error ${location}: ${what}`);
 }
 
 function isPunctuation(byte: number): boolean {

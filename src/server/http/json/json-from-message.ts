@@ -6,29 +6,26 @@ import { defined } from '../../../base/assert.ts';
 import { type FieldDescriptor, type MessageCodec, Reader } from '../../../pb/index.ts';
 import { fieldTable } from './field-table.ts';
 
-/**
- * A piece ends after the element of a list that brings it to this many characters.
- */
-export const JSON_PIECE_CHARACTERS = 65_536;
+/** A chunk is yielded after the list element that brings it to this many characters. */
+export const JSON_CHUNK_CHARACTERS = 65_536;
 
 /**
- * The JSON of a message in pieces, each made when it is asked for. `bytes` must be encoded as our
- * codecs do: fields in the order of their numbers, zeros left out. `before` and `after` are added
- * in front of the JSON and behind it.
+ * Lazily yields a message's JSON in chunks, wrapped in `before` and `after`. `bytes` must be
+ * encoded as the generated codecs do it: fields in number order, default values omitted.
  */
 export function* jsonFromMessage(
   codec: MessageCodec<object>,
   bytes: Uint8Array,
   [before, after]: readonly [string, string] = ['', ''],
 ): Generator<string, void, undefined> {
-  const writing = new JsonWriting(new Reader(bytes), before);
-  yield* writing.message(codec);
-  yield writing.text + after;
+  const writer = new JsonWriter(new Reader(bytes), before);
+  yield* writer.message(codec);
+  yield writer.text + after;
 }
 
-class JsonWriting {
+class JsonWriter {
   readonly #reader: Reader;
-  /** The text that has been written and not handed out yet. */
+  /** Output that has not been yielded yet. */
   text: string;
 
   constructor(reader: Reader, text: string) {
@@ -36,7 +33,7 @@ class JsonWriting {
     this.text = text;
   }
 
-  /** Writes one message. Hands out full pieces; the last part stays in `text`. */
+  /** Writes one message. Yields full chunks; the remainder stays in `text`. */
   *message(codec: MessageCodec<object>): Generator<string, void, undefined> {
     const reader = this.#reader;
     const { byNumber } = fieldTable(codec);
@@ -58,9 +55,9 @@ class JsonWriting {
         separator = ',';
       }
       if (field.kind === 'message') yield* this.#embedded(field);
-      else if (isPacked(field, tag)) this.#run(field);
+      else if (isPacked(field, tag)) this.#packed(field);
       else this.text += this.#scalar(field);
-      if (list === undefined || this.text.length < JSON_PIECE_CHARACTERS) continue;
+      if (list === undefined || this.text.length < JSON_CHUNK_CHARACTERS) continue;
       yield this.text;
       this.text = '';
     }
@@ -74,7 +71,7 @@ class JsonWriting {
     this.#reader.leave(outerEnd);
   }
 
-  #run(field: FieldDescriptor): void {
+  #packed(field: FieldDescriptor): void {
     const outerEnd = this.#reader.enter();
     const values: string[] = [];
     while (!this.#reader.done) values.push(this.#scalar(field));
@@ -103,7 +100,7 @@ class JsonWriting {
   }
 }
 
-/** Whether a repeated field has several numbers behind this one tag (protobuf's "packed" form). */
+/** Whether this tag starts a packed repeated field. */
 function isPacked({ kind, presence }: FieldDescriptor, tag: number): boolean {
   return presence === 'repeated' && kind !== 'string' && kind !== 'bytes' && (tag & 7) === 2;
 }

@@ -1,23 +1,23 @@
 /**
- * Turns JSON into messages, by the descriptors of their fields. It accepts and refuses the same as
- * Go's `protojson` with unknown fields ignored, which etcd uses, and in the same words.
+ * Converts JSON to protobuf using field descriptors. Validation and error texts match Go's
+ * `protojson` with unknown fields ignored, which etcd uses.
  */
 import { defined } from '../../../base/assert.ts';
 import { type FieldDescriptor, MESSAGE_DEPTH_MAX, type MessageCodec } from '../../../pb/index.ts';
 import { fieldTable } from './field-table.ts';
 import { JsonCursor, syntaxError } from './json-cursor.ts';
 import { JsonError } from './json-error.ts';
-import { scalarValue, UNFIT } from './scalar-value.ts';
+import { INVALID_VALUE, scalarValue } from './scalar-value.ts';
 
 /**
- * The encoded message for a JSON value, whose grammar was checked and which has no space around it.
- * Throws JSON_VALUE.
+ * Encodes a JSON value as protobuf. `json` must be syntactically valid and trimmed. Throws
+ * JSON_VALUE.
  */
 export function messageFromJson(codec: MessageCodec<object>, json: Uint8Array): Uint8Array {
-  return codec.encode(new MessageReading(new JsonCursor(json)).message(codec));
+  return codec.encode(new MessageParser(new JsonCursor(json)).message(codec));
 }
 
-class MessageReading {
+class MessageParser {
   readonly #cursor: JsonCursor;
   #depth = 0;
 
@@ -32,7 +32,7 @@ class MessageReading {
     }
     const message: Record<string, unknown> = {};
     const { byName } = fieldTable(codec);
-    const taken = new Set<FieldDescriptor | string>();
+    const seen = new Set<FieldDescriptor | string>();
     while (!this.#cursor.take('}')) {
       this.#cursor.take(',');
       this.#cursor.peek();
@@ -43,23 +43,23 @@ class MessageReading {
         this.#cursor.skip();
         continue;
       }
-      if (taken.has(field)) throw this.#twice(nameAt);
-      taken.add(field);
-      const value = this.#value(field, { codec, nameAt, taken });
+      if (seen.has(field)) throw this.#duplicateFieldError(nameAt);
+      seen.add(field);
+      const value = this.#value(field, { codec, nameAt, seen });
       if (value !== undefined) message[field.name] = value;
     }
     this.#depth--;
     return codec.create(message);
   }
 
-  /** The value of a field; undefined for `null`, which counts as not given. */
-  #value(field: FieldDescriptor, member: Member): unknown {
+  /** Parses a field value. Returns undefined for `null`, which leaves the field unset. */
+  #value(field: FieldDescriptor, context: FieldContext): unknown {
     if (this.#cursor.peek() === 'n') {
       this.#cursor.skip();
       return undefined;
     }
     if (field.presence === 'repeated') return this.#list(field);
-    if (field.oneof !== undefined) this.#chooseOf(field.oneof, member);
+    if (field.oneof !== undefined) this.#claimOneof(field.oneof, context);
     return this.#single(field);
   }
 
@@ -83,7 +83,7 @@ class MessageReading {
     this.#cursor.peek();
     const start = this.#cursor.at;
     const value = scalarValue(field, this.#cursor.scalar());
-    if (value !== UNFIT) return value;
+    if (value !== INVALID_VALUE) return value;
     const what = `invalid value for ${field.kind} field ${field.name}`;
     throw this.#error(start, `${what}: ${this.#cursor.tokenAt(start)}`);
   }
@@ -91,33 +91,33 @@ class MessageReading {
   #open(bracket: '{' | '['): void {
     if (this.#cursor.take(bracket)) return;
     const { at } = this.#cursor;
-    throw syntaxError(this.#cursor.place(at), `unexpected token ${this.#cursor.tokenAt(at)}`);
+    throw syntaxError(this.#cursor.location(at), `unexpected token ${this.#cursor.tokenAt(at)}`);
   }
 
-  #chooseOf(oneof: string, { codec, nameAt, taken }: Member): void {
-    if (taken.has(oneof)) {
+  #claimOneof(oneof: string, { codec, nameAt, seen }: FieldContext): void {
+    if (seen.has(oneof)) {
       const name = this.#cursor.tokenAt(nameAt);
       const text = `error parsing ${name}, oneof ${codec.typeName}.${oneof} is already set`;
       throw this.#error(nameAt, text);
     }
-    taken.add(oneof);
+    seen.add(oneof);
   }
 
-  #twice(nameAt: number): JsonError {
+  #duplicateFieldError(nameAt: number): JsonError {
     return this.#error(nameAt, `duplicate field ${this.#cursor.tokenAt(nameAt)}`);
   }
 
   #error(at: number, text: string): JsonError {
-    return new JsonError('JSON_VALUE', `proto: ${this.#cursor.place(at)}: ${text}`);
+    return new JsonError('JSON_VALUE', `proto: ${this.#cursor.location(at)}: ${text}`);
   }
 }
 
-/** The place of a value: a member of a JSON object, which stands for a message. */
-interface Member {
+/** Context for parsing one property of the JSON object that represents a message. */
+interface FieldContext {
   /** The type of the message. */
   readonly codec: MessageCodec<object>;
-  /** Position of the member's name. */
+  /** Offset of the property name. */
   readonly nameAt: number;
-  /** The fields that were given so far, and the names of the oneofs they belong to. */
-  readonly taken: Set<FieldDescriptor | string>;
+  /** The fields seen so far, and the names of their oneofs. */
+  readonly seen: Set<FieldDescriptor | string>;
 }

@@ -2,22 +2,22 @@
 import type { FieldDescriptor } from '../../../pb/index.ts';
 import type { Scalar } from './json-cursor.ts';
 
-/** Returned for JSON that is no value of its field, such as a string for a boolean. */
-export const UNFIT: unique symbol = Symbol('unfit');
+/** Returned for a value that does not match the field type, such as a string for a boolean. */
+export const INVALID_VALUE: unique symbol = Symbol('unfit');
 
 /**
- * The value in the form that codecs take, or {@link UNFIT}. Undefined for a name that the enum does
- * not have: the field then counts as not given.
+ * Returns the value as the codecs represent it, or {@link INVALID_VALUE}. Returns undefined for an
+ * unknown enum name, which leaves the field unset.
  */
 export function scalarValue(field: FieldDescriptor, scalar: Scalar): unknown {
   const { isString, text } = scalar;
   switch (field.kind) {
     case 'bool':
-      return !isString && (text === 'true' || text === 'false') ? text === 'true' : UNFIT;
+      return !isString && (text === 'true' || text === 'false') ? text === 'true' : INVALID_VALUE;
     case 'string':
-      return isString ? text : UNFIT;
+      return isString ? text : INVALID_VALUE;
     case 'bytes':
-      return isString ? base64Bytes(text) : UNFIT;
+      return isString ? base64Bytes(text) : INVALID_VALUE;
     case 'enum':
       if (isString) return enumValue(field, text);
       return smallInteger(text, -(2n ** 31n), 2n ** 31n);
@@ -28,7 +28,7 @@ export function scalarValue(field: FieldDescriptor, scalar: Scalar): unknown {
     case 'uint64':
       return largeInteger(field, text, 0n, 2n ** 64n);
     case 'message':
-      return UNFIT;
+      return INVALID_VALUE;
   }
 }
 
@@ -36,25 +36,25 @@ function enumValue({ values = {} }: FieldDescriptor, name: string): number | und
   return Object.hasOwn(values, name) ? values[name] : undefined;
 }
 
-function smallInteger(text: string, min: bigint, end: bigint): number | typeof UNFIT {
+function smallInteger(text: string, min: bigint, end: bigint): number | typeof INVALID_VALUE {
   const value = integer(text);
-  return value === undefined || value < min || value >= end ? UNFIT : Number(value);
+  return value === undefined || value < min || value >= end ? INVALID_VALUE : Number(value);
 }
 
 const COUNTER_MAX = BigInt(Number.MAX_SAFE_INTEGER);
 
 /**
- * A 64-bit number. Counters such as revisions are held as `number`, and end at 2^53 - 1, as they do
- * when they are decoded.
+ * Parses a 64-bit integer. Counters such as revisions are a `number`, clamped to ±(2^53 - 1) as in
+ * the protobuf decoder.
  */
 function largeInteger(
   { counter }: FieldDescriptor,
   text: string,
   min: bigint,
   end: bigint,
-): bigint | number | typeof UNFIT {
+): bigint | number | typeof INVALID_VALUE {
   const value = integer(text);
-  if (value === undefined || value < min || value >= end) return UNFIT;
+  if (value === undefined || value < min || value >= end) return INVALID_VALUE;
   if (counter !== true) return value;
   if (value > COUNTER_MAX) return Number.MAX_SAFE_INTEGER;
   return value < -COUNTER_MAX ? Number.MIN_SAFE_INTEGER : Number(value);
@@ -79,15 +79,15 @@ function integer(text: string): bigint | undefined {
   return BigInt(`${sign}${digits.slice(0, end)}${'0'.repeat(Math.max(zeros, 0))}`);
 }
 
-/** Decodes base64 in either alphabet, padded or not; line ends in it are skipped. */
-function base64Bytes(text: string): Uint8Array | typeof UNFIT {
+/** Decodes standard or URL-safe base64, padded or not, ignoring newlines. */
+function base64Bytes(text: string): Uint8Array | typeof INVALID_VALUE {
   const digits = /[\r\n]/.test(text) ? text.replace(/[\r\n]/g, '') : text;
   const isPadded = text.length % 4 === 0;
   const end = isPadded ? digits.length - padding(digits) : digits.length;
   const alphabet = /[-_]/.test(digits) ? /^[\w-]*$/ : /^[A-Za-z0-9+/]*$/;
-  if (!alphabet.test(digits.slice(0, end))) return UNFIT;
-  const isWhole = isPadded ? digits.length % 4 === 0 : digits.length % 4 !== 1;
-  return isWhole ? Buffer.from(digits, 'base64') : UNFIT;
+  if (!alphabet.test(digits.slice(0, end))) return INVALID_VALUE;
+  const hasValidLength = isPadded ? digits.length % 4 === 0 : digits.length % 4 !== 1;
+  return hasValidLength ? Buffer.from(digits, 'base64') : INVALID_VALUE;
 }
 
 function padding(digits: string): number {

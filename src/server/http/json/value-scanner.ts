@@ -1,13 +1,13 @@
 /**
- * Finds the end of a JSON value in bytes that come piece by piece, and refuses anything that is not
- * JSON, in the words of Go's `encoding/json`. So later steps need not look for mistakes of grammar.
+ * Incrementally finds the end of a JSON value. Rejects invalid syntax with the error texts of Go's
+ * `encoding/json`, so later stages need no syntax checks.
  */
 import { latin1 } from '../../../base/bytes.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { quotedText } from '../../../grpc/index.ts';
 import { JsonError } from './json-error.ts';
 
-/** Levels of objects and arrays inside one another; deeper JSON is refused, as in Go. */
+/** Maximum nesting depth of objects and arrays, as in Go. */
 export const JSON_DEPTH_MAX = 10_000;
 
 type State =
@@ -27,8 +27,8 @@ type State =
 type NumberPart = keyof typeof NUMBER_PARTS;
 
 /**
- * The grammar of numbers: for each part, the parts that may follow it, by the kind of the next
- * byte. A part with `lacks` cannot be the last one; the text says what is missing.
+ * The state machine for numbers: maps each part and the class of the next byte to the next part. A
+ * number cannot end in a part that has `errorIfLast`.
  */
 const NUMBER_PARTS: Record<
   'minus' | 'zero' | 'integer' | 'point' | 'fraction' | 'e' | 'sign' | 'exponent',
@@ -38,25 +38,25 @@ const NUMBER_PARTS: Record<
     readonly point?: NumberPart;
     readonly e?: NumberPart;
     readonly sign?: NumberPart;
-    readonly lacks?: string;
+    readonly errorIfLast?: string;
   }
 > = {
-  minus: { zero: 'zero', digit: 'integer', lacks: 'in numeric literal' },
+  minus: { zero: 'zero', digit: 'integer', errorIfLast: 'in numeric literal' },
   zero: { point: 'point', e: 'e' },
   integer: { zero: 'integer', digit: 'integer', point: 'point', e: 'e' },
   point: {
     zero: 'fraction',
     digit: 'fraction',
-    lacks: 'after decimal point in numeric literal',
+    errorIfLast: 'after decimal point in numeric literal',
   },
   fraction: { zero: 'fraction', digit: 'fraction', e: 'e' },
   e: {
     zero: 'exponent',
     digit: 'exponent',
     sign: 'sign',
-    lacks: 'in exponent of numeric literal',
+    errorIfLast: 'in exponent of numeric literal',
   },
-  sign: { zero: 'exponent', digit: 'exponent', lacks: 'in exponent of numeric literal' },
+  sign: { zero: 'exponent', digit: 'exponent', errorIfLast: 'in exponent of numeric literal' },
   exponent: { zero: 'exponent', digit: 'exponent' },
 };
 
@@ -64,9 +64,9 @@ const LITERALS: Readonly<Record<string, string>> = { t: 'true', f: 'false', n: '
 
 export class ValueScanner {
   #state: State = 'value';
-  /** The brackets that must still come to close open objects and arrays, the innermost last. */
+  /** Stack of expected closing brackets, innermost last. */
   readonly #open: ('}' | ']')[] = [];
-  /** Whether the string that is being read is a member's name. */
+  /** Whether the current string is an object key. */
   #isKey = false;
   #hexLeft = 0;
   #literal = '';
@@ -74,8 +74,8 @@ export class ValueScanner {
   #number: NumberPart = 'zero';
 
   /**
-   * Goes on with `bytes[start, …)`. Returns the position behind the value, or -1 when it does not
-   * end in these bytes. Throws JSON_SYNTAX.
+   * Continues scanning at `bytes[start]`. Returns the offset after the value, or -1 if more input
+   * is needed. Throws JSON_SYNTAX.
    */
   scan(bytes: Uint8Array, start: number): number {
     let at = start;
@@ -91,11 +91,11 @@ export class ValueScanner {
    * Whether the value is complete if no more bytes come. That can only be a number: `scan` has
    * found the end of any other value.
    */
-  get isWhole(): boolean {
+  get isComplete(): boolean {
     return (
       this.#state === 'number' &&
       this.#open.length === 0 &&
-      NUMBER_PARTS[this.#number].lacks === undefined
+      NUMBER_PARTS[this.#number].errorIfLast === undefined
     );
   }
 
@@ -109,7 +109,7 @@ export class ValueScanner {
     if (at === bytes.length) return at;
     const byte = bytes[at] as number;
     if (byte === 0x5c) this.#state = 'escape';
-    else if (byte < 0x20) refuse(byte, 'in string literal');
+    else if (byte < 0x20) throwInvalidCharacter(byte, 'in string literal');
     else if (this.#isKey) this.#state = 'colon';
     else this.#endValue();
     return at + 1;
@@ -146,7 +146,7 @@ export class ValueScanner {
         this.#beginKey(byte);
         return;
       case 'colon':
-        if (character !== ':') refuse(byte, 'after object key');
+        if (character !== ':') throwInvalidCharacter(byte, 'after object key');
         this.#state = 'value';
         return;
       case 'after-value':
@@ -168,14 +168,14 @@ export class ValueScanner {
       this.#literalAt = 1;
     } else {
       const first = character === '-' ? 'minus' : NUMBER_PARTS.minus[classOf(byte) ?? 'point'];
-      if (first === undefined) refuse(byte, 'looking for beginning of value');
+      if (first === undefined) throwInvalidCharacter(byte, 'looking for beginning of value');
       this.#state = 'number';
       this.#number = first;
     }
   }
 
   #beginKey(byte: number): void {
-    if (byte !== 0x22) refuse(byte, 'looking for beginning of object key string');
+    if (byte !== 0x22) throwInvalidCharacter(byte, 'looking for beginning of object key string');
     this.#beginString(true);
   }
 
@@ -186,7 +186,7 @@ export class ValueScanner {
 
   #openWith(end: '}' | ']', next: State): void {
     if (this.#open.length >= JSON_DEPTH_MAX) {
-      refuse(end === '}' ? 0x7b : 0x5b, 'exceeded max depth');
+      throwInvalidCharacter(end === '}' ? 0x7b : 0x5b, 'exceeded max depth');
     }
     this.#open.push(end);
     this.#state = next;
@@ -205,7 +205,11 @@ export class ValueScanner {
     const end = this.#open.at(-1);
     if (character === end) this.#close();
     else if (character === ',') this.#state = end === '}' ? 'key' : 'value';
-    else refuse(byte, end === '}' ? 'after object key:value pair' : 'after array element');
+    else
+      throwInvalidCharacter(
+        byte,
+        end === '}' ? 'after object key:value pair' : 'after array element',
+      );
   }
 
   #takeEscape(byte: number): true {
@@ -216,14 +220,14 @@ export class ValueScanner {
     } else if ('"\\/bfnrt'.includes(character)) {
       this.#state = 'string';
     } else {
-      refuse(byte, 'in string escape code');
+      throwInvalidCharacter(byte, 'in string escape code');
     }
     return true;
   }
 
   #takeHex(byte: number): true {
     if (!/[0-9A-Fa-f]/.test(String.fromCharCode(byte))) {
-      refuse(byte, 'in \\u hexadecimal character escape');
+      throwInvalidCharacter(byte, 'in \\u hexadecimal character escape');
     }
     if (--this.#hexLeft === 0) this.#state = 'string';
     return true;
@@ -232,7 +236,7 @@ export class ValueScanner {
   #takeLiteral(byte: number): true {
     const expected = this.#literal[this.#literalAt++] as string;
     if (String.fromCharCode(byte) !== expected) {
-      refuse(byte, `in literal ${this.#literal} (expecting '${expected}')`);
+      throwInvalidCharacter(byte, `in literal ${this.#literal} (expecting '${expected}')`);
     }
     if (this.#literalAt === this.#literal.length) this.#endValue();
     return true;
@@ -246,13 +250,13 @@ export class ValueScanner {
       this.#number = next;
       return true;
     }
-    if (part.lacks !== undefined) refuse(byte, part.lacks);
+    if (part.errorIfLast !== undefined) throwInvalidCharacter(byte, part.errorIfLast);
     this.#endValue();
     return false;
   }
 }
 
-/** The kind of a byte within a number; undefined for one that no number has. */
+/** Classifies a byte of a number; undefined if it cannot occur in a number. */
 function classOf(byte: number): 'zero' | 'digit' | 'point' | 'e' | 'sign' | undefined {
   if (byte === 0x30) return 'zero';
   if (byte > 0x30 && byte <= 0x39) return 'digit';
@@ -265,11 +269,11 @@ export function isSpace(byte: number): boolean {
   return byte === 0x20 || byte === 0x0a || byte === 0x0d || byte === 0x09;
 }
 
-function refuse(byte: number, where: string): never {
+function throwInvalidCharacter(byte: number, where: string): never {
   throw new JsonError('JSON_SYNTAX', `invalid character ${quotedByte(byte)} ${where}`);
 }
 
-/** A byte in single quotes, as the character with its number, escaped as Go does. */
+/** Quotes a byte as Go quotes the rune with that value. */
 function quotedByte(byte: number): string {
   if (byte === 0x27) return "'\\''";
   if (byte === 0x22) return "'\"'";

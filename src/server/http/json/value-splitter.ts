@@ -1,19 +1,19 @@
-/** Splits a body, which comes in pieces, into the JSON values in it. */
+/** Splits a streamed request body into JSON values. */
 import { concatBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
 import { JsonError } from './json-error.ts';
 import { isSpace, ValueScanner } from './value-scanner.ts';
 
 /**
- * Values may follow one another without a separator. In memory are the value that has begun, up to
- * its limit, and the pushed bytes that nobody has asked for yet.
+ * Values need no separator. Buffers only the current incomplete value, up to its size limit, and
+ * input that `next` has not consumed.
  */
 export class ValueSplitter {
   readonly #valueBytesMax: number;
   #scanner = new ValueScanner();
-  /** `[0, begunBytes)` is the part that has come of a value whose end has not. */
+  /** `[0, #partialBytes)` holds the start of an incomplete value. */
   #buffer: Uint8Array = EMPTY_BYTES;
-  #begunBytes = 0;
-  /** Bytes that were pushed and not looked at yet. */
+  #partialBytes = 0;
+  /** Input that has not been scanned yet. */
   #rest: Uint8Array = EMPTY_BYTES;
 
   /** `valueBytesMax`: a longer value throws JSON_TOO_LARGE. */
@@ -21,10 +21,7 @@ export class ValueSplitter {
     this.#valueBytesMax = options.valueBytesMax;
   }
 
-  /**
-   * Adds a piece of the body. The bytes are not copied, and must not change before their values are
-   * taken.
-   */
+  /** Adds a chunk without copying. It must not change until its values have been consumed. */
   push(bytes: Uint8Array): void {
     this.#rest = this.#rest.length === 0 ? bytes : concatBytes([this.#rest, bytes]);
   }
@@ -35,57 +32,54 @@ export class ValueSplitter {
    */
   next(): Uint8Array | undefined {
     const bytes = this.#rest;
-    const start = this.#begunBytes > 0 ? 0 : firstCharacter(bytes);
+    const start = this.#partialBytes > 0 ? 0 : firstCharacter(bytes);
     this.#rest = EMPTY_BYTES;
     if (start === bytes.length) return undefined;
     const end = this.#scanner.scan(bytes, start);
-    const piece = bytes.subarray(start, end < 0 ? bytes.length : end);
-    if (this.#begunBytes + piece.length > this.#valueBytesMax) {
+    const chunk = bytes.subarray(start, end < 0 ? bytes.length : end);
+    if (this.#partialBytes + chunk.length > this.#valueBytesMax) {
       const message = `received JSON value larger than max (${this.#valueBytesMax} bytes)`;
       throw new JsonError('JSON_TOO_LARGE', message);
     }
     if (end < 0) {
-      this.#keep(piece);
+      this.#append(chunk);
       return undefined;
     }
     this.#rest = bytes.subarray(end);
-    if (this.#begunBytes > 0) {
-      this.#keep(piece);
-      return this.#takeBegun();
+    if (this.#partialBytes > 0) {
+      this.#append(chunk);
+      return this.#takeBuffered();
     }
     this.#scanner = new ValueScanner();
-    return piece;
+    return chunk;
   }
 
   /**
-   * Called at the end of the body. Returns the last value if only that end could finish it: `12`
-   * may have been the beginning of `123`. Throws JSON_SYNTAX inside any other value.
+   * Signals the end of the body. Returns a trailing number, which `next` could not return because
+   * `12` might have continued as `123`. Throws JSON_SYNTAX if a value is incomplete.
    */
   end(): Uint8Array | undefined {
-    if (this.#begunBytes === 0) return undefined;
-    if (!this.#scanner.isWhole) throw new JsonError('JSON_SYNTAX', 'unexpected EOF');
-    return this.#takeBegun();
+    if (this.#partialBytes === 0) return undefined;
+    if (!this.#scanner.isComplete) throw new JsonError('JSON_SYNTAX', 'unexpected EOF');
+    return this.#takeBuffered();
   }
 
-  /**
-   * Adds a piece to the value that has begun. Copied, since a view would keep its whole chunk
-   * alive.
-   */
-  #keep(piece: Uint8Array): void {
-    const bytes = this.#begunBytes + piece.length;
+  /** Appends to the incomplete value. Copies, since a view would retain its whole buffer. */
+  #append(chunk: Uint8Array): void {
+    const bytes = this.#partialBytes + chunk.length;
     if (bytes > this.#buffer.length) {
       const buffer = new Uint8Array(Math.max(bytes, 2 * this.#buffer.length));
-      buffer.set(this.#buffer.subarray(0, this.#begunBytes));
+      buffer.set(this.#buffer.subarray(0, this.#partialBytes));
       this.#buffer = buffer;
     }
-    this.#buffer.set(piece, this.#begunBytes);
-    this.#begunBytes = bytes;
+    this.#buffer.set(chunk, this.#partialBytes);
+    this.#partialBytes = bytes;
   }
 
-  #takeBegun(): Uint8Array {
-    const value = this.#buffer.subarray(0, this.#begunBytes);
+  #takeBuffered(): Uint8Array {
+    const value = this.#buffer.subarray(0, this.#partialBytes);
     this.#buffer = EMPTY_BYTES;
-    this.#begunBytes = 0;
+    this.#partialBytes = 0;
     this.#scanner = new ValueScanner();
     return value;
   }

@@ -7,34 +7,32 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type * as Ws from 'ws';
 import type { WebSocket, WebSocketServer } from 'ws';
 import { requirePackage } from '../../platform/installed-files.ts';
-import type { ChannelUser, ClientChannel } from './client-channel.ts';
+import type { ChannelListener, ClientChannel } from './client-channel.ts';
 
 /**
- * The subprotocol behind which a browser sends its token: `new WebSocket(url, ['Bearer', token])`.
- * It cannot set headers on such a request.
+ * Browsers cannot set WebSocket headers, so they send the token as the subprotocol after this one:
+ * `new WebSocket(url, ['Bearer', token])`.
  */
 const TOKEN_PROTOCOL = 'Bearer';
 
 const NOT_LOADED =
   'HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\n\r\nfailed to load the package ws\n';
 
-/**
- * A request to turn its connection into a WebSocket, as the `upgrade` event of `node:http` has it.
- */
+/** The arguments of the `upgrade` event of `node:http`. */
 export interface Upgrade {
   readonly request: IncomingMessage;
   readonly socket: Duplex;
-  /** Bytes that were read behind the request. */
+  /** Bytes already read after the request headers. */
   readonly head: Buffer;
 }
 
 /**
- * Turns connections into WebSockets. The package `ws` is loaded in the background: the start does
- * not wait for it, and it is in memory before an upgrade can replace its files.
+ * Upgrades connections to WebSockets. Loads `ws` in the background, so that startup does not wait
+ * for it, yet it is in memory before a software update can replace its files.
  */
 export class WebSocketUpgrades {
   readonly #messageBytesMax: number;
-  /** Undefined in the promise if the package could not be loaded. */
+  /** Resolves to undefined if `ws` failed to load. */
   readonly #server: Promise<WebSocketServer | undefined>;
 
   /** `messageBytesMax`: a client that sends a longer message is disconnected. */
@@ -43,7 +41,7 @@ export class WebSocketUpgrades {
     this.#server = this.#load().catch(() => undefined);
   }
 
-  /** Calls `open` when the WebSocket is there; a malformed request is refused here instead. */
+  /** Calls `open` after the handshake. A malformed request is rejected without calling it. */
   async accept(
     { request, socket, head }: Upgrade,
     open: (channel: WebSocketChannel) => void,
@@ -61,15 +59,13 @@ export class WebSocketUpgrades {
       noServer: true,
       clientTracking: false,
       maxPayload: this.#messageBytesMax,
-      // A browser closes the connection unless the answer names one of its protocols.
+      // A browser closes the connection unless the response selects one of its subprotocols.
       handleProtocols: (protocols) => (protocols.has(TOKEN_PROTOCOL) ? TOKEN_PROTOCOL : false),
     });
   }
 }
 
-/**
- * Most bytes that wait for a slow client: at so many, its call writes no more until all are gone.
- */
+/** High-water mark: with this many unsent bytes, the call stops writing until all are sent. */
 export const SOCKET_WAITING_BYTES_MAX = 65_536;
 
 const LINE_END = Uint8Array.of(0x0a);
@@ -77,41 +73,41 @@ const LINE_END = Uint8Array.of(0x0a);
 /** The channel of a call over a WebSocket. */
 export class WebSocketChannel implements ClientChannel {
   readonly #socket: WebSocket;
-  #user: ChannelUser | undefined;
+  #listener: ChannelListener | undefined;
   /**
-   * Length of the texts that are not reported as sent. `bufferedAmount` stays 0 for a fast client,
-   * so with it a long response would be written in one turn.
+   * Total length of the writes whose send callback is pending. `bufferedAmount` is unsuitable: it
+   * stays 0 for a fast client, so a long response would never yield to the event loop.
    */
-  #waiting = 0;
+  #unsentLength = 0;
   #isFull = false;
 
   constructor(socket: WebSocket) {
     this.#socket = socket;
-    // `ws` has told the client its mistake, such as a message that is too long, in a close frame.
+    // `ws` has already reported the error, such as an oversized message, in a close frame.
     socket.on('error', () => socket.close());
   }
 
-  /** Begins to read messages, for `user`. */
-  attach(user: ChannelUser): void {
-    this.#user = user;
-    this.#socket.on('close', () => user.closed());
+  /** Starts delivering messages and events to `listener`. */
+  attach(listener: ChannelListener): void {
+    this.#listener = listener;
+    this.#socket.on('close', () => listener.closed());
     this.#socket.on('message', (message: Buffer) => {
-      user.take(message);
-      user.take(LINE_END);
+      listener.take(message);
+      listener.take(LINE_END);
     });
   }
 
-  /** Does nothing: a WebSocket has no place for a status or headers. */
+  /** Does nothing: WebSocket messages have no status or headers. */
   begin(): void {}
 
   write(text: string): boolean {
-    const isWhole = text.endsWith('\n');
+    const endsMessage = text.endsWith('\n');
     const { length } = text;
-    this.#waiting += length;
-    this.#socket.send(isWhole ? text.slice(0, -1) : text, { fin: isWhole }, () =>
-      this.#sent(length),
+    this.#unsentLength += length;
+    this.#socket.send(endsMessage ? text.slice(0, -1) : text, { fin: endsMessage }, () =>
+      this.#onSent(length),
     );
-    this.#isFull ||= this.#waiting >= SOCKET_WAITING_BYTES_MAX;
+    this.#isFull ||= this.#unsentLength >= SOCKET_WAITING_BYTES_MAX;
     return !this.#isFull;
   }
 
@@ -132,11 +128,11 @@ export class WebSocketChannel implements ClientChannel {
     this.#socket.resume();
   }
 
-  #sent(length: number): void {
-    this.#waiting -= length;
-    if (!this.#isFull || this.#waiting > 0) return;
+  #onSent(length: number): void {
+    this.#unsentLength -= length;
+    if (!this.#isFull || this.#unsentLength > 0) return;
     this.#isFull = false;
-    // In the next turn, for the same reason as in `HttpChannel`.
-    setImmediate(() => this.#user?.drained());
+    // Deferred, so that a long response to a fast client yields to the event loop.
+    setImmediate(() => this.#listener?.drained());
   }
 }

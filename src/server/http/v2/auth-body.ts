@@ -1,4 +1,4 @@
-/** Users and roles in the bodies of requests, and in answers. */
+/** Parses and serializes the JSON of v2 users and roles. */
 
 import { goJson } from '../../cluster/member.ts';
 import type { Permissions, Role, User } from '../../v2/auth-records.ts';
@@ -14,34 +14,39 @@ export interface UserRequest {
 export interface RoleRequest {
   readonly role: string;
   readonly permissions: Permissions;
-  /** Undefined when the request does not name any. */
+  /** Undefined if absent from the request. */
   readonly grant: Permissions | undefined;
   readonly revoke: Permissions | undefined;
 }
 
-/** Undefined for what is no such request. */
+/** Returns undefined if `body` is not a valid user request. */
 export function parseUser(body: unknown): UserRequest | undefined {
   if (!isObject(body)) return undefined;
   const { user = '', password = '', roles, grant, revoke } = body;
   const lists = [roles, grant, revoke].map((list) => list ?? []);
-  if (typeof user !== 'string' || typeof password !== 'string' || !lists.every(isTexts)) {
+  if (typeof user !== 'string' || typeof password !== 'string' || !lists.every(isStringArray)) {
     return undefined;
   }
-  const [had = [], granted = [], revoked = []] = lists as string[][];
-  return { user, password, roles: had, grant: granted, revoke: revoked };
+  const [initial = [], granted = [], revoked = []] = lists as string[][];
+  return { user, password, roles: initial, grant: granted, revoke: revoked };
 }
 
 export function parseRole(body: unknown): RoleRequest | undefined {
   if (!isObject(body)) return undefined;
   const { role = '', permissions, grant, revoke } = body;
-  const [had, granted, revoked] = [permissions, grant, revoke].map(permissionsOf);
-  if (typeof role !== 'string' || had === 'bad' || granted === 'bad' || revoked === 'bad') {
+  const [initial, granted, revoked] = [permissions, grant, revoke].map(permissionsOf);
+  if (typeof role !== 'string' || initial === 'bad' || granted === 'bad' || revoked === 'bad') {
     return undefined;
   }
-  return { role, permissions: had ?? { read: null, write: null }, grant: granted, revoke: revoked };
+  return {
+    role,
+    permissions: initial ?? { read: null, write: null },
+    grant: granted,
+    revoke: revoked,
+  };
 }
 
-/** Parses JSON; undefined for text that is none. */
+/** Returns undefined for invalid JSON. */
 export function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -51,7 +56,7 @@ export function parseJson(text: string): unknown {
   }
 }
 
-/** A user with its roles in full; those that do not exist any more are left out. */
+/** Serializes a user with its roles expanded. The caller omits deleted roles from `roles`. */
 export function userJson(user: User, roles: readonly Role[]): string {
   return goJson({ user: user.user, roles: roles.length === 0 ? undefined : roles });
 }
@@ -62,7 +67,7 @@ function permissionsOf(value: unknown): Permissions | undefined | 'bad' {
   const kv = value['kv'] ?? {};
   if (!isObject(kv)) return 'bad';
   const { read = null, write = null } = kv;
-  const areLists = [read, write].every((list) => list === null || isTexts(list));
+  const areLists = [read, write].every((list) => list === null || isStringArray(list));
   return areLists ? { read: read as string[] | null, write: write as string[] | null } : 'bad';
 }
 
@@ -70,6 +75,6 @@ function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function isTexts(value: unknown): value is string[] {
+function isStringArray(value: unknown): value is string[] {
   return Array.isArray(value) && value.every((text) => typeof text === 'string');
 }

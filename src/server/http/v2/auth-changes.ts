@@ -1,16 +1,16 @@
-/** Grants and revocations: a user or role as it is afterwards, or why not. */
+/** Validates grants and revocations, and computes the updated user or role. */
 import { AuthFault } from '../../v2/auth-fault.ts';
 import type { Role, User } from '../../v2/auth-records.ts';
 import type { RoleRequest, UserRequest } from './auth-body.ts';
 
-/** `password`: the hash of a new one. Throws AuthFault. */
+/** `password` is the hash of the new password, if it changes. Throws AuthFault. */
 export function changedUser(
-  former: User,
+  previous: User,
   { grant, revoke }: UserRequest,
   password: string | undefined,
 ): User {
-  const { user } = former;
-  const roles = new Set(former.roles ?? []);
+  const { user } = previous;
+  const roles = new Set(previous.roles ?? []);
   for (const name of grant) {
     if (roles.has(name)) {
       throw new AuthFault(409, `auth: Granting duplicate role ${name} for user ${user}`);
@@ -26,12 +26,12 @@ export function changedUser(
     const text = 'auth: User not updated. Use grant/revoke/password to update the user.';
     throw new AuthFault(400, text);
   }
-  return { user, password: password ?? former.password, roles: [...roles].sort() };
+  return { user, password: password ?? previous.password, roles: [...roles].sort() };
 }
 
 /** Throws AuthFault. */
-export function changedRole(former: Role, { grant, revoke }: RoleRequest): Role {
-  const { kv } = former.permissions;
+export function changedRole(previous: Role, { grant, revoke }: RoleRequest): Role {
+  const { kv } = previous.permissions;
   const change = (kind: 'read' | 'write'): string[] => {
     const patterns = new Set(kv[kind] ?? []);
     for (const pattern of grant?.[kind] ?? []) {
@@ -48,11 +48,11 @@ export function changedRole(former: Role, { grant, revoke }: RoleRequest): Role 
     const text = 'auth: Role not updated. Use grant/revoke to update the role.';
     throw new AuthFault(400, text);
   }
-  return { role: former.role, permissions: { kv: changed } };
+  return { role: previous.role, permissions: { kv: changed } };
 }
 
-function isSame(former: readonly string[] | null, changed: readonly string[]): boolean {
+function isSame(previous: readonly string[] | null, changed: readonly string[]): boolean {
   return (
-    (former ?? []).length === changed.length && (former ?? []).every((p) => changed.includes(p))
+    (previous ?? []).length === changed.length && (previous ?? []).every((p) => changed.includes(p))
   );
 }

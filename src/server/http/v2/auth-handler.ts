@@ -1,4 +1,4 @@
-/** `/v2/auth`: users, roles and rights of the v2 API. */
+/** `/v2/auth`: users, roles and permissions of the v2 API. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CodedError } from '../../../base/coded-error.ts';
 import type { ClusterId } from '../../../base/ids.ts';
@@ -11,7 +11,7 @@ import { parseJson, parseRole, parseUser, type UserRequest, userJson } from './a
 import { changedRole, changedUser } from './auth-changes.ts';
 import { readBody } from './body.ts';
 import type { V2Callers } from './caller.ts';
-import { answerJson, answerMessage } from './v2-answers.ts';
+import { sendV2Json, sendV2Message } from './v2-answers.ts';
 
 export interface AuthPorts {
   readonly clusterId: ClusterId;
@@ -19,13 +19,13 @@ export interface AuthPorts {
   readonly callers: V2Callers;
 }
 
-interface Answer {
+interface AuthResponse {
   readonly status: number;
-  /** Without its line end; undefined for an empty answer. */
+  /** The body without its trailing newline; undefined for an empty body. */
   readonly json?: string;
 }
 
-const OK: Answer = { status: 200 };
+const OK: AuthResponse = { status: 200 };
 
 export class AuthHandler {
   readonly #ports: AuthPorts;
@@ -46,22 +46,22 @@ export class AuthHandler {
     }
     response.setHeader('X-Etcd-Cluster-Id', hexId(this.#ports.clusterId));
     readBody(request, (body = '') => {
-      const asked = { request, kind, item, body: Buffer.from(body, 'latin1').toString() };
-      const answered = rest.length > 0 ? refused(400, 'Invalid path') : this.#answer(asked);
-      answered
+      const authRequest = { request, kind, item, body: Buffer.from(body, 'latin1').toString() };
+      const result = rest.length > 0 ? rejectWith(400, 'Invalid path') : this.#execute(authRequest);
+      result
         .then(({ status, json }) =>
-          answerJson(response, status, json === undefined ? '' : `${json}\n`),
+          sendV2Json(response, status, json === undefined ? '' : `${json}\n`),
         )
         .catch((error: unknown) => fail(response, error));
     });
   }
 
-  async #answer({ request, kind, item, body }: Asked): Promise<Answer> {
+  async #execute({ request, kind, item, body }: AuthRequest): Promise<AuthResponse> {
     const { auth, callers } = this.#ports;
     const { method } = request;
     if (kind === 'enable' && method === 'GET')
       return { status: 200, json: `{"enabled":${auth.isEnabled}}` };
-    if (!(await callers.isRoot(request))) return refused(401, 'Insufficient credentials');
+    if (!(await callers.isRoot(request))) return rejectWith(401, 'Insufficient credentials');
     await auth.current();
     if (kind === 'enable') {
       await (method === 'PUT' ? auth.enable() : auth.disable());
@@ -82,10 +82,10 @@ export class AuthHandler {
 
   #get(kind: string, name: string): string {
     const { auth } = this.#ports;
-    if (kind === 'roles') return goJson(found(auth.role(name), `Role ${name}`));
-    const user = found(auth.user(name), `User ${name}`);
+    if (kind === 'roles') return goJson(requireFound(auth.role(name), `Role ${name}`));
+    const user = requireFound(auth.user(name), `User ${name}`);
     const { known, missing } = this.#rolesOf(user);
-    if (missing !== undefined) found(undefined, `Role ${missing}`);
+    if (missing !== undefined) requireFound(undefined, `Role ${missing}`);
     return userJson(user, known);
   }
 
@@ -96,100 +96,100 @@ export class AuthHandler {
     return { known, missing: names.find((name) => auth.role(name) === undefined) };
   }
 
-  async #remove(kind: string, name: string): Promise<Answer> {
+  async #remove(kind: string, name: string): Promise<AuthResponse> {
     const { auth } = this.#ports;
     if (kind === 'users') {
       if (auth.isEnabled && name === ROOT_NAME) {
-        return refused(403, 'auth: Cannot delete root user while auth is enabled.');
+        return rejectWith(403, 'auth: Cannot delete root user while auth is enabled.');
       }
       if (await auth.remove(`users/${name}`)) return OK;
-      return refused(404, `auth: User ${name} does not exist`);
+      return rejectWith(404, `auth: User ${name} does not exist`);
     }
-    refuseRootRole(name);
+    rejectRootRole(name);
     if (await auth.remove(`roles/${name}`)) return OK;
-    return refused(404, `auth: Role ${name} doesn't exist.`);
+    return rejectWith(404, `auth: Role ${name} doesn't exist.`);
   }
 
-  async #putUser(name: string, body: string): Promise<Answer> {
+  async #putUser(name: string, body: string): Promise<AuthResponse> {
     const { auth } = this.#ports;
-    const wanted = parseUser(parseJson(body));
-    if (wanted === undefined) return refused(400, 'Invalid JSON in request body.');
-    if (wanted.user !== name) {
-      return refused(400, 'User JSON name does not match the name in the URL');
+    const requested = parseUser(parseJson(body));
+    if (requested === undefined) return rejectWith(400, 'Invalid JSON in request body.');
+    if (requested.user !== name) {
+      return rejectWith(400, 'User JSON name does not match the name in the URL');
     }
-    const isGrant = wanted.grant.length > 0 || wanted.revoke.length > 0;
-    if (isGrant && wanted.roles.length > 0) {
-      return refused(400, 'User JSON contains both roles and grant/revoke');
+    const isGrant = requested.grant.length > 0 || requested.revoke.length > 0;
+    if (isGrant && requested.roles.length > 0) {
+      return rejectWith(400, 'User JSON contains both roles and grant/revoke');
     }
-    const former = auth.user(name);
-    const isChange = isGrant || (former !== undefined && wanted.roles.length === 0);
-    if (!isChange) return this.#addUser(wanted);
-    const password = wanted.password === '' ? undefined : await auth.hash(wanted.password);
-    const user = changedUser(found(former, `User ${name}`), wanted, password);
+    const existing = auth.user(name);
+    const isChange = isGrant || (existing !== undefined && requested.roles.length === 0);
+    if (!isChange) return this.#addUser(requested);
+    const password = requested.password === '' ? undefined : await auth.hash(requested.password);
+    const user = changedUser(requireFound(existing, `User ${name}`), requested, password);
     await auth.replace(`users/${name}`, user);
     return { status: 200, json: goJson({ user: name, roles: user.roles }) };
   }
 
-  async #addUser({ user: name, password, roles: wanted }: UserRequest): Promise<Answer> {
+  async #addUser({ user: name, password, roles: requested }: UserRequest): Promise<AuthResponse> {
     const { auth } = this.#ports;
     if (password === '') {
-      return refused(400, `auth: Cannot create user ${name} with an empty password`);
+      return rejectWith(400, `auth: Cannot create user ${name} with an empty password`);
     }
-    const roles = wanted.length === 0 ? null : [...wanted].sort();
+    const roles = requested.length === 0 ? null : [...requested].sort();
     const user: User = { user: name, password: await auth.hash(password), roles };
     if (!(await auth.create(`users/${name}`, user))) {
-      return refused(409, `auth: User ${name} already exists.`);
+      return rejectWith(409, `auth: User ${name} already exists.`);
     }
     const json = goJson({ user: name, roles: auth.user(name)?.roles ?? roles });
     return { status: roles === null ? 201 : 200, json };
   }
 
-  async #putRole(name: string, body: string): Promise<Answer> {
+  async #putRole(name: string, body: string): Promise<AuthResponse> {
     const { auth } = this.#ports;
-    const wanted = parseRole(parseJson(body));
-    if (wanted === undefined) return refused(400, 'Invalid JSON in request body.');
-    if (wanted.role !== name) {
-      return refused(400, 'Role JSON name does not match the name in the URL');
+    const requested = parseRole(parseJson(body));
+    if (requested === undefined) return rejectWith(400, 'Invalid JSON in request body.');
+    if (requested.role !== name) {
+      return rejectWith(400, 'Role JSON name does not match the name in the URL');
     }
-    refuseRootRole(name);
-    const { permissions, grant, revoke } = wanted;
+    rejectRootRole(name);
+    const { permissions, grant, revoke } = requested;
     if (grant === undefined && revoke === undefined) {
       const role: Role = { role: name, permissions: { kv: permissions } };
       if (await auth.create(`roles/${name}`, role)) return { status: 201, json: goJson(role) };
-      return refused(409, `auth: Role ${name} already exists.`);
+      return rejectWith(409, `auth: Role ${name} already exists.`);
     }
     if (permissions.read !== null || permissions.write !== null) {
-      return refused(400, 'Role JSON contains both permissions and grant/revoke');
+      return rejectWith(400, 'Role JSON contains both permissions and grant/revoke');
     }
-    const role = changedRole(found(auth.role(name), `Role ${name}`), wanted);
+    const role = changedRole(requireFound(auth.role(name), `Role ${name}`), requested);
     await auth.replace(`roles/${name}`, role);
     return { status: 200, json: goJson(role) };
   }
 }
 
-interface Asked {
+interface AuthRequest {
   readonly request: IncomingMessage;
   readonly kind: string;
   readonly item: string;
   readonly body: string;
 }
 
-function refused(status: number, message: string): Promise<never> {
+function rejectWith(status: number, message: string): Promise<never> {
   return Promise.reject(new AuthFault(status, message));
 }
 
-function found<T>(record: T | undefined, what: string): T {
+function requireFound<T>(record: T | undefined, what: string): T {
   if (record !== undefined) return record;
   throw new AuthFault(404, `auth: ${what} does not exist.`);
 }
 
-function refuseRootRole(name: string): void {
+function rejectRootRole(name: string): void {
   if (name !== ROOT_NAME) return;
   throw new AuthFault(403, 'auth: Cannot modify role root: is root role.');
 }
 
 function fail(response: ServerResponse, error: unknown): void {
-  if (error instanceof AuthFault) answerMessage(response, error.status, error.message);
-  else if (error instanceof CodedError) answerMessage(response, 500, 'Internal Server Error');
+  if (error instanceof AuthFault) sendV2Message(response, error.status, error.message);
+  else if (error instanceof CodedError) sendV2Message(response, 500, 'Internal Server Error');
   else throw error;
 }

@@ -1,10 +1,10 @@
-/** Finds the user of a request to the v2 API, and checks that user's rights. */
+/** Authenticates v2 API requests and checks permissions. */
 import type { IncomingMessage } from 'node:http';
 import { originOf } from '../../net/connection-origin.ts';
 import { GUEST_NAME, permits, ROOT_NAME } from '../../v2/auth-records.ts';
 import type { TreeAuth } from '../../v2/tree-auth.ts';
 
-/** The names of the roles that a caller has; undefined for a login that is no good. */
+/** The caller's role names; undefined for invalid credentials. */
 export type CallerRoles = readonly string[] | undefined;
 
 export interface Access {
@@ -23,7 +23,7 @@ export class V2Callers {
     this.#trustsCommonNames = options.trustsCommonNames;
   }
 
-  /** Whether the caller may use a key; everybody may while auth is off. */
+  /** Whether the caller may access a key. Always true while auth is disabled. */
   async mayUse(request: IncomingMessage, { key, isWrite, isRecursive }: Access): Promise<boolean> {
     if (!this.#auth.isEnabled) return true;
     const roles = await this.#rolesOf(request);
@@ -45,15 +45,15 @@ export class V2Callers {
       const [, encoded] = /^basic +([\w+/=-]*) *$/i.exec(authorization) ?? [];
       if (encoded === undefined) return undefined;
       const login = Buffer.from(encoded, 'base64').toString();
-      const cut = login.indexOf(':');
-      if (cut < 0) return undefined;
+      const colon = login.indexOf(':');
+      if (colon < 0) return undefined;
       const caller = {
         get cancelled() {
           return request.socket.destroyed;
         },
       };
       return (
-        (await this.#auth.login(login.slice(0, cut), login.slice(cut + 1), caller))?.roles ??
+        (await this.#auth.login(login.slice(0, colon), login.slice(colon + 1), caller))?.roles ??
         undefined
       );
     }

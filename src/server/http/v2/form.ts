@@ -3,28 +3,28 @@
 const BAD_ESCAPE = /%(?![\da-f]{2})[^]{0,2}/i;
 
 export interface Form {
-  /** The first value of each name; one character a byte. */
+  /** The first value of each parameter, as a latin1 string. */
   readonly values: ReadonlyMap<string, string>;
-  /** The first fault, in Go's words; what was sound counts all the same. */
-  readonly fault: string | undefined;
+  /** The first error, with Go's text. Valid pairs are still in `values`. */
+  readonly parseError: string | undefined;
 }
 
 export function parseForm(text: string): Form {
   const values = new Map<string, string>();
-  let fault: string | undefined;
+  let parseError: string | undefined;
   for (const pair of text.split('&')) {
     if (pair === '') continue;
-    const cut = pair.includes('=') ? pair.indexOf('=') : pair.length;
-    const [name, value] = [pair.slice(0, cut), pair.slice(cut + 1)];
-    const wrong = pair.includes(';')
+    const separatorAt = pair.includes('=') ? pair.indexOf('=') : pair.length;
+    const [name, value] = [pair.slice(0, separatorAt), pair.slice(separatorAt + 1)];
+    const pairError = pair.includes(';')
       ? 'invalid semicolon separator in query'
       : (badEscape(name) ?? badEscape(value));
-    fault ??= wrong;
-    if (wrong === undefined && !values.has(unescaped(name))) {
+    parseError ??= pairError;
+    if (pairError === undefined && !values.has(unescaped(name))) {
       values.set(unescaped(name), unescaped(value));
     }
   }
-  return { values, fault };
+  return { values, parseError };
 }
 
 function badEscape(text: string): string | undefined {

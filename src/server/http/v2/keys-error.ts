@@ -28,7 +28,7 @@ const STATUSES: Readonly<Partial<Record<KeysErrorNumber, number>>> = {
   110: 401,
   300: 500,
 };
-const STATUS_OF_OTHERS = 400;
+const DEFAULT_STATUS = 400;
 
 export interface KeysError {
   readonly number: KeysErrorNumber;
@@ -39,18 +39,18 @@ export function keysError(number: KeysErrorNumber, cause: string): KeysError {
   return { number, cause };
 }
 
-/** A refusal of the tree as clients get it, with paths as they know them. */
-export function refusal(error: TreeError): KeysError {
+/** Converts a store error for clients, stripping the internal prefix from its path. */
+export function fromTreeError(error: TreeError): KeysError {
   return { number: error.number, cause: keyOf(error.reason) };
 }
 
-/** Answers with an error; `index` is that of the tree, or 0 if it was not asked. */
-export function answerError(response: ServerResponse, error: KeysError, index = 0): void {
+/** Sends an error. `index` is the v2 store index, or 0 if the request never reached the store. */
+export function sendKeysError(response: ServerResponse, error: KeysError, index = 0): void {
   const { number, cause } = error;
-  const because = cause === '' ? '' : `,"cause":${jsonText(cause)}`;
+  const causeField = cause === '' ? '' : `,"cause":${jsonText(cause)}`;
   const message = `"message":${jsonText(TEXTS[number])}`;
-  const json = `{"errorCode":${number},${message}${because},"index":${index}}\n`;
-  response.statusCode = STATUSES[number] ?? STATUS_OF_OTHERS;
+  const json = `{"errorCode":${number},${message}${causeField},"index":${index}}\n`;
+  response.statusCode = STATUSES[number] ?? DEFAULT_STATUS;
   response.setHeader('Content-Type', 'application/json');
   response.setHeader('X-Etcd-Index', String(index));
   response.end(json);

@@ -1,5 +1,5 @@
 /** Reads the parameters of a request to `/v2/keys`. */
-import { type ExpiryNs, STAYS, type WriteRequest } from '../../../v2/index.ts';
+import { type ExpiryNs, NO_EXPIRY, type WriteRequest } from '../../../v2/index.ts';
 import type { Form } from './form.ts';
 import { type KeysError, type KeysErrorNumber, keysError } from './keys-error.ts';
 
@@ -8,13 +8,13 @@ export interface KeysRequest {
   readonly isSorted: boolean;
   /** Waits for an event. */
   readonly isWait: boolean;
-  /** Goes on after the first event. */
+  /** Keeps the watch open after the first event. */
   readonly isStream: boolean;
-  /** The first event that is wanted; 0 for the next one. */
+  /** The index at which the watch starts; 0 for the next event. */
   readonly waitIndex: number;
-  /** Reads what everybody has agreed to. */
+  /** Requests a linearizable read. */
   readonly isQuorum: boolean;
-  /** Answers a write without the node. */
+  /** `noValueOnSuccess`: omits the node from a write's response. */
   readonly hidesNode: boolean;
   /** Undefined for a read. */
   readonly write: WriteRequest | undefined;
@@ -24,12 +24,12 @@ const TRUE = /^(?:1|t|T|TRUE|true|True)$/;
 const FALSE = /^(?:0|f|F|FALSE|false|False)$/;
 const NUMBER = /^\d+$/;
 const NUMBER_MAX = 2n ** 64n - 1n;
-/** The last moment that etcd can tell, in the year 2262. */
+/** The latest time that etcd can represent, in the year 2262. */
 const TIME_NS_MAX = 2n ** 63n - 1n;
 const NS_PER_S = 1_000_000_000n;
 
-/** Thrown by the parser alone, and caught by it. */
-class Fault extends Error {
+/** Internal to the parser: `parseKeysRequest` catches it. */
+class ParameterError extends Error {
   readonly error: KeysError;
 
   constructor(number: KeysErrorNumber, cause: string) {
@@ -38,8 +38,8 @@ class Fault extends Error {
   }
 }
 
-/** The parameters of a request: those of a form in its body come before those of its query. */
-export interface Asked {
+/** An unvalidated request. Parameters in the body take precedence over those in the query. */
+export interface RawKeysRequest {
   readonly method: string;
   readonly path: string;
   readonly query: Form;
@@ -47,19 +47,22 @@ export interface Asked {
   readonly nowNs: bigint;
 }
 
-/** The order of the checks is etcd's: the first fault is what clients are told. */
-export function parseKeysRequest(asked: Asked): KeysRequest | KeysError {
-  const fault = asked.body?.fault ?? asked.query.fault;
-  if (fault !== undefined) return keysError(210, fault);
+/** Validates in the same order as etcd, because clients see only the first error. */
+export function parseKeysRequest(raw: RawKeysRequest): KeysRequest | KeysError {
+  const parseError = raw.body?.parseError ?? raw.query.parseError;
+  if (parseError !== undefined) return keysError(210, parseError);
   try {
-    return parsed(asked, new Parameters(asked));
+    return parseOrThrow(raw, new Parameters(raw));
   } catch (error) {
-    if (error instanceof Fault) return error.error;
+    if (error instanceof ParameterError) return error.error;
     throw error;
   }
 }
 
-function parsed({ method, path, nowNs }: Asked, parameters: Parameters): KeysRequest {
+function parseOrThrow(
+  { method, path, nowNs }: RawKeysRequest,
+  parameters: Parameters,
+): KeysRequest {
   const prevIndex = parameters.number('prevIndex', 203);
   const waitIndex = parameters.number('waitIndex', 203);
   const isRecursive = parameters.flag('recursive');
@@ -69,22 +72,22 @@ function parsed({ method, path, nowNs }: Asked, parameters: Parameters): KeysReq
   const isQuorum = parameters.flag('quorum');
   const isStream = parameters.flag('stream');
   if (isWait && method !== 'GET') {
-    throw new Fault(209, '"wait" can only be used with GET requests');
+    throw new ParameterError(209, '"wait" can only be used with GET requests');
   }
   const prevValue = parameters.get('prevValue');
-  if (prevValue === '') throw new Fault(201, '"prevValue" cannot be empty');
+  if (prevValue === '') throw new ParameterError(201, '"prevValue" cannot be empty');
   const hidesNode = parameters.flag('noValueOnSuccess');
   const expiresNs = expiryOf(parameters, nowNs);
-  const prevExist = parameters.choice('prevExist');
-  const isRefresh = parameters.choice('refresh') === true;
+  const prevExist = parameters.optionalFlag('prevExist');
+  const isRefresh = parameters.optionalFlag('refresh') === true;
   if (isRefresh && (parameters.get('value') ?? '') !== '') {
-    throw new Fault(211, 'A value was provided on a refresh');
+    throw new ParameterError(211, 'A value was provided on a refresh');
   }
-  if (isRefresh && expiresNs === undefined) throw new Fault(212, 'No TTL value set');
+  if (isRefresh && expiresNs === undefined) throw new ParameterError(212, 'No TTL value set');
   const node = { path, isDirectory, value: parameters.get('value') ?? '' };
   const write = writeOf(method, {
     ...node,
-    expiresNs: expiresNs ?? STAYS,
+    expiresNs: expiresNs ?? NO_EXPIRY,
     conditions: { prevValue: prevValue ?? '', prevIndex },
     prevExist,
     isRefresh,
@@ -93,7 +96,7 @@ function parsed({ method, path, nowNs }: Asked, parameters: Parameters): KeysReq
   return { isRecursive, isSorted, isWait, isStream, waitIndex, isQuorum, hidesNode, write };
 }
 
-interface Wanted {
+interface WriteParameters {
   readonly path: string;
   readonly isDirectory: boolean;
   readonly value: string;
@@ -104,9 +107,9 @@ interface Wanted {
   readonly isRecursive: boolean;
 }
 
-function writeOf(method: string, wanted: Wanted): WriteRequest | undefined {
-  const { path, isDirectory, value, expiresNs, conditions } = wanted;
-  const { prevExist, isRefresh, isRecursive } = wanted;
+function writeOf(method: string, parameters: WriteParameters): WriteRequest | undefined {
+  const { path, isDirectory, value, expiresNs, conditions } = parameters;
+  const { prevExist, isRefresh, isRecursive } = parameters;
   switch (method) {
     case 'PUT': {
       const node = { path, isDirectory, value, expiresNs };
@@ -121,13 +124,13 @@ function writeOf(method: string, wanted: Wanted): WriteRequest | undefined {
   }
 }
 
-/** When a node ends; undefined without a time to live. */
+/** The node's expiration time; undefined without a TTL. */
 function expiryOf(parameters: Parameters, nowNs: bigint): ExpiryNs | undefined {
   const text = parameters.get('ttl') ?? '';
   if (text === '') return undefined;
-  if (!isNumber(text)) throw new Fault(202, 'invalid value for "ttl"');
+  if (!isNumber(text)) throw new ParameterError(202, 'invalid value for "ttl"');
   const expiresNs = nowNs + BigInt(text) * NS_PER_S;
-  return expiresNs > TIME_NS_MAX ? STAYS : expiresNs;
+  return expiresNs > TIME_NS_MAX ? NO_EXPIRY : expiresNs;
 }
 
 function isNumber(text: string): boolean {
@@ -137,7 +140,7 @@ function isNumber(text: string): boolean {
 class Parameters {
   readonly #forms: readonly Form[];
 
-  constructor({ query, body }: Asked) {
+  constructor({ query, body }: RawKeysRequest) {
     this.#forms = body === undefined ? [query] : [body, query];
   }
 
@@ -145,29 +148,29 @@ class Parameters {
     return this.#forms.find(({ values }) => values.has(name))?.values.get(name);
   }
 
-  /** False when it is not given. */
+  /** Parses a boolean parameter; false if absent. */
   flag(name: string): boolean {
     return this.#boolean(name, `"${name}"`) ?? false;
   }
 
-  /** Undefined when it is not given, or empty. */
-  choice(name: string): boolean | undefined {
+  /** Parses a boolean parameter; undefined if absent. */
+  optionalFlag(name: string): boolean | undefined {
     return this.#boolean(name, name);
   }
 
-  /** 0 when it is not given. */
-  number(name: string, fault: KeysErrorNumber): number {
+  /** Parses an unsigned integer parameter; 0 if absent. */
+  number(name: string, errorNumber: KeysErrorNumber): number {
     const text = this.get(name);
     if (text === undefined) return 0;
-    if (!isNumber(text)) throw new Fault(fault, `invalid value for "${name}"`);
+    if (!isNumber(text)) throw new ParameterError(errorNumber, `invalid value for "${name}"`);
     return Number(text);
   }
 
-  #boolean(name: string, shown: string): boolean | undefined {
+  #boolean(name: string, label: string): boolean | undefined {
     const text = this.get(name);
     if (text === undefined) return undefined;
     if (TRUE.test(text)) return true;
     if (FALSE.test(text)) return false;
-    throw new Fault(209, `invalid value for ${shown}`);
+    throw new ParameterError(209, `invalid value for ${label}`);
   }
 }

@@ -1,23 +1,23 @@
-/** Answers that wait for events: one, or a stream of them. */
+/** v2 watch responses: a long poll for one event, or a stream of events. */
 import type { ServerResponse } from 'node:http';
 import type { Replica, Scope, TreeEvent, Watch } from '../../../v2/index.ts';
 import { indexOf } from '../../../v2/index.ts';
 import { eventJson } from './keys-json.ts';
 
-/** Bytes that may wait for a client that reads slowly; beyond, its answer ends, and it asks again. */
+/** Buffer limit for a slow client. Above it, the response ends and the client must watch again. */
 const UNREAD_BYTES_MAX: number = 4 * 1024 * 1024;
 
 export interface WatchOptions extends Scope {
-  /** The first event that is wanted; 0 for the next one. */
+  /** The index at which the watch starts; 0 for the next event. */
   readonly since: number;
   readonly isStream: boolean;
 }
 
 /**
- * Writes events as they come. Calls `begin` when it is sure to answer so, and sends the headers at
- * once. Throws TreeError 401 when wanted events are gone.
+ * Writes events as they occur. Once the watch is accepted, calls `begin` and flushes the headers.
+ * Throws TreeError 401 if the requested events are no longer in the history.
  */
-export function answerEvents(
+export function serveV2Watch(
   response: ServerResponse,
   replica: Replica,
   { since, isStream, begin, ...scope }: WatchOptions & { readonly begin: () => void },

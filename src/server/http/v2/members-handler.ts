@@ -1,4 +1,4 @@
-/** `/v2/members` and `/v2/machines`: who the members are, and changes to them. */
+/** `/v2/members` and `/v2/machines`: lists and changes the cluster membership. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { MemberId } from '../../../base/ids.ts';
 import { type ClusterMember, goJson, hexId } from '../../cluster/member.ts';
@@ -11,14 +11,14 @@ import { sendText } from '../answers.ts';
 import { readBody } from './body.ts';
 import type { V2Callers } from './caller.ts';
 import { peerUrlsOf } from './members-body.ts';
-import { answerEmpty, answerJson, answerMessage } from './v2-answers.ts';
+import { sendEmpty, sendV2Json, sendV2Message } from './v2-answers.ts';
 
 export const MEMBERS_PATH = '/v2/members';
 
 export interface MembersExchange {
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** The path behind {@link MEMBERS_PATH}, without slashes around it. */
+  /** The path after {@link MEMBERS_PATH}, without leading or trailing slashes. */
   readonly name: string;
 }
 
@@ -41,7 +41,7 @@ export class MembersHandler {
     this.#callers.isRoot(request).then(
       (isRoot) => {
         if (isRoot) this.#change(exchange);
-        else answerMessage(response, 401, 'Insufficient credentials');
+        else sendV2Message(response, 401, 'Insufficient credentials');
       },
       (error: Error) => this.#fail(response, error),
     );
@@ -59,13 +59,13 @@ export class MembersHandler {
       case 'DELETE':
         return this.#withMember(exchange, (id) => this.#remove(response, id));
       default:
-        return refuseMethod(response, 'HEAD,GET,POST,PUT,DELETE');
+        return rejectMethod(response, 'HEAD,GET,POST,PUT,DELETE');
     }
   }
 
   /** Client URLs of all members. */
   answerMachines({ method }: IncomingMessage, response: ServerResponse): void {
-    if (method !== 'GET' && method !== 'HEAD') return refuseMethod(response, 'GET,HEAD');
+    if (method !== 'GET' && method !== 'HEAD') return rejectMethod(response, 'GET,HEAD');
     const urls = this.#member.cluster.members.flatMap(({ clientURLs }) => clientURLs);
     response.setHeader('Content-Type', 'text/plain; charset=utf-8');
     response.end([...urls].sort().join(', '));
@@ -75,73 +75,77 @@ export class MembersHandler {
     const { cluster, raft } = this.#member;
     if (name === '') {
       const members = cluster.members.map(memberJson).join(',');
-      return answerJson(response, 200, `{"members":[${members}]}\n`);
+      return sendV2Json(response, 200, `{"members":[${members}]}\n`);
     }
-    if (name !== 'leader') return answerMessage(response, 404, 'Not found');
+    if (name !== 'leader') return sendV2Message(response, 404, 'Not found');
     const leader = cluster.member(raft.leader);
-    if (leader === undefined) answerMessage(response, 503, 'During election');
-    else answerJson(response, 200, `${memberJson(leader)}\n`);
+    if (leader === undefined) sendV2Message(response, 503, 'During election');
+    else sendV2Json(response, 200, `${memberJson(leader)}\n`);
   }
 
   #add(response: ServerResponse, urls: readonly string[]): void {
     const { reconfiguration } = this.#member;
     const added = reconfiguration.newMember(urls, false);
     reconfiguration.add(added, (outcome) => {
-      if (outcome.error === undefined) answerJson(response, 201, `${memberJson(added)}\n`);
+      if (outcome.error === undefined) sendV2Json(response, 201, `${memberJson(added)}\n`);
       else this.#fail(response, outcome.error);
     });
   }
 
   #update(response: ServerResponse, id: MemberId, urls: readonly string[]): void {
     const { reconfiguration } = this.#member;
-    reconfiguration.updatePeerURLs(id, urls, this.#answered(response, id, false));
+    reconfiguration.updatePeerURLs(id, urls, this.#respondWhenDone(response, id, false));
   }
 
   #remove(response: ServerResponse, id: MemberId): void {
-    this.#member.reconfiguration.remove(id, this.#answered(response, id, true));
+    this.#member.reconfiguration.remove(id, this.#respondWhenDone(response, id, true));
   }
 
-  #answered(response: ServerResponse, id: MemberId, isRemoval: boolean): ReconfigurationDone {
+  #respondWhenDone(
+    response: ServerResponse,
+    id: MemberId,
+    isRemoval: boolean,
+  ): ReconfigurationDone {
     return ({ error }) => {
       const code = error instanceof MembershipError ? error.code : undefined;
-      if (error === undefined) answerEmpty(response, 204);
-      else if (code === 'MEMBERSHIP_ID_NOT_FOUND') noSuchMember(response, hexId(id));
+      if (error === undefined) sendEmpty(response, 204);
+      else if (code === 'MEMBERSHIP_ID_NOT_FOUND') sendNoSuchMember(response, hexId(id));
       else if (code === 'MEMBERSHIP_ID_REMOVED' && isRemoval)
-        answerMessage(response, 410, `Member permanently removed: ${hexId(id)}`);
+        sendV2Message(response, 410, `Member permanently removed: ${hexId(id)}`);
       else this.#fail(response, error);
     };
   }
 
   #fail(response: ServerResponse, error: Error): void {
     const code = error instanceof MembershipError ? error.code : undefined;
-    if (code === 'MEMBERSHIP_ID_EXISTS') answerMessage(response, 409, 'membership: ID exists');
+    if (code === 'MEMBERSHIP_ID_EXISTS') sendV2Message(response, 409, 'membership: ID exists');
     else if (code === 'MEMBERSHIP_PEER_URL_EXISTS')
-      answerMessage(response, 409, 'membership: peerURL exists');
-    else answerMessage(response, 500, 'Internal Server Error');
+      sendV2Message(response, 409, 'membership: peerURL exists');
+    else sendV2Message(response, 500, 'Internal Server Error');
   }
 
-  /** Goes on with the id in the path, if it is one. */
-  #withMember({ response, name }: MembersExchange, goOn: (id: MemberId) => void): void {
-    if (name === '') return refuseMethod(response, 'HEAD,GET,POST,PUT,DELETE');
-    if (/^[\da-f]{1,16}$/i.test(name)) goOn(BigInt(`0x${name}`));
-    else noSuchMember(response, name);
+  /** Calls `next` with the member ID in the path, or sends an error if it is invalid. */
+  #withMember({ response, name }: MembersExchange, next: (id: MemberId) => void): void {
+    if (name === '') return rejectMethod(response, 'HEAD,GET,POST,PUT,DELETE');
+    if (/^[\da-f]{1,16}$/i.test(name)) next(BigInt(`0x${name}`));
+    else sendNoSuchMember(response, name);
   }
 
-  /** Goes on with the peer URLs in the body, if they are any. */
-  #withUrls({ request, response }: MembersExchange, goOn: (urls: string[]) => void): void {
+  /** Calls `next` with the peer URLs in the body, or sends an error if they are invalid. */
+  #withUrls({ request, response }: MembersExchange, next: (urls: string[]) => void): void {
     const type = request.headers['content-type'] ?? '';
     if (type !== 'application/json') {
       const text = `Bad Content-Type ${type}, accept application/json`;
-      return answerMessage(response, 415, text);
+      return sendV2Message(response, 415, text);
     }
     readBody(request, (body = '') => {
       const urls = peerUrlsOf(body);
-      if (typeof urls === 'string') return answerMessage(response, 400, urls);
+      if (typeof urls === 'string') return sendV2Message(response, 400, urls);
       try {
-        goOn(memberUrlTexts(urls));
+        next(memberUrlTexts(urls));
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error;
-        answerMessage(response, 400, error.message);
+        sendV2Message(response, 400, error.message);
       }
     });
   }
@@ -151,11 +155,11 @@ function memberJson({ id, name, peerURLs, clientURLs }: ClusterMember): string {
   return goJson({ id: hexId(id), name, peerURLs, clientURLs });
 }
 
-function noSuchMember(response: ServerResponse, id: string): void {
-  answerMessage(response, 404, `No such member: ${id}`);
+function sendNoSuchMember(response: ServerResponse, id: string): void {
+  sendV2Message(response, 404, `No such member: ${id}`);
 }
 
-function refuseMethod(response: ServerResponse, allowed: string): void {
+function rejectMethod(response: ServerResponse, allowed: string): void {
   response.setHeader('Allow', allowed);
   sendText(response, 405, 'Method Not Allowed\n');
 }

@@ -1,4 +1,4 @@
-/** Puts the v2 API together, for a member that serves it. */
+/** Wires up the v2 store and its HTTP handlers for a member. */
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
@@ -27,13 +27,13 @@ export interface V2Options {
       forgetWaiting(rows: readonly Row[]): void;
     };
   readonly logger: Logger;
-  /** Keys that a real etcd had in this member's directory; the cluster takes them in first. */
+  /** v2 data that etcd left in this data directory. It is imported before requests are served. */
   readonly pendingV2Rows: readonly Row[];
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly peers: StatsPorts['peers'];
   readonly passwords: Passwords;
-  /** Whether the name in a client's certificate is that of a user. */
+  /** Whether the common name of a client certificate authenticates a user. */
   readonly trustsCommonNames: boolean;
 }
 
@@ -47,11 +47,11 @@ export function openV2(options: V2Options): OpenedV2 {
   const { member, clock, scheduler, logger, peers, passwords, pendingV2Rows } = options;
   const empty = (): Replica => new Replica([KEYS_DIRECTORY]);
   const settled = (): void => member.forgetWaiting(pendingV2Rows);
-  const former =
+  const pendingImport =
     pendingV2Rows.length === 0
       ? undefined
       : new TreeImport(pendingV2Rows, { member, scheduler, logger, settled });
-  const tree = new ReplicatedTree({ member, clock, scheduler, empty, former });
+  const tree = new ReplicatedTree({ member, clock, scheduler, empty, pendingImport });
   tree.start();
   const failureText = (error: Error): string => rpcFailure(error).message;
   const auth = new TreeAuth({ tree, passwords });

@@ -1,4 +1,4 @@
-/** `/v2/stats`: what this member, the leader and the tree have done. */
+/** `/v2/stats`: statistics of this member, the leader and the v2 store. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -8,11 +8,11 @@ import { goJson, hexId } from '../../cluster/member.ts';
 import type { MemberView, RaftStatus } from '../../member/member-view.ts';
 import { sendText } from '../answers.ts';
 import { timeText } from './go-text.ts';
-import { answerJson, answerMessage } from './v2-answers.ts';
+import { sendV2Json, sendV2Message } from './v2-answers.ts';
 
 const NS_PER_MS = 1_000_000n;
-/** Rates are those of the last such time. */
-const RATE_MS = 1000;
+/** The window over which rates are computed. */
+const RATE_WINDOW_MS = 1000;
 
 /** The traffic with a peer, as statistics show it. */
 export interface PeerTraffic {
@@ -36,7 +36,7 @@ export interface StatsPorts {
   readonly peers: {
     readonly appendsSent: number;
     readonly appendsReceived: number;
-    /** By id, in hex. */
+    /** Keyed by member ID in hex. */
     readonly all: ReadonlyMap<string, PeerTraffic>;
   };
   readonly tree: { readonly replica: Replica };
@@ -69,7 +69,7 @@ export class StatsHandler {
     this.#ports = ports;
     this.#startMs = ports.clock.monotonicMs();
     this.#before = this.#last = this.#totals();
-    this.#timer = ports.scheduler.every(RATE_MS, () => {
+    this.#timer = ports.scheduler.every(RATE_WINDOW_MS, () => {
       this.#before = this.#last;
       this.#last = this.#totals();
     });
@@ -87,10 +87,10 @@ export class StatsHandler {
       response.setHeader('Allow', 'GET,HEAD');
       return sendText(response, 405, 'Method Not Allowed\n');
     }
-    if (name === 'self') answerJson(response, 200, goJson(this.#self()));
-    else if (name === 'store') answerJson(response, 200, goJson(this.#store()));
-    else if (this.#ports.member.raft.isLeader) answerJson(response, 200, goJson(this.#leader()));
-    else answerMessage(response, 403, 'not current leader');
+    if (name === 'self') sendV2Json(response, 200, goJson(this.#self()));
+    else if (name === 'store') sendV2Json(response, 200, goJson(this.#store()));
+    else if (this.#ports.member.raft.isLeader) sendV2Json(response, 200, goJson(this.#leader()));
+    else sendV2Message(response, 403, 'not current leader');
   }
 
   #self(): object {
@@ -159,7 +159,7 @@ export class StatsHandler {
     return { sent, sentBytes, received, receivedBytes };
   }
 
-  /** The time of day of a monotonic time. */
+  /** Formats a monotonic timestamp as wall-clock time. */
   #timeOf(monotonicMs: number): string {
     const { clock } = this.#ports;
     const agoMs = clock.monotonicMs() - monotonicMs;
@@ -167,9 +167,9 @@ export class StatsHandler {
   }
 }
 
-/** A rate of 0 is left out. */
+/** Returns a per-second rate, or undefined for 0 so that the JSON omits the field. */
 function rate(perPeriod: number): number | undefined {
-  return perPeriod === 0 ? undefined : (perPeriod * 1000) / RATE_MS;
+  return perPeriod === 0 ? undefined : (perPeriod * 1000) / RATE_WINDOW_MS;
 }
 
 function followerOf({ latency, sentFailures }: PeerTraffic = NO_TRAFFIC): object {

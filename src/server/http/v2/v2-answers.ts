@@ -1,20 +1,20 @@
-/** Answers that the paths of the v2 API, beside `/v2/keys`, have in common. */
+/** Response helpers for the v2 endpoints other than `/v2/keys`. */
 import type { ServerResponse } from 'node:http';
 import { jsonText } from './go-text.ts';
 
-/** Sends JSON text as it is. */
-export function answerJson(response: ServerResponse, status: number, json: string): void {
+/** Sends already serialized JSON. */
+export function sendV2Json(response: ServerResponse, status: number, json: string): void {
   response.statusCode = status;
   response.setHeader('Content-Type', 'application/json');
   response.end(json);
 }
 
-export function answerMessage(response: ServerResponse, status: number, message: string): void {
-  answerJson(response, status, `{"message":${jsonText(message)}}`);
+export function sendV2Message(response: ServerResponse, status: number, message: string): void {
+  sendV2Json(response, status, `{"message":${jsonText(message)}}`);
 }
 
-/** Answers that there is nothing to say. */
-export function answerEmpty(response: ServerResponse, status: number): void {
+/** Sends a response without a body. */
+export function sendEmpty(response: ServerResponse, status: number): void {
   response.statusCode = status;
   response.end();
 }

@@ -30,7 +30,7 @@ export class V2Api {
     this.#ports = ports;
   }
 
-  /** Answers a request to a path of which {@link isV2Path} says that it is one of these. */
+  /** Handles a request whose path satisfies {@link isV2Path}. */
   answer(request: IncomingMessage, response: ServerResponse): void {
     const target = requestTarget(request);
     if (target === undefined) return sendText(response, 400, '400 Bad Request');
@@ -55,7 +55,7 @@ export class V2Api {
   }
 }
 
-/** The path behind `start`, without slashes around it; undefined for a path elsewhere. */
+/** The path after `start`, without surrounding slashes; undefined if it is not under `start`. */
 function pathBelow(start: string, path: string): string | undefined {
   if (path !== start && !path.startsWith(`${start}/`)) return undefined;
   return path.slice(start.length).replace(/^\/|\/$/g, '');

@@ -5,17 +5,17 @@ import { sendText } from '../answers.ts';
 
 export class V2Refusal {
   readonly #logger: Logger;
-  #isTold = false;
+  #hasWarned = false;
 
   constructor(logger: Logger) {
     this.#logger = logger;
   }
 
-  /** Answers as etcd does, and says once in the log what would help. */
+  /** Responds with 404, as etcd does, and logs a hint the first time. */
   answer({ method, url }: IncomingMessage, response: ServerResponse): void {
     sendText(response, 404, '404 page not found\n');
-    if (this.#isTold) return;
-    this.#isTold = true;
+    if (this.#hasWarned) return;
+    this.#hasWarned = true;
     this.#logger.warn('rejected a v2 API request; start with --enable-v2 to serve that API', {
       method,
       url,

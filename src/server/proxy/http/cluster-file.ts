@@ -1,6 +1,6 @@
 /**
- * `DATA/proxy/cluster`: the peer URLs of the members, which a proxy asks when it starts again. etcd
- * reads and writes the same file.
+ * `DATA/proxy/cluster`: the members' peer URLs, which the proxy queries after a restart. etcd reads
+ * and writes the same file.
  */
 import type { FileSystem } from '../../../base/ports/file-system.ts';
 import { utf8Bytes, utf8Text } from '../../../base/utf8.ts';
@@ -8,17 +8,17 @@ import { V2ProxyError } from './v2-proxy-error.ts';
 
 export class ClusterFile {
   readonly #files: FileSystem;
-  readonly #folder: string;
+  readonly #directory: string;
 
-  /** Makes the folder, by which the next start knows that this is a proxy. */
-  constructor(files: FileSystem, folder: string) {
+  /** Creates `directory`, which marks the data directory as a proxy's for the next start. */
+  constructor(files: FileSystem, directory: string) {
     this.#files = files;
-    this.#folder = folder;
-    files.makeDirectory(folder);
+    this.#directory = directory;
+    files.makeDirectory(directory);
   }
 
   get path(): string {
-    return `${this.#folder}/cluster`;
+    return `${this.#directory}/cluster`;
   }
 
   /** Undefined when there is no file yet. Throws V2_PROXY_FILE when it names no members. */
@@ -33,7 +33,7 @@ export class ClusterFile {
     );
   }
 
-  /** Replaces the file as a whole. Throws FileError. */
+  /** Replaces the file atomically. Throws FileError. */
   write(peerUrls: readonly string[]): void {
     const path = `${this.path}.bak`;
     if (this.#files.stat(path) !== undefined) this.#files.remove(path);
@@ -45,7 +45,7 @@ export class ClusterFile {
       file.close();
     }
     this.#files.rename(path, this.path);
-    this.#files.syncDirectory(this.#folder);
+    this.#files.syncDirectory(this.#directory);
   }
 }
 

@@ -1,4 +1,4 @@
-/** The members that requests can go to: which there are, and which could not be reached lately. */
+/** Tracks the members' client URLs, and which of them were recently unreachable. */
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Random } from '../../../base/ports/random.ts';
@@ -16,10 +16,10 @@ export class Endpoints {
   #urls: readonly MemberUrl[] = [];
   /** When each URL that failed may be tried again. */
   readonly #failedUntilMs = new Map<string, number>();
-  #tellKnown: () => void = () => undefined;
-  /** Resolves when members have been looked for, whether or not there are any. */
+  #resolveKnown: () => void = () => undefined;
+  /** Resolves after the first member lookup, even if it found none. */
   readonly known: Promise<void> = new Promise((resolve) => {
-    this.#tellKnown = resolve;
+    this.#resolveKnown = resolve;
   });
 
   /** A member that could not be reached is left out for `failureWaitMs`. */
@@ -32,15 +32,15 @@ export class Endpoints {
     return this.#urls.length > 0;
   }
 
-  /** In the order in which they are to be tried. */
+  /** The endpoints without a recent failure, in the order in which to try them. */
   get available(): readonly MemberUrl[] {
     const nowMs = this.#ports.clock.monotonicMs();
     return this.#urls.filter(({ text }) => (this.#failedUntilMs.get(text) ?? 0) <= nowMs);
   }
 
-  /** Takes the client URLs of all members, in an order that no other proxy has. */
+  /** Sets the members' client URLs, shuffled so that proxies spread their load. */
   replace(urls: readonly string[]): void {
-    const shuffled = urls.flatMap((text) => this.#read(text));
+    const shuffled = urls.flatMap((text) => this.#parse(text));
     for (let at = shuffled.length - 1; at > 0; at--) {
       const other = this.#ports.random.below(at + 1);
       const [one, two] = [shuffled[at], shuffled[other]];
@@ -53,7 +53,7 @@ export class Endpoints {
     for (const text of this.#failedUntilMs.keys()) {
       if (!urls.includes(text)) this.#failedUntilMs.delete(text);
     }
-    this.#tellKnown();
+    this.#resolveKnown();
   }
 
   failed({ text }: MemberUrl, error: unknown): void {
@@ -64,7 +64,7 @@ export class Endpoints {
     this.#ports.logger.warn('marked endpoint unavailable', { endpoint: text, error });
   }
 
-  #read(text: string): MemberUrl[] {
+  #parse(text: string): MemberUrl[] {
     try {
       return [parseMemberUrl(text)];
     } catch (error) {

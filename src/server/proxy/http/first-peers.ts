@@ -1,4 +1,4 @@
-/** Whom a proxy asks for the members of its cluster when it starts. */
+/** Finds the peer URLs that a starting proxy queries for the member list. */
 import { messageOf } from '../../../base/error-text.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Config } from '../../config/config.ts';
@@ -13,7 +13,7 @@ import type { ClusterFile } from './cluster-file.ts';
 export interface FirstPeersPorts {
   readonly file: Pick<ClusterFile, 'path' | 'read'>;
   readonly names: NameResolver;
-  /** Waits for the members that a discovery service names. */
+  /** Waits for the member list from a discovery service. */
   readonly discover: (config: DiscoveryConfig) => Promise<readonly string[]>;
   readonly logger: Logger;
 }
@@ -24,14 +24,14 @@ export async function firstPeers(
   ports: FirstPeersPorts,
 ): Promise<readonly string[]> {
   const { file, logger } = ports;
-  const kept = file.read();
-  if (kept !== undefined) {
-    const fields = { 'peer-urls': kept, 'cluster-file': file.path };
+  const saved = file.read();
+  if (saved !== undefined) {
+    const fields = { 'peer-urls': saved, 'cluster-file': file.path };
     if (config.discovery !== undefined || config.discoverySrv !== '') {
       logger.warn('discovery is ignored since the proxy has already been initialized', fields);
     }
     logger.info('proxy using peer URLs from cluster file', fields);
-    return kept;
+    return saved;
   }
   const pairs = await namedMembers(config, ports);
   const urls = [...peersIn(pairs).values()].flatMap((own) => urlTexts(own)).sort();

@@ -1,7 +1,4 @@
-/**
- * Passes a client's request on to the first member that can be reached, and its answer back, both as
- * they come: nothing is held back or kept.
- */
+/** Streams a request to the first reachable member, and the response back, without buffering. */
 import {
   type ClientRequest,
   type IncomingMessage,
@@ -16,7 +13,7 @@ import type { MemberUrl } from '../../config/member-url.ts';
 import type { V2ProxyConfig } from '../../config/v2-proxy-config.ts';
 import { sendJson } from '../../http/answers.ts';
 import type { Endpoints } from './endpoints.ts';
-import { answerFields, hasBody, requestFields } from './passed-headers.ts';
+import { hasBody, requestFields, responseFields } from './passed-headers.ts';
 import type { ProxyMeters } from './proxy-meters.ts';
 import { V2ProxyError } from './v2-proxy-error.ts';
 
@@ -33,12 +30,12 @@ export interface ForwarderPorts {
 }
 
 /**
- * The fate of a request at one member. `unreached`: the next one may have it. `lost`: there is no
- * answer, though the member may have done what was asked.
+ * The result of one attempt. `unreached`: safe to retry on the next member. `lost`: no response,
+ * but the member may have executed the request.
  */
 type Outcome = 'answered' | 'unreached' | 'lost';
 
-/** Methods that change nothing, so that a second member may do what the first one may have done. */
+/** Read-only methods, which are safe to retry on another member. */
 const READS: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
 export class Forwarder {
@@ -50,7 +47,7 @@ export class Forwarder {
     this.#ports = ports;
   }
 
-  /** Never rejects: what goes wrong is told to the client. */
+  /** Never rejects: errors are sent to the client. */
   async forward(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { endpoints, meters } = this.#ports;
     const { method = '' } = request;
@@ -60,70 +57,72 @@ export class Forwarder {
     const { available } = endpoints;
     if (available.length === 0) {
       meters.dropped(method, 'zero_endpoints');
-      refuse(response, 503, 'zero endpoints currently available');
+      sendError(response, 503, 'zero endpoints currently available');
       return;
     }
     let tried = 0;
     for (const url of available) {
       tried += 1;
-      const outcome = await this.#ask(url, { request, response, handled });
+      const outcome = await this.#tryEndpoint(url, { request, response, handled });
       if (outcome === 'answered') return;
       meters.dropped(method, 'failed_sending_request');
       if (outcome === 'lost') break;
     }
     meters.dropped(method, 'failed_getting_response');
-    refuse(response, 502, `unable to get response from ${tried} endpoint(s)`);
+    sendError(response, 502, `unable to get response from ${tried} endpoint(s)`);
   }
 
-  #ask(url: MemberUrl, exchange: ForwardedExchange): Promise<Outcome> {
+  #tryEndpoint(url: MemberUrl, exchange: ForwardedExchange): Promise<Outcome> {
     const { request, response, handled } = exchange;
     return new Promise((resolve) => {
-      const { upstream, sending } = this.#open(url, request);
+      const { upstream, sender } = this.#open(url, request);
       const onClientGone = (): void => void upstream.destroy();
       response.once('close', onClientGone);
-      upstream.once('response', (answer) => {
-        handled(answer.statusCode ?? 0);
-        response.writeHead(answer.statusCode ?? 502, answer.statusMessage, answerFields(answer));
+      upstream.once('response', (reply) => {
+        handled(reply.statusCode ?? 0);
+        response.writeHead(reply.statusCode ?? 502, reply.statusMessage, responseFields(reply));
         response.flushHeaders();
-        // An answer that breaks off does so for the client, too.
-        pipeline(answer, response, () => {
-          sending.stop();
+        // If the member's response is truncated, `pipeline` aborts the client's response too.
+        pipeline(reply, response, () => {
+          sender.stop();
           resolve('answered');
         });
       });
       upstream.on('error', (error) => {
-        sending.stop();
+        sender.stop();
         response.off('close', onClientGone);
-        // What follows the answer's header is up to the pipeline.
+        // Once the headers are sent, `pipeline` handles errors.
         if (response.headersSent || response.destroyed) return resolve('answered');
         this.#ports.endpoints.failed(url, error);
-        const mayRepeat =
-          !sending.hasBegun || (READS.has(request.method ?? '') && !hasBody(request));
-        resolve(mayRepeat ? 'unreached' : 'lost');
+        const mayRetry = !sender.hasBegun || (READS.has(request.method ?? '') && !hasBody(request));
+        resolve(mayRetry ? 'unreached' : 'lost');
       });
     });
   }
 
   /** Begins to connect; the request is sent once there is a connection. */
-  #open(url: MemberUrl, request: IncomingMessage): { upstream: ClientRequest; sending: Sending } {
+  #open(
+    url: MemberUrl,
+    request: IncomingMessage,
+  ): { upstream: ClientRequest; sender: RequestSender } {
     const { method, url: target = '/' } = request;
     const upstream = openRequest({
       ...this.#ports.agents.to(url),
       method,
-      // Clients that take us for a proxy of their network name a host before the path.
+      // Clients that treat this as a forward proxy send an absolute URL: strip its origin.
       path: target.replace(/^https?:\/\/[^/?]*/i, '') || '/',
       headers: requestFields(request, 'host' in url ? `${url.host}:${url.port}` : 'localhost'),
     });
     const { readTimeoutMs } = this.#limits;
     if (readTimeoutMs > 0) {
-      upstream.setTimeout(readTimeoutMs, () => upstream.destroy(late('send data')));
+      upstream.setTimeout(readTimeoutMs, () => upstream.destroy(timeoutError('send data')));
     }
-    const sending = new Sending(request, upstream, this.#limits, this.#ports.scheduler);
+    const sender = new RequestSender(request, upstream, this.#limits, this.#ports.scheduler);
     upstream.once('socket', (socket) => {
-      if (upstream.reusedSocket) sending.begin();
-      else socket.once(isSecure(url) ? 'secureConnect' : 'connect', () => sending.begin());
+      if (upstream.reusedSocket) sender.begin();
+      else socket.once(isSecure(url) ? 'secureConnect' : 'connect', () => sender.begin());
     });
-    return { upstream, sending };
+    return { upstream, sender };
   }
 }
 
@@ -133,14 +132,14 @@ interface ForwardedExchange {
   readonly handled: (status: number) => void;
 }
 
-/** A request on its way to a member, with the time that the member has to take it. */
-class Sending {
+/** Streams a request to a member, and enforces the dial and write timeouts. */
+class RequestSender {
   readonly #request: IncomingMessage;
   readonly #upstream: ClientRequest;
   readonly #limits: ForwardLimits;
   readonly #scheduler: Pick<Scheduler, 'after'>;
-  #limit: Timer | undefined;
-  /** Whether the member may have got any of the request. */
+  #timer: Timer | undefined;
+  /** Whether the member may have received part of the request. */
   hasBegun = false;
 
   constructor(
@@ -153,49 +152,49 @@ class Sending {
     this.#upstream = upstream;
     this.#limits = limits;
     this.#scheduler = scheduler;
-    this.#within(limits.dialTimeoutMs, 'accept a connection');
+    this.#setTimeout(limits.dialTimeoutMs, 'accept a connection');
   }
 
   begin(): void {
-    this.#limit?.cancel();
+    this.#timer?.cancel();
     this.hasBegun = true;
     if (!hasBody(this.#request)) {
       this.#upstream.end();
       return;
     }
-    this.#request.on('data', this.#pass);
+    this.#request.on('data', this.#forwardChunk);
     this.#request.once('end', () => this.#upstream.end());
     this.#upstream.on('drain', () => {
-      this.#limit?.cancel();
+      this.#timer?.cancel();
       this.#request.resume();
     });
   }
 
-  /** Lets go of the client's request; what is left of its body goes nowhere. */
+  /** Stops forwarding, and discards the rest of the request body. */
   stop(): void {
-    this.#limit?.cancel();
+    this.#timer?.cancel();
     if (!this.hasBegun) return;
-    this.#request.off('data', this.#pass);
+    this.#request.off('data', this.#forwardChunk);
     this.#request.resume();
   }
 
-  readonly #pass = (chunk: Buffer): void => {
+  readonly #forwardChunk = (chunk: Buffer): void => {
     if (this.#upstream.write(chunk)) return;
     this.#request.pause();
-    this.#within(this.#limits.writeTimeoutMs, 'read the request');
+    this.#setTimeout(this.#limits.writeTimeoutMs, 'read the request');
   };
 
-  #within(limitMs: number, what: string): void {
-    this.#limit?.cancel();
+  #setTimeout(limitMs: number, what: string): void {
+    this.#timer?.cancel();
     if (limitMs === 0) return;
-    this.#limit = this.#scheduler.after(limitMs, () => this.#upstream.destroy(late(what)));
+    this.#timer = this.#scheduler.after(limitMs, () => this.#upstream.destroy(timeoutError(what)));
   }
 }
 
-function late(what: string): V2ProxyError {
+function timeoutError(what: string): V2ProxyError {
   return new V2ProxyError('V2_PROXY_TIMEOUT', `the member did not ${what} in time`);
 }
 
-function refuse(response: ServerResponse, status: number, reason: string): void {
+function sendError(response: ServerResponse, status: number, reason: string): void {
   sendJson(response, status, JSON.stringify({ message: `httpproxy: ${reason}` }));
 }

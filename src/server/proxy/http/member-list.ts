@@ -1,6 +1,6 @@
 /**
- * Keeps the endpoints of a proxy: asks the members for all members, now and then, and notes their
- * peer URLs for the next start.
+ * Periodically fetches the member list to refresh the proxy's endpoints, and saves the peer URLs
+ * for the next start.
  */
 import { messageOf } from '../../../base/error-text.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -17,11 +17,10 @@ export interface MemberListPorts {
   readonly logger: Logger;
 }
 
-/** Time that a member has to answer. */
-const ANSWER_MS_MAX = 10_000;
-/** Without any endpoint, members are asked this often, unless the interval is shorter than usual. */
+const REQUEST_TIMEOUT_MS = 10_000;
+/** Refresh interval while no endpoint is known, unless the configured one is below the default. */
 const SEARCH_INTERVAL_MS = 1000;
-const USUAL_INTERVAL_MS = 30_000;
+const DEFAULT_INTERVAL_MS = 30_000;
 
 export class MemberList {
   readonly #intervalMs: number;
@@ -29,20 +28,21 @@ export class MemberList {
   #peerUrls: readonly string[];
   #timer: Timer | undefined;
   #isStopped = false;
-  #isLost = false;
+  #isUnreachable = false;
 
-  /** `peerUrls`: those of members as far as they are known. */
+  /** `peerUrls`: the initially known peer URLs. */
   constructor(peerUrls: readonly string[], intervalMs: number, ports: MemberListPorts) {
     this.#peerUrls = peerUrls;
     this.#intervalMs = intervalMs;
     this.#ports = ports;
   }
 
-  /** Asks at once, and goes on asking. */
+  /** Refreshes now, and then periodically. */
   start(): void {
     void this.#refresh().then(() => {
       if (this.#isStopped) return;
-      const isSearching = !this.#ports.endpoints.areKnown && this.#intervalMs >= USUAL_INTERVAL_MS;
+      const isSearching =
+        !this.#ports.endpoints.areKnown && this.#intervalMs >= DEFAULT_INTERVAL_MS;
       const delayMs = isSearching ? SEARCH_INTERVAL_MS : this.#intervalMs;
       this.#timer = this.#ports.scheduler.after(delayMs, () => this.start());
     });
@@ -56,25 +56,25 @@ export class MemberList {
   async #refresh(): Promise<void> {
     const { remote, endpoints, logger } = this.#ports;
     try {
-      const asked = this.#peerUrls.map((url) => remote.cluster(url, ANSWER_MS_MAX));
-      const { members } = await Promise.any(asked);
+      const requests = this.#peerUrls.map((url) => remote.cluster(url, REQUEST_TIMEOUT_MS));
+      const { members } = await Promise.any(requests);
       if (this.#isStopped) return;
-      this.#isLost = false;
+      this.#isUnreachable = false;
       endpoints.replace(members.flatMap(({ clientURLs }) => clientURLs));
-      this.#note(members.flatMap(({ peerURLs }) => peerURLs).sort());
+      this.#savePeerUrls(members.flatMap(({ peerURLs }) => peerURLs).sort());
     } catch (error) {
       endpoints.replace([]);
-      // Once for each time that they are lost: they may be asked every second.
-      if (!this.#isLost) {
+      // Log once per outage, since the refresh may run every second.
+      if (!this.#isUnreachable) {
         const reasons = error instanceof AggregateError ? error.errors.map(messageOf) : [];
         const fields = { 'peer-urls': this.#peerUrls, errors: reasons };
         logger.warn('failed to get cluster from remote peers', fields);
       }
-      this.#isLost = true;
+      this.#isUnreachable = true;
     }
   }
 
-  #note(peerUrls: readonly string[]): void {
+  #savePeerUrls(peerUrls: readonly string[]): void {
     const { file, logger } = this.#ports;
     if (peerUrls.join() !== [...this.#peerUrls].sort().join()) {
       logger.info('proxy updated peer URLs', { from: this.#peerUrls, to: peerUrls });

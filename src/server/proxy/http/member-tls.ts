@@ -1,4 +1,4 @@
-/** TLS towards the client ports of members. */
+/** TLS for the proxy's connections to the members' client ports. */
 import type { Logger } from '../../../base/ports/logger.ts';
 import { clientDialTls } from '../../client/dial-tls.ts';
 import type { DialTls } from '../../client/peer-agents.ts';
@@ -6,8 +6,8 @@ import type { PeerTls } from '../../net/tls/peer-tls.ts';
 import type { ServerTls } from '../../net/tls/server-tls.ts';
 
 /**
- * A proxy shows members what it shows its clients, and trusts the same authorities; without a
- * certificate for clients it does as between members. Rejects with TlsError.
+ * The proxy presents its server certificate to members, and trusts the same CAs as for clients.
+ * Without a server certificate it uses the peer TLS settings. Rejects with TlsError.
  */
 export async function memberTls(
   own: ServerTls | undefined,

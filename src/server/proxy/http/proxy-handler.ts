@@ -1,7 +1,7 @@
-/** Answers what a proxy answers itself, and passes on all other requests. */
+/** Serves `/metrics` and `/v2/config/local/proxy` locally, and forwards all other requests. */
 import type { RequestListener, ServerResponse } from 'node:http';
 import { allowMethod } from '../../http/answers.ts';
-import { answerMetrics, type MetricsSource } from '../../http/metrics.ts';
+import { type MetricsSource, serveMetrics } from '../../http/metrics.ts';
 import { requestUrl } from '../../http/routes.ts';
 import type { Endpoints } from './endpoints.ts';
 import type { Forwarder } from './forwarder.ts';
@@ -10,21 +10,21 @@ export interface ProxyHandlerPorts {
   readonly endpoints: Pick<Endpoints, 'available'>;
   readonly forwarder: Pick<Forwarder, 'forward'>;
   readonly metrics: MetricsSource;
-  /** Whether to pass on GET alone. */
+  /** Whether only GET requests are forwarded. */
   readonly isReadonly: boolean;
 }
 
 export function proxyHandler(ports: ProxyHandlerPorts): RequestListener {
   return (request, response) => {
     const path = requestUrl(request)?.pathname;
-    if (path === '/metrics') answerMetrics(request, response, ports.metrics);
+    if (path === '/metrics') serveMetrics(request, response, ports.metrics);
     else if (ports.isReadonly && request.method !== 'GET') response.writeHead(501).end();
     else if (path !== '/v2/config/local/proxy') void ports.forwarder.forward(request, response);
-    else if (allowMethod(request, response, 'GET')) answerEndpoints(response, ports.endpoints);
+    else if (allowMethod(request, response, 'GET')) sendEndpoints(response, ports.endpoints);
   };
 }
 
-function answerEndpoints(
+function sendEndpoints(
   response: ServerResponse,
   { available }: Pick<Endpoints, 'available'>,
 ): void {

@@ -5,7 +5,7 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import type { Labels } from '../../meters/labelled-histogram.ts';
 import type { NumberSeries, Sample, SeriesGroup } from '../../metrics/series.ts';
 
-/** Why a request has not come to a member, or an answer not to the client. */
+/** Why a request was dropped: the `proxying_error` label. */
 export type Dropped = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';
 
 const BOUNDS_S = exponentialBounds(0.0005, 2, 13);
@@ -15,14 +15,14 @@ export class ProxyMeters {
   readonly #requests = new Counts();
   readonly #handled = new Counts();
   readonly #dropped = new Counts();
-  /** By method. */
+  /** Handling duration by HTTP method. */
   readonly #seconds = new Map<string, Histogram>();
 
   constructor(clock: Pick<Clock, 'monotonicMs'>) {
     this.#clock = clock;
   }
 
-  /** Notes a request; returns what notes the status that a member has answered with. */
+  /** Counts a request. Returns a callback that records its response status and duration. */
   began(method: string): (status: number) => void {
     const beganMs = this.#clock.monotonicMs();
     this.#requests.add({ method });

@@ -4,27 +4,27 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import { walExists } from '../../../wal/index.ts';
 import { V2ProxyError } from './v2-proxy-error.ts';
 
-export interface DataPlaces {
+export interface DataDirectories {
   readonly dataDir: string;
-  /** Folder of a member's log; empty if it lies inside the data directory. */
+  /** The WAL directory; empty for the default inside the data directory. */
   readonly walDir: string;
 }
 
-export function proxyFolder(dataDir: string): string {
+export function proxyDirectory(dataDir: string): string {
   return `${dataDir}/proxy`;
 }
 
 /**
- * The role of the process when it ran before; undefined when it did not. Throws V2_PROXY_DATA_DIR when
- * it was both.
+ * The role of the previous run; undefined on the first start. Throws V2_PROXY_DATA_DIR if the data
+ * directory has both member and proxy data.
  */
 export function formerRole(
-  { dataDir, walDir }: DataPlaces,
+  { dataDir, walDir }: DataDirectories,
   files: Pick<FileSystem, 'stat' | 'list'>,
   logger: Logger,
 ): 'member' | 'proxy' | undefined {
   const member = `${dataDir}/member`;
-  const isProxy = files.stat(proxyFolder(dataDir)) !== undefined;
+  const isProxy = files.stat(proxyDirectory(dataDir)) !== undefined;
   if (files.stat(member) === undefined) return isProxy ? 'proxy' : undefined;
   if (!isProxy) return 'member';
   if (walExists(files as FileSystem, walDir || `${member}/wal`)) {
@@ -33,7 +33,7 @@ export function formerRole(
       'invalid datadir; both member and proxy directories exist',
     );
   }
-  // A member of etcd makes its database before it hears that its cluster is full.
+  // etcd creates its database before discovery reports a full cluster and it falls back to proxy.
   logger.warn('ignoring a leftover member directory that has no WAL', { folder: member });
   return 'proxy';
 }

@@ -3,12 +3,12 @@ import { CodedError } from '../../../base/coded-error.ts';
 export type V2ProxyErrorCode =
   /** The data directory belongs to a member and to a proxy. */
   | 'V2_PROXY_DATA_DIR'
-  /** The file with the members cannot be read as such. */
+  /** The cluster file has no valid list of peer URLs. */
   | 'V2_PROXY_FILE'
-  /** A member did not accept a connection, or what is sent to it, in time. */
+  /** Dialling, writing to or reading from a member timed out. */
   | 'V2_PROXY_TIMEOUT';
 
-/** Thrown when a proxy for the v2 API cannot start, and when a member does not do its part. */
+/** Thrown when the v2 proxy fails to start, or a member times out. */
 export class V2ProxyError extends CodedError<V2ProxyErrorCode> {
   override readonly name = 'V2ProxyError';
 

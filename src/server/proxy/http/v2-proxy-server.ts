@@ -1,4 +1,4 @@
-/** A proxy for the v2 API as a process runs it: ports, TLS, and the list of the members. */
+/** Runs the v2 proxy in a process: listeners, TLS and member list refresh. */
 import { resolve } from 'node:path';
 import { CallCounters, GrpcServer } from '../../../grpc/index.ts';
 import { PeerAgents } from '../../client/peer-agents.ts';
@@ -26,26 +26,26 @@ import { MemberList } from './member-list.ts';
 import { memberTls } from './member-tls.ts';
 import { proxyHandler } from './proxy-handler.ts';
 import { ProxyMeters } from './proxy-meters.ts';
-import { proxyFolder } from './role.ts';
+import { proxyDirectory } from './role.ts';
 
 /** Idle connections that are kept to each member, as many as etcd's proxy keeps. */
 const IDLE_CONNECTIONS = 128;
 
 export class V2ProxyServer {
-  /** Never rejects: no error ends a proxy. */
+  /** Never rejects: a running proxy has no fatal errors. */
   readonly failed: Promise<never> = new Promise(() => {});
   readonly #config: Config;
   readonly #logger: NamedLogger;
   readonly #ports: ListeningPorts;
   readonly #endpoints: Endpoints;
-  /** Refuses every call at once: clients would wait in vain for members that speak HTTP/1 here. */
+  /** Rejects every gRPC call, so that v3 clients do not hang: only HTTP/1 is forwarded. */
   readonly #grpc: GrpcServer;
   #agents: PeerAgents | undefined;
   #members: MemberList | undefined;
 
   /**
-   * Resolves when clients are served, whether or not a member answers: only a discovery service is
-   * waited for, until it knows all members. Rejects with what stands in the way.
+   * Resolves once clients are served, even if no member responds. With a discovery service, first
+   * waits until all members have registered. Rejects with the startup error.
    */
   static async start(
     config: Config,
@@ -77,7 +77,7 @@ export class V2ProxyServer {
     });
   }
 
-  /** Frees the ports, and cuts what is under way: waits and streams have no end of their own. */
+  /** Closes the listeners and aborts in-flight requests, since watches might never complete. */
   async stop(): Promise<void> {
     this.#members?.stop();
     this.#ports.stopAccepting();
@@ -93,12 +93,12 @@ export class V2ProxyServer {
     const tls = clientTls && (await ServerTls.open(clientTls, logger));
     const points = listenPoints([...listenClientUrls, ...listenClientHttpUrls], []);
     const port = await this.#ports.open({ points, tls });
-    const towardsPeers = await PeerTls.open(peerTls, logger);
-    this.#agents = new PeerAgents(await memberTls(tls, towardsPeers, logger), {
+    const peerDialer = await PeerTls.open(peerTls, logger);
+    this.#agents = new PeerAgents(await memberTls(tls, peerDialer, logger), {
       keepAlive: true,
       maxFreeSockets: IDLE_CONNECTIONS,
     });
-    this.#members = await this.#memberList(towardsPeers, names);
+    this.#members = await this.#memberList(peerDialer, names);
     port.serve({ grpc: this.#grpc, http: httpServer(this.#handler(this.#agents)) });
     this.#members.start();
     logger.info('ready to proxy client requests', { addresses: port.addresses });
@@ -106,7 +106,10 @@ export class V2ProxyServer {
 
   async #memberList(tls: PeerTls, names: NameResolver): Promise<MemberList> {
     const logger = this.#logger;
-    const file = new ClusterFile(new NodeFileSystem(), proxyFolder(resolve(this.#config.dataDir)));
+    const file = new ClusterFile(
+      new NodeFileSystem(),
+      proxyDirectory(resolve(this.#config.dataDir)),
+    );
     const peerUrls = await firstPeers(this.#config, {
       file,
       names,

@@ -20,7 +20,7 @@ import {
 } from '../../../pb/index.ts';
 import type { ProxyKeyRange } from '../key-space.ts';
 
-/** Time to live of an owner's lease, as with etcd's proxy: so long a dead owner holds writers up. */
+/** TTL of an owner's lease, as in etcd's proxy. A dead owner blocks writers for up to this long. */
 export const CLAIM_TTL_S = 60;
 
 const REVOKE = fromLatin1('REVOKE');
@@ -29,13 +29,13 @@ export function isRevoked(claim: KeyValue): boolean {
   return equalBytes(claim.value, REVOKE);
 }
 
-/** Reads a key and makes `claim` on it, unless it is claimed or can end by a lease of its own. */
+/** Reads a key and creates `claim`, unless the key is already claimed or attached to a lease. */
 export function readAndClaim(range: RangeRequest, claim: Uint8Array, lease: LeaseId): TxnRequest {
   const read = RequestOp.create({ requestRange: range });
   const requestTxn = TxnRequest.create({
     compare: [createdAt(claim, 0)],
     success: [RequestOp.create({ requestPut: PutRequest.create({ key: claim, lease }) })],
-    failure: [reading({ key: claim })],
+    failure: [rangeOp({ key: claim })],
   });
   return TxnRequest.create({
     compare: [Compare.create({ target: CompareTarget.LEASE, key: range.key, lease: 0n })],
@@ -44,7 +44,7 @@ export function readAndClaim(range: RangeRequest, claim: Uint8Array, lease: Leas
   });
 }
 
-/** Whether the answer to {@link readAndClaim} shows a claim of `lease`, new or old, that stands. */
+/** Whether the response to {@link readAndClaim} shows that `lease` holds an unrevoked claim. */
 export function isOwned({ responses }: TxnResponse, lease: LeaseId): boolean {
   const claiming = responses[1]?.responseTxn;
   if (claiming === undefined) return false;
@@ -52,7 +52,7 @@ export function isOwned({ responses }: TxnResponse, lease: LeaseId): boolean {
   return claimsIn(claiming.responses).some((claim) => claim.lease === lease && !isRevoked(claim));
 }
 
-/** Carries out `write` if no claim in `ranges` is newer than `checked`; else reads the claims. */
+/** Executes `write` if no claim in `ranges` is newer than `checked`; else reads the claims. */
 export function guardedWrite(
   write: RequestOp,
   ranges: readonly ProxyKeyRange[],
@@ -64,7 +64,7 @@ export function guardedWrite(
       Compare.create({ ...older, ...range, createRevision: checked + 1 }),
     ),
     success: [write],
-    failure: ranges.map(reading),
+    failure: ranges.map(rangeOp),
   });
 }
 
@@ -74,20 +74,20 @@ export function claimsIn(responses: readonly ResponseOp[]): KeyValue[] {
     .map((kv) => KeyValue.decode(kv));
 }
 
-/** Asks the owner of a claim to give it up. */
+/** A transaction that asks the owner to release its claim. */
 export function claimRevocation(claim: KeyValue): TxnRequest {
   const requestPut = PutRequest.create({ key: claim.key, value: REVOKE, ignoreLease: true });
-  return whileItStands(claim, { requestPut });
+  return ifClaimExists(claim, { requestPut });
 }
 
-/** Gives a claim up. */
+/** A transaction that releases a claim. */
 export function release(claim: KeyValue): TxnRequest {
-  return whileItStands(claim, {
+  return ifClaimExists(claim, {
     requestDeleteRange: DeleteRangeRequest.create({ key: claim.key }),
   });
 }
 
-function whileItStands(claim: KeyValue, operation: Partial<RequestOp>): TxnRequest {
+function ifClaimExists(claim: KeyValue, operation: Partial<RequestOp>): TxnRequest {
   return TxnRequest.create({
     compare: [createdAt(claim.key, claim.createRevision)],
     success: [RequestOp.create(operation)],
@@ -98,6 +98,6 @@ function createdAt(key: Uint8Array, createRevision: Revision): Compare {
   return Compare.create({ target: CompareTarget.CREATE, key, createRevision });
 }
 
-function reading(range: Partial<ProxyKeyRange>): RequestOp {
+function rangeOp(range: Partial<ProxyKeyRange>): RequestOp {
   return RequestOp.create({ requestRange: RangeRequest.create(range) });
 }

@@ -1,6 +1,6 @@
 /**
- * The writer's side of leasing: a write waits until no key of it is claimed. Claims of this very
- * proxy are no exception, so a write whose outcome is unknown cannot change what it has in memory.
+ * The write path of leasing: a write waits until none of its keys is claimed. That includes this
+ * proxy's own claims, so a write with an unknown outcome cannot make its cache stale.
  */
 import { fromLatin1 } from '../../../base/bytes.ts';
 import type { Revision } from '../../../base/ids.ts';
@@ -12,13 +12,13 @@ import type { SessionPorts } from '../session.ts';
 import { ask, type UpstreamOptions } from '../upstream.ts';
 import { CLAIM_TTL_S, claimRevocation, claimsIn, guardedWrite, isRevoked } from './claims.ts';
 
-/** Guards count among a transaction's operations. More ranges than these share a single one. */
+/** Guards count toward `--max-txn-ops`, so more ranges than this are covered by a single guard. */
 const GUARDS_MAX = 4;
-/** Revocations that one write has under way at a time. */
+/** Maximum revocations in flight per write. */
 const REVOCATIONS_MAX = 500;
-/** The wait between two attempts doubles up to this. */
+/** Upper limit of the exponential backoff between attempts. */
 const PAUSE_MS_MAX = 500;
-/** A write without a time limit is given up after this: a dead owner's lease has ended by then. */
+/** Timeout of a write that has no deadline. A dead owner's lease has expired by then. */
 const WAIT_MS_MAX: number = 2 * CLAIM_TTL_S * 1000;
 
 export class GuardedWrites {
@@ -30,25 +30,25 @@ export class GuardedWrites {
     this.#ports = ports;
   }
 
-  /** Resolves to the transaction whose one operation was `write`. Rejects with `RpcError`. */
-  async carryOut(write: RequestOp, options: UpstreamOptions): Promise<TxnResponse> {
+  /** Wraps `write` in a guarded txn and resolves to its response. Rejects with `RpcError`. */
+  async execute(write: RequestOp, options: UpstreamOptions): Promise<TxnResponse> {
     const { upstream, clock, scheduler } = this.#ports;
     const { Txn } = KVService.methods;
     const written = writtenBy(write);
     const ranges = written.length > GUARDS_MAX ? [spanOf(written)] : written;
     const guards = ranges.map((keys) => this.#claimsOn(keys));
-    const untilMs = clock.monotonicMs() + (options.timeoutMs ?? WAIT_MS_MAX);
+    const deadlineMs = clock.monotonicMs() + (options.timeoutMs ?? WAIT_MS_MAX);
     let checked: Revision = 0;
-    for (let pauseMs = 2; clock.monotonicMs() < untilMs; ) {
+    for (let pauseMs = 2; clock.monotonicMs() < deadlineMs; ) {
       const response = await ask(upstream, Txn, guardedWrite(write, guards, checked), options);
       if (response.succeeded) return response;
-      const inTheWay = claimsIn(response.responses).filter((claim) => this.#isOn(claim, written));
-      if (inTheWay.length === 0) checked = response.header?.revision ?? 0;
-      const unasked = inTheWay.filter((claim) => !isRevoked(claim)).slice(0, REVOCATIONS_MAX);
+      const blocking = claimsIn(response.responses).filter((claim) => this.#isOn(claim, written));
+      if (blocking.length === 0) checked = response.header?.revision ?? 0;
+      const toRevoke = blocking.filter((claim) => !isRevoked(claim)).slice(0, REVOCATIONS_MAX);
       await Promise.all(
-        unasked.map((claim) => ask(upstream, Txn, claimRevocation(claim), options)),
+        toRevoke.map((claim) => ask(upstream, Txn, claimRevocation(claim), options)),
       );
-      if (unasked.length === 0) pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
+      if (toRevoke.length === 0) pauseMs = Math.min(2 * pauseMs, PAUSE_MS_MAX);
       await new Promise<void>((resume) => scheduler.after(pauseMs, resume));
     }
     throw new RpcError(

@@ -1,6 +1,6 @@
 /**
- * `--experimental-leasing-prefix`: a cluster whose keys are claimed when they are read, so that
- * linearizable reads come from memory, even while the cluster cannot be reached.
+ * `--experimental-leasing-prefix`: an upstream that claims keys as they are read, so that later
+ * linearizable reads are served from memory, even while the cluster is unreachable.
  */
 import { copyBytes } from '../../../base/bytes.ts';
 import { RpcError } from '../../../grpc/index.ts';
@@ -33,18 +33,18 @@ export class Leased implements Upstream {
       codec: MessageCodec<Response>,
       field: keyof ResponseOp,
     ): Promise<Uint8Array> => {
-      const txn = await this.#writes.carryOut(RequestOp.create(operation), options);
+      const txn = await this.#writes.execute(RequestOp.create(operation), options);
       return codec.encode({ ...txn.responses[0]?.[field], header: txn.header } as Response);
     };
     switch (path) {
       case Range.path:
         return this.#read(copyBytes(request), options);
       case Put.path:
-        return write({ requestPut: kept(Put.request, request) }, Put.response, 'responsePut');
+        return write({ requestPut: decodeCopy(Put.request, request) }, Put.response, 'responsePut');
       case Txn.path:
-        return write({ requestTxn: kept(Txn.request, request) }, Txn.response, 'responseTxn');
+        return write({ requestTxn: decodeCopy(Txn.request, request) }, Txn.response, 'responseTxn');
       case DeleteRange.path: {
-        const requestDeleteRange = kept(DeleteRange.request, request);
+        const requestDeleteRange = decodeCopy(DeleteRange.request, request);
         return write({ requestDeleteRange }, DeleteRange.response, 'responseDeleteRange');
       }
       default:
@@ -56,19 +56,19 @@ export class Leased implements Upstream {
     return this.#upstream.open(path, options, events);
   }
 
-  /** Reads of users always go to the cluster: it alone knows what each of them may see. */
+  /** Reads with an auth token always go to the cluster, since only it can check permissions. */
   async #read(request: Uint8Array, options: UpstreamOptions): Promise<Uint8Array> {
     const { token, authorization } = options.metadata ?? {};
-    const isOfUser = (token ?? authorization) !== undefined;
-    const answer = isOfUser
+    const hasToken = (token ?? authorization) !== undefined;
+    const response = hasToken
       ? undefined
-      : await this.owned.read(kept(Range.request, request), options);
-    return answer ?? this.#upstream.call(Range.path, request, options);
+      : await this.owned.read(decodeCopy(Range.request, request), options);
+    return response ?? this.#upstream.call(Range.path, request, options);
   }
 }
 
-/** Decodes a request that is needed beyond this turn. Throws `RpcError`. */
-function kept<Request>(codec: MessageCodec<Request>, bytes: Uint8Array): Request {
+/** Decodes a copy, so the request can outlive the receive buffer. Throws `RpcError`. */
+function decodeCopy<Request>(codec: MessageCodec<Request>, bytes: Uint8Array): Request {
   const request = decoded(codec, copyBytes(bytes), 'unary');
   if (request instanceof RpcError) throw request;
   return request;

@@ -1,7 +1,4 @@
-/**
- * Turns the flags of `gateway start` into a listening address and targets, and refuses what etcd
- * refuses.
- */
+/** Validates the flags of `gateway start` as etcd does, and derives listen address and targets. */
 import type { Logger } from '../../../base/ports/logger.ts';
 import { type ClientDiscovery, discoverEndpoints } from '../../client/discover-endpoints.ts';
 import type { TcpUrl } from '../../config/member-url.ts';
@@ -14,9 +11,9 @@ import { TcpProxyError, type TcpProxyOptions } from './tcp-proxy.ts';
 export interface TcpProxyConfig {
   /** Address to listen on: `host:port`. */
   readonly listenAddress: string;
-  /** Members of the cluster: `host:port`, or URLs, of which only that part counts. */
+  /** Cluster members as `host:port` or as URLs, of which only host and port are used. */
   readonly endpoints: readonly string[];
-  /** Domain whose SRV records name the members. `endpoints` are used when none of them will do. */
+  /** Domain whose SRV records name the members. `endpoints` is the fallback if none is usable. */
   readonly discovery: ClientDiscovery | undefined;
   readonly retryDelayMs: number;
 }
@@ -26,7 +23,7 @@ export interface TcpProxyConfigPorts {
   readonly logger: Logger;
 }
 
-/** How often unreachable targets are tried when the configuration does not say. */
+/** Default interval for retrying unreachable targets. */
 const RETRY_DELAY_MS = 5 * 60 * 1000;
 
 /** Rejects with TCP_PROXY_CONFIG, ClientError or TlsError. */
@@ -73,7 +70,7 @@ function splitHostPort(text: string): Address | undefined {
   return parts === null || port > PORT_MAX ? undefined : { host: parts[1] ?? parts[2] ?? '', port };
 }
 
-/** Refuses a target that is the proxy itself: connections would go round for ever. */
+/** Rejects a target that is the proxy itself, since connections would loop forever. */
 async function checkNoLoop(
   listen: Address,
   {
@@ -86,9 +83,9 @@ async function checkNoLoop(
   for (const { host, port } of targets) {
     const address = await addressOf(host, 'endpoint', names);
     if (port !== listen.port || address !== own) continue;
-    const way = `${hostAndPort(host, port)}->${hostAndPort(address, port)}`;
+    const hop = `${hostAndPort(host, port)}->${hostAndPort(address, port)}`;
     throw invalid(
-      `SRV or endpoint (${way}) should not resolve to the gateway listen addr (${listenAddress})`,
+      `SRV or endpoint (${hop}) should not resolve to the gateway listen addr (${listenAddress})`,
     );
   }
 }

@@ -4,20 +4,20 @@ import type { Random } from '../../../base/ports/random.ts';
 export interface Target {
   readonly host: string;
   readonly port: number;
-  /** Targets with the lowest value that can be reached get all connections. */
+  /** Reachable targets with the lowest value get all connections. */
   readonly priority: number;
-  /** Its share of the connections, relative to other targets of this priority; 0: hardly any. */
+  /** Relative share of connections within a priority. For 0, see {@link WEIGHTLESS_SHARE}. */
   readonly weight: number;
 }
 
-/** One in so many connections goes to a target of weight 0, when others have a weight. */
+/** If other targets have a weight, those of weight 0 get one in this many connections. */
 const WEIGHTLESS_SHARE = 100;
 
 export class Targets {
   readonly #all: readonly Target[];
   readonly #random: Random;
   readonly #unreachable = new Set<Target>();
-  #turn = 0;
+  #roundRobin = 0;
 
   constructor(all: readonly Target[], random: Random) {
     this.#all = all;
@@ -34,7 +34,7 @@ export class Targets {
     else this.#unreachable.add(target);
   }
 
-  /** Chooses a target that is not in `tried`, unreachable ones last; undefined when all are. */
+  /** Picks a target not in `tried`, preferring reachable ones; undefined if all were tried. */
   pick(tried: ReadonlySet<Target>): Target | undefined {
     const left = this.#all.filter((target) => !tried.has(target));
     const reachable = left.filter((target) => !this.#unreachable.has(target));
@@ -48,15 +48,15 @@ export class Targets {
     const others = targets.filter(({ weight }) => weight === 0);
     const isForOthers =
       weighted.length === 0 || (others.length > 0 && this.#random.below(WEIGHTLESS_SHARE) === 0);
-    return isForOthers ? others[this.#turn++ % others.length] : this.#byWeight(weighted);
+    return isForOthers ? others[this.#roundRobin++ % others.length] : this.#byWeight(weighted);
   }
 
   #byWeight(targets: readonly Target[]): Target | undefined {
     const sum = targets.reduce((total, { weight }) => total + weight, 0);
-    let drawn = this.#random.below(sum);
+    let remaining = this.#random.below(sum);
     return targets.find(({ weight }) => {
-      drawn -= weight;
-      return drawn < 0;
+      remaining -= weight;
+      return remaining < 0;
     });
   }
 }

@@ -1,4 +1,4 @@
-/** Passes TCP connections on to the members of a cluster, whatever they carry. */
+/** Forwards raw TCP connections to the members of a cluster. */
 
 import { connect, type Server, type Socket } from 'node:net';
 import { CodedError } from '../../../base/coded-error.ts';
@@ -27,7 +27,7 @@ export interface TcpProxyPorts {
 }
 
 export type TcpProxyErrorCode =
-  /** The configuration makes no sense, or names an unknown host. */
+  /** The configuration is invalid, or a host cannot be resolved. */
   | 'TCP_PROXY_CONFIG'
   /** A target did not accept the connection in time. */
   | 'TCP_PROXY_UNREACHABLE';
@@ -45,7 +45,7 @@ export class TcpProxyError extends CodedError<TcpProxyErrorCode> {
 const DIAL_TIMEOUT_MS = 5000;
 
 export class TcpProxy {
-  /** Never rejects: no error ends a TCP proxy. */
+  /** Never rejects: a running TCP proxy has no fatal errors. */
   readonly failed: Promise<never> = new Promise(() => {});
   readonly #options: TcpProxyOptions;
   readonly #logger: Logger;
@@ -83,7 +83,7 @@ export class TcpProxy {
     return this.#listener?.address() ?? null;
   }
 
-  /** Stops listening, and ends all connections. */
+  /** Stops listening and destroys all connections. */
   async stop(): Promise<void> {
     this.#probes.cancel();
     this.#listener?.close();
@@ -91,14 +91,14 @@ export class TcpProxy {
   }
 
   async #serve(client: Socket): Promise<void> {
-    this.#keep(client);
-    const server = await this.#reach(client);
+    this.#track(client);
+    const server = await this.#dialAnyTarget(client);
     if (server === undefined) client.destroy();
     else relay(client, server);
   }
 
   /** Connects to one of the targets. Undefined when none can be reached or the client is gone. */
-  async #reach(client: Socket): Promise<Socket | undefined> {
+  async #dialAnyTarget(client: Socket): Promise<Socket | undefined> {
     const tried = new Set<Target>();
     for (;;) {
       const target = this.#targets.pick(tried);
@@ -117,12 +117,12 @@ export class TcpProxy {
     const address = hostAndPort(host, port);
     const wasReachable = !this.#targets.unreachable.includes(target);
     try {
-      const socket = await dialled(
+      const socket = await waitForConnect(
         prepared(connect({ host, port, ...DIALLING, allowHalfOpen: true })),
       );
       this.#targets.setReachable(target, true);
       if (!wasReachable) this.#logger.info('activated', { address });
-      this.#keep(socket);
+      this.#track(socket);
       return socket;
     } catch (error) {
       this.#targets.setReachable(target, false);
@@ -138,7 +138,7 @@ export class TcpProxy {
     }
   }
 
-  #keep(socket: Socket): void {
+  #track(socket: Socket): void {
     this.#sockets.add(socket);
     socket.once('close', () => this.#sockets.delete(socket));
     // A socket closes after an error, and `relay` reacts to that.
@@ -146,8 +146,8 @@ export class TcpProxy {
   }
 }
 
-/** Resolves when the socket is connected. Rejects with what prevents it. */
-function dialled(socket: Socket): Promise<Socket> {
+/** Resolves when the socket is connected. Rejects on an error or the dial timeout. */
+function waitForConnect(socket: Socket): Promise<Socket> {
   return new Promise((resolve, reject) => {
     socket.setTimeout(DIAL_TIMEOUT_MS, () => {
       const text = `no response within ${DIAL_TIMEOUT_MS} ms`;
@@ -162,9 +162,8 @@ function dialled(socket: Socket): Promise<Socket> {
 }
 
 /**
- * Joins two connections: each gets what the other sends, as fast as it reads. When one side has
- * sent everything it still receives; when one breaks the other is closed. Both must allow half-open
- * sockets.
+ * Pipes two sockets into each other, with backpressure. A half-close is propagated, and an error on
+ * one socket destroys the other. Both need `allowHalfOpen`.
  */
 function relay(one: Socket, other: Socket): void {
   for (const [from, to] of [
@@ -173,7 +172,7 @@ function relay(one: Socket, other: Socket): void {
   ] as const) {
     from.pipe(to);
     from.on('error', () => to.destroy());
-    // The connection was closed before it had sent everything.
+    // The socket closed without a FIN, so `pipe` will not end the other side.
     from.on('close', () => {
       if (!from.readableEnded) to.destroy();
     });

@@ -1,4 +1,4 @@
-/** The expected answers are those of etcd 3.5.30, byte for byte. */
+/** The expected responses match etcd 3.5.30 byte for byte. */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
 import { type AlarmMember, AlarmType } from '../../../../src/pb/index.ts';
@@ -15,10 +15,10 @@ interface State {
   failures: [string | undefined, string | undefined];
 }
 
-const WELL: State = { isLearner: false, alarms: [], failures: [undefined, undefined] };
+const HEALTHY_STATE: State = { isLearner: false, alarms: [], failures: [undefined, undefined] };
 
 describe('/livez and /readyz', () => {
-  let state = WELL;
+  let state = HEALTHY_STATE;
   const meters = new HealthMeters();
   const logger = new RecordingLogger();
   const health: HealthProbe = {
@@ -40,7 +40,7 @@ describe('/livez and /readyz', () => {
     served = await ServedHttp.open(monitoringHandler({ health, metrics }));
   });
   beforeEach(() => {
-    state = WELL;
+    state = HEALTHY_STATE;
   });
   after(() => served.close());
 
@@ -63,11 +63,11 @@ describe('/livez and /readyz', () => {
     ['/readyz/non_learner?verbose&exclude=non_learner', '[+]non_learner ok\nok\n'],
   ];
   for (const [path, body] of HEALTHY) {
-    it(`GATEWAY-I3: GET ${path}: all is well -> 200 and ${JSON.stringify(body)}`, async () => {
-      const answer = await served.ask(path);
-      assert.deepEqual([answer.status, answer.body], [200, body]);
-      assert.equal(answer.headers['content-type'], 'text/plain; charset=utf-8');
-      assert.equal(answer.headers['x-content-type-options'], 'nosniff');
+    it(`GATEWAY-I3: GET ${path}: healthy -> 200 and ${JSON.stringify(body)}`, async () => {
+      const response = await served.ask(path);
+      assert.deepEqual([response.status, response.body], [200, body]);
+      assert.equal(response.headers['content-type'], 'text/plain; charset=utf-8');
+      assert.equal(response.headers['x-content-type-options'], 'nosniff');
     });
   }
 
@@ -81,8 +81,8 @@ describe('/livez and /readyz', () => {
     [{ isLearner: true }, 'non_learner', 'not supported for learner'],
   ];
   for (const [change, failed, reason] of UNHEALTHY) {
-    it(`GATEWAY-I3: GET /readyz: ${failed} fails -> 503, with every check and an empty line`, async () => {
-      state = { ...WELL, ...change };
+    it(`GATEWAY-I3: GET /readyz: ${failed} fails -> 503 that lists every check`, async () => {
+      state = { ...HEALTHY_STATE, ...change };
       const { status, body } = await served.ask('/readyz');
       const lines = listed(ALL).replace(`[+]${failed} ok`, `[-]${failed} failed: ${reason}`);
       assert.deepEqual([status, body], [503, `${lines}\n`]);
@@ -97,17 +97,17 @@ describe('/livez and /readyz', () => {
     });
   }
 
-  it('a member that is full, learns or has no leader lives', async () => {
+  it('/livez passes on a learner with a NOSPACE alarm and no leader', async () => {
     state = { isLearner: true, alarms: NO_SPACE, failures: [TIMED_OUT, undefined] };
     assert.equal((await served.ask('/livez')).status, 200);
   });
 
-  it('what checks came to is counted', async () => {
+  it('check results are counted in metrics', async () => {
     const countsOf = () =>
       [...meters.checks].find(({ type, name }) => type === 'livez' && name === 'serializable_read');
     await served.ask('/livez');
     const { successes = 0, failures = 0 } = { ...countsOf() };
-    state = { ...WELL, failures: [undefined, 'no'] };
+    state = { ...HEALTHY_STATE, failures: [undefined, 'no'] };
     await served.ask('/livez');
     const counts = countsOf();
     assert.deepEqual(
@@ -116,7 +116,7 @@ describe('/livez and /readyz', () => {
     );
   });
 
-  it('the metrics port has no other path, and says nothing to browsers', async () => {
+  it('the metrics port serves only monitoring paths, without CORS headers', async () => {
     for (const path of ['/version', '/livez/', '/livez/non_learner', '/readyz/nope', '/']) {
       assert.equal((await served.ask(path)).status, 404, path);
     }

@@ -5,7 +5,7 @@ import { SimMember } from '../../../sim/sim-member.ts';
 import { RecordingLogger } from '../../../support/recording-logger.ts';
 
 describe('health of a member', () => {
-  it('leads, no alarm, can be read -> healthy; stopped -> the text that clients get', async () => {
+  it('probe reads succeed on a running member, and fail once it has stopped', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const { member } = sim;

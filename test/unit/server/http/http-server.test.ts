@@ -1,4 +1,4 @@
-/** The expected answers are those of etcd 3.5.30, byte for byte; 3.6 adds `storage` to /version. */
+/** The expected responses match etcd 3.5.30 byte for byte; 3.6 adds `storage` to /version. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { type AlarmMember, AlarmType } from '../../../../src/pb/index.ts';
@@ -57,7 +57,7 @@ describe('http handler', () => {
     served.close();
   });
 
-  it('GATEWAY-I1: GET /health: healthy -> true, without a line end', async () => {
+  it('GATEWAY-I1: GET /health: healthy -> 200, without a trailing newline', async () => {
     const { status, headers, body } = await ask('/health');
     assert.deepEqual([status, body], [200, '{"health":"true","reason":""}']);
     assert.equal(headers['content-type'], 'text/plain; charset=utf-8');
@@ -90,7 +90,7 @@ describe('http handler', () => {
     ],
   ];
   for (const [name, path, change, reason] of UNHEALTHY) {
-    it(`GATEWAY-I1: GET ${path}: ${name} -> 503 and the reason, with a line end`, async () => {
+    it(`GATEWAY-I1: GET ${path}: ${name} -> 503 with the reason and a newline`, async () => {
       const old = { ...state };
       Object.assign(state, change);
       const { status, headers, body } = await ask(path);
@@ -113,7 +113,7 @@ describe('http handler', () => {
     assert.deepEqual(state.reads, [true]);
   });
 
-  it('GET /metrics -> the page; /health answers are counted for it', async () => {
+  it('GET /metrics is served, and /health successes and failures are counted', async () => {
     const { successes, failures } = state.meters;
     await ask('/health');
     await ask('/health');
@@ -126,7 +126,7 @@ describe('http handler', () => {
     assert.deepEqual([status, body], [200, 'up 1\n']);
   });
 
-  it('GATEWAY-I2: GET /version -> what this server, its cluster and its storage are', async () => {
+  it('GATEWAY-I2: GET /version -> the server, cluster and storage versions', async () => {
     const { headers, body } = await ask('/version');
     assert.equal(body, '{"etcdserver":"3.7.1","etcdcluster":"3.7.0","storage":"3.7.0"}');
     assert.equal(headers['content-type'], 'application/json');
@@ -140,23 +140,23 @@ describe('http handler', () => {
   });
 
   for (const path of ['/health', '/livez', '/readyz/non_learner', '/version']) {
-    it(`POST ${path} -> 405, which names GET`, async () => {
+    it(`POST ${path} -> 405 with Allow: GET`, async () => {
       const { status, headers, body } = await ask(path, 'POST');
       assert.deepEqual([status, headers.allow, body], [405, 'GET', 'Method Not Allowed\n']);
     });
   }
 
-  it('OPTIONS -> 200, empty; another path -> 404', async () => {
+  it('OPTIONS -> an empty body; an unknown path -> 404', async () => {
     assert.deepEqual((await ask('/health', 'OPTIONS')).body, '');
     const { status, body } = await ask('/nope');
     assert.deepEqual([status, body], [404, '404 page not found\n']);
   });
 
-  it('a target that is no URL -> 400', async () => {
+  it('a malformed URL -> 400', async () => {
     assert.equal((await ask('/%zz')).status, 400);
   });
 
-  it('an endpoint with a slash at its end -> redirected, with the headers for browsers', async () => {
+  it('a path with a double slash -> redirect with CORS headers', async () => {
     const { status, headers } = await ask('//version');
     assert.deepEqual([status, headers.location], [301, '/version']);
     assert.equal(headers['access-control-allow-origin'], '*');

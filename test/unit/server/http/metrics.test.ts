@@ -4,20 +4,17 @@ import { createServer, get, type IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { answerMetrics } from '../../../../src/server/http/metrics.ts';
+import { serveMetrics } from '../../../../src/server/http/metrics.ts';
 
-interface Answer {
+interface ScrapeResult {
   readonly status: number | undefined;
   readonly headers: IncomingMessage['headers'];
   readonly body: Buffer;
 }
 
-/**
- * Asks for the page. By `node:http`, which neither asks for a compressed body by itself nor expands
- * it.
- */
-async function scrape(text: () => Promise<string>, acceptEncoding = ''): Promise<Answer> {
-  const server = createServer((request, response) => answerMetrics(request, response, { text }));
+/** Fetches `/metrics` with `node:http`, which neither requests nor decodes gzip by itself. */
+async function scrape(text: () => Promise<string>, acceptEncoding = ''): Promise<ScrapeResult> {
+  const server = createServer((request, response) => serveMetrics(request, response, { text }));
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   try {
@@ -27,15 +24,15 @@ async function scrape(text: () => Promise<string>, acceptEncoding = ''): Promise
     const [response] = (await once(request, 'response')) as [IncomingMessage];
     const chunks: Buffer[] = [];
     for await (const chunk of response) chunks.push(chunk as Buffer);
-    const { statusCode: status, headers: answered } = response;
-    return { status, headers: answered, body: Buffer.concat(chunks) };
+    const { statusCode: status, headers: responseHeaders } = response;
+    return { status, headers: responseHeaders, body: Buffer.concat(chunks) };
   } finally {
     server.close();
   }
 }
 
 describe('/metrics', () => {
-  it('the page, as plain text of the version that scrapers know', async () => {
+  it('serves the Prometheus text format with its content type', async () => {
     const { status, headers, body } = await scrape(() => Promise.resolve('a 1\n'));
     assert.equal(status, 200);
     assert.equal(body.toString(), 'a 1\n');
@@ -55,14 +52,14 @@ describe('/metrics', () => {
   }
 
   for (const accepted of ['identity', 'gzip;q=0', 'xgzip']) {
-    it(`Accept-Encoding: ${accepted} -> as it is`, async () => {
+    it(`Accept-Encoding: ${accepted} -> uncompressed`, async () => {
       const { headers, body } = await scrape(() => Promise.resolve('a 1\n'), accepted);
       assert.equal(headers['content-encoding'], undefined);
       assert.equal(body.toString(), 'a 1\n');
     });
   }
 
-  it('a page that cannot be made -> 500 and why', async () => {
+  it('a collection failure -> 500 with the error', async () => {
     const { status, body } = await scrape(() => Promise.reject(new TypeError('no disk')));
     assert.equal(status, 500);
     assert.match(body.toString(), /no disk/);

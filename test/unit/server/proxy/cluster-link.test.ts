@@ -5,7 +5,7 @@ import { RecordingLogger } from '../../../support/recording-logger.ts';
 
 const endpoints = ['configured:2379'];
 
-/** A domain that names one member, without TLS. */
+/** A DNS resolver with one SRV record, for a member without TLS. */
 const names = {
   services: (service: string) =>
     service === 'etcd-client'
@@ -18,8 +18,8 @@ function find(isInsecure: boolean): Promise<readonly string[]> {
   return findEndpoints({ endpoints, discovery }, { names, logger: new RecordingLogger() });
 }
 
-describe('proxy: endpoints from a domain', () => {
-  it('those that prove nothing count with --insecure-discovery only', async () => {
+describe('proxy: DNS SRV discovery', () => {
+  it('endpoints without TLS are used only with --insecure-discovery', async () => {
     assert.deepEqual(await find(true), ['http://a.example.:2379']);
     assert.deepEqual(await find(false), endpoints);
   });

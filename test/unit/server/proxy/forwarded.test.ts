@@ -18,7 +18,7 @@ import { written } from '../../../support/server/requests.ts';
 const { Lock, Unlock } = LockService.methods;
 const name = utf8Bytes('lock');
 
-describe('proxy: calls that are passed on', () => {
+describe('proxy: forwarded calls', () => {
   it('every method of etcd’s services is served', async () => {
     const { proxy } = await ProxyBench.start();
     const paths = SERVICES.filter(({ typeName }) => !typeName.startsWith('grpc.')).flatMap(
@@ -38,7 +38,7 @@ describe('proxy: calls that are passed on', () => {
     );
   });
 
-  it('who gives up on a lock gives up in the cluster, too', async () => {
+  it('cancelling a pending Lock call also cancels it upstream', async () => {
     const bench = await ProxyBench.start();
     const grant = async (): Promise<bigint> =>
       (await bench.call(LeaseService.methods.LeaseGrant, { TTL: 60 })).ID;
@@ -57,7 +57,7 @@ describe('proxy: calls that are passed on', () => {
     assert.equal(latin1(next.key), `lock/${third.toString(16)}`);
   });
 
-  it('a stream of answers waits for its client, and holds the member back', async () => {
+  it('a response stream propagates client backpressure to the member', async () => {
     const bench = await ProxyBench.start();
     const value = 'x'.repeat(1_000_000);
     for (let n = 0; n < 12; n++) await written(bench.sim, `a${n}`, value);

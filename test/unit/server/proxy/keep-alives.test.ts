@@ -10,13 +10,13 @@ import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 import type { FakeBidiCall } from '../../../support/server/fake-calls.ts';
 
 const { LeaseGrant, LeaseKeepAlive } = LeaseService.methods;
-const asking = (ID: bigint): Uint8Array => LeaseKeepAliveRequest.encode({ ID });
+const keepAlive = (ID: bigint): Uint8Array => LeaseKeepAliveRequest.encode({ ID });
 
-async function granted(bench: ProxyBench, TTL = 60): Promise<bigint> {
+async function grant(bench: ProxyBench, TTL = 60): Promise<bigint> {
   return (await bench.call(LeaseGrant, { TTL })).ID;
 }
 
-function answers(call: FakeBidiCall): string[] {
+function takeResponses(call: FakeBidiCall): string[] {
   return call.take().map((bytes) => {
     const { ID, TTL } = LeaseKeepAliveResponse.decode(bytes);
     return `${ID}: ${TTL}`;
@@ -26,52 +26,55 @@ function answers(call: FakeBidiCall): string[] {
 const streamsOf = ({ upstream }: ProxyBench) => upstream.streamsOf(LeaseKeepAlive.path);
 
 describe('proxy: keep-alives', () => {
-  it('PROXY-I8 all clients share a stream upstream, and a lease that several ask for is asked for once', async () => {
+  it('PROXY-I8 clients share one upstream stream, and keep-alives per lease coalesce', async () => {
     const bench = await ProxyBench.start();
-    const [one, two] = [await granted(bench), await granted(bench)];
+    const [one, two] = [await grant(bench), await grant(bench)];
     const calls = [1, 2, 3].map(() => bench.open(LeaseKeepAlive.path));
-    for (const call of calls) for (const ID of [one, two, one]) call.receive(asking(ID));
+    for (const call of calls) for (const ID of [one, two, one]) call.receive(keepAlive(ID));
     await bench.sim.until(() => calls.every((call) => call.sent.length === 3));
     assert.deepEqual(
       streamsOf(bench).map(({ messages }) => messages),
       [2],
     );
     for (const call of calls) {
-      assert.deepEqual(answers(call).sort(), [`${one}: 60`, `${one}: 60`, `${two}: 60`].sort());
+      assert.deepEqual(
+        takeResponses(call).sort(),
+        [`${one}: 60`, `${one}: 60`, `${two}: 60`].sort(),
+      );
     }
     for (const call of calls) call.halfClose();
     assert.ok(calls.every((call) => call.hasEnded));
     assert.equal(streamsOf(bench).length, 0);
   });
 
-  it('PROXY-I5 users have streams of their own', async () => {
+  it('PROXY-I5 each user has a separate upstream stream', async () => {
     const bench = await ProxyBench.start();
     for (const token of ['a.1', 'b.1']) {
-      bench.open(LeaseKeepAlive.path, { token }).receive(asking(1n));
+      bench.open(LeaseKeepAlive.path, { token }).receive(keepAlive(1n));
     }
     assert.equal(streamsOf(bench).length, 2);
   });
 
-  it('PROXY-I8 the member is lost with a question -> asked again, once', async () => {
+  it('PROXY-I8 the member is lost with a keep-alive in flight -> retried once', async () => {
     const bench = await ProxyBench.start();
-    const lease = await granted(bench);
+    const lease = await grant(bench);
     const call = bench.open(LeaseKeepAlive.path);
-    call.receive(asking(lease));
+    call.receive(keepAlive(lease));
     await bench.sim.until(() => call.sent.length === 1);
-    call.receive(asking(lease));
+    call.receive(keepAlive(lease));
     bench.upstream.lose();
     await bench.sim.until(() => call.sent.length === 2);
-    call.receive(asking(lease));
+    call.receive(keepAlive(lease));
     bench.upstream.isDown = true;
     bench.upstream.lose();
     await bench.sim.until(() => call.isOver);
     assert.equal(call.failure?.code, 'Unavailable');
   });
 
-  it('keepAlivesWaitingMax questions without an answer -> no more are read', async () => {
+  it('KEEP_ALIVES_WAITING_MAX pending keep-alives -> the client stream is paused', async () => {
     const bench = await ProxyBench.start();
     const call = bench.open(LeaseKeepAlive.path);
-    for (let n = 0; n < KEEP_ALIVES_WAITING_MAX + 5; n++) call.receive(asking(1n));
+    for (let n = 0; n < KEEP_ALIVES_WAITING_MAX + 5; n++) call.receive(keepAlive(1n));
     assert.equal(call.waiting, 5);
     await bench.sim.until(() => call.sent.length === KEEP_ALIVES_WAITING_MAX + 5);
   });

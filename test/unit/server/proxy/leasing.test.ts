@@ -16,7 +16,7 @@ import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 
 const { Range, Put, DeleteRange, Txn } = KVService.methods;
 
-const putting = (key: string, fields: Partial<PutRequest>) =>
+const putOp = (key: string, fields: Partial<PutRequest>) =>
   RequestOp.create({ requestPut: PutRequest.create({ key: utf8Bytes(key), ...fields }) });
 
 /** A leasing proxy with a connection of its own. */
@@ -33,7 +33,7 @@ function leasing(bench: ProxyBench, namespace: string) {
       const { kvs } = await bench.call(Range, { key: utf8Bytes(key) }, headers, proxy);
       return kvs.map((kv) => latin1(KeyValue.decode(kv).value)).join();
     },
-    cutOff: () => {
+    partition: () => {
       link.isDown = true;
       link.lose();
     },
@@ -72,12 +72,12 @@ describe('proxy: leased keys', () => {
     });
   }
 
-  it('PROXY-I10 an owner that is cut off answers until its lease may end; writers wait', async () => {
+  it('PROXY-I10 a partitioned owner serves reads and writers wait until lease expiry', async () => {
     const { bench, one, two } = await twoProxies();
     await one.put('a', '1');
     await one.get('a');
     await bench.sim.pass(2 * CLAIM_TTL_S * 1000);
-    one.cutOff();
+    one.partition();
     await bench.sim.pass(35_000);
     assert.equal(await one.get('a'), '1');
     await two.put('a', '2');
@@ -87,20 +87,20 @@ describe('proxy: leased keys', () => {
     assert.equal(await one.get('a'), '2');
   });
 
-  it('a range is deleted, 127 keys are put at once -> only their claims are revoked', async () => {
+  it('a range delete or a txn of 127 puts revokes only the claims on its keys', async () => {
     const { bench, one, two, claimed } = await twoProxies();
     for (const key of ['k1', 'k1x', 'x', 'y']) await one.put(key, 'old');
     for (const key of ['k1', 'k1x', 'x', 'y']) await one.get(key);
     const rest = { key: utf8Bytes('x'), rangeEnd: Uint8Array.of(0) };
     assert.equal((await bench.call(DeleteRange, rest, {}, two.proxy)).deleted, 2);
     const value = utf8Bytes('new');
-    const success = Array.from({ length: 127 }, (_, at) => putting(`k${at}`, { value }));
+    const success = Array.from({ length: 127 }, (_, at) => putOp(`k${at}`, { value }));
     assert.equal((await bench.call(Txn, { success }, {}, two.proxy)).responses.length, 127);
     assert.deepEqual(await claimed(), ['own/k1x']);
     assert.deepEqual([await one.get('k1'), await one.get('y')], ['new', '']);
   });
 
-  it("answers and refusals of writes are the cluster's", async () => {
+  it("write responses and errors match the cluster's", async () => {
     const { one } = await twoProxies();
     await one.put('a', '1');
     const { header, prevKv } = await one.put('a', '2', { prevKv: true });
@@ -111,7 +111,7 @@ describe('proxy: leased keys', () => {
     await assert.rejects(one.put('a', '1', { lease: 7n }), /requested lease not found/);
   });
 
-  it('PROXY-I5 keys with a lease, claims, and keys that users read are not claimed', async () => {
+  it('PROXY-I5 never claims keys with a lease, claim keys, or keys read with a token', async () => {
     const { bench, one, claimed } = await twoProxies();
     const { ID } = await bench.call(LeaseService.methods.LeaseGrant, { TTL: 100 });
     await one.put('a', '1', { lease: ID });
@@ -121,7 +121,7 @@ describe('proxy: leased keys', () => {
     assert.deepEqual(await claimed(), []);
   });
 
-  it('a proxy that stops gives up its claims', async () => {
+  it('a proxy releases its claims when it stops', async () => {
     const { bench, one, claimed } = await twoProxies();
     await one.get('a');
     await bench.sim.settled(one.proxy.stop());
@@ -133,9 +133,7 @@ describe('proxy: leased keys', () => {
     await one.get('0');
     const lease = (await claims())[0]?.lease ?? 0n;
     for (let first = 0; first < CLAIMS_MAX; first += 100) {
-      const success = Array.from({ length: 100 }, (_, at) =>
-        putting(`own/${first + at}`, { lease }),
-      );
+      const success = Array.from({ length: 100 }, (_, at) => putOp(`own/${first + at}`, { lease }));
       await bench.call(Txn, { success });
     }
     await one.put('more', '1');

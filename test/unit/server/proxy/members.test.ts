@@ -9,19 +9,19 @@ import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 const resolver = { prefix: 'proxies', ttlS: 5 };
 
 async function members(bench: ProxyBench, proxy: Proxy = bench.proxy): Promise<string[]> {
-  const answer = await bench.call(ClusterService.methods.MemberList, {}, {}, proxy);
-  return answer.members.map(({ name, clientURLs }) => `${name} ${clientURLs.join()}`);
+  const response = await bench.call(ClusterService.methods.MemberList, {}, {}, proxy);
+  return response.members.map(({ name, clientURLs }) => `${name} ${clientURLs.join()}`);
 }
 
-describe('proxy: members', () => {
-  it('without an address: those of the cluster; with one: itself', async () => {
+describe('proxy: MemberList', () => {
+  it("lists the proxy if it advertises an address, else the cluster's members", async () => {
     const bench = await ProxyBench.start();
     assert.deepEqual(await members(bench), ['default http://localhost:2379']);
     const proxy = bench.another({ address: '127.0.0.1:23790' });
     assert.deepEqual(await members(bench, proxy), ['here 127.0.0.1:23790']);
   });
 
-  it('PROXY-I9 with a prefix: all that have registered, until they stop or are gone', async () => {
+  it('PROXY-I9 with a resolver prefix, lists every registered proxy until it stops', async () => {
     const bench = await ProxyBench.start();
     const [one, two, three] = ['a:1', 'b:1', 'c:1'].map((address) =>
       bench.another({ resolver, address, hostName: `host-${address}` }),
@@ -38,7 +38,7 @@ describe('proxy: members', () => {
     assert.deepEqual(await members(bench, one), [all[0], all[2]], 'leases are kept alive');
   });
 
-  it('the record is what clients of etcd read and write', async () => {
+  it("the registration uses the format of etcd's client library", async () => {
     const bench = await ProxyBench.start();
     const proxy = bench.another({ resolver, address: 'a:1' });
     proxy.start();
@@ -48,7 +48,7 @@ describe('proxy: members', () => {
     assert.equal(latin1(value), '{"Op":0,"Addr":"a:1","Metadata":"{\\"name\\":\\"here\\"}"}');
   });
 
-  it('PROXY-I9 the cluster is away for longer than the lease -> registered again', async () => {
+  it('PROXY-I9 registers again after an outage longer than the lease TTL', async () => {
     const bench = await ProxyBench.start();
     const proxy = bench.another({ resolver, address: 'a:1' });
     const other = bench.another({ resolver, address: 'b:1' });
@@ -64,7 +64,7 @@ describe('proxy: members', () => {
     assert.deepEqual(await members(bench, other), ['here a:1', 'here b:1']);
   });
 
-  it('values that are no records are passed over', async () => {
+  it('malformed registrations are ignored', async () => {
     const bench = await ProxyBench.start();
     const proxy = bench.another({ resolver, address: 'a:1' });
     proxy.start();

@@ -25,8 +25,8 @@ const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 const keysOf = (kvs: readonly Uint8Array[]): string[] =>
   kvs.map((kv) => latin1(KeyValue.decode(kv).key));
 
-/** A proxy of the namespace `n/`, before a member with keys on both sides of it. */
-async function started(): Promise<ProxyBench> {
+/** Starts a proxy with namespace `n/`. The member has keys before and after that prefix. */
+async function startProxy(): Promise<ProxyBench> {
   const bench = await ProxyBench.start({ namespace: 'n/' });
   for (const key of ['a', 'n', 'n/', 'n0', 'z']) await written(bench.sim, key, 'outside');
   return bench;
@@ -39,8 +39,8 @@ async function membersKeys(bench: ProxyBench): Promise<string[]> {
 }
 
 describe('proxy: namespace', () => {
-  it('PROXY-I7 keys are written, read and deleted inside it only', async () => {
-    const bench = await started();
+  it('PROXY-I7 puts, ranges and deletes stay inside the namespace', async () => {
+    const bench = await startProxy();
     await bench.call(Put, { key: bytes('a'), value: bytes('1') });
     await bench.call(Put, { key: bytes('b'), value: bytes('1') });
     assert.deepEqual(await membersKeys(bench), ['a', 'n', 'n/', 'n/a', 'n/b', 'n0', 'z']);
@@ -60,8 +60,8 @@ describe('proxy: namespace', () => {
     await assert.rejects(bench.call(Put, {}), /InvalidArgument .*key is not provided/);
   });
 
-  it('PROXY-I7 txns: comparisons, operations and answers, nested ones, too', async () => {
-    const bench = await started();
+  it('PROXY-I7 txn comparisons, operations and responses are namespaced, also nested', async () => {
+    const bench = await startProxy();
     const put = RequestOp.create({
       requestPut: Put.request.create({ key: bytes('a'), value: bytes('1') }),
     });
@@ -76,8 +76,8 @@ describe('proxy: namespace', () => {
     assert.equal((await bench.call(Txn, txn)).succeeded, false);
   });
 
-  it('PROXY-I7 watches', async () => {
-    const bench = await started();
+  it('PROXY-I7 a watch sees only keys in the namespace, without the prefix', async () => {
+    const bench = await startProxy();
     const client = bench.watcher();
     await client.watch('', { rangeEnd: ALL.rangeEnd });
     await written(bench.sim, 'n0', 'outside');
@@ -86,17 +86,17 @@ describe('proxy: namespace', () => {
     assert.deepEqual(client.events(), [`a@${header?.revision}`]);
   });
 
-  it('PROXY-I7 keys of leases', async () => {
-    const bench = await started();
+  it('PROXY-I7 LeaseTimeToLive lists only keys in the namespace', async () => {
+    const bench = await startProxy();
     const { ID } = await bench.call(LeaseService.methods.LeaseGrant, { TTL: 60 });
     await bench.call(Put, { key: bytes('a'), lease: ID });
     await bench.call(Put, { key: bytes('z'), lease: ID }, {}, bench.another({}));
-    const answer = await bench.call(LeaseService.methods.LeaseTimeToLive, { ID, keys: true });
-    assert.deepEqual(answer.keys.map(latin1), ['a']);
+    const response = await bench.call(LeaseService.methods.LeaseTimeToLive, { ID, keys: true });
+    assert.deepEqual(response.keys.map(latin1), ['a']);
   });
 
-  it('PROXY-I7 locks and elections', async () => {
-    const bench = await started();
+  it('PROXY-I7 lock and election names are namespaced', async () => {
+    const bench = await startProxy();
     const { ID: lease } = await bench.call(LeaseService.methods.LeaseGrant, { TTL: 60 });
     const { Lock, Unlock } = LockService.methods;
     const { key } = await bench.call(Lock, { name: bytes('lock'), lease });
@@ -122,8 +122,8 @@ describe('proxy: namespace', () => {
     await assert.rejects(bench.call(Leader, { name }), /no leader/);
   });
 
-  it('a request that cannot be read -> refused as members do', async () => {
-    const bench = await started();
+  it('a malformed request gets the same error as from a member', async () => {
+    const bench = await startProxy();
     const method = bench.proxy.table.get(LockService.methods.Unlock.path);
     assert.ok(method?.kind === 'unary');
     await assert.rejects(
@@ -140,7 +140,7 @@ describe('proxy: namespace', () => {
 });
 
 describe('KeySpace', () => {
-  it('the end of a prefix: its last byte raised, without those that cannot be', () => {
+  it('the range end of a prefix increments its last byte', () => {
     const endOf = (prefix: string): string => latin1(new KeySpace(prefix).everything.rangeEnd);
     assert.equal(endOf('ab'), 'ac');
     assert.equal(new KeySpace('').everything.rangeEnd.length, 1);

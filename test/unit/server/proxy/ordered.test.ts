@@ -4,16 +4,16 @@ import { KVService, RangeRequest, RangeResponse } from '../../../../src/pb/index
 import { Ordered } from '../../../../src/server/proxy/ordered.ts';
 import { ask, type Upstream } from '../../../../src/server/proxy/upstream.ts';
 
-/** Members that have come to these revisions are asked in turn; linearizable, all know the newest. */
-function members(...revisions: readonly number[]): Upstream & { readonly asked: string[] } {
-  const asked: string[] = [];
-  let turn = 0;
+/** Fake members at `revisions`, used round robin. A linearizable read returns the highest. */
+function members(...revisions: readonly number[]): Upstream & { readonly reads: string[] } {
+  const reads: string[] = [];
+  let next = 0;
   return {
-    asked,
+    reads,
     call: async (_path, request) => {
       const { serializable } = RangeRequest.decode(request);
-      asked.push(serializable ? 'one' : 'all');
-      const own = revisions[turn++ % revisions.length] ?? 0;
+      reads.push(serializable ? 'one' : 'all');
+      const own = revisions[next++ % revisions.length] ?? 0;
       const revision = serializable ? own : Math.max(...revisions);
       const header = { clusterId: 0n, memberId: 0n, revision, raftTerm: 0 };
       return RangeResponse.encode(RangeResponse.create({ header }));
@@ -23,7 +23,7 @@ function members(...revisions: readonly number[]): Upstream & { readonly asked: 
 }
 
 describe('Ordered', () => {
-  it('a member that is behind -> the range is asked for again, with a leader', async () => {
+  it('a stale response from a lagging member -> retried as a linearizable read', async () => {
     const upstream = members(7, 5, 9);
     const ordered = new Ordered(upstream);
     const revisions: unknown[] = [];
@@ -32,6 +32,6 @@ describe('Ordered', () => {
       revisions.push(header?.revision);
     }
     assert.deepEqual(revisions, [9, 9, 9, 9]);
-    assert.equal(upstream.asked[0], 'all', 'what was seen before the proxy began is not known');
+    assert.equal(upstream.reads[0], 'all', 'the first read is linearizable');
   });
 });

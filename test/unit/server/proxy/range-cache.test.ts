@@ -14,7 +14,7 @@ function keep(cache: RangeCache, key: string, response: Uint8Array): void {
 }
 
 describe('RangeCache', () => {
-  it('CACHED_RANGES_MAX answers -> the ones not used for longest go', () => {
+  it('evicts the least recently used entry above CACHED_RANGES_MAX', () => {
     const cache = new RangeCache(clock);
     for (let n = 0; n < CACHED_RANGES_MAX; n++) keep(cache, `${n}`, some);
     cache.get('0');
@@ -24,18 +24,18 @@ describe('RangeCache', () => {
     assert.equal(cache.get('1'), undefined);
   });
 
-  it('CACHED_BYTES_MAX of answers -> the oldest go; one that is very large is not kept', () => {
+  it('evicts the oldest entry above CACHED_BYTES_MAX, and skips oversized responses', () => {
     const cache = new RangeCache(clock);
-    const answer = new Uint8Array(CACHED_BYTES_MAX / 64);
-    for (let n = 0; n <= 64; n++) keep(cache, `${n}`, answer);
+    const response = new Uint8Array(CACHED_BYTES_MAX / 64);
+    for (let n = 0; n <= 64; n++) keep(cache, `${n}`, response);
     assert.equal(cache.size, 64);
     assert.equal(cache.get('0'), undefined);
-    keep(cache, 'large', new Uint8Array(answer.length + 1));
+    keep(cache, 'large', new Uint8Array(response.length + 1));
     assert.equal(cache.get('large'), undefined);
     assert.equal(cache.size, 64);
   });
 
-  it('the same range twice at once -> kept once, and forgotten with one write', () => {
+  it('concurrent identical ranges leave one entry, which one write invalidates', () => {
     const cache = new RangeCache(clock);
     const keys = { key: 'a', end: '' };
     const both = [cache.expect('a', keys, 0), cache.expect('a', keys, 0)];

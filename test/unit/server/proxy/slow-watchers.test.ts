@@ -26,13 +26,13 @@ async function flood(bench: ProxyBench, follow: () => void = () => undefined): P
 }
 
 describe('proxy: slow watchers', () => {
-  it('PROXY-I2 one of two does not read -> the other goes on, and the slow one misses nothing', async () => {
+  it('PROXY-I2 a slow watcher neither blocks a fast one nor misses events', async () => {
     const bench = await ProxyBench.start();
     const slow = await watcher(bench, true);
     const fast = await watcher(bench, false);
     const events = await flood(bench, () => fast.read());
     assert.deepEqual(fast.events(), events);
-    assert.ok(slow.call.sent.length <= 2, 'nothing piles up in front of the slow one');
+    assert.ok(slow.call.sent.length <= 2, 'the slow client has no send backlog');
     assert.equal(bench.upstreamWatchers, 2);
     const own = bench.upstream.streamsOf('/etcdserverpb.Watch/Watch');
     assert.deepEqual(new Set(own.map(({ isPaused }) => isPaused)), new Set([false, true]));
@@ -42,10 +42,10 @@ describe('proxy: slow watchers', () => {
     });
     assert.deepEqual(slow.events(), events);
     await bench.sim.pass(1000);
-    assert.equal(bench.upstreamWatchers, 1, 'the slow one is back among the others');
+    assert.equal(bench.upstreamWatchers, 1, 'the slow watcher has rejoined the main feed');
   });
 
-  it('all are slow -> the member is held back, and nobody has to leave', async () => {
+  it('all watchers are slow -> they keep sharing one upstream watcher', async () => {
     const bench = await ProxyBench.start();
     const clients = [await watcher(bench, true), await watcher(bench, true)];
     const events = await flood(bench);
@@ -57,7 +57,7 @@ describe('proxy: slow watchers', () => {
     for (const client of clients) assert.deepEqual(client.events(), events);
   });
 
-  it('PROXY-I2 nobody reads for long -> nothing is open upstream until somebody does', async () => {
+  it('PROXY-I2 a long stall closes the upstream watcher until the client reads again', async () => {
     const bench = await ProxyBench.start();
     const slow = await watcher(bench, true);
     const events = await flood(bench);
@@ -70,7 +70,7 @@ describe('proxy: slow watchers', () => {
     assert.deepEqual(slow.events(), events);
   });
 
-  it('a slow stream with many watchers: each gets its turn', async () => {
+  it('the watchers of a slow stream are served round robin', async () => {
     const bench = await ProxyBench.start();
     const client = bench.watcher();
     const keys = ['a', 'b', 'c'];
@@ -82,8 +82,8 @@ describe('proxy: slow watchers', () => {
     await bench.sim.pass(100);
     client.read();
     for (let turn = 0; turn < 6; turn++) client.read();
-    const heard = keys.map((_, id) => client.events(BigInt(id)).length);
-    assert.ok(Math.min(...heard) >= 1, `all have heard something: ${heard.join()}`);
-    assert.ok(Math.max(...heard) <= 3, `nobody has heard all: ${heard.join()}`);
+    const received = keys.map((_, id) => client.events(BigInt(id)).length);
+    assert.ok(Math.min(...received) >= 1, `every watcher got an event: ${received.join()}`);
+    assert.ok(Math.max(...received) <= 3, `no watcher got all its events: ${received.join()}`);
   });
 });

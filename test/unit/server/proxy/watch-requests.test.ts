@@ -7,20 +7,20 @@ import { written } from '../../../support/server/requests.ts';
 
 const PROGRESS = { progressRequest: {} };
 
-describe('proxy: requests of watchers', () => {
-  it('history that is gone -> cancelled with the revision from which on there is some', async () => {
+describe('proxy: watch requests', () => {
+  it('a compacted start revision -> cancelled with the compact revision', async () => {
     const bench = await ProxyBench.start();
     for (const value of ['1', '2', '3']) await written(bench.sim, 'a', value);
     await bench.call(KVService.methods.Compact, { revision: 3 });
     const client = bench.watcher();
     await client.watch('a', { startRevision: 2 });
-    const answer = await client.until(({ canceled }) => canceled);
-    assert.equal(answer.compactRevision, 3);
-    assert.equal(answer.watchId, 0n);
+    const response = await client.until(({ canceled }) => canceled);
+    assert.equal(response.compactRevision, 3);
+    assert.equal(response.watchId, 0n);
     assert.equal(bench.upstreamWatchers, 0);
   });
 
-  it('PROXY-I6 progress is told when all watchers of the stream have heard what there was', async () => {
+  it('PROXY-I6 progress is reported once all watchers of the stream have caught up', async () => {
     const bench = await ProxyBench.start();
     const client = bench.watcher();
     await client.watch('a');
@@ -28,12 +28,12 @@ describe('proxy: requests of watchers', () => {
     await written(bench.sim, 'c', '1');
     const revision = await written(bench.sim, 'a', '1');
     client.request(PROGRESS);
-    const answer = await client.until(({ watchId }) => watchId === -1n);
-    assert.ok((answer.header?.revision ?? 0) >= revision);
+    const response = await client.until(({ watchId }) => watchId === -1n);
+    assert.ok((response.header?.revision ?? 0) >= revision);
     assert.deepEqual(client.events(), [`a@${revision}`]);
   });
 
-  it('progress without watchers -> no answer, as members do', async () => {
+  it('a progress request without watchers -> no response, as on a member', async () => {
     const bench = await ProxyBench.start();
     const client = bench.watcher();
     client.request(PROGRESS);
@@ -42,7 +42,7 @@ describe('proxy: requests of watchers', () => {
     assert.deepEqual(client.responses, []);
   });
 
-  it('filters and previous values: as asked for, by watchers of their own', async () => {
+  it('watches with different filters or prev_kv use separate upstream watchers', async () => {
     const bench = await ProxyBench.start();
     const client = bench.watcher();
     await client.watch('a', { filters: [0] });
@@ -56,7 +56,7 @@ describe('proxy: requests of watchers', () => {
     assert.equal(bench.upstreamWatchers, 2);
   });
 
-  it('bytes that are no request -> the stream ends, and its watchers', async () => {
+  it('a malformed request fails the stream and cancels its watchers', async () => {
     const bench = await ProxyBench.start();
     const client = bench.watcher();
     await client.watch('a');

@@ -4,7 +4,7 @@ import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { ProxyBench, type WatchClient } from '../../../support/proxy/proxy-bench.ts';
 import { written } from '../../../support/server/requests.ts';
 
-async function watching(bench: ProxyBench, count: number, key = 'a'): Promise<WatchClient[]> {
+async function startWatchers(bench: ProxyBench, count: number, key = 'a'): Promise<WatchClient[]> {
   const clients = Array.from({ length: count }, () => bench.watcher());
   for (const client of clients) await client.watch(key);
   return clients;
@@ -13,7 +13,7 @@ async function watching(bench: ProxyBench, count: number, key = 'a'): Promise<Wa
 describe('proxy: watches', () => {
   it('PROXY-I1 watchers of one key -> one watcher upstream, and all get its events', async () => {
     const bench = await ProxyBench.start();
-    const clients = await watching(bench, 50);
+    const clients = await startWatchers(bench, 50);
     assert.equal(bench.upstreamWatchers, 1);
     const revision = await written(bench.sim, 'a', '1');
     for (const client of clients) {
@@ -24,23 +24,23 @@ describe('proxy: watches', () => {
     assert.equal(bench.proxy.watches.sharedEvents, 49);
   });
 
-  it('the last watcher gone -> none upstream', async () => {
+  it('cancelling the last client watcher closes the upstream watcher', async () => {
     const bench = await ProxyBench.start();
-    const [first, second] = await watching(bench, 2);
+    const [first, second] = await startWatchers(bench, 2);
     first?.call.cancel();
     assert.equal(bench.upstreamWatchers, 1);
     second?.request({ cancelRequest: { watchId: 0n } });
-    const answer = await second?.until(({ canceled }) => canceled);
-    assert.equal(answer?.cancelReason, '');
+    const response = await second?.until(({ canceled }) => canceled);
+    assert.equal(response?.cancelReason, '');
     assert.equal(bench.upstreamWatchers, 0);
   });
 
-  it('a watcher from an old revision gets the history by its own, then joins the others', async () => {
+  it('a watcher from an old revision catches up separately, then is coalesced', async () => {
     const bench = await ProxyBench.start();
     const first = await written(bench.sim, 'a', '1');
     await written(bench.sim, 'b', '1');
     const second = await written(bench.sim, 'a', '2');
-    const [now] = await watching(bench, 1);
+    const [now] = await startWatchers(bench, 1);
     const late = bench.watcher();
     await late.watch('a', { startRevision: first });
     await late.until(({ events }) => events.length > 0);
@@ -53,9 +53,9 @@ describe('proxy: watches', () => {
     assert.deepEqual(now?.events(), [`a@${third}`]);
   });
 
-  it('a start in the future -> nothing before it', async () => {
+  it('a future start revision -> no earlier events', async () => {
     const bench = await ProxyBench.start();
-    await watching(bench, 1);
+    await startWatchers(bench, 1);
     const later = bench.watcher();
     const { header } = await later.watch('a', { startRevision: 4 });
     assert.equal(header?.revision, 1);
@@ -66,9 +66,9 @@ describe('proxy: watches', () => {
     assert.equal(bench.upstreamWatchers, 1);
   });
 
-  it('PROXY-I4 the member is lost -> watches go on with what came meanwhile', async () => {
+  it('PROXY-I4 watches resume without a gap after the member is lost', async () => {
     const bench = await ProxyBench.start();
-    const [client] = await watching(bench, 1);
+    const [client] = await startWatchers(bench, 1);
     await written(bench.sim, 'a', '1');
     await client?.until(({ events }) => events.length > 0);
     bench.upstream.isDown = true;
@@ -82,7 +82,7 @@ describe('proxy: watches', () => {
     assert.deepEqual(client?.events(), ['a@2', 'a@3', 'a@4']);
   });
 
-  it('requests that members refuse -> refused in their words', async () => {
+  it('invalid create requests get the same cancel reasons as from a member', async () => {
     const bench = await ProxyBench.start();
     const client = bench.watcher();
     const reasonOf = async (key: string, fields: object): Promise<string> => {

@@ -28,7 +28,7 @@ function treeOf({ member, scheduler }: SimMember, localId: bigint, delayMs: numb
   return tree;
 }
 
-async function started() {
+async function setUp() {
   const sim = new SimMember(1);
   await sim.start();
   const write = (tree: ReplicatedTree, request: WriteRequest) =>
@@ -36,8 +36,8 @@ async function started() {
   return { sim, write, near: treeOf(sim, 1n, 1) };
 }
 
-/** Writes without a pause; returns how often so far. */
-function busy(tree: ReplicatedTree): () => number {
+/** Writes in a loop. Returns a getter for the number of writes so far. */
+function writeContinuously(tree: ReplicatedTree): () => number {
   let count = 0;
   const again = (): void => tree.write(setting('/busy', { value: `${count++}` }), again);
   again();
@@ -45,44 +45,44 @@ function busy(tree: ReplicatedTree): () => number {
 }
 
 describe('the replicated tree', () => {
-  it('V2-I2 members near and far write without a pause -> each has its turns', async () => {
-    const { sim, near } = await started();
-    const counts = [near, treeOf(sim, 2n, 20), treeOf(sim, 3n, 50)].map(busy);
+  it('V2-I2 continuous writers with different latencies all make progress', async () => {
+    const { sim, near } = await setUp();
+    const counts = [near, treeOf(sim, 2n, 20), treeOf(sim, 3n, 50)].map(writeContinuously);
     await sim.pass(3000);
     for (const count of counts) assert.ok(count() >= 15, `only ${count()} writes`);
   });
 
-  it('V2-I2 beside writes without a pause, refusals are answered and nodes expire', async () => {
-    const { sim, near, write } = await started();
+  it('V2-I2 continuous writes starve neither error responses nor expiry', async () => {
+    const { sim, near, write } = await setUp();
     await write(near, setting('/brief', { expiresNs: near.nowNs + 200_000_000n }));
-    busy(near);
+    writeContinuously(near);
     let outcome: WriteOutcome | undefined;
-    treeOf(sim, 2n, 20).write(setting('/none', { prevExist: true }), (told) => {
-      outcome = told;
+    treeOf(sim, 2n, 20).write(setting('/none', { prevExist: true }), (result) => {
+      outcome = result;
     });
     await sim.pass(700);
     assert.equal(outcome instanceof TreeError && outcome.number, 100);
     assert.equal(near.replica.find('/brief'), undefined);
   });
 
-  it('the ticket of a dead member holds up one write, for a second at most', async () => {
-    const { sim, near, write } = await started();
+  it("a dead member's write ticket delays only one write, by about a second at most", async () => {
+    const { sim, near, write } = await setUp();
     const ticket = PutRequest.create({ key: fromLatin1(`${ROW_PREFIX}turn/dead`) });
     sim.unary(KVService.methods.Put.path, PutRequest, ticket);
     await sim.pass(50);
-    for (const [leastMs, mostMs] of [
+    for (const [minMs, maxMs] of [
       [400, 1100],
       [0, 100],
     ] as const) {
       const sinceMs = sim.scheduler.monotonicMs();
       await write(near, setting('/a'));
       const tookMs = sim.scheduler.monotonicMs() - sinceMs;
-      assert.ok(tookMs >= leastMs && tookMs < mostMs, `it took ${tookMs} ms`);
+      assert.ok(tookMs >= minMs && tookMs < maxMs, `it took ${tookMs} ms`);
     }
   });
 
-  it('V2-I3 all rows are deleted through another member -> watches are closed, and the tree restarts empty', async () => {
-    const { sim, near, write } = await started();
+  it('V2-I3 deleting all rows through the v3 API closes watches and resets the tree', async () => {
+    const { sim, near, write } = await setUp();
     await write(near, setting('/a'));
     let ends = 0;
     near.replica.watch({

@@ -3,7 +3,7 @@ import { after, before, describe, it } from 'node:test';
 import { CallCounters, StatusCode } from '../../../../../src/grpc/index.ts';
 import { debugRoutes } from '../../../../../src/server/http/debug/debug-routes.ts';
 import { PROFILE_S_MAX } from '../../../../../src/server/http/debug/profiles.ts';
-import { answerByRoute } from '../../../../../src/server/http/routes.ts';
+import { dispatchByPath } from '../../../../../src/server/http/routes.ts';
 import { LEADER_VIEW } from '../../../../support/server/raft-view.ts';
 import { ServedHttp } from '../../../../support/server/served-http.ts';
 
@@ -14,7 +14,7 @@ describe('/debug/', () => {
   const counters = new CallCounters({ hasExtensiveMetrics: false });
   const method = { kind: 'unary', handler: () => undefined } as const;
   const table = new Map([PUT, WATCH, '/never/Called'].map((path) => [path, method]));
-  /** Resolves when the CPU profile that is under way should end; undefined if there is none. */
+  /** Resolves when the running CPU profile should stop; undefined if none is running. */
   let ended: Promise<void> | undefined;
   const profiler = {
     cpu: async (end: Promise<void>) => {
@@ -32,7 +32,7 @@ describe('/debug/', () => {
   before(async () => {
     const serve = (ports: Parameters<typeof debugRoutes>[0]): Promise<ServedHttp> => {
       const routes = new Map(debugRoutes(ports));
-      return ServedHttp.open((request, response) => answerByRoute(routes, request, response));
+      return ServedHttp.open((request, response) => dispatchByPath(routes, request, response));
     };
     const raft = LEADER_VIEW;
     full = await serve({ raft, profiler, calls: { table, counters } });
@@ -43,7 +43,7 @@ describe('/debug/', () => {
     plain.close();
   });
 
-  it("GET /debug/vars -> etcd's names, one on each line", async () => {
+  it("GET /debug/vars -> etcd's variables, one per line", async () => {
     const { status, headers, body } = await plain.ask('/debug/vars');
     assert.deepEqual([status, headers['content-type']], [200, 'application/json; charset=utf-8']);
     assert.match(body, /^\{\n"cmdline": \["[^\n]+,\n"file_descriptor_limit": \d+,\n"memstats": \{/);
@@ -60,14 +60,14 @@ describe('/debug/', () => {
     );
   });
 
-  it('profiles and calls are served only when they are there', async () => {
+  it('/debug/pprof/ and /debug/requests return 404 unless enabled', async () => {
     for (const path of ['/debug/pprof/', '/debug/pprof/heap', '/debug/requests']) {
       assert.equal((await plain.ask(path)).status, 404, path);
       assert.equal((await full.ask(path)).status, 200, path);
     }
   });
 
-  it('GET /debug/requests -> calls by method, those under way first', async () => {
+  it('GET /debug/requests -> call counts by method, sorted by calls in flight', async () => {
     const watches = counters.of(WATCH);
     const puts = counters.of(PUT);
     watches.started = 3;
@@ -86,7 +86,7 @@ describe('/debug/', () => {
     );
   });
 
-  it('the index names what there is; without its slash -> there', async () => {
+  it('/debug/pprof/ lists the profiles, and /debug/pprof redirects to it', async () => {
     const { headers, body } = await full.ask('/debug/pprof/');
     assert.equal(headers['content-type'], 'text/html; charset=utf-8');
     for (const name of ['profile', 'heap', 'cmdline']) assert.match(body, new RegExp(`>${name}<`));
@@ -94,7 +94,7 @@ describe('/debug/', () => {
     assert.equal((await full.ask('/debug/pprof/cmdline')).body, process.argv.join('\0'));
   });
 
-  it('a CPU profile -> after the seconds asked for, as a file', async () => {
+  it('a CPU profile is sent as an attachment after the requested duration', async () => {
     const startMs = performance.now();
     const { headers, body } = await full.ask('/debug/pprof/profile?seconds=0.1');
     assert.ok(performance.now() - startMs >= 99);
@@ -102,7 +102,7 @@ describe('/debug/', () => {
     assert.equal(body, '{"nodes":[]}');
   });
 
-  it('a second CPU profile at a time -> 500; one too long -> 400', async () => {
+  it('a concurrent CPU profile -> 500; a duration above the limit -> 400', async () => {
     const first = full.ask('/debug/pprof/profile?seconds=0.3');
     while (ended === undefined) await new Promise((resolve) => setTimeout(resolve, 5));
     const second = await full.ask('/debug/pprof/profile?seconds=1');
@@ -113,13 +113,15 @@ describe('/debug/', () => {
     assert.deepEqual([long.status, long.body], [400, 'profile duration exceeds 600 seconds\n']);
   });
 
-  it('who asked for a CPU profile is gone -> it ends at once', async () => {
-    const asked = new AbortController();
-    const profile = fetch(`http://${full.endpoint}/debug/pprof/profile`, { signal: asked.signal });
-    const given = assert.rejects(profile);
+  it('a client disconnect stops its CPU profile', async () => {
+    const controller = new AbortController();
+    const profile = fetch(`http://${full.endpoint}/debug/pprof/profile`, {
+      signal: controller.signal,
+    });
+    const rejection = assert.rejects(profile);
     while (ended === undefined) await new Promise((resolve) => setTimeout(resolve, 5));
-    asked.abort();
-    await given;
+    controller.abort();
+    await rejection;
     await ended;
   });
 });

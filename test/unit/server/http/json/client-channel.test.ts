@@ -11,7 +11,7 @@ import {
 } from '../../../../../src/server/http/json/web-sockets.ts';
 
 describe('the HTTP channel of a JSON call', () => {
-  it('a client that reads at once -> the response continues only in the next turn', async () => {
+  it('defers drain to the next event loop turn', async () => {
     const request = new IncomingMessage(new Socket());
     const response = new ServerResponse(request);
     const drained = mock.fn();
@@ -30,7 +30,7 @@ describe('the HTTP channel of a JSON call', () => {
 });
 
 describe('the WebSocket channel of a JSON call', () => {
-  it('a client that reads at once -> a long response continues only in the next turn', async () => {
+  it('a long response yields to the event loop even if the client reads immediately', async () => {
     const send = (_text: string, _options: object, sent: () => void) => process.nextTick(sent);
     const socket = { on: () => undefined, send, bufferedAmount: 0 };
     const channel = new WebSocketChannel(socket as unknown as WebSocket);

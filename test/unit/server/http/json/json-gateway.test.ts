@@ -21,7 +21,7 @@ import {
   RangeResponse,
   SnapshotResponse,
 } from '../../../../../src/pb/index.ts';
-import { JSON_PIECE_CHARACTERS } from '../../../../../src/server/http/json/json-from-message.ts';
+import { JSON_CHUNK_CHARACTERS } from '../../../../../src/server/http/json/json-from-message.ts';
 import { SOCKET_WAITING_BYTES_MAX } from '../../../../../src/server/http/json/web-sockets.ts';
 import { JsonEndpoint } from '../../../../support/server/json-endpoint.ts';
 
@@ -30,7 +30,7 @@ const KEYS = 3000;
 const SYSTEM_BUFFERS_BYTES_MAX = 16 << 20;
 const CHUNK = new Uint8Array(48 * 1024).fill(7);
 
-/** The beginnings and cancellations of streams. */
+/** Records when streams start and are cancelled. */
 const events: string[] = [];
 const snapshots: ServerStreamCall[] = [];
 
@@ -100,7 +100,7 @@ let endpoint: JsonEndpoint;
 
 async function until(condition: () => boolean): Promise<void> {
   for (let tries = 0; !condition(); tries++) {
-    assert.ok(tries < 500, 'it happens');
+    assert.ok(tries < 500, 'timed out waiting for the condition');
     await sleep(10);
   }
 }
@@ -112,50 +112,50 @@ describe('JSON gateway', () => {
   after(() => endpoint.close());
 
   it('unary call: JSON in, JSON out, with the headers of etcd', async () => {
-    const answer = await endpoint.post('/v3/kv/put', { key: 'YWJj', value: 'eA==', lease: '77' });
-    assert.equal(answer.status, 200);
-    assert.equal(answer.headers.get('content-type'), 'application/json');
-    assert.equal(answer.headers.get('grpc-metadata-content-type'), 'application/grpc');
+    const response = await endpoint.post('/v3/kv/put', { key: 'YWJj', value: 'eA==', lease: '77' });
+    assert.equal(response.status, 200);
+    assert.equal(response.headers.get('content-type'), 'application/json');
+    assert.equal(response.headers.get('grpc-metadata-content-type'), 'application/grpc');
     const kv = '"key":"YWJj","create_revision":"1","mod_revision":"2","version":"1","value":"eA=="';
     const text = `{"prev_kv":{${kv},"lease":"77"}}`;
-    assert.equal(await answer.text(), text);
-    assert.equal(answer.headers.get('content-length'), String(text.length));
+    assert.equal(await response.text(), text);
+    assert.equal(response.headers.get('content-length'), String(text.length));
   });
 
-  it('GATEWAY-I4: refusals: code and text of the call, with its HTTP status', async () => {
-    const refused = await endpoint.post('/v3/kv/put');
-    assert.equal(refused.status, 400);
-    assert.deepEqual(await refused.json(), { code: 3, message: 'no key' });
+  it('GATEWAY-I4: errors carry the gRPC code and message, and its HTTP status', async () => {
+    const rejected = await endpoint.post('/v3/kv/put');
+    assert.equal(rejected.status, 400);
+    assert.deepEqual(await rejected.json(), { code: 3, message: 'no key' });
     const unknown = await endpoint.post('/v3/kv/nothing');
     assert.deepEqual(await unknown.json(), { code: 5, message: 'Not Found' });
-    const asked = await fetch(endpoint.url('/v3/kv/put'));
+    const viaGet = await fetch(endpoint.url('/v3/kv/put'));
     assert.deepEqual(
-      [asked.status, await asked.json()],
+      [viaGet.status, await viaGet.json()],
       [501, { code: 12, message: 'Method Not Allowed' }],
     );
   });
 
-  it('older prefixes lead to the same methods', async () => {
+  it('/v3alpha and /v3beta route to the same methods', async () => {
     for (const prefix of ['/v3alpha', '/v3beta']) {
-      const answer = await endpoint.post(`${prefix}/kv/put`, { key: 'YQ==' });
-      assert.equal(answer.status, 200);
+      const response = await endpoint.post(`${prefix}/kv/put`, { key: 'YQ==' });
+      assert.equal(response.status, 200);
     }
   });
 
-  it('an answer longer than JSON_PIECE_CHARACTERS is whole', async () => {
+  it('a response larger than JSON_CHUNK_CHARACTERS arrives complete', async () => {
     const text = await (await endpoint.post('/v3/kv/range')).text();
-    assert.ok(text.length > 4 * JSON_PIECE_CHARACTERS);
+    assert.ok(text.length > 4 * JSON_CHUNK_CHARACTERS);
     const { kvs, count } = JSON.parse(text) as { kvs: unknown[]; count: string };
     assert.deepEqual([kvs.length, count], [KEYS, String(KEYS)]);
   });
 
-  it('stream: requests one behind the other, a line for each answer, an error last', async () => {
-    const answer = await endpoint.post(
+  it('stream: concatenated requests -> one line per response, then the error', async () => {
+    const response = await endpoint.post(
       '/v3/lease/keepalive',
       '{"ID":1}{"ID":"2"} {"ID":13}{"ID":3}',
     );
-    assert.equal(answer.status, 200);
-    const lines = (await answer.text()).split('\n');
+    assert.equal(response.status, 200);
+    const lines = (await response.text()).split('\n');
     assert.deepEqual(lines, [
       '{"result":{"ID":"1","TTL":"5"}}',
       '{"result":{"ID":"2","TTL":"5"}}',
@@ -164,13 +164,13 @@ describe('JSON gateway', () => {
     ]);
   });
 
-  it('stream that fails before its first answer: the status says so, too', async () => {
-    const answer = await endpoint.post('/v3/lease/keepalive', { ID: 13 });
-    assert.equal(answer.status, 404);
-    assert.match(await answer.text(), /^\{"error":\{"code":5,/);
+  it('a stream that fails before its first response gets an HTTP error status', async () => {
+    const response = await endpoint.post('/v3/lease/keepalive', { ID: 13 });
+    assert.equal(response.status, 404);
+    assert.match(await response.text(), /^\{"error":\{"code":5,/);
   });
 
-  it('GATEWAY-I5: a client that does not read holds no more than what fits its sockets', async () => {
+  it('GATEWAY-I5: a client that does not read applies backpressure to the call', async () => {
     const socket = connect(endpoint.port, '127.0.0.1');
     socket.write('POST /v3/maintenance/snapshot HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n');
     await until(() => snapshots.length === 1);
@@ -193,7 +193,7 @@ describe('JSON gateway', () => {
     await until(() => events.includes('snapshot cancelled'));
   });
 
-  it('WebSocket: a message for each request and answer; its token; its end cancels', async () => {
+  it('WebSocket: relays messages and the token, and closing it cancels the call', async () => {
     events.length = 0;
     const url = endpoint.url('/v3/lease/keepalive').replace('http', 'ws');
     const client = new WebSocket(url, ['Bearer', 'abc.12']);
@@ -208,13 +208,13 @@ describe('JSON gateway', () => {
     assert.deepEqual(events, ['begin abc.12', 'cancelled']);
   });
 
-  it('WebSocket: a call that is refused says why, and ends', async () => {
+  it('WebSocket: a rejected call sends the error, then closes', async () => {
     const client = new WebSocket(endpoint.url('/v3/nothing').replace('http', 'ws'));
     const [[message], [code]] = await Promise.all([once(client, 'message'), once(client, 'close')]);
     assert.deepEqual([String(message), code], ['{"code":5,"message":"Not Found"}', 1000]);
   });
 
-  it('WebSocket: at SOCKET_WAITING_BYTES_MAX the call waits for its client', async () => {
+  it('WebSocket: backpressure starts at SOCKET_WAITING_BYTES_MAX', async () => {
     const client = new WebSocket(endpoint.url('/v3/maintenance/snapshot').replace('http', 'ws'));
     await once(client, 'open');
     client.send('{}');
@@ -227,7 +227,7 @@ describe('JSON gateway', () => {
     while (call.send(chunk)) {
       sent++;
       await sleep(0);
-      assert.ok(sent < 500, 'it is told to wait');
+      assert.ok(sent < 500, 'send never signalled backpressure');
     }
     const sizes: number[] = [];
     client.on('message', (message: Buffer) => sizes.push(message.length));
@@ -238,17 +238,17 @@ describe('JSON gateway', () => {
     assert.equal(new Set(sizes).size, 1);
   });
 
-  it('a request for another protocol is answered as if it asked for none', async () => {
+  it('an unsupported Upgrade header is ignored', async () => {
     const socket = connect(endpoint.port, '127.0.0.1');
     const body = '{"key":"YQ=="}';
-    const ask = (path: string, upgrade: string): string =>
+    const upgradeRequest = (path: string, upgrade: string): string =>
       `POST ${path} HTTP/1.1\r\nHost: a\r\nConnection: Upgrade, HTTP2-Settings\r\n` +
       `Upgrade: ${upgrade}\r\nHTTP2-Settings: AAA\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
-    socket.write(ask('/v3/kv/put', 'h2c'));
+    socket.write(upgradeRequest('/v3/kv/put', 'h2c'));
     const [first] = (await once(socket, 'data')) as [Buffer];
     assert.match(String(first), /^HTTP\/1\.1 200 OK\r\n/);
     // The connection serves a second such request, too.
-    socket.write(ask('/nothing', 'websocket'));
+    socket.write(upgradeRequest('/nothing', 'websocket'));
     const [second] = (await once(socket, 'data')) as [Buffer];
     assert.match(String(second), /^HTTP\/1\.1 404 Not Found\r\n/);
     socket.destroy();

@@ -1,4 +1,4 @@
-/** What a proxy reads from its data directory and writes there, and what it makes of a process. */
+/** Tests the v2 proxy's data directory: role detection, the cluster file and the initial peers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { DiscoveryConfig } from '../../../../../src/server/config/discovery-config.ts';
@@ -21,16 +21,16 @@ function withFiles(files: Readonly<Record<string, string>>): MemoryFileSystem {
   return system;
 }
 
-describe('role', () => {
+describe('role detection from the data directory', () => {
   const SEGMENT = '0000000000000000-0000000000000000.wal';
   const rows: readonly (readonly [string, readonly string[], 'member' | 'proxy' | undefined])[] = [
-    ['nothing', [], undefined],
+    ['an empty directory', [], undefined],
     ['other files', ['/data/lost+found/x'], undefined],
     ['a member', [`/data/member/wal/${SEGMENT}`], 'member'],
-    ['a member that has not begun', ['/data/member/snap/db'], 'member'],
+    ['a member without a WAL', ['/data/member/snap/db'], 'member'],
     ['a proxy', ['/data/proxy/cluster'], 'proxy'],
     [
-      'a proxy, and what etcd left of a member',
+      'a proxy with a leftover member directory',
       ['/data/member/snap/db', '/data/proxy/cluster'],
       'proxy',
     ],
@@ -38,12 +38,12 @@ describe('role', () => {
   for (const [what, paths, role] of rows) {
     it(`${what} -> ${role}`, () => {
       const files = withFiles(Object.fromEntries(paths.map((path) => [path, ''])));
-      const places = { dataDir: '/data', walDir: '' };
-      assert.equal(formerRole(places, files, new RecordingLogger()), role);
+      const directories = { dataDir: '/data', walDir: '' };
+      assert.equal(formerRole(directories, files, new RecordingLogger()), role);
     });
   }
 
-  it('a member and a proxy -> refused, wherever the log lies', () => {
+  it('both member and proxy data -> rejected, also with a separate WAL directory', () => {
     for (const [walDir, log] of [
       ['', '/data/member/wal'],
       ['/log', '/log'],
@@ -62,7 +62,7 @@ describe('role', () => {
 });
 
 describe('ClusterFile', () => {
-  it('is that of etcd, and replaced as a whole', () => {
+  it("uses etcd's format, and is replaced atomically", () => {
     const files = withFiles({ '/data/proxy/cluster.bak': 'left by a crash, and longer' });
     const file = new ClusterFile(files, '/data/proxy');
     assert.equal(file.read(), undefined);
@@ -74,7 +74,7 @@ describe('ClusterFile', () => {
   });
 
   for (const text of ['', 'x', '{}', '{"PeerURLs":null}', '{"PeerURLs":[]}', '{"PeerURLs":[1]}']) {
-    it(`${JSON.stringify(text)} -> refused, with what to do`, () => {
+    it(`${JSON.stringify(text)} -> rejected with a remedy`, () => {
       const files = withFiles({ '/data/proxy/cluster': text });
       assert.throws(() => new ClusterFile(files, '/data/proxy').read(), {
         code: 'V2_PROXY_FILE',
@@ -86,41 +86,41 @@ describe('ClusterFile', () => {
 });
 
 describe('firstPeers', () => {
-  const find = async (argv: readonly string[], kept?: readonly string[]) => {
+  const find = async (argv: readonly string[], saved?: readonly string[]) => {
     const { config } = await load({ argv: ['--proxy=on', ...argv] });
     const logger = new RecordingLogger();
-    const asked: DiscoveryConfig[] = [];
+    const queried: DiscoveryConfig[] = [];
     const peers = await firstPeers(config, {
-      file: { path: '/cluster', read: () => kept },
+      file: { path: '/cluster', read: () => saved },
       names: new FakeNames({
         hosts: { 'a.example': '10.0.0.1', localhost: '127.0.0.1' },
         services: { 'etcd-server.example': [{ target: 'a.example.', port: 2380 }] },
       }),
       discover: (service) => {
-        asked.push(service);
+        queried.push(service);
         return Promise.resolve(['b=http://b:1,b=http://b:2', 'a=http://a:1']);
       },
       logger,
     });
-    return { peers, asked, logger };
+    return { peers, queried, logger };
   };
 
-  it('those of --initial-cluster, of DNS, or of a discovery service', async () => {
+  it('takes peer URLs from --initial-cluster, DNS or a discovery service', async () => {
     const listed = await find(['--initial-cluster=b=http://b:1,a=http://a:1']);
     assert.deepEqual(listed.peers, ['http://a:1', 'http://b:1']);
     const named = await find(['--discovery-srv=example']);
     assert.deepEqual(named.peers, ['http://a.example:2380']);
     const found = await find(['--discovery=http://x/t']);
     assert.deepEqual(found.peers, ['http://a:1', 'http://b:1', 'http://b:2']);
-    assert.equal(found.asked[0]?.token, 'http://x/t');
+    assert.equal(found.queried[0]?.token, 'http://x/t');
   });
 
-  it('those that it has noted come before all others', async () => {
-    const { peers, asked, logger } = await find(['--discovery=http://x/t'], ['http://c:1']);
-    assert.deepEqual([peers, asked], [['http://c:1'], []]);
+  it('the cluster file takes precedence over discovery', async () => {
+    const { peers, queried, logger } = await find(['--discovery=http://x/t'], ['http://c:1']);
+    assert.deepEqual([peers, queried], [['http://c:1'], []]);
     assert.match(logger.lines[0]?.message ?? '', /^discovery is ignored/);
   });
 
-  it('URLs that are none -> refused', () =>
+  it('invalid URLs -> CONFIG_INVALID', () =>
     assert.rejects(find(['--initial-cluster=a=b']), { code: 'CONFIG_INVALID' }));
 });

@@ -16,7 +16,7 @@ function setUp() {
 }
 
 describe('Endpoints', () => {
-  it('every member comes first now and then', () => {
+  it('shuffles the endpoints, so that each can be first', () => {
     const { endpoints, texts } = setUp();
     const first = new Set<string | undefined>();
     for (let tries = 0; tries < 50; tries++) {
@@ -27,7 +27,7 @@ describe('Endpoints', () => {
     assert.equal(first.size, URLS.length);
   });
 
-  it('one that failed is left out for a while, even if members are asked for in between', () => {
+  it('a failed endpoint is skipped for failureWaitMs, even across a refresh', () => {
     const { time, logger, endpoints, texts } = setUp();
     endpoints.replace(URLS);
     const [failed] = endpoints.available;
@@ -42,7 +42,7 @@ describe('Endpoints', () => {
     assert.equal(texts().includes(failed.text), true);
   });
 
-  it('requests wait until members have been looked for, in vain or not', async () => {
+  it('`known` resolves after the first member lookup, even an empty one', async () => {
     const { endpoints } = setUp();
     let isKnown = false;
     void endpoints.known.then(() => {
@@ -55,7 +55,7 @@ describe('Endpoints', () => {
     assert.equal(endpoints.areKnown, false);
   });
 
-  it('a URL that cannot be asked is left out', () => {
+  it('an invalid URL is logged and skipped', () => {
     const { logger, endpoints, texts } = setUp();
     endpoints.replace(['ftp://x:1', 'http://10.0.0.1:2379']);
     assert.deepEqual(texts(), ['http://10.0.0.1:2379']);

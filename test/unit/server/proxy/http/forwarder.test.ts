@@ -1,4 +1,4 @@
-/** What passes through a proxy for the v2 API, between clients and members of node:http. */
+/** Tests the v2 proxy between `node:http` clients and fake members. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import {
@@ -31,15 +31,15 @@ after(() => {
   }
 });
 
-async function serving(handler: RequestListener): Promise<string> {
+async function startServer(handler: RequestListener): Promise<string> {
   const server = createServer(handler);
   servers.push(server);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** An address that nobody listens on. A connection holds the port: a free one may go to the proxy. */
-async function silent(): Promise<string> {
+/** A URL without a listener. A client socket reserves the port, so the proxy cannot bind it. */
+async function unreachableUrl(): Promise<string> {
   const server = createTcpServer();
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
@@ -56,7 +56,7 @@ interface Setup {
   readonly isReadonly?: boolean;
 }
 
-/** URL of a proxy before these members. */
+/** Starts a proxy in front of `members`, and returns its URL. */
 async function proxyFor({ members, limits, isReadonly = false }: Setup): Promise<string> {
   const random = { below: (bound: number) => bound - 1 };
   const ports = { clock: realClock, random, logger: new RecordingLogger() };
@@ -68,28 +68,28 @@ async function proxyFor({ members, limits, isReadonly = false }: Setup): Promise
     { endpoints, agents, meters, scheduler: realScheduler },
   );
   const metrics = new MetricsPage([meters.series]);
-  return serving(proxyHandler({ endpoints, forwarder, metrics, isReadonly }));
+  return startServer(proxyHandler({ endpoints, forwarder, metrics, isReadonly }));
 }
 
 const endpointsOf = async (proxy: string): Promise<unknown> =>
   (await fetch(`${proxy}/v2/config/local/proxy`)).json();
 
-/** A member that answers with what it was asked. */
-const echo: RequestListener = (asked, response) => {
+/** A fake member that echoes the request as JSON. */
+const echo: RequestListener = (received, response) => {
   let body = '';
-  asked.on('data', (chunk) => {
+  received.on('data', (chunk) => {
     body += String(chunk);
   });
-  asked.on('end', () => {
-    const { method, url, rawHeaders: headers } = asked;
+  received.on('end', () => {
+    const { method, url, rawHeaders: headers } = received;
     response.writeHead(201, ['X-Etcd-Index', '7', 'Keep-Alive', 'timeout=9', 'Set-Cookie', 'a']);
     response.end(JSON.stringify({ method, url, headers, body }));
   });
 };
 
-describe('forwarder: what passes', () => {
-  it('method, path, query, body, status and header fields, but for those of a connection', async () => {
-    const proxy = await proxyFor({ members: [await serving(echo)] });
+describe('forwarder: requests and responses', () => {
+  it('forwards method, path, query, body, status and all but hop-by-hop headers', async () => {
+    const proxy = await proxyFor({ members: [await startServer(echo)] });
     const sent = request(`${proxy}/v2/keys/a%2Fb?x=%20y&x`, {
       method: 'PUT',
       headers: [
@@ -99,12 +99,12 @@ describe('forwarder: what passes', () => {
       ].flat(),
     });
     sent.end('value=1');
-    const [answer] = (await once(sent, 'response')) as [IncomingMessage];
-    assert.equal(answer.statusCode, 201);
-    assert.equal(answer.headers['x-etcd-index'], '7');
-    assert.deepEqual(answer.headers['set-cookie'], ['a']);
-    assert.notEqual(answer.headers['keep-alive'], 'timeout=9');
-    const [text] = (await once(answer, 'data')) as [Buffer];
+    const [reply] = (await once(sent, 'response')) as [IncomingMessage];
+    assert.equal(reply.statusCode, 201);
+    assert.equal(reply.headers['x-etcd-index'], '7');
+    assert.deepEqual(reply.headers['set-cookie'], ['a']);
+    assert.notEqual(reply.headers['keep-alive'], 'timeout=9');
+    const [text] = (await once(reply, 'data')) as [Buffer];
     assert.deepEqual(JSON.parse(String(text)), {
       method: 'PUT',
       url: '/v2/keys/a%2Fb?x=%20y&x',
@@ -117,14 +117,14 @@ describe('forwarder: what passes', () => {
     });
   });
 
-  it('bodies without a length, of any method; a POST without a body', async () => {
-    const proxy = await proxyFor({ members: [await serving(echo)] });
+  it('forwards chunked bodies with any method, and an empty POST with length 0', async () => {
+    const proxy = await proxyFor({ members: [await startServer(echo)] });
     for (const method of ['GET', 'DELETE', 'POST']) {
       const sent = request(proxy, { method, headers: { 'Transfer-Encoding': 'chunked' } });
       sent.write('a');
       sent.end('b');
-      const [answer] = (await once(sent, 'response')) as [IncomingMessage];
-      const [text] = (await once(answer, 'data')) as [Buffer];
+      const [reply] = (await once(sent, 'response')) as [IncomingMessage];
+      const [text] = (await once(reply, 'data')) as [Buffer];
       assert.equal(JSON.parse(String(text)).body, 'ab');
     }
     const empty = await fetch(proxy, { method: 'POST' });
@@ -133,15 +133,15 @@ describe('forwarder: what passes', () => {
     assert.equal(headers[names.indexOf('content-length') + 1], '0');
   });
 
-  it('HTTPPROXY-I1: header and each part of an answer at once, as waits need it', async () => {
+  it('HTTPPROXY-I1: response headers and chunks are forwarded without buffering', async () => {
     const parts: ((part: string) => void)[] = [];
-    const member = await serving((_, response) => {
+    const member = await startServer((_, response) => {
       response.flushHeaders();
       parts.push((part) => void response.write(part));
     });
     const proxy = await proxyFor({ members: [member] });
-    const answer = await fetch(`${proxy}/v2/keys/a?wait=true&stream=true`);
-    const reader = answer.body?.getReader();
+    const reply = await fetch(`${proxy}/v2/keys/a?wait=true&stream=true`);
+    const reader = reply.body?.getReader();
     for (const part of ['one\n', 'two\n']) {
       parts[0]?.(part);
       const read = await reader?.read();
@@ -150,11 +150,11 @@ describe('forwarder: what passes', () => {
     await reader?.cancel();
   });
 
-  it('HTTPPROXY-I1: a request is not read faster than the member takes it', async () => {
-    let taken: IncomingMessage | undefined;
-    const member = await serving((asked, response) => {
-      taken = asked;
-      asked.on('end', () => response.end('all'));
+  it('HTTPPROXY-I1: a slow member applies backpressure to the request body', async () => {
+    let incoming: IncomingMessage | undefined;
+    const member = await startServer((received, response) => {
+      incoming = received;
+      received.on('end', () => response.end('all'));
     });
     const proxy = await proxyFor({ members: [member] });
     const sent = request(proxy, { method: 'POST' });
@@ -162,96 +162,96 @@ describe('forwarder: what passes', () => {
     let bytes = 0;
     while (sent.write(chunk) || (await drained(sent))) {
       bytes += chunk.length;
-      assert.ok(bytes < 200 << 20, 'somebody keeps it all');
+      assert.ok(bytes < 200 << 20, 'the body is buffered without limit');
     }
-    taken?.resume();
+    incoming?.resume();
     sent.end();
-    const [answer] = (await once(sent, 'response')) as [IncomingMessage];
-    assert.equal(answer.statusCode, 200);
-    answer.resume();
+    const [reply] = (await once(sent, 'response')) as [IncomingMessage];
+    assert.equal(reply.statusCode, 200);
+    reply.resume();
   });
 
-  it('a client that leaves -> the member is told', async () => {
-    let gone: Promise<unknown> | undefined;
-    const member = await serving((_, response) => {
-      gone = once(response, 'close');
+  it('a client disconnect closes the upstream request', async () => {
+    let closed: Promise<unknown> | undefined;
+    const member = await startServer((_, response) => {
+      closed = once(response, 'close');
       response.flushHeaders();
     });
     const proxy = await proxyFor({ members: [member] });
     const stop = new AbortController();
     await fetch(proxy, { signal: stop.signal });
     stop.abort();
-    await gone;
+    await closed;
   });
 
-  it('HTTPPROXY-I3: an answer that breaks off does so for the client', async () => {
-    let breakOff = (): unknown => assert.fail();
-    const member = await serving((_, response) => {
+  it("HTTPPROXY-I3: a truncated upstream response aborts the client's response", async () => {
+    let abort = (): unknown => assert.fail();
+    const member = await startServer((_, response) => {
       response.write('half');
-      breakOff = () => response.destroy();
+      abort = () => response.destroy();
     });
     const proxy = await proxyFor({ members: [member] });
-    const answer = await fetch(proxy);
-    breakOff();
-    await assert.rejects(answer.text());
+    const reply = await fetch(proxy);
+    abort();
+    await assert.rejects(reply.text());
   });
 });
 
-/** Whether the other side takes more within a while. */
+/** Whether the request emits 'drain' within 300 ms. */
 async function drained(sent: ReturnType<typeof request>): Promise<boolean> {
   const drain = once(sent, 'drain').then(() => true);
   return Promise.race([drain, new Promise<boolean>((r) => setTimeout(() => r(false), 300))]);
 }
 
 describe('forwarder: members that fail', () => {
-  it('one that cannot be reached is left out, and the next one gets the request, writes too', async () => {
-    const dead = await silent();
-    const alive = await serving(echo);
+  it('an unreachable member is marked unavailable, and even a write fails over', async () => {
+    const dead = await unreachableUrl();
+    const alive = await startServer(echo);
     const proxy = await proxyFor({ members: [dead, alive] });
     assert.deepEqual(await endpointsOf(proxy), { endpoints: [dead, alive] });
-    const answer = await fetch(proxy, { method: 'PUT', body: 'value=1' });
-    assert.equal(((await answer.json()) as { body: string }).body, 'value=1');
+    const reply = await fetch(proxy, { method: 'PUT', body: 'value=1' });
+    assert.equal(((await reply.json()) as { body: string }).body, 'value=1');
     assert.deepEqual(await endpointsOf(proxy), { endpoints: [alive] });
   });
 
-  it('HTTPPROXY-I2: a write that a member may have done goes to no other one', async () => {
-    const asked: string[] = [];
-    const noting =
-      (name: string, answer: RequestListener): RequestListener =>
+  it('HTTPPROXY-I2: a write that a member may have executed is not retried', async () => {
+    const received: string[] = [];
+    const recording =
+      (name: string, handler: RequestListener): RequestListener =>
       (message, response) => {
-        asked.push(`${name} ${message.method}`);
-        answer(message, response);
+        received.push(`${name} ${message.method}`);
+        handler(message, response);
       };
-    const dying = await serving(noting('dying', (message) => message.socket.destroy()));
-    const alive = await serving(noting('alive', echo));
-    for (const [method, status, whom] of [
+    const dying = await startServer(recording('dying', (message) => message.socket.destroy()));
+    const alive = await startServer(recording('alive', echo));
+    for (const [method, status, expected] of [
       ['POST', 502, ['dying POST']],
       ['GET', 201, ['dying GET', 'alive GET']],
     ] as const) {
-      asked.length = 0;
+      received.length = 0;
       const proxy = await proxyFor({ members: [dying, alive] });
-      const answer = await fetch(proxy, { method, ...(method === 'POST' ? { body: 'x' } : {}) });
-      assert.equal(answer.status, status);
-      assert.deepEqual(asked, whom);
+      const reply = await fetch(proxy, { method, ...(method === 'POST' ? { body: 'x' } : {}) });
+      assert.equal(reply.status, status);
+      assert.deepEqual(received, expected);
     }
   });
 
-  it('any answer counts, also one of a member in trouble', async () => {
-    const busy = await serving((_, response) => response.writeHead(503).end('busy'));
-    const proxy = await proxyFor({ members: [busy, await serving(echo)] });
-    const answer = await fetch(proxy);
-    assert.deepEqual([answer.status, await answer.text()], [503, 'busy']);
+  it("a member's 503 is forwarded, not retried", async () => {
+    const busy = await startServer((_, response) => response.writeHead(503).end('busy'));
+    const proxy = await proxyFor({ members: [busy, await startServer(echo)] });
+    const reply = await fetch(proxy);
+    assert.deepEqual([reply.status, await reply.text()], [503, 'busy']);
   });
 
-  it('nobody there -> 502, then 503, as JSON, and counted', async () => {
-    const proxy = await proxyFor({ members: [await silent()] });
+  it('no reachable member -> JSON errors 502, then 503, both counted in metrics', async () => {
+    const proxy = await proxyFor({ members: [await unreachableUrl()] });
     for (const [status, message] of [
       [502, 'httpproxy: unable to get response from 1 endpoint(s)'],
       [503, 'httpproxy: zero endpoints currently available'],
     ] as const) {
-      const answer = await fetch(`${proxy}/v2/keys/a`);
-      assert.equal(answer.headers.get('content-type'), 'application/json');
-      assert.deepEqual([answer.status, await answer.text()], [status, JSON.stringify({ message })]);
+      const reply = await fetch(`${proxy}/v2/keys/a`);
+      assert.equal(reply.headers.get('content-type'), 'application/json');
+      assert.deepEqual([reply.status, await reply.text()], [status, JSON.stringify({ message })]);
     }
     const metrics = await (await fetch(`${proxy}/metrics`)).text();
     for (const line of [
@@ -264,34 +264,34 @@ describe('forwarder: members that fail', () => {
     }
   });
 
-  it('--proxy-read-timeout: a member that falls silent', async () => {
-    const member = await serving(() => undefined);
+  it('--proxy-read-timeout: a member that does not respond -> 502', async () => {
+    const member = await startServer(() => undefined);
     const proxy = await proxyFor({ members: [member], limits: { readTimeoutMs: 50 } });
     assert.equal((await fetch(proxy)).status, 502);
   });
 
-  it('--proxy-write-timeout: a member that takes nothing', async () => {
-    const member = await serving(() => undefined);
+  it('--proxy-write-timeout: a member that does not read -> 502', async () => {
+    const member = await startServer(() => undefined);
     const proxy = await proxyFor({ members: [member], limits: { writeTimeoutMs: 100 } });
-    const answer = await fetch(proxy, { method: 'POST', body: Buffer.alloc(32 << 20) });
-    assert.equal(answer.status, 502);
+    const reply = await fetch(proxy, { method: 'POST', body: Buffer.alloc(32 << 20) });
+    assert.equal(reply.status, 502);
   });
 });
 
 describe('proxy handler: readonly', () => {
   it('anything but GET -> 501, empty', async () => {
-    const proxy = await proxyFor({ members: [await serving(echo)], isReadonly: true });
+    const proxy = await proxyFor({ members: [await startServer(echo)], isReadonly: true });
     assert.equal((await fetch(proxy)).status, 201);
     for (const method of ['PUT', 'POST', 'DELETE', 'HEAD', 'OPTIONS']) {
-      const answer = await fetch(`${proxy}/v2/keys/a`, { method });
-      assert.deepEqual([answer.status, await answer.text()], [501, '']);
+      const reply = await fetch(`${proxy}/v2/keys/a`, { method });
+      assert.deepEqual([reply.status, await reply.text()], [501, '']);
     }
   });
 
-  it('/v2/config/local/proxy takes GET alone', async () => {
+  it('/v2/config/local/proxy allows only GET', async () => {
     const proxy = await proxyFor({ members: [] });
-    const answer = await fetch(`${proxy}/v2/config/local/proxy`, { method: 'PUT' });
-    assert.deepEqual([answer.status, answer.headers.get('allow')], [405, 'GET']);
+    const reply = await fetch(`${proxy}/v2/config/local/proxy`, { method: 'PUT' });
+    assert.deepEqual([reply.status, reply.headers.get('allow')], [405, 'GET']);
     const got = await fetch(`${proxy}/v2/config/local/proxy`);
     assert.equal(await got.text(), '{"endpoints":[]}\n');
   });

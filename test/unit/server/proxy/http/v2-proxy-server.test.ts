@@ -1,4 +1,4 @@
-/** A proxy as a process runs it, between a client and a member that both speak TLS. */
+/** Tests a complete v2 proxy with TLS on both the client and the member side. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
@@ -20,13 +20,13 @@ describe('V2ProxyServer with TLS', () => {
   const files = new TlsFiles();
   const servers: ReturnType<typeof createServer>[] = [];
   let authority: Authority;
-  let own: Pair;
+  let proxyPair: Pair;
 
   before(async () => {
     authority = await Authority.make('authority');
     const usages = ['server', 'client'] as const;
-    own = await authority.sign({ commonName: 'proxy', ips: ['127.0.0.1'], usages });
-    files.writePair(own);
+    proxyPair = await authority.sign({ commonName: 'proxy', ips: ['127.0.0.1'], usages });
+    files.writePair(proxyPair);
     files.write(files.caFile, authority.certificate);
   });
   after(() => {
@@ -37,14 +37,14 @@ describe('V2ProxyServer with TLS', () => {
     files.remove();
   });
 
-  /** A member whose client port has a certificate of `signer`; returns its peer URL. */
+  /** Starts a fake member whose server certificate is signed by `signer`; returns its peer URL. */
   async function member(signer: Authority): Promise<string> {
     const { certificate, key } = await signer.signServer();
     const credentials = { cert: certificate, key, ca: authority.certificate };
     const client = secureServer(
       { ...credentials, requestCert: true, rejectUnauthorized: true },
-      (asked, response) => {
-        const { subject } = (asked.socket as TLSSocket).getPeerCertificate();
+      (message, response) => {
+        const { subject } = (message.socket as TLSSocket).getPeerCertificate();
         response.end(`hello ${String(subject.CN)}`);
       },
     );
@@ -60,7 +60,7 @@ describe('V2ProxyServer with TLS', () => {
     return `http://127.0.0.1:${portOf(peer)}`;
   }
 
-  async function askThrough(peerUrl: string): Promise<{ status: number; body: string }> {
+  async function requestViaProxy(peerUrl: string): Promise<{ status: number; body: string }> {
     const port = await freePort();
     const dataDir = files.path('data');
     const { config } = await load({
@@ -79,31 +79,31 @@ describe('V2ProxyServer with TLS', () => {
     try {
       const { certificate: cert, key } = await authority.sign({ commonName: 'user' });
       const tls = { ca: authority.certificate, cert, key, agent: false };
-      const asked = request({ host: '127.0.0.1', port, path: '/v2/keys/a', ...tls });
-      asked.end();
-      const [answer] = (await once(asked, 'response')) as [IncomingMessage];
+      const message = request({ host: '127.0.0.1', port, path: '/v2/keys/a', ...tls });
+      message.end();
+      const [reply] = (await once(message, 'response')) as [IncomingMessage];
       let body = '';
-      for await (const chunk of answer) body += String(chunk);
+      for await (const chunk of reply) body += String(chunk);
       assert.ok(existsSync(`${dataDir}/proxy/cluster`));
-      return { status: answer.statusCode ?? 0, body };
+      return { status: reply.statusCode ?? 0, body };
     } finally {
       await proxy.stop();
     }
   }
 
-  it('the certificate for clients is shown to members, too', async () => {
-    const answer = await askThrough(await member(authority));
-    assert.deepEqual(answer, { status: 200, body: 'hello proxy' });
-    const kept = readFileSync(files.path('data/proxy/cluster'), 'utf8');
-    assert.match(kept, /^\{"PeerURLs":\["http:/);
+  it('presents its server certificate to members as a client certificate', async () => {
+    const reply = await requestViaProxy(await member(authority));
+    assert.deepEqual(reply, { status: 200, body: 'hello proxy' });
+    const saved = readFileSync(files.path('data/proxy/cluster'), 'utf8');
+    assert.match(saved, /^\{"PeerURLs":\["http:/);
   });
 
-  it('a member that another authority vouches for is not asked', async () => {
+  it('a member certificate from an untrusted CA -> 502', async () => {
     files.write(
       files.path('data/proxy/cluster'),
       JSON.stringify({ PeerURLs: [await member(await Authority.make('other'))] }),
     );
-    const answer = await askThrough('http://127.0.0.1:1');
-    assert.equal(answer.status, 502);
+    const reply = await requestViaProxy('http://127.0.0.1:1');
+    assert.equal(reply.status, 502);
   });
 });

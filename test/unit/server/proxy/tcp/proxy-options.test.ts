@@ -23,7 +23,7 @@ const optionsOf = (config: Partial<TcpProxyConfig>, known: KnownNames = {}) =>
 const DISCOVERY = { domain: 'a.example', serviceName: '', isInsecure: true, trustedCaFile: '' };
 
 describe('tcpProxyOptions', () => {
-  it('endpoints, with a scheme or without -> targets alike', async () => {
+  it('parses endpoints with and without a scheme', async () => {
     const endpoints = ['127.0.0.1:2379', 'http://m.example:1/', 'https://[::1]:2'];
     const hosts = { 'm.example': '10.0.0.1' };
     const { targets, listenUrl } = await optionsOf({ endpoints }, { hosts });
@@ -35,7 +35,7 @@ describe('tcpProxyOptions', () => {
     assert.deepEqual([listenUrl.host, listenUrl.port], ['127.0.0.1', 23790]);
   });
 
-  it('the records of a domain take the place of endpoints, with priority and weight', async () => {
+  it('SRV records override the endpoints, and keep their priority and weight', async () => {
     const known = {
       hosts: { 'm.example.': '10.0.0.1', 'n.example.': '10.0.0.2' },
       services: {
@@ -53,7 +53,7 @@ describe('tcpProxyOptions', () => {
     );
   });
 
-  it('records that do not prove who they are count for nothing: endpoints do', async () => {
+  it('ignores SRV records without TLS, and falls back to the endpoints', async () => {
     const services = { 'etcd-client.a.example': [{ target: 'n.example.', port: 2 }] };
     const discovery = { ...DISCOVERY, isInsecure: false };
     const { targets } = await optionsOf({ discovery }, { services });
@@ -63,11 +63,11 @@ describe('tcpProxyOptions', () => {
     );
   });
 
-  it('no delay -> five minutes', async () => {
+  it('a retry delay of 0 defaults to five minutes', async () => {
     assert.equal((await optionsOf({ retryDelayMs: 0 })).retryDelayMs, 300_000);
   });
 
-  it('what makes no sense is refused in the words of etcd', async () => {
+  it("an invalid configuration is rejected with etcd's error text", async () => {
     const rows: readonly (readonly [Partial<TcpProxyConfig>, string])[] = [
       [{ endpoints: ['a:b:c'] }, 'error parsing endpoint "a:b:c"'],
       [{ endpoints: ['a:65536'] }, 'error parsing endpoint "a:65536"'],

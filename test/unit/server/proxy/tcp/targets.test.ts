@@ -10,8 +10,8 @@ const target = (host: string, priority = 0, weight = 0): Target => ({
   weight,
 });
 
-/** Picks so many first targets, and counts how often each was picked. */
-function picked(targets: Targets, times: number): Record<string, number> {
+/** Picks a target `times` times, and counts the picks per host. */
+function countPicks(targets: Targets, times: number): Record<string, number> {
   const counts: Record<string, number> = {};
   for (let time = 0; time < times; time++) {
     const { host = '' } = targets.pick(new Set()) ?? {};
@@ -23,31 +23,31 @@ function picked(targets: Targets, times: number): Record<string, number> {
 const random = (): SeededRandom => new SeededRandom(1);
 
 describe('Targets', () => {
-  it('without weights -> each in turn', () => {
+  it('without weights -> round robin', () => {
     const targets = new Targets([target('a'), target('b'), target('c')], random());
-    assert.deepEqual(picked(targets, 9), { a: 3, b: 3, c: 3 });
+    assert.deepEqual(countPicks(targets, 9), { a: 3, b: 3, c: 3 });
   });
 
-  it('only the first priority that can be reached', () => {
+  it('picks only the reachable targets with the lowest priority value', () => {
     const all = [target('a', 10), target('b', 10), target('c', 20)] as const;
     const targets = new Targets(all, random());
-    assert.deepEqual(picked(targets, 4), { a: 2, b: 2 });
+    assert.deepEqual(countPicks(targets, 4), { a: 2, b: 2 });
     targets.setReachable(all[0], false);
-    assert.deepEqual(picked(targets, 4), { b: 4 });
+    assert.deepEqual(countPicks(targets, 4), { b: 4 });
     targets.setReachable(all[1], false);
-    assert.deepEqual(picked(targets, 4), { c: 4 });
+    assert.deepEqual(countPicks(targets, 4), { c: 4 });
     targets.setReachable(all[0], true);
-    assert.deepEqual(picked(targets, 4), { a: 4 });
+    assert.deepEqual(countPicks(targets, 4), { a: 4 });
   });
 
-  it('by weight; a target without one gets next to nothing', () => {
+  it('picks in proportion to weight; weight 0 gets about 1%', () => {
     const targets = new Targets([target('a', 0, 30), target('b', 0, 10), target('c')], random());
-    const { a = 0, b = 0, c = 0 } = picked(targets, 10_000);
+    const { a = 0, b = 0, c = 0 } = countPicks(targets, 10_000);
     assert.ok(Math.abs(a / b - 3) < 0.3, `${a} : ${b}`);
     assert.ok(c > 50 && c < 200, `${c}`);
   });
 
-  it('each is tried once, those that could not be reached last', () => {
+  it('tries each target once, unreachable targets last', () => {
     const all = [target('a'), target('b', 1), target('c', 2)] as const;
     const targets = new Targets(all, random());
     targets.setReachable(all[0], false);

@@ -41,7 +41,7 @@ async function withProxy(
   }
 }
 
-async function listening(serve: (socket: Socket) => void, port = 0): Promise<Server> {
+async function startServer(serve: (socket: Socket) => void, port = 0): Promise<Server> {
   const server = createServer({ allowHalfOpen: true }, (socket) => {
     socket.on('error', () => undefined);
     serve(socket);
@@ -52,7 +52,7 @@ async function listening(serve: (socket: Socket) => void, port = 0): Promise<Ser
 
 const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 
-/** Reads until the other side ends. */
+/** Reads until EOF. */
 async function textOf(socket: Socket): Promise<string> {
   let text = '';
   socket.on('data', (chunk) => {
@@ -62,13 +62,13 @@ async function textOf(socket: Socket): Promise<string> {
   return text;
 }
 
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 2));
+async function until(condition: () => boolean): Promise<void> {
+  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 2));
 }
 
 describe('TcpProxy', () => {
-  it('a client that has sent all still gets its answer', async () => {
-    const server = await listening((socket) => {
+  it('a client that half-closes still receives the response', async () => {
+    const server = await startServer((socket) => {
       void textOf(socket).then((text) => socket.end(`got ${text}`));
     });
     await withProxy({ ports: [portOf(server)] }, async ({ dial }) => {
@@ -79,12 +79,12 @@ describe('TcpProxy', () => {
     server.close();
   });
 
-  it('a server that has sent all still hears the client', async () => {
-    let heard = '';
-    const server = await listening((socket) => {
+  it('a server that half-closes still receives data from the client', async () => {
+    let received = '';
+    const server = await startServer((socket) => {
       socket.end('hello');
       void textOf(socket).then((text) => {
-        heard = text;
+        received = text;
       });
     });
     await withProxy({ ports: [portOf(server)] }, async ({ dial }) => {
@@ -92,14 +92,14 @@ describe('TcpProxy', () => {
       client.resume();
       await once(client, 'end');
       client.end('late');
-      await until(() => heard === 'late');
+      await until(() => received === 'late');
     });
     server.close();
   });
 
-  it('a side that breaks takes the other one with it', async () => {
+  it('a reset on either side closes the other side', async () => {
     const sockets: Socket[] = [];
-    const server = await listening((socket) => sockets.push(socket.resume()));
+    const server = await startServer((socket) => sockets.push(socket.resume()));
     await withProxy({ ports: [portOf(server)] }, async ({ dial }) => {
       const client = dial();
       await until(() => sockets.length === 1);
@@ -115,29 +115,29 @@ describe('TcpProxy', () => {
     server.close();
   });
 
-  it('who takes nothing holds the sender back; nothing is lost', async () => {
+  it('a paused client applies backpressure to the server, and loses no data', async () => {
     const chunk = Buffer.alloc(256 * 1024, 'x');
     const chunks = 200;
     let sent = 0;
-    const server = await listening((socket) => {
-      const pour = (): void => {
+    const server = await startServer((socket) => {
+      const writeUntilFull = (): void => {
         while (sent < chunks) {
           sent++;
           if (!socket.write(chunk)) {
-            socket.once('drain', pour);
+            socket.once('drain', writeUntilFull);
             return;
           }
         }
         socket.end();
       };
-      pour();
+      writeUntilFull();
     });
     await withProxy({ ports: [portOf(server)] }, async ({ dial }) => {
       const client = dial();
       client.pause();
       await new Promise((resolve) => setTimeout(resolve, 300));
-      // The rest is in the system's buffers, of two connections.
-      assert.ok(sent < chunks / 2, `${sent} of ${chunks} went to a client that takes none`);
+      // The chunks sent so far are in the kernel buffers of the two connections.
+      assert.ok(sent < chunks / 2, `${sent} of ${chunks} chunks were sent to a paused client`);
       let bytes = 0;
       client.on('data', (data: Buffer) => {
         bytes += data.length;
@@ -149,18 +149,18 @@ describe('TcpProxy', () => {
     server.close();
   });
 
-  it('a target that is down is passed over, looked for, and used again', async () => {
-    const gone = await listening(() => undefined);
+  it('a target that is down is skipped, probed, and used again after it recovers', async () => {
+    const gone = await startServer(() => undefined);
     const port = portOf(gone);
     gone.close();
     await once(gone, 'close');
-    const second = await listening((socket) => socket.end('second'));
+    const second = await startServer((socket) => socket.end('second'));
     const setup = { ports: [port, portOf(second)], retryDelayMs: 20 };
     await withProxy(setup, async ({ dial, log }) => {
       assert.equal(await textOf(dial()), 'second');
       const [warning] = log.lines.filter(({ message }) => message === 'deactivated endpoint');
       assert.equal(warning?.fields?.['address'], `127.0.0.1:${port}`);
-      const first = await listening((socket) => socket.end('first'), port);
+      const first = await startServer((socket) => socket.end('first'), port);
       await until(() => log.lines.some(({ message }) => message === 'activated'));
       assert.equal(await textOf(dial()), 'first');
       first.close();
@@ -168,14 +168,14 @@ describe('TcpProxy', () => {
     second.close();
   });
 
-  it('none is up -> the client is let go; once one is, the next client gets it', async () => {
-    const gone = await listening(() => undefined);
+  it('disconnects a client while all targets are down, and retries for the next', async () => {
+    const gone = await startServer(() => undefined);
     const port = portOf(gone);
     gone.close();
     await once(gone, 'close');
     await withProxy({ ports: [port] }, async ({ dial }) => {
       assert.equal(await textOf(dial()), '');
-      const back = await listening((socket) => socket.end('back'), port);
+      const back = await startServer((socket) => socket.end('back'), port);
       assert.equal(await textOf(dial()), 'back');
       back.close();
     });
