@@ -1,4 +1,4 @@
-/** The buckets of auth: their rows, as etcd writes them. */
+/** Reads and writes the rows of the three auth buckets, in etcd's format. */
 import { equalBytes, readU64Be, writeU64Be } from '../base/bytes.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
@@ -25,9 +25,7 @@ export interface StoredAuth {
 const ENABLED = utf8Bytes('authEnabled');
 const REVISION = utf8Bytes('authRevision');
 
-/**
- * Decodes the rows, and copies what it keeps of their bytes. Throws WireError for a damaged row.
- */
+/** Decodes the rows into objects that share no memory with them. Throws WireError if corrupt. */
 export function storedAuth({ auth, users, roles }: AuthBuckets): StoredAuth {
   let isEnabled = false;
   let revision = 0;

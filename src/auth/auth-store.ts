@@ -1,7 +1,7 @@
 /**
- * Users, roles and what they may do, as applied entries say: the same on every member, kept in
- * etcd's buckets. A command that cannot be carried out throws AuthError and changes nothing; what
- * one may not do is answered with the error to refuse it with, not thrown.
+ * Users, roles and permissions: replicated state, stored in etcd's auth buckets. A command that
+ * fails throws AuthError and changes nothing. Permission checks return their error instead of
+ * throwing it.
  */
 import { assert, defined } from '../base/assert.ts';
 import { fromBase64 } from '../base/base64.ts';
@@ -27,14 +27,14 @@ import { accessOfRoles, FULL_ACCESS, type KeyAccess, noAccess } from './key-acce
 import { isGrantable, isInKeyOrder, isSameRange, withPermission } from './role-permissions.ts';
 import type { Tokens } from './simple-tokens.ts';
 
-/** The user who may do everything, and the role that lets it. */
+/** The name of the superuser, and of the role that grants every permission. */
 export const ROOT = 'root';
 
 /** The sender of a request, as known when the request was checked. */
 export interface Identity {
-  /** Name of the user; empty for nobody. */
+  /** Empty for an unauthenticated request. */
   readonly username: string;
-  /** Auth revision by which the name was found good; 0 for nobody. */
+  /** The auth revision at which the user was authenticated; 0 if unauthenticated. */
   readonly revision: number;
 }
 
@@ -47,20 +47,18 @@ export class AuthStore {
   #revision = 0;
   #users = new Map<string, User>();
   #roles = new Map<string, Role>();
-  /**
-   * Rights of users on keys, as far as they were asked for; dropped whenever users or roles change.
-   */
+  /** Key permissions by user name, cached on demand. Cleared whenever users or roles change. */
   readonly #access = new Map<string, KeyAccess>();
 
-  /** `writer` takes the writes to buckets `auth`, `authUsers` and `authRoles`. */
+  /** `writer` receives the writes to buckets `auth`, `authUsers` and `authRoles`. */
   constructor(writer: BucketWriter, tokens: Tokens) {
     this.#rows = new AuthRows(writer);
     this.#tokens = tokens;
   }
 
   /**
-   * Replaces everything by what the rows say, and writes the first revision if they say nothing.
-   * Throws WireError for a damaged row.
+   * Replaces the state with the stored rows, and writes auth revision 1 if none is stored. Throws
+   * WireError for a corrupt row.
    */
   restore(buckets: AuthBuckets): void {
     const { isEnabled, revision, users, roles } = storedAuth(buckets);
@@ -69,7 +67,7 @@ export class AuthStore {
     this.#users = users;
     this.#roles = roles;
     this.#access.clear();
-    if (revision === 0) this.#changed();
+    if (revision === 0) this.#bumpRevision();
   }
 
   get isEnabled(): boolean {
@@ -81,22 +79,19 @@ export class AuthStore {
     return this.#isEnabled ? { username: ROOT, revision: this.#revision } : NOBODY;
   }
 
-  /**
-   * The user that a token belongs to, as of now; undefined for a token that is not known (any
-   * more).
-   */
+  /** The token's user at the current auth revision; undefined for an unknown or expired token. */
   identityOf(token: string): Identity | undefined {
     const username = this.#tokens.userOf(token);
     return username === undefined ? undefined : { username, revision: this.#revision };
   }
 
-  /** Grows with every change of users and roles, and when auth is switched off. */
+  /** Incremented by every change to users or roles, and when auth is disabled. */
   get revision(): number {
     return this.#revision;
   }
 
   /**
-   * Switches auth on; does nothing when it is on. Throws AUTH_ROOT_USER_NOT_FOUND,
+   * Enables auth; a no-op if already enabled. Throws AUTH_ROOT_USER_NOT_FOUND,
    * AUTH_ROOT_ROLE_NOT_GRANTED.
    */
   enable(): void {
@@ -112,18 +107,18 @@ export class AuthStore {
     this.#rows.putEnabled(true);
   }
 
-  /** Switches auth off; does nothing when it is off. */
+  /** Disables auth and invalidates all simple tokens; a no-op if already disabled. */
   disable(): void {
     if (!this.#isEnabled) return;
     this.#isEnabled = false;
     this.#rows.putEnabled(false);
     this.#tokens.dropAll();
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /**
-   * Completes a login whose password a member has found good by now: ties the token to the user,
-   * unless it is empty. Throws AUTH_NOT_ENABLED, and AUTH_FAILED for a user who is gone or has no
+   * Completes a login whose password the proposing member has verified: assigns `token`, unless
+   * empty, to the user. Throws AUTH_NOT_ENABLED, and AUTH_FAILED if the user was deleted or has no
    * password.
    */
   authenticate(name: string, token: string): void {
@@ -136,8 +131,8 @@ export class AuthStore {
   }
 
   /**
-   * The bcrypt hash of a user's password; undefined for no such user. Throws AUTH_NOT_ENABLED, and
-   * AUTH_NO_PASSWORD_USER for one who has none.
+   * The bcrypt hash of a user's password; undefined for an unknown user. Throws AUTH_NOT_ENABLED,
+   * and AUTH_NO_PASSWORD_USER for a user without a password.
    */
   passwordHash(name: string): Uint8Array | undefined {
     if (!this.#isEnabled) throw new AuthError('AUTH_NOT_ENABLED', 'authentication is not enabled');
@@ -150,7 +145,7 @@ export class AuthStore {
 
   /**
    * Adds a user. Throws AUTH_USER_EMPTY, AUTH_USER_EXISTS, and AUTH_NO_PASSWORD_USER for a password
-   * hash that is none.
+   * hash that is not valid base64.
    */
   addUser(request: AuthUserAddRequest): void {
     const { name, options = UserAddOptions.create({}) } = request;
@@ -158,7 +153,7 @@ export class AuthStore {
     if (this.#users.has(name)) throw new AuthError('AUTH_USER_EXISTS', 'user name already exists');
     const user = User.create({ name: utf8Bytes(name), options });
     this.#putUser(hasNoPassword(user) ? user : { ...user, password: passwordOf(request) });
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /**
@@ -171,20 +166,20 @@ export class AuthStore {
     this.#users.delete(name);
     this.#rows.removeUser(user);
     this.#tokens.dropUser(name);
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /**
    * Changes a password. Throws AUTH_USER_NOT_FOUND, and AUTH_NO_PASSWORD_USER for a hash that is
-   * none.
+   * not valid base64.
    */
   changePassword(request: AuthUserChangePasswordRequest): void {
     const user = this.#user(request.name);
-    // A user who had no password gets none.
+    // A user created with `noPassword` stays without a password.
     const password = hasNoPassword(user) ? new Uint8Array(0) : passwordOf(request);
     this.#putUser({ ...user, password });
     this.#tokens.dropUser(request.name);
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /**
@@ -196,11 +191,11 @@ export class AuthStore {
     if (role !== ROOT) this.#role(role);
     if (user.roles.includes(role)) return;
     this.#putUser({ ...user, roles: inByteOrder([...user.roles, role]) });
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /**
-   * Takes a role from a user. Throws AUTH_USER_NOT_FOUND, AUTH_ROLE_NOT_GRANTED, and
+   * Revokes a role from a user. Throws AUTH_USER_NOT_FOUND, AUTH_ROLE_NOT_GRANTED, and
    * AUTH_INVALID_MANAGEMENT for root's own role while auth is on.
    */
   revokeRole({ name, role }: AuthUserRevokeRoleRequest): void {
@@ -210,7 +205,7 @@ export class AuthStore {
       throw new AuthError('AUTH_ROLE_NOT_GRANTED', 'role is not granted to the user');
     }
     this.#putUser(withoutRole(user, role));
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /** The roles of a user, in byte order. Throws AUTH_USER_NOT_FOUND. */
@@ -228,11 +223,11 @@ export class AuthStore {
     if (name === '') throw new AuthError('AUTH_ROLE_EMPTY', 'role name is empty');
     if (this.#roles.has(name)) throw new AuthError('AUTH_ROLE_EXISTS', 'role name already exists');
     this.#putRole(Role.create({ name: utf8Bytes(name) }));
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /**
-   * Deletes a role and takes it from all users. Throws AUTH_ROLE_NOT_FOUND, and
+   * Deletes a role and revokes it from all users. Throws AUTH_ROLE_NOT_FOUND, and
    * AUTH_INVALID_MANAGEMENT for root while auth is on.
    */
   deleteRole(name: string): void {
@@ -243,12 +238,12 @@ export class AuthStore {
     for (const user of this.#users.values()) {
       if (user.roles.includes(name)) this.#putUser(withoutRole(user, name));
     }
-    this.#changed();
+    this.#bumpRevision();
   }
 
   /**
    * Adds a permission to a role. Throws AUTH_PERMISSION_NOT_GIVEN, AUTH_ROLE_NOT_FOUND, and
-   * AUTH_INVALID_MANAGEMENT for a range that can hold no key.
+   * AUTH_INVALID_MANAGEMENT for an empty key or an empty range.
    */
   grantPermission({ name, perm }: AuthRoleGrantPermissionRequest): void {
     if (perm === undefined) {
@@ -257,10 +252,10 @@ export class AuthStore {
     if (!isGrantable(perm)) throw invalidManagement();
     const role = this.#role(name);
     this.#putRole({ ...role, keyPermission: withPermission(role.keyPermission, perm) });
-    this.#changed();
+    this.#bumpRevision();
   }
 
-  /** Takes a permission from a role. Throws AUTH_ROLE_NOT_FOUND, AUTH_PERMISSION_NOT_GRANTED. */
+  /** Revokes a permission from a role. Throws AUTH_ROLE_NOT_FOUND, AUTH_PERMISSION_NOT_GRANTED. */
   revokePermission({ role: name, key, rangeEnd }: AuthRoleRevokePermissionRequest): void {
     const role = this.#role(name);
     const keyPermission = role.keyPermission.filter(
@@ -270,10 +265,10 @@ export class AuthStore {
       throw new AuthError('AUTH_PERMISSION_NOT_GRANTED', 'permission is not granted to the role');
     }
     this.#putRole({ ...role, keyPermission });
-    this.#changed();
+    this.#bumpRevision();
   }
 
-  /** The permissions of a role; of role root, everything. Throws AUTH_ROLE_NOT_FOUND. */
+  /** The permissions of a role; role root has all. Throws AUTH_ROLE_NOT_FOUND. */
   permissionsOf(name: string): readonly Permission[] {
     const role = this.#role(name);
     return name === ROOT ? [EVERYTHING] : role.keyPermission;
@@ -292,7 +287,7 @@ export class AuthStore {
     return this.#users.get(name)?.roles.includes(role) ?? false;
   }
 
-  /** Why the identity may not administer the cluster; undefined when it may, or auth is off. */
+  /** Returns an error unless the user has the root role or auth is disabled. */
   adminRefusal({ username }: Identity): AuthError | undefined {
     if (!this.#isEnabled) return undefined;
     if (username === '') return new AuthError('AUTH_USER_EMPTY', 'user name is empty');
@@ -301,15 +296,13 @@ export class AuthStore {
     return isRoot(user) ? undefined : permissionDenied();
   }
 
-  /**
-   * The error for an identity that was checked against an older revision; undefined while it holds.
-   */
+  /** Returns AUTH_OLD_REVISION if the identity was authenticated at an older auth revision. */
   staleness({ revision }: Identity): AuthError | undefined {
     if (!this.#isEnabled || revision >= this.#revision) return undefined;
     return new AuthError('AUTH_OLD_REVISION', 'revision of auth store is old');
   }
 
-  /** The rights of the identity on keys, good until the next change of users or roles. */
+  /** The identity's key permissions, valid until the next change to users or roles. */
   keyAccess(identity: Identity): KeyAccess {
     const { username, revision } = identity;
     if (!this.#isEnabled) return FULL_ACCESS;
@@ -320,21 +313,25 @@ export class AuthStore {
     if (access === undefined) {
       const user = this.#users.get(username);
       if (user === undefined) return noAccess(permissionDenied());
-      access = isRoot(user) ? FULL_ACCESS : accessOfRoles(this.#rolesHeld(user), permissionDenied);
+      access = isRoot(user)
+        ? FULL_ACCESS
+        : accessOfRoles(this.#grantedRoles(user), permissionDenied);
       this.#access.set(username, access);
     }
     return access;
   }
 
-  /** The permissions behind {@link keyAccess}; none for an identity that it refuses altogether. */
+  /**
+   * Lists the permissions that {@link keyAccess} enforces; none for an unknown or stale identity.
+   */
   permissionsHeld(identity: Identity): Permission[] {
     if (this.keyAccess(identity) === FULL_ACCESS) return [{ ...EVERYTHING, key: Uint8Array.of(0) }];
     const user = this.#users.get(identity.username);
     if (user === undefined || this.staleness(identity) !== undefined) return [];
-    return this.#rolesHeld(user).flatMap((role) => role.keyPermission);
+    return this.#grantedRoles(user).flatMap((role) => role.keyPermission);
   }
 
-  #rolesHeld(user: User): Role[] {
+  #grantedRoles(user: User): Role[] {
     return user.roles.flatMap((name) => this.#roles.get(name) ?? []);
   }
 
@@ -360,8 +357,8 @@ export class AuthStore {
     this.#rows.putRole(role);
   }
 
-  /** Makes a new revision: all that was found good by an earlier one has to be looked at again. */
-  #changed(): void {
+  /** Increments the auth revision, which makes all identities and cached permissions stale. */
+  #bumpRevision(): void {
     this.#access.clear();
     this.#revision += 1;
     this.#rows.putRevision(this.#revision);
@@ -405,7 +402,7 @@ function withoutRole(user: User, role: string): User {
   return { ...user, roles: user.roles.filter((held) => held !== role) };
 }
 
-/** The hash that the proposing member made of the password. */
+/** Decodes the password hash that the proposing member computed. */
 function passwordOf({ hashedPassword }: { readonly hashedPassword: string }): Uint8Array {
   const hash = fromBase64(hashedPassword);
   if (hash === undefined) {

@@ -21,9 +21,7 @@ export type AuthErrorCode =
   | 'AUTH_VERIFY_ONLY'
   | 'AUTH_INVALID_MANAGEMENT';
 
-/**
- * Refuses what a client may not do, or a command on users and roles that cannot be carried out.
- */
+/** A denied request, or a failed user or role command. */
 export class AuthError extends CodedError<AuthErrorCode> {
   override readonly name = 'AuthError';
 

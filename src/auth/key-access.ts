@@ -4,7 +4,7 @@ import type { AuthError } from './errors.ts';
 import { type KeyRange, KeyRanges } from './key-ranges.ts';
 
 /**
- * A user's permissions on keys. Each function returns the error that denies the access, or undefined.
+ * A user's key permissions. Each function returns the error that denies access, or undefined.
  * It is immutable: a change of permissions creates new functions.
  */
 export interface KeyAccess {
@@ -12,27 +12,25 @@ export interface KeyAccess {
   readonly refusalToWrite: (range: KeyRange) => AuthError | undefined;
 }
 
-/** The rights of root, and of anyone while auth is off: everything. */
+/** The access of root, and of everyone while auth is disabled. */
 export const FULL_ACCESS: KeyAccess = {
   refusalToRead: () => undefined,
   refusalToWrite: () => undefined,
 };
 
-/** The rights of a request that may do nothing, because of `refusal`. */
-export function noAccess(refusal: AuthError): KeyAccess {
-  return { refusalToRead: () => refusal, refusalToWrite: () => refusal };
+/** Denies every read and write with `denial`. */
+export function noAccess(denial: AuthError): KeyAccess {
+  return { refusalToRead: () => denial, refusalToWrite: () => denial };
 }
 
-/**
- * The rights of a user who holds these roles; `refuse` makes the error for what they do not allow.
- */
-export function accessOfRoles(roles: readonly Role[], refuse: () => AuthError): KeyAccess {
+/** The combined access of these roles. `deny` creates the error for keys that they do not cover. */
+export function accessOfRoles(roles: readonly Role[], deny: () => AuthError): KeyAccess {
   const permissions = roles.flatMap((role) => role.keyPermission);
   const readable = readableBy(permissions);
   const writable = writableBy(permissions);
   return {
-    refusalToRead: (range) => (readable.covers(range) ? undefined : refuse()),
-    refusalToWrite: (range) => (writable.covers(range) ? undefined : refuse()),
+    refusalToRead: (range) => (readable.covers(range) ? undefined : deny()),
+    refusalToWrite: (range) => (writable.covers(range) ? undefined : deny()),
   };
 }
 

@@ -1,7 +1,6 @@
 /**
- * A set of keys, as the union of half-open ranges: what one user may read, or write. Ranges come
- * and are asked for as requests write them: an empty end stands for the single key, an end of one
- * zero byte for no end at all.
+ * A set of keys as a union of half-open ranges: what one user may read, or write. Ranges follow
+ * etcd's API: an empty `rangeEnd` means a single key, and one zero byte means no upper bound.
  */
 import { assert } from '../base/assert.ts';
 import { compareBytes, copyBytes, keySuccessor } from '../base/bytes.ts';
@@ -11,17 +10,17 @@ export interface KeyRange {
   readonly rangeEnd: Uint8Array;
 }
 
-/** Keys from `start` on and below `end`; without an end, all from `start` on. */
+/** The keys in `[start, end)`. An undefined `end` means no upper bound. */
 interface Span {
   readonly start: Uint8Array;
   end: Uint8Array | undefined;
 }
 
 export class KeyRanges {
-  /** The spans of the set in order, with gaps between them. */
+  /** Sorted; no two spans overlap or touch. */
   readonly spans: readonly Span[];
 
-  /** The keys of all the ranges; those that hold no key are left out. Copies what it keeps. */
+  /** Builds the union of `ranges`, ignoring empty ranges. Copies the keys. */
   constructor(ranges: Iterable<KeyRange>) {
     const spans: Span[] = [];
     for (const range of ranges) {
@@ -29,16 +28,16 @@ export class KeyRanges {
       if (span !== undefined) spans.push(span);
     }
     spans.sort((a, b) => compareBytes(a.start, b.start));
-    this.spans = united(spans);
+    this.spans = mergeSpans(spans);
   }
 
   /**
-   * Whether every key of the range belongs to the set. A range that ends before it begins holds no
-   * key, but asks for its first, as in etcd.
+   * Whether the set contains every key of the range. For an inverted range, only the start key is
+   * checked, as in etcd.
    */
   covers({ key, rangeEnd }: KeyRange): boolean {
-    const span = this.#lastFrom(key);
-    // The empty key is none that a request can name.
+    const span = this.#findSpanAtOrBefore(key);
+    // The empty key is not a valid key.
     if (span === undefined || key.length === 0) return false;
     const { end } = span;
     if (end === undefined) return true;
@@ -47,7 +46,7 @@ export class KeyRanges {
   }
 
   /** The last span that starts at `key` or before it. */
-  #lastFrom(key: Uint8Array): Span | undefined {
+  #findSpanAtOrBefore(key: Uint8Array): Span | undefined {
     let low = 0;
     let high = this.spans.length;
     while (low < high) {
@@ -71,7 +70,7 @@ export class KeyRanges {
   }
 }
 
-/** Whether the end of a range says that there is none. */
+/** Whether `rangeEnd` is a single zero byte, which means no upper bound. */
 export function isEndless(rangeEnd: Uint8Array): boolean {
   return rangeEnd.length === 1 && rangeEnd[0] === 0;
 }
@@ -84,11 +83,8 @@ function spanOf({ key, rangeEnd }: KeyRange): Span | undefined {
   return compareBytes(key, rangeEnd) < 0 ? { start, end: copyBytes(rangeEnd) } : undefined;
 }
 
-/**
- * Unites spans, which come in order of their starts: the same keys in spans that neither overlap
- * nor touch.
- */
-function united(sorted: readonly Span[]): Span[] {
+/** Merges overlapping and adjacent spans. The input must be sorted by start key. */
+function mergeSpans(sorted: readonly Span[]): Span[] {
   const spans: Span[] = [];
   for (const span of sorted) {
     const last = spans.at(-1);

@@ -3,16 +3,16 @@ import { compareBytes, copyBytes, equalBytes } from '../base/bytes.ts';
 import { Permission } from '../pb/index.ts';
 import { isEndless, type KeyRange } from './key-ranges.ts';
 
-/** Whether the range of a permission can hold keys. */
+/** Whether a permission's range is valid: neither its key nor the range is empty. */
 export function isGrantable({ key, rangeEnd }: KeyRange): boolean {
   if (key.length === 0) return false;
   return rangeEnd.length === 0 || isEndless(rangeEnd) || compareBytes(key, rangeEnd) < 0;
 }
 
 /**
- * Adds a copy of `granted`, behind the permissions of the same key. If the first one of that key
- * has its end too, that one gives way: it alone is looked at, as in etcd, so a role can come to
- * hold the same range twice.
+ * Inserts a copy of `granted` after the permissions with the same key, or replaces the first of
+ * them if its `rangeEnd` matches too. As in etcd, only the first is compared, so a role can hold
+ * the same range twice.
  */
 export function withPermission(held: readonly Permission[], granted: Permission): Permission[] {
   const added = Permission.create({
@@ -23,8 +23,8 @@ export function withPermission(held: readonly Permission[], granted: Permission)
   const at = held.findIndex(({ key }) => compareBytes(key, added.key) >= 0);
   const first = held[at];
   if (first !== undefined && isSameRange(first, added)) return held.with(at, added);
-  const behind = held.findIndex(({ key }) => compareBytes(key, added.key) > 0);
-  return held.toSpliced(behind < 0 ? held.length : behind, 0, added);
+  const insertAt = held.findIndex(({ key }) => compareBytes(key, added.key) > 0);
+  return held.toSpliced(insertAt < 0 ? held.length : insertAt, 0, added);
 }
 
 export function isSameRange(a: KeyRange, b: KeyRange): boolean {

@@ -1,27 +1,24 @@
 /**
- * Tokens that this member knows by heart: every member makes the same one when a login is applied,
- * and forgets it some time after its last use. None is ever stored.
+ * etcd's simple tokens. Every member creates the same token when it applies a login, and expires it
+ * one TTL after its last use. Tokens are kept in memory only.
  */
 import { assert } from '../base/assert.ts';
 import type { LogIndex } from '../base/ids.ts';
 import type { Clock } from '../base/ports/clock.ts';
 
-/**
- * Most tokens known at a time; beyond, those least recently used are forgotten, and their users log
- * in again.
- */
+/** Beyond this many tokens, the least recently used are evicted; their users must log in again. */
 export const TOKENS_MAX = 1_000_000;
 
-/** The tokens of logins, as the auth store uses them. */
+/** The token operations that the auth store needs. */
 export interface Tokens {
   assign(token: string, user: string): void;
-  /** The user of a token; undefined for a token that is not known (any more). */
+  /** The token's user; undefined for an unknown or expired token. */
   userOf(token: string): string | undefined;
   dropUser(user: string): void;
   dropAll(): void;
 }
 
-/** For a store whose member serves no clients: knows no token. */
+/** A no-op implementation, for an auth store that serves no clients. */
 export const NO_TOKENS: Tokens = {
   assign: () => undefined,
   userOf: () => undefined,
@@ -30,8 +27,8 @@ export const NO_TOKENS: Tokens = {
 };
 
 /**
- * A link in a ring. The order of a Map cannot serve instead: deleting and setting one key again and
- * again takes V8 time in proportion to the size of the Map.
+ * A node of the circular LRU list. A Map's insertion order cannot replace the list: in V8,
+ * repeatedly deleting and setting one key takes time proportional to the size of the Map.
  */
 class Token {
   readonly text: string;
@@ -63,7 +60,7 @@ export class SimpleTokens implements Tokens {
   readonly #ttlMs: number;
   readonly #tokensMax: number;
   readonly #clock: Clock;
-  /** Never expires. The tokens follow it in the order of their last use, and so of their expiry. */
+  /** The list's sentinel; never expires. Tokens follow in order of last use, and so of expiry. */
   #head = new Token('', '');
   readonly #tokens = new Map<string, Token>();
 
@@ -79,27 +76,24 @@ export class SimpleTokens implements Tokens {
 
   assign(token: string, user: string): void {
     const nowMs = this.#clock.monotonicMs();
-    while (this.#head.next.expiryMs <= nowMs) this.#forget(this.#head.next);
+    while (this.#head.next.expiryMs <= nowMs) this.#remove(this.#head.next);
     const added = new Token(token, user);
     this.#tokens.get(token)?.unlink();
     this.#tokens.set(token, added);
-    this.#use(added);
-    if (this.#tokens.size > this.#tokensMax) this.#forget(this.#head.next);
+    this.#touch(added);
+    if (this.#tokens.size > this.#tokensMax) this.#remove(this.#head.next);
   }
 
-  /**
-   * The user of a token, whose TTL then restarts; undefined for a token that is not known (any
-   * more).
-   */
+  /** Returns the token's user and resets its TTL; undefined for an unknown or expired token. */
   userOf(token: string): string | undefined {
     const found = this.#tokens.get(token);
     if (found === undefined || found.expiryMs <= this.#clock.monotonicMs()) return undefined;
-    this.#use(found);
+    this.#touch(found);
     return found.user;
   }
 
   dropUser(user: string): void {
-    for (const token of this.#tokens.values()) if (token.user === user) this.#forget(token);
+    for (const token of this.#tokens.values()) if (token.user === user) this.#remove(token);
   }
 
   dropAll(): void {
@@ -107,12 +101,12 @@ export class SimpleTokens implements Tokens {
     this.#head = new Token('', '');
   }
 
-  #use(token: Token): void {
+  #touch(token: Token): void {
     token.expiryMs = this.#clock.monotonicMs() + this.#ttlMs;
     token.moveBefore(this.#head);
   }
 
-  #forget(token: Token): void {
+  #remove(token: Token): void {
     token.unlink();
     this.#tokens.delete(token.text);
   }
@@ -130,15 +124,14 @@ export class SimpleTokens implements Tokens {
 }
 
 /**
- * The token of a login whose log entry is at `index`. `random` is the part that the entry holds;
- * the number behind it is the index of the entry before, as etcd reads its index before it moves
- * on.
+ * Builds the token for the Authenticate entry at `index`, which contains `random`. The suffix is
+ * `index - 1`, because etcd reads its consistent index before advancing it.
  */
 export function simpleToken(random: string, index: LogIndex): string {
   return `${random}.${index - 1}`;
 }
 
-/** The index of the entry that made the token; undefined for what no entry has made. */
+/** The raft index of the entry that created the token; undefined for a malformed token. */
 export function indexOfToken(token: string): LogIndex | undefined {
   const digits = /^[^.]*\.(\d{1,15})$/.exec(token)?.[1];
   return digits === undefined ? undefined : Number(digits) + 1;

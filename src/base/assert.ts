@@ -1,9 +1,8 @@
 /**
- * Assertions that stay on in production.
+ * Assertions that stay enabled in production.
  *
- * An assertion states something only our own code can break: when one fails the member
- * must crash and recover from its WAL, never limp on. What a user, a disk or a peer can
- * cause is not an assertion but a {@link CodedError}.
+ * Assert only what a bug in etcd-ts could violate: on failure the member must crash and recover
+ * from its WAL. For failures that a user, a disk or a peer can cause, use {@link CodedError}.
  */
 
 /** Thrown when an internal invariant is broken. Never caught, except to log and exit. */

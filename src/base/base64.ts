@@ -1,11 +1,11 @@
-/** Base64 as Go's decoder takes it, errors included. */
+/** Base64 decoding that accepts and rejects the same input as Go's decoder. */
 
 const DIGITS = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
 const DIGITS_RUN = /^[A-Za-z0-9+/]*/;
 
 /**
- * The bytes that `text` stands for; undefined when it is no base64. It must be padded, may have
- * line ends anywhere, and unused bits do not matter.
+ * Decodes padded base64, or returns undefined if it is invalid. Ignores line breaks and unused
+ * trailing bits.
  */
 export function fromBase64(text: string): Uint8Array | undefined {
   const digits = text.replace(/[\r\n]/g, '');
@@ -27,22 +27,22 @@ export function fromBase64(text: string): Uint8Array | undefined {
 }
 
 /**
- * Checks base64 that may be padded or not: where the first character stands that is none, as Go's
- * decoder counts; -1 when all of it is base64.
+ * Validates padded or unpadded base64. Returns the error offset that Go's decoder would report, or
+ * -1 if the input is valid.
  */
 export function badBase64At(value: string): number {
   const { length } = (DIGITS_RUN.exec(value) as RegExpExecArray)[0];
-  // Values whose length is a multiple of four are taken as padded, all others as bare.
+  // A length that is a multiple of four selects padded decoding; any other, unpadded decoding.
   if (value.length % 4 === 0) return length === value.length ? -1 : badPaddingAt(value, length);
   if (length < value.length) return length;
   return length % 4 === 1 ? length - 1 : -1;
 }
 
 function badPaddingAt(value: string, at: number): number {
-  const place = at % 4;
-  if (value[at] !== '=' || place < 2) return at;
-  const end = place === 2 ? at + 2 : at + 1;
-  // Of two that are needed, Go blames the first when the second is missing.
+  const indexInGroup = at % 4;
+  if (value[at] !== '=' || indexInGroup < 2) return at;
+  const end = indexInGroup === 2 ? at + 2 : at + 1;
+  // If the second of two `=` is missing, Go reports the offset of the first.
   if (value[end - 1] !== '=') return at;
   return end < value.length ? end : -1;
 }

@@ -1,17 +1,17 @@
 /**
- * A log for lines that load can repeat. Of each text it writes the first lines of a second as they
- * are. The others are counted, and at the end of the second the worst of them is written, with how
- * many more there were.
+ * A rate-limited logger for messages that repeat under load. For each message, the first lines in a
+ * one-second period are logged and the rest suppressed. When the period ends, the suppressed line
+ * with the highest weight is logged, with a count of the others.
  */
 import type { Clock } from './ports/clock.ts';
 import type { LogFields, Logger } from './ports/logger.ts';
 import type { Scheduler, Timer } from './ports/scheduler.ts';
 
-/** Lines of one text that are written in a second, unless the log is made for another number. */
+/** The default limit of lines per message and second. */
 export const REPEATED_LINES_MAX = 10;
 const PERIOD_MS = 1000;
-/** Texts that are remembered before those are looked for whose second is over. */
-const TEXTS_KEPT = 256;
+/** With this many messages tracked, ended periods are pruned. */
+const PRUNE_THRESHOLD = 256;
 
 export interface BoundedLogPorts {
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -20,13 +20,13 @@ export interface BoundedLogPorts {
 
 type RepeatedLevel = Exclude<keyof Logger, 'fatal'>;
 
-/** A line that is perhaps not written. */
+/** A log line that may be suppressed. */
 export interface RepeatedLine {
-  /** The subject of the line, out of a fixed set: lines that are left out are counted by it. */
+  /** A category from a fixed set. Suppressed lines are counted per kind. */
   readonly kind?: string;
-  /** The greater, the worse. Of equal ones the last is the worst. */
+  /** The suppressed line with the highest weight is logged; on a tie, the latest. */
   readonly weight?: number;
-  /** Makes the fields: called once if the line is written, up to a second later, or never. */
+  /** Builds the fields lazily: only if the line is logged, which may be up to a second later. */
   readonly fields: () => LogFields;
 }
 
@@ -34,7 +34,7 @@ export class BoundedLog implements Logger {
   readonly #logger: Logger;
   readonly #ports: BoundedLogPorts;
   readonly #linesMax: number;
-  /** The present second of each text. */
+  /** The current period of each message, by log level. */
   readonly #periods: Readonly<Record<RepeatedLevel, Map<string, Period>>> = {
     debug: new Map(),
     info: new Map(),
@@ -48,7 +48,7 @@ export class BoundedLog implements Logger {
     this.#linesMax = linesMax;
   }
 
-  /** Not bounded: who asks for this level wants to see everything. */
+  /** Not rate-limited: debug logging should show everything. */
   debug(message: string, fields?: LogFields): void {
     this.#logger.debug(message, fields);
   }
@@ -65,13 +65,13 @@ export class BoundedLog implements Logger {
     this.repeat('error', message, { fields: () => fields });
   }
 
-  /** Not bounded, and what was left out is told before it. */
+  /** Not rate-limited. Flushes the summaries of suppressed lines first. */
   fatal(message: string, fields?: LogFields): void {
     this.flush();
     this.#logger.fatal(message, fields);
   }
 
-  /** Writes the line, or counts it. */
+  /** Logs the line, or suppresses it if `message` has reached its limit for this period. */
   repeat(level: RepeatedLevel, message: string, line: RepeatedLine): void {
     const { clock, scheduler } = this.#ports;
     const nowMs = clock.monotonicMs();
@@ -79,7 +79,7 @@ export class BoundedLog implements Logger {
     let period = periods.get(message);
     if (period === undefined || nowMs >= period.endMs) {
       period?.end();
-      if (periods.size >= TEXTS_KEPT) forgetOver(periods, nowMs);
+      if (periods.size >= PRUNE_THRESHOLD) pruneEndedPeriods(periods, nowMs);
       period = new Period(nowMs + PERIOD_MS, (fields) => this.#logger[level](message, fields));
       periods.set(message, period);
     }
@@ -87,14 +87,14 @@ export class BoundedLog implements Logger {
       period.write(line);
       return;
     }
-    period.leaveOut(line);
+    period.suppress(line);
     period.timer ??= scheduler.after(period.endMs - nowMs, () => {
       periods.delete(message);
       period.end();
     });
   }
 
-  /** Tells at once what was left out. To be called when the owner stops. */
+  /** Logs the summaries of suppressed lines now. Call it on shutdown. */
   flush(): void {
     for (const periods of Object.values(this.#periods)) {
       for (const period of periods.values()) period.end();
@@ -103,8 +103,8 @@ export class BoundedLog implements Logger {
   }
 }
 
-/** Texts may hold numbers, such as a term: those that do not come again must not pile up. */
-function forgetOver(periods: Map<string, Period>, nowMs: number): void {
+/** Messages may contain numbers, such as a term, so without pruning the map would keep growing. */
+function pruneEndedPeriods(periods: Map<string, Period>, nowMs: number): void {
   for (const [message, period] of periods) {
     if (nowMs < period.endMs) continue;
     periods.delete(message);
@@ -112,14 +112,14 @@ function forgetOver(periods: Map<string, Period>, nowMs: number): void {
   }
 }
 
-/** A second of one text. */
+/** The one-second rate limit period of one message. */
 class Period {
   readonly endMs: number;
   written = 0;
-  /** Ends the period; there once a line was left out. */
+  /** Fires at the end of the period. Set only once a line has been suppressed. */
   timer: Timer | undefined;
   readonly #write: (fields: LogFields) => void;
-  #leftOut = 0;
+  #suppressed = 0;
   readonly #kinds = new Map<string, number>();
   #worst: RepeatedLine | undefined;
 
@@ -133,13 +133,13 @@ class Period {
     this.#write(line.fields());
   }
 
-  leaveOut(line: RepeatedLine): void {
-    this.#leftOut++;
+  suppress(line: RepeatedLine): void {
+    this.#suppressed++;
     if (line.kind !== undefined) this.#count(line.kind, 1);
     if ((line.weight ?? 0) >= (this.#worst?.weight ?? 0)) this.#worst = line;
   }
 
-  /** Writes the worst line that was left out, with the number and the kinds of the others. */
+  /** Logs the suppressed line with the highest weight, with the count and kinds of the others. */
   end(): void {
     this.timer?.cancel();
     const worst = this.#worst;
@@ -148,7 +148,7 @@ class Period {
     const kinds = [...this.#kinds].filter(([, count]) => count > 0);
     this.#write({
       ...worst.fields(),
-      ...(this.#leftOut === 1 ? {} : { 'not-logged-before': this.#leftOut - 1 }),
+      ...(this.#suppressed === 1 ? {} : { 'not-logged-before': this.#suppressed - 1 }),
       ...(kinds.length === 0 ? {} : { 'not-logged-kinds': Object.fromEntries(kinds) }),
     });
   }

@@ -1,18 +1,16 @@
 /**
- * Copies of small byte strings that come and go together, such as the entries of a log, side by
- * side in few large buffers: a buffer for each costs an allocation, and V8 looks at every one of
- * them whenever it collects garbage.
+ * An arena allocator for small byte strings with similar lifetimes, such as raft entries. A
+ * separate ArrayBuffer for each would cost an allocation, and work in every garbage collection.
  *
- * A copy keeps its whole underlying buffer alive, so what is to be kept for long needs one of its
- * own.
+ * Each result keeps its whole shared buffer alive, so do not use the arena for long-lived data.
  */
 import { EMPTY_BYTES } from './bytes.ts';
 
 const BUFFER_BYTES = 65_536;
-/** From here on a string gets a buffer of its own. */
+/** Allocations of at least this size get their own buffer. */
 const LARGE_BYTES = 4096;
 
-/** The next multiple of 8. Between other places V8 copies from and to shared memory byte by byte. */
+/** Rounds up to a multiple of 8. At unaligned offsets, V8 copies shared memory byte by byte. */
 export function aligned(length: number): number {
   return length + (-length & 7);
 }
@@ -21,7 +19,7 @@ export class ByteArena {
   #buffer = new ArrayBuffer(0);
   #fill = BUFFER_BYTES;
 
-  /** Returns `length` zeros that nobody else writes to. */
+  /** Allocates `length` zeroed bytes for the caller's exclusive use. */
   take(length: number): Uint8Array {
     if (length >= LARGE_BYTES) return new Uint8Array(length);
     if (length === 0) return EMPTY_BYTES;
@@ -43,5 +41,5 @@ export class ByteArena {
   }
 }
 
-/** For bytes that are gone within a turn or two, such as answers on their way to a socket. */
+/** The arena for bytes that live for an event loop turn or two, such as outgoing responses. */
 export const briefBytes: ByteArena = new ByteArena();

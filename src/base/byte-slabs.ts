@@ -11,7 +11,7 @@
  */
 import { assert, defined } from './assert.ts';
 
-/** Names an entry: 32 bits, slab number above unit number. Changes when the entry is moved. */
+/** An entry's 32-bit address: the slab number, then the offset in units. Changes on a move. */
 export type SlabRef = number;
 export const NO_REF: SlabRef = 0xffff_ffff;
 
@@ -22,14 +22,12 @@ const NO_OWNER = 0xffff_ffff;
 const UNIT_SHIFT = 3;
 const HEADER_BYTES = 8;
 const NOT_SPARSE = -1;
-/**
- * Shortest entry, in bytes, that {@link isLasting} can say yes to: a shorter one shares its slab.
- */
+/** The minimum entry length for which {@link isLasting} can be true. */
 export const LASTING_BYTES_MIN = 4096;
 
 /**
- * Whether the view of an entry may be kept for good. True for a long entry, which has a slab of its
- * own: its bytes are never written over, and the view keeps nothing else alive.
+ * Whether an entry's view can be kept indefinitely without copying. True for a long entry with its
+ * own slab: its bytes are never overwritten, and the view keeps nothing else alive.
  */
 export function isLasting(view: Uint8Array): boolean {
   if (view.length < LASTING_BYTES_MIN) return false;
@@ -46,11 +44,11 @@ export interface ByteSlabsOptions {
 class Slab {
   readonly bytes: Uint8Array;
   readonly words: Uint32Array;
-  /** Units handed out; the rest has never been used since the slab was opened. */
+  /** Units allocated since the slab was opened, including freed ones. */
   fill = 0;
   /** Units of entries that are not freed. */
   live = 0;
-  /** Place in the list of sparse slabs. */
+  /** This slab's index in the list of sparse slabs. */
   sparseAt: number = NOT_SPARSE;
   /** True for a slab that holds nothing but one long entry. */
   readonly isLong: boolean;
@@ -77,7 +75,7 @@ export class ByteSlabs {
   readonly #freeNumbers: number[] = [];
   readonly #sparse: number[] = [];
   #open = -1;
-  /** One empty slab kept back, so that steady turnover allocates nothing. */
+  /** One empty slab kept for reuse, so that steady churn allocates nothing. */
   #spare: Slab | undefined;
   #closedBytes = 0;
 
@@ -100,7 +98,7 @@ export class ByteSlabs {
     return this.#closedBytes + extra * this.slabBytes;
   }
 
-  /** Slab numbers are below this; not each of them is in use. */
+  /** An exclusive upper bound of the slab numbers. Some numbers below it may be unused. */
   get slabNumbers(): number {
     return this.#slabs.length;
   }
@@ -125,8 +123,8 @@ export class ByteSlabs {
   }
 
   /**
-   * Overwrites the entry; returns false, with nothing changed, when it has another size, or is a
-   * long one, which others may still look at.
+   * Overwrites the entry in place. Returns false and changes nothing if the padded size differs, or
+   * if the entry has its own slab, since views of that may still be in use ({@link isLasting}).
    */
   replace(ref: SlabRef, bytes: Uint8Array): boolean {
     const slab = this.#slabOf(ref);
@@ -138,7 +136,7 @@ export class ByteSlabs {
     return true;
   }
 
-  /** Gives up the entry. Moves nothing: other refs stay as they are. */
+  /** Frees the entry. Nothing moves, so other refs stay valid. */
   free(ref: SlabRef): void {
     const number = ref >>> this.#slabShift;
     const slab = this.#slabOf(ref);
@@ -146,7 +144,7 @@ export class ByteSlabs {
     assert(slab.words[word] !== NO_OWNER, 'slab: entry freed twice');
     slab.words[word] = NO_OWNER;
     slab.live -= unitsFor(slab.words[word + 1] as number);
-    if (number !== this.#open) this.#closedShrank(number, slab);
+    if (number !== this.#open) this.#reclassifyClosed(number, slab);
   }
 
   /** Moves the live entries of one sparse slab, if there is one, and releases it. */
@@ -161,7 +159,7 @@ export class ByteSlabs {
     return true;
   }
 
-  /** Visits the live entries of a slab, which may be freed in the visit. */
+  /** Visits the live entries of a slab. `visit` may free them. */
   forEachIn(number: number, visit: (owner: number, ref: SlabRef) => void): void {
     const slab = this.#slabs[number];
     if (slab === undefined) return;
@@ -179,7 +177,7 @@ export class ByteSlabs {
     return this.#slabs[number] !== undefined && number !== this.#open;
   }
 
-  /** The entry's bytes in place: valid until it is moved, replaced or freed. */
+  /** A zero-copy view of the entry, valid until the entry is moved, replaced or freed. */
   view(ref: SlabRef): Uint8Array {
     const slab = this.#slabOf(ref);
     const at = this.#offset(ref) + HEADER_BYTES;
@@ -209,12 +207,12 @@ export class ByteSlabs {
     const at = this.#offset(ref) + HEADER_BYTES;
     if (slab.words[(at >>> 2) - 1] !== key.length) return false;
     const { bytes } = slab;
-    // From the end, where keys that are alike differ.
+    // Compare backwards: similar keys share a prefix and differ at the end.
     for (let i = key.length - 1; i >= 0; i--) if (bytes[at + i] !== key[i]) return false;
     return true;
   }
 
-  /** Order of the entry to `key`, both of which are known to be equal before `from`. */
+  /** Compares the entry with `key`, skipping the first `from` bytes, which must be equal. */
   compare(ref: SlabRef, key: Uint8Array, from: number): number {
     const slab = this.#slabOf(ref);
     const at = this.#offset(ref) + HEADER_BYTES;
@@ -228,7 +226,7 @@ export class ByteSlabs {
     return length - key.length;
   }
 
-  /** Order of the entry's first `prefix` bytes (it has that many) to those of `key`. */
+  /** Compares the first `prefix` bytes of the entry and `key`. The entry must be that long. */
   comparePrefix(ref: SlabRef, key: Uint8Array, prefix: number): number {
     const bytes = this.#slabOf(ref).bytes;
     const at = this.#offset(ref) + HEADER_BYTES;
@@ -249,7 +247,7 @@ export class ByteSlabs {
       : -1;
   }
 
-  /** Length of the longest common prefix of two entries, known to be at least `min`, up to `max`. */
+  /** The common prefix length of two entries, capped at `max`. The first `min` bytes match. */
   commonPrefix(a: SlabRef, b: SlabRef, min = 0, max: number = this.length(a)): number {
     const aBytes = this.#slabOf(a).bytes;
     const bBytes = this.#slabOf(b).bytes;
@@ -261,7 +259,7 @@ export class ByteSlabs {
     return shared;
   }
 
-  /** The four bytes from `from` on as a big-endian number, zeros behind the end. */
+  /** Reads a big-endian u32 at `from`, zero-padded past the end of the entry. */
   word(ref: SlabRef, from: number): number {
     const slab = this.#slabOf(ref);
     const at = this.#offset(ref) + HEADER_BYTES;
@@ -304,7 +302,7 @@ export class ByteSlabs {
     return ref;
   }
 
-  /** The open slab, with room for `units`. */
+  /** Returns the open slab, first opening a new one if `units` do not fit. */
   #openSlab(units: number): Slab {
     const open = this.#slabs[this.#open];
     if (open !== undefined && open.fill + units <= open.units) return open;
@@ -314,13 +312,13 @@ export class ByteSlabs {
     this.#open = this.#adopt(fresh);
     if (open !== undefined) {
       this.#closedBytes += this.slabBytes;
-      this.#closedShrank(closed, open);
+      this.#reclassifyClosed(closed, open);
     }
     return fresh;
   }
 
-  /** Lists a closed slab as sparse, or releases it, when its live part asks for it. */
-  #closedShrank(number: number, slab: Slab): void {
+  /** Releases a closed slab if it is empty, or lists it as sparse if it is less than half live. */
+  #reclassifyClosed(number: number, slab: Slab): void {
     if (slab.live === 0) {
       this.#release(number, slab);
     } else if (slab.sparseAt === NOT_SPARSE && isSparse(slab)) {
@@ -370,7 +368,7 @@ export class ByteSlabs {
   }
 }
 
-/** The four bytes of `bytes[at, end)` as a big-endian number, zeros behind the end. */
+/** Reads a big-endian u32 at `at`, treating bytes from `end` on as zero. */
 export function bigEndianWord(bytes: Uint8Array, at: number, end: number): number {
   if (at + 4 <= end) {
     return (

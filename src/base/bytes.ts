@@ -1,4 +1,4 @@
-/** Operations on byte strings. The core uses `Uint8Array` only: it knows no Node type. */
+/** Operations on byte strings. The deterministic core uses `Uint8Array`, never Node's `Buffer`. */
 import { highHalf, lowHalf } from './halves.ts';
 
 /** The empty byte string, shared. */
@@ -32,12 +32,12 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
   return joined;
 }
 
-/** An owned copy: use it for whatever outlives the turn in which the bytes arrived. */
+/** Copies `bytes`. Use it for received bytes that must outlive the current event loop turn. */
 export function copyBytes(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-/** The smallest key that is greater than `key`: `key` with a zero byte behind it. */
+/** The smallest key that is greater than `key`: `key` with a zero byte appended. */
 export function keySuccessor(key: Uint8Array): Uint8Array {
   const next = new Uint8Array(key.length + 1);
   next.set(key);
@@ -108,7 +108,7 @@ export function u64BeBytes(value: bigint): Uint8Array {
   return bytes;
 }
 
-/** True when every byte is zero. Goes word by word: opening a WAL looks at a whole segment. */
+/** Whether every byte is zero. Scans 32 bits at a time: opening a WAL checks a whole segment. */
 export function isZero(bytes: Uint8Array): boolean {
   const isAligned = (bytes.byteOffset & 3) === 0;
   const words = isAligned ? new Uint32Array(bytes.buffer, bytes.byteOffset, bytes.length >> 2) : [];

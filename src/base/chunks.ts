@@ -1,4 +1,4 @@
-/** Messages that are too long to be copied into one buffer within a turn. */
+/** Chunked byte strings, for messages too long to copy into one buffer in an event loop turn. */
 import { concatBytes } from './bytes.ts';
 
 /** Consecutive parts of one byte string. */
@@ -6,7 +6,7 @@ export type Chunks = readonly Uint8Array[];
 
 export type MaybeChunked = Uint8Array | Chunks;
 
-/** Bytes, wherever they are stored. */
+/** A byte range that can be sliced, whether in memory or in a spool file. */
 interface Sliceable<Slice> {
   readonly length: number;
   subarray(start: number, end: number): Slice;
@@ -17,16 +17,16 @@ export function lengthOf(bytes: Uint8Array | readonly { readonly length: number 
   return bytes.reduce((sum, chunk) => sum + chunk.length, 0);
 }
 
-/** The bytes in one buffer. Only chunks are copied. */
+/** Concatenates chunks. A single buffer is returned without a copy. */
 export function joined(bytes: MaybeChunked): Uint8Array {
   return bytes instanceof Uint8Array ? bytes : concatBytes(bytes);
 }
 
-/** Takes a byte string apart from its start, without copying. */
+/** Splits a chunked byte string into consecutive parts, without copying. */
 export class ChunkCutter<Chunk extends Sliceable<Chunk>> {
   readonly #chunks: readonly Chunk[];
   #next = 0;
-  /** Bytes of the next chunk that are taken. */
+  /** Bytes already consumed from the chunk at `#next`. */
   #taken = 0;
 
   constructor(chunks: readonly Chunk[]) {
@@ -42,7 +42,7 @@ export class ChunkCutter<Chunk extends Sliceable<Chunk>> {
     return this.#take(length, false);
   }
 
-  /** As {@link take}, but goes on to the end of the last chunk. */
+  /** Like {@link take}, but rounds up to the next chunk boundary. */
   takeWhole(length: number): Chunk[] {
     return this.#take(length, true);
   }

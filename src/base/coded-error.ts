@@ -1,5 +1,5 @@
 /**
- * Base of every operating error: something a user, a file, a disk or a peer caused.
+ * Base class of every operational error: something a user, a file, a disk or a peer caused.
  *
  * Each module declares one subclass with a closed union of codes, so that callers match on
  * `code` and never on the text.

@@ -1,9 +1,9 @@
-/** Texts of caught errors, for a log line, an answer or another error. */
+/** Extracts the text of a caught error, for a log line, a response or another error. */
 import { InvariantError } from './assert.ts';
 
 /**
- * The message of anything that can be thrown. Where one error stands for several and says nothing
- * itself, as when a host has several addresses and none answers, it is the messages of these.
+ * The message of any thrown value. For an AggregateError without a message, which Node throws when
+ * all addresses of a host fail, joins the messages of its errors.
  */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
@@ -12,8 +12,8 @@ export function messageOf(error: unknown): string {
 }
 
 /**
- * The message of `error`, as {@link messageOf} gives it. A bug of ours ({@link InvariantError}) is
- * an answer for nobody: it is thrown on.
+ * Like {@link messageOf}, but rethrows an {@link InvariantError}, so that a bug is not reported as
+ * an ordinary failure.
  */
 export function reasonOf(error: unknown): string {
   if (error instanceof InvariantError) throw error;

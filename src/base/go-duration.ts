@@ -1,4 +1,4 @@
-/** Durations as Go prints them, and so as etcd has them in log lines and error texts. */
+/** Formats durations as Go does, to match etcd's log messages and errors. */
 
 const UNITS_MS = { ms: 1, µs: 1e-3 } as const;
 const NANOSECONDS_PER_MS = 1e6;
@@ -17,7 +17,7 @@ export function goDurationText(ms: number): string {
   return hours === 0 ? minutes : `${hours}h${minutes}`;
 }
 
-/** The same without zeros at the end, as people write it and etcd's `--help` does: `2h`, `10m`. */
+/** Like {@link goDurationText} without trailing zero units, as in etcd's `--help`: `2h`, `10m`. */
 export function shortDurationText(ms: number): string {
   return goDurationText(ms)
     .replace(/(?<=m)0s$/, '')
@@ -32,7 +32,7 @@ function belowASecond(nanoseconds: number): string {
   return `${nanoseconds}ns`;
 }
 
-/** `count` with its last `digits` digits behind the point, without zeros at the end. */
+/** Formats `count / 10^digits` as a decimal without trailing zeros. */
 function decimal(count: number, digits: number): string {
   const text = String(count).padStart(digits + 1, '0');
   const fraction = text.slice(-digits).replace(/0+$/, '');

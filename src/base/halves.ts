@@ -1,4 +1,7 @@
-/** Splits and joins 64-bit values in memory: for shifts and conversions V8 calls into its runtime. */
+/**
+ * Converts between bigints and their 32-bit halves through typed arrays. That avoids bigint shifts
+ * and conversions, for which V8 calls into its runtime.
+ */
 const unsigned = new BigUint64Array(1);
 const signed = new BigInt64Array(unsigned.buffer);
 const words = new Uint32Array(unsigned.buffer);

@@ -1,23 +1,15 @@
-/**
- * Observed values counted by size: what a Prometheus histogram is made of, without the library.
- * An observation costs a short search and two additions.
- */
+/** A minimal Prometheus-style histogram. An observation costs a short search and two additions. */
 import { assert } from './assert.ts';
 
 export class Histogram {
-  /**
-   * Inclusive upper bounds of the buckets, ascending. One more bucket takes the values above them
-   * all.
-   */
+  /** Inclusive upper bounds of the buckets, ascending. The `+Inf` bucket is implicit. */
   readonly bounds: readonly number[];
-  /**
-   * The count of each bucket, then that of the values above all bounds, then the sum of all values.
-   */
+  /** Layout: the count of each bucket, the count of the `+Inf` bucket, the sum of all values. */
   readonly #cells: Float64Array;
 
   /**
-   * `cells` is the memory to count in, {@link cellsFor} numbers: one that two threads share lets
-   * one of them read what the other observes.
+   * `cells` is the backing storage, of length {@link cellsFor}. With shared memory, one thread can
+   * read another's observations.
    */
   constructor(
     bounds: readonly number[],
@@ -33,18 +25,18 @@ export class Histogram {
     return bounds.length + 2;
   }
 
-  /** Counts a value, or several that are the same. */
+  /** Records `times` observations of `value`. */
   observe(value: number, times = 1): void {
     const { bounds } = this;
     const cells = this.#cells;
-    // From below: nearly everything that is measured is short.
+    // A linear search from the lowest bucket is fast, because most values are small.
     let bucket = 0;
     while (bucket < bounds.length && value > (bounds[bucket] as number)) bucket++;
     cells[bucket] = (cells[bucket] as number) + times;
     cells[bounds.length + 1] = (cells[bounds.length + 1] as number) + value * times;
   }
 
-  /** Empties the histogram, and returns what it had for the {@link add} of one with the same bounds. */
+  /** Resets the histogram and returns its old cells, to {@link add} to one with equal bounds. */
   take(): Float64Array {
     const cells = this.#cells.slice();
     this.#cells.fill(0);
@@ -56,7 +48,7 @@ export class Histogram {
       this.#cells[at] = (this.#cells[at] as number) + value;
   }
 
-  /** For each bound the number of observations at or below it, then the number of all. */
+  /** The number of observations at or below each bound, followed by the total. */
   cumulativeCounts(): number[] {
     let total = 0;
     return Array.from(this.#cells.subarray(0, -1), (count) => (total += count));

@@ -1,6 +1,6 @@
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB', 'PB', 'EB'];
 
-/** A size as etcd's log lines have it: `999 B`, `2.1 GB`, `25 MB`; decimal, at least two digits. */
+/** Formats a size as etcd's logs do: `999 B`, `2.1 GB`, `25 MB`; SI units, two digits or more. */
 export function humanBytes(bytes: number): string {
   let value = bytes;
   let unit = 0;
@@ -9,12 +9,12 @@ export function humanBytes(bytes: number): string {
     unit++;
   }
   const tenths = Math.floor(value * 10 + 0.5);
-  const digits = unit === 0 || tenths >= 100 ? wholes(tenths) : (tenths / 10).toFixed(1);
+  const digits = unit === 0 || tenths >= 100 ? roundTenths(tenths) : (tenths / 10).toFixed(1);
   return `${digits} ${UNITS[unit]}`;
 }
 
-/** Tenths rounded to wholes, half to even, as Go formats them. */
-function wholes(tenths: number): number {
+/** Rounds `tenths / 10` to an integer, half to even, as Go's formatting does. */
+function roundTenths(tenths: number): number {
   const up = Math.floor(tenths / 10 + 0.5);
   return tenths % 10 === 5 && up % 2 === 1 ? up - 1 : up;
 }

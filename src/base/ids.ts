@@ -1,5 +1,5 @@
 /**
- * Names for the numbers that cross module borders. The rule for 64-bit fields is in
+ * Type aliases for numbers shared between modules. The rule for 64-bit fields is in
  * `docs/ARCHITECTURE.md`: identities are `bigint`, counters are `number`.
  */
 

@@ -2,7 +2,7 @@ import { utf8Bytes, utf8Characters } from './utf8.ts';
 
 const PRINTABLE = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]$/u;
 
-/** Whether Go's formatting prints the character as it is: no control, no space but U+0020. */
+/** Whether Go prints the character unescaped: no control character, and no space except U+0020. */
 export function isPrintable(character: string): boolean {
   return PRINTABLE.test(character);
 }

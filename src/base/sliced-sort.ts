@@ -4,16 +4,16 @@ import type { Steps } from './steps.ts';
 /** Items sorted or merged between two steps: about a millisecond. */
 export const SORT_SLICE_ITEMS_MAX = 4096;
 
-/** The order to sort by: a key for each item, found once, and the order of keys. */
+/** A sort order: `of` extracts an item's key, once per item, and `compare` orders the keys. */
 export interface SortKey<T, K> {
   readonly of: (item: T) => K;
   readonly compare: (a: K, b: K) => number;
 }
 
-/** Sorts; each step of the generator is one slice of work. Up to a slice, it takes no step. */
+/** Sorts `items`, yielding after each slice of work. Input that fits one slice never yields. */
 export function* sortInSlices<T, K>(items: readonly T[], by: SortKey<T, K>): Steps<T[]> {
   const { length } = items;
-  // Positions are sorted, between two typed arrays, so that a long sort leaves little garbage.
+  // Sorts indexes, alternating between two typed arrays, so a long sort creates little garbage.
   let [order, spare] = [new Uint32Array(length), new Uint32Array(length)];
   const keys: K[] = [];
   const compare = (a: number, b: number): number => by.compare(keys[a] as K, keys[b] as K);
@@ -34,7 +34,7 @@ export function* sortInSlices<T, K>(items: readonly T[], by: SortKey<T, K>): Ste
   return yield* mapInSlices(order, (position) => items[position] as T);
 }
 
-/** The first `count` items of {@link sortInSlices}. For a few, that takes about one comparison per item. */
+/** The first `count` items in sorted order. A small `count` costs about one comparison per item. */
 export function* firstInSlices<T, K>(
   items: readonly T[],
   count: number,
@@ -56,7 +56,7 @@ export function* firstInSlices<T, K>(
   return best.map(({ item }) => item);
 }
 
-/** Visiting a million objects in sorted order takes a cache miss for each, too long for one turn. */
+/** A `map` that yields: a million objects in sorted order cost too many cache misses for a turn. */
 export function* mapInSlices<T, U>(items: ArrayLike<T>, convert: (item: T) => U): Steps<U[]> {
   const converted: U[] = [];
   for (let at = 0; at < items.length; at++) {

@@ -1,7 +1,7 @@
 /**
  * Moves a response that does not fit into memory to a temporary file, while it is being built. The
- * response is then sent from there at its client's pace, and depends on nothing in the store: a slow
- * client delays neither a compaction nor the installation of a snapshot.
+ * response is then sent from there at its client's pace, and depends on nothing in the store: a
+ * slow client delays neither a compaction nor the installation of a snapshot.
  *
  * Spooling is optional. What cannot be written stays in memory.
  */
@@ -67,7 +67,7 @@ export class SpooledBytes {
   }
 }
 
-/** For one response, or for the responses to one revision. */
+/** Buffers one response, or the watch responses for one revision. */
 export class Spool {
   readonly #ports: SpoolPorts;
   #file: SpoolFile | undefined;
@@ -82,12 +82,12 @@ export class Spool {
     this.#ports = ports;
   }
 
-  /** Whether the response has not fitted into memory. All its bytes then go to the file. */
+  /** Whether the response was too large for memory. All its bytes then go to the file. */
   get hasFile(): boolean {
     return this.#file !== undefined;
   }
 
-  /** Whether the bytes added so far leave memory by the time that {@link written} resolves. */
+  /** Whether the memory of the bytes added so far is freed once {@link written} resolves. */
   get freesMemory(): boolean {
     return this.hasFile && !this.#hasFailed;
   }
@@ -106,7 +106,7 @@ export class Spool {
     return this.#ports.fitsInMemory(bytes);
   }
 
-  /** Takes the next bytes of the response, which must not change any more. */
+  /** Appends bytes to the response. The caller must not modify them afterwards. */
   add(chunks: Chunks): SpooledBytes[] {
     const added: SpooledBytes[] = [];
     const cutter = new ChunkCutter(chunks);
@@ -126,8 +126,8 @@ export class Spool {
   }
 
   /**
-   * Keeps the file until the returned function is called. All senders of a spool must begin in one
-   * turn, since the file is closed after the last.
+   * Keeps the file open until the returned function is called. All senders must call this in the
+   * same event loop turn, because the file is closed when the reference count drops to zero.
    */
   retain(): () => void {
     this.#senders++;
@@ -136,7 +136,7 @@ export class Spool {
     };
   }
 
-  /** Frees the file of a response that will not be sent, without waiting for a garbage collection. */
+  /** Frees the file of a response that will not be sent, without waiting for garbage collection. */
   close(): void {
     this.#file?.close();
   }
@@ -169,8 +169,8 @@ export class Spool {
   }
 
   /**
-   * Without a file, the response is queued as a whole. It then counts towards the client buffers, and
-   * a client that does not read it is reset.
+   * Stops spooling after a write error. If nothing was written, the whole response is queued in
+   * memory. It then counts towards the client buffers, and a client that does not read is reset.
    */
   #fail(isFileEmpty: boolean): void {
     this.#hasFailed = true;
@@ -180,7 +180,7 @@ export class Spool {
   }
 }
 
-/** Replaces the results of {@link Spool.add} by the chunks themselves, unless their spool has a file. */
+/** Unwraps the results of {@link Spool.add} to their chunks, unless their spool has a file. */
 export function settleParts(parts: readonly Part[]): Part[] {
   return parts.flatMap((part): readonly Part[] => {
     if (part instanceof Uint8Array || part.spool.hasFile) return [part];

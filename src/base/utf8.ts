@@ -1,6 +1,6 @@
 /**
- * UTF-8 for the core, which has no `TextEncoder`. Strings are rare there (user names, member
- * names, JSON in meta rows), so this is written for clarity.
+ * UTF-8 for the deterministic core, which cannot use `TextEncoder`. Strings are rare there (user
+ * names, member names, JSON in meta rows), so this favors clarity over speed.
  */
 import { latin1 } from './bytes.ts';
 
@@ -43,9 +43,7 @@ export function utf8Text(bytes: Uint8Array): string | undefined {
   return text;
 }
 
-/**
- * Yields the characters of `bytes`; a byte that belongs to no valid character comes as its number.
- */
+/** Yields each character of `bytes` as a string, and each invalid byte as a number. */
 export function* utf8Characters(bytes: Uint8Array): Generator<string | number, void, undefined> {
   for (let at = 0; at < bytes.length; ) {
     const lead = bytes[at] as number;
@@ -68,9 +66,7 @@ function sequenceLength(lead: number): number {
   return lead >= 0xf0 && lead < 0xf5 ? 4 : 0;
 }
 
-/**
- * The code point of a sequence of `length` bytes, or -1 when it is cut, overlong or a surrogate.
- */
+/** Decodes a sequence of `length` bytes; -1 if it is truncated, overlong or a surrogate. */
 function codePointAt(bytes: Uint8Array, at: number, length: number): number {
   if (at + length > bytes.length) return -1;
   let code = length === 1 ? (bytes[at] as number) : (bytes[at] as number) & (0x7f >> length);

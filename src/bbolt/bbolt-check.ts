@@ -1,45 +1,42 @@
-/**
- * Goes through all of a file, as `bbolt check` does, and stops at the first thing that is wrong.
- */
+/** Checks the integrity of a whole file, like `bbolt check`, but stops at the first error. */
 import { BboltError } from './bbolt-error.ts';
 import type { BboltFile } from './bbolt-file.ts';
 import { BboltBucket, type BboltCursor } from './bucket.ts';
 import { META_PAGES, PageFlag } from './page-format.ts';
 import { PageReader, type PageRun } from './page-reader.ts';
 
-/** Deepest nesting of buckets that is followed; etcd nests none. A deeper one is BBOLT_DEPTH. */
+/** Buckets nested deeper than this throw BBOLT_DEPTH. etcd does not nest buckets. */
 export const BUCKET_DEPTH_MAX = 32;
 
 export interface BboltCheckReport {
-  /** Buckets of all depths. */
+  /** The number of buckets, including nested ones. */
   readonly buckets: number;
-  /** Plain rows in all of them. */
+  /** The number of key-value rows in all buckets. */
   readonly rows: number;
   /** Pages that are neither free nor beyond the high-water mark, meta pages included. */
   readonly pagesInUse: number;
 }
 
 export class BboltCheck {
-  readonly #pages: PagesOnce;
-  /** Buckets being gone through, each inside the one before; the first is the root bucket. */
+  readonly #pages: UniquePageReader;
+  /** The stack of buckets being traversed, with the root bucket first. */
   readonly #open: BboltCursor[] = [];
-  /** Buckets met so far; begins at -1, as the root bucket does not count. */
+  /** Buckets visited so far. Starts at -1 to exclude the root bucket. */
   #buckets = -1;
   #rows = 0;
-  /** Bytes of the keys and values met so far. */
+  /** Bytes of the keys and values visited so far. */
   rowBytes = 0;
 
   constructor(file: BboltFile) {
-    this.#pages = new PagesOnce(file);
+    this.#pages = new UniquePageReader(file);
     const { freelistPage } = file.meta;
     if (freelistPage !== undefined) checkFreelist(this.#pages.run(freelistPage));
     this.#enter(BboltBucket.atPage(this.#pages, file.meta.rootPage));
   }
 
   /**
-   * Goes on by up to `rowsMax` rows; returns the report when all is gone through, undefined before.
-   * Throws BboltError: every page that is in use must be in use once, every node be sound, and
-   * the keys of each bucket ascend.
+   * Checks up to `rowsMax` more rows. Returns the report when the check is complete, otherwise
+   * undefined. Throws BboltError for a page referenced twice, an invalid node, or unsorted keys.
    */
   step(rowsMax: number): BboltCheckReport | undefined {
     for (let rows = 0; rows < rowsMax; rows++) {
@@ -73,8 +70,8 @@ export class BboltCheck {
   }
 }
 
-/** Reads pages that nobody has read before. One bit for each page of the file. */
-class PagesOnce extends PageReader {
+/** A PageReader that throws if a page is read twice. Tracks the visited pages in a bitmap. */
+class UniquePageReader extends PageReader {
   inUse: number = META_PAGES;
   readonly #seen: Uint8Array;
 
@@ -101,8 +98,8 @@ class PagesOnce extends PageReader {
 }
 
 /**
- * Checks that the page is a list of free pages. Its content is neither needed nor believed: a page
- * is free when nothing refers to it.
+ * Checks only the freelist's page type. Its content is neither needed nor trusted: a page is free
+ * if nothing refers to it.
  */
 function checkFreelist({ header }: PageRun): void {
   if (header.flags !== PageFlag.freelist) {

@@ -5,7 +5,7 @@ import { chooseMeta, type Meta } from './meta-page.ts';
 import { PageReader } from './page-reader.ts';
 import type { PageSource } from './page-source.ts';
 
-/** Most top-level buckets that `bucketNames` lists; etcd has ten. More are BBOLT_BUCKET. */
+/** `bucketNames` throws BBOLT_BUCKET for more top-level buckets than this. etcd has ten. */
 export const BUCKETS_MAX = 1024;
 
 export class BboltFile {
@@ -21,9 +21,9 @@ export class BboltFile {
   }
 
   /**
-   * Reads the meta pages, no more: damage elsewhere shows where it is read, or in a check. What
-   * follows the last page is ignored (etcd grows its file ahead, and a snapshot ends with a
-   * digest). Throws BBOLT_NO_META or BBOLT_TRUNCATED.
+   * Reads only the meta pages; corruption elsewhere is found when it is read, or by BboltCheck.
+   * Bytes after the last page are ignored, since etcd preallocates its file and a snapshot ends
+   * with a digest. Throws BBOLT_NO_META or BBOLT_TRUNCATED.
    */
   static open(source: PageSource): BboltFile {
     const meta = chooseMeta(source);
@@ -45,9 +45,7 @@ export class BboltFile {
     return this.root.bucket(name);
   }
 
-  /**
-   * Names of all top-level buckets in byte order. Throws BBOLT_BUCKET for a row of another kind.
-   */
+  /** Names of the top-level buckets, in byte order. Throws BBOLT_BUCKET for a non-bucket row. */
   bucketNames(): Uint8Array[] {
     const names: Uint8Array[] = [];
     const cursor = this.root.rows();

@@ -1,14 +1,14 @@
 /**
  * Writes a bbolt file from its rows in order, in bounded memory.
  *
- * A file begins with meta pages, which name its last page and its length; a stream must begin with
- * them too, and etcd's snapshot stream tells in its first message how many bytes follow. The
+ * A file begins with meta pages, which hold its root page and its length; a stream must begin with
+ * them too, and etcd's snapshot stream states in its first message how many bytes follow. The
  * layout depends on sizes only, so a first pass over the same rows computes exactly what the
  * second will write:
  *
  *     measuring -> rows -> end() = plan      streaming(plan) -> rows, take() -> end()
  *
- * For a file that can be written at any place one pass will do: `forFile`, then the meta pages.
+ * A seekable file needs only one pass: `forFile`, then the meta pages.
  */
 import { assert } from '../base/assert.ts';
 import { compareBytes, EMPTY_BYTES } from '../base/bytes.ts';
@@ -27,14 +27,14 @@ import { PageOutput } from './page-output.ts';
 import { TreeWriter } from './tree-writer.ts';
 
 /**
- * If a `put` leaves so many bytes waiting, the caller must `take` them before the next one. A single
- * row may be larger, and its pages are made by the next `put` or `beginBucket`.
+ * Once a `put` leaves this many bytes pending, the caller must `take` them before the next `put`. A
+ * single row may be larger; its pages are produced by the next `put` or `beginBucket`.
  */
 export const PENDING_BYTES_MAX: number = 16 << 20;
-/** bbolt keeps a bucket that is one leaf of up to this part of a page inside its parent's row. */
-const INLINE_PART = 1 / 4;
+/** As in bbolt, a bucket with a single leaf of up to this fraction of a page is stored inline. */
+const INLINE_FRACTION = 1 / 4;
 
-/** The numbers in the meta pages of a file; its length is pages * pageBytes. */
+/** A file's layout, as recorded in its meta pages. The file's length is `pages * pageBytes`. */
 export interface BboltPlan {
   readonly pageBytes: number;
   readonly rootPage: number;
@@ -44,7 +44,7 @@ export interface BboltPlan {
 interface OpenBucket {
   readonly name: Uint8Array;
   readonly rows: TreeWriter;
-  newestKey: Uint8Array;
+  lastKey: Uint8Array;
 }
 
 export class BboltWriter {
@@ -54,7 +54,7 @@ export class BboltWriter {
   /** The root bucket, whose rows are the other buckets. */
   readonly #root: TreeWriter;
   #buckets = 0;
-  #newestName: Uint8Array = EMPTY_BYTES;
+  #lastName: Uint8Array = EMPTY_BYTES;
   #open: OpenBucket | undefined;
   #hasEnded = false;
   #mustTake = false;
@@ -69,41 +69,39 @@ export class BboltWriter {
     if (plan !== undefined) this.#output.append(encodeMetaPages(plan));
   }
 
-  /** A writer that makes no bytes: its `end` tells what the file will be. */
+  /** A writer for the first pass: it produces no output, and `end` returns the plan. */
   static measuring(pageBytes: number = PAGE_BYTES_DEFAULT): BboltWriter {
     return new BboltWriter({ pageBytes, keepsPages: false });
   }
 
-  /**
-   * A writer whose `take` gives all of the file, in order. The rows must be those that gave `plan`.
-   */
+  /** A writer that outputs the whole file in order. It must get the rows that produced `plan`. */
   static streaming(plan: BboltPlan): BboltWriter {
     return new BboltWriter({ pageBytes: plan.pageBytes, keepsPages: true, plan });
   }
 
   /**
-   * A writer whose `take` gives the file from page 2 on, in order; the two pages before it are what
-   * `encodeMetaPages` makes of the result of `end`.
+   * A single-pass writer that outputs the file from page 2 on. The caller then writes
+   * `encodeMetaPages(writer.end())` at offset 0.
    */
   static forFile(pageBytes: number = PAGE_BYTES_DEFAULT): BboltWriter {
     return new BboltWriter({ pageBytes, keepsPages: true });
   }
 
-  /** Begins a bucket, and so ends the one before; names ascend. Throws BBOLT_ROW_SIZE. */
+  /** Ends the current bucket and begins the next. Names must ascend. Throws BBOLT_ROW_SIZE. */
   beginBucket(name: Uint8Array): void {
     assert(!this.#hasEnded, 'a file that has ended gets no bucket');
     assert(this.#buckets < BUCKETS_MAX, 'no more buckets than a reader lists');
     checkKeySize(name);
-    assert(compareBytes(this.#newestName, name) < 0, 'names of buckets ascend');
+    assert(compareBytes(this.#lastName, name) < 0, 'names of buckets ascend');
     this.#endBucket();
     this.#buckets++;
-    this.#newestName = name;
+    this.#lastName = name;
     const rows = new TreeWriter({
       output: this.#output,
       pageBytes: this.#pageBytes,
       kind: 'rows',
     });
-    this.#open = { name, rows, newestKey: EMPTY_BYTES };
+    this.#open = { name, rows, lastKey: EMPTY_BYTES };
   }
 
   /**
@@ -121,13 +119,13 @@ export class BboltWriter {
         `a value of ${value.length} bytes is too large for bbolt`,
       );
     }
-    assert(compareBytes(bucket.newestKey, key) < 0, 'keys of a bucket ascend');
-    bucket.newestKey = key;
+    assert(compareBytes(bucket.lastKey, key) < 0, 'keys of a bucket ascend');
+    bucket.lastKey = key;
     bucket.rows.put(key, value);
     this.#mustTake = this.pendingBytes >= PENDING_BYTES_MAX;
   }
 
-  /** Ends the file; the last bytes are left to `take`. */
+  /** Finishes the file. Call `take` afterwards for the remaining bytes. */
   end(): BboltPlan {
     assert(!this.#hasEnded, 'a file ends once');
     this.#endBucket();
@@ -141,13 +139,13 @@ export class BboltWriter {
     return { pageBytes: this.#pageBytes, rootPage, pages };
   }
 
-  /** The next bytes of the file, the caller's own; empty when there are none yet. */
+  /** Returns the pending output, which may be empty. The caller owns the buffers. */
   take(): Uint8Array[] {
     this.#mustTake = false;
     return this.#output.take();
   }
 
-  /** Bytes that `take` would give. */
+  /** Bytes that `take` would return. */
   get pendingBytes(): number {
     return this.#output.pendingBytes;
   }
@@ -163,7 +161,7 @@ export class BboltWriter {
     if (bucket === undefined) return;
     this.#open = undefined;
     const leaf = bucket.rows.onlyLeaf;
-    const isInline = leaf !== undefined && leaf.bytes <= this.#pageBytes * INLINE_PART;
+    const isInline = leaf !== undefined && leaf.bytes <= this.#pageBytes * INLINE_FRACTION;
     this.#root.put(bucket.name, isInline ? inlineBucket(leaf) : rootedBucket(bucket.rows.finish()));
   }
 }

@@ -10,18 +10,18 @@ import { type Tree, TreeCursor } from './tree-cursor.ts';
 export const BATCH_BYTES_MAX: number = 1 << 20;
 
 /**
- * A row of a bucket. Key and value are views of buffers that are written no more: they last, and
- * keep some pages alive.
+ * A row of a bucket. Key and value are views of immutable page buffers: they stay valid, and keep
+ * those buffers alive.
  */
 export interface BboltRow {
   readonly key: Uint8Array;
   readonly value: Uint8Array;
-  /** Whether the row is a bucket inside this one: read it by `bucket`, its value is of no use. */
+  /** Whether the row is a nested bucket. If so, open it with `bucket` and ignore `value`. */
   readonly isBucket: boolean;
 }
 
 export class BboltBucket {
-  /** A counter of the bucket's own, which etcd does not use. */
+  /** bbolt's per-bucket sequence number, which etcd does not use. */
   readonly sequence: number;
   readonly #tree: Tree;
   readonly #pages: PageReader;
@@ -50,7 +50,7 @@ export class BboltBucket {
     return new BboltBucket({ root: () => node, node: (id) => pages.node(id) }, sequence, pages);
   }
 
-  /** All rows in ascending order of keys, those from `from` (inclusive) on if it is given. */
+  /** A cursor over the rows in key order, starting at `from` (inclusive) if given. */
   rows(from?: Uint8Array): BboltCursor {
     const cursor = new TreeCursor(this.#tree);
     if (from === undefined) cursor.first();
@@ -72,19 +72,19 @@ export class BboltBucket {
     return rowAt(cursor);
   }
 
-  /** The value of a plain row; undefined when there is no such row. */
+  /** The value for `key`; undefined if the key is missing or is a nested bucket. */
   get(key: Uint8Array): Uint8Array | undefined {
     const row = this.#find(key);
     return row === undefined || row.isBucket ? undefined : row.value;
   }
 
-  /** The bucket of that name in this one; undefined when there is none. */
+  /** The nested bucket with this name, if any. */
   bucket(name: Uint8Array): BboltBucket | undefined {
     const row = this.#find(name);
     return row?.isBucket === true ? BboltBucket.ofValue(this.#pages, row.value) : undefined;
   }
 
-  /** Number of rows. Reads the whole bucket: for a large one, add up `skip` in slices. */
+  /** Counts the rows by reading the whole bucket. To yield in between, use the cursor's `skip`. */
   count(): number {
     const cursor = this.rows();
     let rows = 0;
@@ -111,8 +111,8 @@ export class BboltCursor {
   }
 
   /**
-   * Up to `rowsMax` further rows, fewer when they are large ({@link BATCH_BYTES_MAX}); an empty
-   * array at the end. Throws BboltError where the file is damaged; there is no going on then.
+   * Returns up to `rowsMax` more rows, fewer if they reach {@link BATCH_BYTES_MAX}, and none at the
+   * end. Throws BboltError on corruption, after which the cursor is unusable.
    */
   next(rowsMax: number): BboltRow[] {
     const rows: BboltRow[] = [];
@@ -126,7 +126,7 @@ export class BboltCursor {
     return rows;
   }
 
-  /** Passes up to `rowsMax` rows of one page, and returns how many; 0 at the end. */
+  /** Skips up to `rowsMax` rows within the current leaf. Returns the count, or 0 at the end. */
   skip(rowsMax: number): number {
     const { leaf, index } = this.#cursor;
     if (leaf === undefined) return 0;

@@ -5,7 +5,7 @@ export function readU16Le(source: Uint8Array, at: number): number {
   return (source[at] as number) | ((source[at + 1] as number) << 8);
 }
 
-/** Exact below 2^53; what is larger stays larger than any page number or size of a real file. */
+/** Exact below 2^53. Larger values are rounded, but still exceed any valid page number or size. */
 export function readU64Le(source: Uint8Array, at: number): number {
   return readU32Le(source, at + 4) * 0x1_0000_0000 + readU32Le(source, at);
 }

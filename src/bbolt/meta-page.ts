@@ -1,4 +1,4 @@
-/** The meta page: where everything else is; two copies, so that one can be lost. */
+/** The meta page, which locates the root and the freelist. There are two, in case one is torn. */
 
 import { readU32Le } from '../base/bytes.ts';
 import { BboltError } from './bbolt-error.ts';
@@ -22,9 +22,9 @@ const NO_FREELIST = 0xffff_ffff_ffff_ffffn;
 
 export interface Meta {
   readonly pageBytes: number;
-  /** First page of the root bucket's tree. */
+  /** The root page of the root bucket's B+tree. */
   readonly rootPage: number;
-  /** First page of the stored list of free pages; undefined when it is not stored. */
+  /** The first page of the freelist; undefined if no freelist is stored. */
   readonly freelistPage: number | undefined;
   /** High-water mark: the file's content is pages [0, pages). */
   readonly pages: number;
@@ -33,8 +33,8 @@ export interface Meta {
 }
 
 /**
- * The newer valid one of the two meta pages. A damaged page costs the transaction that wrote it,
- * as in bbolt: there a torn write of it is what a crash leaves. Throws BBOLT_NO_META.
+ * Returns the newer of the valid meta pages. As in bbolt, a corrupt meta page is treated as a write
+ * torn by a crash, and its transaction is lost. Throws BBOLT_NO_META.
  */
 export function chooseMeta(source: PageSource): Meta {
   const first = metaAt(source, 0);
@@ -47,7 +47,7 @@ export function chooseMeta(source: PageSource): Meta {
   return first.txid > second.txid ? first : second;
 }
 
-/** With page 0 its page size is lost too: tries every size that a page can have. */
+/** Finds page 1 when page 0 is corrupt. The page size is then unknown, so every size is tried. */
 function findSecond(source: PageSource): Meta | undefined {
   for (let pageBytes = PAGE_BYTES_MIN; pageBytes <= PAGE_BYTES_MAX; pageBytes *= 2) {
     const meta = metaAt(source, pageBytes);
@@ -84,8 +84,8 @@ export function isPageSize(bytes: number): boolean {
 }
 
 /**
- * Both meta pages of a new file. The newer one is page 0, as after any even transaction: the
- * first commit on the file writes page 1, and leaves this one whole until it is through.
+ * Encodes both meta pages of a new file. Page 0 is the newer, as after any even txid, so bbolt's
+ * first commit overwrites page 1 and leaves page 0 intact.
  */
 export function encodeMetaPages(meta: Omit<Meta, 'txid' | 'freelistPage'>): Uint8Array {
   const both = new Uint8Array(META_PAGES * meta.pageBytes);

@@ -10,7 +10,7 @@ import {
 } from './page-format.ts';
 
 /**
- * - `rows`: a leaf whose rows are plain
+ * - `rows`: a leaf of key-value rows
  * - `buckets`: a leaf whose rows are buckets
  * - `branch`: entries with a child instead of a value
  */
@@ -38,19 +38,19 @@ export class NodeDraft {
     return defined(this.#keys[0], 'a node that is written has a key');
   }
 
-  /** Bytes of the node with one more element of that key and value. */
+  /** The size that the node would have after adding an element with these key and value sizes. */
   bytesWith(keyBytes: number, valueBytes: number): number {
     return this.bytes + ELEMENT_BYTES + keyBytes + valueBytes;
   }
 
-  /** Adds a leaf's row; keeps the buffers. */
+  /** Adds a row to a leaf, without copying the buffers. */
   addRow(key: Uint8Array, value: Uint8Array): void {
     this.bytes = this.bytesWith(key.length, value.length);
     this.#keys.push(key);
     this.#values.push(value);
   }
 
-  /** Adds a branch's entry; keeps the buffer. */
+  /** Adds a child to a branch, without copying the key. */
   addChild(key: Uint8Array, child: number): void {
     this.bytes = this.bytesWith(key.length, 0);
     this.#keys.push(key);
@@ -58,8 +58,8 @@ export class NodeDraft {
   }
 
   /**
-   * Writes the node into `target`, which is zero and at least `bytes` long, as the page `id` and
-   * `overflow` pages more.
+   * Serializes the node as page `id` with `overflow` overflow pages. `target` must be zeroed and at
+   * least `this.bytes` long.
    */
   writeTo(target: Uint8Array, id: number, overflow: number): void {
     const { count } = this;

@@ -15,17 +15,15 @@ export const BUCKET_ELEMENT = 0x01;
 
 export const PAGE_BYTES_DEFAULT = 4096;
 export const PAGE_BYTES_MIN = 1024;
-/**
- * Real pages are those of the system (4 to 64 KiB). A file with larger ones has no valid meta page.
- */
+/** bbolt uses the OS page size (4 to 64 KiB). A meta page with a size above this is invalid. */
 export const PAGE_BYTES_MAX: number = 1 << 20;
 
-/** bbolt's own bound: a longer key has no place in the file. */
+/** bbolt's MaxKeySize. */
 export const KEY_BYTES_MAX = 32_768;
-/** bbolt's own bound, which is also that of a request. A larger value is BBOLT_ROW_SIZE. */
+/** bbolt's MaxValueSize, which also bounds a request. A larger value throws BBOLT_ROW_SIZE. */
 export const VALUE_BYTES_MAX: number = 2 ** 31 - 2;
 
-/** The first two pages are meta pages; page numbers below are no reference to a tree. */
+/** Pages 0 and 1 are the meta pages, so tree pages are numbered from 2. */
 export const META_PAGES = 2;
 
 export interface PageHeader {
@@ -33,7 +31,7 @@ export interface PageHeader {
   readonly flags: number;
   /** Elements in the page. */
   readonly count: number;
-  /** Further pages that belong to this one and have no header. */
+  /** The number of overflow pages that follow. They have no header. */
   readonly overflow: number;
 }
 

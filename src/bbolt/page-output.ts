@@ -1,4 +1,4 @@
-/** Pages of a file being written, in order, until somebody takes them. */
+/** Buffers the pages of a file being written, in order, until the caller takes them. */
 
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -6,7 +6,7 @@ import type { NodeDraft } from './node-draft.ts';
 import { META_PAGES } from './page-format.ts';
 import type { NodeOutput } from './tree-writer.ts';
 
-/** Pages are made in blocks: a buffer for each would be collected more often than it is written. */
+/** Pages are allocated in blocks: a buffer per page would cause too much garbage collection. */
 const BLOCK_BYTES = 65_536;
 
 export class PageOutput implements NodeOutput {
@@ -17,9 +17,7 @@ export class PageOutput implements NodeOutput {
   readonly #pageBytes: number;
   readonly #keepsPages: boolean;
   #pending: Uint8Array[] = [];
-  /**
-   * The pages being filled. Those in [`#start`, `#fill`) are not in `#pending` yet; zeros follow.
-   */
+  /** The block being filled. [`#start`, `#fill`) is not in `#pending` yet; the rest is zero. */
   #block: Uint8Array = EMPTY_BYTES;
   #start = 0;
   #fill = 0;
@@ -34,7 +32,7 @@ export class PageOutput implements NodeOutput {
     const id = this.pages;
     const pages = Math.ceil(node.bytes / this.#pageBytes);
     this.pages += pages;
-    if (this.#keepsPages) node.writeTo(this.#room(pages * this.#pageBytes), id, pages - 1);
+    if (this.#keepsPages) node.writeTo(this.#allocate(pages * this.#pageBytes), id, pages - 1);
     return id;
   }
 
@@ -44,7 +42,7 @@ export class PageOutput implements NodeOutput {
     this.pendingBytes += bytes.length;
   }
 
-  /** All bytes that wait, in order; the caller's own. */
+  /** Returns all pending bytes in order. The caller owns the buffers. */
   take(): Uint8Array[] {
     this.#endPart();
     const taken = this.#pending;
@@ -53,18 +51,18 @@ export class PageOutput implements NodeOutput {
     return taken;
   }
 
-  /** Zeros for the next `bytes` of the file. */
-  #room(bytes: number): Uint8Array {
+  /** Allocates zeroed space for the next `bytes` of the file. */
+  #allocate(bytes: number): Uint8Array {
     if (this.#fill + bytes > this.#block.length) {
       this.#endPart();
       this.#block = new Uint8Array(Math.max(bytes, BLOCK_BYTES));
       this.#start = 0;
       this.#fill = 0;
     }
-    const room = this.#block.subarray(this.#fill, this.#fill + bytes);
+    const space = this.#block.subarray(this.#fill, this.#fill + bytes);
     this.#fill += bytes;
     this.pendingBytes += bytes;
-    return room;
+    return space;
   }
 
   #endPart(): void {

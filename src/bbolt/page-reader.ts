@@ -1,4 +1,4 @@
-/** Turns page numbers into checked nodes, with bounds on what is read and held. */
+/** Reads and validates tree nodes by page number, with bounded reads and memory. */
 import { BboltError } from './bbolt-error.ts';
 import {
   ELEMENT_BYTES,
@@ -12,19 +12,19 @@ import { ReadAhead } from './read-ahead.ts';
 import { TreeNode } from './tree-node.ts';
 
 /**
- * Page runs up to this size are read at once. Of a longer one, which has values far above a page,
- * only header and elements are held, and each row is read when it is asked for.
+ * A node up to this size, including overflow pages, is read at once. For a larger node, only the
+ * header and the element array are loaded, and each row is read on demand.
  */
 export const NODE_HEAD_BYTES_MAX: number = 1 << 20;
 
 export interface PageReaderOptions {
   readonly source: PageSource;
   readonly pageBytes: number;
-  /** High-water mark. */
+  /** The number of pages in the file (bbolt's high-water mark). */
   readonly pages: number;
 }
 
-/** One page and the overflow pages behind it. */
+/** An extent: one page and the overflow pages after it. */
 export interface PageRun {
   readonly header: PageHeader;
   /** The first page. */
@@ -41,7 +41,7 @@ export class PageReader {
     this.#reads = new ReadAhead(source, pageBytes, pages * pageBytes);
   }
 
-  /** The tree node at page `id`. Throws BboltError when there is none. */
+  /** Reads the tree node at page `id`. Throws BboltError if the page is not a valid node. */
   node(id: number): TreeNode {
     const { source, pageBytes } = this.#options;
     const { header, page } = this.run(id);
@@ -64,7 +64,7 @@ export class PageReader {
     });
   }
 
-  /** First page of the run at `id`, its header checked: the run lies within the file. */
+  /** Reads page `id`, and checks its header's ID and that its overflow pages are in the file. */
   run(id: number): PageRun {
     const { pageBytes, pages } = this.#options;
     if (id < META_PAGES || id >= pages) {
@@ -91,7 +91,7 @@ export class PageReader {
   }
 }
 
-/** The node that an inline bucket has in its value, instead of pages. */
+/** Parses the leaf that an inline bucket stores in its value. */
 export function inlineNode(image: Uint8Array): TreeNode {
   const name = 'inline bucket';
   if (image.length < PAGE_HEADER_BYTES)

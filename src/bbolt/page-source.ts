@@ -1,9 +1,9 @@
 import { BboltError } from './bbolt-error.ts';
 
 /**
- * The bytes of a file, at any place. A `FileHandle` is one as it is. Synchronous: a file is read a
- * page at a time from a local disk, and a caller that reads much of it decides by `rowsMax` how long it
- * goes on before others have their turn.
+ * Random access to the bytes of a file; `FileHandle` satisfies this interface. It is synchronous
+ * because reads are page-sized and local. Callers use `rowsMax` to limit how long they block the
+ * event loop.
  */
 export interface PageSource {
   sizeBytes(): number;
@@ -23,10 +23,7 @@ export function bytesSource(bytes: Uint8Array): PageSource {
   };
 }
 
-/**
- * Reads `length` bytes into a buffer of the caller's own; throws BBOLT_TRUNCATED when the file has
- * fewer.
- */
+/** Reads `length` bytes into a new buffer. Throws BBOLT_TRUNCATED if the file ends first. */
 export function readExactly(source: PageSource, position: number, length: number): Uint8Array {
   const bytes = new Uint8Array(length);
   for (let filled = 0; filled < length; ) {

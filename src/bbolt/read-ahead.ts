@@ -1,6 +1,6 @@
 /**
- * Reads a file with fewer system calls and buffers where its pages are read in order, as the leaves
- * of a freshly written file are. Reads elsewhere cost no more than without it.
+ * Read-ahead saves system calls and buffers when pages are read sequentially, like the leaves of a
+ * freshly written file. It adds no cost to random reads.
  */
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import { type PageSource, readExactly } from './page-source.ts';
@@ -30,14 +30,14 @@ export class ReadAhead {
     if (offset >= 0 && offset + length <= windowBytes) {
       return this.#window.subarray(offset, offset + length);
     }
-    // A branch lies between the leaves, and was read before them.
+    // Allow a gap of one page: a branch page between two leaves has been read earlier.
     const continuesWindow = offset >= 0 && offset <= windowBytes + this.#pageBytes;
     if (!continuesWindow && position !== this.#lastEnd) {
       this.#lastEnd = position + length;
       return readExactly(this.#source, position, length);
     }
-    const wanted = Math.min(2 * (continuesWindow ? windowBytes : length), READ_AHEAD_BYTES_MAX);
-    const bytes = Math.max(length, Math.min(wanted, this.#endBytes - position));
+    const aheadBytes = Math.min(2 * (continuesWindow ? windowBytes : length), READ_AHEAD_BYTES_MAX);
+    const bytes = Math.max(length, Math.min(aheadBytes, this.#endBytes - position));
     this.#window = readExactly(this.#source, position, bytes);
     this.#start = position;
     return this.#window.subarray(0, length);

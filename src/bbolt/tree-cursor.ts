@@ -1,12 +1,12 @@
-/** A place in one tree: the path of nodes down to it. */
+/** A cursor in a B+tree, stored as the path from the root to a leaf. */
 import { assert } from '../base/assert.ts';
 import { equalBytes } from '../base/bytes.ts';
 import { BboltError } from './bbolt-error.ts';
 import type { TreeNode } from './tree-node.ts';
 
 /**
- * Deepest path. A branch of bbolt has two children or more, so even a tree over the largest file
- * ends above; a deeper one is a cycle: BBOLT_DEPTH.
+ * A bbolt branch has at least two children, so no valid tree is this deep. A deeper path means a
+ * cycle, and throws BBOLT_DEPTH.
  */
 export const TREE_DEPTH_MAX = 40;
 
@@ -24,24 +24,24 @@ interface Step {
 }
 
 /**
- * Goes through a tree's rows in key order. Each node must keep to the range that its branch gives
- * it, no leaf but a root is empty, and all leaves are equally deep; so no node can be met twice on
- * a way through, and the steps are bounded by the pages of the file however it was damaged. Once a
- * call has thrown, the cursor is at no row.
+ * Iterates a tree's rows in key order. It checks that each node's keys are within the range given
+ * by its parent, that only a root leaf is empty, and that all leaves have the same depth. So no
+ * node is visited twice, and even in a corrupt file the work is bounded by the page count. After a
+ * call throws, the cursor is unpositioned.
  */
 export class TreeCursor {
   readonly #tree: Tree;
-  /** The path from the root to a leaf; empty when at no row. */
+  /** The path from the root to a leaf; empty when the cursor is unpositioned. */
   readonly #path: Step[] = [];
-  /** Pages on the way to a leaf; 0 before the first one. */
+  /** The depth of the leaves; 0 until the first leaf is reached. */
   #depth = 0;
 
-  /** A new cursor is at no row: call `first`, `last` or `seek`. */
+  /** A new cursor is unpositioned: call `first`, `last` or `seek`. */
   constructor(tree: Tree) {
     this.#tree = tree;
   }
 
-  /** The leaf of the row that the cursor is at; undefined when it is at none. */
+  /** The leaf of the current row; undefined if the cursor is unpositioned. */
   get leaf(): TreeNode | undefined {
     return this.#path.at(-1)?.node;
   }
@@ -67,12 +67,12 @@ export class TreeCursor {
       const isExact = index < node.count && equalBytes(node.key(index), key);
       return isExact ? index : Math.max(0, index - 1);
     });
-    // All keys of the leaf may be less: its range goes on to the next leaf.
+    // If all keys in this leaf are less than `key`, continue with the next leaf.
     const leaf = this.#path.at(-1);
     if (leaf !== undefined && leaf.index >= leaf.node.count) this.advance(0);
   }
 
-  /** Goes on by `rows` rows in the same leaf, or to the first row of the next leaf. */
+  /** Advances by `rows` within the leaf, or to the first row of the next leaf if it runs out. */
   advance(rows: number): void {
     const leaf = this.#path.at(-1);
     if (leaf === undefined) return;

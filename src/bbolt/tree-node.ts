@@ -1,6 +1,6 @@
 /**
- * One leaf or branch of a tree, checked as a whole when it is made: from then on every key, value
- * and child of it lies within its page run, no two overlap, and keys ascend.
+ * A leaf or branch node. The constructor validates it: all keys, values and elements are inside the
+ * node's pages, none overlap, and the keys ascend.
  */
 import { compareBytes, EMPTY_BYTES, readU32Le } from '../base/bytes.ts';
 import { BboltError, type BboltErrorCode } from './bbolt-error.ts';
@@ -15,14 +15,14 @@ import {
   VALUE_BYTES_MAX,
 } from './page-format.ts';
 
-/** The bytes of one page run, from its header on. */
+/** The raw bytes of a node: its page, including the header, and any overflow pages. */
 export interface NodeImage {
-  /** The node's place, for error texts. */
+  /** Identifies the node in error messages, such as `page 7`. */
   readonly name: string;
   readonly header: PageHeader;
-  /** Bytes of the whole run. */
+  /** The total size in bytes, including overflow pages. */
   readonly length: number;
-  /** The beginning of the run: at least header and elements, mostly all of it. */
+  /** The loaded prefix: at least the header and the element array, usually the whole node. */
   readonly head: Uint8Array;
   /** Reads bytes that `head` does not have. */
   read(offset: number, length: number): Uint8Array;
@@ -51,12 +51,12 @@ export class TreeNode {
     this.#checkOrder();
   }
 
-  /** The key of a row or entry: like values, a view of a buffer that is written no more. */
+  /** The key of an element. Like values, it is a view of an immutable buffer. */
   key(index: number): Uint8Array {
     return this.#bytes(this.#start(index), this.#keyBytes(index));
   }
 
-  /** Value of a leaf's row; of a row that is a bucket, the bucket's header and what follows it. */
+  /** The value of a leaf row. For a nested bucket, that is its header and any inline leaf. */
   value(index: number): Uint8Array {
     return this.#bytes(this.#start(index) + this.#keyBytes(index), this.#valueBytes(index));
   }
@@ -82,7 +82,7 @@ export class TreeNode {
     return low;
   }
 
-  /** Throws BBOLT_KEY_ORDER unless all keys are within [lower, upper), as the branch above says. */
+  /** Throws BBOLT_KEY_ORDER unless all keys are in [lower, upper), the range from the parent. */
   checkRange(lower: Uint8Array | undefined, upper: Uint8Array | undefined): void {
     if (this.count === 0) return;
     if (lower !== undefined && compareBytes(this.key(0), lower) < 0) {
@@ -100,8 +100,8 @@ export class TreeNode {
   }
 
   /**
-   * Checks that rows lie one behind the other, from the end of the element array on, as bbolt
-   * writes them. That keeps them inside, apart, and few enough for the file.
+   * Checks that the rows are contiguous and start right after the element array, as bbolt writes
+   * them. So they are in bounds and do not overlap, and the file size limits their number.
    */
   #checkElements(): void {
     let end = PAGE_HEADER_BYTES + ELEMENT_BYTES * this.count;
@@ -124,8 +124,8 @@ export class TreeNode {
   }
 
   /**
-   * Throws when an empty node has an element: a count that was damaged to zero would show in
-   * nothing else, and bbolt leaves unused bytes zero.
+   * Detects an element count that was corrupted to zero, which no other check would notice. bbolt
+   * leaves unused bytes zero, so a truly empty node has no data in its first element.
    */
   #checkEmpty(): void {
     const element = this.#image.head.subarray(PAGE_HEADER_BYTES, PAGE_HEADER_BYTES + ELEMENT_BYTES);

@@ -1,28 +1,28 @@
 /**
- * Builds one tree from rows in ascending order, bottom up: a node is written as soon as the next
- * row does not fit, its parent later; so one node of each level is held. Which row goes where
- * depends on the sizes of keys and values alone.
+ * Bulk-loads a B+tree bottom-up from sorted rows. A node is written as soon as the next row does
+ * not fit, so only one node per level is in memory. The layout depends only on the sizes of keys
+ * and values.
  */
 import { defined } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
 import { type DraftKind, NodeDraft } from './node-draft.ts';
 
-/** Takes the finished nodes of a tree. */
+/** Receives the finished nodes of a tree. */
 export interface NodeOutput {
-  /** Takes the node over and returns the number of its (first) page. */
+  /** Takes ownership of the node, and returns the number of its first page. */
   write(node: NodeDraft): number;
 }
 
-/** Part of a page that is filled: room for a little growth, as etcd leaves it in bucket `key`. */
+/** The page fill factor. It leaves space for growth, like etcd's FillPercent for bucket `key`. */
 const FILL = 0.9;
 /** The most pages to which a leaf grows in order to save padding. */
 const PACKED_LEAF_PAGES = 16;
-/** bbolt's own minimum: it would take a branch with one child apart. */
+/** bbolt's minimum: it would collapse a branch with a single child. */
 const BRANCH_CHILDREN_MIN = 2;
 
 interface BranchLevel {
   draft: NodeDraft;
-  /** The newest child, not in the draft yet: the last one of all must not start a branch. */
+  /** The latest child, kept out of `draft` so that the final child is never alone in a branch. */
   newest: { readonly key: Uint8Array; readonly child: number };
 }
 
@@ -45,14 +45,17 @@ export class TreeWriter {
 
   /** Adds a row. Keeps the buffers until the row's leaf is written. */
   put(key: Uint8Array, value: Uint8Array): void {
-    if (this.#leaf.count > 0 && !this.#takes(this.#leaf.bytesWith(key.length, value.length))) {
+    if (
+      this.#leaf.count > 0 &&
+      !this.#leafMayGrowTo(this.#leaf.bytesWith(key.length, value.length))
+    ) {
       this.#addChild(0, this.#leaf.firstKey, this.#output.write(this.#leaf));
       this.#leaf = new NodeDraft(this.#kind);
     }
     this.#leaf.addRow(key, value);
   }
 
-  /** The only leaf of the tree as long as there is no other; undefined when there is. */
+  /** The tree's leaf if it has only one, otherwise undefined. */
   get onlyLeaf(): NodeDraft | undefined {
     return this.#levels.length === 0 ? this.#leaf : undefined;
   }
@@ -72,10 +75,10 @@ export class TreeWriter {
   }
 
   /**
-   * Whether the leaf takes a row that brings it to `bytes`. A leaf of several pages does as long as
-   * much of it is padding: alone, a value of 4 kB would take twice its size.
+   * Whether the leaf may grow to `bytes`. A leaf with overflow pages keeps accepting rows while
+   * much of it is padding; otherwise a 4 kB value would occupy twice its size.
    */
-  #takes(bytes: number): boolean {
+  #leafMayGrowTo(bytes: number): boolean {
     if (bytes <= this.#fillBytes) return true;
     const used = this.#leaf.bytes;
     const allocated = Math.ceil(used / this.#pageBytes) * this.#pageBytes;
@@ -85,7 +88,7 @@ export class TreeWriter {
 
   #addChild(level: number, firstKey: Uint8Array, child: number): void {
     const branch = this.#levels[level];
-    // A copy: the key may be a small part of a large buffer, and is held for long.
+    // Copy the key: it is kept for long, and a view could keep a large buffer alive.
     const key = copyBytes(firstKey);
     if (branch === undefined) {
       this.#levels.push({ draft: new NodeDraft('branch'), newest: { key, child } });

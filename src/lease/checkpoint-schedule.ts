@@ -1,11 +1,11 @@
 /**
- * When the primary has to tell the other members how long its leases have left. Each long lease has
- * its turn every {@link CHECKPOINT_INTERVAL_S}, so whichever had its last turn first is due first.
+ * Schedules lease checkpoints, by which the leader replicates the remaining TTLs. Each long lease
+ * is due every {@link CHECKPOINT_INTERVAL_S}, so a FIFO queue is enough.
  */
 import type { LeaseId } from '../base/ids.ts';
 import type { LeaseCheckpoint } from '../pb/index.ts';
 
-/** Time between two checkpoints of a lease, as in etcd; a lease that is no longer has none. */
+/** Time between two checkpoints of a lease, as in etcd. Only leases with a longer TTL get any. */
 export const CHECKPOINT_INTERVAL_S = 300;
 
 interface Scheduled {
@@ -15,10 +15,10 @@ interface Scheduled {
 }
 
 export class CheckpointSchedule<Lease extends Scheduled> {
-  /** When each lease is due. A new entry comes last, so the order is that of the times. */
+  /** When each lease is due. The Map's insertion order is also the order of the due times. */
   readonly #dueMs = new Map<Lease, number>();
 
-  /** Puts a lease in that is not there, unless it is too short. */
+  /** Schedules a lease, unless its TTL is too short. The lease must not be scheduled already. */
   add(lease: Lease, nowMs: number): void {
     if (lease.ttlS <= CHECKPOINT_INTERVAL_S) return;
     this.#dueMs.set(lease, nowMs + CHECKPOINT_INTERVAL_S * 1000);
@@ -29,8 +29,8 @@ export class CheckpointSchedule<Lease extends Scheduled> {
   }
 
   /**
-   * The time left of the leases that are due, at most `leasesMax` of them; they are due again after
-   * the interval. Leaves out those that have just been renewed, or are over.
+   * Returns checkpoints for up to `leasesMax` due leases, and reschedules those leases. A lease
+   * that was just renewed or has expired gets no checkpoint.
    */
   take(nowMs: number, leasesMax: number): LeaseCheckpoint[] {
     const taken: LeaseCheckpoint[] = [];

@@ -6,7 +6,7 @@ export type LeaseErrorCode =
   | 'LEASE_TTL_TOO_LARGE'
   | 'LEASE_NOT_PRIMARY';
 
-/** Thrown when a lease operation names a lease, a TTL or a member that cannot serve it. */
+/** Thrown for an unknown or duplicate lease, too large a TTL, or a lessor that is not primary. */
 export class LeaseError extends CodedError<LeaseErrorCode> {
   override readonly name = 'LeaseError';
 

@@ -1,15 +1,15 @@
 /**
- * A binary min-heap of things that become due, each of which knows its own place in it, so that
- * any of them can be removed or moved in O(log n) without a search.
+ * A binary min-heap ordered by due time. Each entry stores its own heap index, so it can be removed
+ * or rescheduled in O(log n) without a search.
  */
 import { assert, defined } from '../base/assert.ts';
 
-/** Place of an entry that no heap holds. */
+/** The `heapIndex` of an entry that is in no heap. */
 export const NOT_IN_HEAP = -1;
 
-/** Both fields belong to the heap while it holds the entry. */
+/** While the entry is in a heap, only the heap may change these fields. */
 export interface HeapEntry {
-  /** Milliseconds on the caller's clock; the heap's order. */
+  /** The sort key, in milliseconds on the caller's clock. */
   dueMs: number;
   heapIndex: number;
 }
@@ -21,17 +21,17 @@ export class ExpiryHeap<Entry extends HeapEntry> {
     return this.#entries.length;
   }
 
-  /** The entry that is due first; any one of them when several are. */
+  /** The entry that is due first. Ties are broken arbitrarily. */
   peek(): Entry | undefined {
     return this.#entries[0];
   }
 
-  /** An entry of a discarded heap keeps its `heapIndex`, so that alone does not decide. */
+  /** Checking `heapIndex` is not enough: an entry of a discarded heap keeps its old index. */
   has(entry: Entry): boolean {
     return entry.heapIndex !== NOT_IN_HEAP && this.#entries[entry.heapIndex] === entry;
   }
 
-  /** Adds an entry that is not held, due at `dueMs`. O(1) when it is due last of all. */
+  /** Adds an entry that is not in the heap yet. O(1) if it is due after all others. */
   add(entry: Entry, dueMs: number): void {
     assert(!this.has(entry), 'expiry heap: entry is held already');
     entry.dueMs = dueMs;
@@ -39,18 +39,18 @@ export class ExpiryHeap<Entry extends HeapEntry> {
     this.#siftUp(entry, this.#entries.length - 1);
   }
 
-  /** Gives a held entry another due time. */
+  /** Changes the due time of an entry, which must be in the heap. */
   reschedule(entry: Entry, dueMs: number): void {
-    this.#assertHeld(entry);
+    this.#assertContains(entry);
     const later = dueMs > entry.dueMs;
     entry.dueMs = dueMs;
     if (later) this.#siftDown(entry, entry.heapIndex);
     else this.#siftUp(entry, entry.heapIndex);
   }
 
-  /** Takes a held entry out. */
+  /** Removes an entry, which must be in the heap. */
   remove(entry: Entry): void {
-    this.#assertHeld(entry);
+    this.#assertContains(entry);
     const hole = entry.heapIndex;
     entry.heapIndex = NOT_IN_HEAP;
     const last = defined(this.#entries.pop(), 'expiry heap: holds the removed entry');
@@ -59,7 +59,7 @@ export class ExpiryHeap<Entry extends HeapEntry> {
     else this.#siftUp(last, hole);
   }
 
-  /** Moves `entry` from the free place `hole` towards the root. */
+  /** Moves `entry` from the vacant index `hole` towards the root. */
   #siftUp(entry: Entry, hole: number): void {
     const entries = this.#entries;
     let at = hole;
@@ -75,7 +75,7 @@ export class ExpiryHeap<Entry extends HeapEntry> {
     entry.heapIndex = at;
   }
 
-  /** Moves `entry` from the free place `hole` towards the leaves. */
+  /** Moves `entry` from the vacant index `hole` towards the leaves. */
   #siftDown(entry: Entry, hole: number): void {
     const entries = this.#entries;
     let at = hole;
@@ -94,7 +94,7 @@ export class ExpiryHeap<Entry extends HeapEntry> {
     entry.heapIndex = at;
   }
 
-  #assertHeld(entry: Entry): void {
+  #assertContains(entry: Entry): void {
     assert(this.has(entry), 'expiry heap: entry is not held');
   }
 

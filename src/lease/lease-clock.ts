@@ -1,6 +1,6 @@
 /**
- * The time that counts against leases. It follows the caller's monotonic clock up to a limit, and
- * stands still there until the limit is moved. So it also stops if the process is paused.
+ * The clock by which leases expire. It follows the caller's monotonic clock up to a limit, and
+ * stops there until `run` extends the limit. So it also stops while the process is paused.
  */
 export class LeaseClock {
   #limitMs = Infinity;

@@ -3,8 +3,8 @@ import { type KeyHolder, NO_KEY } from './attachments.ts';
 import { type HeapEntry, NOT_IN_HEAP } from './expiry-heap.ts';
 
 /**
- * No field that can hold a fraction or a large number starts as a small integer. At the first such
- * value V8 would change the layout of all leases, which takes microseconds for each.
+ * Fields that can hold a fraction or a large number start as doubles (`Infinity`), not as small
+ * integers. Otherwise V8 would later migrate every lease to a new layout, at microseconds each.
  */
 export class Lease implements HeapEntry, KeyHolder {
   readonly id: LeaseId;
@@ -28,7 +28,7 @@ export class Lease implements HeapEntry, KeyHolder {
     this.remainingTtlS = remainingTtlS;
   }
 
-  /** Seconds that the lease gets from a new leader, which knows only what is replicated. */
+  /** The TTL that a new leader starts from: the checkpointed remaining TTL, else the full TTL. */
   get fullTimeS(): number {
     return this.remainingTtlS > 0 ? this.remainingTtlS : this.ttlS;
   }

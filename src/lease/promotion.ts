@@ -1,9 +1,9 @@
 /**
- * Decides when the leases of a new leader expire.
+ * Computes lease expiry times on a new leader.
  *
- * Nobody knows how long the former leader's leases still had, so each gets its whole time again.
- * That makes those of one TTL expire together, more of them than can be revoked at once; then the
- * later ones are put off, just far enough that the rate is kept.
+ * The previous leader's expiry times are not replicated, so each lease restarts with its full (or
+ * checkpointed) TTL. Leases with equal TTLs would then expire together, faster than they can be
+ * revoked, so some are delayed just enough to stay within the revoke rate.
  */
 import { SORT_SLICE_ITEMS_MAX, sortInSlices } from '../base/sliced-sort.ts';
 import type { Steps } from '../base/steps.ts';
@@ -11,10 +11,7 @@ import type { Lease } from './lease.ts';
 
 /** Leases the leader revokes per second, at most. */
 export const REVOKES_PER_SECOND_MAX = 1000;
-/**
- * How many leases promoted together may expire per second: three quarters of the revocations, as in
- * etcd.
- */
+/** Expiries per second after a promotion: three quarters of the revoke rate, as in etcd. */
 const SPREAD_PER_SECOND = (3 * REVOKES_PER_SECOND_MAX) / 4;
 
 export interface PromotionPorts {
@@ -24,8 +21,8 @@ export interface PromotionPorts {
 }
 
 /**
- * Schedules every lease at `startMs` plus its full time, or later, so that no second sees more than
- * three quarters of the revoke rate. None is delayed if they are too few to exceed that rate.
+ * Schedules each lease to expire `fullTimeS` after `startMs`, or later, so that at most
+ * `SPREAD_PER_SECOND` expire per second. None is delayed if all can be revoked in one second.
  */
 export function* promoteExpiries(
   leases: readonly Lease[],
@@ -37,7 +34,10 @@ export function* promoteExpiries(
     compare: (a, b) => a - b,
   });
   const gapS = ordered.length >= REVOKES_PER_SECOND_MAX ? 1 : 0;
-  /** Each lane has at most one expiry per second. This is the earliest time for its next one. */
+  /**
+   * Leases go round robin to lanes that allow one expiry per second. Holds each lane's next free
+   * time.
+   */
   const lanesS = new Float64Array(SPREAD_PER_SECOND);
   for (let at = 0; at < ordered.length; at++) {
     if (at > 0 && at % SORT_SLICE_ITEMS_MAX === 0) yield;

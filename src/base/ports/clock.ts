@@ -1,4 +1,4 @@
-/** Time as the core is allowed to see it: always handed in, never asked for by the core itself. */
+/** The injected time source. The deterministic core never reads the system clock directly. */
 export interface Clock {
   /** Monotonic milliseconds since an arbitrary start; never goes back. */
   monotonicMs(): number;

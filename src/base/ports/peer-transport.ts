@@ -1,62 +1,55 @@
 /**
- * How members talk to one another: over etcd's HTTP streams in a real cluster, over a queue with
- * seeded faults in the simulator. `Message` is raft's; this port only carries it.
+ * The transport for raft messages: etcd's HTTP streams in a real cluster, a queue with seeded
+ * faults in the simulator. `Message` is raft's message type, and opaque to this interface.
  *
- * Delivery is at most once and in no guaranteed order between kinds of messages: raft asks for no
- * more. What is lost is told where the transport knows of it ({@link PeerEvents.unreachable}).
+ * Delivery is at most once, with no ordering between message types, which is enough for raft.
+ * Losses that the transport detects are reported through {@link PeerEvents.unreachable}.
  */
 import type { MemberId } from '../ids.ts';
 
 /** Calls never block and never throw; those after `stop` do nothing. */
 export interface PeerTransport<Message> {
   /**
-   * Sends each message to the member it is addressed to. One that cannot be queued is dropped and
-   * its receiver reported unreachable; one to a member that nobody has named is dropped silently.
-   * The messages belong to the transport from now on. Of several append answers in one batch to
-   * one member the last is sent: it says what the others say.
+   * Sends each message to its recipient, and takes ownership of the messages. A message that cannot
+   * be queued is dropped and its recipient reported unreachable; a message to an unknown member is
+   * dropped silently. Of several append responses to one member in a batch, only the last is sent,
+   * because it supersedes the others.
    */
   send(messages: readonly Message[]): void;
-  /**
-   * Adds a member of the cluster. `urls` are its peer URLs, at least one; a known id stays as it
-   * is.
-   */
+  /** Adds a cluster member with at least one peer URL. A no-op if `id` is already a peer. */
   addPeer(id: MemberId, urls: readonly string[]): void;
   /**
-   * Adds a sender that is no member as far as this one knows, so that it gets answers: it may know
-   * of a newer membership.
+   * Adds a sender that is not in the local member list, so that responses can reach it. The local
+   * list may be out of date.
    */
   addRemote(id: MemberId, urls: readonly string[]): void;
   updatePeer(id: MemberId, urls: readonly string[]): void;
   removePeer(id: MemberId): void;
   removeAllPeers(): void;
-  /** Monotonic milliseconds since when the peer is reachable; undefined while it is not. */
+  /** The monotonic time, in ms, at which the peer became reachable; undefined if unreachable. */
   activeSince(id: MemberId): number | undefined;
   /**
-   * Whether the peer has announced that it follows decision 0025. That can be outdated, but a bound
-   * proposal is never delivered to a process that does not.
+   * Whether the peer has announced support for the failover protocol of decision 0025. The result
+   * can be stale, but a term-bound proposal is never delivered to a process without that support.
    */
   supportsFailover(id: MemberId): boolean;
-  /** Peers that are reachable now. */
+  /** The number of peers reachable now. */
   readonly activePeers: number;
-  /**
-   * Ends all connections; resolves when nothing is under way any more. Nothing is reported after.
-   */
+  /** Closes all connections, and resolves when nothing is in flight. No events fire afterwards. */
   stop(): Promise<void>;
 }
 
-/** The news that a transport tells its member, each call in a turn of its own. */
+/** Events that the transport reports to its member, each in a separate event loop turn. */
 export interface PeerEvents<Message> {
-  /**
-   * Messages to this member, in the order of one connection; their bytes belong to the receiver.
-   */
+  /** Messages for this member from one connection, in order. The receiver owns their bytes. */
   received(messages: readonly Message[]): void;
   /** A message to `id` was lost. */
   unreachable(id: MemberId): void;
-  /** All streams from `id` have closed, and it refuses connections. Once for each such loss. */
+  /** All streams from `id` have closed, and it refuses connections. Fires once per outage. */
   gone(id: MemberId): void;
-  /** The snapshot that was sent to `id` is saved there, or was lost. */
+  /** A snapshot transfer to `id` has finished; `isSaved` is false if it failed. */
   snapshotSent(id: MemberId, isSaved: boolean): void;
-  /** A peer says that this member was removed from the cluster for ever. */
+  /** A peer reports that this member was permanently removed from the cluster. */
   removed(): void;
   /** `id` is reachable (again). */
   becameActive(id: MemberId): void;
@@ -65,27 +58,24 @@ export interface PeerEvents<Message> {
 /** `bbolt`: etcd's database file. `rows`: the row stream, which only etcd-ts members accept. */
 export type SnapshotFormat = 'bbolt' | 'rows';
 
-/** Where the database that goes with a snapshot message comes from and goes to. */
+/** Supplies the database for an outgoing snapshot message, and stores an incoming one. */
 export interface SnapshotExchange<Message> {
   /**
-   * Called when a snapshot message is about to leave. What is sent in its place may be newer.
-   * Rejects when there is none; the message then counts as lost.
+   * Called before a snapshot message is sent. The returned message replaces it, and may be for a
+   * newer snapshot. Rejects if no snapshot is available; the message is then treated as lost.
    */
   open(message: Message, format: SnapshotFormat): Promise<OutgoingSnapshot<Message>>;
   /**
    * Saves the database that came with `message`; resolves when it is on disk. The message itself
-   * is delivered after that. `body` throws when the sender breaks off, and then nothing is kept.
+   * is delivered after that. `body` throws when the sender aborts, and then nothing is kept.
    */
   save(message: Message, body: AsyncIterable<Uint8Array>, format: SnapshotFormat): Promise<void>;
 }
 
 export interface OutgoingSnapshot<Message> {
   readonly message: Message;
-  /**
-   * The database; its length is not known before its end. A chunk is consumed before the next is
-   * asked for.
-   */
+  /** The database, of unknown length. Consume each chunk before requesting the next. */
   readonly body: AsyncIterable<Uint8Array>;
-  /** Called once when the snapshot is sent or given up; `body` is not read any more. */
+  /** Called once when the transfer completes or is aborted. `body` is not read afterwards. */
   close(): Promise<void>;
 }

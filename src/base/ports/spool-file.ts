@@ -1,6 +1,6 @@
 import type { Chunks } from '../chunks.ts';
 
-/** A temporary file for one long response. It is deleted when it is closed, or no longer referenced. */
+/** A temporary file for one long response. Deleted when closed or no longer referenced. */
 export interface SpoolFile {
   /** Rejects if the disk has too little space to spare, or fails. */
   write(offset: number, chunks: Chunks): Promise<void>;

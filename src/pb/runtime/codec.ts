@@ -17,9 +17,9 @@ export interface MessageCodec<T> {
   decode(bytes: Uint8Array): T;
   /** Reads a message up to the reader's end. Throws {@link WireError}. */
   decodeFrom(reader: Reader): T;
-  /** The canonical encoding, in bytes of its own: ascending fields, proto3 zero values left out. */
+  /** Returns the canonical encoding in a new buffer: ascending fields, no proto3 zero values. */
   encode(message: T): Uint8Array;
-  /** Writes the fields, without a length, before what the writer holds. */
+  /** Prepends the fields to the writer's contents, without a length prefix. */
   write(message: T, writer: Writer): void;
 }
 
@@ -34,14 +34,14 @@ export type FieldKind =
   | 'message';
 
 /**
- * - implicit: always there, written unless zero (proto3 scalars)
+ * - implicit: always set, written unless zero (proto3 scalars)
  * - optional: may be undefined, then not written (messages, oneof members, proto2 `optional`)
- * - required: always there and always written (proto2 `required`)
+ * - required: always set and always written (proto2 `required`)
  * - repeated: an array
  */
 export type FieldPresence = 'implicit' | 'optional' | 'required' | 'repeated';
 
-/** What a generic reader of messages (the JSON gateway) needs to know of one field. */
+/** Field metadata for code that handles messages generically, such as the JSON gateway. */
 export interface FieldDescriptor {
   /** Name in the .proto file, as `range_end`. */
   readonly protoName: string;
@@ -52,13 +52,13 @@ export interface FieldDescriptor {
   readonly presence: FieldPresence;
   /** Name of the oneof it is a member of. */
   readonly oneof?: string;
-  /** A 64-bit kind held as a saturating number; otherwise it is a bigint. */
+  /** Set for a 64-bit field that is a saturating `number` instead of a bigint. */
   readonly counter?: true;
-  /** A message kept in its encoding, as Uint8Array. */
+  /** Set for a message field that is left encoded, as a Uint8Array. */
   readonly lazy?: true;
-  /** Codec of a message kind; a function, since message types refer to one another. */
+  /** The codec of a message field. A function, because message types can be mutually recursive. */
   readonly message?: () => MessageCodec<object>;
-  /** Names and numbers of an enum kind. */
+  /** Names and numbers of an enum field. */
   readonly values?: Readonly<Record<string, number>>;
 }
 

@@ -1,14 +1,11 @@
 /**
- * Requests as a log may show them: the way Go's protobuf prints a message in a line, as in
- * `key:"a" range_end:"z" `, but nothing that users store or log in with.
+ * Formats requests for logging in Go's compact protobuf text format, such as `key:"a" range_end:"z"
+ * `, with stored values and credentials redacted.
  */
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { FieldDescriptor, MessageCodec } from './codec.ts';
 
-/**
- * Longest text that {@link messageText} returns, in characters; a longer one is cut and ends in
- * `...`.
- */
+/** {@link messageText} truncates its result to this many characters, and then appends `...`. */
 export const MESSAGE_TEXT_CHARACTERS_MAX = 4096;
 
 const SECRETS: ReadonlySet<string> = new Set([
@@ -19,8 +16,8 @@ const SECRETS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The fields of `message` in one line, such as `key:"a" value_size:3 `: a stored value is told by
- * its size alone, and passwords and tokens are left out.
+ * Formats `message` on one line, such as `key:"a" value_size:3 `. Values appear only as their size;
+ * passwords and tokens are omitted.
  */
 export function messageText<T extends object>(codec: MessageCodec<T>, message: T): string {
   const text = fieldsText(codec, message);
@@ -69,7 +66,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\\\',
 };
 
-/** `bytes` as a quoted string of Go: all but printable ASCII is escaped, in octal. */
+/** Quotes `bytes` as Go's text format does, with octal escapes for all but printable ASCII. */
 function quoted(bytes: Uint8Array): string {
   let text = '"';
   for (const byte of bytes.subarray(0, MESSAGE_TEXT_CHARACTERS_MAX)) {

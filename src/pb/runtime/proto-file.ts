@@ -1,8 +1,8 @@
-/** A .proto file as gRPC's reflection hands it out. */
+/** A .proto file as served by gRPC reflection. */
 export interface ProtoFile {
   /** The path by which other files import it. */
   readonly name: string;
-  /** Names of the files that it imports itself. */
+  /** Names of its direct imports. */
   readonly imports: readonly string[];
   /** Full names of its messages, enums and services, as `etcdserverpb.PutRequest`. */
   readonly declares: readonly string[];

@@ -1,7 +1,6 @@
 /**
- * Reads the protobuf wire format, https://protobuf.dev/programming-guides/encoding/.
- *
- * Strict where a Go peer of the 3.6 line is: what it refuses to decode, this refuses too.
+ * Reads the protobuf wire format, https://protobuf.dev/programming-guides/encoding/. It rejects the
+ * malformed input that etcd 3.6's Go decoder rejects.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { int64Of, uint64Of } from '../../base/halves.ts';
@@ -9,9 +8,9 @@ import { utf8Text } from '../../base/utf8.ts';
 import { WireError } from './wire-error.ts';
 
 /**
- * Deepest nesting of messages or groups; deeper input throws WIRE_DEPTH. Go allows 10 000, but each
- * level costs stack, here and in everything that walks the result. Node's default stack is full at
- * some 7000 levels, so this keeps a factor of seven.
+ * Maximum nesting of messages or groups; deeper input throws WIRE_DEPTH. Go allows 10,000, but each
+ * level costs stack, here and in code that walks the result. Node's default stack overflows at
+ * about 7,000 levels, so this leaves a sevenfold margin.
  */
 export const MESSAGE_DEPTH_MAX = 1000;
 
@@ -21,8 +20,8 @@ const TWO_TO_32 = 0x1_0000_0000;
 const WireType = { varint: 0, fixed64: 1, delimited: 2, groupStart: 3, groupEnd: 4, fixed32: 5 };
 
 /**
- * A cursor over one message. Methods throw {@link WireError}; after that the reader is spent.
- * Byte fields come back as views of the input: who keeps one beyond the input's life copies it.
+ * A cursor over one message. Methods throw {@link WireError}, after which the reader is unusable.
+ * Bytes fields are views of the input: copy them if they must outlive it.
  */
 export class Reader {
   readonly #bytes: Uint8Array;
@@ -41,7 +40,7 @@ export class Reader {
     this.#end = end;
   }
 
-  /** True when the innermost message or packed run has been read to its end. */
+  /** True when the innermost message or packed field has been read to its end. */
   get done(): boolean {
     return this.#at === this.#end;
   }
@@ -63,7 +62,7 @@ export class Reader {
     return this.#low;
   }
 
-  /** Steps into an embedded message or packed run; returns what {@link leave} needs. */
+  /** Enters an embedded message or packed field. Returns the outer limit, for {@link leave}. */
   enter(): number {
     const length = this.#length();
     if (++this.#depth > MESSAGE_DEPTH_MAX) {
@@ -74,7 +73,7 @@ export class Reader {
     return outerEnd;
   }
 
-  /** Steps out of what {@link enter} stepped into, when it is done. */
+  /** Returns to the outer message. Call it once `done` is true. */
   leave(outerEnd: number): void {
     this.#depth--;
     this.#end = outerEnd;
@@ -85,7 +84,7 @@ export class Reader {
     return (this.#low | this.#high) !== 0;
   }
 
-  /** An enum value: the low 32 bits, signed; values without a name pass. */
+  /** An enum value: the low 32 bits, signed; unknown values are accepted. */
   enum(): number {
     this.#varint();
     return this.#low | 0;
@@ -96,7 +95,7 @@ export class Reader {
     return this.#low;
   }
 
-  /** An int64 as a number; beyond 2^53 - 1 either way it saturates. */
+  /** Reads an int64 as a number, clamped to the safe integer range. */
   int64Counter(): number {
     this.#varint();
     const value = (this.#high | 0) * TWO_TO_32 + this.#low;
@@ -121,7 +120,7 @@ export class Reader {
     return uint64Of(this.#low, this.#high);
   }
 
-  /** A view of the input. */
+  /** Reads a length-delimited value as a view of the input, without copying. */
   bytes(): Uint8Array {
     const length = this.#length();
     const start = this.#at;
@@ -142,8 +141,8 @@ export class Reader {
   }
 
   /**
-   * Skips a field the message does not have. `known` are the numbers it has: one of them here
-   * means that the field came with the wrong wire type.
+   * Skips an unknown field. `known` lists the message's field numbers: a known field only gets here
+   * if it has the wrong wire type, which throws WIRE_TYPE.
    */
   skipUnknown(tag: number, known: readonly number[]): void {
     if (known.includes(tag >>> 3)) {
@@ -190,7 +189,7 @@ export class Reader {
     this.#at += length;
   }
 
-  /** A length prefix; the bytes it announces are there. */
+  /** Reads a length prefix, and checks that this many bytes remain. */
   #length(): number {
     this.#varint();
     if (this.#high !== 0 || this.#low > this.#end - this.#at) throw truncated();

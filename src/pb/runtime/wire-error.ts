@@ -7,7 +7,7 @@ export type WireErrorCode =
   | 'WIRE_VARINT'
   /** Field number 0, or above 2^29 - 1. */
   | 'WIRE_FIELD_NUMBER'
-  /** A known field with a wire type that is not its own, or a wire type that does not exist. */
+  /** A known field with the wrong wire type, or an invalid wire type. */
   | 'WIRE_TYPE'
   /** A group that does not end, or ends without having begun. */
   | 'WIRE_GROUP'
@@ -16,7 +16,7 @@ export type WireErrorCode =
   /** A proto3 string that is not valid UTF-8. */
   | 'WIRE_UTF8';
 
-/** Thrown when bytes are not the protobuf encoding of the message they should be. */
+/** Thrown for bytes that are not a valid protobuf encoding of the expected message. */
 export class WireError extends CodedError<WireErrorCode> {
   override readonly name = 'WireError';
 

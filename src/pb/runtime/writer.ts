@@ -12,8 +12,8 @@ import { utf8Bytes } from '../../base/utf8.ts';
 const INITIAL_BYTES = 1024;
 
 /**
- * Largest buffer, in bytes, that is kept for the next message: a new one for each large message
- * costs more than filling it.
+ * The largest buffer that is reused for the next message. Allocating a buffer for each large
+ * message costs more than filling it.
  */
 export const RETAINED_BYTES_MAX: number = 2 * 1024 * 1024;
 
@@ -23,49 +23,46 @@ export const RETAINED_BYTES_MAX: number = 2 * 1024 * 1024;
  */
 export const COPIED_BYTES_MAX = 65536;
 
-/**
- * A large message keeps its buffer if what is unused there is at most this part, 1/16, of the
- * message.
- */
+/** `finish` returns a large message without copying if at most 1/16 of its size is wasted. */
 const SPARE_PART_MAX = 16;
 
-/** V8 keeps an array of up to so many bytes in its heap, without a buffer to allocate. */
+/** V8 stores typed arrays up to this size on its heap, without allocating a backing store. */
 const ON_HEAP_BYTES = 64;
 
-/** One message at a time: `reset`, writes, `finish` or `view`. */
+/** Encodes one message at a time: call `reset`, write the fields, then call `finish` or `view`. */
 export class Writer {
   #memory = new ArrayBuffer(INITIAL_BYTES);
   #buffer = new Uint8Array(this.#memory);
   /** The message so far is buffer[at, buffer.length). */
   #at: number = INITIAL_BYTES;
 
-  /** Bytes written since `reset`; taken before a message or run, it is what `delimit` needs. */
+  /** Bytes written since `reset`. Save it before writing a value, as the `mark` for `delimit`. */
   get length(): number {
     return this.#buffer.length - this.#at;
   }
 
   reset(): void {
-    if (this.#buffer.length > RETAINED_BYTES_MAX) this.#renew(INITIAL_BYTES);
+    if (this.#buffer.length > RETAINED_BYTES_MAX) this.#replaceBuffer(INITIAL_BYTES);
     this.#at = this.#buffer.length;
   }
 
-  /** The message where it was written: good until the next `reset`. */
+  /** A zero-copy view of the message, valid until the next `reset`. */
   view(): Uint8Array {
     return new Uint8Array(this.#memory, this.#at, this.length);
   }
 
-  /** The message, in bytes of its own. The writer must be reset before the next one. */
+  /** Returns the message in memory that the caller owns. Call `reset` before writing again. */
   finish(): Uint8Array {
     if (this.length <= COPIED_BYTES_MAX) return this.#buffer.slice(this.#at);
     const message = this.view();
-    // A retained message retains the whole buffer: rather copy than hold on to much unused.
+    // A view keeps the whole buffer alive, so copy the message if much of the buffer is unused.
     const isCopied = this.#at > message.length / SPARE_PART_MAX;
     // An idle writer must not keep a large buffer until its next reset.
-    if (!isCopied || this.#buffer.length > RETAINED_BYTES_MAX) this.#renew(INITIAL_BYTES);
+    if (!isCopied || this.#buffer.length > RETAINED_BYTES_MAX) this.#replaceBuffer(INITIAL_BYTES);
     return isCopied ? new Uint8Array(message) : message;
   }
 
-  /** As `finish`, for a message that is soon dropped: a short one is stored in {@link briefBytes}. */
+  /** Like `finish`, for a short-lived message: a small one is allocated in {@link briefBytes}. */
   finishBrief(): Uint8Array {
     const { length } = this;
     return length <= ON_HEAP_BYTES || length > COPIED_BYTES_MAX
@@ -73,7 +70,7 @@ export class Writer {
       : briefBytes.copy(this.view());
   }
 
-  /** Makes room for `size` bytes at once, for one who knows how long the message will be. */
+  /** Reserves `size` bytes up front, for callers that know the length of the message. */
   expect(size: number): void {
     this.#reserve(size);
   }
@@ -82,7 +79,7 @@ export class Writer {
     this.uint32(tag);
   }
 
-  /** Makes what was written since `length` was `mark` a length-delimited value. */
+  /** Prepends the length of the bytes written since `mark`, an earlier value of `this.length`. */
   delimit(mark: number): void {
     this.uint32(this.length - mark);
   }
@@ -92,7 +89,7 @@ export class Writer {
     this.#buffer[--this.#at] = value ? 1 : 0;
   }
 
-  /** An enum value; a negative one takes ten bytes, as the format wants. */
+  /** An enum value; a negative one takes ten bytes, as the format requires. */
   enum(value: number): void {
     this.#varint(value >>> 0, value < 0 ? 0xffff_ffff : 0);
   }
@@ -137,7 +134,7 @@ export class Writer {
 
   /**
    * Eight bytes, big-endian: the length or count that some peer streams put before a message. It is
-   * no part of the protobuf format.
+   * not part of the protobuf format.
    */
   u64Be(value: number): void {
     this.#reserve(8);
@@ -145,7 +142,10 @@ export class Writer {
     writeU64Be(this.#buffer, this.#at, value);
   }
 
-  /** Makes what was written since `length` was `mark` a message of a gRPC stream, not compressed. */
+  /**
+   * Prepends the 5-byte gRPC frame header (uncompressed) to the bytes written since `mark`, an
+   * earlier value of `this.length`.
+   */
   grpcPrefix(mark: number): void {
     const length = this.length - mark;
     this.#reserve(5);
@@ -199,19 +199,19 @@ export class Writer {
     buffer[at] = rest;
   }
 
-  /** Makes room for `size` more bytes before those written. */
+  /** Ensures that `size` more bytes can be prepended. */
   #reserve(size: number): void {
     if (size > this.#at) this.#grow(size);
   }
 
   #grow(size: number): void {
     const written = this.view();
-    // Leaves room for the tags and lengths that come before a long value, lest they double it.
-    this.#renew(Math.max(this.#buffer.length * 2, written.length + size + INITIAL_BYTES));
+    // The headroom keeps the tags and lengths before a long value from doubling the buffer again.
+    this.#replaceBuffer(Math.max(this.#buffer.length * 2, written.length + size + INITIAL_BYTES));
     this.fields(written);
   }
 
-  #renew(size: number): void {
+  #replaceBuffer(size: number): void {
     this.#memory = new ArrayBuffer(size);
     this.#buffer = new Uint8Array(this.#memory);
     this.#at = size;
@@ -233,10 +233,10 @@ function varintSize(low: number, high: number): number {
   return high < 0x8000_0000 ? 9 : 10;
 }
 
-/** The writer behind every `encode`: encoding is synchronous, so one is enough. */
+/** Shared by every `encode`. Encoding is synchronous, so one writer is enough. */
 export const sharedWriter: Writer = new Writer();
 
-/** As the codec's `encode`, but see {@link Writer.finishBrief}. */
+/** Like the codec's `encode`, for a short-lived result; see {@link Writer.finishBrief}. */
 export function encodeBrief<T>(
   codec: { write(message: T, writer: Writer): void },
   message: T,

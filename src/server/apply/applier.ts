@@ -1,7 +1,7 @@
 /**
- * Applies committed entries to the replicated state: the same effects on every member, whichever
- * member proposed them. A request that fails is applied too, as a failure; an
- * exception that leaves this file is a bug of ours and stops the member.
+ * Applies committed entries to the replicated state, with the same effects on every member. A
+ * request that fails counts as applied, with an error as its outcome. An exception that escapes
+ * this file is fatal to the member.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -23,28 +23,28 @@ import type { ReplicatedState } from './replicated-state.ts';
 import type { LoggedRequest, Outcome } from './requests.ts';
 import { type SpaceCheck, spaceCost } from './space-cost.ts';
 
-/** Calls by which the applier tells others of what it has applied. */
+/** Callbacks through which the applier reports what it has applied. */
 export interface ApplyEvents {
   /** Whether a caller on this member waits for the request. Only then is a full response built. */
   isAwaited(request: LoggedRequest): boolean;
   /**
-   * A request has been applied, which began at `sinceMs` or later. `settled` then notifies the caller that
-   * waits for it.
+   * Called after each request is applied, before `settled` notifies its caller. Applying it started
+   * no earlier than `sinceMs`.
    */
   applied(request: LoggedRequest, outcome: Outcome, sinceMs: number): void;
-  /** The outcome of a request that was applied, whichever member has proposed it. */
+  /** Delivers the outcome of an applied request, whichever member proposed it. */
   settled(request: LoggedRequest, outcome: Outcome): void;
   /**
-   * The request was applied, as everywhere, but this member had no room for it: it raises the
-   * alarm, and a caller that waits on this member then gets a no-space error.
+   * Called instead of `settled` when the request was applied but exceeds this member's backend
+   * quota. The member raises the NOSPACE alarm, then returns a NoSpace error to a waiting caller.
    */
   outgrown(request: LoggedRequest): void;
-  /** A leader's first entry of its term is applied: all before it is, too. */
+  /** A new leader's empty entry has been applied, and thus every entry of earlier terms. */
   termStarted(term: Term): void;
-  /** The membership change `id` is applied, or refused because of `error`. */
+  /** The membership change `id` was applied, or rejected with `error`. */
   reconfigured(id: bigint, error: CodedError<string> | undefined): void;
-  /** The cluster version has been set; `former` is the one before, undefined if there was none. */
-  versionSet(former: string | undefined): void;
+  /** The cluster version has been set. `previous` is undefined the first time. */
+  versionSet(previous: string | undefined): void;
   /** This member has been removed from the cluster. */
   removed(): void;
 }
@@ -58,12 +58,12 @@ export interface ApplierPorts {
   readonly logger: Logger;
 }
 
-/** A request, and what held before it was applied. */
-interface BegunRequest {
+/** A request being applied, with the quota check and cluster version from before it started. */
+interface RequestInProgress {
   readonly request: LoggedRequest;
   readonly entry: Entry;
   readonly nowMs: number;
-  readonly hasRoom: boolean;
+  readonly fitsQuota: boolean;
   readonly version: string | undefined;
 }
 
@@ -80,59 +80,62 @@ export class Applier {
   }
 
   /**
-   * Applies the next entry. `nowMs` is monotonic time; it reaches nothing that is replicated. `known` is
-   * the request in the entry, where this member has made it.
+   * Applies the next entry. `nowMs` is monotonic time and affects no replicated state. If this
+   * member proposed the entry, passing `localRequest` saves decoding it.
    *
-   * Returns the remaining steps of an entry that covers too many keys for one turn. They must all
-   * run before the next entry is applied.
+   * Returns the remaining steps of an entry that covers too many keys for one event loop turn. They
+   * must all run before the next entry is applied.
    */
-  apply(entry: Entry, nowMs: number, known?: LoggedRequest): Steps | undefined {
+  apply(entry: Entry, nowMs: number, localRequest?: LoggedRequest): Steps | undefined {
     const { buffer } = this.#ports;
     assert(entry.index > buffer.appliedIndex, 'entries are applied once and in order');
-    if (entry.type !== EntryType.EntryNormal) this.#confChange(entry);
+    if (entry.type !== EntryType.EntryNormal) this.#applyConfChangeEntry(entry);
     else if (entry.data === undefined || entry.data.length === 0) {
       this.#ports.events.termStarted(entry.term);
     } else {
-      const request = known ?? decodedFrom(entry, requestOf);
-      if (request !== undefined) return this.#normal(request, entry, nowMs);
+      const request = localRequest ?? decodedFrom(entry, requestOf);
+      if (request !== undefined) return this.#applyNormal(request, entry, nowMs);
     }
     buffer.setApplied(entry.index, entry.term);
     return undefined;
   }
 
-  #normal(request: LoggedRequest, entry: Entry, nowMs: number): Steps | undefined {
+  #applyNormal(request: LoggedRequest, entry: Entry, nowMs: number): Steps | undefined {
     const { state, quota, events } = this.#ports;
-    const hasRoom = quota.hasRoomFor(spaceCost(request));
-    const begun = { request, entry, nowMs, hasRoom, version: state.cluster.version };
+    const fitsQuota = quota.hasRoomFor(spaceCost(request));
+    const inProgress = { request, entry, nowMs, fitsQuota, version: state.cluster.version };
     const isAwaited = events.isAwaited(request);
     const result = applyRequest(request, state, { index: entry.index, nowMs, isAwaited });
     if ('next' in result) {
-      const steps = this.#inSteps(begun, result);
+      const steps = this.#applyInSteps(inProgress, result);
       return steps.next().done === true ? undefined : steps;
     }
-    this.#finish(begun, result);
+    this.#finish(inProgress, result);
     return undefined;
   }
 
-  *#inSteps(begun: BegunRequest, steps: Steps<Outcome>): Steps {
-    this.#finish(begun, yield* steps);
+  *#applyInSteps(inProgress: RequestInProgress, steps: Steps<Outcome>): Steps {
+    this.#finish(inProgress, yield* steps);
   }
 
-  #finish({ request, entry, nowMs, hasRoom, version }: BegunRequest, outcome: Outcome): void {
+  #finish(
+    { request, entry, nowMs, fitsQuota, version }: RequestInProgress,
+    outcome: Outcome,
+  ): void {
     const { buffer, events } = this.#ports;
     events.applied(request, outcome, nowMs);
     if (request.kind === 'clusterVersionSet') events.versionSet(version);
-    if (hasRoom || outcome.error !== undefined) events.settled(request, outcome);
+    if (fitsQuota || outcome.error !== undefined) events.settled(request, outcome);
     else events.outgrown(request);
     buffer.setApplied(entry.index, entry.term);
   }
 
-  #confChange(entry: Entry): void {
+  #applyConfChangeEntry(entry: Entry): void {
     const { state, buffer, raft, logger, events } = this.#ports;
-    const found = decodedFrom(entry, confChangeOf);
-    const change = memberChangeOf(found);
+    const decoded = decodedFrom(entry, confChangeOf);
+    const change = memberChangeOf(decoded);
     if (change === undefined) {
-      buffer.setConfState(confStateJson(raft.applyConfChange(found)));
+      buffer.setConfState(confStateJson(raft.applyConfChange(decoded)));
       return;
     }
     const applied = applyConfChange(change, state.cluster, raft);

@@ -1,4 +1,4 @@
-/** Applies requests about users and roles: changes the auth store and gives the outcome. */
+/** Applies user and role requests to the auth store. */
 
 import { AuthError, type AuthStore, type Identity, simpleToken } from '../../auth/index.ts';
 import type { LogIndex } from '../../base/ids.ts';
@@ -16,110 +16,108 @@ interface Context {
   readonly index: LogIndex;
 }
 
-type Done<Kind extends AuthKind> = Omit<AuthResponseOf[Kind], 'header'>;
+type ResponseBody<Kind extends AuthKind> = Omit<AuthResponseOf[Kind], 'header'>;
 
 interface Command<Kind extends AuthKind> {
-  /** Whether only root may do it. */
-  readonly isForRoot: boolean;
-  /** Gives the response but for its header. Throws AuthError. */
-  readonly apply: (request: AuthRequestOf[Kind], context: Context) => Done<Kind>;
+  readonly requiresRoot: boolean;
+  /** Returns the response without its header. Throws AuthError. */
+  readonly apply: (request: AuthRequestOf[Kind], context: Context) => ResponseBody<Kind>;
 }
 
-/** A command for root alone whose response has nothing but a header. */
-function change<Kind extends AuthKind>(
+/** Builds a root-only command whose response is just a header. */
+function rootCommand<Kind extends AuthKind>(
   apply: (auth: AuthStore, request: AuthRequestOf[Kind]) => void,
 ): Command<Kind> {
   return {
-    isForRoot: true,
+    requiresRoot: true,
     apply: (request, { auth }) => {
       apply(auth, request);
-      return {} as Done<Kind>;
+      return {} as ResponseBody<Kind>;
     },
   };
 }
 
 const COMMANDS: { readonly [Kind in AuthKind]: Command<Kind> } = {
-  authEnable: change((auth) => auth.enable()),
-  authDisable: change((auth) => auth.disable()),
+  authEnable: rootCommand((auth) => auth.enable()),
+  authDisable: rootCommand((auth) => auth.disable()),
   authStatus: {
-    isForRoot: false,
+    requiresRoot: false,
     apply: (_, { auth }) => ({ enabled: auth.isEnabled, authRevision: auth.revision }),
   },
   authenticate: {
-    isForRoot: false,
+    requiresRoot: false,
     apply: ({ name, simpleToken: random }, { auth, index }) => {
-      // No random text where the member that the client asked signs a JSON web token itself.
+      // `random` is empty with JWT auth: the member that received the login signs the token.
       const token = random === '' ? '' : simpleToken(random, index);
       auth.authenticate(name, token);
       return { token };
     },
   },
-  authUserAdd: change((auth, request) => {
+  authUserAdd: rootCommand((auth, request) => {
     checkHashed(request);
     auth.addUser(request);
   }),
   authUserGet: {
-    isForRoot: false,
+    requiresRoot: false,
     apply: ({ name }, { auth, identity }) => {
       if (name !== identity.username) checkRoot(auth, identity);
       return { roles: [...auth.rolesOf(name)] };
     },
   },
-  authUserList: { isForRoot: true, apply: (_, { auth }) => ({ users: auth.users() }) },
-  authUserDelete: change((auth, { name }) => auth.deleteUser(name)),
-  authUserChangePassword: change((auth, request) => {
+  authUserList: { requiresRoot: true, apply: (_, { auth }) => ({ users: auth.users() }) },
+  authUserDelete: rootCommand((auth, { name }) => auth.deleteUser(name)),
+  authUserChangePassword: rootCommand((auth, request) => {
     checkHashed(request);
     auth.changePassword(request);
   }),
-  authUserGrantRole: change((auth, request) => auth.grantRole(request)),
-  authUserRevokeRole: change((auth, request) => auth.revokeRole(request)),
-  authRoleAdd: change((auth, { name }) => auth.addRole(name)),
+  authUserGrantRole: rootCommand((auth, request) => auth.grantRole(request)),
+  authUserRevokeRole: rootCommand((auth, request) => auth.revokeRole(request)),
+  authRoleAdd: rootCommand((auth, { name }) => auth.addRole(name)),
   authRoleGet: {
-    isForRoot: false,
+    requiresRoot: false,
     apply: ({ role }, { auth, identity }) => {
       if (!auth.hasRole(identity.username, role)) checkRoot(auth, identity);
       return { perm: [...auth.permissionsOf(role)] };
     },
   },
-  authRoleList: { isForRoot: true, apply: (_, { auth }) => ({ roles: auth.roles() }) },
-  authRoleDelete: change((auth, { role }) => auth.deleteRole(role)),
-  authRoleGrantPermission: change((auth, request) => auth.grantPermission(request)),
-  authRoleRevokePermission: change((auth, request) => auth.revokePermission(request)),
+  authRoleList: { requiresRoot: true, apply: (_, { auth }) => ({ roles: auth.roles() }) },
+  authRoleDelete: rootCommand((auth, { role }) => auth.deleteRole(role)),
+  authRoleGrantPermission: rootCommand((auth, request) => auth.grantPermission(request)),
+  authRoleRevokePermission: rootCommand((auth, request) => auth.revokePermission(request)),
 };
 
 type AuthRequest = Extract<LoggedRequest, { kind: AuthKind }>;
 
 export function applyAuth(logged: AuthRequest, state: ReplicatedState, index: LogIndex): Outcome {
   try {
-    return { response: applied(logged.kind, logged, state, index) };
+    return { response: runCommand(logged.kind, logged, state, index) };
   } catch (error) {
     if (error instanceof AuthError) return { error };
     throw error;
   }
 }
 
-function applied<Kind extends AuthKind>(
+function runCommand<Kind extends AuthKind>(
   kind: Kind,
   { request, identity }: AuthRequest,
   { auth, store }: ReplicatedState,
   index: LogIndex,
 ): AuthResponseOf[Kind] {
-  const { isForRoot, apply } = COMMANDS[kind];
-  if (isForRoot) checkRoot(auth, identity);
-  const done = apply(request as AuthRequestOf[Kind], { auth, identity, index });
+  const { requiresRoot, apply } = COMMANDS[kind];
+  if (requiresRoot) checkRoot(auth, identity);
+  const body = apply(request as AuthRequestOf[Kind], { auth, identity, index });
   const header = ResponseHeader.create({ revision: store.currentRevision });
-  return { ...done, header } as AuthResponseOf[Kind];
+  return { ...body, header } as AuthResponseOf[Kind];
 }
 
 function checkRoot(auth: AuthStore, identity: Identity): void {
-  const refusal = auth.adminRefusal(identity);
-  if (refusal !== undefined) throw refusal;
+  const denial = auth.adminRefusal(identity);
+  if (denial !== undefined) throw denial;
 }
 
 /**
- * Throws UnsupportedEntryError for a password in clear. Members up to 3.4 wrote those into the log,
- * and each hashed them when it applied them, with a salt of its own: no two of them had the same
- * hash.
+ * Throws UnsupportedEntryError for a plaintext password. etcd up to 3.4 wrote them to the raft log,
+ * and each member hashed them with its own salt, which is not deterministic.
  */
 function checkHashed({ password, hashedPassword }: Passwords): void {
   if (password !== '' && hashedPassword === '') {

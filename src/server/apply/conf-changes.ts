@@ -1,7 +1,7 @@
 /**
- * Applies one committed membership change: checks it against the members as they now are, hands it
- * to raft, then changes the member list. A change that is no longer valid reaches raft as a no-op
- * with node id 0, on every member alike.
+ * Applies one committed membership change: validates it against the current members, passes it to
+ * raft, then updates the member list. A change that is no longer valid reaches raft as a no-op with
+ * node ID 0, on every member.
  */
 
 import { assert } from '../../base/assert.ts';
@@ -34,10 +34,10 @@ export interface AppliedConfChange {
 }
 
 /**
- * The change of one member that an entry asks for; undefined when it only leaves a joint
- * configuration, in which the members have changed already. Throws UnsupportedEntryError for one
- * that changes several at once: its members cannot be known, as an entry describes one at most.
- * etcd servers write changes of the first kind alone, and stop at others.
+ * Converts a conf change to a single-member ConfChange. Returns undefined if it only leaves a joint
+ * configuration, where the members have already changed. Throws UnsupportedEntryError for a joint
+ * change, because an entry's context describes at most one member. etcd itself proposes only
+ * ConfChange, and stops on a ConfChangeV2.
  */
 export function memberChangeOf(change: ConfChange | ConfChangeV2): ConfChange | undefined {
   if (!('changes' in change)) return change;
@@ -67,7 +67,7 @@ export function applyConfChange(
   return { confState, rejected: undefined, removedSelf };
 }
 
-/** Throws MembershipError when `change` contradicts the members as they are. */
+/** Throws MembershipError if `change` conflicts with the current membership. */
 function checkConfChange(change: ConfChange, cluster: Cluster): void {
   if (cluster.isRemoved(change.nodeId)) {
     throw new MembershipError(

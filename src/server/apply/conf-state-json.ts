@@ -23,20 +23,20 @@ export function confStateJson(state: ConfState): Uint8Array {
 /** Throws MembershipError when the row is not what {@link confStateJson} writes. */
 export function parseConfState(json: Uint8Array): ConfState {
   const text = utf8Text(json) ?? '';
-  // Quoting the numbers keeps all their digits; no string value of ours holds a bare number.
+  // Quoting the IDs keeps all 64 bits. It is safe because no string in this row contains a digit.
   const quoted = text.replace(/\d+/g, '"$&"');
   let raw: unknown;
   try {
     raw = JSON.parse(quoted);
   } catch (cause) {
-    throw bad(text, cause);
+    throw invalidConfState(text, cause);
   }
-  if (typeof raw !== 'object' || raw === null) throw bad(text);
+  if (typeof raw !== 'object' || raw === null) throw invalidConfState(text);
   const fields = raw as Record<string, unknown>;
   const state = ConfState.create({ autoLeave: fields['auto_leave'] === true });
   for (const list of LISTS) {
     const ids = fields[JSON_NAMES[list]] ?? [];
-    if (!Array.isArray(ids) || !ids.every(isId)) throw bad(text);
+    if (!Array.isArray(ids) || !ids.every(isId)) throw invalidConfState(text);
     state[list] = ids.map((id) => BigInt(id));
   }
   return state;
@@ -46,7 +46,7 @@ function isId(id: unknown): id is string {
   return typeof id === 'string' && isDecimalId(id);
 }
 
-function bad(text: string, cause?: unknown): MembershipError {
+function invalidConfState(text: string, cause?: unknown): MembershipError {
   return new MembershipError(
     'MEMBERSHIP_BAD_JSON',
     `invalid confState in the backend: ${text}`,

@@ -1,4 +1,4 @@
-/** Applies one request of the log: changes the replicated state and gives the outcome. */
+/** Applies one request from the raft log to the replicated state, and returns its outcome. */
 import type { LogIndex } from '../../base/ids.ts';
 import type { Steps } from '../../base/steps.ts';
 import { LeaseError } from '../../lease/index.ts';
@@ -26,18 +26,18 @@ import type { ReplicatedState } from './replicated-state.ts';
 import type { AnyRequest, LoggedRequest, Outcome, RequestKind, ResponseOf } from './requests.ts';
 import { spaceCost } from './space-cost.ts';
 
-/** The place of the request in the log, and when it is applied. */
+/** The raft index of a request, and the local circumstances in which it is applied. */
 export interface EntryContext {
   readonly index: LogIndex;
-  /** Monotonic time; it reaches nothing that is replicated. */
+  /** Monotonic time. It affects no replicated state. */
   readonly nowMs: number;
   /** Whether a client of this member waits for the outcome. It changes only the response. */
   readonly isAwaited: boolean;
 }
 
 /**
- * Applies one request. A user's mistake comes back as the outcome's error, never as an exception.
- * A request that may cover many keys returns its steps, none of which has run yet.
+ * Applies one request. An invalid request yields an error outcome, never an exception. For a
+ * request that may cover many keys, returns a generator that has not started yet.
  */
 export function applyRequest(
   logged: LoggedRequest,
@@ -69,16 +69,15 @@ export function applyRequest(
       changeCluster(logged, state.cluster);
       return { response: undefined };
     case 'downgradeVersionTest':
-      // Only tests of etcd write this one, to make a log that must not pass for one of an older
-      // version.
+      // Only etcd's tests propose this, to produce a WAL that requires a given etcd version.
       return { response: undefined };
     default:
       return applyAuth(logged, state, index);
   }
 }
 
-/** Requests that are refused while a CORRUPT alarm is active. */
-const REFUSED_WHEN_CORRUPT: ReadonlySet<RequestKind> = new Set<RequestKind>([
+/** Requests that are rejected while a CORRUPT alarm is active. */
+const REJECTED_WHEN_CORRUPT: ReadonlySet<RequestKind> = new Set<RequestKind>([
   'put',
   'deleteRange',
   'txn',
@@ -88,11 +87,11 @@ const REFUSED_WHEN_CORRUPT: ReadonlySet<RequestKind> = new Set<RequestKind>([
 ]);
 
 /**
- * Why active alarms refuse the request; undefined when it may be applied. Alarms are replicated, so
- * every member comes to the same.
+ * Returns the error with which an active alarm rejects the request, if any. Alarms are replicated,
+ * so every member decides the same way.
  */
 export function alarmRefusal(request: AnyRequest, alarms: Alarms): ServerError | undefined {
-  if (alarms.isActive(AlarmType.CORRUPT) && REFUSED_WHEN_CORRUPT.has(request.kind)) {
+  if (alarms.isActive(AlarmType.CORRUPT) && REJECTED_WHEN_CORRUPT.has(request.kind)) {
     return new ServerError('SERVER_CORRUPT', 'corrupt cluster');
   }
   if (alarms.isActive(AlarmType.NOSPACE) && spaceCost(request) > 0) {
@@ -147,7 +146,7 @@ function* slicedOutcome(steps: Steps<StoreResult>): Steps<Outcome> {
   return outcomeOf(yield* steps);
 }
 
-/** From this cluster version on, all members keep checkpoints of leases on disk. */
+/** From this cluster version on, all members persist lease checkpoints. */
 const CHECKPOINTS_PERSISTED_SINCE = '3.6.0';
 
 function checkpoint(

@@ -1,7 +1,7 @@
 /**
- * Encodes and decodes the data of normal entries. It is an InternalRaftRequest, or from a member up
- * to 3.5 a v2 Request (bare, or in field `v2`), of which only the two that 3.5 still writes mean
- * anything: a member's attributes and the cluster version.
+ * Encodes and decodes the data of normal entries: an InternalRaftRequest or, from etcd up to 3.5, a
+ * v2 Request (bare, or in field `v2`). Only two v2 requests have an effect here: setting a member's
+ * attributes and setting the cluster version.
  */
 
 import { type Identity, NOBODY } from '../../auth/index.ts';
@@ -27,7 +27,7 @@ const FIELDS: ReadonlyMap<string, FieldDescriptor> = new Map(
   InternalRaftRequest.fields.map((field) => [field.name, field]),
 );
 const HEADER = FIELDS.get('header') as FieldDescriptor;
-/** Protobuf's wire type for values that come with their length, as messages do. */
+/** Protobuf's wire type for length-delimited values, such as messages. */
 const WIRE_TYPE_LENGTH = 2;
 
 /** The fields of InternalRaftRequest that can hold a request, and its header, by tag. */
@@ -46,9 +46,8 @@ const LEASE_TAGS = tagsOf('leaseGrant', 'leaseRevoke');
 const writer = new Writer();
 
 /**
- * Encodes an InternalRaftRequest that has this header and request. It does so without making the
- * object, which would have a field for each kind of request. The bytes are good until the next
- * call.
+ * Encodes an InternalRaftRequest with this header and request, without allocating the message
+ * object, which has a field for every kind of request. The result is valid until the next call.
  */
 export function encodedEntry<K extends RequestKind>(
   header: RequestHeader,
@@ -57,7 +56,7 @@ export function encodedEntry<K extends RequestKind>(
 ): Uint8Array {
   const field = defined(FIELDS.get(kind), 'each kind of request is a field');
   writer.reset();
-  // From back to front, so the higher number first.
+  // The writer fills its buffer backwards, so the higher field number is written first.
   if (field.number > HEADER.number) writeField(field, request);
   writeField(HEADER, header);
   if (field.number < HEADER.number) writeField(field, request);
@@ -89,18 +88,17 @@ function tagOf({ number }: FieldDescriptor): number {
  * request of a kind that is unknown here.
  */
 export function decodeEntry(data: Uint8Array): LoggedRequest | undefined {
-  const request = usualRequest(data) ?? decodeRequest(data);
+  const request = decodeFastPath(data) ?? decodeRequest(data);
   if ('kind' in request) return request;
   const current = 'path' in request ? fromV2(request) : request;
   return current && loggedRequest(current);
 }
 
 /**
- * Decodes the form that nearly all entries have: one header and one request. It does so without
- * making an InternalRaftRequest, which would have a field for each kind of request. Undefined for
- * any other form.
+ * Fast path for entries with exactly one header and one request. Avoids allocating an
+ * InternalRaftRequest, which has a field for every kind of request. Returns undefined otherwise.
  */
-function usualRequest(data: Uint8Array): LoggedRequest | undefined {
+function decodeFastPath(data: Uint8Array): LoggedRequest | undefined {
   const reader = new Reader(data);
   let header: RequestHeader | undefined;
   let found: AnyRequest | undefined;
@@ -121,7 +119,7 @@ function usualRequest(data: Uint8Array): LoggedRequest | undefined {
   return { kind, request, id: header.ID, identity: identityOf(header) } as LoggedRequest;
 }
 
-/** Whether an entry's data, which has been applied, is a login. Cheap for all others: none is decoded. */
+/** Whether an applied entry is an Authenticate request. Reads only the field tags. */
 export function isLogin(data: Uint8Array): boolean {
   return hasField(data, LOGIN_TAGS);
 }
@@ -149,7 +147,9 @@ function hasField(data: Uint8Array, tags: readonly number[]): boolean {
   return false;
 }
 
-/** The request that `entry` holds. Its id is in the header, or with old members in field `ID`. */
+/**
+ * Extracts the request from `entry`. Its ID is in the header or, from old etcd versions, in `ID`.
+ */
 export function loggedRequest(entry: InternalRaftRequest): LoggedRequest {
   const { header, ID } = entry;
   for (const kind of KINDS) {
@@ -203,9 +203,7 @@ export function fromV2(request: V2Request): InternalRaftRequest | undefined {
   });
 }
 
-/**
- * Reads the attributes of a member; undefined for other JSON, since such an entry changes nothing.
- */
+/** Parses a member's attributes. Returns undefined if malformed: the entry is then a no-op. */
 function parseAttributes(json: string): { name: string; clientUrls: string[] } | undefined {
   let raw: unknown;
   try {

@@ -1,6 +1,6 @@
 /**
- * Errors for entries of the raft log that cannot be applied. The member stops at such an entry: if
- * it went on without, its state would differ from that of the others.
+ * Errors for raft entries that cannot be applied. They are fatal: a member that skipped such an
+ * entry would diverge from the others.
  */
 import { CodedError } from '../../base/coded-error.ts';
 import type { LogIndex } from '../../base/ids.ts';
@@ -16,7 +16,7 @@ export class UnreadableEntryError extends CodedError<'APPLY_UNREADABLE_ENTRY'> {
   }
 }
 
-/** Calls `decode` with the entry. Throws UnreadableEntryError where that throws WireError. */
+/** Returns `decode(entry)`, rethrowing a WireError as an UnreadableEntryError. */
 export function decodedFrom<T>(entry: Entry, decode: (entry: Entry) => T): T {
   try {
     return decode(entry);

@@ -15,17 +15,17 @@ import type {
 import type { ReplicatedState } from './replicated-state.ts';
 import type { AnyRequest } from './requests.ts';
 
-type KeyRefusal = AuthError | undefined;
-/** A request whose keys are checked: one of the log, or a read, which does not go through it. */
+type Denial = AuthError | undefined;
+/** A request whose keys are checked: one from the raft log, or a Range, which bypasses the log. */
 export type KeyRequest = AnyRequest | { readonly kind: 'range'; readonly request: RangeRequest };
 type State = Pick<ReplicatedState, 'auth' | 'lessor'>;
 
-/** Why the user may not make this request; undefined when it is allowed. */
+/** Returns the error that denies the user this request, or undefined if it is allowed. */
 export function keyRefusal(
   { kind, request }: KeyRequest,
   identity: Identity,
   state: State,
-): KeyRefusal {
+): Denial {
   if (!state.auth.isEnabled) return undefined;
   const checks = new KeyPermissions(identity, state);
   switch (kind) {
@@ -44,15 +44,11 @@ export function keyRefusal(
   }
 }
 
-/** Why the user may not see which keys these leases hold; undefined when it is allowed. */
-export function leaseRefusal(
-  ids: readonly LeaseId[],
-  identity: Identity,
-  state: State,
-): KeyRefusal {
+/** Returns an error unless the user may read every key attached to these leases. */
+export function leaseRefusal(ids: readonly LeaseId[], identity: Identity, state: State): Denial {
   if (state.auth.adminRefusal(identity) === undefined) return undefined;
   const checks = new KeyPermissions(identity, state);
-  return firstRefusal(ids, (id) => checks.readsLease(id));
+  return firstDenial(ids, (id) => checks.readsLease(id));
 }
 
 class KeyPermissions {
@@ -66,66 +62,63 @@ class KeyPermissions {
     this.#state = state;
   }
 
-  range(request: RangeRequest): KeyRefusal {
+  range(request: RangeRequest): Denial {
     return this.#access.refusalToRead(request);
   }
 
-  put({ key, lease, prevKv }: PutRequest): KeyRefusal {
+  put({ key, lease, prevKv }: PutRequest): Denial {
     const range = { key, rangeEnd: EMPTY_BYTES };
     return (
       this.#access.refusalToWrite(range) ??
-      // A user who may not write all keys of a lease could not revoke it, so adds none to it.
+      // Attaching a key to a lease needs the same permission as revoking it: write on all its keys.
       this.writesLease(lease) ??
       (prevKv ? this.#access.refusalToRead(range) : undefined)
     );
   }
 
-  deleteRange(request: DeleteRangeRequest): KeyRefusal {
+  deleteRange(request: DeleteRangeRequest): Denial {
     return (
       this.#access.refusalToWrite(request) ??
       (request.prevKv ? this.#access.refusalToRead(request) : undefined)
     );
   }
 
-  txn({ compare, success, failure }: TxnRequest): KeyRefusal {
+  txn({ compare, success, failure }: TxnRequest): Denial {
     return (
-      firstRefusal(compare, (one: KeyRange) => this.#access.refusalToRead(one)) ??
-      firstRefusal(success, (op) => this.#op(op)) ??
-      firstRefusal(failure, (op) => this.#op(op))
+      firstDenial(compare, (one: KeyRange) => this.#access.refusalToRead(one)) ??
+      firstDenial(success, (op) => this.#op(op)) ??
+      firstDenial(failure, (op) => this.#op(op))
     );
   }
 
-  #op({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp): KeyRefusal {
+  #op({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp): Denial {
     if (requestRange !== undefined) return this.#access.refusalToRead(requestRange);
     if (requestPut !== undefined) return this.put(requestPut);
     if (requestDeleteRange !== undefined) return this.deleteRange(requestDeleteRange);
     return requestTxn === undefined ? undefined : this.txn(requestTxn);
   }
 
-  /** Why the user may not read all keys of a lease; undefined without such a lease. */
-  readsLease(id: LeaseId): KeyRefusal {
+  /** Requires read permission on all keys of the lease. An unknown lease passes. */
+  readsLease(id: LeaseId): Denial {
     if (!this.#state.lessor.exists(id)) return undefined;
     return this.#state.lessor.keysDenial(id, this.#access.refusalToRead);
   }
 
   /**
-   * Why the user may not write all keys of a lease; undefined without such a lease. Root always
-   * may, even if its auth revision is old.
+   * Requires write permission on all keys of the lease. An unknown lease passes, and so does root,
+   * even with a stale auth revision.
    */
-  writesLease(id: LeaseId): KeyRefusal {
+  writesLease(id: LeaseId): Denial {
     const { auth, lessor } = this.#state;
     if (!lessor.exists(id) || auth.adminRefusal(this.#identity) === undefined) return undefined;
     return lessor.keysDenial(id, this.#access.refusalToWrite);
   }
 }
 
-function firstRefusal<Item>(
-  items: Iterable<Item>,
-  refusalOf: (item: Item) => KeyRefusal,
-): KeyRefusal {
+function firstDenial<Item>(items: Iterable<Item>, denialOf: (item: Item) => Denial): Denial {
   for (const item of items) {
-    const refusal = refusalOf(item);
-    if (refusal !== undefined) return refusal;
+    const denial = denialOf(item);
+    if (denial !== undefined) return denial;
   }
   return undefined;
 }

@@ -16,7 +16,7 @@ export function predictReads(entry: Entry, lessor: Lessor, needed: NeededValues)
   }
 }
 
-/** Undefined also for an entry that cannot be decoded: applying it reports that. */
+/** Returns undefined for an undecodable entry too: the error is reported when it is applied. */
 function requestOf({ type, data }: Entry): LoggedRequest | undefined {
   if (type !== EntryType.EntryNormal || data === undefined || data.length === 0) return undefined;
   try {

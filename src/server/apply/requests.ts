@@ -1,6 +1,4 @@
-/**
- * The kinds of request that raft entries hold, and the response that applying each of them gives.
- */
+/** The kinds of request in raft entries, and the response type of each. */
 import type { Identity } from '../../auth/index.ts';
 import type { CodedError } from '../../base/coded-error.ts';
 import type {
@@ -143,17 +141,15 @@ export type AnyRequest = {
   [Kind in RequestKind]: { readonly kind: Kind; readonly request: RequestOf[Kind] };
 }[RequestKind];
 
-/** A request as the log has it. */
+/** A request as stored in the raft log. */
 export type LoggedRequest = AnyRequest & {
-  /**
-   * Chosen by the member that has proposed the request, and by which that finds who waits for it.
-   */
+  /** Chosen by the proposing member, which uses it to find the waiting caller. */
   readonly id: bigint;
   /** The user who made the request. */
   readonly identity: Identity;
 };
 
-/** How applying a request ended: with an error, or with the response to it. */
+/** The result of applying a request: an error or a response. */
 export type Outcome<K extends RequestKind = RequestKind> =
   | { readonly error: CodedError<string> }
   | { readonly error?: undefined; readonly response: ResponseOf[K] };

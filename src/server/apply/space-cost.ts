@@ -1,13 +1,13 @@
-/** The space that etcd charges requests for, against the quota: keys, values and an overhead. */
+/** The cost of a request against the backend quota, as in etcd: key, value and an overhead. */
 import type { PutRequest, RequestOp, TxnRequest } from '../../pb/index.ts';
 import type { AnyRequest } from './requests.ts';
 
 const KEY_OVERHEAD = 256;
 const LEASE_COST = 64;
 
-/** Tells whether the state of this member may still grow. */
+/** Checks a request's cost against this member's backend quota. */
 export interface SpaceCheck {
-  /** True for a cost of 0, whatever the size. */
+  /** Always true for a cost of 0, even if the backend is over its quota. */
   hasRoomFor(cost: number): boolean;
 }
 

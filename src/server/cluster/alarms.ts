@@ -12,14 +12,14 @@ import { allRows } from './stored-membership.ts';
 
 export class Alarms {
   readonly #writer: BucketWriter;
-  /** Alarms by their type and member, as `name` joins them. */
+  /** Active alarms, keyed by `alarmKey`. */
   readonly #active = new Map<string, AlarmMember>();
 
   constructor(writer: BucketWriter) {
     this.#writer = writer;
   }
 
-  /** Active alarms of `type`; NONE asks for all. */
+  /** Active alarms of `type`; NONE selects all. */
   list(type: AlarmType): AlarmMember[] {
     return [...this.#active.values()]
       .filter((alarm) => type === AlarmType.NONE || alarm.alarm === type)
@@ -27,7 +27,7 @@ export class Alarms {
   }
 
   has(member: MemberId, type: AlarmType): boolean {
-    return this.#active.has(name({ memberID: member, alarm: type }));
+    return this.#active.has(alarmKey({ memberID: member, alarm: type }));
   }
 
   /** Whether any member has raised an alarm of this type. */
@@ -39,8 +39,8 @@ export class Alarms {
   /** Raises an alarm; nothing changes when it is active already. */
   activate(member: MemberId, type: AlarmType): AlarmMember {
     const alarm = AlarmMember.create({ memberID: member, alarm: type });
-    if (!this.#active.has(name(alarm))) {
-      this.#active.set(name(alarm), alarm);
+    if (!this.#active.has(alarmKey(alarm))) {
+      this.#active.set(alarmKey(alarm), alarm);
       this.#writer.put(Bucket.alarm, AlarmMember.encode(alarm), EMPTY_BYTES);
     }
     return alarm;
@@ -48,22 +48,22 @@ export class Alarms {
 
   /** Clears one alarm; undefined when it was not active. */
   deactivate(member: MemberId, type: AlarmType): AlarmMember | undefined {
-    const alarm = this.#active.get(name({ memberID: member, alarm: type }));
+    const alarm = this.#active.get(alarmKey({ memberID: member, alarm: type }));
     if (alarm === undefined) return undefined;
-    this.#active.delete(name(alarm));
+    this.#active.delete(alarmKey(alarm));
     this.#writer.remove(Bucket.alarm, AlarmMember.encode(alarm));
     return alarm;
   }
 
-  /** Reads the alarms that earlier runs have stored. */
+  /** Loads the alarms stored in the backend. */
   async restore(backend: Backend): Promise<void> {
     for (const row of await allRows(backend, Bucket.alarm)) {
       const alarm = AlarmMember.decode(row.key);
-      this.#active.set(name(alarm), alarm);
+      this.#active.set(alarmKey(alarm), alarm);
     }
   }
 }
 
-function name(alarm: { memberID: MemberId; alarm: AlarmType }): string {
+function alarmKey(alarm: { memberID: MemberId; alarm: AlarmType }): string {
   return `${alarm.alarm}/${alarm.memberID}`;
 }

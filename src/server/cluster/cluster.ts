@@ -1,7 +1,6 @@
 /**
- * The cluster as the replicated log has made it: members, removed ids, cluster version, and the
- * downgrade to an older one.
- * Changed only by applied entries, mirrored row by row into the backend.
+ * The replicated cluster state: members, removed IDs, cluster version and downgrade target. Only
+ * applied entries change it, and every change is also written to the backend.
  */
 import type { ClusterId, MemberId } from '../../base/ids.ts';
 import type { Backend } from '../../base/ports/backend.ts';
@@ -23,17 +22,17 @@ import { CLUSTER_VERSION_UNSURE, isLower, versionText } from './versions.ts';
 
 const STORAGE_VERSION = utf8Bytes('storageVersion');
 const LEARNERS_MAX_DEFAULT = 1;
-const VERSION_UNSURE = versionText(CLUSTER_VERSION_UNSURE);
-const SCHEMA_NAMED_SINCE = '3.6.0';
-/** Storage version of state that does not name one. */
-const SCHEMA_UNNAMED = '3.5.0';
+const VERSION_UNDECIDED = versionText(CLUSTER_VERSION_UNSURE);
+const STORAGE_VERSION_STORED_SINCE = '3.6.0';
+/** The storage version of a backend without a `storageVersion` row. */
+const STORAGE_VERSION_DEFAULT = '3.5.0';
 
 export interface ClusterOptions {
   readonly cluster: ClusterId;
   readonly local: MemberId;
   /**
-   * Learners that the cluster may have; a change that adds one more is refused when it is applied.
-   * All members have to be started with the same value, as with etcd, or they come to disagree.
+   * `--max-learners`. A change that exceeds it is rejected when applied, so as in etcd, all members
+   * must use the same value or their membership diverges.
    */
   readonly maxLearners?: number;
 }
@@ -71,7 +70,7 @@ export class Cluster {
     return this.#version;
   }
 
-  /** The cluster version that an enabled downgrade leads to, `"3.5.0"`; undefined while none is. */
+  /** The target version of the downgrade in progress, such as `"3.5.0"`, if any. */
   get downgradeTarget(): string | undefined {
     return this.#downgradeTarget;
   }
@@ -116,19 +115,19 @@ export class Cluster {
 
   /** Throws MembershipError unless `id` is a learner. */
   checkPromote(id: MemberId): void {
-    if (!this.#existing(id).isLearner) {
+    if (!this.#requireMember(id).isLearner) {
       throw new MembershipError('MEMBERSHIP_NOT_LEARNER', `member ${hexId(id)} is not a learner`);
     }
   }
 
   /** Throws MembershipError unless `id` is a member. */
   checkExists(id: MemberId): void {
-    this.#existing(id);
+    this.#requireMember(id);
   }
 
-  /** Throws MembershipError when `id` must not get these peer URLs. */
+  /** Throws MembershipError if `id` is not a member, or another member uses one of the URLs. */
   checkUpdate(id: MemberId, peerURLs: readonly string[]): void {
-    this.#existing(id);
+    this.#requireMember(id);
     this.#checkUrlsFree(peerURLs, id);
   }
 
@@ -137,14 +136,14 @@ export class Cluster {
     this.#save(plain(member));
   }
 
-  /** A learner becomes a voter. */
+  /** Promotes a learner to a voter. */
   promote(id: MemberId): void {
     this.checkPromote(id);
-    this.#save({ ...this.#existing(id), isLearner: false });
+    this.#save({ ...this.#requireMember(id), isLearner: false });
   }
 
   remove(id: MemberId): void {
-    this.#existing(id);
+    this.#requireMember(id);
     this.#members.delete(id);
     this.#removed.add(id);
     this.#writer.remove(Bucket.members, utf8Bytes(hexId(id)));
@@ -153,10 +152,10 @@ export class Cluster {
 
   updatePeerURLs(id: MemberId, peerURLs: readonly string[]): void {
     this.checkUpdate(id, peerURLs);
-    this.#save({ ...this.#existing(id), peerURLs });
+    this.#save({ ...this.#requireMember(id), peerURLs });
   }
 
-  /** Name and client URLs that a member publishes of itself; ignored for a removed member. */
+  /** Sets the name and client URLs that a member has published. Ignored for a removed member. */
   publish(id: MemberId, attributes: { name: string; clientURLs: readonly string[] }): void {
     const member = this.#members.get(id);
     if (member === undefined) return;
@@ -176,32 +175,32 @@ export class Cluster {
   }
 
   /**
-   * Sets the storage version to the cluster version; from 3.6 on the store names it. This happens
-   * as a cluster version is applied. Members of etcd do it some time later, so the state of one may
-   * still need it.
+   * Sets the storage version to the cluster version; it is stored from 3.6 on. Runs whenever a
+   * cluster version is applied. etcd migrates slightly later, so a backend that comes from etcd may
+   * still need this call.
    */
   migrateStorage(): void {
     const version = this.#version;
-    if (version === undefined || version === VERSION_UNSURE) return;
+    if (version === undefined || version === VERSION_UNDECIDED) return;
     if (this.#storageVersion === version) return;
     this.#storageVersion = version;
-    if (isLower(version, SCHEMA_NAMED_SINCE)) {
+    if (isLower(version, STORAGE_VERSION_STORED_SINCE)) {
       this.#writer.remove(Bucket.meta, STORAGE_VERSION);
     } else {
       this.#writer.put(Bucket.meta, STORAGE_VERSION, utf8Bytes(version));
     }
   }
 
-  /** Reads the rows that earlier runs wrote. */
+  /** Loads the membership and the versions stored in the backend. */
   async restore(backend: Backend): Promise<void> {
     this.assume(await storedMembership(backend));
     const storageVersion = backend.getSync(Bucket.meta, STORAGE_VERSION);
-    const named = storageVersion === undefined ? undefined : rowText(storageVersion);
-    const isSure = this.#version !== undefined && this.#version !== VERSION_UNSURE;
-    this.#storageVersion = named ?? (isSure ? SCHEMA_UNNAMED : undefined);
+    const stored = storageVersion === undefined ? undefined : rowText(storageVersion);
+    const isDecided = this.#version !== undefined && this.#version !== VERSION_UNDECIDED;
+    this.#storageVersion = stored ?? (isDecided ? STORAGE_VERSION_DEFAULT : undefined);
   }
 
-  /** Takes over a membership that is known, without writing it. */
+  /** Sets the membership in memory, without writing to the backend. */
   assume({ members, removed, version, downgradeTarget }: Membership): void {
     for (const member of members) this.#members.set(member.id, member);
     for (const id of removed) this.#removed.add(id);
@@ -233,7 +232,7 @@ export class Cluster {
     }
   }
 
-  #existing(id: MemberId): ClusterMember {
+  #requireMember(id: MemberId): ClusterMember {
     this.#checkNotRemoved(id);
     const member = this.#members.get(id);
     if (member === undefined) {

@@ -1,21 +1,21 @@
 /**
- * The stored downgrade: whether the cluster is being brought to an older version, and to which. As
- * long as it is, the leader lowers the cluster version to that target instead of raising it.
+ * The backend's `downgrade` row: whether a downgrade is enabled, and its target version. During a
+ * downgrade, the leader lowers the cluster version to the target instead of raising it.
  */
 
 import { goJson } from './member.ts';
 import { MembershipError } from './membership-error.ts';
 import { parseVersion } from './versions.ts';
 
-/** The row for a downgrade to `target`, such as `3.5.0`, or for none. */
+/** Encodes the row for `target`, such as `3.5.0`. Undefined means no downgrade. */
 export function downgradeJson(target: string | undefined): string {
   const enabled = target !== undefined;
   return `{"target-version":${goJson(target ?? '')},"enabled":${enabled}}`;
 }
 
 /**
- * The target in a row, undefined when no downgrade is enabled. Throws MembershipError for a row that
- * is not etcd's.
+ * Returns the row's target version, or undefined if no downgrade is enabled. Throws MembershipError
+ * for a malformed row.
  */
 export function parseDowngrade(json: string): string | undefined {
   let row: unknown;

@@ -1,20 +1,19 @@
-/**
- * Member and cluster ids are hashes, so that all members, those of etcd too, compute the same ones.
- */
+/** Member and cluster IDs are hashes, so all members, etcd's included, compute the same IDs. */
 import { createHash } from 'node:crypto';
 import type { ClusterId, MemberId } from '../../base/ids.ts';
 
 /**
  * Id of a member of the initial cluster: SHA-1 over its sorted peer URLs and the cluster token.
- * A member added at run time hashes the decimal Unix seconds of its adding in place of a token.
+ * A member added at run time hashes the decimal Unix seconds of its addition instead of a token.
  */
 export function memberId(peerURLs: readonly string[], tokenOrSeconds: string): MemberId {
   return firstEightBytes(Buffer.from([...peerURLs].sort().join('') + tokenOrSeconds));
 }
 
 /**
- * Id of a cluster: SHA-1 over the sorted ids of its initial members. It never changes later. A point-in-time restore
- * adds `stateId`; members read such an ID from their WAL, and never compute it.
+ * The cluster ID: SHA-1 over the sorted IDs of the initial members. It never changes. A
+ * point-in-time restore adds `stateId`; members read such an ID from their WAL, and never compute
+ * it.
  */
 export function clusterId(memberIds: readonly MemberId[], stateId = ''): ClusterId {
   const ids = [...memberIds].sort((a, b) => (a < b ? -1 : 1));

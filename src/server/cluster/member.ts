@@ -10,9 +10,7 @@ export interface ClusterMember {
   readonly id: MemberId;
   readonly peerURLs: readonly string[];
   readonly isLearner: boolean;
-  /**
-   * Name of the member; empty until it has published itself, unless the initial cluster named it.
-   */
+  /** Empty until the member publishes its attributes, unless `--initial-cluster` names it. */
   readonly name: string;
   readonly clientURLs: readonly string[];
 }
@@ -22,7 +20,7 @@ export function hexId(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16);
 }
 
-/** A member's published attributes as Go prints them, for lines of the log. */
+/** A member's published attributes as Go prints them, for log messages. */
 export function attributesText({
   name,
   clientURLs,
@@ -38,7 +36,7 @@ export function isDecimalId(text: string): boolean {
   return text.length <= DIGITS_MAX && /^\d+$/.test(text) && BigInt(text) <= ID_MAX;
 }
 
-/** ClusterMember JSON with Go's field order, empty optional fields left out and HTML characters escaped. */
+/** Encodes a member as Go does: same field order, `omitempty`, and HTML characters escaped. */
 export function memberJson(member: ClusterMember): string {
   const fields = [`"id":${BigInt.asUintN(64, member.id)}`, `"peerURLs":${goJson(member.peerURLs)}`];
   if (member.isLearner) fields.push('"isLearner":true');
@@ -55,7 +53,7 @@ export function updateJson(id: MemberId, peerURLs: readonly string[], isLearner:
   return memberJson({ id, peerURLs, isLearner, name: '', clientURLs: [] });
 }
 
-/** The context of a change that makes a voter of a learner. */
+/** The context of a conf change that promotes a learner. */
 export function promoteJson(id: MemberId): string {
   return `{"id":${BigInt.asUintN(64, id)},"peerURLs":null,"isPromote":true}`;
 }
@@ -73,26 +71,26 @@ export interface ConfChangeContext extends ClusterMember {
   readonly isPromote: boolean;
 }
 
-/** Parses {@link memberJson} output, etcd's own included. Throws MembershipError on anything else. */
+/** Parses {@link memberJson} output, or etcd's. Throws MembershipError if it is malformed. */
 export function parseMember(json: string): ConfChangeContext {
   return memberOf(parseJson(json), json);
 }
 
-/** Parses a list of members, as the peer port gives it. Throws MembershipError on anything else. */
+/** Parses the member list served on the peer port. Throws MembershipError if it is malformed. */
 export function parseMembers(json: string): ClusterMember[] {
   const raw = parseJson(json);
   if (!Array.isArray(raw)) throw badMember(json);
   return raw.map((item) => plain(memberOf(item, json)));
 }
 
-/** The member without what a conf-change context may carry beside it. */
+/** Copies only the ClusterMember fields, dropping extras such as `isPromote`. */
 export function plain({ id, peerURLs, isLearner, name, clientURLs }: ClusterMember): ClusterMember {
   return { id, peerURLs, isLearner, name, clientURLs };
 }
 
 function parseJson(json: string): unknown {
   try {
-    // Inside a JSON string a quote is escaped, so this pattern only meets the field itself.
+    // Inside a JSON string a quote is escaped, so this pattern only matches the field itself.
     return JSON.parse(json.replace(/"id"\s*:\s*(\d+)/g, '"id":"$1"'));
   } catch (cause) {
     throw new MembershipError(

@@ -1,12 +1,12 @@
 import type { MemberId } from '../../base/ids.ts';
 
-/** The connections to the other members, as the transport knows them. */
+/** The transport's view of the connections to the other members. */
 export interface PeerActivity {
-  /** Monotonic ms since when member `id` has been connected; undefined while it is not. */
+  /** The monotonic time, in ms, at which member `id` connected; undefined if disconnected. */
   activeSince(id: MemberId): number | undefined;
-  /** Members that are connected now. */
+  /** The number of peers connected now. */
   readonly activePeers: number;
 }
 
-/** For a member without a transport: it is connected to nobody. */
+/** For a member without a transport: no peer is ever connected. */
 export const NO_PEERS: PeerActivity = { activeSince: () => undefined, activePeers: 0 };

@@ -1,6 +1,6 @@
 /**
- * The rules of `--strict-reconfig-check`, which refuses changes of membership after which the
- * members that have started, or that are connected, would be fewer than a majority.
+ * The rules of `--strict-reconfig-check`: a membership change is rejected if the started members,
+ * or the connected members, would not form a quorum afterwards.
  */
 import type { MemberId } from '../../base/ids.ts';
 import type { Cluster } from './cluster.ts';
@@ -11,7 +11,7 @@ import { ServerError } from './server-error.ts';
 /** Time for which a member has to be connected to count as healthy. */
 const HEALTHY_MS = 5000;
 
-/** The facts that a change of membership is judged by. */
+/** The inputs for validating a membership change. */
 export interface QuorumView {
   readonly cluster: Pick<Cluster, 'members' | 'member' | 'localId'>;
   readonly peers: PeerActivity;
@@ -20,19 +20,20 @@ export interface QuorumView {
 }
 
 /**
- * Throws SERVER_NOT_ENOUGH_STARTED or SERVER_UNHEALTHY when the member must not be added. A cluster
- * of one may always grow. A learner may join however few members have started, but needs a connected majority.
+ * Throws SERVER_NOT_ENOUGH_STARTED or SERVER_UNHEALTHY if the member must not be added. A
+ * single-member cluster may always grow. A learner needs only a quorum of connected members,
+ * however few have started.
  */
 export function checkMayAdd(
   { isLearner }: Pick<ClusterMember, 'isLearner'>,
   view: QuorumView,
 ): void {
   const voters = votersOf(view);
-  const started = startedOf(voters);
+  const started = countStarted(voters);
   const isAlone = started === 1 && voters.length === 1;
   if (!isLearner && !isAlone) checkStarted(started, voters.length + 1);
   if (voters.length === 1) return;
-  if (connectedOf(voters, view) < majority(voters.length + 1)) throw unhealthy();
+  if (countConnected(voters, view) < majority(voters.length + 1)) throw unhealthyError();
 }
 
 /** Throws SERVER_NOT_ENOUGH_STARTED or SERVER_UNHEALTHY when member `id` must not be removed. */
@@ -41,24 +42,24 @@ export function checkMayRemove(id: MemberId, view: QuorumView): void {
   if (cluster.member(id)?.isLearner === true) return;
   const voters = votersOf(view);
   const others = voters.filter((voter) => voter.id !== id);
-  checkStarted(startedOf(others), others.length);
-  // A member that is not connected is not part of the majority that is at work.
+  checkStarted(countStarted(others), others.length);
+  // Removing a disconnected member cannot break the active quorum.
   if (id !== cluster.localId && peers.activeSince(id) === undefined) return;
-  if (connectedOf(voters, view) - 1 < majority(voters.length - 1)) throw unhealthy();
+  if (countConnected(voters, view) - 1 < majority(voters.length - 1)) throw unhealthyError();
 }
 
 /** Throws SERVER_NOT_ENOUGH_STARTED when a learner must not be promoted; it counts as started. */
 export function checkMayPromote(view: QuorumView): void {
   const voters = votersOf(view);
-  checkStarted(startedOf(voters) + 1, voters.length + 1);
+  checkStarted(countStarted(voters) + 1, voters.length + 1);
 }
 
-/** Why a member must not be removed and another one added in its place; undefined when it may. */
+/** Returns the reason why the member cannot be replaced, or undefined if it can. */
 export function replacementRefusal({ id }: ClusterMember, view: QuorumView): string | undefined {
   if (id === view.cluster.localId || view.peers.activeSince(id) !== undefined)
     return 'it is still running';
   const voters = votersOf(view);
-  const [healthy, needed] = [connectedOf(voters, view), majority(voters.length)];
+  const [healthy, needed] = [countConnected(voters, view), majority(voters.length)];
   if (healthy >= needed) return undefined;
   return `${healthy} of ${voters.length} voters are healthy, and the quorum is ${needed}`;
 }
@@ -67,15 +68,12 @@ function votersOf({ cluster }: QuorumView): ClusterMember[] {
   return cluster.members.filter(({ isLearner }) => !isLearner);
 }
 
-/**
- * Counts members with a name: they have it from the initial cluster, or since they published
- * themselves.
- */
-function startedOf(members: readonly ClusterMember[]): number {
+/** A member counts as started if it has a name, from `--initial-cluster` or its own publish. */
+function countStarted(members: readonly ClusterMember[]): number {
   return members.filter(({ name }) => name !== '').length;
 }
 
-function connectedOf(
+function countConnected(
   members: readonly ClusterMember[],
   { cluster, peers, nowMs }: QuorumView,
 ): number {
@@ -95,6 +93,6 @@ function checkStarted(started: number, count: number): void {
   throw new ServerError('SERVER_NOT_ENOUGH_STARTED', text);
 }
 
-function unhealthy(): ServerError {
+function unhealthyError(): ServerError {
   return new ServerError('SERVER_UNHEALTHY', 'fewer than a quorum of members would be connected');
 }

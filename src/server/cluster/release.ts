@@ -1,6 +1,6 @@
 /** The version numbers that this server reports. */
 
-/** The etcd release whose behaviour we have; clients compare it, so digits and dots only. */
+/** The etcd release that etcd-ts is compatible with. Clients parse it, so digits and dots only. */
 export const ETCD_VERSION = '3.7.1';
 /** Cluster version that members of this release agree on. */
 export const CLUSTER_VERSION = '3.7.0';

@@ -1,4 +1,4 @@
-/** Operating errors of the server itself, beside those of the store, the lessor and membership. */
+/** Operational errors of the server. The store, the lessor and membership have their own. */
 import { CodedError } from '../../base/coded-error.ts';
 
 export type ServerErrorCode =
@@ -24,7 +24,7 @@ export type ServerErrorCode =
   | 'SERVER_UNHEALTHY'
   | 'SERVER_LEARNER_NOT_READY';
 
-/** Thrown, or handed to a request's callback, when the server cannot do what was asked now. */
+/** Thrown, or passed to a request's callback, when the server cannot perform an operation. */
 export class ServerError extends CodedError<ServerErrorCode> {
   override readonly name = 'ServerError';
 

@@ -1,4 +1,4 @@
-/** Reads and writes the rows of the backend that say who is in the cluster. */
+/** Reads and writes the membership rows of the backend. */
 import { equalBytes } from '../../base/bytes.ts';
 import type { MemberId } from '../../base/ids.ts';
 import {
@@ -25,11 +25,11 @@ export interface Membership {
   readonly removed: readonly MemberId[];
   /** The cluster version, `"3.7.0"`; undefined until the cluster has decided. */
   readonly version: string | undefined;
-  /** The cluster version that a downgrade leads to, `"3.5.0"`; undefined while there is none. */
+  /** The target version of the downgrade in progress, such as `"3.5.0"`, if any. */
   readonly downgradeTarget: string | undefined;
 }
 
-/** The membership as of now or as of `view`. Throws MembershipError for rows that are not etcd's. */
+/** Reads the membership, from `view` if given. Throws MembershipError for malformed rows. */
 export async function storedMembership(
   backend: Pick<Backend, 'scan'>,
   view?: BackendView,
@@ -47,8 +47,8 @@ export function membershipOf({
   removed,
   facts,
 }: Readonly<Record<'members' | 'removed' | 'facts', readonly BackendRow[]>>): Membership {
-  const version = factOf(facts, CLUSTER_VERSION_KEY);
-  const downgrade = factOf(facts, DOWNGRADE_KEY);
+  const version = textAt(facts, CLUSTER_VERSION_KEY);
+  const downgrade = textAt(facts, DOWNGRADE_KEY);
   return {
     members: members.map(memberOf),
     removed: removed.map(({ key }) => idOf(key)),
@@ -57,7 +57,7 @@ export function membershipOf({
   };
 }
 
-/** Writes members, removed ids and the version of the cluster as {@link storedMembership} reads them. */
+/** Writes the members, removed IDs and cluster version, for {@link storedMembership} to read. */
 export function writeMembership(
   writer: BucketWriter,
   { members, removed, version }: Membership,
@@ -79,7 +79,7 @@ export function isMembershipRow(bucket: Bucket, key: Uint8Array): boolean {
   return bucket === Bucket.members || bucket === Bucket.membersRemoved;
 }
 
-/** The member id that a row has as its key, in hex. */
+/** Parses a row key, which is a member ID in hex. */
 function idOf(key: Uint8Array): MemberId {
   const text = rowText(key);
   if (/^[0-9a-f]{1,16}$/.test(text)) return BigInt(`0x${text}`);
@@ -94,12 +94,12 @@ function memberOf({ key, value }: BackendRow): ClusterMember {
   throw new MembershipError('MEMBERSHIP_BAD_JSON', text);
 }
 
-function factOf(rows: readonly BackendRow[], key: Uint8Array): string | undefined {
+function textAt(rows: readonly BackendRow[], key: Uint8Array): string | undefined {
   const row = rows.find((found) => equalBytes(found.key, key));
   return row === undefined ? undefined : rowText(row.value);
 }
 
-/** Every row of a small bucket, as of now or as of `view`. */
+/** Reads all rows of a small bucket, from `view` if given. */
 export async function allRows(
   backend: Pick<Backend, 'scan'>,
   bucket: Bucket,

@@ -5,7 +5,7 @@
  */
 import { type ClusterMember, goJson, hexId } from './member.ts';
 
-/** Slots of the event history, which is always written out in full, empty. */
+/** The size of the v2 event history. Every slot is written, as null. */
 const EVENT_HISTORY_CAPACITY = 1000;
 const NO_EXPIRY = '0001-01-01T00:00:00Z';
 /** Counters of the v2 store in etcd's order. */

@@ -1,4 +1,4 @@
-/** Compares versions of servers and clusters, which decide who may work together. */
+/** Parses and compares server and cluster versions, and decides the next cluster version. */
 import { ETCD_VERSION } from './release.ts';
 
 export interface Version {
@@ -17,25 +17,25 @@ export interface MemberVersions {
 const VERSION_TEXT =
   /^(?<major>\d{1,18})\.(?<minor>\d{1,18})\.\d{1,18}(?:-(?:[0-9A-Za-z-]+(?:\.[0-9A-Za-z-]+)*)?)?(?:\+(?:[0-9A-Za-z-]+(?:\.[0-9A-Za-z-]+)*)?)?$/;
 
-/** Reads `major.minor.patch`, with a label behind it or not; undefined for any other text. */
+/** Parses `major.minor.patch` with an optional semver suffix; undefined for any other text. */
 export function parseVersion(text: string): Version | undefined {
   const parts = VERSION_TEXT.exec(text)?.groups;
   if (parts === undefined) return undefined;
   return { major: Number(parts['major']), minor: Number(parts['minor']) };
 }
 
-/** Below zero when `a` comes before `b`. */
+/** Negative if `a` is older than `b`, zero if equal, positive if newer. */
 export function compareVersions(a: Version, b: Version): number {
   return a.major - b.major || a.minor - b.minor;
 }
 
-/** Whether both are versions, and `a` comes before `b`, by major and minor. */
+/** Whether `a` is older than `b` by major and minor version. False if either is invalid. */
 export function isLower(a: string | undefined, b: string | undefined): boolean {
   const [first, second] = [parseVersion(a ?? ''), parseVersion(b ?? '')];
   return first !== undefined && second !== undefined && compareVersions(first, second) < 0;
 }
 
-/** Whether both texts are of one minor version. */
+/** Whether both are valid and have the same major and minor version. */
 export function isSameMinor(a: string | undefined, b: string | undefined): boolean {
   const [first, second] = [parseVersion(a ?? ''), parseVersion(b ?? '')];
   return first !== undefined && second !== undefined && compareVersions(first, second) === 0;
@@ -46,28 +46,28 @@ export function versionText({ major, minor }: Version): string {
   return `${major}.${minor}.0`;
 }
 
-/** A version as etcd's log lines and metrics show that of the cluster: `3.6` for `3.6.0`. */
+/** Formats a cluster version as etcd's logs and metrics do: `3.6` for `3.6.0`. */
 export function minorText(version: string): string {
   return version.split('.').slice(0, 2).join('.');
 }
 
-/** The cluster version until all members have told the versions of their servers. */
+/** The placeholder cluster version until all members have reported their server versions. */
 export const CLUSTER_VERSION_UNSURE: Version = { major: 3, minor: 0 };
 
-/** The facts that the next cluster version follows from. */
+/** The inputs for deciding the next cluster version. */
 export interface VersionFacts {
   /** The cluster version; undefined until it is decided. */
   readonly current: string | undefined;
-  /** The release of each member's server; undefined for a member that has not told. */
+  /** Each member's server version; undefined for a member that has not reported it. */
   readonly servers: readonly (string | undefined)[];
   /** The version that the cluster is being downgraded to, if it is. */
   readonly downgradeTarget?: string | undefined;
 }
 
 /**
- * The cluster version that the leader has to propose, undefined when there is none: the lowest of
- * the servers, and never a lower one than before, but for a downgrade by one minor version. That
- * needs no server of the version between: ours work at all versions that they can be taken down to.
+ * The cluster version that the leader should propose, or undefined for no change. It is the lowest
+ * server version, and decreases only through a downgrade by one minor version. Successive
+ * downgrades need no server of the intermediate version: etcd-ts runs at every supported one.
  */
 export function nextClusterVersion(facts: VersionFacts): string | undefined {
   const lowest = lowestOf(facts.servers);
@@ -90,8 +90,8 @@ export function nextClusterVersion(facts: VersionFacts): string | undefined {
  * less than the cluster version, which would block a downgrade.
  */
 export function peerServerVersion(limit: string | undefined, cluster: string | undefined): string {
-  const held = isLower(limit, cluster) ? cluster : limit;
-  return held !== undefined && isLower(held, ETCD_VERSION) ? held : ETCD_VERSION;
+  const reported = isLower(limit, cluster) ? cluster : limit;
+  return reported !== undefined && isLower(reported, ETCD_VERSION) ? reported : ETCD_VERSION;
 }
 
 function lowestOf(servers: readonly (string | undefined)[]): Version | undefined {

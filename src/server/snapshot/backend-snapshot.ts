@@ -1,4 +1,4 @@
-/** Makes a snapshot from a view of a backend, in the thread that asks for it. */
+/** Creates a snapshot from a pinned view of a backend, on the calling thread. */
 import { createHash } from 'node:crypto';
 import { assert, defined } from '../../base/assert.ts';
 import { type Backend, type BackendView, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
@@ -13,19 +13,19 @@ import { FACT_KEYS, readFacts, type SnapshotFacts } from './snapshot-facts.ts';
 import { SNAPSHOT_CHUNK_BYTES, type StateSnapshot } from './state-snapshot.ts';
 
 /**
- * Rows read in one turn, fewer if they are large. Four times as many would make the snapshot as a
- * whole slower, too.
+ * Rows read per event loop turn, fewer if they are large. Four times as many would lengthen the
+ * turns and also slow down the whole snapshot.
  */
 const SLICE_ROWS = 128;
-/** Bytes of finished pages that are handed on at once, even if rows of the slice are left. */
-const HANDED_ON_BYTES: number = 1 << 20;
+/** Finished pages are yielded once they reach this size, even in the middle of a slice. */
+const YIELD_BYTES: number = 1 << 20;
 
 export interface BackendSnapshotPorts {
   readonly backend: Pick<Backend, 'view' | 'scan' | 'getMany'>;
   readonly yieldTurn: () => Promise<void>;
 }
 
-/** A pinned state, and the layout of its bbolt file; undefined for a row stream. */
+/** A pinned view and its metadata. `plan` is the bbolt layout, undefined for a row stream. */
 interface Pinned {
   readonly view: BackendView;
   readonly facts: SnapshotFacts;
@@ -62,7 +62,7 @@ export class BackendSnapshot implements StateSnapshot {
     try {
       const facts = readFacts(await backend.getMany(Bucket.meta, FACT_KEYS, view));
       const membership = await storedMembership(backend, view);
-      const plan = format === 'bbolt' ? await measured(ports, view) : undefined;
+      const plan = format === 'bbolt' ? await measureLayout(ports, view) : undefined;
       return new BackendSnapshot(ports, { view, facts, membership, plan });
     } catch (error) {
       await view.close();
@@ -71,8 +71,8 @@ export class BackendSnapshot implements StateSnapshot {
   }
 
   /**
-   * Gives the file in pieces of `chunkBytes`, each in a buffer that `newChunk` supplies. A thread
-   * that makes snapshots for another one sends larger pieces, in buffers that come back to it.
+   * Yields the snapshot in chunks of `chunkBytes`, in buffers from `newChunk`. The snapshot thread
+   * passes a larger size, and recycles its buffers.
    */
   async *chunks(
     chunkBytes: number = SNAPSHOT_CHUNK_BYTES,
@@ -84,7 +84,7 @@ export class BackendSnapshot implements StateSnapshot {
     const bytes =
       plan === undefined
         ? encodeRows(backendSource(ports.backend, { view, isTransient: true }), ports.yieldTurn)
-        : written(ports, view, plan);
+        : streamPages(ports, view, plan);
     for await (const chunk of inChunks(bytes, chunkBytes, newChunk)) {
       digest.update(chunk);
       yield chunk;
@@ -103,15 +103,15 @@ export class BackendSnapshot implements StateSnapshot {
   }
 }
 
-/** Goes over all rows to learn the size of each page: sizes come first in the file. */
-async function measured(ports: BackendSnapshotPorts, view: BackendView): Promise<BboltPlan> {
+/** The first pass: computes the file's layout, which the meta pages at its start must contain. */
+async function measureLayout(ports: BackendSnapshotPorts, view: BackendView): Promise<BboltPlan> {
   const writer = BboltWriter.measuring();
   const slices = putRows(writer, ports, view);
   while ((await slices.next()).done !== true);
   return writer.end();
 }
 
-async function* written(
+async function* streamPages(
   ports: BackendSnapshotPorts,
   view: BackendView,
   plan: BboltPlan,
@@ -122,7 +122,7 @@ async function* written(
   yield writer.take();
 }
 
-/** Puts all rows into `writer`, and gives what it has made of them after each slice. */
+/** Feeds all rows to `writer`, and yields its pending output after each slice. */
 async function* putRows(
   writer: BboltWriter,
   { backend, yieldTurn }: BackendSnapshotPorts,
@@ -137,7 +137,7 @@ async function* putRows(
         if (rows.length === 0) break;
         for (const { key, value } of rows) {
           writer.put(key, value);
-          if (writer.pendingBytes >= HANDED_ON_BYTES) yield writer.take();
+          if (writer.pendingBytes >= YIELD_BYTES) yield writer.take();
         }
         yield writer.take();
         await yieldTurn();

@@ -1,7 +1,9 @@
-/** A state as rows in order, bucket by bucket, as a database file takes them; here, of our backend. */
+/**
+ * DatabaseSource, the sorted rows from which a database file is written, and its backend adapter.
+ */
 import { type Backend, NAMED_BUCKETS, type ScanOptions } from '../../base/ports/backend.ts';
 
-/** Most rows that are read at once; fewer come when they are large. */
+/** The maximum rows per read. A read returns fewer if they are large. */
 export const SLICE_ROWS = 512;
 
 export interface DatabaseRow {
@@ -9,20 +11,17 @@ export interface DatabaseRow {
   readonly value: Uint8Array;
 }
 
-/** A state whose rows can be read, bucket by bucket. It must not change meanwhile. */
+/** Rows that can be read bucket by bucket. They must not change while being read. */
 export interface DatabaseSource {
-  /** Names of the buckets in byte order, one character for each byte. */
+  /** Bucket names as Latin-1 strings, in byte order. */
   readonly buckets: readonly string[];
-  /**
-   * The rows of a bucket by ascending keys, in slices; none for a bucket that is not there. Rejects
-   * with what reading the source rejects with.
-   */
+  /** A bucket's rows in key order, in batches; none for a missing bucket. Read errors propagate. */
   rows(bucket: string): AsyncIterable<readonly DatabaseRow[]>;
 }
 
 type SourceOptions = Pick<ScanOptions, 'view' | 'isTransient'>;
 
-/** Reads etcd's buckets in our backend as they are now, or as `options.view` shows them. */
+/** Reads etcd's buckets from the backend, or from `options.view` if given. */
 export function backendSource(
   backend: Pick<Backend, 'scan'>,
   options: SourceOptions = {},

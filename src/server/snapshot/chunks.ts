@@ -1,16 +1,13 @@
-/** Cuts a stream of bytes into pieces of one size. */
+/** Splits a byte stream into fixed-size chunks. */
 
-/** Supplies a buffer of so many bytes, whatever is in it. */
+/** Supplies a buffer of the given size, which need not be zeroed. */
 export type NewChunk = (bytes: number) => Uint8Array;
 
 export function freshChunk(bytes: number): Uint8Array {
   return new Uint8Array(bytes);
 }
 
-/**
- * Joins parts in their order and cuts them into pieces of `chunkBytes`. The last piece may be
- * shorter; none is empty.
- */
+/** Repacks `parts` into chunks of `chunkBytes`. The last chunk may be shorter; none is empty. */
 export async function* inChunks(
   parts: AsyncIterable<readonly Uint8Array[]>,
   chunkBytes: number,

@@ -1,4 +1,4 @@
-/** Brings the rows of a snapshot into a new backend, batch by batch, while everything else goes on. */
+/** Imports a snapshot's rows into a new backend in batches, without blocking the event loop. */
 import { equalBytes } from '../../base/bytes.ts';
 import { type Backend, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
@@ -10,13 +10,13 @@ import { isMembershipRow, type Membership, writeMembership } from '../cluster/st
 import { SnapshotError } from './snapshot-error.ts';
 
 /**
- * Rows imported in one turn, fewer if they are large. Four times as many would make the import as a
- * whole slower, too.
+ * Rows imported per event loop turn, fewer if they are large. Four times as many would lengthen the
+ * turns and also slow down the whole import.
  */
 const SLICE_ROWS = 128;
 const EMPTY_STATE = { consistentIndex: 0, term: 0, currentRevision: 1, batch: 0 };
-/** Rows that say how far the state goes: written last, in the batch that makes it whole. */
-const PLACE_KEYS = [MetaKey.consistentIndex, MetaKey.term, MetaKey.confState];
+/** The rows that record the applied raft position. Written last, to mark the import complete. */
+const POSITION_KEYS = [MetaKey.consistentIndex, MetaKey.term, MetaKey.confState];
 
 export interface ImportPorts {
   readonly backend: Backend;
@@ -27,21 +27,20 @@ export interface ImportPorts {
   readonly onProgress?: (progress: ImportProgress) => void;
 }
 
-/** How far an import has come. */
 export interface ImportProgress {
   readonly rows: number;
-  /** Length of their keys and values. */
+  /** The total size of the keys and values imported so far. */
   readonly bytes: number;
 }
 
 /**
- * Fills `backend`, which must be empty. Everything is on disk when it resolves; until then the
- * backend names no entry as applied. Batches are sealed as those of a running member are. Rejects
- * with BboltError, SnapshotError and BackendError.
+ * Imports `file` into `backend`, which must be empty. Everything is durable when this resolves;
+ * until then the backend records no entry as applied. Batches get the same markers as those of a
+ * running member. Rejects with BboltError, SnapshotError or BackendError.
  */
 export async function importSnapshot(
   file: BboltFile,
-  place: SnapshotMetadata,
+  position: SnapshotMetadata,
   { backend, yieldTurn, membership, onProgress }: ImportPorts,
 ): Promise<void> {
   const importer = new SnapshotImporter(backend);
@@ -64,7 +63,7 @@ export async function importSnapshot(
     }
   }
   if (membership !== undefined) writeMembership(importer.buffer, membership);
-  await importer.finish(place);
+  await importer.finish(position);
 }
 
 /**
@@ -90,7 +89,7 @@ export class SnapshotImporter {
 
   /** Copies the row. */
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void {
-    if (bucket === Bucket.meta && PLACE_KEYS.some((own) => equalBytes(own, key))) return;
+    if (bucket === Bucket.meta && POSITION_KEYS.some((own) => equalBytes(own, key))) return;
     this.buffer.put(bucket, key, value);
   }
 
@@ -99,12 +98,12 @@ export class SnapshotImporter {
     if (this.buffer.isFull) await this.#startCommit();
   }
 
-  /** Marks the state as complete up to `place`; resolves when it is on disk. */
-  async finish(place: SnapshotMetadata): Promise<void> {
+  /** Marks the state as complete up to `position`; resolves when it is on disk. */
+  async finish(position: SnapshotMetadata): Promise<void> {
     await this.#committing;
     await this.#completeSyncs?.();
-    this.buffer.setApplied(place.index, place.term);
-    this.buffer.setConfState(confStateJson(place.confState));
+    this.buffer.setApplied(position.index, position.term);
+    this.buffer.setConfState(confStateJson(position.confState));
     await this.#startCommit();
     await this.#committing;
   }
@@ -118,10 +117,7 @@ export class SnapshotImporter {
   }
 }
 
-/**
- * The rows of a bucket in slices. A bucket may be missing, in a snapshot of an etcd that did not
- * have it yet: it has no rows.
- */
+/** Yields a bucket's rows in batches. A snapshot from an older etcd may lack the bucket. */
 function* slices(bucket: BboltBucket | undefined): Generator<BboltRow[], void, undefined> {
   const cursor = bucket?.rows();
   if (cursor === undefined) return;

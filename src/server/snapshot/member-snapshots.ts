@@ -1,6 +1,6 @@
 /**
- * Snapshots between members: sends this member's state along with a message of raft, and saves the
- * state that comes with one.
+ * Snapshot transfer between members: attaches this member's state to an outgoing MsgSnap, and
+ * stores the state that arrives with an incoming one.
  */
 import { assert } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/ids.ts';
@@ -34,9 +34,7 @@ export class MemberSnapshotExchange implements SnapshotExchange<Message> {
     this.#ports = ports;
   }
 
-  /**
-   * Sends the state as it is now, which may be newer than the message asks for, and says so in it.
-   */
+  /** Snapshots the current state, which may be newer than `message`, and updates its metadata. */
   async open(message: Message, format: SnapshotFormat): Promise<OutgoingSnapshot<Message>> {
     const state = await this.#ports.stateSnapshot(format);
     try {
@@ -60,7 +58,7 @@ export class MemberSnapshotExchange implements SnapshotExchange<Message> {
   ): Promise<void> {
     const { signal } = this.#stopping;
     signal.throwIfAborted();
-    // Removes former snapshots that are installed, or that raft had no use for: they would pile up.
+    // Remove earlier snapshots that were installed or that raft ignored, so they do not pile up.
     await this.#track(this.#ports.received.removeThrough(this.#ports.appliedIndex()));
     signal.throwIfAborted();
     if (format === 'bbolt') return receiveSnapshot(metadataOf(message), body, this.#ports);

@@ -1,14 +1,8 @@
-/**
- * The parts of the machine that taking in a snapshot needs: a file, and a state beside the current
- * one.
- */
+/** The I/O interfaces for receiving a snapshot: an append-only file, and a staged backend. */
 import type { LogIndex } from '../../base/ids.ts';
 import type { Backend } from '../../base/ports/backend.ts';
 
-/**
- * A file that is written from its beginning to its end, off the main thread. Methods reject with
- * FileError.
- */
+/** An append-only file, written off the main thread. Methods reject with FileError. */
 export interface GrowingFile {
   /** Resolves when the bytes may be reused; one call at a time. */
   append(bytes: Uint8Array): Promise<void>;
@@ -17,10 +11,10 @@ export interface GrowingFile {
   close(): Promise<void>;
 }
 
-/** Creates a file of mode 0600; rejects with FILE_EXISTS when there is one. */
+/** Creates a file of mode 0600; rejects with FILE_EXISTS if the path exists. */
 export type CreateFile = (path: string) => Promise<GrowingFile>;
 
-/** A state that is being filled, beside the current one. */
+/** A new backend that is being filled while the current one stays in use. */
 export interface StagedState {
   /**
    * Holds the new state, and is empty at first. `adopt` does not close it: it is the current
@@ -38,43 +32,42 @@ export interface StagedState {
    * next start may open either of the two: the member must stop.
    */
   adopt(): Promise<void>;
-  /**
-   * Removes the former state, whose backend must be closed. If it comes to no end, the next start
-   * does it.
-   */
+  /** Deletes the previous backend, which must be closed. If interrupted, the next start does it. */
   removeFormer(yieldTurn: () => Promise<void>): Promise<void>;
   /** Closes the backend and removes its files; must not be called after `adopt`. */
   discard(): Promise<void>;
 }
 
-/** Begins a state beside the current one, whose lock must be held. */
+/** Creates an empty staged backend. The caller must hold the current backend's lock. */
 export type StageState = () => Promise<StagedState>;
 
 /** A state that is ready to be adopted. */
 export type ReadyState = Pick<StagedState, 'backend' | 'adopt' | 'removeFormer'>;
 
-/** Complete states beside the current one that wait to be installed. They survive a restart. */
+/** Fully received backends that are waiting to be installed. They survive a restart. */
 export interface KeptStates {
-  /** Whether there is one that ends with entry `index`. */
+  /** Whether a kept state has the consistent index `index`. */
   has(index: LogIndex): boolean;
-  /** Opens that state, one at a time; `removeThrough` then spares it. Rejects with BackendError. */
+  /**
+   * Opens the state at `index`, which protects it from `removeThrough`. Only one may be open at a
+   * time. Rejects with BackendError.
+   */
   open(index: LogIndex): Promise<ReadyState>;
-  /** Removes the states that end with entry `index` or before. */
+  /** Removes the kept states whose consistent index is at most `index`. */
   removeThrough(index: LogIndex): Promise<void>;
 }
 
 export interface StateWriting {
-  /** Path of the file, which is not there yet. */
+  /** The file to create. It must not exist. */
   readonly path: string;
-  /** Whether somebody waits for it; otherwise all other work of the machine goes first. */
+  /** Whether a caller is waiting for the file. If not, it is written at low priority. */
   readonly isUrgent: boolean;
-  /** Ends the writing before its time. */
+  /** Aborts the write. */
   readonly stop: AbortSignal;
 }
 
 /**
- * Writes all that a backend holds at the call to a new database file, which is on disk when this
- * resolves. Rejects when the disk fails, the backend is closed, or it was stopped: then the file is
- * of no use, and may be there.
+ * Writes a point-in-time copy of the backend to a new bbolt file, durable when this resolves.
+ * Rejects on a disk error, a closed backend or an abort, and may then leave an unusable file.
  */
 export type WriteState = (backend: Backend, writing: StateWriting) => Promise<void>;

@@ -11,15 +11,15 @@ import { FACT_KEYS, placeOfReceived, readFacts } from './snapshot-facts.ts';
 export interface ReceiveRowsPorts {
   readonly received: ReceivedSnapshots;
   readonly stage: StageState;
-  /** Throws FILE_NO_SPACE unless so many more bytes fit on the disk of `path`. */
+  /** Throws FILE_NO_SPACE unless `bytes` more bytes fit on the disk of `path`. */
   readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
   readonly yieldTurn: () => Promise<void>;
 }
 
 /**
- * Imports the stream in `body`, whose message says `claimed`. When this resolves, the new backend
- * is on disk and waits to be installed. Nothing of it is left when this rejects: with what `body`
- * throws, FileError, BackendError or SnapshotError.
+ * Imports the row stream in `body`; `claimed` is the metadata of its MsgSnap. On success the new
+ * backend is durable and ready to be installed. On failure it is deleted, and this rejects with the
+ * error of `body`, FileError, BackendError or SnapshotError.
  */
 export async function receiveRows(
   claimed: SnapshotMetadata,

@@ -1,7 +1,4 @@
-/**
- * Receives a snapshot from another member: either it is on disk and checked in the end, or nothing
- * of it is there.
- */
+/** Receives a bbolt snapshot from another member. It is either verified and durable, or deleted. */
 import { BboltCheck } from '../../bbolt/index.ts';
 import type { SnapshotMetadata } from '../../pb/index.ts';
 import type { CreateFile } from './ports.ts';
@@ -16,15 +13,15 @@ const IMPORT_OVERHEAD = 1.125;
 export interface ReceiveSnapshotPorts {
   readonly received: ReceivedSnapshots;
   readonly createFile: CreateFile;
-  /** Throws FILE_NO_SPACE unless so many more bytes fit on the disk of `path`. */
+  /** Throws FILE_NO_SPACE unless `bytes` more bytes fit on the disk of `path`. */
   readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
   readonly yieldTurn: () => Promise<void>;
 }
 
 /**
- * Saves the snapshot in `body`, which came with a message that says `claimed` of it. It is on disk
- * when this resolves. Nothing of it is when this rejects: with what `body` throws, FileError,
- * BboltError for a damaged file, or SnapshotError for one that is not the state at `claimed`.
+ * Saves the snapshot in `body` durably; `claimed` is the metadata of its MsgSnap. On failure the
+ * file is deleted, and this rejects with the error of `body`, FileError, BboltError for a corrupt
+ * file, or SnapshotError if the file does not match `claimed`.
  */
 export async function receiveSnapshot(
   claimed: SnapshotMetadata,
@@ -38,7 +35,7 @@ export async function receiveSnapshot(
     await check(temporary, claimed, ports);
     await received.keep(temporary, claimed.index);
   } catch (error) {
-    await received.giveUp(temporary);
+    await received.discardTemporary(temporary);
     throw error;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Snapshots from other members, as files in the snapshot folder with the names that real etcd gives
- * them, or as kept states if they came as a row stream. Either is complete, checked and on disk.
+ * Snapshots received from other members: `.snap.db` files named as in etcd, or {@link KeptStates}
+ * for row streams. Both kinds are complete, verified and durable.
  */
 
 import type { LogIndex } from '../../base/ids.ts';
@@ -11,20 +11,20 @@ import { SnapshotError } from './snapshot-error.ts';
 import { type OpenedSnapshot, openSnapshot } from './snapshot-file.ts';
 
 const SNAPSHOT_NAME = /^([0-9a-f]{16})\.snap\.db$/;
-/** Name of a file that is still being received. A start of real etcd removes such files, too. */
+/** The prefix of files that are still being received. etcd also removes such files at startup. */
 const TEMPORARY_PREFIX = 'tmp-image-';
 
-/** The snapshots in one folder. Methods throw FileError. */
+/** The snapshots in one directory. Methods throw FileError. */
 export class ReceivedSnapshots {
   readonly states: KeptStates;
   readonly #directory: string;
   readonly #files: FileSystem;
   readonly #changes = new SerialQueue();
-  /** The index of a snapshot that may have its name already, but is not durable yet. */
+  /** The index of a snapshot that may have its final name already, but is not durable yet. */
   #keeping: LogIndex | undefined;
   #temporaries = 0;
 
-  /** `directory` is the existing folder `member/snap`. */
+  /** `directory` is `member/snap`, which must exist. */
   constructor(directory: string, files: FileSystem, states: KeptStates) {
     this.states = states;
     this.#directory = directory;
@@ -36,15 +36,12 @@ export class ReceivedSnapshots {
     return this.#files.stat(this.#path(index)) !== undefined || this.states.has(index);
   }
 
-  /**
-   * Opens the file that ends with entry `index`; to be closed. Throws BboltError and
-   * SnapshotError, too.
-   */
+  /** Opens the snapshot at `index`; the caller closes it. Also throws BboltError, SnapshotError. */
   open(index: LogIndex): OpenedSnapshot {
     return this.openFile(this.#path(index));
   }
 
-  /** The same as {@link open}, for a file that has not got its name yet. */
+  /** Like {@link open}, but by path, for a file that still has its temporary name. */
   openFile(path: string): OpenedSnapshot {
     const snapshot = openSnapshot(this.#files, path);
     if (snapshot.facts.index > 0) return snapshot;
@@ -52,22 +49,19 @@ export class ReceivedSnapshots {
     throw new SnapshotError('SNAPSHOT_NO_INDEX', 'the snapshot has no consistent index');
   }
 
-  /** A path of its own for a snapshot that is about to be received. */
+  /** Returns a unique temporary path for an incoming snapshot. */
   newTemporary(): string {
     this.#temporaries++;
     return `${this.#directory}/${TEMPORARY_PREFIX}${this.#temporaries}`;
   }
 
-  /**
-   * Gives a file that is on disk the name of the snapshot that ends with entry `index`; durable
-   * when it resolves.
-   */
+  /** Renames a synced temporary file to the final name for `index`. Durable when it resolves. */
   async keep(temporary: string, index: LogIndex): Promise<void> {
     const isKept = await this.#keepOnce(index, async () => {
       await this.#files.background.rename(temporary, this.#path(index));
       await this.#files.background.syncDirectory(this.#directory);
     });
-    if (!isKept) await this.giveUp(temporary);
+    if (!isKept) await this.discardTemporary(temporary);
   }
 
   /** {@link keep} for a staged state. Resolves to false if the caller has to discard it. */
@@ -75,15 +69,12 @@ export class ReceivedSnapshots {
     return this.#keepOnce(index, () => staged.keep(index));
   }
 
-  /** Removes a file that was not received to its end. */
-  async giveUp(temporary: string): Promise<void> {
+  /** Removes a temporary file that is incomplete, invalid or a duplicate. */
+  async discardTemporary(temporary: string): Promise<void> {
     await this.#files.background.remove(temporary);
   }
 
-  /**
-   * Removes snapshots that end with entry `index` or before: a state that has it needs none of
-   * them.
-   */
+  /** Removes the snapshots at or before `index`, which are obsolete once `index` is applied. */
   removeThrough(index: LogIndex): Promise<void> {
     return this.#changes.run(async () => {
       await this.#remove((name) => indexOf(name) <= index);
@@ -91,14 +82,14 @@ export class ReceivedSnapshots {
     });
   }
 
-  /** Removes every file, and what a crash left unfinished. Only a start may do so. */
+  /** Removes all received files, including temporary ones left by a crash. For startup only. */
   async removeFiles(): Promise<void> {
     await this.#remove((name) => SNAPSHOT_NAME.test(name) || name.startsWith(TEMPORARY_PREFIX));
   }
 
   #keepOnce(index: LogIndex, keep: () => Promise<void>): Promise<boolean> {
     return this.#changes.run(async () => {
-      // The snapshot that is there may be in use, and has the same rows.
+      // Keep the existing snapshot: it may be in use, and has the same rows.
       if (this.has(index)) return false;
       this.#keeping = index;
       try {
@@ -110,10 +101,10 @@ export class ReceivedSnapshots {
     });
   }
 
-  async #remove(isUseless: (name: string) => boolean): Promise<void> {
-    const useless = this.#files.list(this.#directory).filter(isUseless);
-    for (const name of useless) await this.#files.background.remove(`${this.#directory}/${name}`);
-    if (useless.length > 0) await this.#files.background.syncDirectory(this.#directory);
+  async #remove(isObsolete: (name: string) => boolean): Promise<void> {
+    const obsolete = this.#files.list(this.#directory).filter(isObsolete);
+    for (const name of obsolete) await this.#files.background.remove(`${this.#directory}/${name}`);
+    if (obsolete.length > 0) await this.#files.background.syncDirectory(this.#directory);
   }
 
   #path(index: LogIndex): string {
@@ -126,7 +117,7 @@ export function snapshotFileName(index: LogIndex): string {
   return `${index.toString(16).padStart(16, '0')}.snap.db`;
 }
 
-/** The entry that a snapshot ends with, by its file name; NaN for other files. */
+/** Parses the raft index from a snapshot's file name; NaN for other files. */
 function indexOf(name: string): LogIndex {
   return Number.parseInt(SNAPSHOT_NAME.exec(name)?.[1] ?? '', 16);
 }

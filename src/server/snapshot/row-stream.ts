@@ -15,12 +15,12 @@ import { Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
 import type { DatabaseSource } from './backend-source.ts';
 import { SnapshotError } from './snapshot-error.ts';
 
-const HEAD_BYTES = 9;
+const HEADER_BYTES = 9;
 const CHECKSUM_BYTES = 4;
 const END = 0;
 /** The CRC-32C of any bytes that are followed by their own CRC-32C. */
 const CRC_RESIDUE = 0x4867_4bc7;
-/** Above the largest row that a raft message can create. */
+/** Larger than any row that a raft message can create. */
 export const STREAM_ROW_BYTES_MAX: number = 1 << 30;
 const REVISION_KEY_LENGTHS = [17, 18];
 const BUCKETS: ReadonlySet<number> = new Set(NAMED_BUCKETS.map(([, bucket]) => bucket));
@@ -32,21 +32,21 @@ export async function* encodeRows(
 ): AsyncGenerator<Uint8Array[], void, undefined> {
   for (const [name, bucket] of NAMED_BUCKETS) {
     for await (const rows of source.rows(name)) {
-      const heads = Buffer.allocUnsafe(rows.length * HEAD_BYTES);
+      const headers = Buffer.allocUnsafe(rows.length * HEADER_BYTES);
       const parts: Uint8Array[] = [];
       let at = 0;
       for (const { key, value } of rows) {
-        heads[at] = bucket;
-        heads.writeUInt32LE(key.length, at + 1);
-        heads.writeUInt32LE(value.length, at + 5);
-        parts.push(heads.subarray(at, at + HEAD_BYTES), key, value);
-        at += HEAD_BYTES;
+        headers[at] = bucket;
+        headers.writeUInt32LE(key.length, at + 1);
+        headers.writeUInt32LE(value.length, at + 5);
+        parts.push(headers.subarray(at, at + HEADER_BYTES), key, value);
+        at += HEADER_BYTES;
       }
       yield parts;
       await yieldTurn();
     }
   }
-  yield [new Uint8Array(HEAD_BYTES)];
+  yield [new Uint8Array(HEADER_BYTES)];
 }
 
 /** Computes the checksum that follows the rows. */
@@ -64,7 +64,7 @@ export class RowChecksum {
   }
 
   /** Whether the bytes so far end with their own checksum. */
-  get isSealed(): boolean {
+  get isValid(): boolean {
     return this.#crc === CRC_RESIDUE;
   }
 }
@@ -73,8 +73,8 @@ export class RowChecksum {
 export type OnRow = (bucket: Bucket, key: Uint8Array, value: Uint8Array) => void;
 
 /**
- * Decodes a stream however it is split. Rows are unverified until {@link end} has returned. Methods
- * throw SNAPSHOT_BAD_STREAM.
+ * An incremental decoder that accepts any chunk boundaries. Rows are unverified until {@link end}
+ * has returned. Methods throw SNAPSHOT_BAD_STREAM.
  */
 export class RowStreamDecoder {
   readonly #onRow: OnRow;
@@ -83,7 +83,7 @@ export class RowStreamDecoder {
   #partial: Uint8Array[] = [];
   #partialBytes = 0;
   #expected: 'head' | 'row' | 'checksum' | 'nothing' = 'head';
-  #fieldBytes = HEAD_BYTES;
+  #fieldBytes = HEADER_BYTES;
   #bucket = END;
   #keyBytes = 0;
 
@@ -101,17 +101,17 @@ export class RowStreamDecoder {
         this.#partialBytes += chunk.length - at;
         return;
       }
-      this.#decode(this.#completed(chunk.subarray(at, end)));
+      this.#decode(this.#joinPartial(chunk.subarray(at, end)));
       at = end;
     }
   }
 
   end(): void {
     if (this.#expected !== 'nothing') throw badStream('it is truncated');
-    if (!this.#checksum.isSealed) throw badStream('checksum mismatch');
+    if (!this.#checksum.isValid) throw badStream('checksum mismatch');
   }
 
-  #completed(last: Uint8Array): Uint8Array {
+  #joinPartial(last: Uint8Array): Uint8Array {
     if (this.#partialBytes === 0) return last;
     const field = concatBytes([...this.#partial, last]);
     this.#partial = [];
@@ -122,12 +122,12 @@ export class RowStreamDecoder {
   #decode(field: Uint8Array): void {
     switch (this.#expected) {
       case 'head':
-        return this.#decodeHead(field);
+        return this.#decodeHeader(field);
       case 'row': {
         const key = field.subarray(0, this.#keyBytes);
         const value = field.length === key.length ? EMPTY_BYTES : field.subarray(key.length);
         this.#onRow(this.#bucket as Bucket, key, value);
-        return this.#expect('head', HEAD_BYTES);
+        return this.#expect('head', HEADER_BYTES);
       }
       case 'checksum':
         return this.#expect('nothing', 1);
@@ -136,10 +136,10 @@ export class RowStreamDecoder {
     }
   }
 
-  #decodeHead(head: Uint8Array): void {
-    const bucket = head[0] as number;
-    const keyBytes = readU32Le(head, 1);
-    const rowBytes = keyBytes + readU32Le(head, 5);
+  #decodeHeader(header: Uint8Array): void {
+    const bucket = header[0] as number;
+    const keyBytes = readU32Le(header, 1);
+    const rowBytes = keyBytes + readU32Le(header, 5);
     if (bucket === END && rowBytes === 0) return this.#expect('checksum', CHECKSUM_BYTES);
     if (!BUCKETS.has(bucket) || bucket < this.#bucket)
       throw badStream(`unknown or out-of-order bucket ${bucket}`);

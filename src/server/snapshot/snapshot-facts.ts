@@ -1,4 +1,4 @@
-/** The facts in bucket `meta` of a snapshot: how far it goes, who votes, and its schema. */
+/** The metadata in a snapshot's `meta` bucket: index, term, ConfState and storage version. */
 import { readU64Be } from '../../base/bytes.ts';
 import type { LogIndex, Term } from '../../base/ids.ts';
 import { utf8Text } from '../../base/utf8.ts';
@@ -8,7 +8,7 @@ import { parseConfState } from '../apply/conf-state-json.ts';
 import { SnapshotError } from './snapshot-error.ts';
 
 export interface SnapshotFacts {
-  /** Raft index of the last entry in the snapshot; at least 1, unless said otherwise. */
+  /** The consistent index. At least 1, except that {@link readAnyFacts} may return 0. */
   readonly index: LogIndex;
   /** Term of that entry; undefined when not stored (etcd before 3.5). */
   readonly term: Term | undefined;
@@ -33,7 +33,7 @@ export function readFacts(rows: readonly (Uint8Array | undefined)[]): SnapshotFa
   throw new SnapshotError('SNAPSHOT_NO_INDEX', 'the snapshot has no consistent index');
 }
 
-/** As {@link readFacts}, with index 0 for a snapshot that does not say which entry it ends with. */
+/** Like {@link readFacts}, but returns index 0 for a snapshot without a consistent index. */
 export function readAnyFacts(rows: readonly (Uint8Array | undefined)[]): SnapshotFacts {
   const [indexRow, termRow, confState, storageVersion] = rows;
   return {
@@ -44,7 +44,7 @@ export function readAnyFacts(rows: readonly (Uint8Array | undefined)[]): Snapsho
   };
 }
 
-/** The place of a state of ours in the log, as raft wants it. Throws SNAPSHOT_NO_CONF_STATE. */
+/** Builds the raft metadata for a local snapshot. Throws SNAPSHOT_NO_CONF_STATE. */
 export function placeOf({ index, term, confState }: SnapshotFacts): SnapshotMetadata {
   if (term === undefined || confState === undefined) {
     throw new SnapshotError(
@@ -56,11 +56,11 @@ export function placeOf({ index, term, confState }: SnapshotFacts): SnapshotMeta
 }
 
 /**
- * The place in the log of a snapshot that came with a message for `claimed`. Throws
- * SNAPSHOT_OTHER_INDEX unless both name one entry: the log would begin behind another entry than
- * the state ends with. The voters are those of the message: etcd before 3.5 stored none in its
- * database, and a database that etcdutl has restored keeps the voters of its former cluster until
- * the next change of membership.
+ * Builds the raft metadata for a received snapshot; `claimed` comes from its MsgSnap. Throws
+ * SNAPSHOT_OTHER_INDEX if their indexes differ, as the raft log would not continue where the
+ * backend ends. The ConfState is taken from the message: etcd before 3.5 stored none in its
+ * database, and a database restored by etcdutl keeps the old cluster's until the next membership
+ * change.
  */
 export function placeOfReceived(facts: SnapshotFacts, claimed: SnapshotMetadata): SnapshotMetadata {
   const { index, term = claimed.term } = facts;
@@ -72,16 +72,16 @@ export function placeOfReceived(facts: SnapshotFacts, claimed: SnapshotMetadata)
 function counter(row: Uint8Array | undefined): number | undefined {
   if (row === undefined) return undefined;
   const value = row.length === 8 ? readU64Be(row, 0) : Number.NaN;
-  if (!Number.isSafeInteger(value)) throw bad();
+  if (!Number.isSafeInteger(value)) throw badMetaRow();
   return value;
 }
 
 function text(row: Uint8Array): string {
   const decoded = utf8Text(row);
-  if (decoded === undefined) throw bad();
+  if (decoded === undefined) throw badMetaRow();
   return decoded;
 }
 
-function bad(): SnapshotError {
+function badMetaRow(): SnapshotError {
   return new SnapshotError('SNAPSHOT_BAD_ROW', "failed to decode the snapshot's meta bucket");
 }

@@ -7,12 +7,12 @@ import { FACT_KEYS, readAnyFacts, type SnapshotFacts } from './snapshot-facts.ts
 /** A snapshot that is open for reading. */
 export interface OpenedSnapshot {
   readonly file: BboltFile;
-  /** The index in it is 0 when the file does not say which entry it ends with. */
+  /** `facts.index` is 0 if the file has no consistent index. */
   readonly facts: SnapshotFacts;
   close(): void;
 }
 
-/** Opens a file with etcd's buckets; to be closed. Throws FileError, BboltError and SnapshotError. */
+/** Opens an etcd database; the caller closes it. Throws FileError, BboltError or SnapshotError. */
 export function openSnapshot(files: FileSystem, path: string): OpenedSnapshot {
   const handle = files.open(path, 'read');
   const close = (): void => handle.close();
@@ -26,9 +26,7 @@ export function openSnapshot(files: FileSystem, path: string): OpenedSnapshot {
   }
 }
 
-/**
- * Puts the name of the file into an error about its content; gives back other errors as they are.
- */
+/** Prefixes a BboltError or SnapshotError with `path`. Returns other errors unchanged. */
 export function namingFile(error: unknown, path: string): unknown {
   if (error instanceof BboltError) return new BboltError(error.code, `${path}: ${error.message}`);
   if (error instanceof SnapshotError)

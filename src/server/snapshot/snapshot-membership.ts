@@ -1,10 +1,10 @@
-/** The membership in the database of a snapshot, and its correction by raft's configuration. */
+/** Reads the membership from a snapshot's database, and reconciles it with raft's ConfState. */
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { BboltFile, BboltRow } from '../../bbolt/index.ts';
 import type { ConfState } from '../../pb/index.ts';
 import { type Membership, membershipOf } from '../cluster/stored-membership.ts';
 
-/** Throws MembershipError. */
+/** Throws MembershipError for malformed rows. */
 export function membershipIn(file: BboltFile): Membership {
   const rows = (name: string): BboltRow[] =>
     file.bucket(utf8Bytes(name))?.rows().next(Number.MAX_SAFE_INTEGER) ?? [];
@@ -13,9 +13,9 @@ export function membershipIn(file: BboltFile): Membership {
 }
 
 /**
- * `membership` as `confState` has it; undefined if they agree. etcd 3.5 goes by its v2 store, and
- * some of its releases leave removed members in the database, and promoted ones as learners. With
- * those rows, this member would reject membership changes that the other members apply.
+ * Returns `membership` corrected to match the ConfState, or undefined if they agree. etcd 3.5
+ * relies on its v2 store, and some releases leave removed members in the database, or promoted
+ * members as learners. With those rows, this member would reject changes that the others apply.
  */
 export function correctedMembership(
   membership: Membership,

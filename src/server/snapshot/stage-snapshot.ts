@@ -1,6 +1,6 @@
 /**
- * Imports a received snapshot as a new state beside the member's current one. The caller decides
- * when it takes the place of that; README.md has the order.
+ * Imports a received snapshot into a new backend, next to the current one. The caller decides when
+ * to switch over; README.md lists the steps.
  */
 import { Bucket } from '../../base/ports/backend.ts';
 import { type BackendMeta, loadMeta } from '../../mvcc/index.ts';
@@ -18,15 +18,15 @@ export interface StageSnapshotPorts {
 }
 
 export interface StagedSnapshot extends ReadyState {
-  /** The last entry in the state, with its term and voters: raft goes on behind it. */
+  /** The index, term and ConfState of the snapshot's last entry. Raft resumes after it. */
   readonly place: SnapshotMetadata;
   readonly meta: BackendMeta;
 }
 
 /**
- * Opens or imports the snapshot that was received with a message for `claimed`. When it rejects,
- * with BboltError, SnapshotError, MembershipError, BackendError or FileError, only what was received
- * is left.
+ * Opens or imports the received snapshot for `claimed`. Rejects with BboltError, SnapshotError,
+ * MembershipError, BackendError or FileError; a partial import is then deleted, and the received
+ * snapshot kept.
  */
 export async function stageSnapshot(
   claimed: SnapshotMetadata,

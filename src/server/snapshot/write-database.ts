@@ -1,6 +1,5 @@
 /**
- * Writes a real etcd's database file from the rows of a source, with some of them changed. It takes
- * one pass and bounded memory.
+ * Writes an etcd database file from a source's rows, with edits, in one pass and bounded memory.
  */
 import { compareBytes, EMPTY_BYTES, fromLatin1, latin1 } from '../../base/bytes.ts';
 import type { FileHandle } from '../../base/ports/file-system.ts';
@@ -9,7 +8,7 @@ import type { DatabaseRow, DatabaseSource } from './backend-source.ts';
 
 const PAGE_BYTES = 4096;
 /** Bytes of pages that are written at once. */
-const PIECE_BYTES: number = 1 << 20;
+const WRITE_BYTES: number = 1 << 20;
 /**
  * A sync starts after this many bytes, and runs while the next ones are encoded. One large sync at
  * the end would delay the fsyncs of a running member, and a caller that aborts the write.
@@ -24,13 +23,12 @@ export interface BucketEdit {
   readonly put?: readonly DatabaseRow[];
 }
 
-/** Changes by the name of the bucket. A bucket that the source does not have is made. */
+/** Edits by bucket name. A bucket that the source lacks is created. */
 export type DatabaseEdits = ReadonlyMap<string, BucketEdit>;
 
 /**
- * Fills `file`, which is new and empty; all of it is on disk when this resolves. Rejects with what
- * the source rejects with, with BboltError for a row that no bbolt file can hold, and with
- * FileError; the file is of no use then.
+ * Writes the database to the empty `file`, durably. Rejects with the source's error, FileError, or
+ * BboltError for a row that bbolt cannot store; the file is then unusable.
  */
 export async function writeDatabase(
   source: DatabaseSource,
@@ -57,10 +55,10 @@ export async function writeDatabase(
   try {
     for (const bucket of bucketsOf(source, edits)) {
       writer.beginBucket(fromLatin1(bucket));
-      for await (const rows of edited(source.rows(bucket), edits.get(bucket))) {
+      for await (const rows of applyEdit(source.rows(bucket), edits.get(bucket))) {
         for (const { key, value } of rows) {
           writer.put(key, value);
-          if (writer.pendingBytes >= PIECE_BYTES) await writePages();
+          if (writer.pendingBytes >= WRITE_BYTES) await writePages();
         }
       }
     }
@@ -83,26 +81,27 @@ function bucketsOf(source: DatabaseSource, edits: DatabaseEdits): string[] {
 
 type Slices = AsyncIterable<readonly DatabaseRow[]>;
 
-async function* edited(slices: Slices, edit: BucketEdit = {}): Slices {
+async function* applyEdit(slices: Slices, edit: BucketEdit = {}): Slices {
   const { without = [], put = [] } = edit;
-  const coming = inOrder([...put]);
+  const pendingPuts = sortByKey([...put]);
   if (without !== 'all') {
-    const gone = new Set([...without, ...put.map(({ key }) => key)].map(latin1));
+    const droppedKeys = new Set([...without, ...put.map(({ key }) => key)].map(latin1));
     for await (const slice of slices) {
-      const kept = gone.size === 0 ? slice : slice.filter(({ key }) => !gone.has(latin1(key)));
-      const merged = takeThrough(coming, slice.at(-1)?.key ?? EMPTY_BYTES);
-      yield merged.length === 0 ? kept : inOrder([...kept, ...merged]);
+      const kept =
+        droppedKeys.size === 0 ? slice : slice.filter(({ key }) => !droppedKeys.has(latin1(key)));
+      const merged = takeThrough(pendingPuts, slice.at(-1)?.key ?? EMPTY_BYTES);
+      yield merged.length === 0 ? kept : sortByKey([...kept, ...merged]);
     }
   }
-  yield coming;
+  yield pendingPuts;
 }
 
 /** Removes the rows up to key `last` from `rows`, which are in order, and returns them. */
 function takeThrough(rows: DatabaseRow[], last: Uint8Array): DatabaseRow[] {
-  const behind = rows.findIndex(({ key }) => compareBytes(key, last) > 0);
-  return rows.splice(0, behind < 0 ? rows.length : behind);
+  const firstAfter = rows.findIndex(({ key }) => compareBytes(key, last) > 0);
+  return rows.splice(0, firstAfter < 0 ? rows.length : firstAfter);
 }
 
-function inOrder(rows: DatabaseRow[]): DatabaseRow[] {
+function sortByKey(rows: DatabaseRow[]): DatabaseRow[] {
   return rows.sort((a, b) => compareBytes(a.key, b.key));
 }

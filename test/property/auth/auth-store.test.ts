@@ -1,4 +1,4 @@
-/** The auth store against a dumb model: plain lists, searched at each question. */
+/** Compares the auth store with a reference model: plain lists, searched for each query. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -49,7 +49,7 @@ class Run {
 
   #perform(one: Step): boolean {
     try {
-      this.#carryOut(one);
+      this.#execute(one);
       return true;
     } catch (error) {
       if (error instanceof AuthError) return false;
@@ -57,7 +57,7 @@ class Run {
     }
   }
 
-  #carryOut(one: Step): void {
+  #execute(one: Step): void {
     const auth = this.#auth;
     switch (one.do) {
       case 'addUser':
@@ -113,12 +113,16 @@ class Run {
 
   #compareAccess(name: string): void {
     const access = this.#auth.keyAccess({ username: name, revision: this.#auth.revision });
-    for (const asked of KEYS) {
-      const range = bytesOf({ key: asked, rangeEnd: '' });
+    for (const queried of KEYS) {
+      const range = bytesOf({ key: queried, rangeEnd: '' });
       const mayRead = access.refusalToRead(range) === undefined;
       const mayWrite = access.refusalToWrite(range) === undefined;
-      assert.equal(mayRead, this.#model.may(name, asked, PermissionType.READ), `${name} ${asked}`);
-      assert.equal(mayWrite, this.#model.may(name, asked, PermissionType.WRITE));
+      assert.equal(
+        mayRead,
+        this.#model.may(name, queried, PermissionType.READ),
+        `${name} ${queried}`,
+      );
+      assert.equal(mayWrite, this.#model.may(name, queried, PermissionType.WRITE));
       if (this.#auth.isEnabled && mayRead) this.allowed += 1;
     }
     const isRoot = this.#auth.adminRefusal({ username: name, revision: 1 }) === undefined;
@@ -133,8 +137,8 @@ function bytesOf(range: { key: string; rangeEnd: string }): {
   return { key: fromLatin1(range.key), rangeEnd: fromLatin1(range.rangeEnd) };
 }
 
-describe('auth store against lists', () => {
-  it('AUTH-I5: any sequence of commands and restarts -> the same answers, lists and rights', () => {
+describe('auth store against a reference model', () => {
+  it('AUTH-I5: results, users, roles and permissions match after any commands and restarts', () => {
     let allowed = 0;
     fc.assert(
       fc.property(fc.array(step, { maxLength: 120, size: 'max' }), (steps) => {

@@ -1,4 +1,4 @@
-/** Key ranges against a dumb model: a list of ranges, asked about one key at a time. */
+/** Compares KeyRanges with a reference model: a list of ranges, queried one key at a time. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
@@ -7,7 +7,7 @@ import { latin1 } from '../../../src/base/bytes.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 
-/** Few bytes, the least and the greatest among them, so that ranges meet, touch and nest. */
+/** A small alphabet, including 0x00 and 0xff, so that ranges often overlap, touch and nest. */
 const key = fc
   .uint8Array({ minLength: 0, maxLength: 3 })
   .map((raw) => raw.map((byte) => BYTES[byte % 5] ?? 0));
@@ -15,17 +15,16 @@ const BYTES = [0x00, 0x01, 0x61, 0x62, 0xff];
 const rangeEnd = fc.oneof(key, fc.constant(new Uint8Array(0)), fc.constant(Uint8Array.of(0)));
 const range = fc.record({ key, rangeEnd });
 
-function holds({ key: start, rangeEnd: end }: KeyRange, asked: string): boolean {
+function holds({ key: start, rangeEnd: end }: KeyRange, queried: string): boolean {
   const [from, to] = [latin1(start), latin1(end)];
-  if (from === '' || asked === '') return false;
-  if (to === '') return asked === from;
-  return asked >= from && (to === '\0' || asked < to);
+  if (from === '' || queried === '') return false;
+  if (to === '') return queried === from;
+  return queried >= from && (to === '\0' || queried < to);
 }
 
 /**
- * Whether the ranges hold every key of another one. A gap in it begins at its first key or where one
- * of the ranges ends, so only these are asked about. (Strings of one unit a byte have the order of
- * their bytes.)
+ * Whether `ranges` cover the given range. A gap can only begin at its start key or at the end of
+ * one of `ranges`, so only those keys are tested. Latin-1 strings sort in byte order.
  */
 function covers(ranges: readonly KeyRange[], { key: start, rangeEnd: end }: KeyRange): boolean {
   const [from, to] = [latin1(start), latin1(end)];
@@ -33,20 +32,20 @@ function covers(ranges: readonly KeyRange[], { key: start, rangeEnd: end }: KeyR
     one.rangeEnd.length === 0 ? `${latin1(one.key)}\0` : latin1(one.rangeEnd),
   );
   const inside = to === '' ? [] : ends.filter((one) => one >= from && (to === '\0' || one < to));
-  return [from, ...inside].every((asked) => ranges.some((one) => holds(one, asked)));
+  return [from, ...inside].every((queried) => ranges.some((one) => holds(one, queried)));
 }
 
-describe('key ranges against a list', () => {
-  it('AUTH-I1: any ranges, any question -> the same answer', () => {
+describe('key ranges against a reference model', () => {
+  it('AUTH-I1: covers() matches the model for random ranges and queries', () => {
     let covered = 0;
     fc.assert(
       fc.property(
         fc.array(range, { maxLength: 8 }),
         fc.array(range, { minLength: 1 }),
-        (ranges, asked) => {
+        (ranges, queried) => {
           const set = new KeyRanges(ranges);
           set.checkInvariants();
-          for (const one of asked) {
+          for (const one of queried) {
             const expected = covers(ranges, one);
             if (expected) covered += 1;
             assert.equal(
@@ -59,6 +58,6 @@ describe('key ranges against a list', () => {
       ),
       { seed: SEED, numRuns: 3000 },
     );
-    assert.ok(covered > 1000, `${covered} questions were answered with yes`);
+    assert.ok(covered > 1000, `only ${covered} queried ranges were covered`);
   });
 });

@@ -1,8 +1,7 @@
 /**
- * Damaged files: the rows that were written, or a BboltError, in reads that the file's size bounds.
- *
- * The format has no checksum over pages, so what is within a row can be anything: a flip there
- * changes that row, and no other; one in a bucket's root page number, that bucket.
+ * Reading a corrupt file must return rows or throw BboltError, with a number of reads bounded by
+ * the file size. Pages have no checksum, so some corruption goes undetected: a bit flip inside a
+ * row changes only that row, and a flip in a bucket's root page number only that bucket.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -38,9 +37,7 @@ const CONTENT: Content = {
 const FILE = streamed(CONTENT, PAGE_BYTES);
 const PAGES = FILE.length / PAGE_BYTES;
 const ROWS = rowsOf(BboltFile.open(bytesSource(FILE)));
-/**
- * Most pages that reading a whole file takes: all of its pages for each bucket, and the way to it.
- */
+/** The read limit for a full scan: for each bucket, every page plus the bucket lookup. */
 const READS_MAX = (Object.keys(CONTENT).length + 1) * (PAGES + 10);
 
 /** Every row of the file as text that begins with the name of its bucket and a line break. */
@@ -52,7 +49,7 @@ function rowsOf(file: BboltFile): string[] {
   });
 }
 
-/** The result of a reading; undefined for a BboltError. Anything else fails. */
+/** Returns the result of `read`, or undefined on a BboltError. Other errors fail the test. */
 function attempt<T>(
   bytes: Uint8Array,
   read: (file: BboltFile) => T,
@@ -69,15 +66,15 @@ function attempt<T>(
   }
 }
 
-test('damage: the file has what can be damaged', () => {
+test('corruption: the intact fixture has the expected buckets, rows and pages', () => {
   assert.ok(PAGES < 20);
   assert.equal(ROWS.length, 12);
   const report = attempt(FILE, (file) => checked(file));
   assert.deepEqual(report, { buckets: 4, rows: 12, pagesInUse: PAGES });
 });
 
-test('damage: BBOLT-I2 BBOLT-I4 a flip in any byte -> refused, or at most one row is another', () => {
-  const outcomes = { refused: 0, same: 0, row: 0, bucket: 0 };
+test('corruption: BBOLT-I2 BBOLT-I4 a bit flip is rejected or limited to a row or bucket', () => {
+  const outcomes = { rejected: 0, same: 0, row: 0, bucket: 0 };
   const rootLeaf = FILE.length - PAGE_BYTES;
   const has = new Set(ROWS);
   for (let at = 0; at < FILE.length; at++) {
@@ -85,7 +82,7 @@ test('damage: BBOLT-I2 BBOLT-I4 a flip in any byte -> refused, or at most one ro
     bytes[at] = (bytes[at] as number) ^ (1 << ((at * 7 + SEED) & 7));
     const rows = attempt(bytes, rowsOf);
     if (rows === undefined) {
-      outcomes.refused++;
+      outcomes.rejected++;
       continue;
     }
     attempt(bytes, (file) => checked(file, 100));
@@ -101,37 +98,37 @@ test('damage: BBOLT-I2 BBOLT-I4 a flip in any byte -> refused, or at most one ro
       assert.ok(buckets.size <= 1, `byte ${at}: ${[...buckets].join()} lost`);
     }
   }
-  // Each outcome is met: none of the assertions above is empty.
+  // Every outcome must occur, so that none of the assertions above is vacuous.
   assert.ok(
     Object.values(outcomes).every((count) => count > 0),
     JSON.stringify(outcomes),
   );
 });
 
-test('damage: cut anywhere -> refused', () => {
+test('corruption: a file truncated at any length is rejected', () => {
   for (let length = 0; length < FILE.length; length++) {
     const open = (): unknown => BboltFile.open(bytesSource(FILE.subarray(0, length)));
     assert.throws(open, { code: length < 80 ? 'BBOLT_NO_META' : 'BBOLT_TRUNCATED' });
   }
 });
 
-test('damage: BBOLT-I2 any two pages exchanged -> refused', () => {
+test('corruption: BBOLT-I2 swapping any two pages is detected', () => {
   for (let a = 2; a < PAGES; a++) {
     for (let b = a + 1; b < PAGES; b++) {
-      assert.equal(attempt(exchanged(a, b), rowsOf), undefined, `pages ${a} and ${b}`);
+      assert.equal(attempt(swapPages(a, b), rowsOf), undefined, `pages ${a} and ${b}`);
     }
   }
 });
 
-test('damage: BBOLT-I4 two pages that say each other’s number -> refused below a root', () => {
+test('corruption: BBOLT-I4 swapped non-root pages are detected even with corrected IDs', () => {
   const { tree: _, ...others } = CONTENT;
-  // The bucket is the last one: its pages begin where the root leaf was without it.
+  // `tree` is the last bucket, so it starts where a file without it has its root leaf.
   const treeFirst = streamed(others, PAGE_BYTES).length / PAGE_BYTES - 1;
   const treeRow = allRows(BboltFile.open(bytesSource(FILE)).root).at(-1);
   const treeRoot = readU64Le(defined(treeRow, 'the bucket').value, 0);
   for (let a = 2; a < PAGES; a++) {
     for (let b = a + 1; b < PAGES; b++) {
-      const bytes = exchanged(a, b);
+      const bytes = swapPages(a, b);
       writeU64Le(bytes, a * PAGE_BYTES, a);
       writeU64Le(bytes, b * PAGE_BYTES, b);
       const found = attempt(bytes, rowsOf);
@@ -141,47 +138,50 @@ test('damage: BBOLT-I4 two pages that say each other’s number -> refused below
   }
 });
 
-function exchanged(a: number, b: number): Uint8Array {
+function swapPages(a: number, b: number): Uint8Array {
   const bytes = FILE.slice();
   bytes.copyWithin(a * PAGE_BYTES, b * PAGE_BYTES, (b + 1) * PAGE_BYTES);
   bytes.set(FILE.subarray(a * PAGE_BYTES, (a + 1) * PAGE_BYTES), b * PAGE_BYTES);
   return bytes;
 }
 
-/** Numbers that are at the edges of what a field can be. */
-const hostile = fc.oneof(
+/** Boundary values for a u32 field, and plausible page numbers and offsets. */
+const edgeValue = fc.oneof(
   fc.constantFrom(0, 1, 2, 0x7fff_ffff, 0x8000_0000, 0xffff_fff0, 0xffff_ffff),
   fc.nat({ max: PAGES + 2 }),
   fc.nat({ max: 2 * PAGE_BYTES }),
 );
-/** A place in the first elements of a page, where numbers that lead elsewhere are. */
-const place = fc
+/** An offset in a page's header or first elements, which hold offsets, sizes and page numbers. */
+const fieldOffset = fc
   .tuple(fc.integer({ min: 2, max: PAGES - 1 }), fc.nat({ max: 40 }))
   .map(([page, word]) => page * PAGE_BYTES + word * 4);
 
-test('damage: BBOLT-I3 BBOLT-I4 several hostile numbers -> an end, in bounded reads', () => {
+test('corruption: BBOLT-I3 BBOLT-I4 with several bad fields, reads stay bounded', () => {
   fc.assert(
-    fc.property(fc.array(fc.tuple(place, hostile), { minLength: 1, maxLength: 6 }), (changes) => {
-      const bytes = FILE.slice();
-      for (const [at, value] of changes) writeU32Le(bytes, at, value);
-      attempt(bytes, rowsOf);
-      attempt(bytes, (file) => checked(file));
-    }),
+    fc.property(
+      fc.array(fc.tuple(fieldOffset, edgeValue), { minLength: 1, maxLength: 6 }),
+      (changes) => {
+        const bytes = FILE.slice();
+        for (const [at, value] of changes) writeU32Le(bytes, at, value);
+        attempt(bytes, rowsOf);
+        attempt(bytes, (file) => checked(file));
+      },
+    ),
     { seed: SEED, numRuns: 3000 },
   );
 });
 
-test('damage: BBOLT-I5 flips in a real file with nested buckets -> a check ends, in bounded reads', () => {
+test('corruption: BBOLT-I5 checking nested buckets with bit flips takes bounded reads', () => {
   const file = golden('bbolt-1.5.0-page-1024.db');
   const pages = file.length / PAGE_BYTES;
   const random = new SeededRandom(SEED);
-  let refused = 0;
+  let rejected = 0;
   for (let run = 0; run < 300; run++) {
     const bytes = file.slice();
     const at = random.below(pages) * PAGE_BYTES + random.below(200);
     bytes[at] = (bytes[at] as number) ^ (1 << random.below(8));
-    if (attempt(bytes, (damaged) => checked(damaged, 1000), 2 * pages + 50) === undefined)
-      refused++;
+    if (attempt(bytes, (corrupt) => checked(corrupt, 1000), 2 * pages + 50) === undefined)
+      rejected++;
   }
-  assert.ok(refused > 20 && refused < 280, `${refused} refused`);
+  assert.ok(rejected > 20 && rejected < 280, `${rejected} rejected`);
 });

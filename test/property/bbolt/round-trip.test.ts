@@ -49,11 +49,11 @@ const content: fc.Arbitrary<Content> = fc
   .map((all) => Object.fromEntries(all));
 const pageBytes = fc.constantFrom(1024, 4096, 65_536);
 
-/** The rows as a sorted list: the dumb second opinion. */
+/** Converts rows to string pairs, for comparison with the reference model, a sorted list. */
 const pairs = (found: readonly { key: Uint8Array; value: Uint8Array }[]): [string, string][] =>
   found.map((row) => [latin1(row.key), latin1(row.value)]);
 
-test('bbolt: BBOLT-I6 BBOLT-I7 random buckets and rows -> the file is sound and reads as written', () => {
+test('bbolt: BBOLT-I6 BBOLT-I7 random buckets and rows round-trip in a valid file', () => {
   fc.assert(
     fc.property(content, pageBytes, (buckets, bytesPerPage) => {
       const bytes = streamed(buckets, bytesPerPage);
@@ -69,9 +69,9 @@ test('bbolt: BBOLT-I6 BBOLT-I7 random buckets and rows -> the file is sound and 
   );
 });
 
-test('bbolt: BBOLT-I4 rows from a key, first, last, get, count, skip -> as the sorted list', () => {
+test('bbolt: BBOLT-I4 seek, first, last, get, count and skip match a sorted list', () => {
   fc.assert(
-    fc.property(rows, fc.array(key), fc.integer({ min: 1, max: 50 }), (all, wanted, rowsMax) => {
+    fc.property(rows, fc.array(key), fc.integer({ min: 1, max: 50 }), (all, seekKeys, rowsMax) => {
       const model = Object.fromEntries(all);
       const sorted = sortedEntries(model);
       const bucket = bucketOf(open(streamed({ b: model }, 1024)), 'b');
@@ -79,7 +79,7 @@ test('bbolt: BBOLT-I4 rows from a key, first, last, get, count, skip -> as the s
       assert.equal(bucket.count(), sorted.length);
       const ends = [bucket.first(), bucket.last()].flatMap((row) => row ?? []);
       assert.deepEqual(pairs(ends), sorted.length === 0 ? [] : [sorted[0], sorted.at(-1)]);
-      for (const from of [...wanted, ...all.map(([known]) => known)].slice(0, 20)) {
+      for (const from of [...seekKeys, ...all.map(([known]) => known)].slice(0, 20)) {
         const rest = sorted.filter(([known]) => known >= from);
         const bytes = fromLatin1(from);
         assert.deepEqual(pairs(bucket.rows(bytes).next(3)), rest.slice(0, 3));

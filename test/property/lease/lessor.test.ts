@@ -1,4 +1,4 @@
-/** The lessor against a dumb model: plain lists that are searched and sorted at each question. */
+/** Compares the lessor with a reference model: plain lists, searched and sorted for each query. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -19,7 +19,7 @@ interface ModelLease {
   readonly ttlS: number;
   remainingTtlS: number;
   expiryMs: number;
-  /** When it may be reported again. */
+  /** The earliest time at which `expired` may return this lease again. */
   quietUntilMs: number;
 }
 
@@ -138,7 +138,9 @@ class Run {
     return { grantedTtlS: lease.ttlS, remainingTtlS, keys: this.#keys(leaseId).map(fromLatin1) };
   }
 
-  /** Compares leases that have expired. The order of those due at the same time is open. */
+  /**
+   * Checks `expired` against the model. The order of leases due at the same time is unspecified.
+   */
   #expire(leasesMax: number): void {
     const due = this.#isPrimary
       ? this.#leases.filter((l) => Math.max(l.expiryMs, l.quietUntilMs) <= this.#nowMs)
@@ -195,7 +197,7 @@ class Run {
     return this.#leases.find((lease) => lease.id === leaseId);
   }
 
-  /** The result, or the code of the refusal. */
+  /** Returns the result of `call`, or the code of its LeaseError. */
   #try(call: () => unknown): unknown {
     try {
       return call();
@@ -207,7 +209,7 @@ class Run {
 }
 
 describe('lessor', () => {
-  it('LEASE-I7 any sequence of operations -> as the model', () => {
+  it('LEASE-I7 any sequence of operations matches the reference model', () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 80, size: 'max' }), (steps) => {
         new Run().play(steps);

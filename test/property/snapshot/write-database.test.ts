@@ -15,7 +15,7 @@ import {
 
 const PARAMETERS = { seed: Number(process.env['SEED'] ?? 20261120), numRuns: 150 };
 
-/** Few letters, so that edits meet rows. */
+/** A small alphabet, so that edits often hit existing rows. */
 const key = fc.string({
   minLength: 1,
   maxLength: 4,
@@ -35,7 +35,7 @@ type Edits = Readonly<
   >
 >;
 
-/** Slices of a random length, as a file or a backend gives them. */
+/** A source that yields `sliceRows` rows at a time. */
 function sourceOf(buckets: Content, sliceRows: number): DatabaseSource {
   return {
     buckets: sortedEntries(buckets).map(([name]) => name),
@@ -53,7 +53,7 @@ const rowOf = ([rowKey, value]: readonly [string, string]) => ({
   value: fromLatin1(value),
 });
 
-/** The dumb second opinion: plain objects. */
+/** The reference model: applies the edits to plain objects. */
 function edited(buckets: Content, changes: Edits): Content {
   const result: Record<string, Record<string, string>> = {};
   for (const name of new Set([...Object.keys(buckets), ...Object.keys(changes)])) {
@@ -67,22 +67,22 @@ function edited(buckets: Content, changes: Edits): Content {
   return result;
 }
 
-test('OFFLINE-I1: random rows, edits and slices -> a sound file with the edited rows', async () => {
+test('OFFLINE-I1: random rows, edits and slices -> a valid file with the edited rows', async () => {
   await fc.assert(
     fc.asyncProperty(
       content,
       edits,
       fc.integer({ min: 1, max: 9 }),
       async (buckets, changes, slice) => {
-        const wanted = new Map<string, BucketEdit>();
+        const bucketEdits = new Map<string, BucketEdit>();
         for (const [name, { all, without, put }] of Object.entries(changes)) {
-          wanted.set(name, {
+          bucketEdits.set(name, {
             without: all ? 'all' : without.map(fromLatin1),
             put: Object.entries(put).map(rowOf),
           });
         }
         const files = new MemoryFileSystem();
-        await writeDatabase(sourceOf(buckets, slice), wanted, files.open('/db', 'create'));
+        await writeDatabase(sourceOf(buckets, slice), bucketEdits, files.open('/db', 'create'));
         const file = BboltFile.open(files.open('/db', 'read'));
         checked(file);
         assert.deepEqual(plain(contentOf(file)), plain(edited(buckets, changes)));

@@ -24,12 +24,12 @@ function permission(permType: number, key: string, rangeEnd = ''): Permission {
   return Permission.create({ permType, key: fromLatin1(key), rangeEnd: fromLatin1(rangeEnd) });
 }
 
-function fails(code: string, act: () => void): void {
+function assertFails(code: string, act: () => void): void {
   assert.throws(act, (error) => error instanceof AuthError && error.code === code, code);
 }
 
-/** A store with user root in role root, switched on. */
-function enabled(): { buckets: FakeAuthBuckets; auth: AuthStore } {
+/** A store with auth enabled, and user root with role root. */
+function enabledStore(): { buckets: FakeAuthBuckets; auth: AuthStore } {
   const buckets = new FakeAuthBuckets();
   const auth = buckets.store();
   auth.addUser(user('root'));
@@ -38,8 +38,8 @@ function enabled(): { buckets: FakeAuthBuckets; auth: AuthStore } {
   return { buckets, auth };
 }
 
-describe('auth store: on and off', () => {
-  it('AUTH-I2: empty buckets -> off, with the first revision in its row', () => {
+describe('auth store: enable and disable', () => {
+  it('AUTH-I2: with empty buckets, auth is disabled and revision 1 is stored', () => {
     const buckets = new FakeAuthBuckets();
     const auth = buckets.store();
     assert.deepEqual([auth.isEnabled, auth.revision], [false, 1]);
@@ -48,20 +48,20 @@ describe('auth store: on and off', () => {
     assert.deepEqual(buckets.texts(), ['auth authRevision 0000000000000001']);
   });
 
-  it('enable -> needs root in role root; the revision stays', () => {
+  it('enable requires user root with role root, and does not change the revision', () => {
     const auth = new FakeAuthBuckets().store();
-    fails('AUTH_ROOT_USER_NOT_FOUND', () => auth.enable());
+    assertFails('AUTH_ROOT_USER_NOT_FOUND', () => auth.enable());
     auth.addUser(user('root'));
-    fails('AUTH_ROOT_ROLE_NOT_GRANTED', () => auth.enable());
-    // A role that is not there yet.
+    assertFails('AUTH_ROOT_ROLE_NOT_GRANTED', () => auth.enable());
+    // Role root can be granted before it exists.
     auth.grantRole({ user: 'root', role: 'root' });
     auth.enable();
     auth.enable();
     assert.deepEqual([auth.isEnabled, auth.revision], [true, 3]);
   });
 
-  it('disable -> a new revision, once', () => {
-    const { buckets, auth } = enabled();
+  it('disable increments the revision only if auth was enabled', () => {
+    const { buckets, auth } = enabledStore();
     auth.disable();
     auth.disable();
     assert.deepEqual([auth.isEnabled, auth.revision], [false, 4]);
@@ -69,31 +69,31 @@ describe('auth store: on and off', () => {
     assert.deepEqual(auth.root, NOBODY);
   });
 
-  it('authenticate -> a token for users with a password, while on', () => {
-    const { auth } = enabled();
+  it('authenticate assigns a token only if auth is enabled and the user has a password', () => {
+    const { auth } = enabledStore();
     auth.addUser(AuthUserAddRequest.create({ name: 'cn', options: { noPassword: true } }));
     auth.authenticate('root', 't.1');
     assert.deepEqual(auth.identityOf('t.1'), { username: 'root', revision: auth.revision });
     for (const name of ['cn', 'nobody', '']) {
-      fails('AUTH_FAILED', () => auth.authenticate(name, 't.2'));
+      assertFails('AUTH_FAILED', () => auth.authenticate(name, 't.2'));
     }
     assert.equal(auth.identityOf('t.2'), undefined);
     auth.disable();
-    fails('AUTH_NOT_ENABLED', () => auth.authenticate('root', 't.3'));
+    assertFails('AUTH_NOT_ENABLED', () => auth.authenticate('root', 't.3'));
   });
 
-  it('password hash -> of users with a password, while on', () => {
-    const { auth } = enabled();
+  it('passwordHash returns a hash only if auth is enabled and the user has a password', () => {
+    const { auth } = enabledStore();
     auth.addUser(AuthUserAddRequest.create({ name: 'cn', options: { noPassword: true } }));
     assert.deepEqual(auth.passwordHash('root'), utf8Bytes('a bcrypt hash'));
     assert.equal(auth.passwordHash('nobody'), undefined);
-    fails('AUTH_NO_PASSWORD_USER', () => auth.passwordHash('cn'));
+    assertFails('AUTH_NO_PASSWORD_USER', () => auth.passwordHash('cn'));
     auth.disable();
-    fails('AUTH_NOT_ENABLED', () => auth.passwordHash('root'));
+    assertFails('AUTH_NOT_ENABLED', () => auth.passwordHash('root'));
   });
 
-  it('AUTH-I6: a new password, a deleted user, auth off -> their tokens are gone, others stay', () => {
-    const { auth } = enabled();
+  it("AUTH-I6: a password change or deletion drops that user's tokens; disable drops all", () => {
+    const { auth } = enabledStore();
     for (const name of ['a', 'b']) auth.addUser(user(name));
     for (const name of ['a', 'b', 'root']) auth.authenticate(name, `${name}.1`);
     const known = (): (string | undefined)[] =>
@@ -110,7 +110,7 @@ describe('auth store: on and off', () => {
 });
 
 describe('auth store: users', () => {
-  it('AUTH-I2: rows -> those of etcd, options even when there are none', () => {
+  it("AUTH-I2: rows match etcd's bytes, including an empty options field", () => {
     const buckets = new FakeAuthBuckets();
     const auth = buckets.store();
     auth.addUser(user('a', Buffer.from([1, 2]).toString('base64')));
@@ -127,17 +127,17 @@ describe('auth store: users', () => {
     ]);
   });
 
-  it('add -> refused without a name, twice, with a hash that is no base64', () => {
+  it('addUser rejects an empty name, a duplicate, and a hash that is not base64', () => {
     const auth = new FakeAuthBuckets().store();
-    fails('AUTH_USER_EMPTY', () => auth.addUser(user('')));
-    fails('AUTH_NO_PASSWORD_USER', () => auth.addUser(user('a', '%')));
+    assertFails('AUTH_USER_EMPTY', () => auth.addUser(user('')));
+    assertFails('AUTH_NO_PASSWORD_USER', () => auth.addUser(user('a', '%')));
     auth.addUser(user('a'));
-    fails('AUTH_USER_EXISTS', () => auth.addUser(user('a')));
+    assertFails('AUTH_USER_EXISTS', () => auth.addUser(user('a')));
     assert.equal(auth.revision, 2);
   });
 
-  it('change password -> the new hash; who had none has none', () => {
-    const { buckets, auth } = enabled();
+  it('changePassword stores the new hash, except for a noPassword user', () => {
+    const { buckets, auth } = enabledStore();
     auth.addUser(AuthUserAddRequest.create({ name: 'cn', options: { noPassword: true } }));
     const before = auth.revision;
     const hashedPassword = Buffer.from('new').toString('base64');
@@ -150,15 +150,15 @@ describe('auth store: users', () => {
     assert.deepEqual(auth.rolesOf('root'), ['root']);
     assert.equal(auth.revision, before + 2);
     const unknown = { name: 'x', hashedPassword, password: '' };
-    fails('AUTH_USER_NOT_FOUND', () => auth.changePassword(unknown));
+    assertFails('AUTH_USER_NOT_FOUND', () => auth.changePassword(unknown));
     const bad = { name: 'root', hashedPassword: '%', password: '' };
-    fails('AUTH_NO_PASSWORD_USER', () => auth.changePassword(bad));
+    assertFails('AUTH_NO_PASSWORD_USER', () => auth.changePassword(bad));
   });
 
   it('grant and revoke -> roles in byte order; granting again changes nothing', () => {
     const auth = new FakeAuthBuckets().store();
     auth.addUser(user('a'));
-    // In the order of UTF-16 units the last two would change places.
+    // Sorted by UTF-16 code units, the last two names would be swapped.
     const names = ['b', '\u{ff41}', '\u{1f600}'];
     for (const role of names) auth.addRole(role);
     for (const role of names.toReversed()) auth.grantRole({ user: 'a', role });
@@ -169,34 +169,34 @@ describe('auth store: users', () => {
     assert.deepEqual(auth.roles(), names);
     auth.revokeRole({ name: 'a', role: '\u{ff41}' });
     assert.deepEqual(auth.rolesOf('a'), ['b', '\u{1f600}']);
-    fails('AUTH_ROLE_NOT_GRANTED', () => auth.revokeRole({ name: 'a', role: '\u{ff41}' }));
-    fails('AUTH_ROLE_NOT_FOUND', () => auth.grantRole({ user: 'a', role: 'no' }));
-    fails('AUTH_USER_NOT_FOUND', () => auth.grantRole({ user: 'no', role: 'no' }));
-    fails('AUTH_USER_NOT_FOUND', () => auth.revokeRole({ name: 'no', role: 'b' }));
-    fails('AUTH_USER_NOT_FOUND', () => auth.rolesOf('no'));
+    assertFails('AUTH_ROLE_NOT_GRANTED', () => auth.revokeRole({ name: 'a', role: '\u{ff41}' }));
+    assertFails('AUTH_ROLE_NOT_FOUND', () => auth.grantRole({ user: 'a', role: 'no' }));
+    assertFails('AUTH_USER_NOT_FOUND', () => auth.grantRole({ user: 'no', role: 'no' }));
+    assertFails('AUTH_USER_NOT_FOUND', () => auth.revokeRole({ name: 'no', role: 'b' }));
+    assertFails('AUTH_USER_NOT_FOUND', () => auth.rolesOf('no'));
     auth.checkInvariants();
   });
 
-  it('root, while on -> is not deleted, nor loses its role; another root role holder may', () => {
-    const { auth } = enabled();
+  it('with auth enabled, only user root is protected from deletion and losing role root', () => {
+    const { auth } = enabledStore();
     auth.addRole('root');
     auth.addUser(user('admin'));
     auth.grantRole({ user: 'admin', role: 'root' });
     auth.revokeRole({ name: 'admin', role: 'root' });
-    fails('AUTH_INVALID_MANAGEMENT', () => auth.deleteUser('root'));
-    fails('AUTH_INVALID_MANAGEMENT', () => auth.deleteRole('root'));
-    fails('AUTH_INVALID_MANAGEMENT', () => auth.revokeRole({ name: 'root', role: 'root' }));
+    assertFails('AUTH_INVALID_MANAGEMENT', () => auth.deleteUser('root'));
+    assertFails('AUTH_INVALID_MANAGEMENT', () => auth.deleteRole('root'));
+    assertFails('AUTH_INVALID_MANAGEMENT', () => auth.revokeRole({ name: 'root', role: 'root' }));
     auth.disable();
     auth.deleteRole('root');
     assert.deepEqual(auth.rolesOf('root'), []);
     auth.deleteUser('root');
     assert.deepEqual(auth.users(), ['admin']);
-    fails('AUTH_USER_NOT_FOUND', () => auth.deleteUser('root'));
+    assertFails('AUTH_USER_NOT_FOUND', () => auth.deleteUser('root'));
   });
 });
 
 describe('auth store: roles', () => {
-  it('grant permission -> in the order of keys; the type of a range that is held changes', () => {
+  it('grantPermission sorts by key, and replaces the type of an existing range', () => {
     const auth = new FakeAuthBuckets().store();
     auth.addRole('r');
     for (const perm of [
@@ -212,7 +212,7 @@ describe('auth store: roles', () => {
       permission(READWRITE, 'b'),
       permission(WRITE, 'b', 'c'),
     ]);
-    // Only the first permission of a key is looked at, as in etcd.
+    // Only the first permission of a key is compared, as in etcd.
     auth.grantPermission({ name: 'r', perm: permission(READ, 'b', 'c') });
     assert.equal(auth.permissionsOf('r').length, 4);
     auth.revokePermission({ role: 'r', key: fromLatin1('b'), rangeEnd: fromLatin1('c') });
@@ -223,32 +223,32 @@ describe('auth store: roles', () => {
     auth.checkInvariants();
   });
 
-  it('grant permission -> refused without one, for a range without keys, for no role', () => {
+  it('grantPermission rejects a missing permission, an empty range and an unknown role', () => {
     const auth = new FakeAuthBuckets().store();
     const grant = (perm?: Permission, name = 'r') => auth.grantPermission({ name, perm });
-    fails('AUTH_PERMISSION_NOT_GIVEN', () => grant());
+    assertFails('AUTH_PERMISSION_NOT_GIVEN', () => grant());
     for (const bad of [
       permission(READ, ''),
       permission(READ, '', '\0'),
       permission(READ, 'b', 'a'),
     ]) {
-      fails('AUTH_INVALID_MANAGEMENT', () => grant(bad));
+      assertFails('AUTH_INVALID_MANAGEMENT', () => grant(bad));
     }
-    fails('AUTH_INVALID_MANAGEMENT', () => grant(permission(READ, 'b', 'b')));
-    fails('AUTH_ROLE_NOT_FOUND', () => grant(permission(READ, 'b', '\0'), 'r'));
+    assertFails('AUTH_INVALID_MANAGEMENT', () => grant(permission(READ, 'b', 'b')));
+    assertFails('AUTH_ROLE_NOT_FOUND', () => grant(permission(READ, 'b', '\0'), 'r'));
     auth.addRole('r');
     grant(permission(READ, 'b', '\0'));
     const none = { role: 'r', key: fromLatin1('b'), rangeEnd: EMPTY_BYTES };
-    fails('AUTH_PERMISSION_NOT_GRANTED', () => auth.revokePermission(none));
-    fails('AUTH_ROLE_NOT_FOUND', () => auth.revokePermission({ ...none, role: 'x' }));
-    fails('AUTH_ROLE_NOT_FOUND', () => auth.permissionsOf('x'));
+    assertFails('AUTH_PERMISSION_NOT_GRANTED', () => auth.revokePermission(none));
+    assertFails('AUTH_ROLE_NOT_FOUND', () => auth.revokePermission({ ...none, role: 'x' }));
+    assertFails('AUTH_ROLE_NOT_FOUND', () => auth.permissionsOf('x'));
   });
 
-  it('delete -> gone from all users; role root shows everything', () => {
+  it('deleteRole revokes the role from all users; role root lists full access', () => {
     const auth = new FakeAuthBuckets().store();
-    fails('AUTH_ROLE_EMPTY', () => auth.addRole(''));
+    assertFails('AUTH_ROLE_EMPTY', () => auth.addRole(''));
     auth.addRole('r');
-    fails('AUTH_ROLE_EXISTS', () => auth.addRole('r'));
+    assertFails('AUTH_ROLE_EXISTS', () => auth.addRole('r'));
     for (const name of ['a', 'b']) {
       auth.addUser(user(name));
       auth.grantRole({ user: name, role: 'r' });
@@ -257,21 +257,21 @@ describe('auth store: roles', () => {
     auth.deleteRole('r');
     assert.equal(auth.revision, revision + 1);
     assert.deepEqual([auth.rolesOf('a'), auth.rolesOf('b'), auth.roles()], [[], [], []]);
-    fails('AUTH_ROLE_NOT_FOUND', () => auth.deleteRole('r'));
+    assertFails('AUTH_ROLE_NOT_FOUND', () => auth.deleteRole('r'));
     auth.addRole('root');
     assert.deepEqual(auth.permissionsOf('root'), [permission(READWRITE, '', '\0')]);
     auth.checkInvariants();
   });
 });
 
-describe('auth store: who may', () => {
+describe('auth store: permission checks', () => {
   const range = (key: string, rangeEnd = '') => ({
     key: utf8Bytes(key),
     rangeEnd: utf8Bytes(rangeEnd),
   });
 
   function withReader() {
-    const { buckets, auth } = enabled();
+    const { buckets, auth } = enabledStore();
     auth.addUser(user('u'));
     auth.addRole('r');
     auth.grantRole({ user: 'u', role: 'r' });
@@ -280,7 +280,7 @@ describe('auth store: who may', () => {
     return { buckets, auth, as: (username: string) => ({ username, revision: auth.revision }) };
   }
 
-  it('off -> anyone, anything', () => {
+  it('with auth disabled, everything is allowed', () => {
     const auth = new FakeAuthBuckets().store();
     assert.equal(auth.adminRefusal(NOBODY), undefined);
     const access = auth.keyAccess(NOBODY);
@@ -288,7 +288,7 @@ describe('auth store: who may', () => {
     assert.equal(access.refusalToWrite(range('a', '\0')), undefined);
   });
 
-  it('root -> everything; nobody -> nothing', () => {
+  it('root is allowed everything; anonymous and unknown users are denied', () => {
     const { auth, as } = withReader();
     assert.equal(auth.adminRefusal(as('root')), undefined);
     assert.equal(auth.keyAccess(as('root')).refusalToWrite(range('\0', '\0')), undefined);
@@ -300,7 +300,7 @@ describe('auth store: who may', () => {
     assert.equal(auth.adminRefusal(as('u'))?.code, 'AUTH_PERMISSION_DENIED');
   });
 
-  it('AUTH-I3: permissions of each type -> reads and writes apart; both only where both are', () => {
+  it('AUTH-I3: read and write permissions are independent', () => {
     const { auth, as } = withReader();
     const access = auth.keyAccess(as('u'));
     assert.equal(access.refusalToRead(range('a', 'c')), undefined);
@@ -309,14 +309,14 @@ describe('auth store: who may', () => {
     assert.equal(access.refusalToWrite(range('a'))?.code, 'AUTH_PERMISSION_DENIED');
   });
 
-  it('AUTH-I4: any change -> who was found good before it is refused', () => {
+  it('AUTH-I4: after any change, an identity from an older auth revision is rejected', () => {
     const { auth, as } = withReader();
     const [before, root] = [as('u'), as('root')];
     auth.addRole('other');
     for (const old of [before, root]) {
       assert.equal(auth.keyAccess(old).refusalToRead(range('a'))?.code, 'AUTH_OLD_REVISION');
     }
-    // Commands of root do not look at the revision.
+    // The check for root-only commands ignores the auth revision.
     assert.equal(auth.adminRefusal(root), undefined);
     assert.equal(auth.keyAccess(as('u')).refusalToRead(range('a')), undefined);
     auth.revokeRole({ name: 'u', role: 'r' });
@@ -324,7 +324,7 @@ describe('auth store: who may', () => {
     assert.equal(access.refusalToRead(range('a'))?.code, 'AUTH_PERMISSION_DENIED');
   });
 
-  it('AUTH-I2: a restart -> the same rights', () => {
+  it('AUTH-I2: permissions survive a restart', () => {
     const { buckets, as } = withReader();
     const restarted = buckets.store();
     assert.equal(restarted.isEnabled, true);
@@ -334,8 +334,8 @@ describe('auth store: who may', () => {
   });
 });
 
-describe('auth store: damaged rows', () => {
-  it('a row that is no user, a name that is no text, a short revision -> WireError', () => {
+describe('auth store: corrupt rows', () => {
+  it('a malformed user, a non-UTF-8 name or a truncated revision -> WireError', () => {
     for (const [bucket, key, value] of [
       [Bucket.authUsers, 'a', '\xff'],
       [Bucket.authRoles, '\xff', ''],

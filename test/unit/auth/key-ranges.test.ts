@@ -15,7 +15,7 @@ function set(...ranges: ReturnType<typeof range>[]): KeyRanges {
 }
 
 describe('key ranges', () => {
-  it('AUTH-I1: a single key -> itself only', () => {
+  it('AUTH-I1: a single-key range covers only that key', () => {
     const one = set(range('b'));
     assert.ok(one.covers(range('b')));
     assert.ok(one.covers(range('b', 'b\0')));
@@ -24,7 +24,7 @@ describe('key ranges', () => {
     }
   });
 
-  it('AUTH-I1: ranges that touch or overlap -> one range; a gap of one key -> two', () => {
+  it('AUTH-I1: adjacent and overlapping ranges merge; a gap of one key keeps them apart', () => {
     const joined = set(range('c', 'e'), range('a', 'c'), range('d', 'h'), range('h'));
     assert.ok(joined.covers(range('a', 'h\0')));
     assert.ok(!joined.covers(range('a', 'h\0\0')));
@@ -34,7 +34,7 @@ describe('key ranges', () => {
     assert.ok(!apart.covers(range('c')));
   });
 
-  it('AUTH-I1: without an end -> everything from there on', () => {
+  it('AUTH-I1: an open-ended range covers all keys from its start', () => {
     const tail = set(range('m', '\0'), range('p', 'q'));
     for (const inside of [range('m'), range('z'), range('m', '\0'), range('n', '\xff')]) {
       assert.ok(tail.covers(inside));
@@ -43,15 +43,15 @@ describe('key ranges', () => {
     assert.ok(set(range('\0', '\0')).covers(range('\0', '\0')));
   });
 
-  it('AUTH-I1: the empty key, and ranges without keys -> hold nothing, and nothing holds them', () => {
+  it('AUTH-I1: empty-key and inverted ranges cover nothing; the empty key is never covered', () => {
     const odd = set(range('', '\0'), range('', 'z'), range('q', 'c'));
-    for (const asked of [range(''), range('', '\0'), range('d'), range('q')]) {
-      assert.ok(!odd.covers(asked));
+    for (const queried of [range(''), range('', '\0'), range('d'), range('q')]) {
+      assert.ok(!odd.covers(queried));
     }
     assert.ok(!set(range('\0', '\0')).covers(range('')));
   });
 
-  it('AUTH-I1: asked for a range that ends before it begins -> whether it holds the first key', () => {
+  it('AUTH-I1: an inverted range is covered if its start key is', () => {
     const one = set(range('c', 'f'));
     assert.ok(one.covers(range('d', 'a')));
     assert.ok(!one.covers(range('g', 'a')));

@@ -29,7 +29,7 @@ describe('simple tokens', () => {
     assert.equal(tokens.size, 2);
   });
 
-  it('a use of a token -> deletes nothing from a Map, which is slow for a repeated key', (t) => {
+  it('using a token avoids Map.delete, which is slow for a repeated key', (t) => {
     const { tokens } = setUp();
     for (const token of ['a', 'b', 'a']) tokens.assign(token, 'ann');
     const { mock } = t.mock.method(Map.prototype, 'delete');
@@ -39,7 +39,7 @@ describe('simple tokens', () => {
     tokens.checkInvariants();
   });
 
-  it('AUTH-I7: TOKENS_MAX known -> the least recently used is forgotten', () => {
+  it('AUTH-I7: beyond TOKENS_MAX, the least recently used token is evicted', () => {
     assert.equal(TOKENS_MAX, 1_000_000);
     const { tokens } = setUp(3);
     for (const token of ['a', 'b', 'c']) tokens.assign(token, token);
@@ -52,7 +52,7 @@ describe('simple tokens', () => {
     );
   });
 
-  it('drop -> those of a user, or all', () => {
+  it("dropUser removes one user's tokens; dropAll removes all", () => {
     const { tokens } = setUp();
     for (const token of ['a1', 'a2', 'b1']) tokens.assign(token, token.charAt(0));
     tokens.dropUser('a');
@@ -64,7 +64,7 @@ describe('simple tokens', () => {
     assert.equal(tokens.size, 0);
   });
 
-  it('the text -> names the entry; other texts name none', () => {
+  it('indexOfToken returns the raft index of a token, or undefined if it is malformed', () => {
     assert.equal(simpleToken('abc', 17), 'abc.16');
     assert.equal(indexOfToken('abc.16'), 17);
     for (const text of ['', 'abc', 'abc.', 'abc.x', 'a.b.3', 'abc.-1', 'abc.9999999999999999']) {

@@ -3,14 +3,14 @@ import { describe, it } from 'node:test';
 import { badBase64At, fromBase64 } from '../../../src/base/base64.ts';
 
 describe('fromBase64', () => {
-  it('bytes of any length -> what Node encoded', () => {
+  it("decodes Node's base64 for inputs of every length", () => {
     for (let length = 0; length < 40; length++) {
       const bytes = Uint8Array.from({ length }, (_, at) => (at * 37 + length * 11) & 0xff);
       assert.deepEqual(fromBase64(Buffer.from(bytes).toString('base64')), bytes);
     }
   });
 
-  it('line ends anywhere, unused bits -> ignored', () => {
+  it('ignores line breaks and unused trailing bits', () => {
     assert.deepEqual(fromBase64('A\nQ\r=\n=\n'), Uint8Array.of(1));
     assert.deepEqual(fromBase64('AR=='), Uint8Array.of(1));
   });
@@ -28,7 +28,7 @@ describe('fromBase64', () => {
     'A Q=',
     'é===',
   ]) {
-    it(`"${text}" -> none`, () => {
+    it(`rejects "${text}"`, () => {
       assert.equal(fromBase64(text), undefined);
     });
   }
@@ -41,7 +41,7 @@ describe('badBase64At', () => {
     }
   });
 
-  it('anything else -> the place that real etcd names', () => {
+  it('invalid base64 -> the same error offset as in etcd', () => {
     const bad: readonly (readonly [string, number])[] = [
       ['!!!', 0],
       ['a', 0],

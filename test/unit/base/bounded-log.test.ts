@@ -11,7 +11,7 @@ function bounded(linesMax?: number) {
 }
 
 describe('bounded log', () => {
-  it('up to REPEATED_LINES_MAX of a text in a second -> as they are, and no timer', () => {
+  it('logs up to REPEATED_LINES_MAX lines per message and second, without a timer', () => {
     const { time, logger, log } = bounded();
     for (let i = 0; i < REPEATED_LINES_MAX; i++) log.warn('slow', { i });
     log.error('slow');
@@ -21,7 +21,7 @@ describe('bounded log', () => {
     assert.equal(time.timers, 0);
   });
 
-  it('more -> at the end of the second the worst, with the number and kinds of the others', () => {
+  it('over the limit, logs the heaviest suppressed line with counts when the second ends', () => {
     const { time, logger, log } = bounded(1);
     let made = 0;
     for (const [kind, weight] of [
@@ -57,14 +57,14 @@ describe('bounded log', () => {
     assert.equal(logger.lines.length, 3);
   });
 
-  it('one more -> a line like any other, a second late', () => {
+  it('a single suppressed line is logged unchanged when the second ends', () => {
     const { time, logger, log } = bounded(1);
     for (const kind of ['a', 'b']) log.repeat('info', 'm', { kind, fields: () => ({ kind }) });
     time.advance(1000);
     assert.deepEqual(logger.lines[1], { level: 'info', message: 'm', fields: { kind: 'b' } });
   });
 
-  it('flush, and a fatal line -> what was left out is told before', () => {
+  it('flush and fatal log the pending summaries first', () => {
     const { time, logger, log } = bounded(1);
     for (let i = 0; i < 3; i++) log.warn('a', { i });
     log.flush();
@@ -87,7 +87,7 @@ describe('bounded log', () => {
     assert.equal(time.timers, 0);
   });
 
-  it('debug -> everything', () => {
+  it('debug lines are never suppressed', () => {
     const { logger, log } = bounded(1);
     for (let i = 0; i < 3; i++) log.debug('a');
     assert.equal(logger.lines.length, 3);

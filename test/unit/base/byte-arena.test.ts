@@ -5,7 +5,7 @@ import { ByteArena } from '../../../src/base/byte-arena.ts';
 const BUFFER_BYTES = 65_536;
 
 describe('byte arena', () => {
-  it('copies of all lengths -> each as it was, whatever came after it or became of its source', () => {
+  it('copies are aligned, and unaffected by later copies or changes to their source', () => {
     const arena = new ByteArena();
     const copies: Uint8Array[] = [];
     const source = new Uint8Array(5000);
@@ -20,7 +20,7 @@ describe('byte arena', () => {
     }
   });
 
-  it('small ones share a buffer that is full to its end; a large one pins nothing else', () => {
+  it('small copies fill a shared buffer completely; a large copy gets its own buffer', () => {
     const arena = new ByteArena();
     const buffers = new Set<ArrayBufferLike>();
     for (let at = 0; at < BUFFER_BYTES / 256; at++) {

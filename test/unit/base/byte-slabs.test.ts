@@ -13,7 +13,7 @@ import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 const SLAB_BYTES = 1024;
 
-/** Slabs and a map that says what must be in them. */
+/** ByteSlabs together with a reference model of its contents. */
 class Checked {
   readonly refs = new Map<number, SlabRef>();
   readonly bytes = new Map<number, string>();
@@ -31,7 +31,7 @@ class Checked {
     const growth = this.slabs.growth(bytes.length);
     const ref = this.slabs.store(owner, bytes);
     assert.notEqual(ref, NO_REF);
-    // The slab that closes may hold nothing that lives, and is released at once.
+    // Not an equality: a slab that is closed without live entries is released at once.
     assert.ok(this.slabs.closedBytes <= closed + growth);
     this.refs.set(owner, ref);
     this.bytes.set(owner, latin1(bytes));
@@ -106,7 +106,7 @@ describe('byte slabs', () => {
     );
   });
 
-  it('clean: many sparse slabs -> few dense ones, and false when none is left', () => {
+  it('clean compacts sparse slabs, and returns false when none is left', () => {
     const checked = new Checked();
     for (let i = 0; i < 2000; i++) checked.store(i, fromLatin1(`value ${i}`));
     const full = checked.slabs.bytesUsed;
@@ -117,7 +117,7 @@ describe('byte slabs', () => {
     assert.ok(checked.slabs.bytesUsed < full / 5);
   });
 
-  it('a long entry has a slab of its own, which goes with it', () => {
+  it('a long entry has its own slab, which is released when the entry is freed', () => {
     const checked = new Checked();
     checked.store(1, new Uint8Array(1_600_000).fill(7));
     assert.equal(checked.slabs.growth(2 * SLAB_BYTES), 2 * SLAB_BYTES + 8);
@@ -127,7 +127,7 @@ describe('byte slabs', () => {
     assert.equal(checked.slabs.bytesUsed, 0);
   });
 
-  it('a view of a long entry lasts, also when the entry is replaced or freed; no other does', () => {
+  it('only the view of a long entry stays valid after replace or free', () => {
     const slabBytes = 32 * 1024;
     const slabs = new ByteSlabs({ slabBytes, moved: () => assert.fail() });
     for (const length of [slabBytes / 4 + 1, slabBytes - 8, 100_000]) {
@@ -143,14 +143,14 @@ describe('byte slabs', () => {
     assert.equal(isLasting(shared), false);
   });
 
-  it('turnover in the open slab alone -> no more than one slab', () => {
+  it('repeatedly storing and freeing one entry uses at most two slabs', () => {
     const checked = new Checked();
     for (let i = 0; i < 1000; i++) checked.store(1, new Uint8Array(100));
     assert.ok(checked.slabs.bytesUsed <= 2 * SLAB_BYTES);
     checked.check();
   });
 
-  it('replace: same size in place, another size refused', () => {
+  it('replace overwrites in place only if the padded size is the same', () => {
     const checked = new Checked();
     checked.store(1, fromLatin1('abc'));
     const ref = checked.refs.get(1) ?? NO_REF;
@@ -159,7 +159,7 @@ describe('byte slabs', () => {
     assert.equal(latin1(checked.slabs.view(ref)), 'abcdefgh');
   });
 
-  it('compare, comparePrefix, commonPrefix, word: as on plain bytes', () => {
+  it('compare, comparePrefix, commonPrefix and word agree with Buffer', () => {
     const { slabs } = new Checked();
     const short = fc
       .array(fc.constantFrom(0, 1, 255), { maxLength: 9 })
@@ -187,7 +187,7 @@ describe('byte slabs', () => {
     );
   });
 
-  it('our own mistakes are caught: an entry freed twice, a size that is no power of two', () => {
+  it('a double free, or a slab size that is not a power of two, fails an assertion', () => {
     const { slabs } = new Checked();
     const ref = slabs.store(1, EMPTY_BYTES);
     slabs.store(2, EMPTY_BYTES);

@@ -20,7 +20,7 @@ import { utf8Bytes, utf8Text } from '../../../src/base/utf8.ts';
 const bytesOf = fc.uint8Array({ maxLength: 12 });
 
 describe('bytes', () => {
-  it('compareBytes and equalBytes: as Buffer.compare', () => {
+  it('compareBytes and equalBytes agree with Buffer.compare', () => {
     fc.assert(
       fc.property(bytesOf, bytesOf, (a, b) => {
         assert.equal(Math.sign(compareBytes(a, b)), Buffer.compare(a, b));
@@ -39,7 +39,7 @@ describe('bytes', () => {
     );
   });
 
-  it('concatBytes and copyBytes: owned results', () => {
+  it('concatBytes and copyBytes share no memory with their input', () => {
     const part = Uint8Array.of(1, 2);
     const joined = concatBytes([part, new Uint8Array(0), Uint8Array.of(3)]);
     const copy = copyBytes(part);
@@ -48,13 +48,13 @@ describe('bytes', () => {
     assert.deepEqual([...copy], [1, 2]);
   });
 
-  it('latin1: there and back, long ones too', () => {
+  it('latin1 round-trips a long byte string', () => {
     const long = Uint8Array.from({ length: 10_000 }, (_, i) => i & 0xff);
     assert.deepEqual(fromLatin1(latin1(long)), long);
     assert.equal(latin1(long), Buffer.from(long).toString('latin1'));
   });
 
-  it('u64 big endian: counters up to 2^53 - 1 and negative ids', () => {
+  it('big-endian u64 encodes counters up to 2^53 - 1, and negative IDs', () => {
     const target = new Uint8Array(8);
     for (const value of [0, 1, 0xffffffff, 0x1_0000_0000, Number.MAX_SAFE_INTEGER]) {
       writeU64Be(target, 0, value);
@@ -65,7 +65,7 @@ describe('bytes', () => {
     assert.equal(Buffer.from(u64BeBytes(-2n)).toString('hex'), 'fffffffffffffffe');
   });
 
-  it('isZero: any view, one byte set anywhere -> seen if and only if it is in the view', () => {
+  it('isZero detects a non-zero byte exactly when it is inside the view', () => {
     const size = 23;
     for (let set = 0; set < size; set++) {
       const bytes = new Uint8Array(size);
@@ -80,7 +80,7 @@ describe('bytes', () => {
 });
 
 describe('utf8', () => {
-  it('utf8Bytes: as TextEncoder, lone surrogates included', () => {
+  it('utf8Bytes agrees with TextEncoder, including on lone surrogates', () => {
     fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         assert.deepEqual(utf8Bytes(text), new Uint8Array(new TextEncoder().encode(text)));
@@ -89,7 +89,7 @@ describe('utf8', () => {
     assert.deepEqual([...utf8Bytes('\ud800x')], [0xef, 0xbf, 0xbd, 0x78]);
   });
 
-  it('utf8Text: as a fatal TextDecoder', () => {
+  it('utf8Text agrees with TextDecoder in fatal mode', () => {
     const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
     const likelyUtf8 = fc.array(
       fc.constantFrom(

@@ -4,7 +4,7 @@ import { combineCrc32c, crc32c } from '../../../src/base/crc32c.ts';
 
 const ascii = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'));
 
-/** Second opinion: the definition, bit by bit. */
+/** The reference implementation, one bit at a time. */
 function bitwise(bytes: Uint8Array, crc: number): number {
   let c = ~crc >>> 0;
   for (const byte of bytes) {
@@ -15,7 +15,7 @@ function bitwise(bytes: Uint8Array, crc: number): number {
 }
 
 describe('crc32c', () => {
-  it('the check values of RFC 3720 B.4', () => {
+  it('matches the test vectors of RFC 3720 B.4', () => {
     assert.equal(crc32c(ascii('123456789')), 0xe3069283);
     assert.equal(crc32c(new Uint8Array(32)), 0x8a9136aa);
     assert.equal(crc32c(new Uint8Array(32).fill(0xff)), 0x62a8ab43);

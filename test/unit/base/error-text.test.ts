@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { messageOf } from '../../../src/base/error-text.ts';
 
 describe('messageOf', () => {
-  it('an error, several in one, anything else -> its text', () => {
+  it('returns the text of an Error, an AggregateError or any other value', () => {
     const causes = [
       new RangeError('connect ECONNREFUSED ::1:1'),
       new RangeError('connect ETIMEDOUT'),

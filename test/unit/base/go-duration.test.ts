@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { goDurationText, shortDurationText } from '../../../src/base/go-duration.ts';
 
-it('go-duration: as Go prints it', () => {
+it("goDurationText formats like Go's Duration.String", () => {
   const texts: readonly (readonly [number, string])[] = [
     [0, '0s'],
     [0.000001, '1ns'],
@@ -22,7 +22,7 @@ it('go-duration: as Go prints it', () => {
   for (const [ms, text] of texts) assert.equal(goDurationText(ms), text);
 });
 
-it('go-duration: without zeros at the end, as in the help of etcd', () => {
+it("shortDurationText omits trailing zero units, like etcd's --help", () => {
   const texts: readonly (readonly [number, string])[] = [
     [0, '0s'],
     [100, '100ms'],

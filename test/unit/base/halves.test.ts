@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { highHalf, int64Of, lowHalf, uint64Of } from '../../../src/base/halves.ts';
 
 describe('halves of 64 bits', () => {
-  it('any value -> the halves that shifts give, and the value again', () => {
+  it('splitting agrees with bigint shifts, and joining restores the value', () => {
     const check = (value: bigint): void => {
       const [low, high] = [lowHalf(value), highHalf(value)];
       assert.equal(BigInt(low), BigInt.asUintN(32, value));
@@ -12,7 +12,7 @@ describe('halves of 64 bits', () => {
       assert.equal(uint64Of(low, high), BigInt.asUintN(64, value));
       assert.equal(int64Of(low, high), BigInt.asIntN(64, value));
     };
-    // So many that V8 compiles the functions.
+    // Enough runs for V8 to optimize the functions.
     fc.assert(fc.property(fc.bigInt(-(2n ** 65n), 2n ** 65n), check), { seed: 1, numRuns: 50_000 });
   });
 });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { exponentialBounds, Histogram } from '../../../src/base/histogram.ts';
 
 describe('Histogram', () => {
-  it('a value at a bound counts below it, one above the last bound in the last bucket', () => {
+  it('bounds are inclusive, and values above the last bound go to the +Inf bucket', () => {
     const histogram = new Histogram([1, 2, 4]);
     for (const value of [0.5, 1, 1.5, 4, 4.5, 100]) histogram.observe(value);
     assert.deepEqual(histogram.cumulativeCounts(), [2, 3, 4, 6]);
@@ -11,13 +11,13 @@ describe('Histogram', () => {
     assert.equal(histogram.sum, 111.5);
   });
 
-  it('a new one is empty', () => {
+  it('a new histogram is empty', () => {
     const histogram = new Histogram([1]);
     assert.deepEqual(histogram.cumulativeCounts(), [0, 0]);
     assert.equal(histogram.sum, 0);
   });
 
-  it('two on the same memory: one sees what the other observes', () => {
+  it('two histograms on shared memory see the same observations', () => {
     const bounds = [1, 2];
     const cells = new Float64Array(new SharedArrayBuffer(8 * Histogram.cellsFor(bounds)));
     const written = new Histogram(bounds, cells);
@@ -27,14 +27,14 @@ describe('Histogram', () => {
     assert.equal(read.sum, 1.5);
   });
 
-  it('bounds that do not ascend, memory of another size -> refused', () => {
+  it('throws for unsorted bounds, or storage of the wrong size', () => {
     assert.throws(() => new Histogram([2, 1]));
     assert.throws(() => new Histogram([1], new Float64Array(2)));
   });
 });
 
 describe('exponentialBounds', () => {
-  it('each is the one before times the factor', () => {
+  it('each bound is the previous bound times the factor', () => {
     assert.deepEqual(exponentialBounds(0.5, 2, 4), [0.5, 1, 2, 4]);
     assert.deepEqual(exponentialBounds(1, 3, 1), [1]);
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { printableBytes } from '../../../src/base/printable-bytes.ts';
 
-it('printable-bytes: what a log can show, the rest as \\xNN', () => {
+it('printableBytes keeps printable UTF-8, and escapes other bytes as \\xNN', () => {
   const texts: readonly (readonly [Uint8Array, string])[] = [
     [Buffer.from(''), ''],
     [Buffer.from('/registry/pods/'), '/registry/pods/'],

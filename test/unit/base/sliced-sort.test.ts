@@ -9,12 +9,15 @@ import { runSteps } from '../../../src/base/steps.ts';
 
 interface Item {
   readonly by: number;
-  readonly place: number;
+  readonly position: number;
 }
 
 /** `count` items with few distinct keys, in no order. */
 function items(count: number): Item[] {
-  return Array.from({ length: count }, (_, place) => ({ by: (place * 7919) % 101, place }));
+  return Array.from({ length: count }, (_, position) => ({
+    by: (position * 7919) % 101,
+    position,
+  }));
 }
 
 function run(list: readonly Item[]): { sorted: Item[]; steps: number } {
@@ -27,7 +30,7 @@ function run(list: readonly Item[]): { sorted: Item[]; steps: number } {
 
 describe('sort in slices', () => {
   for (const count of [0, 1, SORT_SLICE_ITEMS_MAX]) {
-    it(`${count} items -> sorted in one go`, () => {
+    it(`${count} items -> sorted without yielding`, () => {
       const list = items(count);
       const { sorted, steps } = run(list);
       assert.deepEqual(

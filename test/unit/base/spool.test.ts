@@ -11,7 +11,7 @@ const CHUNKS = [3, BLOCK_BYTES, 0, 70_000, 2 * BLOCK_BYTES + 1].map(
 );
 const WHOLE = concatBytes(CHUNKS);
 
-async function filled(limits: Parameters<typeof fakeSpools>[0]) {
+async function fillSpool(limits: Parameters<typeof fakeSpools>[0]) {
   const { files, spool: newSpool } = fakeSpools(limits);
   const spool = newSpool();
   const added = [];
@@ -24,21 +24,21 @@ async function filled(limits: Parameters<typeof fakeSpools>[0]) {
 
 describe('spool', () => {
   it('a response that fits into memory -> no file, and no copy', async () => {
-    const { files, parts } = await filled({ memoryBytesMax: WHOLE.length });
+    const { files, parts } = await fillSpool({ memoryBytesMax: WHOLE.length });
     assert.equal(files.length, 0);
     assert.ok(isInMemory(parts));
     assert.equal(parts[0], CHUNKS[0]);
     assert.deepEqual(await readMessage(parts), WHOLE);
   });
 
-  it('one byte more -> all of it is in the file, and none in memory', async () => {
-    const { files, spool, parts } = await filled({ memoryBytesMax: WHOLE.length - 1 });
+  it('a response one byte over the memory limit goes entirely to the file', async () => {
+    const { files, spool, parts } = await fillSpool({ memoryBytesMax: WHOLE.length - 1 });
     assert.ok(spool.freesMemory);
     assert.deepEqual(await readMessage(parts), WHOLE);
     assert.equal(files[0]?.bytesRead, WHOLE.length);
   });
 
-  it('is read correctly before it is written, and when it is cut anywhere', async () => {
+  it('parts are readable before they reach the file, and after being split', async () => {
     const parts = fakeSpools().spool().add(CHUNKS);
     assert.deepEqual(await readMessage(parts), WHOLE);
     const cutter = new ChunkCutter(parts);
@@ -47,33 +47,33 @@ describe('spool', () => {
   });
 
   it('the disk fills up -> the rest stays in memory, and nothing is lost', async () => {
-    const { files, spool, parts } = await filled({ diskBytesMax: BLOCK_BYTES + 3 });
+    const { files, spool, parts } = await fillSpool({ diskBytesMax: BLOCK_BYTES + 3 });
     assert.ok(!spool.freesMemory);
     assert.deepEqual(await readMessage(parts), WHOLE);
     assert.equal(files[0]?.bytesRead, BLOCK_BYTES + 3);
   });
 
   it('FLOW-I2: nothing can be written -> an ordinary response in memory', async () => {
-    const { files, parts } = await filled({ diskBytesMax: 0 });
+    const { files, parts } = await fillSpool({ diskBytesMax: 0 });
     assert.ok(isInMemory(parts));
     assert.deepEqual(await readMessage(parts), WHOLE);
     assert.deepEqual([files.length, files[0]?.isClosed], [1, true]);
   });
 
   it('a flipped bit or a short file -> SPOOL_CORRUPT', async () => {
-    const damages = [
+    const corruptions = [
       (bytes: Uint8Array) => bytes.with(9, ~(bytes[9] ?? 0)),
       (bytes: Uint8Array) => bytes.slice(0, -1),
     ];
-    for (const damage of damages) {
-      const { files, parts } = await filled({});
-      for (const file of files) file.bytes = damage(file.bytes);
+    for (const corrupt of corruptions) {
+      const { files, parts } = await fillSpool({});
+      for (const file of files) file.bytes = corrupt(file.bytes);
       await assert.rejects(readMessage(parts), { code: 'SPOOL_CORRUPT' });
     }
   });
 
-  it('the file is closed after its last sender', async () => {
-    const { files, spool } = await filled({});
+  it('the file is closed when its last sender releases it', async () => {
+    const { files, spool } = await fillSpool({});
     const closed = [spool.retain(), spool.retain()].map((release) => {
       release();
       return files[0]?.isClosed;

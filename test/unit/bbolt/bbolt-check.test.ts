@@ -8,7 +8,7 @@ import { branch, buckets, fileOf, leaf } from '../../support/bbolt/hand-made.ts'
 const checkOf = (nodes: readonly NodeDraft[]): unknown => checked(open(fileOf(nodes)));
 
 describe('bbolt check', () => {
-  it('a sound file: buckets, rows and pages are counted', () => {
+  it('counts the buckets, rows and pages of a valid file', () => {
     const bytes = streamed({ empty: {}, large: { a: 'x'.repeat(9000) }, many: numberedRows(500) });
     assert.deepEqual(checked(open(bytes)), {
       buckets: 3,
@@ -17,7 +17,7 @@ describe('bbolt check', () => {
     });
   });
 
-  it('step: goes on by the rows asked for', () => {
+  it('each step checks at most rowsMax rows', () => {
     const check = new BboltCheck(open(streamed({ many: numberedRows(100) })));
     let steps = 1;
     while (check.step(10) === undefined) steps++;
@@ -25,7 +25,7 @@ describe('bbolt check', () => {
     assert.equal(steps, 11);
   });
 
-  it('a free page is not in use, nested buckets are', () => {
+  it('pagesInUse includes nested buckets and excludes free pages', () => {
     const nodes = [
       leaf({ a: '' }),
       leaf({ free: '' }),
@@ -35,7 +35,7 @@ describe('bbolt check', () => {
     assert.deepEqual(checkOf(nodes), { buckets: 2, rows: 1, pagesInUse: 5 });
   });
 
-  it('BBOLT-I5 a page that two trees have -> BBOLT_PAGE_SHARED', () => {
+  it('BBOLT-I5 a page shared by two trees -> BBOLT_PAGE_SHARED', () => {
     assert.throws(() => checkOf([leaf({ a: '' }), buckets({ one: 2, two: 2 })]), {
       code: 'BBOLT_PAGE_SHARED',
     });
@@ -53,7 +53,7 @@ describe('bbolt check', () => {
       leaf({ a: '' }),
       ...Array.from({ length: depth }, (_, n) => buckets({ inner: n + 2 })),
     ];
-    // The root bucket is the first of them.
+    // The root bucket counts as one level.
     const deepest = { buckets: BUCKET_DEPTH_MAX - 1, rows: 1, pagesInUse: BUCKET_DEPTH_MAX + 2 };
     assert.deepEqual(checkOf(nested(BUCKET_DEPTH_MAX - 1)), deepest);
     assert.throws(() => checkOf(nested(BUCKET_DEPTH_MAX)), { code: 'BBOLT_DEPTH' });

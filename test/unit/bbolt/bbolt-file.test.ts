@@ -20,18 +20,18 @@ describe('bbolt file', () => {
     assert.equal(file.bucket(fromLatin1('ke')), undefined);
   });
 
-  it('open: bytes behind the last page are no part of it', () => {
+  it('open: ignores bytes after the last page', () => {
     const bytes = streamed(CONTENT);
     const file = open(concatBytes([bytes, new Uint8Array(5000).fill(0xff)]));
     assert.deepEqual([file.sizeBytes, contentOf(file)], [bytes.length, CONTENT]);
   });
 
-  it('open: fewer bytes than pages -> BBOLT_TRUNCATED', () => {
+  it('open: a file shorter than its page count -> BBOLT_TRUNCATED', () => {
     const bytes = streamed(CONTENT);
     assert.throws(() => open(bytes.subarray(0, bytes.length - 1)), { code: 'BBOLT_TRUNCATED' });
   });
 
-  it('open: a FileHandle is a source as it is', () => {
+  it('open: accepts a FileHandle as its PageSource', () => {
     const handle = new MemoryFileSystem().open('/db', 'create');
     handle.write(streamed(CONTENT), 0);
     assert.deepEqual(contentOf(BboltFile.open(handle)), CONTENT);
@@ -43,7 +43,7 @@ describe('bbolt file', () => {
     assert.throws(() => checked(file), { code: 'BBOLT_BUCKET' });
   });
 
-  it('BUCKETS_MAX: more names are not listed -> BBOLT_BUCKET', () => {
+  it('more than BUCKETS_MAX top-level buckets -> BBOLT_BUCKET', () => {
     const names = Array.from({ length: BUCKETS_MAX + 1 }, (_, n) => [
       `b${String(n).padStart(5, '0')}`,
       2,

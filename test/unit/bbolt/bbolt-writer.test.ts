@@ -32,14 +32,14 @@ function writerInBucket(): BboltWriter {
 }
 
 describe('bbolt writer', () => {
-  it('BBOLT-I6 what is written reads as what was put, and is sound', () => {
+  it('BBOLT-I6 a written file reads back as its input, and passes the check', () => {
     const bytes = streamed(CONTENT);
     assert.deepEqual(contentOf(open(bytes)), CONTENT);
     const rows = Object.values(CONTENT).flatMap((all) => Object.keys(all)).length;
     assert.deepEqual(checked(open(bytes)), { buckets: 5, rows, pagesInUse: bytes.length / 4096 });
   });
 
-  it('BBOLT-I7 measured, streamed and written in place -> one plan, the same bytes', () => {
+  it('BBOLT-I7 the measuring, streaming and file writers agree on size and bytes', () => {
     const bytes = streamed(CONTENT);
     const plan = feed(BboltWriter.measuring(), CONTENT);
     assert.equal(plan.pages * plan.pageBytes, bytes.length);
@@ -53,11 +53,11 @@ describe('bbolt writer', () => {
     assert.ok(bytes.subarray(8192 + 16).every((byte) => byte === 0));
   });
 
-  it('an inline bucket -> the bytes of the format', () => {
+  it("an inline bucket has bbolt's exact byte layout", () => {
     const root = streamed({ b: { k: 'v' } }).subarray(8192);
     const expected =
       '02000000000000000200010000000000' + // page 2, leaf, one element
-      '01000000100000000100000032000000' + // bucket, data 16 further, key 1, value 50
+      '01000000100000000100000032000000' + // bucket, data offset 16, key 1, value 50
       '62' +
       '00000000000000000000000000000000' + // root 0: inline; sequence 0
       '00000000000000000200010000000000' + // page 0, leaf, one element
@@ -66,13 +66,13 @@ describe('bbolt writer', () => {
     assert.equal(hex(root.subarray(0, expected.length / 2)), expected);
   });
 
-  it('inline up to a quarter of a page, a page of its own above', () => {
+  it('a bucket is inlined up to a quarter of a page, and gets its own page above that', () => {
     const valueBytes = 1024 - 16 - 16 - 1;
     assert.equal(streamed({ b: { k: 'v'.repeat(valueBytes) } }).length, 3 * 4096);
     assert.equal(streamed({ b: { k: 'v'.repeat(valueBytes + 1) } }).length, 4 * 4096);
   });
 
-  it('measuring keeps nothing; take gives pages once', () => {
+  it('a measuring writer outputs nothing; take returns each page once', () => {
     const measuring = BboltWriter.measuring();
     feed(measuring, CONTENT, (pages) => assert.deepEqual(pages, []));
     const writer = writerInBucket();
@@ -112,13 +112,13 @@ describe('bbolt writer', () => {
     }
   });
 
-  it('BBOLT-I7 other rows than were measured -> assertion at the end', () => {
+  it('BBOLT-I7 streaming rows that differ from the measured rows fails an assertion', () => {
     const plan = feed(BboltWriter.measuring(), CONTENT);
     const other = { ...CONTENT, key: numberedRows(2100) };
     assert.throws(() => feed(BboltWriter.streaming(plan), other), { name: 'InvariantError' });
   });
 
-  it('KEY_BYTES_MAX: the longest key is written, a longer or an empty one refused', () => {
+  it('a key of KEY_BYTES_MAX is written; a longer or an empty key is rejected', () => {
     const longest = 'k'.repeat(KEY_BYTES_MAX);
     const content = { [longest]: { [longest]: 'v' } };
     assert.deepEqual(contentOf(open(streamed(content))), content);
@@ -129,23 +129,23 @@ describe('bbolt writer', () => {
     }
   });
 
-  it('VALUE_BYTES_MAX: a larger value is refused', () => {
+  it('a value above VALUE_BYTES_MAX is rejected', () => {
     const value = new Uint8Array(VALUE_BYTES_MAX + 1);
     assert.throws(() => writerInBucket().put(name, value), { code: 'BBOLT_ROW_SIZE' });
   });
 
-  it('PENDING_BYTES_MAX: more than that waits to be taken -> assertion', () => {
+  it('a put with PENDING_BYTES_MAX of untaken output fails an assertion', () => {
     const writer = writerInBucket();
     const value = new Uint8Array(PENDING_BYTES_MAX / 4);
     const put = (n: number): void => writer.put(Uint8Array.of(n), value);
-    // The newest row waits in its leaf.
+    // Five puts are needed, because the latest row is still in its unwritten leaf.
     for (let n = 1; n <= 5; n++) put(n);
     assert.throws(() => put(6), { name: 'InvariantError' });
     writer.take();
     put(6);
   });
 
-  it('a row above PENDING_BYTES_MAX that ends its bucket -> the next bucket takes rows', () => {
+  it('a put succeeds after a bucket whose last row exceeds PENDING_BYTES_MAX', () => {
     const writer = BboltWriter.forFile();
     writer.beginBucket(Uint8Array.of(1));
     writer.put(name, new Uint8Array(PENDING_BYTES_MAX + 1));
@@ -154,7 +154,7 @@ describe('bbolt writer', () => {
     assert.ok(writer.pendingBytes > PENDING_BYTES_MAX);
   });
 
-  it('BUCKETS_MAX: as many are written and read, one more is an assertion', () => {
+  it('BUCKETS_MAX buckets round-trip; one more fails an assertion', () => {
     const names = Array.from({ length: BUCKETS_MAX }, (_, n) => `b${String(n).padStart(5, '0')}`);
     const content = Object.fromEntries(names.map((bucket) => [bucket, { [bucket]: '' }]));
     const file = open(streamed(content));

@@ -28,7 +28,7 @@ describe('bucket', () => {
     assert.deepEqual(allRows(bucketOf(FILE, 'empty')), []);
   });
 
-  it('rows from a key: inclusive', () => {
+  it('rows: the start key is inclusive', () => {
     const keys = (from: string): string[] =>
       allRows(bucketOf(FILE, 'many'), fromLatin1(from)).map((row) => latin1(row.key));
     assert.deepEqual(keys('key000997'), ['key000997', 'key000998', 'key000999']);
@@ -43,7 +43,7 @@ describe('bucket', () => {
     assert.deepEqual(batches, [2, 2, 1, 0]);
   });
 
-  it('first, last, get, count: of many rows, and of none', () => {
+  it('first, last, get and count work on a large bucket and on an empty one', () => {
     const many = bucketOf(FILE, 'many');
     assert.equal(latin1(many.first()?.key ?? fromLatin1('')), 'key000000');
     assert.equal(latin1(many.last()?.key ?? fromLatin1('')), 'key000999');
@@ -57,7 +57,7 @@ describe('bucket', () => {
     );
   });
 
-  it('skip: passes rows of one page at a time', () => {
+  it('skip: advances within one leaf at a time', () => {
     const cursor = bucketOf(FILE, 'many').rows();
     assert.equal(cursor.skip(3), 3);
     assert.equal(latin1(cursor.next(1)[0]?.key ?? fromLatin1('')), 'key000003');
@@ -66,7 +66,7 @@ describe('bucket', () => {
     assert.equal(latin1(cursor.next(1)[0]?.key ?? fromLatin1('')), `key0000${4 + passed}`);
   });
 
-  it('a row that is a bucket: told apart, read as a bucket, and no plain value', () => {
+  it('a nested bucket has isBucket set, and is returned by bucket() but not by get()', () => {
     const file = open(fileOf([leaf({ inner: 'row' }), buckets({ deep: 2 }), buckets({ top: 3 })]));
     const top = bucketOf(file, 'top');
     assert.deepEqual(
@@ -80,7 +80,7 @@ describe('bucket', () => {
     assert.equal(top.bucket(fromLatin1('none')), undefined);
   });
 
-  it('a bucket’s value: sequence and root; too short -> BBOLT_BUCKET', () => {
+  it('ofValue parses the root page and sequence; a truncated header -> BBOLT_BUCKET', () => {
     const bytes = fileOf([leaf({ a: '1' })]);
     const pages = new PageReader({ source: bytesSource(bytes), pageBytes: 1024, pages: 3 });
     const value = new Uint8Array(16);

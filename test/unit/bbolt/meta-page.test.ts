@@ -8,7 +8,7 @@ import { bytesSource } from '../../../src/bbolt/page-source.ts';
 const PLAN = { pageBytes: 4096, rootPage: 7, pages: 9 };
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 
-/** Two meta pages, one with the txid of the other kind of file: newer in page 1. */
+/** The two meta pages swapped, so that page 1 is the newer. */
 function swapped(): Uint8Array {
   const pages = encodeMetaPages(PLAN);
   const copy = pages.slice();
@@ -18,7 +18,7 @@ function swapped(): Uint8Array {
 }
 
 describe('meta page', () => {
-  it('encode: two pages -> the bytes of the format, page 0 newer', () => {
+  it("encodeMetaPages writes bbolt's byte layout, with page 0 as the newer page", () => {
     const pages = encodeMetaPages(PLAN);
     assert.equal(pages.length, 8192);
     const first =
@@ -30,13 +30,13 @@ describe('meta page', () => {
     assert.equal(pages[4096 + 16 + 48], 1, 'txid');
   });
 
-  it('BBOLT-I1 choose: both valid -> the one with the higher txid, wherever it is', () => {
+  it('BBOLT-I1 chooseMeta picks the higher txid, in either page', () => {
     const expected = { ...PLAN, freelistPage: undefined, txid: 2 };
     assert.deepEqual(chooseMeta(bytesSource(encodeMetaPages(PLAN))), expected);
     assert.deepEqual(chooseMeta(bytesSource(swapped())), expected);
   });
 
-  it('BBOLT-I1 choose: any bit of the newer one lost -> the older one', () => {
+  it('BBOLT-I1 chooseMeta falls back to the older page if the newer is corrupt', () => {
     for (let at = 16; at < 16 + 64; at++) {
       for (const [file, newer] of [
         [encodeMetaPages(PLAN), 0],
@@ -48,7 +48,7 @@ describe('meta page', () => {
     }
   });
 
-  it('choose: page 0 gone -> page 1 is found for every page size', () => {
+  it('chooseMeta finds page 1 for every page size if page 0 is zeroed', () => {
     for (let pageBytes = PAGE_BYTES_MIN; pageBytes <= PAGE_BYTES_MAX; pageBytes *= 2) {
       const file = encodeMetaPages({ ...PLAN, pageBytes });
       file.fill(0, 0, 512);
@@ -56,7 +56,7 @@ describe('meta page', () => {
     }
   });
 
-  it('choose: neither is valid, or the file is shorter -> BBOLT_NO_META', () => {
+  it('no valid meta page, or a truncated file -> BBOLT_NO_META', () => {
     const pages = encodeMetaPages(PLAN);
     const zeros = new Uint8Array(8192);
     const beyond = encodeMetaPages({ ...PLAN, pageBytes: PAGE_BYTES_MAX * 2 });

@@ -18,24 +18,24 @@ function inlineImage(draft: {
   bytes: number;
   writeTo(t: Uint8Array, id: number, o: number): void;
 }): Uint8Array {
-  const snapshot = new Uint8Array(draft.bytes);
-  draft.writeTo(snapshot, 0, 0);
-  return snapshot;
+  const page = new Uint8Array(draft.bytes);
+  draft.writeTo(page, 0, 0);
+  return page;
 }
 
 describe('page reader', () => {
-  it('node: a page, and a page with overflow pages', () => {
+  it('reads a node with and without overflow pages', () => {
     assert.equal(readerOf(FILE).node(2).value(0).length, 3000);
     assert.equal(latin1(readerOf(FILE).node(5).key(0)), 'b');
   });
 
-  it('BBOLT-I2 a page id that no tree page has -> BBOLT_PAGE_ID', () => {
+  it('BBOLT-I2 a meta page ID or an out-of-range ID -> BBOLT_PAGE_ID', () => {
     for (const id of [0, 1, 6, 2 ** 32, 2 ** 60]) {
       assert.throws(() => readerOf(FILE).node(id), { code: 'BBOLT_PAGE_ID' }, `page ${id}`);
     }
   });
 
-  it('BBOLT-I2 a header that is not of the page, or goes beyond the file -> BBOLT_PAGE_HEADER', () => {
+  it('BBOLT-I2 a wrong page ID, overflow or element count -> BBOLT_PAGE_HEADER', () => {
     for (const [offset, value] of [
       [0, 3],
       [4, 1],
@@ -55,7 +55,7 @@ describe('page reader', () => {
     assert.throws(() => cut.node(5), { code: 'BBOLT_TRUNCATED' });
   });
 
-  it('BBOLT-I3 NODE_HEAD_BYTES_MAX: of a longer run, rows are read one by one', () => {
+  it('BBOLT-I3 the rows of a node above NODE_HEAD_BYTES_MAX are read on demand', () => {
     const valueBytes = NODE_HEAD_BYTES_MAX;
     const value = 'v'.repeat(valueBytes);
     const file = fileOf([leaf({ a: value, b: value, c: 'end' }), buckets({ bucket: 2 })]);
@@ -70,7 +70,7 @@ describe('page reader', () => {
     assert.equal(source.largestRead, valueBytes);
   });
 
-  it('BBOLT-I3 VALUE_BYTES_MAX: a larger value is refused before it is read', () => {
+  it('BBOLT-I3 VALUE_BYTES_MAX: a larger value is rejected before it is read', () => {
     const pages = VALUE_BYTES_MAX / PAGE_BYTES + 4;
     const huge = withU32(
       withU32(FILE.slice(0, 3 * PAGE_BYTES), 2, 12, pages - 3),
@@ -90,7 +90,7 @@ describe('page reader', () => {
     assert.throws(() => node.value(0), { code: 'BBOLT_ROW_SIZE' });
   });
 
-  it('inlineNode: a leaf with plain rows; anything else is refused', () => {
+  it('inlineNode accepts only a complete leaf without nested buckets', () => {
     const rows = inlineImage(leaf({ a: '1' }));
     assert.equal(latin1(inlineNode(rows).value(0)), '1');
     assert.throws(() => inlineNode(rows.subarray(0, 15)), { code: 'BBOLT_BUCKET' });
@@ -103,7 +103,7 @@ describe('page reader', () => {
     assert.throws(() => inlineNode(branchFlag), { name: 'BboltError' });
   });
 
-  it('a source that gives a few bytes at a time is read to the end', () => {
+  it('short reads from the source are continued until complete', () => {
     const file = streamed({ bucket: { key: 'value' } });
     const source = {
       sizeBytes: () => file.length,

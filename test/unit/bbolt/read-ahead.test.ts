@@ -28,7 +28,7 @@ describe('bbolt: read-ahead', () => {
     assert.equal(Math.max(...lengths), READ_AHEAD_BYTES_MAX);
   });
 
-  it('scattered pages -> nothing else is read', (t) => {
+  it('random reads cause no read-ahead', (t) => {
     const lengths = readsFor(
       t,
       all.map((page) => 10 + ((page * 337) % 990)),

@@ -1,4 +1,4 @@
-/** Files that real etcd and real bbolt left, read as real bbolt reads them (test/golden/bbolt). */
+/** Reads files written by etcd and bbolt, and compares with bbolt's dumps (test/golden/bbolt). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { latin1 } from '../../../src/base/bytes.ts';
@@ -29,7 +29,7 @@ const FILES = [
 
 describe('real bbolt files', () => {
   for (const { name, pageBytes, report } of FILES) {
-    it(`BBOLT-I2 ${name}: reads as real bbolt reads it, and is sound`, () => {
+    it(`BBOLT-I2 ${name}: matches bbolt's dump, and passes the check`, () => {
       const file = open(golden(`${name}.db`));
       assert.equal(file.meta.pageBytes, pageBytes);
       const lines = allRows(file.root).flatMap(({ key }) => {

@@ -57,7 +57,7 @@ describe('tree cursor', () => {
     assert.deepEqual(keysFrom(cursor), ['j']);
   });
 
-  it('seek: at, between, before and behind all keys', () => {
+  it('seek finds the first key at or after the target, if any', () => {
     const cursor = cursorOn(TREE);
     const found = ['', 'a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k'].map((key) => {
       cursor.seek(fromLatin1(key));
@@ -68,15 +68,15 @@ describe('tree cursor', () => {
 
   it('an empty root -> no row', () => {
     const cursor = cursorOn([leaf({})]);
-    for (const place of ['first', 'last'] as const) {
-      cursor[place]();
+    for (const method of ['first', 'last'] as const) {
+      cursor[method]();
       assert.equal(keyAt(cursor), undefined);
     }
     cursor.seek(fromLatin1('a'));
     assert.equal(keyAt(cursor), undefined);
   });
 
-  const damaged: readonly { what: string; nodes: readonly NodeDraft[]; code: string }[] = [
+  const corruptTrees: readonly { what: string; nodes: readonly NodeDraft[]; code: string }[] = [
     { what: 'a branch that is its own child', nodes: [branch({ a: 2 })], code: 'BBOLT_DEPTH' },
     {
       what: 'two branches that are each other’s child',
@@ -84,7 +84,7 @@ describe('tree cursor', () => {
       code: 'BBOLT_DEPTH',
     },
     {
-      what: 'a child that is there twice',
+      what: 'a child referenced twice',
       nodes: [leaf({ a: '' }), branch({ a: 2, b: 2 })],
       code: 'BBOLT_KEY_ORDER',
     },
@@ -118,25 +118,25 @@ describe('tree cursor', () => {
       code: 'BBOLT_DEPTH',
     },
     {
-      what: 'an empty leaf that is no root',
+      what: 'an empty leaf below the root',
       nodes: [leaf({}), branch({ a: 2 })],
       code: 'BBOLT_PAGE_HEADER',
     },
-    { what: 'a child that is no page', nodes: [branch({ a: 99 })], code: 'BBOLT_PAGE_ID' },
+    { what: 'an out-of-range child', nodes: [branch({ a: 99 })], code: 'BBOLT_PAGE_ID' },
   ];
-  for (const { what, nodes, code } of damaged) {
-    it(`BBOLT-I4 ${what} -> ${code} in bounded steps, and the cursor is at no row`, () => {
+  for (const { what, nodes, code } of corruptTrees) {
+    it(`BBOLT-I4 ${what} -> ${code} in bounded steps, and the cursor is unpositioned`, () => {
       const cursor = cursorOn(nodes);
-      const through = (): void => {
+      const traverse = (): void => {
         cursor.first();
         keysFrom(cursor);
       };
-      assert.throws(through, { name: 'BboltError', code });
+      assert.throws(traverse, { name: 'BboltError', code });
       assert.equal(keyAt(cursor), undefined);
     });
   }
 
-  it('TREE_DEPTH_MAX: a path of that many pages is gone down, one more is not', () => {
+  it('a tree of TREE_DEPTH_MAX levels is read; a deeper one -> BBOLT_DEPTH', () => {
     const chain = (length: number): NodeDraft[] => [
       leaf({ a: '' }),
       ...Array.from({ length: length - 1 }, (_, n) => branch({ a: n + 2 })),

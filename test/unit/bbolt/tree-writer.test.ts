@@ -14,7 +14,7 @@ interface Written {
   readonly firstKey: string;
 }
 
-/** The nodes that a tree of rows of these sizes is written as; each is one page further. */
+/** Writes rows of these sizes and returns the nodes, which get consecutive page numbers. */
 function nodesOf(rows: readonly { key: string; valueBytes: number }[]): Written[] {
   const written: Written[] = [];
   const output = {
@@ -58,7 +58,7 @@ describe('tree writer', () => {
     );
   });
 
-  it('BBOLT-I6 a row larger than a page begins a leaf, whose padding takes further rows', () => {
+  it('BBOLT-I6 a row larger than a page starts a leaf, and later rows fill its padding', () => {
     const rows = [10, 5000, 20, 30, 100_000].map((valueBytes, n) => ({ key: `${n}`, valueBytes }));
     const counts = nodesOf(rows).map((node) => `${node.kind} ${node.count}`);
     assert.deepEqual(counts, ['rows 1', 'rows 3', 'rows 1', 'branch 3']);
@@ -87,7 +87,7 @@ describe('tree writer', () => {
     }
   });
 
-  it('BBOLT-I6 keys larger than a page -> branches of two, of several pages', () => {
+  it('BBOLT-I6 keys larger than a page -> two children per branch, with overflow pages', () => {
     const branches = nodesOf(numbered(8, 1, 20_000)).filter((node) => node.kind === 'branch');
     assert.deepEqual(
       branches.map((branch) => branch.count),

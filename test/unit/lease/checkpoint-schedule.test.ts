@@ -14,7 +14,7 @@ function newLessor(checkpoints?: CheckpointMode): { lessor: Lessor; bucket: Fake
 }
 
 describe('lessor: checkpoints', () => {
-  it('LEASE-I8 a lease longer than 300 s -> what is left, rounded up, every 300 s', () => {
+  it('LEASE-I8 a lease over 300 s is checkpointed every 300 s, with its TTL rounded up', () => {
     const { lessor } = newLessor('scheduled');
     lessor.promote(0, 0);
     for (const ttlS of [300, 301, 1000]) lessor.grant(BigInt(ttlS), ttlS, 500);
@@ -29,7 +29,7 @@ describe('lessor: checkpoints', () => {
     ]);
   });
 
-  it('more are due than asked for -> those that were due first, then the others', () => {
+  it('with more leases due than the limit, the earliest come first and the rest next time', () => {
     const { lessor } = newLessor('scheduled');
     lessor.promote(0, 0);
     for (let id = 1n; id <= 5n; id++) lessor.grant(id, 900, Number(id));
@@ -39,7 +39,7 @@ describe('lessor: checkpoints', () => {
     assert.deepEqual([ids(3), ids(3), ids(3)], [[1n, 3n, 4n], [5n], []]);
   });
 
-  it('a lease that has just been renewed -> nothing to tell, and its turn comes again', () => {
+  it('a lease that was just renewed skips one checkpoint and stays scheduled', () => {
     const { lessor } = newLessor('scheduled');
     lessor.promote(0, 0);
     lessor.grant(1n, 900, 0);
@@ -48,7 +48,7 @@ describe('lessor: checkpoints', () => {
     assert.deepEqual(lessor.dueCheckpoints(2 * INTERVAL_MS, 9), [{ ID: 1n, remainingTTL: 600 }]);
   });
 
-  it('a new leader -> goes on from the remainders; a follower has nothing to tell', () => {
+  it('a new leader resumes from the checkpointed TTL; a follower makes no checkpoints', () => {
     const { lessor } = newLessor('scheduled');
     lessor.grant(1n, 1000, 0);
     lessor.checkpoint(1n, 700, false);
@@ -59,7 +59,7 @@ describe('lessor: checkpoints', () => {
     assert.deepEqual(lessor.dueCheckpoints(9 * INTERVAL_MS, 9), []);
   });
 
-  it('not asked for checkpoints -> none, but those of others count', () => {
+  it('with checkpoints disabled, none are made, but those of other leaders are honored', () => {
     const { lessor } = newLessor();
     lessor.promote(0, 0);
     lessor.grant(1n, 1000, 0);
@@ -69,7 +69,7 @@ describe('lessor: checkpoints', () => {
     assert.equal(lessor.timeToLive(1n, INTERVAL_MS, false)?.remainingTtlS, 700);
   });
 
-  it('the remainder is in the row if the cluster or this member wants it there', () => {
+  it('the remaining TTL is persisted if the cluster version or the local mode requires it', () => {
     const remainders = (['scheduled', 'persisted'] as const).map((mode) => {
       const { lessor, bucket } = newLessor(mode);
       lessor.grant(1n, 1000, 0);

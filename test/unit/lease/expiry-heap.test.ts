@@ -7,7 +7,7 @@ function entry(): HeapEntry {
   return { dueMs: 0, heapIndex: NOT_IN_HEAP };
 }
 
-/** Takes everything out, first due first. */
+/** Empties the heap, and returns the due times in the order of removal. */
 function drain(heap: ExpiryHeap<HeapEntry>): number[] {
   const due: number[] = [];
   for (let first = heap.peek(); first !== undefined; first = heap.peek()) {
@@ -19,7 +19,7 @@ function drain(heap: ExpiryHeap<HeapEntry>): number[] {
 }
 
 describe('expiry heap', () => {
-  it('LEASE-I1 add, reschedule, remove in any order -> comes out in order of due time', () => {
+  it('LEASE-I1 entries come out by due time after a mix of add, reschedule and remove', () => {
     const heap = new ExpiryHeap<HeapEntry>();
     const entries = Array.from({ length: 60 }, entry);
     entries.forEach((one, i) => {
@@ -51,7 +51,7 @@ describe('expiry heap', () => {
     assert.deepEqual(drain(heap), [0, 1, 2, 3, 10, 12]);
   });
 
-  it('add twice, remove or reschedule what is not held -> assertions', () => {
+  it('adding an entry twice, or removing or rescheduling an absent one -> InvariantError', () => {
     const heap = new ExpiryHeap<HeapEntry>();
     const held = entry();
     heap.add(held, 1);

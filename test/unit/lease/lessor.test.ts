@@ -30,44 +30,44 @@ function keysOf(lessor: Lessor, id: bigint): string[] {
   return Array.from(lessor.keys(id), latin1);
 }
 
-function refuses(code: LeaseErrorCode, call: () => unknown): void {
+function assertFails(code: LeaseErrorCode, call: () => unknown): void {
   assert.throws(call, (error) => error instanceof LeaseError && error.code === code);
 }
 
 describe('lessor: grant', () => {
-  it('TTL in the limits -> kept; below the minimum, 0 and negative too -> raised', () => {
+  it('a valid TTL is kept; one below the minimum, even 0 or negative, is raised', () => {
     const { lessor } = newLessor();
-    const asked = [LEASE_TTL_S_MAX, 3, 2, 1, 0, -5, Number.MIN_SAFE_INTEGER];
+    const requested = [LEASE_TTL_S_MAX, 3, 2, 1, 0, -5, Number.MIN_SAFE_INTEGER];
     assert.deepEqual(
-      asked.map((ttlS, i) => lessor.grant(BigInt(i + 1), ttlS, 0)),
+      requested.map((ttlS, i) => lessor.grant(BigInt(i + 1), ttlS, 0)),
       [LEASE_TTL_S_MAX, 3, 2, 2, 2, 2, 2],
     );
   });
 
-  it('TTL above LEASE_TTL_S_MAX -> LEASE_TTL_TOO_LARGE, for a used id too', () => {
+  it('TTL above LEASE_TTL_S_MAX -> LEASE_TTL_TOO_LARGE, even for a duplicate ID', () => {
     const { lessor } = newLessor();
     lessor.grant(1n, 10, 0);
-    refuses('LEASE_TTL_TOO_LARGE', () => lessor.grant(1n, LEASE_TTL_S_MAX + 1, 0));
-    refuses('LEASE_TTL_TOO_LARGE', () => lessor.grant(2n, Number.MAX_SAFE_INTEGER, 0));
+    assertFails('LEASE_TTL_TOO_LARGE', () => lessor.grant(1n, LEASE_TTL_S_MAX + 1, 0));
+    assertFails('LEASE_TTL_TOO_LARGE', () => lessor.grant(2n, Number.MAX_SAFE_INTEGER, 0));
     assert.equal(lessor.size, 1);
   });
 
-  it('used id -> LEASE_EXISTS, and the lease stays as it is', () => {
+  it('a duplicate ID -> LEASE_EXISTS, and the existing lease is unchanged', () => {
     const { lessor } = newPrimary();
     lessor.grant(1n, 10, 0);
-    refuses('LEASE_EXISTS', () => lessor.grant(1n, 20, 0));
+    assertFails('LEASE_EXISTS', () => lessor.grant(1n, 20, 0));
     assert.equal(lessor.timeToLive(1n, 0, false)?.grantedTtlS, 10);
   });
 
-  it('id 0 -> LEASE_NOT_FOUND; a negative id is an id', () => {
+  it('ID 0 -> LEASE_NOT_FOUND; a negative ID is valid', () => {
     const { lessor, bucket } = newLessor();
-    refuses('LEASE_NOT_FOUND', () => lessor.grant(0n, 10, 0));
+    assertFails('LEASE_NOT_FOUND', () => lessor.grant(0n, 10, 0));
     lessor.grant(-1n, 10, 0);
     assert.ok(lessor.exists(-1n));
     assert.deepEqual([...bucket.rows.keys()], ['\xff'.repeat(8)]);
   });
 
-  it('LEASE-I2 each lease is a row: its id in 8 bytes -> leasepb.Lease', () => {
+  it('LEASE-I2 each lease is stored as a leasepb.Lease under its 8-byte ID', () => {
     const { lessor, bucket } = newLessor();
     lessor.grant(0x0102n, 1, 0);
     const value = bucket.rows.get(latin1(u64BeBytes(0x0102n)));
@@ -95,7 +95,7 @@ describe('lessor: keys', () => {
     lessor.checkInvariants();
   });
 
-  it('keys: in byte order, copied', () => {
+  it('keys: sorted in byte order, and independent of the buffer passed to attach', () => {
     const { lessor } = newLessor();
     lessor.grant(1n, 10, 0);
     const key = fromLatin1('\xff');
@@ -117,7 +117,7 @@ describe('lessor: keys', () => {
     assert.deepEqual(keysOf(lessor, 1n), names.slice(1));
   });
 
-  it('revoke: the lease is gone, and its keys are free for others', () => {
+  it('revoke: deletes the lease; its keys can be attached to another lease', () => {
     const { lessor } = newPrimary();
     lessor.grant(1n, 10, 0);
     lessor.grant(2n, 10, 0);
@@ -131,13 +131,13 @@ describe('lessor: keys', () => {
 
   it('revoke and keys of an unknown lease -> LEASE_NOT_FOUND', () => {
     const { lessor } = newLessor();
-    refuses('LEASE_NOT_FOUND', () => lessor.revoke(7n));
-    refuses('LEASE_NOT_FOUND', () => lessor.keys(7n));
+    assertFails('LEASE_NOT_FOUND', () => lessor.revoke(7n));
+    assertFails('LEASE_NOT_FOUND', () => lessor.keys(7n));
   });
 });
 
 describe('lessor: time', () => {
-  it('renew: the whole TTL again; 0 when unknown or expired', () => {
+  it('renew: restores the full TTL; returns 0 for an unknown or expired lease', () => {
     const { lessor } = newPrimary();
     lessor.grant(1n, 10, 1000);
     assert.equal(lessor.renew(1n, 10_999), 10);
@@ -169,12 +169,12 @@ describe('lessor: time', () => {
     assert.equal(lessor.timeToLive(2n, 0, true), undefined);
   });
 
-  it('LEASE-I4 no expiry but on the primary', () => {
+  it('LEASE-I4 only the primary lessor expires and renews leases', () => {
     const { lessor } = newLessor();
     lessor.grant(1n, 10, 0);
     assert.deepEqual(lessor.expired(1e9, 9), []);
-    refuses('LEASE_NOT_PRIMARY', () => lessor.renew(1n, 0));
-    refuses('LEASE_NOT_PRIMARY', () => lessor.timeToLive(2n, 0, false));
+    assertFails('LEASE_NOT_PRIMARY', () => lessor.renew(1n, 0));
+    assertFails('LEASE_NOT_PRIMARY', () => lessor.timeToLive(2n, 0, false));
     lessor.promote(0, 0);
     assert.equal(lessor.isPrimary, true);
     lessor.demote();
@@ -185,7 +185,7 @@ describe('lessor: time', () => {
     lessor.checkInvariants();
   });
 
-  it('list: by expiry on the primary, as granted elsewhere', () => {
+  it('list: ordered by expiry on the primary, otherwise in grant order', () => {
     const { lessor } = newLessor();
     for (const [id, ttlS] of [30, 10, 20].entries()) lessor.grant(BigInt(id + 1), ttlS, 0);
     assert.deepEqual(runSteps(lessor.list()), [1n, 2n, 3n]);
@@ -197,7 +197,7 @@ describe('lessor: time', () => {
     assert.deepEqual(runSteps(lessor.list()), [3n, 2n, 1n]);
   });
 
-  it('expired: first expired first, no more than asked for, the rest next time', () => {
+  it('expired: returns leases in expiry order up to the limit, and the rest next time', () => {
     const { lessor } = newPrimary();
     for (let id = 1; id <= 5; id++) lessor.grant(BigInt(id), 10 - id, 0);
     assert.deepEqual(lessor.expired(4999, 9), []);
@@ -220,7 +220,7 @@ describe('lessor: time', () => {
 });
 
 describe('lessor: promotion', () => {
-  it('each lease gets its whole time plus the extension', () => {
+  it('each lease gets its full TTL plus the extension', () => {
     const { lessor } = newPrimary();
     lessor.grant(1n, 10, 0);
     lessor.grant(2n, 20, 0);
@@ -233,7 +233,7 @@ describe('lessor: promotion', () => {
     assert.deepEqual(lessor.expired(121_500, 9), [2n]);
   });
 
-  it('checkpointed: what was left counts, until it is renewed or reset', () => {
+  it('a checkpointed lease gets its remaining TTL, until it is renewed or reset', () => {
     const { lessor } = newLessor();
     lessor.grant(1n, 60, 0);
     assert.equal(lessor.isCheckpointed(1n), false);
@@ -249,7 +249,7 @@ describe('lessor: promotion', () => {
     assert.equal(lessor.timeToLive(1n, 0, false)?.remainingTtlS, 60);
   });
 
-  it('LEASE-I6 too many at once -> spread over time at 750 a second, none earlier', () => {
+  it('LEASE-I6 simultaneous expiries are spread to 750 per second, and none is early', () => {
     const { lessor } = newLessor();
     for (let id = 1; id <= 2000; id++) lessor.grant(BigInt(id), id % 2 === 0 ? 10 : 11, 0);
     lessor.promote(0, 0);
@@ -258,7 +258,7 @@ describe('lessor: promotion', () => {
     assert.deepEqual(perSecond, [0, 750, 750, 500]);
   });
 
-  it('fewer than can be revoked in a second -> not spread', () => {
+  it('expiries are not spread if all leases can be revoked in one second', () => {
     const { lessor } = newLessor();
     const leases = REVOKES_PER_SECOND_MAX - 1;
     for (let id = 1; id <= leases; id++) lessor.grant(BigInt(id), 10, 0);
@@ -270,8 +270,8 @@ describe('lessor: promotion', () => {
 describe('lessor: promotion in slices', () => {
   const LEASES = 15_000;
 
-  /** The leases still have expiries from an earlier term, all of them in the past. */
-  function promoting(): Lessor {
+  /** Starts a promotion. The leases still have expiry times from an earlier term, all past. */
+  function startPromotion(): Lessor {
     const { lessor } = newPrimary();
     for (let id = 1; id <= LEASES; id++) lessor.grant(BigInt(id), 10 + (id % 3), -100_000);
     lessor.demote();
@@ -285,7 +285,7 @@ describe('lessor: promotion in slices', () => {
   }
 
   it('LEASE-I9 no step schedules more than a slice, and all leases are scheduled', () => {
-    const lessor = promoting();
+    const lessor = startPromotion();
     const counts = [lessor.expired(1e6, Infinity).length];
     for (let hasMore = true; hasMore; counts.push(lessor.expired(1e6, Infinity).length))
       hasMore = lessor.continuePromotion();
@@ -296,7 +296,7 @@ describe('lessor: promotion in slices', () => {
   });
 
   it('LEASE-I6 750 expire in each second, across the slices', () => {
-    const lessor = promoting();
+    const lessor = startPromotion();
     finish(lessor);
     assert.deepEqual(lessor.expired(9999, Infinity), []);
     for (let nowMs = 10_000; lessor.size > 0; nowMs += 1000) {
@@ -306,8 +306,8 @@ describe('lessor: promotion in slices', () => {
     }
   });
 
-  it('LEASE-I9 a pending lease is alive, and can be renewed, revoked and granted again', () => {
-    const lessor = promoting();
+  it('LEASE-I9 an unscheduled lease is alive, and can be renewed, revoked and regranted', () => {
+    const lessor = startPromotion();
     const left = (id: bigint, nowMs = 0) => lessor.timeToLive(id, nowMs, false)?.remainingTtlS;
     assert.deepEqual([left(1n), left(1n, 50_000), lessor.isExpired(1n, 50_000)], [11, 1, false]);
     assert.equal(lessor.renew(1n, 50_000), 11);
@@ -320,15 +320,15 @@ describe('lessor: promotion in slices', () => {
     assert.equal(lessor.expired(50_000, Infinity).length, LEASES - 3);
   });
 
-  it('LEASE-I4 a demotion stops it', () => {
-    const lessor = promoting();
+  it('LEASE-I4 a demotion aborts a promotion in progress', () => {
+    const lessor = startPromotion();
     lessor.demote();
     assert.deepEqual([lessor.continuePromotion(), lessor.expired(1e6, 1)], [false, []]);
   });
 });
 
 describe('lessor: restore', () => {
-  it('LEASE-I2 rows of another lessor -> its leases, remainders and raised TTLs; no keys', () => {
+  it('LEASE-I2 restores leases and checkpoints, not keys, and raises TTLs to the minimum', () => {
     const { lessor, bucket } = newLessor();
     lessor.grant(1n, 10, 0);
     lessor.grant(-2n, 20, 0);
@@ -348,23 +348,23 @@ describe('lessor: restore', () => {
     assert.equal(other.timeToLive(-2n, 0, true)?.remainingTtlS, 20);
   });
 
-  it('a row that is no lease -> WireError', () => {
+  it('a malformed lease row -> WireError', () => {
     const { lessor } = newLessor();
     assert.throws(() => lessor.restore(Uint8Array.of(8)), WireError);
   });
 });
 
 describe('lessor: counters', () => {
-  it('grants, renewals and revocations that happened, and the TTLs granted', () => {
+  it('counts successful grants, renewals and revocations, and records the granted TTLs', () => {
     const { lessor } = newPrimary();
     lessor.grant(1n, 1, 0);
     lessor.grant(2n, 5, 0);
-    refuses('LEASE_EXISTS', () => lessor.grant(2n, 9, 0));
+    assertFails('LEASE_EXISTS', () => lessor.grant(2n, 9, 0));
     lessor.renew(2n, 1000);
     assert.equal(lessor.renew(3n, 1000), 0);
     assert.equal(lessor.renew(1n, 2000), 0, 'expired');
     lessor.revoke(1n);
-    refuses('LEASE_NOT_FOUND', () => lessor.revoke(1n));
+    assertFails('LEASE_NOT_FOUND', () => lessor.revoke(1n));
     const { granted, renewed, revoked, grantedTtlsS } = lessor.counters;
     assert.deepEqual({ granted, renewed, revoked }, { granted: 2, renewed: 1, revoked: 1 });
     assert.deepEqual(grantedTtlsS.cumulativeCounts().slice(0, 4), [0, 1, 1, 2]);
@@ -372,8 +372,8 @@ describe('lessor: counters', () => {
   });
 });
 
-describe('lessor: a check of all keys', () => {
-  /** Accepts no range, and every key but `x`. */
+describe('lessor: keysDenial', () => {
+  /** A check that denies every range and the key `x`, and records the single keys it sees. */
   function recordingCheck() {
     const seen: string[] = [];
     const check: KeyCheck<string> = ({ key, rangeEnd }) => {
@@ -384,7 +384,7 @@ describe('lessor: a check of all keys', () => {
     return { seen, check };
   }
 
-  it('sees only the keys that were attached since it last accepted all', () => {
+  it('checks only the keys attached since the same check last passed', () => {
     const { lessor } = newLessor();
     const [one, other] = [recordingCheck(), recordingCheck()];
     lessor.grant(1n, 10, 0);
@@ -396,7 +396,7 @@ describe('lessor: a check of all keys', () => {
     assert.deepEqual([one.seen.join(''), other.seen.join('')], ['bac', 'cba']);
   });
 
-  it('a rejected key is found every time, whichever keys come and go, until it is detached', () => {
+  it('a denied key fails every check until it is detached, even as other keys change', () => {
     const { lessor } = newLessor();
     const { check } = recordingCheck();
     lessor.grant(1n, 10, 0);

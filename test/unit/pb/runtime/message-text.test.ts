@@ -17,14 +17,14 @@ import {
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
 describe('messageText', () => {
-  it('fields that are set, in the form of Go', () => {
+  it("prints the fields that are set, in Go's text format", () => {
     const key = Uint8Array.of(1, 255, 0x6b, 10, 34, 92);
     const request = RangeRequest.create({ key, rangeEnd: bytes('z'), limit: 7, keysOnly: true });
     const expected = 'key:"\\001\\377k\\n\\"\\\\" range_end:"z" limit:7 keys_only:true ';
     assert.equal(messageText(RangeRequest, request), expected);
   });
 
-  it('RECORDS-I1: no values, passwords and tokens', () => {
+  it('RECORDS-I1: redacts values, passwords and tokens', () => {
     const secret = 'hunter2';
     const value = bytes(secret);
     const put = PutRequest.create({ key: bytes('k'), value });
@@ -56,7 +56,7 @@ describe('messageText', () => {
     ]);
   });
 
-  it('long keys, and many of them -> cut at MESSAGE_TEXT_CHARACTERS_MAX', () => {
+  it('truncates long output at MESSAGE_TEXT_CHARACTERS_MAX', () => {
     const put = { requestPut: PutRequest.create({ key: new Uint8Array(1_000_000) }) } as never;
     const text = messageText(TxnRequest, TxnRequest.create({ success: [put, put, put] }));
     assert.equal(text.length, MESSAGE_TEXT_CHARACTERS_MAX + 3);

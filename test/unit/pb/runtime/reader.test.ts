@@ -38,20 +38,20 @@ describe('Reader: integers', () => {
     assert.equal(varint(...SAFE_MAX).uint64Counter(), Number.MAX_SAFE_INTEGER);
   });
 
-  it('int64, uint64: all 64 bits', () => {
+  it('int64 and uint64 keep all 64 bits', () => {
     assert.equal(varint(...MINUS_ONE).int64(), -1n);
     assert.equal(varint(...MINUS_ONE).uint64(), 0xffff_ffff_ffff_ffffn);
     assert.equal(varint(...INT64_MIN).int64(), -(2n ** 63n));
     assert.equal(varint(...INT64_MAX).int64(), 2n ** 63n - 1n);
   });
 
-  it('uint32, enum: the low 32 bits, as Go takes them', () => {
+  it('uint32 and enum truncate to the low 32 bits, as in Go', () => {
     assert.equal(varint(...MINUS_ONE).uint32(), 0xffff_ffff);
     assert.equal(varint(...MINUS_ONE).enum(), -1);
     assert.equal(varint(0x81, 0x80, 0x80, 0x80, 0x10).uint32(), 1);
   });
 
-  it('bool: any bit set, above the lowest 32 too -> true', () => {
+  it('bool is true if any of the 64 bits is set', () => {
     assert.equal(varint(0x00).bool(), false);
     assert.equal(varint(0x80, 0x80, 0x80, 0x80, 0x80, 0x01).bool(), true);
   });

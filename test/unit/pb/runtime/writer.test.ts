@@ -22,7 +22,7 @@ describe('Writer', () => {
     }
   });
 
-  it('counters: safe integers, negative ones too -> as int64', () => {
+  it('int64Counter encodes safe integers, including negative ones, like int64', () => {
     for (const value of [0, 1, -1, 127, 128, 2 ** 32, -(2 ** 32), Number.MAX_SAFE_INTEGER]) {
       const encoded = written((w) => w.int64Counter(value));
       assert.equal(new Reader(encoded).int64(), BigInt(value));
@@ -33,7 +33,7 @@ describe('Writer', () => {
     }
   });
 
-  it('counters: not a safe integer -> our bug', () => {
+  it('a counter that is fractional or out of range -> InvariantError', () => {
     assert.throws(() => written((w) => w.int64Counter(2 ** 53)), InvariantError);
     assert.throws(() => written((w) => w.int64Counter(0.5)), InvariantError);
     assert.throws(() => written((w) => w.uint64Counter(-1)), InvariantError);
@@ -47,7 +47,7 @@ describe('Writer', () => {
     assert.equal(read(''), '');
   });
 
-  it('a large message -> keeps little more memory than it needs', () => {
+  it('a large message wastes at most 1/16 of its size in buffer space', () => {
     const parts = [[1_000_000], [70_000, 70_000], [400_000, 300_000, 1], Array(9).fill(10_000)];
     for (const lengths of parts) {
       const encoded = written((w) => lengths.forEach((length) => w.bytes(new Uint8Array(length))));
@@ -56,7 +56,7 @@ describe('Writer', () => {
     }
   });
 
-  it('a message larger than the buffer -> grows, keeping what is written', () => {
+  it('the buffer grows for a large message, and keeps the bytes already written', () => {
     const value = new Uint8Array(5000).fill(7);
     const encoded = written((w) => {
       w.string('end');
@@ -67,7 +67,7 @@ describe('Writer', () => {
     assert.equal(reader.string(), 'end');
   });
 
-  it('finished messages are not changed by later ones, below and above COPIED_BYTES_MAX and RETAINED_BYTES_MAX (PB-I3)', () => {
+  it('PB-I3: results survive reuse, also above COPIED_BYTES_MAX and RETAINED_BYTES_MAX', () => {
     for (const size of [10, COPIED_BYTES_MAX + 1, RETAINED_BYTES_MAX + 1]) {
       const writer = new Writer();
       writer.expect(size);
@@ -81,7 +81,7 @@ describe('Writer', () => {
     }
   });
 
-  it('encode: after an encode that threw -> unaffected', () => {
+  it('an encode that throws does not affect the next encode', () => {
     const bad = PutRequest.create({ key: Uint8Array.of(1), lease: 5n });
     assert.throws(() => PutRequest.encode({ ...bad, value: undefined as unknown as Uint8Array }));
     const good = PutRequest.create({ key: Uint8Array.of(1) });

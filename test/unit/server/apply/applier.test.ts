@@ -14,14 +14,14 @@ import {
 import type { Outcome } from '../../../../src/server/apply/requests.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 
-/** Puts requests into the log of a running member, as another member's leader would. */
+/** Starts a member, with helpers that propose requests directly, bypassing the API's checks. */
 async function setUp() {
   const sim = new SimMember(1);
   await sim.start();
   const { raft } = sim.member;
   return {
     sim,
-    /** Applies a request that nobody waits for; returns how far the log went on. */
+    /** Applies a request that no client waits for. Returns how far the applied index advanced. */
     apply: async (fields: Partial<InternalRaftRequest>): Promise<number> => {
       const before = raft.appliedIndex;
       const header = RequestHeader.create({ ID: 1n });
@@ -47,14 +47,17 @@ async function setUp() {
 const put = PutRequest.create({ key: utf8Bytes('a'), value: utf8Bytes('1') });
 
 describe('applier', () => {
-  const MISTAKES: [string, Partial<InternalRaftRequest>][] = [
+  const INVALID_REQUESTS: [string, Partial<InternalRaftRequest>][] = [
     ['a put under an unknown lease', { put: { ...put, lease: 9n } }],
-    ['a put that ignores a value that is not there', { put: { ...put, ignoreValue: true } }],
+    ['a put with ignore_value on a missing key', { put: { ...put, ignoreValue: true } }],
     [
       'a txn with an unset operation',
       { txn: TxnRequest.create({ success: [RequestOp.create({})] }) },
     ],
-    ['a compaction of the future', { compaction: CompactionRequest.create({ revision: 99 }) }],
+    [
+      'a compaction at a future revision',
+      { compaction: CompactionRequest.create({ revision: 99 }) },
+    ],
     ['the revocation of an unknown lease', { leaseRevoke: { ID: 9n } }],
     ['a lease with too long a TTL', { leaseGrant: { ID: 9n, TTL: 9_000_000_001 } }],
     ['a lease without an id', { leaseGrant: { ID: 0n, TTL: 10 } }],
@@ -64,8 +67,8 @@ describe('applier', () => {
     ],
     ['an unknown alarm action', { alarm: { action: 9, memberID: 1n, alarm: 1 } as never }],
   ];
-  for (const [name, request] of MISTAKES) {
-    it(`APPLY-I1: ${name} -> applied as a failure, the member goes on`, async () => {
+  for (const [name, request] of INVALID_REQUESTS) {
+    it(`APPLY-I1: ${name} -> changes nothing, and the next entry is applied`, async () => {
       const { sim, apply } = await setUp();
       assert.equal(await apply(request), 1);
       assert.equal(sim.member.store.currentRevision, 1);
@@ -76,7 +79,7 @@ describe('applier', () => {
     });
   }
 
-  it('APPLY-I2: an entry of any kind -> moves consistent_index, on disk together with its effect', async () => {
+  it('APPLY-I2: a failing entry still advances the stored consistent_index', async () => {
     const { sim, apply } = await setUp();
     await apply({ put: { ...put, lease: 9n } });
     const { appliedIndex } = sim.member.raft;
@@ -86,7 +89,7 @@ describe('applier', () => {
     assert.deepEqual(opened.confState.voters, [opened.member]);
   });
 
-  it('alarms -> raised and cleared through the log; NOSPACE refuses what follows', async () => {
+  it('alarms are raised and cleared through raft; NOSPACE rejects later puts', async () => {
     const { sim, propose } = await setUp();
     const alarm = { memberID: 5n, alarm: AlarmType.NOSPACE };
     const raised = await propose('alarm', { ...alarm, action: AlarmAction.ACTIVATE });
@@ -109,24 +112,24 @@ describe('applier', () => {
     await sim.stop();
   });
 
-  it('MEMBERSHIP-I10: a cluster version that this server does not have -> the member ends, again and again', async () => {
+  it('MEMBERSHIP-I10: an unsupported cluster version is fatal, also after a restart', async () => {
     const { sim, apply } = await setUp();
     await apply({ clusterVersionSet: { ver: '3.7.0' } });
     assert.deepEqual(sim.fatals, []);
     const request = InternalRaftRequest.create({ clusterVersionSet: { ver: '3.8.0' } });
     sim.member.raft.propose(InternalRaftRequest.encode(request), { id: 1n, startMs: 0 });
     await sim.until(() => sim.fatals.length > 0);
-    const refusal = {
+    const downgradeError = {
       code: 'SERVER_START_REFUSED',
       message: 'invalid downgrade; server version is lower than determined cluster version',
     };
     const [error] = sim.fatals as { code: string; message: string }[];
-    assert.deepEqual({ code: error?.code, message: error?.message }, refusal);
+    assert.deepEqual({ code: error?.code, message: error?.message }, downgradeError);
     await sim.stop();
-    await assert.rejects(sim.start(), refusal);
+    await assert.rejects(sim.start(), downgradeError);
   });
 
-  it("what etcd's own tests put into logs -> has no effect", async () => {
+  it('a DowngradeVersionTest entry has no effect', async () => {
     const { sim, apply } = await setUp();
     await apply({ downgradeVersionTest: { ver: '3.6.0' } });
     assert.deepEqual(sim.fatals, []);

@@ -14,17 +14,17 @@ import {
 } from '../../../../src/pb/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 
-const NO_ONE: Identity = { username: '', revision: 0 };
+const ANONYMOUS: Identity = { username: '', revision: 0 };
 const HASH = Buffer.from('hash').toString('base64');
 
-/** A member whose log takes entries as any member of a cluster may write them. */
+/** Starts a member, with a helper that proposes raw entries under a given identity. */
 async function setUp() {
   const sim = new SimMember(1);
   await sim.start();
   const { member } = sim;
   const apply = async (
     fields: Partial<InternalRaftRequest>,
-    { username, revision }: Identity = NO_ONE,
+    { username, revision }: Identity = ANONYMOUS,
   ): Promise<number> => {
     const before = member.raft.appliedIndex;
     const header = RequestHeader.create({ ID: 1n, username, authRevision: revision });
@@ -36,7 +36,7 @@ async function setUp() {
   return { sim, member, apply };
 }
 
-/** Such a member with auth enabled and the users root and u, of which u may write key w. */
+/** Like `setUp`, with auth enabled and the users `root` and `u`. `u` may write key `w`. */
 async function withUsers() {
   const parts = await setUp();
   const { apply, member } = parts;
@@ -62,7 +62,7 @@ const put = (key: string): Partial<InternalRaftRequest> => ({
 });
 
 describe('auth entries', () => {
-  it('APPLY-I10: commands while auth is on -> applied for root, for nobody else', async () => {
+  it('APPLY-I10: with auth enabled, user and role requests are applied only for root', async () => {
     const { sim, member, apply, user } = await withUsers();
     const { revision } = member.auth;
     const commands: Partial<InternalRaftRequest>[] = [
@@ -79,10 +79,10 @@ describe('auth entries', () => {
       { authRoleGet: { role: 'root' } },
     ];
     for (const command of commands) {
-      for (const identity of [NO_ONE, user()]) await apply(command, identity);
+      for (const identity of [ANONYMOUS, user()]) await apply(command, identity);
     }
     assert.deepEqual([member.auth.isEnabled, member.auth.revision], [true, revision]);
-    // An old auth revision does no harm: commands of root are judged by the users of today.
+    // A stale auth revision is accepted: root-only requests are checked against the current users.
     await apply({ authRoleDelete: { role: 'r' } }, { username: 'root', revision: 1 });
     assert.deepEqual(member.auth.rolesOf('u'), []);
     await apply({ authDisable: {} }, member.auth.root);
@@ -91,7 +91,7 @@ describe('auth entries', () => {
     await sim.stop();
   });
 
-  it('APPLY-I9: a put in the log -> applied only as its header allows', async () => {
+  it('APPLY-I9: a put is applied only if the user in its header is permitted', async () => {
     const { sim, member, apply, user } = await withUsers();
     const revisionAfter = async (key: string, identity: Identity): Promise<number> => {
       await apply(put(key), identity);
@@ -99,26 +99,26 @@ describe('auth entries', () => {
     };
     assert.equal(await revisionAfter('w', user()), 2);
     assert.equal(await revisionAfter('x', user()), 2);
-    assert.equal(await revisionAfter('w', NO_ONE), 2);
+    assert.equal(await revisionAfter('w', ANONYMOUS), 2);
     assert.equal(await revisionAfter('x', member.auth.root), 3);
     assert.equal(await revisionAfter('w', { username: 'u', revision: 1 }), 3);
     await sim.stop();
   });
 
-  it('APPLY-I3: an alarm and no permission -> the alarm is what is told first', async () => {
+  it('APPLY-I3: an alarm error takes precedence over a permission error', async () => {
     const { sim, member, apply } = await withUsers();
     const alarm = { action: AlarmAction.ACTIVATE, memberID: 1n, alarm: AlarmType.NOSPACE };
     await apply({ alarm });
-    let told: string | undefined;
+    let errorCode: string | undefined;
     member.propose('put', PutRequest.create({ key: utf8Bytes('x') }), ({ error }) => {
-      told = error?.code;
+      errorCode = error?.code;
     });
-    await sim.until(() => told !== undefined);
-    assert.equal(told, 'SERVER_NO_SPACE');
+    await sim.until(() => errorCode !== undefined);
+    assert.equal(errorCode, 'SERVER_NO_SPACE');
     await sim.stop();
   });
 
-  it('authenticate -> a token that names the entry before, on every member', async () => {
+  it('Authenticate returns a simple token that ends with the previous raft index', async () => {
     const { sim, member } = await withUsers();
     const request = InternalAuthenticateRequest.create({ name: 'u', simpleToken: 'abc' });
     let token: string | undefined;
@@ -130,7 +130,7 @@ describe('auth entries', () => {
     await sim.stop();
   });
 
-  it('AUTH-I2: a restart -> users, roles and rights as before', async () => {
+  it('AUTH-I2: users, roles and permissions survive a restart', async () => {
     const { sim, member, user } = await withUsers();
     const { revision } = member.auth;
     await sim.stop();
@@ -148,7 +148,7 @@ describe('auth entries', () => {
     await sim.stop();
   });
 
-  it('APPLY-I11: a password in clear, of an etcd up to 3.4 -> the member ends, and says why', async () => {
+  it('APPLY-I11: a plaintext password from etcd 3.4 is fatal, and is not leaked', async () => {
     const { sim, apply } = await setUp();
     await apply({ authUserAdd: AuthUserAddRequest.create({ name: 'a', password: 'secret' }) });
     const [error] = sim.fatals;

@@ -1,4 +1,4 @@
-/** Entries that change the membership, of both forms, as the applier takes them out of the log. */
+/** Tests how the applier handles ConfChange and ConfChangeV2 entries. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
@@ -16,7 +16,7 @@ import { RecordingLogger } from '../../../support/recording-logger.ts';
 
 const { ConfChangeAddNode, ConfChangeRemoveNode } = ConfChangeType;
 
-/** Member 1, with a record of what its raft, its backend and its owner were told. */
+/** Creates an applier for member 1. `seen` records its calls to raft, the backend and `events`. */
 function setUp() {
   const cluster = new Cluster(
     { cluster: 9n, local: 1n },
@@ -55,9 +55,9 @@ function setUp() {
     cluster,
     seen,
     applier,
-    first: (fields: Partial<ConfChange>) =>
+    applyV1: (fields: Partial<ConfChange>) =>
       apply(EntryType.EntryConfChange, ConfChange.encode(ConfChange.create(fields))),
-    second: (fields: Partial<ConfChangeV2>) =>
+    applyV2: (fields: Partial<ConfChangeV2>) =>
       apply(EntryType.EntryConfChangeV2, ConfChangeV2.encode(ConfChangeV2.create(fields))),
   };
 }
@@ -66,34 +66,34 @@ const ROW = 'row {"voters":[1,3],"auto_leave":false}';
 const context = utf8Bytes('{"id":3,"peerURLs":["http://3"],"name":"c"}');
 
 describe('conf change entries', () => {
-  it('of the first form -> raft, members, row; who waits for that id hears of it', () => {
-    const { cluster, seen, first } = setUp();
-    first({ id: 7n, type: ConfChangeAddNode, nodeId: 3n, context });
+  it('a ConfChange updates raft, the members and the confState row, and reports its result', () => {
+    const { cluster, seen, applyV1 } = setUp();
+    applyV1({ id: 7n, type: ConfChangeAddNode, nodeId: 3n, context });
     assert.deepEqual(seen, ['raft 0 3', ROW, 'end 7 made']);
     assert.equal(cluster.member(3n)?.name, 'c');
-    first({ id: 8n, type: ConfChangeAddNode, nodeId: 3n, context });
+    applyV1({ id: 8n, type: ConfChangeAddNode, nodeId: 3n, context });
     assert.deepEqual(seen.slice(3), ['raft 0 0', ROW, 'end 8 MembershipError']);
-    first({ id: 9n, type: ConfChangeRemoveNode, nodeId: 1n });
+    applyV1({ id: 9n, type: ConfChangeRemoveNode, nodeId: 1n });
     assert.deepEqual(seen.slice(6), ['raft 1 1', ROW, 'end 9 made', 'removed']);
   });
 
-  it('APPLY-I8: of the second form, one member -> as of the first', () => {
-    const { cluster, seen, second } = setUp();
-    second({ changes: [{ type: ConfChangeAddNode, nodeId: 3n }], context });
+  it('APPLY-I8: a single-member ConfChangeV2 is applied like a ConfChange', () => {
+    const { cluster, seen, applyV2 } = setUp();
+    applyV2({ changes: [{ type: ConfChangeAddNode, nodeId: 3n }], context });
     assert.deepEqual(seen, ['raft 0 3', ROW, 'end 0 made']);
     assert.equal(cluster.member(3n)?.name, 'c');
   });
 
-  it('APPLY-I8: the empty one by which raft leaves a joint configuration -> raft and the row', () => {
-    const { seen, second, applier } = setUp();
-    second({});
+  it('APPLY-I8: an empty ConfChangeV2 (leave joint) updates only raft and the confState', () => {
+    const { seen, applyV2, applier } = setUp();
+    applyV2({});
     assert.deepEqual([seen, applier.appliedIndex], [['leaves', ROW], 1]);
   });
 
-  it('APPLY-I8: several members at once -> refused in words before anything has changed', () => {
-    const { seen, second, applier } = setUp();
+  it('APPLY-I8: a change of several members throws before anything is changed', () => {
+    const { seen, applyV2, applier } = setUp();
     const changes = [3n, 4n].map((nodeId) => ({ type: ConfChangeAddNode, nodeId }));
-    assert.throws(() => second({ changes }), { code: 'APPLY_UNSUPPORTED_ENTRY' });
+    assert.throws(() => applyV2({ changes }), { code: 'APPLY_UNSUPPORTED_ENTRY' });
     assert.deepEqual([seen, applier.appliedIndex], [[], 0]);
   });
 });

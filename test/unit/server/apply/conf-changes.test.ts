@@ -18,7 +18,7 @@ import { Cluster } from '../../../../src/server/cluster/cluster.ts';
 const { ConfChangeAddNode, ConfChangeAddLearnerNode, ConfChangeRemoveNode, ConfChangeUpdateNode } =
   ConfChangeType;
 
-/** A cluster of members 1 (this one) and 2, a learner, with a record of what raft was told. */
+/** A cluster of the local member 1 and learner 2. Records the changes passed to raft. */
 function setUp() {
   const cluster = new Cluster(
     { cluster: 9n, local: 1n },
@@ -26,10 +26,10 @@ function setUp() {
   );
   cluster.add({ id: 1n, peerURLs: ['http://1'], isLearner: false, name: 'a', clientURLs: [] });
   cluster.add({ id: 2n, peerURLs: ['http://2'], isLearner: true, name: 'b', clientURLs: [] });
-  const told: (ConfChange | ConfChangeV2)[] = [];
+  const raftChanges: (ConfChange | ConfChangeV2)[] = [];
   const raft = {
     applyConfChange: (change: ConfChange | ConfChangeV2): ConfState => {
-      told.push(change);
+      raftChanges.push(change);
       return ConfState.create({ voters: [7n] });
     },
   };
@@ -43,13 +43,13 @@ function setUp() {
       cluster,
       raft,
     );
-  return { cluster, told, apply };
+  return { cluster, raftChanges, apply };
 }
 
-describe('conf changes of the second form', () => {
+describe('ConfChangeV2', () => {
   const one = { type: ConfChangeAddNode, nodeId: 3n };
 
-  it('APPLY-I8: one member -> as of the first form; none -> leaves a joint configuration', () => {
+  it('APPLY-I8: a single change converts to a ConfChange, an empty one to undefined', () => {
     const first = ConfChange.create({ ...one, id: 7n });
     assert.equal(memberChangeOf(first), first);
     const context = utf8Bytes('{}');
@@ -58,7 +58,7 @@ describe('conf changes of the second form', () => {
     assert.equal(memberChangeOf(ConfChangeV2.create({})), undefined);
   });
 
-  it('APPLY-I8: into a joint configuration -> refused, in words', () => {
+  it('APPLY-I8: entering a joint configuration throws an explanatory error', () => {
     const transition = ConfChangeTransition.ConfChangeTransitionJointExplicit;
     for (const fields of [{ changes: [one, one] }, { changes: [one], transition }]) {
       const text = /cannot apply: a joint membership change/;
@@ -66,7 +66,7 @@ describe('conf changes of the second form', () => {
     }
   });
 
-  it('APPLY-I8: an unknown kind of change -> refused, in words', () => {
+  it('APPLY-I8: an unknown change type -> APPLY_UNSUPPORTED_ENTRY', () => {
     const { apply } = setUp();
     assert.throws(() => apply(9 as ConfChangeType, 3n), { code: 'APPLY_UNSUPPORTED_ENTRY' });
   });
@@ -74,7 +74,7 @@ describe('conf changes of the second form', () => {
 
 describe('conf changes', () => {
   it('add, promote, update, remove -> raft and the members change together', () => {
-    const { cluster, told, apply } = setUp();
+    const { cluster, raftChanges, apply } = setUp();
     apply(ConfChangeAddNode, 3n, '{"id":3,"peerURLs":["http://3"],"name":"c"}');
     apply(ConfChangeAddNode, 2n, '{"id":2,"peerURLs":null,"isPromote":true}');
     apply(ConfChangeAddLearnerNode, 4n, '{"id":4,"peerURLs":["http://4"],"isLearner":true}');
@@ -83,7 +83,7 @@ describe('conf changes', () => {
     assert.deepEqual(confState.voters, [7n]);
     assert.deepEqual([rejected, removedSelf], [undefined, false]);
     assert.deepEqual(
-      told.map((change) => ('nodeId' in change ? change.nodeId : undefined)),
+      raftChanges.map((change) => ('nodeId' in change ? change.nodeId : undefined)),
       [3n, 2n, 4n, 3n, 4n],
     );
     assert.deepEqual(
@@ -102,21 +102,21 @@ describe('conf changes', () => {
     assert.equal(cluster.isRemoved(4n), true);
   });
 
-  it('removes this member -> says so', () => {
+  it('removing the local member sets removedSelf', () => {
     const { apply } = setUp();
     assert.equal(apply(ConfChangeRemoveNode, 1n).removedSelf, true);
   });
 
-  const REFUSED: [string, ConfChangeType, bigint, string | undefined, string][] = [
+  const REJECTED: [string, ConfChangeType, bigint, string | undefined, string][] = [
     [
-      'a member that is there',
+      'add an existing member',
       ConfChangeAddNode,
       1n,
       '{"id":1,"peerURLs":[]}',
       'MEMBERSHIP_ID_EXISTS',
     ],
     [
-      'a URL that is taken',
+      'add with a peer URL that is in use',
       ConfChangeAddNode,
       3n,
       '{"id":3,"peerURLs":["http://1"]}',
@@ -143,17 +143,17 @@ describe('conf changes', () => {
       '{"id":2,"peerURLs":["http://1"]}',
       'MEMBERSHIP_PEER_URL_EXISTS',
     ],
-    ['remove a stranger', ConfChangeRemoveNode, 3n, undefined, 'MEMBERSHIP_ID_NOT_FOUND'],
+    ['remove an unknown member', ConfChangeRemoveNode, 3n, undefined, 'MEMBERSHIP_ID_NOT_FOUND'],
     ['no context', ConfChangeAddNode, 3n, undefined, 'MEMBERSHIP_BAD_JSON'],
   ];
-  for (const [name, type, id, json, code] of REFUSED) {
-    it(`APPLY-I6: ${name} -> raft hears of node 0, the members stay`, () => {
-      const { cluster, told, apply } = setUp();
+  for (const [name, type, id, json, code] of REJECTED) {
+    it(`APPLY-I6: ${name} -> raft gets node ID 0, and the members are unchanged`, () => {
+      const { cluster, raftChanges, apply } = setUp();
       const before = cluster.members;
       const { rejected } = apply(type, id, json);
       assert.equal(rejected?.code, code);
       assert.deepEqual(
-        told.map((change) => ('nodeId' in change ? change.nodeId : undefined)),
+        raftChanges.map((change) => ('nodeId' in change ? change.nodeId : undefined)),
         [0n],
       );
       assert.deepEqual(cluster.members, before);

@@ -21,7 +21,7 @@ describe('confState row', () => {
     ],
   ];
   for (const [json, fields] of CASES) {
-    it(`APPLY-I5: ${json} -> as etcd writes it, with all digits, and back`, () => {
+    it(`APPLY-I5: ${json} round-trips in etcd's format, without losing digits`, () => {
       const state = ConfState.create(fields);
       assert.equal(latin1(confStateJson(state)), json);
       assert.deepEqual(parseConfState(utf8Bytes(json)), state);

@@ -28,7 +28,7 @@ const put = RequestOp.create({ requestPut: PutRequest.create({}) });
 const range = RequestOp.create({ requestRange: RangeRequest.create({}) });
 const nested = RequestOp.create({ requestTxn: TxnRequest.create({ failure: [put] }) });
 
-/** Whether etcd 3.6 refuses a request while NOSPACE is active, and while CORRUPT is. */
+/** Whether etcd 3.6 rejects a request while NOSPACE is active, and while CORRUPT is. */
 const TABLE: [string, AnyRequest, boolean, boolean][] = [
   ['put', { kind: 'put', request: PutRequest.create({}) }, true, true],
   ['delete', { kind: 'deleteRange', request: DeleteRangeRequest.create({}) }, false, true],
@@ -54,26 +54,26 @@ const TABLE: [string, AnyRequest, boolean, boolean][] = [
 
 describe('alarm gate', () => {
   for (const [name, request, noSpace, corrupt] of TABLE) {
-    it(`APPLY-I3: ${name} -> refused as etcd refuses it`, () => {
-      const refusal = (type: AlarmType): string | undefined => {
+    it(`APPLY-I3: ${name} -> NOSPACE and CORRUPT allow or reject it as in etcd`, () => {
+      const errorCode = (type: AlarmType): string | undefined => {
         const alarms = new Alarms({ put: () => undefined, remove: () => undefined });
         alarms.activate(5n, type);
         return alarmRefusal(request, alarms)?.code;
       };
-      assert.equal(refusal(AlarmType.NOSPACE), noSpace ? 'SERVER_NO_SPACE' : undefined);
-      assert.equal(refusal(AlarmType.CORRUPT), corrupt ? 'SERVER_CORRUPT' : undefined);
+      assert.equal(errorCode(AlarmType.NOSPACE), noSpace ? 'SERVER_NO_SPACE' : undefined);
+      assert.equal(errorCode(AlarmType.CORRUPT), corrupt ? 'SERVER_CORRUPT' : undefined);
     });
   }
 });
 
 describe('lease checkpoints in the log', () => {
-  for (const [version, isKept] of [
+  for (const [version, isPersisted] of [
     [undefined, false],
     ['3.5.0', false],
     ['3.6.0', true],
     ['3.7.0', true],
   ] as const) {
-    it(`cluster version ${version ?? 'unknown'} -> the remainder counts, and ${isKept ? 'is' : 'is not'} in the row`, () => {
+    it(`cluster version ${version ?? 'unknown'} -> ${isPersisted ? 'saved' : 'not saved'}`, () => {
       const bucket = new FakeBucket(Bucket.lease);
       const lessor = new Lessor({ ttlSMin: 1 }, bucket, keyOfSlot);
       lessor.grant(7n, 1000, 0);
@@ -90,7 +90,7 @@ describe('lease checkpoints in the log', () => {
       const { error } = 'next' in result ? runSteps(result) : result;
       const [row = new Uint8Array()] = bucket.rows.values();
       assert.deepEqual([error, lessor.isCheckpointed(7n)], [undefined, true]);
-      assert.equal(Lease.decode(row).remainingTTL, isKept ? 700 : 0);
+      assert.equal(Lease.decode(row).remainingTTL, isPersisted ? 700 : 0);
     });
   }
 });

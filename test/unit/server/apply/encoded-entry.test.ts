@@ -1,4 +1,4 @@
-/** Entries are encoded field by field: they must be what the codec of the whole message gives. */
+/** The entry encoder writes single fields. Its output must equal that of the generated codec. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
@@ -24,7 +24,7 @@ it('a request of any kind -> the canonical bytes of an InternalRaftRequest', () 
   }
 });
 
-it('a request with content, and one after a far larger one -> the same', () => {
+it('puts are encoded correctly, also when the buffer is reused after a large one', () => {
   for (const bytes of [1, 200_000, 3]) {
     const put = PutRequest.create({ key: utf8Bytes('k'), value: new Uint8Array(bytes).fill(7) });
     const whole = InternalRaftRequest.create({ header: HEADER, put });

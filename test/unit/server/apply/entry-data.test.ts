@@ -10,7 +10,7 @@ import {
 } from '../../../../src/pb/index.ts';
 import { decodeEntry, encodedEntry } from '../../../../src/server/apply/entry-data.ts';
 
-/** Entries out of a log of etcd 3.5.30. */
+/** Entries from a WAL of etcd 3.5.30. */
 const ETCD_ATTRIBUTES =
   '0881a2eca382bfe8a66912035055541a262f302f6d656d626572732f386539653035633532313634363934642f61' +
   '74747269627574657322397b226e616d65223a2264656661756c74222c22636c69656e7455524c73223a5b226874' +
@@ -23,7 +23,7 @@ const ETCD_PUT = '22070a026b31120176a2060a0883a2eca382bfe8a669';
 const bytes = (hex: string): Uint8Array => new Uint8Array(Buffer.from(hex, 'hex'));
 
 describe('entry data', () => {
-  it('APPLY-I4: a member of 3.5 publishes itself -> its attributes in the v3 form, under its id', () => {
+  it("APPLY-I4: etcd 3.5's v2 attributes request decodes to clusterMemberAttrSet", () => {
     const request = decodeEntry(bytes(ETCD_ATTRIBUTES));
     assert.deepEqual(request, {
       kind: 'clusterMemberAttrSet',
@@ -36,11 +36,11 @@ describe('entry data', () => {
     });
   });
 
-  it('APPLY-I4: 3.5 decides the cluster version -> in the v3 form', () => {
+  it("APPLY-I4: etcd 3.5's v2 version request decodes to clusterVersionSet", () => {
     assert.deepEqual(decodeEntry(bytes(ETCD_VERSION))?.request, { ver: '3.5.0' });
   });
 
-  it('a put of etcd -> decoded, and encoded to the same bytes', () => {
+  it('a put written by etcd round-trips to the same bytes', () => {
     const found = decodeEntry(bytes(ETCD_PUT));
     assert.ok(found?.kind === 'put');
     assert.deepEqual(found.request.key, Uint8Array.of(0x6b, 0x31));
@@ -50,7 +50,7 @@ describe('entry data', () => {
     assert.equal(Buffer.from(encoded).toString('hex'), ETCD_PUT);
   });
 
-  it('a request of any kind, as it is written here -> the same request, id and user', () => {
+  it('every kind of request round-trips with its ID and user', () => {
     const header = RequestHeader.create({ ID: 2n ** 63n, username: 'u', authRevision: 3 });
     const identity = { username: 'u', revision: 3 };
     const requests = InternalRaftRequest.fields.filter(
@@ -62,13 +62,13 @@ describe('entry data', () => {
       const data = Uint8Array.from(encodedEntry(header, name as 'put', request));
       const expected = { kind: name, request, id: header.ID, identity };
       assert.deepEqual(decodeEntry(data), expected);
-      // An entry of another form is read by the codec of the whole message.
+      // The extra `ID` field bypasses the fast path, so the generated codec decodes this entry.
       const whole = InternalRaftRequest.create({ ID: 1n, header, [name]: request });
       assert.deepEqual(decodeEntry(InternalRaftRequest.encode(whole)), expected);
     }
   });
 
-  it('a header alone, or a range, which nobody writes -> refused', () => {
+  it('an entry with no request, or with a Range -> APPLY_UNSUPPORTED_ENTRY', () => {
     const header = RequestHeader.create({ ID: 1n });
     for (const fields of [{}, { range: RangeRequest.create() }]) {
       const data = InternalRaftRequest.encode(InternalRaftRequest.create({ header, ...fields }));
@@ -76,7 +76,7 @@ describe('entry data', () => {
     }
   });
 
-  it('a v2 request in field v2 -> as a bare one', () => {
+  it('a v2 request wrapped in field v2 decodes like a bare v2 request', () => {
     const v2 = V2Request.decode(bytes(ETCD_VERSION));
     const wrapped = InternalRaftRequest.encode(InternalRaftRequest.create({ v2 }));
     assert.deepEqual(decodeEntry(wrapped)?.request, { ver: '3.5.0' });
@@ -86,12 +86,12 @@ describe('entry data', () => {
     ['a v2 key', { method: 'PUT', path: '/1/key', val: 'x' }],
     ['another method', { method: 'SYNC' }],
     ['a delete', { method: 'DELETE', path: '/0/version' }],
-    ['attributes that are no JSON', { method: 'PUT', path: '/0/members/1f/attributes', val: '{' }],
+    ['attributes that are not JSON', { method: 'PUT', path: '/0/members/1f/attributes', val: '{' }],
     [
-      'attributes that are no object',
+      'attributes that are not an object',
       { method: 'PUT', path: '/0/members/1f/attributes', val: '3' },
     ],
-    ['attributes of no member', { method: 'PUT', path: '/0/members/xyz/attributes', val: '{}' }],
+    ['an invalid member ID', { method: 'PUT', path: '/0/members/xyz/attributes', val: '{}' }],
   ];
   for (const [name, fields] of NO_EFFECT) {
     it(`APPLY-I4: ${name} -> no effect`, () => {
@@ -99,7 +99,7 @@ describe('entry data', () => {
     });
   }
 
-  it('neither of the two -> throws: going on would make members disagree', () => {
+  it('data that is neither a v2 nor a v3 request -> WireError', () => {
     assert.throws(() => decodeEntry(Uint8Array.of(0xff, 0xff)), { name: 'WireError' });
   });
 });

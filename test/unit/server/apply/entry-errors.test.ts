@@ -4,8 +4,8 @@ import { Entry, EntryType } from '../../../../src/pb/index.ts';
 import { confChangeOf } from '../../../../src/raft/index.ts';
 import { decodedFrom } from '../../../../src/server/apply/entry-errors.ts';
 
-describe('decoded from an entry', () => {
-  it('bytes that are no change -> APPLY_UNREADABLE_ENTRY with the index', () => {
+describe('entry decoding errors', () => {
+  it('a malformed conf change -> APPLY_UNREADABLE_ENTRY with the index', () => {
     const type = EntryType.EntryConfChange;
     const entry = Entry.create({ index: 7, type, data: Uint8Array.of(0xff) });
     assert.throws(() => decodedFrom(entry, confChangeOf), {
@@ -14,7 +14,7 @@ describe('decoded from an entry', () => {
     });
   });
 
-  it('a change -> as it is; another error -> as it is', () => {
+  it('results, and errors other than WireError, pass through unchanged', () => {
     const entry = Entry.create({ index: 7 });
     assert.equal(
       decodedFrom(entry, ({ index }) => index),

@@ -26,7 +26,10 @@ const key = utf8Bytes;
 const { READ, WRITE, READWRITE } = PermissionType;
 const [OWN, FOREIGN, UNKNOWN] = [1n, 2n, 3n];
 
-/** User u reads r, writes w, and does both with b. Lease 1 holds w and b, lease 2 x as well. */
+/**
+ * User `u` may read prefix `r`, write prefix `w`, and do both on prefix `b`. It may write all keys
+ * of lease `OWN`, but not all keys of lease `FOREIGN`.
+ */
 function setUp() {
   const auth: AuthStore = new FakeAuthBuckets().store();
   for (const name of ['root', 'u']) auth.addUser(AuthUserAddRequest.create({ name }));
@@ -68,53 +71,61 @@ const txn = (fields: Partial<TxnRequest>): TxnRequest => TxnRequest.create(field
 
 const TABLE: [string, KeyRequest, isAllowed: boolean][] = [
   ['a put', { kind: 'put', request: put('w') }, true],
-  ['a put elsewhere', { kind: 'put', request: put('x') }, false],
-  ['a put where one reads', { kind: 'put', request: put('r') }, false],
+  ['a put without permission', { kind: 'put', request: put('x') }, false],
+  ['a put on a read-only key', { kind: 'put', request: put('r') }, false],
   [
-    'a put that shows the former value',
+    'a put with prev_kv on a write-only key',
     { kind: 'put', request: put('w', { prevKv: true }) },
     false,
   ],
-  ['the same where one reads, too', { kind: 'put', request: put('b', { prevKv: true }) }, true],
   [
-    'a put under a lease with keys of one alone',
+    'a put with prev_kv on a read-write key',
+    { kind: 'put', request: put('b', { prevKv: true }) },
+    true,
+  ],
+  [
+    'a put with a lease whose keys are all writable',
     { kind: 'put', request: put('w', { lease: OWN }) },
     true,
   ],
   [
-    'a put under one with keys of others',
+    'a put with a lease that has unwritable keys',
     { kind: 'put', request: put('w', { lease: FOREIGN }) },
     false,
   ],
-  [
-    'a put under one that is not there',
-    { kind: 'put', request: put('w', { lease: UNKNOWN }) },
-    true,
-  ],
+  ['a put with an unknown lease', { kind: 'put', request: put('w', { lease: UNKNOWN }) }, true],
   ['a deletion', { kind: 'deleteRange', request: deletion('w', 'w1') }, true],
-  ['a deletion beyond', { kind: 'deleteRange', request: deletion('w', 'x') }, false],
   [
-    'a deletion that shows the values',
+    'a deletion beyond the permitted range',
+    { kind: 'deleteRange', request: deletion('w', 'x') },
+    false,
+  ],
+  [
+    'a deletion with prev_kv of write-only keys',
     { kind: 'deleteRange', request: deletion('w', 'w1', true) },
     false,
   ],
   [
-    'the same where one reads, too',
+    'a deletion with prev_kv of read-write keys',
     { kind: 'deleteRange', request: deletion('b', 'b1', true) },
     true,
   ],
   ['the revocation of a lease', { kind: 'leaseRevoke', request: { ID: OWN } }, true],
-  ['that of a lease with keys of others', { kind: 'leaseRevoke', request: { ID: FOREIGN } }, false],
-  ['that of none', { kind: 'leaseRevoke', request: { ID: UNKNOWN } }, true],
-  ['a txn of nothing', { kind: 'txn', request: txn({}) }, true],
-  ['a txn that compares', { kind: 'txn', request: txn({ compare: [compare('r', 'r1')] }) }, true],
   [
-    'a txn that compares elsewhere',
+    'revoking a lease with unwritable keys',
+    { kind: 'leaseRevoke', request: { ID: FOREIGN } },
+    false,
+  ],
+  ['revoking an unknown lease', { kind: 'leaseRevoke', request: { ID: UNKNOWN } }, true],
+  ['an empty txn', { kind: 'txn', request: txn({}) }, true],
+  ['a permitted compare', { kind: 'txn', request: txn({ compare: [compare('r', 'r1')] }) }, true],
+  [
+    'a compare on a write-only key',
     { kind: 'txn', request: txn({ compare: [compare('w')] }) },
     false,
   ],
   [
-    'a txn of what is allowed',
+    'a txn of permitted operations',
     {
       kind: 'txn',
       request: txn({
@@ -125,27 +136,27 @@ const TABLE: [string, KeyRequest, isAllowed: boolean][] = [
     true,
   ],
   [
-    'a put in the first branch',
+    'a forbidden put in the success branch',
     { kind: 'txn', request: txn({ success: [op({ requestPut: put('x') })] }) },
     false,
   ],
   [
-    'a put in the other',
+    'a forbidden put in the failure branch',
     { kind: 'txn', request: txn({ failure: [op({ requestPut: put('x') })] }) },
     false,
   ],
   [
-    'a range in a branch',
+    'a forbidden range in a branch',
     { kind: 'txn', request: txn({ failure: [op({ requestRange: range('w') })] }) },
     false,
   ],
   [
-    'a deletion in a branch',
+    'a forbidden deletion in a branch',
     { kind: 'txn', request: txn({ success: [op({ requestDeleteRange: deletion('w', '\0') })] }) },
     false,
   ],
   [
-    'a nested comparison',
+    'a forbidden nested compare',
     {
       kind: 'txn',
       request: txn({ success: [op({ requestTxn: txn({ compare: [compare('w')] }) })] }),
@@ -153,7 +164,7 @@ const TABLE: [string, KeyRequest, isAllowed: boolean][] = [
     false,
   ],
   [
-    'a nested put',
+    'a forbidden nested put',
     {
       kind: 'txn',
       request: txn({
@@ -162,12 +173,12 @@ const TABLE: [string, KeyRequest, isAllowed: boolean][] = [
     },
     false,
   ],
-  ['what is not about keys', { kind: 'alarm', request: AlarmRequest.create() }, true],
+  ['a request without keys', { kind: 'alarm', request: AlarmRequest.create() }, true],
 ];
 
 describe('key permissions', () => {
   for (const [name, request, isAllowed] of TABLE) {
-    it(`APPLY-I9: ${name} -> ${isAllowed ? 'allowed' : 'refused'}; to root and without auth allowed`, () => {
+    it(`APPLY-I9: ${name} -> ${isAllowed ? 'allowed' : 'denied unless root or auth off'}`, () => {
       const { auth, lessor, user } = setUp();
       const code = (identity: Identity): string | undefined =>
         keyRefusal(request, identity, { auth, lessor })?.code;
@@ -178,7 +189,7 @@ describe('key permissions', () => {
     });
   }
 
-  it('APPLY-I9: one permission covers the bounds of a lease -> its keys are not read', (t) => {
+  it("APPLY-I9: a lease's keys are not scanned if one permission covers their whole range", (t) => {
     const { auth, lessor, user } = setUp();
     const ID = 9n;
     lessor.grant(ID, 100, 0);
@@ -187,7 +198,8 @@ describe('key permissions', () => {
     const scans = t.mock.method(lessor, 'unsortedKeys').mock;
     for (const name of ['w5', 'w', 'w}']) attach(lessor, ID, name);
     assert.deepEqual([code(), scans.callCount()], [undefined, 0]);
-    // Just outside the permission; once detached, these keys only leave the bounds too wide.
+    // These keys are just outside the permission. After they are detached, the lease's key bounds
+    // stay too wide, which must not cause a denial.
     for (const name of ['w~', 'v']) {
       const [lease, outside] = [ID + BigInt(name.length), key(name)];
       const request = { kind: 'leaseRevoke', request: { ID: lease } } as const;
@@ -199,7 +211,7 @@ describe('key permissions', () => {
     }
   });
 
-  it('APPLY-I9: nobody, or who was found good earlier -> refused, but for leases without keys', () => {
+  it('APPLY-I9: anonymous and stale identities are denied, except to revoke an empty lease', () => {
     const { auth, lessor, user } = setUp();
     lessor.grant(9n, 100, 0);
     const code = (request: KeyRequest, identity: Identity): string | undefined =>
@@ -210,7 +222,7 @@ describe('key permissions', () => {
     assert.equal(code({ kind: 'put', request: put('w') }, user), 'AUTH_OLD_REVISION');
     const root = { username: 'root', revision: 1 };
     assert.equal(code({ kind: 'put', request: put('w') }, root), 'AUTH_OLD_REVISION');
-    // Leases that end are revoked even if users have changed meanwhile.
+    // The leader revokes expired leases as root, even if the auth revision has changed meanwhile.
     assert.equal(code({ kind: 'leaseRevoke', request: { ID: FOREIGN } }, root), undefined);
   });
 });

@@ -26,17 +26,17 @@ const TABLE: [string, AnyRequest, number][] = [
   ['a lease', { kind: 'leaseGrant', request: LeaseGrantRequest.create({}) }, 64],
   ['a txn without a put', { kind: 'txn', request: txn([range, deletion], [range]) }, 0],
   [
-    'the dearer branch, first',
+    'a txn whose success branch costs more',
     { kind: 'txn', request: txn([putOp(9), putOp(0)], [putOp(9)]) },
     523,
   ],
   [
-    'the dearer branch, second',
+    'a txn whose failure branch costs more',
     { kind: 'txn', request: txn([putOp(9)], [putOp(9), range, putOp(0)]) },
     523,
   ],
   [
-    'nested txns, by their own dearer branch',
+    'nested txns, each charged for its costlier branch',
     {
       kind: 'txn',
       request: txn([putOp(1), nested(txn([putOp(3)], [nested(txn([], [putOp(10)]))]))]),

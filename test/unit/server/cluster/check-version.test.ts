@@ -6,7 +6,7 @@ import {
 } from '../../../../src/server/cluster/check-version.ts';
 
 describe('check version', () => {
-  it('MEMBERSHIP-I10: a cluster or a storage beyond this server, a cluster far below it -> refused, no other', () => {
+  it('MEMBERSHIP-I10: rejects a newer cluster or storage version, and too old a cluster', () => {
     for (const version of ['3.4.0', '2.3.0']) checkStorageVersion(version);
     assert.throws(() => checkServerVersion('3.4.0'), { code: 'SERVER_START_REFUSED' });
     checkServerVersion('3.4.0', true);

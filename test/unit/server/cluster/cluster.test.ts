@@ -18,7 +18,7 @@ function member(id: bigint, fields: Partial<ClusterMember> = {}): ClusterMember 
 const NO_WRITER: BucketWriter = { put: () => undefined, remove: () => undefined };
 
 describe('cluster', () => {
-  it('MEMBERSHIP-I4: every change -> rows as etcd has them, from which a restart makes the same', async () => {
+  it("MEMBERSHIP-I4: changes are stored in etcd's format, and survive a restart", async () => {
     const disk = new MemoryBackendDisk();
     const backend = await MemoryBackend.open(disk);
     const batch = backend.batch();
@@ -43,53 +43,53 @@ describe('cluster', () => {
     assert.equal(text(backend.getSync(Bucket.cluster, Buffer.from('clusterVersion'))), '3.6.0');
     assert.equal(text(backend.getSync(Bucket.meta, Buffer.from('storageVersion'))), '3.6.0');
 
-    const again = new Cluster(IDS, NO_WRITER);
-    await again.restore(backend);
-    assert.deepEqual(again.members, cluster.members);
-    assert.deepEqual(again.removed, [0x21n]);
-    assert.deepEqual([again.version, again.storageVersion], ['3.6.0', '3.6.0']);
-    assert.equal(again.downgradeTarget, '3.5.0');
+    const restored = new Cluster(IDS, NO_WRITER);
+    await restored.restore(backend);
+    assert.deepEqual(restored.members, cluster.members);
+    assert.deepEqual(restored.removed, [0x21n]);
+    assert.deepEqual([restored.version, restored.storageVersion], ['3.6.0', '3.6.0']);
+    assert.equal(restored.downgradeTarget, '3.5.0');
   });
 
-  it('MEMBERSHIP-I8: the storage version follows the cluster version, named from 3.6 on', async () => {
-    const steps: [version: string, storage: string | undefined, isNamed: boolean][] = [
+  it('MEMBERSHIP-I8: storage version follows cluster version, and is stored from 3.6', async () => {
+    const steps: [version: string, storage: string | undefined, isStored: boolean][] = [
       ['3.0.0', undefined, false],
       ['3.5.0', '3.5.0', false],
       ['3.6.0', '3.6.0', true],
       ['3.5.0', '3.5.0', false],
     ];
     const backend = await MemoryBackend.open();
-    for (const [version, storage, isNamed] of steps) {
+    for (const [version, storage, isStored] of steps) {
       const batch = backend.batch();
       const cluster = new Cluster(IDS, batch);
       cluster.setVersion(version);
       await batch.commit();
-      const again = new Cluster(IDS, NO_WRITER);
-      await again.restore(backend);
-      for (const each of [cluster, again]) assert.equal(each.storageVersion, storage, version);
+      const restored = new Cluster(IDS, NO_WRITER);
+      await restored.restore(backend);
+      for (const each of [cluster, restored]) assert.equal(each.storageVersion, storage, version);
       const row = backend.getSync(Bucket.meta, Buffer.from('storageVersion'));
-      assert.equal(row !== undefined, isNamed, version);
+      assert.equal(row !== undefined, isStored, version);
     }
   });
 
-  it('MEMBERSHIP-I8: state whose maker had not migrated it yet -> migrated', async () => {
-    const cases: [cluster: string, named: string | undefined, row: string | undefined][] = [
+  it('MEMBERSHIP-I8: migrateStorage updates an outdated storage version', async () => {
+    const cases: [cluster: string, stored: string | undefined, row: string | undefined][] = [
       ['3.6.0', undefined, '3.6.0'],
       ['3.5.0', '3.6.0', undefined],
       ['3.6.0', '3.6.0', '3.6.0'],
     ];
-    for (const [version, named, row] of cases) {
+    for (const [version, stored, row] of cases) {
       const backend = await MemoryBackend.open();
       const batch = backend.batch();
       batch.put(Bucket.cluster, Buffer.from('clusterVersion'), Buffer.from(version));
-      if (named !== undefined) {
-        batch.put(Bucket.meta, Buffer.from('storageVersion'), Buffer.from(named));
+      if (stored !== undefined) {
+        batch.put(Bucket.meta, Buffer.from('storageVersion'), Buffer.from(stored));
       }
       await batch.commit();
       const migration = backend.batch();
       const cluster = new Cluster(IDS, migration);
       await cluster.restore(backend);
-      assert.equal(cluster.storageVersion, named ?? '3.5.0');
+      assert.equal(cluster.storageVersion, stored ?? '3.5.0');
       cluster.migrateStorage();
       await migration.commit();
       assert.equal(cluster.storageVersion, version);
@@ -99,10 +99,10 @@ describe('cluster', () => {
   });
 
   const BAD_ROWS: readonly (readonly [name: string, Bucket, key: string, value: string])[] = [
-    ['a member under an id that is none', Bucket.members, 'x', '{"id":1}'],
+    ['a member row with an invalid key', Bucket.members, 'x', '{"id":1}'],
     ["a member under another one's id", Bucket.members, '2', '{"id":1}'],
-    ['a member that is none', Bucket.members, '1', '{"id":"one"}'],
-    ['a removed member whose id is none', Bucket.membersRemoved, '0x', 'removed'],
+    ['invalid member JSON', Bucket.members, '1', '{"id":"one"}'],
+    ['a removed member with an invalid ID', Bucket.membersRemoved, '0x', 'removed'],
   ];
   for (const [name, bucket, key, value] of BAD_ROWS) {
     it(`MEMBERSHIP-I4: ${name} -> MEMBERSHIP_BAD_JSON`, async () => {
@@ -116,7 +116,7 @@ describe('cluster', () => {
     });
   }
 
-  it('MEMBERSHIP-I5: one learner too many -> refused', () => {
+  it('MEMBERSHIP-I5: a learner beyond maxLearners is rejected', () => {
     const cluster = new Cluster({ ...IDS, maxLearners: 2 }, NO_WRITER);
     cluster.add(member(1n, { isLearner: true }));
     cluster.add(member(2n, { isLearner: true }));
@@ -128,7 +128,7 @@ describe('cluster', () => {
     cluster.add(third);
   });
 
-  it('MEMBERSHIP-I5: changes that contradict the members -> refused', () => {
+  it('MEMBERSHIP-I5: changes that conflict with the membership are rejected', () => {
     const cluster = new Cluster(IDS, NO_WRITER);
     cluster.add(member(1n));
     cluster.add(member(2n));
@@ -148,12 +148,12 @@ describe('cluster', () => {
     for (const [code, change] of cases) assert.throws(change, { code });
     cluster.checkUpdate(1n, ['http://1']);
     cluster.publish(2n, { name: 'late', clientURLs: [] });
-    assert.equal(cluster.members.length, 1, 'what a removed member says of itself is ignored');
+    assert.equal(cluster.members.length, 1, 'a publish by a removed member is ignored');
   });
 });
 
 describe('alarms', () => {
-  it('MEMBERSHIP-I6: raised, listed, cleared, and the same after a restart', async () => {
+  it('MEMBERSHIP-I6: alarms can be raised, listed and cleared, and survive a restart', async () => {
     const backend = await MemoryBackend.open();
     const batch = backend.batch();
     const alarms = new Alarms(batch);
@@ -161,13 +161,13 @@ describe('alarms', () => {
     alarms.activate(2n, AlarmType.NOSPACE);
     alarms.activate(1n, AlarmType.NOSPACE);
     alarms.activate(1n, AlarmType.NOSPACE);
-    assert.equal(batch.operations, 3, 'an alarm that is on is not written again');
+    assert.equal(batch.operations, 3, 'an active alarm is not written again');
     assert.equal(alarms.deactivate(3n, AlarmType.NOSPACE), undefined);
     assert.deepEqual(alarms.deactivate(2n, AlarmType.NOSPACE), { memberID: 2n, alarm: 1 });
     await batch.commit();
-    const again = new Alarms(NO_WRITER);
-    await again.restore(backend);
-    for (const each of [alarms, again]) {
+    const restored = new Alarms(NO_WRITER);
+    await restored.restore(backend);
+    for (const each of [alarms, restored]) {
       assert.deepEqual(each.list(AlarmType.NONE), [
         { memberID: 1n, alarm: AlarmType.NOSPACE },
         { memberID: 2n, alarm: AlarmType.CORRUPT },

@@ -4,7 +4,7 @@ import { WalMetadata } from '../../../../src/pb/index.ts';
 import { clusterId, memberId } from '../../../../src/server/cluster/ids.ts';
 import { hexId } from '../../../../src/server/cluster/member.ts';
 
-/** The head of a WAL of etcd 3.5.30, started without any flag. */
+/** The WAL metadata of etcd 3.5.30, started with default flags. */
 const ETCD_METADATA = Buffer.from('08cdd2918bd2b881cf8e0110b298eaf1948386fccd01', 'hex');
 
 describe('ids', () => {

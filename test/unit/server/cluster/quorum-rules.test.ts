@@ -13,9 +13,9 @@ const VOTER = { isLearner: false };
 const LEARNER = { isLearner: true };
 
 /**
- * Members by letter: `v` a started voter that has long been connected, `n` one that has been for
- * 5 s only, `d` one that is down, `u` a voter that has not started, `l` a learner. Ids count from
- * 1; 1 is the local member.
+ * Builds a cluster with one member per letter: `v` a healthy voter, `n` a voter connected for only
+ * 5 s, `d` a voter that is down, `u` an unstarted voter, `l` a learner. IDs start at 1, which is
+ * the local member.
  */
 function viewOf(letters: string): QuorumView {
   const members = Array.from(
@@ -42,16 +42,16 @@ function viewOf(letters: string): QuorumView {
 const NOT_STARTED = { code: 'SERVER_NOT_ENOUGH_STARTED' };
 const UNHEALTHY = { code: 'SERVER_UNHEALTHY' };
 
-type Refusal = typeof NOT_STARTED | undefined;
+type ExpectedError = typeof NOT_STARTED | undefined;
 
-function expect(refusal: Refusal, check: () => void): void {
-  if (refusal === undefined) check();
-  else assert.throws(check, refusal);
+function expect(error: ExpectedError, check: () => void): void {
+  if (error === undefined) check();
+  else assert.throws(check, error);
 }
 
 describe('quorum rules: MEMBERSHIP-I7', () => {
-  const ADDS: [string, Refusal, Refusal][] = [
-    // The members, then the refusal of a further voter and of a further learner.
+  const ADDS: [string, ExpectedError, ExpectedError][] = [
+    // Columns: the members, the error for adding a voter, the error for adding a learner.
     ['v', undefined, undefined],
     ['u', NOT_STARTED, undefined],
     ['vv', undefined, undefined],
@@ -67,13 +67,13 @@ describe('quorum rules: MEMBERSHIP-I7', () => {
     ['vvll', undefined, undefined],
   ];
   for (const [letters, voter, learner] of ADDS) {
-    it(`add to ${letters}`, () => {
+    it(`checks adding a voter and a learner to cluster ${letters}`, () => {
       expect(voter, () => checkMayAdd(VOTER, viewOf(letters)));
       expect(learner, () => checkMayAdd(LEARNER, viewOf(letters)));
     });
   }
 
-  const REMOVALS: [string, bigint, Refusal][] = [
+  const REMOVALS: [string, bigint, ExpectedError][] = [
     ['v', 1n, NOT_STARTED],
     ['v', 9n, undefined],
     ['vv', 2n, undefined],
@@ -89,12 +89,12 @@ describe('quorum rules: MEMBERSHIP-I7', () => {
     ['vl', 2n, undefined],
     ['ul', 2n, undefined],
   ];
-  for (const [letters, id, refusal] of REMOVALS) {
-    it(`remove ${id} of ${letters}`, () =>
-      expect(refusal, () => checkMayRemove(id, viewOf(letters))));
+  for (const [letters, id, error] of REMOVALS) {
+    it(`checks removing member ${id} from cluster ${letters}`, () =>
+      expect(error, () => checkMayRemove(id, viewOf(letters))));
   }
 
-  it('promote: enough have started, the learner counted -> allowed', () => {
+  it('a promotion needs a quorum of started members, counting the learner', () => {
     for (const letters of ['vl', 'vul', 'vvul', 'vdl']) checkMayPromote(viewOf(letters));
     for (const letters of ['ul', 'uul', 'vuul']) {
       assert.throws(() => checkMayPromote(viewOf(letters)), NOT_STARTED);

@@ -9,7 +9,7 @@ import {
 } from '../../../../src/server/cluster/versions.ts';
 
 describe('versions', () => {
-  it('parse, compare -> by major and minor', () => {
+  it('versions are parsed and compared by major and minor', () => {
     assert.deepEqual(parseVersion('3.6.14'), { major: 3, minor: 6 });
     assert.deepEqual(parseVersion('3.10.0-alpha.0+git'), { major: 3, minor: 10 });
     for (const text of ['', '3.6', 'not_decided', 'v3.6.0', '3.6.0.1', '3.6.x', '3.6.0-a..b']) {
@@ -20,7 +20,7 @@ describe('versions', () => {
     assert.ok(compareVersions({ major: 4, minor: 0 }, { major: 3, minor: 10 }) > 0);
   });
 
-  it('lower, same minor -> never for what is no version', () => {
+  it('isLower and isSameMinor ignore the patch, and are false for an invalid version', () => {
     assert.deepEqual(
       [isLower('3.5.9', '3.6.0'), isLower('3.6.1', '3.6.9'), isLower('3.6.0', '3.5.0')],
       [true, false, false],

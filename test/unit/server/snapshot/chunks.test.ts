@@ -17,13 +17,13 @@ async function cut(sizes: readonly (readonly number[])[], chunkBytes: number): P
 
 describe('chunks', () => {
   const cases: readonly [what: string, sizes: number[][], lengths: number[]][] = [
-    ['nothing', [], []],
+    ['no input', [], []],
     ['empty parts', [[0], []], []],
     ['a multiple of the size', [[8, 4], [4]], [8, 8]],
     ['parts smaller and larger than a chunk', [[3], [1, 21], [], [2]], [8, 8, 8, 3]],
   ];
   for (const [what, sizes, lengths] of cases) {
-    it(`${what} -> the same bytes in pieces of one size`, async () => {
+    it(`${what} -> the same bytes in fixed-size chunks`, async () => {
       const chunks = await cut(sizes, 8);
       assert.deepEqual(
         chunks.map((chunk) => chunk.length),
@@ -35,7 +35,7 @@ describe('chunks', () => {
     });
   }
 
-  it('a chunk that was given is not written to any more', async () => {
+  it('a yielded chunk is not overwritten by later chunks', async () => {
     const iterator = inChunks(batches([[8, 8]]), 8);
     const first = await iterator.next();
     await iterator.next();

@@ -24,8 +24,8 @@ import {
   snapshotOf,
 } from '../../../support/server/snapshots.ts';
 
-/** A snapshot message as raft gives it to the transport; the state has gone on since its index. */
-const ASKED = Message.create({
+/** A MsgSnap as raft passes it to the transport. The state has advanced past its index. */
+const MSG_SNAP = Message.create({
   type: MessageType.MsgSnap,
   to: 9n,
   from: 7n,
@@ -33,13 +33,13 @@ const ASKED = Message.create({
   snapshot: Snapshot.create({ metadata: SnapshotMetadata.create({ index: 12, term: 2 }) }),
 });
 
-interface End {
+interface Side {
   readonly exchange: MemberSnapshotExchange;
   readonly received: ReceivedSnapshots;
   readonly disks: SimDisks;
 }
 
-function end(state: FilledState, appliedIndex = 0): End {
+function createSide(state: FilledState, appliedIndex = 0): Side {
   const files = new MemoryFileSystem();
   files.makeDirectory('/snap');
   files.makeDirectory('/kv');
@@ -56,12 +56,12 @@ function end(state: FilledState, appliedIndex = 0): End {
   return { exchange, received, disks };
 }
 
-describe('state exchange', () => {
-  it('IMAGE-I9: what leaves is the state as it is now; its message and the v2 store say the same', async () => {
+describe('snapshot exchange', () => {
+  it('IMAGE-I9: the outgoing message has the current index, term and membership', async () => {
     const state = await filledState(50);
-    const outgoing = await end(state).exchange.open(ASKED, 'bbolt');
+    const outgoing = await createSide(state).exchange.open(MSG_SNAP, 'bbolt');
     const { snapshot, ...rest } = outgoing.message;
-    const { snapshot: _asked, ...expected } = ASKED;
+    const { snapshot: _original, ...expected } = MSG_SNAP;
     assert.deepEqual(rest, expected);
     assert.deepEqual(snapshot?.metadata, PLACE);
     assert.equal(
@@ -73,10 +73,10 @@ describe('state exchange', () => {
     assert.equal(state.backend.openViews, 0);
   });
 
-  it('from one member to another -> the same state', async () => {
+  it('a snapshot sent to another member yields the same rows there', async () => {
     const state = await filledState(2000);
-    const outgoing = await end(state).exchange.open(ASKED, 'bbolt');
-    const receiver = end(await filledState(0));
+    const outgoing = await createSide(state).exchange.open(MSG_SNAP, 'bbolt');
+    const receiver = createSide(await filledState(0));
     await receiver.exchange.save(outgoing.message, outgoing.body, 'bbolt');
     await outgoing.close();
     const current = await receiver.disks.openBackend('/kv');
@@ -90,18 +90,18 @@ describe('state exchange', () => {
     await current.close();
   });
 
-  it('states that raft had no use for -> gone when the next one comes', async () => {
+  it('obsolete snapshots are removed when the next snapshot arrives', async () => {
     const state = await filledState(5);
-    const receiver = end(state, PLACE.index);
+    const receiver = createSide(state, PLACE.index);
     const take = async (): Promise<void> => {
-      const outgoing = await end(state).exchange.open(ASKED, 'bbolt');
+      const outgoing = await createSide(state).exchange.open(MSG_SNAP, 'bbolt');
       await receiver.exchange.save(outgoing.message, outgoing.body, 'bbolt');
       await outgoing.close();
     };
     await take();
     assert.equal(receiver.received.has(PLACE.index), true);
     const other = { ...PLACE, index: 31 };
-    const message = Message.create({ ...ASKED, snapshot: Snapshot.create({ metadata: other }) });
+    const message = Message.create({ ...MSG_SNAP, snapshot: Snapshot.create({ metadata: other }) });
     await assert.rejects(receiver.exchange.save(message, inParts(new Uint8Array(), 1), 'bbolt'));
     assert.deepEqual(receiver.disks.files.list('/snap'), []);
   });
@@ -113,34 +113,40 @@ describe('state exchange', () => {
       const batch = backend.batch();
       batch.remove(Bucket.meta, MetaKey[missing]);
       await batch.commit();
-      await assert.rejects(end({ backend, buffer }).exchange.open(ASKED, 'bbolt'), SnapshotError);
+      await assert.rejects(
+        createSide({ backend, buffer }).exchange.open(MSG_SNAP, 'bbolt'),
+        SnapshotError,
+      );
       assert.equal(backend.openViews, 0);
     });
   }
 
-  const OTHERS_VOTERS = utf8Bytes('{"voters":[1,2,3],"auto_leave":false}');
+  const OLD_CLUSTER_VOTERS = utf8Bytes('{"voters":[1,2,3],"auto_leave":false}');
   const states: [name: string, change: (batch: BackendBatch) => void][] = [
     [
-      'a state of etcd 3.4, without term and voters',
+      'a database of etcd 3.4, without term and voters',
       (batch) => {
         for (const key of [MetaKey.term, MetaKey.confState]) batch.remove(Bucket.meta, key);
       },
     ],
     [
-      'a state of a cluster that etcdutl has restored, with the voters of the former one',
-      (batch) => batch.put(Bucket.meta, MetaKey.confState, OTHERS_VOTERS),
+      "a database restored by etcdutl, with the old cluster's voters",
+      (batch) => batch.put(Bucket.meta, MetaKey.confState, OLD_CLUSTER_VOTERS),
     ],
   ];
   for (const [name, change] of states) {
-    it(`${name} -> those of its snapshot`, async () => {
+    it(`${name} -> gets the term and voters of the message`, async () => {
       const state = await filledState(3);
       await state.buffer.flush();
       const batch = state.backend.batch();
       change(batch);
       await batch.commit();
       const taken = await snapshotOf(state);
-      const receiver = end(state);
-      const message = Message.create({ ...ASKED, snapshot: Snapshot.create({ metadata: PLACE }) });
+      const receiver = createSide(state);
+      const message = Message.create({
+        ...MSG_SNAP,
+        snapshot: Snapshot.create({ metadata: PLACE }),
+      });
       await receiver.exchange.save(message, taken.chunks(), 'bbolt');
       await taken.close();
       const staged = await stageSnapshot(PLACE, {

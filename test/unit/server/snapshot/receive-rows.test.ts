@@ -69,7 +69,7 @@ describe('a snapshot as a row stream', () => {
     [12_000, 20, 65_536],
     [12, 1_500_000, 65_536],
   ] as const) {
-    it(`IMAGE-I6: ${rows} values of ${valueBytes} bytes, in parts of ${partBytes} -> the same rows`, async () => {
+    it(`IMAGE-I6: round-trips ${rows} x ${valueBytes} B in chunks of ${partBytes} B`, async () => {
       const state = await filledState(rows, valueBytes);
       const receiver = await member(state);
       await receiver.save(await streamOf(state), partBytes);
@@ -80,7 +80,7 @@ describe('a snapshot as a row stream', () => {
     });
   }
 
-  it('IMAGE-I12: cut or changed at any byte, or with more bytes -> rejected, and nothing is left', async () => {
+  it('IMAGE-I12: a truncated, corrupt or overlong stream is rejected and deleted', async () => {
     const state = await filledState(3);
     const bytes = await streamOf(state);
     const receiver = await member(state);
@@ -94,7 +94,7 @@ describe('a snapshot as a row stream', () => {
     }
   });
 
-  it('IMAGE-I12: for another entry than its message says -> rejected, and nothing is left', async () => {
+  it("IMAGE-I12: a stream whose index differs from its message's is discarded", async () => {
     const state = await filledState(3);
     const receiver = await member(state);
     const other = messageFor({ ...PLACE, index: PLACE.index + 1 });
@@ -103,7 +103,7 @@ describe('a snapshot as a row stream', () => {
     assert.deepEqual(receiver.list(), EMPTY);
   });
 
-  it('a row above STREAM_ROW_BYTES_MAX -> rejected at its head', () => {
+  it('a row above STREAM_ROW_BYTES_MAX is rejected from its header alone', () => {
     const head = Buffer.from([Bucket.lease, 8, 0, 0, 0, 0, 0, 0, 0]);
     head.writeUInt32LE(STREAM_ROW_BYTES_MAX, 5);
     const decoder = new RowStreamDecoder(() => assert.fail('no row'));
@@ -112,19 +112,20 @@ describe('a snapshot as a row stream', () => {
 
   it('no space for a batch -> rejected before it is written', async () => {
     const state = await filledState(12, 1_500_000);
-    const asked: number[] = [];
+    const checkedSizes: number[] = [];
     const receiver = await member(state, (path, bytes) => {
-      if (asked.push(bytes) === 2) throw new FileError('FILE_NO_SPACE', { path, message: 'full' });
+      if (checkedSizes.push(bytes) === 2)
+        throw new FileError('FILE_NO_SPACE', { path, message: 'full' });
     });
     await assert.rejects(receiver.save(await streamOf(state), 65_536), { code: 'FILE_NO_SPACE' });
     assert.ok(
-      asked.every((bytes) => bytes > 8_000_000 && bytes < 10_000_000),
-      asked.join(),
+      checkedSizes.every((bytes) => bytes > 8_000_000 && bytes < 10_000_000),
+      checkedSizes.join(),
     );
     assert.deepEqual(receiver.list(), EMPTY);
   });
 
-  it('the member stops while the sender is silent -> aborted, and nothing is left', async () => {
+  it('stopping the member aborts a stalled transfer and deletes its files', async () => {
     const state = await filledState(3);
     const receiver = await member(state);
     let stopped: Promise<void> | undefined;
@@ -139,7 +140,7 @@ describe('a snapshot as a row stream', () => {
     await assert.rejects(receiver.save(new Uint8Array()), { code: 'SERVER_STOPPED' });
   });
 
-  it('received twice -> kept once, also by a start; removed when the member has that entry', async () => {
+  it('a duplicate is stored once, survives a restart, and is removed once obsolete', async () => {
     const state = await filledState(3);
     const receiver = await member(state);
     for (const _ of [1, 2]) await receiver.save(await streamOf(state));
@@ -151,7 +152,7 @@ describe('a snapshot as a row stream', () => {
     assert.deepEqual(receiver.list(), EMPTY);
   });
 
-  it('received twice at the same time -> kept once, and not reported before it is durable', async (t) => {
+  it('concurrent duplicates are stored once, and not visible before being durable', async (t) => {
     const state = await filledState(3);
     const receiver = await member(state);
     const { files } = receiver.disks;
@@ -167,7 +168,7 @@ describe('a snapshot as a row stream', () => {
     assert.equal(receiver.received.has(PLACE.index), true);
   });
 
-  it('staged twice before either directory exists -> each gets its own', async (t) => {
+  it('two backends staged concurrently get separate directories', async (t) => {
     const { disks } = await member(await filledState(3));
     const create = disks.files.background.createDirectory.bind(undefined);
     t.mock.method(disks.files.background, 'createDirectory', (path: string) =>
@@ -180,7 +181,7 @@ describe('a snapshot as a row stream', () => {
     );
   });
 
-  it('being removed -> no longer offered for installation', async (t) => {
+  it('a snapshot that is being removed is no longer offered for installation', async (t) => {
     const state = await filledState(3);
     const { disks, received, save } = await member(state);
     await save(await streamOf(state));
@@ -193,7 +194,7 @@ describe('a snapshot as a row stream', () => {
     assert.deepEqual(offered, [false, false]);
   });
 
-  it('IMAGE-I13: being installed, or being received -> not removed by the other', async () => {
+  it("IMAGE-I13: an install and a receive do not remove each other's directory", async () => {
     const state = await filledState(3);
     const receiver = await member(state);
     await receiver.save(await streamOf(state));

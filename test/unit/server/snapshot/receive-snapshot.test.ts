@@ -45,10 +45,10 @@ const snapshotsOn = (files: MemoryFileSystem): ReceivedSnapshots =>
 function save(
   files: MemoryFileSystem,
   body: AsyncIterable<Uint8Array> = inParts(bytes, PART_BYTES),
-  place = PLACE,
+  metadata = PLACE,
 ): Promise<void> {
   const received = snapshotsOn(files);
-  return receiveSnapshot(place, body, {
+  return receiveSnapshot(metadata, body, {
     received,
     createFile: memoryGrowingFiles(files),
     yieldTurn: noPause,
@@ -56,7 +56,7 @@ function save(
 }
 
 describe('save a snapshot', () => {
-  it('a sound one -> on disk under the name of its snapshot, and readable', async () => {
+  it('a valid snapshot is stored as <index>.snap.db, and can be opened', async () => {
     const files = machine();
     await save(files);
     assert.deepEqual(files.list(SNAP), [NAME]);
@@ -66,7 +66,7 @@ describe('save a snapshot', () => {
     snapshot.close();
   });
 
-  it('the file fits, but not its import -> rejected, and nothing is left', async () => {
+  it('a snapshot is rejected and deleted if the disk has no space to import it', async () => {
     const files = machine();
     const saving = receiveSnapshot(PLACE, inParts(bytes, PART_BYTES), {
       received: snapshotsOn(files),
@@ -80,14 +80,14 @@ describe('save a snapshot', () => {
     assert.deepEqual(files.list(SNAP), []);
   });
 
-  it('one that is there already -> stays as it is', async () => {
+  it('receiving the same snapshot twice leaves one file', async () => {
     const files = machine();
     await save(files);
     await save(files);
     assert.deepEqual(files.list(SNAP), [NAME]);
   });
 
-  it('the sender breaks off -> its error, and nothing is left', async () => {
+  it("an aborted transfer rejects with the stream's error, and leaves no file", async () => {
     const files = machine();
     const gone = new FileError('FILE_IO', { path: 'network', message: 'gone' });
     const body = (async function* () {
@@ -98,18 +98,18 @@ describe('save a snapshot', () => {
     assert.deepEqual(files.list(SNAP), []);
   });
 
-  it('IMAGE-I4: cut off or damaged -> refused, and nothing is left', async () => {
+  it('IMAGE-I4: a truncated or corrupt file is rejected and deleted', async () => {
     const files = machine();
     for (const length of [0, 4096, bytes.length - 4096, bytes.length - 1]) {
       await assert.rejects(save(files, inParts(bytes.subarray(0, length), PART_BYTES)), BboltError);
     }
-    const damaged = bytes.slice();
-    damaged.fill(0xff, 3 * 4096, 3 * 4096 + 40);
-    await assert.rejects(save(files, inParts(damaged, PART_BYTES)), BboltError);
+    const corrupt = bytes.slice();
+    corrupt.fill(0xff, 3 * 4096, 3 * 4096 + 40);
+    await assert.rejects(save(files, inParts(corrupt, PART_BYTES)), BboltError);
     assert.deepEqual(files.list(SNAP), []);
   });
 
-  it('the state at another entry than the snapshot s -> SNAPSHOT_OTHER_INDEX', async () => {
+  it("a consistent index that differs from the message's -> SNAPSHOT_OTHER_INDEX", async () => {
     for (const index of [PLACE.index - 1, PLACE.index + 1]) {
       const files = machine();
       const isOther = (error: unknown): boolean =>
@@ -119,7 +119,7 @@ describe('save a snapshot', () => {
     }
   });
 
-  it('any file call fails -> rejected, and the next start finds nothing of it', async () => {
+  it('a failure of any file operation rejects, and startup cleanup leaves no file', async () => {
     const probe = machine();
     const before = probe.calls;
     await save(probe);
@@ -132,7 +132,7 @@ describe('save a snapshot', () => {
     }
   });
 
-  it('IMAGE-I5: power lost at any call -> a snapshot is there whole, or not at all', async () => {
+  it('IMAGE-I5: after a power loss at any call, the snapshot is complete or absent', async () => {
     const probe = machine();
     const before = probe.calls;
     await save(probe);
@@ -149,7 +149,7 @@ describe('save a snapshot', () => {
         kept++;
         assert.deepEqual(left.readFile(`${SNAP}/${NAME}`), bytes);
       } else {
-        assert.ok(count < calls, 'what was answered is there');
+        assert.ok(count < calls, 'an acknowledged snapshot must survive');
       }
       await snapshots.removeFiles();
       assert.deepEqual(left.list(SNAP), []);
@@ -157,31 +157,31 @@ describe('save a snapshot', () => {
     assert.ok(kept > 0);
   });
 
-  it('on a real disk: mode 0600, the same bytes', async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-image-'));
-    t.after(() => rmSync(folder, { recursive: true }));
+  it('on a real disk, the file has mode 0600 and the received bytes', async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-image-'));
+    t.after(() => rmSync(directory, { recursive: true }));
     for (const unsafeNoFsync of [false, true]) {
-      const received = new ReceivedSnapshots(folder, new NodeFileSystem(), NO_KEPT_STATES);
+      const received = new ReceivedSnapshots(directory, new NodeFileSystem(), NO_KEPT_STATES);
       const ports = { received, createFile: growingFiles({ unsafeNoFsync }), yieldTurn: noPause };
       await receiveSnapshot(PLACE, inParts(bytes, PART_BYTES), ports);
-      assert.deepEqual(readdirSync(folder), [NAME]);
-      assert.deepEqual(new Uint8Array(readFileSync(join(folder, NAME))), bytes);
-      assert.equal(statSync(join(folder, NAME)).mode & 0o777, 0o600);
+      assert.deepEqual(readdirSync(directory), [NAME]);
+      assert.deepEqual(new Uint8Array(readFileSync(join(directory, NAME))), bytes);
+      assert.equal(statSync(join(directory, NAME)).mode & 0o777, 0o600);
       await received.removeThrough(PLACE.index - 1);
       assert.equal(received.has(PLACE.index), true);
       await received.removeThrough(PLACE.index);
-      assert.deepEqual(readdirSync(folder), []);
+      assert.deepEqual(readdirSync(directory), []);
     }
   });
 
-  it('a growing file whose name is taken -> FILE_EXISTS', async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-image-'));
-    t.after(() => rmSync(folder, { recursive: true }));
+  it('creating a GrowingFile at an existing path -> FILE_EXISTS', async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-image-'));
+    t.after(() => rmSync(directory, { recursive: true }));
     const create = growingFiles();
-    const file = await create(join(folder, 'x'));
+    const file = await create(join(directory, 'x'));
     await file.close();
     const isTaken = (error: unknown): boolean =>
       error instanceof FileError && error.code === 'FILE_EXISTS';
-    await assert.rejects(create(join(folder, 'x')), isTaken);
+    await assert.rejects(create(join(directory, 'x')), isTaken);
   });
 });

@@ -6,8 +6,8 @@ import { SnapshotError } from '../../../../src/server/snapshot/snapshot-error.ts
 import { namingFile, openSnapshot } from '../../../../src/server/snapshot/snapshot-file.ts';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
 
-describe('openSnapshot: what is wrong with it', () => {
-  it('a file that is no database -> BBOLT_NO_META, and which file it is', () => {
+describe('openSnapshot errors', () => {
+  it('a file that is not a database -> BBOLT_NO_META, with the path in the message', () => {
     const files = new MemoryFileSystem();
     const file = files.open('/db', 'create');
     file.write(utf8Bytes('real'), 0);
@@ -16,7 +16,7 @@ describe('openSnapshot: what is wrong with it', () => {
     assert.throws(() => openSnapshot(files, '/db'), expected);
   });
 
-  it('errors of the content name the file, others stay as they are', () => {
+  it('BboltError and SnapshotError get the path as a prefix; other errors do not', () => {
     const bbolt = namingFile(new BboltError('BBOLT_DEPTH', 'a cycle'), '/db');
     assert.ok(bbolt instanceof BboltError);
     assert.equal(bbolt.message, '/db: a cycle');

@@ -34,13 +34,13 @@ const OLD_KEY = utf8Bytes('old');
 let bytes: Uint8Array;
 let expected: Record<string, unknown>;
 before(async () => {
-  // So many rows take more than one batch.
+  // Enough rows to need more than one batch.
   const state = await filledState(12_000);
   bytes = await snapshotBytes(state);
   expected = await namedRows(state.backend);
 });
 
-/** A member with a state of its own, and a snapshot. */
+/** The disk of a member that has an existing backend and a received snapshot. */
 class Machine {
   readonly disks: SimDisks;
 
@@ -73,7 +73,7 @@ class Machine {
     return stageSnapshot(PLACE, { received: this.received, stage, yieldTurn });
   }
 
-  /** Installs the snapshot, from the import to the removal of the former state. */
+  /** Installs the snapshot, from the import to the removal of the previous state. */
   async install(): Promise<void> {
     const current = await this.disks.openBackend(KV);
     const staged = await this.stage();
@@ -84,11 +84,8 @@ class Machine {
     await staged.backend.close();
   }
 
-  /**
-   * Says which of the two states a start finds, and checks that it is whole and that no other files
-   * are there.
-   */
-  async found(): Promise<'old' | 'new'> {
+  /** Returns which state a restart opens, and checks that it is complete, with no leftovers. */
+  async stateAfterRestart(): Promise<'old' | 'new'> {
     const backend = await this.disks.openBackend(KV);
     const names = this.disks.files.list(KV).filter((name) => name !== 'current.tmp');
     assert.equal(names.length, 2, names.join(' '));
@@ -107,12 +104,12 @@ class Machine {
 }
 
 describe('stage a snapshot', () => {
-  it('IMAGE-I6: the same rows, where it stands by the snapshot, and nothing before it is adopted', async () => {
+  it('IMAGE-I6: imports the rows, index and term; the old state stays until adopt', async () => {
     const machine = await Machine.make();
     const current = await machine.disks.openBackend(KV);
     let turns = 0;
     const staged = await machine.stage(async () => void turns++);
-    assert.ok(turns > 20, 'in slices');
+    assert.ok(turns > 20, 'the import yields to the event loop');
     assert.deepEqual(staged.place, PLACE);
     assert.equal(staged.meta.consistentIndex, PLACE.index);
     assert.equal(staged.meta.term, PLACE.term);
@@ -120,7 +117,7 @@ describe('stage a snapshot', () => {
     assert.deepEqual(await namedRows(staged.backend), expected);
     await staged.backend.close();
     await current.close();
-    assert.equal(await machine.found(), 'old');
+    assert.equal(await machine.stateAfterRestart(), 'old');
   });
 
   it("stale member rows of etcd 3.5 -> corrected by the message's configuration", async () => {
@@ -138,25 +135,25 @@ describe('stage a snapshot', () => {
     });
   });
 
-  it('adopted -> the next start opens it, and the former is gone', async () => {
+  it('after an install, a restart opens the new state, and the old one is deleted', async () => {
     const machine = await Machine.make();
     await machine.install();
-    assert.equal(await machine.found(), 'new');
+    assert.equal(await machine.stateAfterRestart(), 'new');
     assert.deepEqual(machine.disks.files.list(KV), ['2', 'current']);
     assert.deepEqual(machine.disks.files.list(SNAP), []);
   });
 
-  it('discarded -> nothing of it is left, and the next one gets the same place', async () => {
+  it('discard deletes the staged directory, and a later install succeeds', async () => {
     const machine = await Machine.make();
     const current = await machine.disks.openBackend(KV);
     await (await machine.disks.stageBackend(KV)).discard();
     assert.deepEqual(machine.disks.files.list(KV), ['1', 'current']);
     await current.close();
     await machine.install();
-    assert.equal(await machine.found(), 'new');
+    assert.equal(await machine.stateAfterRestart(), 'new');
   });
 
-  it('IMAGE-I7: power lost at any call -> the old state or the new one, whole, and nothing else', async () => {
+  it('IMAGE-I7: a power loss at any call leaves one complete state, old or new', async () => {
     const probe = await Machine.make();
     const before = probe.disks.files.calls;
     await probe.install();
@@ -166,13 +163,13 @@ describe('stage a snapshot', () => {
       const machine = await Machine.make();
       machine.disks.files.losePowerAfter(count);
       await assert.rejects(machine.install(), PowerLossError);
-      states.push(await machine.afterPowerLoss(count).found());
+      states.push(await machine.afterPowerLoss(count).stateAfterRestart());
     }
     assert.deepEqual(new Set(states), new Set(['old', 'new']));
-    assert.deepEqual(states, states.toSorted().reverse(), 'never the old one again');
+    assert.deepEqual(states, states.toSorted().reverse(), 'the switch is never undone');
   });
 
-  it('any batch fails -> BackendError, and the state that was', async () => {
+  it('a failed batch -> BackendError, and the old state is kept', async () => {
     for (const nth of [1, 2]) {
       const machine = await Machine.make();
       const current = await machine.disks.openBackend(KV);
@@ -185,11 +182,11 @@ describe('stage a snapshot', () => {
       await assert.rejects(stageSnapshot(PLACE, ports), BackendError);
       await current.close();
       assert.deepEqual(machine.disks.files.list(KV), ['1', 'current']);
-      assert.equal(await machine.found(), 'old');
+      assert.equal(await machine.stateAfterRestart(), 'old');
     }
   });
 
-  it('IMAGE-I8: the backend loses a batch of it later -> a start notices', async () => {
+  it('IMAGE-I8: startup detects that the backend has lost an imported batch', async () => {
     const machine = await Machine.make();
     const current = await machine.disks.openBackend(KV);
     const staged = await machine.stage();

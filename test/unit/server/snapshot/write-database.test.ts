@@ -28,7 +28,7 @@ const rows = (content: Readonly<Record<string, string>>) =>
     value: fromLatin1(value),
   }));
 
-/** The content, after a power loss, of a file that was written from `content` with `edits`. */
+/** Writes `content` with `edits`, simulates a power loss, and reads the file back. */
 async function written(content: Content, edits: Record<string, BucketEdit> = {}): Promise<Content> {
   const source = fileSource(open(writtenInPlace(content)));
   return writtenFrom(source, new Map(Object.entries(edits)));
@@ -43,8 +43,8 @@ async function writtenFrom(
   files.syncDirectory('/');
   await writeDatabase(source, edits, file);
   file.close();
-  const lasting = files.afterPowerLoss({ below: () => 0 });
-  return contentOf(BboltFile.open(lasting.open('/db', 'read')));
+  const recovered = files.afterPowerLoss({ below: () => 0 });
+  return contentOf(BboltFile.open(recovered.open('/db', 'read')));
 }
 
 const many = (count: number, value: (at: number) => string): Record<string, string> =>
@@ -53,17 +53,17 @@ const many = (count: number, value: (at: number) => string): Record<string, stri
   );
 
 describe('write database', () => {
-  it('OFFLINE-I1: without edits -> every bucket and row, of etcd and others', async () => {
+  it('OFFLINE-I1: without edits, copies every row, also of non-etcd buckets', async () => {
     const content = { empty: {}, key: many(3000, (at) => 'v'.repeat(at)), other: { '\xff': '' } };
     assert.deepEqual(await written(content), content);
   });
 
-  it('OFFLINE-I1: a file of real etcd -> its rows', async () => {
+  it('OFFLINE-I1: copies all rows of a database written by etcd', async () => {
     const file = open(golden('etcd-3.6.14.db'));
     assert.deepEqual(await writtenFrom(fileSource(file), new Map()), contentOf(file));
   });
 
-  it('OFFLINE-I1: a backend -> the buckets of etcd, and not our own', async () => {
+  it("OFFLINE-I1: copies etcd's buckets from a backend, but not the bucket `own`", async () => {
     const backend = await MemoryBackend.open(new MemoryBackendDisk());
     const batch = backend.batch();
     batch.put(Bucket.own, fromLatin1('seal'), fromLatin1('x'));
@@ -75,13 +75,13 @@ describe('write database', () => {
     assert.deepEqual(found, { ...empty, key: { a: '1' }, meta: { b: '2' } });
   });
 
-  it('put -> in the place of a row, before, between and behind the others', async () => {
+  it('put replaces a row, or inserts before, between or after existing rows', async () => {
     const put = rows({ z: '9', c: 'new', a: '0', d: '4' });
     const found = await written({ meta: { b: '1', c: '2', e: '3' } }, { meta: { put } });
     assert.deepEqual(found, { meta: { a: '0', b: '1', c: 'new', d: '4', e: '3', z: '9' } });
   });
 
-  it('put into a large bucket -> each in its place', async () => {
+  it('put merges rows in key order into a bucket of several slices', async () => {
     const key = many(2000, () => 'old');
     const put = rows({ k: 'first', k000511: 'new', k0005115: 'between', k9: 'last' });
     const found = await written({ key }, { key: { put } });
@@ -89,7 +89,7 @@ describe('write database', () => {
     assert.deepEqual(found, { key: expected });
   });
 
-  it('without some rows, without all -> the others, and those put', async () => {
+  it('`without` drops the listed rows or all rows, but not those in `put`', async () => {
     const meta = { a: '1', b: '2', c: '3' };
     const without = [fromLatin1('b'), fromLatin1('missing')];
     assert.deepEqual(await written({ meta }, { meta: { without } }), { meta: { a: '1', c: '3' } });
@@ -98,13 +98,13 @@ describe('write database', () => {
     assert.deepEqual(await written({ meta }, { meta: { without: 'all' } }), { meta: {} });
   });
 
-  it('an edit of a bucket that is not there -> the bucket is made, in order', async () => {
+  it('an edit of a missing bucket creates the bucket', async () => {
     const put = rows({ a: '1' });
     const found = await written({ key: {}, meta: {} }, { lease: { put }, alarm: {} });
     assert.deepEqual(found, { alarm: {}, key: {}, lease: { a: '1' }, meta: {} });
   });
 
-  it('the first sync fails while rows are being written -> rejected, after all syncs have ended', async () => {
+  it('a failed background sync rejects the write, with no sync left running', async () => {
     const value = new Uint8Array(1 << 20);
     const put = Array.from({ length: 40 }, (_, at) => ({ key: Uint8Array.of(at), value }));
     const failure = new Error('EIO');
@@ -127,7 +127,7 @@ describe('write database', () => {
     assert.equal(seen.running, 0);
   });
 
-  it('a bucket inside one of etcd -> refused', async () => {
+  it('a nested bucket -> OFFLINE_NESTED_BUCKET', async () => {
     const file = open(golden('bbolt-1.5.0-page-1024.db'));
     await assert.rejects(
       writtenFrom(fileSource(file), new Map()),
