@@ -1,6 +1,6 @@
 /**
- * What becomes of those who are at work when auth is switched on, a password or a role is changed, or a
- * user is gone: who goes on, and what the others are told, by real etcd and by us.
+ * Compares how etcd and etcd-ts treat active clients when auth is enabled, a password or role
+ * changes, or a user is deleted: which requests and streams continue, and which errors occur.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -126,7 +126,7 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
     assert.doesNotMatch(expected.join('\n'), / 14 /, 'no connection was lost');
   }
 
-  it('switched on -> those without a name are refused, their watchers go on', async () => {
+  it('auth enabled -> anonymous requests fail, but open watches continue', async () => {
     await same(async (side, story) => {
       for (const step of SETUP) await story.send(step);
       await story.send({ path: '/etcdserverpb.Lease/LeaseGrant', request: { ID: LEASE, TTL: 60 } });
@@ -149,7 +149,7 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
     });
   });
 
-  it("root's password changed -> its tokens are gone, its watchers and other users go on", async () => {
+  it("root's password changed -> its tokens fail; watches and other users continue", async () => {
     await same(async (side, story) => {
       await story.send(login('ann'));
       const watch = side.open(WATCH, 'root');
@@ -168,7 +168,7 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
     });
   });
 
-  it('a learner -> knows who calls, and answers that only what learners answer', async () => {
+  it('a learner authenticates callers, and serves only the RPCs of a learner', async () => {
     await same(async (side, story) => {
       const peerPort = await freePort();
       const url = `http://127.0.0.1:${peerPort}`;
@@ -212,7 +212,7 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
     });
   });
 
-  it('a role revoked -> its user may do nothing more, but its watcher goes on', async () => {
+  it("a role revoked -> the user's requests are denied, but its watch continues", async () => {
     await same(async (side, story) => {
       const watch = side.open(WATCH, 'ann');
       await story.watch(watch, 'a');
@@ -229,7 +229,7 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
     });
   });
 
-  it('a user deleted -> its token is gone, its watcher goes on; a new one of that name logs in', async () => {
+  it('a user deleted -> its token fails, its watch continues, its name is reusable', async () => {
     await same(async (side, story) => {
       const [watch, keepAlive] = [side.open(WATCH, 'ann'), side.open(KEEP_ALIVE, 'ann')];
       await story.watch(watch, 'a');
@@ -252,7 +252,7 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
     });
   });
 
-  it('switched off -> all are let in, whatever they show', async () => {
+  it('auth disabled -> requests succeed with or without a token', async () => {
     await same(async (_, story) => {
       await story.during(auth('AuthDisable'), ['root', 'ann']);
       await story.send(put('a'), 'ann');
@@ -260,7 +260,7 @@ describe('auth changes under traffic', { skip: liveSkipReason('etcd') }, () => {
     });
   });
 
-  it('API-I16: after all that -> no password on disk; none and no token in logs and metrics', async () => {
+  it('API-I16: no password on disk; no password or token in logs or metrics', async () => {
     const ours = sides[1]?.member as MemberProcess;
     const metrics = await (await fetch(`http://${ours.endpoint}/metrics`)).text();
     const files = readdirSync(ours.dataDir, { recursive: true, withFileTypes: true })

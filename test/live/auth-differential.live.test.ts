@@ -1,7 +1,6 @@
 /**
- * The same commands and requests, by root, by users and by nobody, to a real member and to one of
- * ours: the same answers, errors by code and text. `SEED=` and `STEPS=` try other and longer
- * histories.
+ * Sends the same auth commands and requests to etcd and etcd-ts, as root, as other users and
+ * anonymously, and compares responses and errors. `SEED=` and `STEPS=` vary the history.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -47,7 +46,7 @@ const OTHERS: readonly Step[] = [
 /** Answers that hold sizes, ids or hashes of their own: only whether there is one counts. */
 const OWN = /MemberList|Status$|Maintenance\/Hash$|HashKV|Defragment|LeaseTimeToLive/;
 
-describe('auth against real etcd', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
+describe('auth compared with etcd', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
   let real: AuthSide;
   let ours: AuthSide;
   before(async () => {
@@ -65,7 +64,7 @@ describe('auth against real etcd', { skip: liveSkipReason('etcd', 'etcdctl') }, 
     }
   });
 
-  it(`commands and requests -> the same answers and rows (SEED=${SEED})`, async (t) => {
+  it(`random requests -> the same responses and stored rows (SEED=${SEED})`, async (t) => {
     const random = new SeededRandom(SEED);
     const workload = new AuthWorkload(random);
     const answers = new Map<string, number>();

@@ -1,7 +1,7 @@
 /**
- * Auth in a cluster of two real members and one of ours: whatever commands and requests of users
- * run through any of them, with the tokens of any, all three have the same users, roles and keys
- * afterwards. `SEED=` and `STEPS=` try other and longer histories.
+ * Auth in a cluster of two etcd members and one etcd-ts member. Requests go through any member,
+ * with tokens issued by any member; afterwards all three have the same users, roles and keys.
+ * `SEED=` and `STEPS=` vary the history.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -148,7 +148,7 @@ const TOKEN_KINDS = {
 
 describe('auth in a mixed cluster', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
   for (const [kind, option] of Object.entries(TOKEN_KINDS)) {
-    it(`${kind} tokens: whatever goes through any member -> the same rows everywhere (SEED=${SEED})`, async (t) => {
+    it(`${kind} tokens: requests via any member -> all store the same rows (SEED=${SEED})`, async (t) => {
       const cluster = await mixedCluster(`--auth-token=${option()}`);
       try {
         const answers = await played(cluster);

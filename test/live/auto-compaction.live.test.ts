@@ -1,4 +1,4 @@
-/** Auto-compaction of running members, with a period of a second: what real etcd does and logs. */
+/** Periodic auto-compaction with a retention of one second, compared with etcd. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { call, type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
@@ -60,12 +60,12 @@ async function logOf(kind: 'etcd' | 'etcd-ts'): Promise<unknown[]> {
 }
 
 describe('auto-compaction', { skip: liveSkipReason('etcd') }, () => {
-  it('a second to keep -> compacts, and logs it, as real etcd', async () => {
+  it('a retention of 1s -> compacts and logs as etcd does', async () => {
     const [ours, etcd] = await Promise.all([logOf('etcd-ts'), logOf('etcd')]);
     assert.deepEqual(ours, etcd);
   });
 
-  it('three members -> the leader compacts for all, also a new one', async () => {
+  it('the leader compacts all three members, also after a leader change', async () => {
     const cluster = await LiveCluster.start(3, { flags: [...FLAGS, STABLE_LEADER] });
     try {
       const leader = await cluster.leader();

@@ -10,7 +10,7 @@ import { clusterWith, comes, ctl, utl } from '../support/self-healing.ts';
 type Three = [MemberProcess, MemberProcess, MemberProcess];
 const REPAIR = '--auto-repair-interval=1h';
 
-describe('auto-repair in doubt', { skip: liveSkipReason('etcdctl') }, () => {
+describe('auto-repair when a repair may be unsafe', { skip: liveSkipReason('etcdctl') }, () => {
   it('CARE-I5: two disks are lost -> their members wait; bootstrapped again, they reject the survivor', async (t) => {
     const cluster = await clusterWith(t, 3, REPAIR);
     const [survivor, b, c] = cluster.members as Three;

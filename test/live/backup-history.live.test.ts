@@ -1,4 +1,7 @@
-/** Backups of real processes in a directory: stops, drills, restores of several members, encryption, format 1. */
+/**
+ * Continuous backup to a directory: shutdowns, restore drills, multi-member restores, encryption,
+ * and older backup formats.
+ */
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -70,7 +73,7 @@ describe('the histories of a backup', { skip }, () => {
     );
   });
 
-  it('BACKUP-I10: restores -> one cluster ID for each moment, and a warning unless the revision is bumped', async (t) => {
+  it('BACKUP-I10: each restore point gets its own cluster ID; no revision bump -> a warning', async (t) => {
     const { folder, url, restore } = location(t);
     const member = await (await clusterWith(t, 1, url)).leader();
     await comes(/verified a snapshot/, () => member.log);
@@ -99,7 +102,7 @@ describe('the histories of a backup', { skip }, () => {
     assert.doesNotMatch(bumped ?? '', /warn/);
   });
 
-  it('BACKUP-I14: several members, and a restored cluster has written -> its late member gets its bump, a new token a higher one', async (t) => {
+  it("BACKUP-I14: a member restored late gets its cluster's revision bump; a new token, a higher one", async (t) => {
     const { folder, url, restore } = location(t);
     await (await startIn(t, join(folder, 'original'), url)).stop();
     const restoreInto = (directory: string, token: string) =>
@@ -141,7 +144,7 @@ describe('the histories of a backup', { skip }, () => {
     assert.match(trial, /^0 .*--series selects an older state/s);
   });
 
-  it('a drill with the flags of an idle production -> it names its ancestor, and a restore asks which', async (t) => {
+  it('a restore drill shares the backup URL -> it records its ancestor, and a restore must pick one', async (t) => {
     const { folder, url, restore } = location(t);
     const production = await (await clusterWith(t, 1, url, '--backup-log-interval=100ms')).leader();
     await comes(/verified a snapshot/, () => production.log);
@@ -157,7 +160,7 @@ describe('the histories of a backup', { skip }, () => {
     assert.match(await restore('--trial', `--series=${series}`), /^0 The state of revision 1 /);
   });
 
-  it('recipients -> the age command decrypts a snapshot, and its identity file restores', async (t) => {
+  it('an encrypted backup can be decrypted by age, and restored with the identity', async (t) => {
     const { folder, url, restore } = location(t);
     const [key, plain] = [join(folder, 'key'), join(folder, 'plain.db')];
     await run('age-keygen', ['-o', key]);
@@ -191,7 +194,7 @@ describe('the histories of a backup', { skip }, () => {
     assert.match(await restore('--trial', `--age-identity=${key}`), /^0 The state of revision 3 /);
   });
 
-  it('BACKUP-I12: format 1 -> each recorded moment has its hash; a restored member takes its place, and deletes none of it', async (t) => {
+  it('BACKUP-I12: format 1 restores with the recorded hashes, and a restored member deletes none of it', async (t) => {
     const { folder, url, restore } = await checkedArchive(t, 'format-1.tar.gz');
     await restore('--to-revision=41', `--data-dir=${join(folder, 'new', 'data')}`);
     const member = await startIn(

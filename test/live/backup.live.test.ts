@@ -1,4 +1,4 @@
-/** Backups to a real S3 server, restores of random moments, and undo. */
+/** Backups to a real S3 server, restores to random points in time, and undo. */
 import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
@@ -71,7 +71,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
   });
   after(() => s3.dispose());
 
-  it('the store hangs and the leader is killed -> one series goes on; random moments equal the model', async (t) => {
+  it('S3 hangs, the leader is killed -> the series continues, and restores match the model', async (t) => {
     const url = `--backup-url=s3://backups/one?endpoint=${s3.endpoint}`;
     const cluster = await clusterWith(
       t,
@@ -117,7 +117,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     }
   });
 
-  it('a snapshot of several parts -> the trial has the hash of the member; old files go', async (t) => {
+  it('a multipart snapshot restores with the right hash; old files are deleted', async (t) => {
     const url = `--backup-url=s3://backups/two?endpoint=${s3.endpoint}`;
     const cluster = await clusterWith(t, 1, url, '--backup-interval=1s', '--backup-retention=1s');
     const member = await cluster.leader();
@@ -139,7 +139,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     );
   });
 
-  it('a stop while the store hangs in a snapshot -> in time, and clean', async (t) => {
+  it('S3 hangs during a snapshot upload -> the member still stops cleanly', async (t) => {
     const cluster = await clusterWith(
       t,
       1,
@@ -160,7 +160,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
     assert.match(member.log, /closed etcd server/);
   });
 
-  it('a place that does not work -> the member serves, and says why', async (t) => {
+  it('an unusable backup location -> the member serves; /health reports it', async (t) => {
     const cluster = await clusterWith(
       t,
       1,
@@ -174,7 +174,7 @@ describe('backups in a bucket', { skip: skip === false ? s3SkipReason() : skip }
 
 describe('undo', { skip }, () => {
   for (const kind of ['etcd-ts', 'etcd'] as const) {
-    it(`${kind} with auth and small transactions: a preview, then all is back`, async (t) => {
+    it(`${kind}, auth, low --max-txn-ops: previews, then restores all keys`, async (t) => {
       const cluster = await LiveCluster.start(1, {
         kind,
         flags: ['--max-txn-ops=30', '--bcrypt-cost=4'],

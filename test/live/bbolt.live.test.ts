@@ -69,7 +69,7 @@ function checkAll(path: string): void {
   });
 }
 
-describe('bbolt: with real etcd', { skip: liveSkipReason('etcd', 'etcdutl') }, () => {
+describe('bbolt files with etcd', { skip: liveSkipReason('etcd', 'etcdutl') }, () => {
   const folder = temporaryFolder();
   let member: MemberProcess;
   let db: string;
@@ -90,7 +90,7 @@ describe('bbolt: with real etcd', { skip: liveSkipReason('etcd', 'etcdutl') }, (
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('the file of a stopped member is sound', () => checkAll(db));
+  it('the database of a stopped etcd passes the integrity check', () => checkAll(db));
 
   it('etcdutl snapshot status: the same hash, revision and number of keys, and no free page', async () => {
     const copy = join(folder, 'status.db');
@@ -106,7 +106,7 @@ describe('bbolt: with real etcd', { skip: liveSkipReason('etcd', 'etcdutl') }, (
     assert.ok(totalSize < Number(real['totalSize']));
   });
 
-  it('etcdutl snapshot restore: takes it with its digest, and etcd serves the same', async () => {
+  it('etcdutl restores the rewritten file, and etcd serves the same data', async () => {
     const snapshot = join(folder, 'snapshot.db');
     writeAnew(db, snapshot, { digest: true });
     const restored = temporaryFolder();
@@ -128,7 +128,7 @@ describe('bbolt: with real etcd', { skip: liveSkipReason('etcd', 'etcdutl') }, (
     }
   });
 
-  it('a member starts on it, writes, compacts and defragments; the file stays sound', async () => {
+  it('etcd writes, compacts and defragments the rewritten file; it stays valid', async () => {
     const copy = join(folder, 'member.db');
     writeAnew(db, copy, { digest: false });
     renameSync(copy, db);

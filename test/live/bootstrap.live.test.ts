@@ -1,4 +1,4 @@
-/** How members without data begin, beside real etcd and as etcd words what it refuses. */
+/** Members without data join an etcd cluster, or fail with the same errors as etcd. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -67,7 +67,7 @@ describe('bootstrap of etcd and etcd-ts', { skip }, () => {
     ];
   };
 
-  it('joins a real etcd -> with the ids that this has given', async () => {
+  it('joins an etcd cluster with the cluster and member IDs that etcd assigned', async () => {
     const { etcd, peer } = await realCluster(true);
     const list = await run(realTool('etcdctl') ?? 'etcdctl', [
       `--endpoints=${etcd.endpoint}`,
@@ -95,7 +95,7 @@ describe('bootstrap of etcd and etcd-ts', { skip }, () => {
     assert.equal(ours['local-member-id'], hex(ids[2]));
   });
 
-  it('a cluster of other members -> refused in the same words', async () => {
+  it('--initial-cluster does not match the cluster -> the same error as etcd', async () => {
     const { etcd, peer } = await realCluster(false);
     const clusters = [`b=${peer},c=http://127.0.0.1:1`, 'b=http://127.0.0.1:1'];
     for (const cluster of clusters) {
@@ -105,7 +105,7 @@ describe('bootstrap of etcd and etcd-ts', { skip }, () => {
     }
   });
 
-  it('nobody to be asked -> refused in the same words', async () => {
+  it('no peer is reachable -> the same error as etcd', async () => {
     const flags = [
       '--initial-cluster=default=http://localhost:2380,b=http://127.0.0.1:1',
       '--initial-cluster-state=existing',

@@ -1,6 +1,6 @@
 /**
- * Clients that others wrote, each with an HTTP/2 stack of its own, on a real member. etcdctl
- * (grpc-go) and @grpc/grpc-js have tests of their own besides.
+ * Third-party clients, each with its own HTTP/2 stack, against a member process. etcdctl (grpc-go)
+ * and @grpc/grpc-js also have separate tests.
  */
 
 import assert from 'node:assert/strict';
@@ -92,7 +92,7 @@ describe('clients', () => {
         return curl(...flags, ...more, `${base}${path}`);
       };
 
-      it(`${name}: pages, headers, methods -> the same answers on all ways`, async () => {
+      it(`${name}: paths, headers and methods get the expected responses`, async () => {
         const health = await ask('/health');
         assert.deepEqual(
           [health.version, health.status, health.body, health.stderr],
@@ -106,7 +106,7 @@ describe('clients', () => {
         assert.match(options.body, /access-control-allow-origin: \*/i);
       });
 
-      it(`${name}: a long answer, compressed and not -> whole`, async () => {
+      it(`${name}: a large response arrives complete, compressed or not`, async () => {
         const [plain, packed] = await Promise.all([
           ask('/metrics'),
           ask('/metrics', '--compressed'),
@@ -119,7 +119,7 @@ describe('clients', () => {
 
       // Without TLS, curl 7 may take an answer that comes before it has sent all for a failure.
       if (version === '1.1' || isSecure) {
-        it(`${name}: a large body that nobody wants -> answered all the same`, async () => {
+        it(`${name}: a request with a large unused body still gets a response`, async () => {
           const path = join(member.folder, 'body');
           writeFileSync(path, Buffer.alloc(8 * MIB));
           for (const more of [
@@ -134,7 +134,7 @@ describe('clients', () => {
       }
     }
 
-    it('many pages at a time on one HTTP/2 connection -> all there', async () => {
+    it('concurrent requests on one HTTP/2 connection all succeed', async () => {
       // Uses TLS: curl 7 mishandles concurrent streams on plaintext connections, with any server.
       const many = ['--http2', '--insecure', '--parallel', '--parallel-max', '50'];
       const { stdout } = await run('curl', ['-sS', ...many, `https://${secure}/version?[1-200]`]);
@@ -169,12 +169,12 @@ describe('clients', () => {
       assert.deepEqual([lengthOf(read), lengthOf(again)], [MIB, 9999]);
     });
 
-    it('2000 calls at a time -> all answered', async () => {
+    it('2,000 concurrent calls all succeed', async () => {
       const [result] = await python(unary(RANGE, { key: 'k' }, { times: 2000 }));
       assert.deepEqual([result?.code, result?.answers.length], ['OK', 1]);
     });
 
-    it('failures -> their codes and texts', async () => {
+    it('failed calls have the expected status codes and messages', async () => {
       const results = await python(
         unary(PUT, { key: '' }),
         { path: '/etcdserverpb.KV/Nothing', requests: [Buffer.alloc(0)] },
@@ -221,7 +221,7 @@ describe('clients', () => {
     });
   });
 
-  it('etcd’s Go client -> all that it does works', { skip: goSkipReason() }, async () => {
+  it("etcd's Go client: all tested operations succeed", { skip: goSkipReason() }, async () => {
     const client = await buildGoClient(member.folder);
     const { stdout, stderr } = await run(client, [member.endpoint], { timeoutMs: 60_000 });
     assert.equal(
@@ -256,7 +256,7 @@ describe('clients', () => {
       assert.equal(stdout, 'OK\n');
     });
 
-    it('clients have to use TLS -> no gRPC client is served', async () => {
+    it('gRPC is not served if the client URLs require TLS', async () => {
       const clientPort = await freePort();
       const flags = [
         '--auto-tls',

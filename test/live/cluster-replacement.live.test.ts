@@ -1,6 +1,6 @@
 /**
- * A cluster of real etcd becomes one of ours and is real again, member by member as an operator does
- * it, while clients write, watch and keep a lease: they lose nothing.
+ * Replaces the members of an etcd cluster with etcd-ts one by one, and back again, while clients
+ * write, watch and renew a lease. The clients lose nothing.
  */
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
@@ -43,7 +43,7 @@ describe('a cluster under load', { skip: liveSkipReason('etcd', 'etcdctl') }, ()
     await cluster.dispose();
   });
 
-  it('three real members -> three of ours -> three real ones, and nothing is lost', async (t) => {
+  it('rolling replacement from etcd to etcd-ts and back loses nothing', async (t) => {
     await startReal();
     load = await ClusterLoad.start(() => cluster.members.map(({ endpoint }) => endpoint));
     await replaceAll('etcd-ts');

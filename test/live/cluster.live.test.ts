@@ -71,7 +71,7 @@ describe('a cluster of three', { skip }, () => {
     return found;
   }
 
-  it('put through each member -> read through all, linearizable and not', async () => {
+  it('a put via any member is visible to linearizable and serializable reads', async () => {
     for (const [at, member] of cluster.members.entries()) {
       await KV.put(cluster.client(member), bytes(`any/${at}`), bytes('v'));
       for (const other of cluster.members) {
@@ -104,7 +104,7 @@ describe('a cluster of three', { skip }, () => {
     stream.cancel();
   });
 
-  it('lease through a follower -> granted, kept alive, told of, and gone in the end', async () => {
+  it('a lease is granted, renewed and queried via a follower, and then ends', async () => {
     const client = cluster.client(await follower());
     const granted = await call(client, '/etcdserverpb.Lease/LeaseGrant', { TTL: 5 });
     const ID = String(granted['ID']);
@@ -140,7 +140,7 @@ describe('a cluster of three', { skip }, () => {
     assert.equal(status.stdout.match(/, true, false,/g)?.length, 1, status.stdout);
   });
 
-  it('move-leader -> the other one leads', async () => {
+  it('move-leader -> the target becomes the leader', async () => {
     const target = await follower();
     const { id } = await cluster.status(target);
     const moved = await etcdctl('move-leader', BigInt(id).toString(16));
@@ -210,7 +210,7 @@ describe('a cluster of three', { skip }, () => {
     for (const member of cluster.members) await writers.checkNoneLost(cluster.client(member));
   });
 
-  it('two of three stopped -> nothing is acknowledged; started again -> all goes on', async () => {
+  it('two of three stopped -> writes fail, and resume after their restart', async () => {
     const [one, two, three] = cluster.members;
     assert.ok(one !== undefined && two !== undefined && three !== undefined);
     await Promise.all([one.stop(), two.stop()]);
@@ -221,7 +221,7 @@ describe('a cluster of three', { skip }, () => {
     await cluster.equalHash();
   });
 
-  it('all stopped and started -> the same state', async () => {
+  it('a restart of all members keeps the KV hash', async () => {
     const hash = await cluster.equalHash();
     const codes = await Promise.all(cluster.members.map((member) => member.stop()));
     assert.deepEqual(codes, [-15, -15, -15]);
@@ -230,7 +230,7 @@ describe('a cluster of three', { skip }, () => {
     await KV.put(cluster.client(await cluster.leader()), bytes('after'), bytes('v'));
   });
 
-  it('member add and remove -> a fourth catches up, and ends when it is removed', async () => {
+  it('an added member catches up, and exits when it is removed', async () => {
     const peerPort = await freePort();
     const added = await changeMembers('add', 'm3', `--peer-urls=http://127.0.0.1:${peerPort}`);
     // The new member exits if the peer that it asks has yet to apply the addition.
@@ -256,13 +256,13 @@ describe('a cluster of three', { skip }, () => {
   });
 });
 
-describe('a member of ours in a real cluster', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
+describe('etcd-ts in an etcd cluster', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
   const cluster = new LiveCluster();
   after(async () => {
     await cluster.dispose();
   });
 
-  it('joins as learner, becomes a voter, leads, and holds the same', async () => {
+  it('joins as a learner, is promoted, becomes leader, and has the same data', async () => {
     const real = await MemberProcess.start({ kind: 'etcd', name: 'real', flags: [STABLE_LEADER] });
     cluster.members.push(real);
     const etcdctl = async (member: MemberProcess, ...args: string[]): Promise<string> => {

@@ -1,6 +1,6 @@
 /**
- * A compaction that is cut short again and again by SIGKILL: in the end the store is that of a
- * real etcd, fed with the same operations. `ROWS=1000000` tries a long one.
+ * Interrupts a compaction repeatedly with SIGKILL. The final KV hash equals that of an etcd that
+ * ran the same operations. `ROWS=1000000` makes the compaction long.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -1,6 +1,7 @@
 /**
- * Optional work never ends a member. Every member here is unprivileged and niced, has a
- * read-only root, and meets a nearly full disk, its largest value, or an upgrade of its files.
+ * Optional work, such as a snapshot or backup, never crashes a member. Each member is unprivileged
+ * and niced, on a read-only root file system, and faces a nearly full disk, a value of the maximum
+ * size, or an upgrade of its installed files.
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -175,7 +176,7 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
     assert.equal(await hash(), before);
   });
 
-  it('on a full disk -> snapshot, compact and defrag work; backup and stop leave nothing; it starts again', async (t) => {
+  it('full disk -> snapshot, compact, defrag and restart work; backup and stop leave no files', async (t) => {
     const { disk, member, client, hash } = await startOne(t, ({ folder }) => [
       `--backup-url=${folder}/backup`,
       '--backup-log-interval=200ms',

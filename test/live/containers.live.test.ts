@@ -118,7 +118,7 @@ describe('containers', { skip: SKIP }, () => {
   before(buildImage);
   after(() => rmSync(folder, { recursive: true }));
 
-  it('runs as etcd does in its image: a configuration file, any user, a volume, a signal', async () => {
+  it("runs like etcd's image: configuration file, any user, volume, stop signal", async () => {
     writeFileSync(join(folder, 'etcd.conf'), 'name: m1\nmax-txn-ops: 7\n');
     const name = `${PROJECT}-single`;
     const mount = `--volume=${join(folder, 'etcd.conf')}:/etc/etcd/etcd.conf:ro`;

@@ -1,4 +1,4 @@
-/** What a cluster with a CORRUPT alarm refuses and what it goes on doing: as real etcd. */
+/** Compares with etcd which requests a cluster rejects and serves under a CORRUPT alarm. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -154,7 +154,7 @@ async function walked(kind: 'etcd' | 'etcd-ts'): Promise<string[]> {
 }
 
 describe('a CORRUPT alarm', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
-  it('every call through leader and follower, and health: as real etcd', async (t) => {
+  it('RPCs via leader and follower, and health checks, respond as in etcd', async (t) => {
     const [real, ours] = await Promise.all([walked('etcd'), walked('etcd-ts')]);
     assert.deepEqual(ours, real);
     assert.ok(ours.some((line) => line.endsWith('15 etcdserver: corrupt cluster')));

@@ -1,4 +1,4 @@
-/** A running member that meets a corrupt value exits, instead of retrying or only logging it. */
+/** A running member that reads a corrupt value exits, instead of retrying or only logging it. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
@@ -28,7 +28,7 @@ async function corruptRows(
   await file.close();
 }
 
-it('MEMBER-I7: a snapshot meets a corrupt value -> the leader transfers leadership and exits', {
+it('MEMBER-I7: a snapshot reads a corrupt value -> the leader transfers leadership and exits', {
   skip: liveSkipReason(),
 }, async (t) => {
   const cluster = await LiveCluster.start(3, { flags: FLAGS });
@@ -57,7 +57,7 @@ it('MEMBER-I7: a snapshot meets a corrupt value -> the leader transfers leadersh
   await cluster.equalHash(others);
 });
 
-it('the console meets a corrupt value -> the member exits', {
+it('the console reads a corrupt value -> the member exits', {
   skip: liveSkipReason(),
 }, async (t) => {
   const member = await ConsoleMember.start(t);

@@ -1,6 +1,6 @@
 /**
- * The state of one member is altered while it is stopped, and the others find out: members of ours
- * and of real etcd, each as the one that looks and as the one that is wrong.
+ * Alters a stopped member's data, and expects the corruption checks to detect it. Both etcd and
+ * etcd-ts take each role: the checking member and the diverged one.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -172,7 +172,7 @@ describe('corruption', { skip }, () => {
     [['etcd', 'etcd-ts', 'etcd-ts'], IS_35 ? 'nobody' : 'the follower'],
   ];
   for (const [kinds, named] of periodic) {
-    it(`periodic check, ${kinds.join(', ')} -> the alarm of ${named}`, () =>
+    it(`periodic check, ${kinds.join(', ')} -> a CORRUPT alarm that names ${named}`, () =>
       altered(
         kinds,
         () => PERIODIC,
@@ -192,7 +192,7 @@ describe('corruption', { skip }, () => {
   ];
   for (const [kinds, wrong, named] of compactions) {
     const title = `member ${wrong} of ${kinds.join(', ')} is wrong -> the alarm of ${named}`;
-    it(`check by compactions, ${title}`, () =>
+    it(`compaction hash check, ${title}`, () =>
       altered(
         kinds,
         (at) => (at === 0 ? BY_COMPACTION : []),
@@ -211,7 +211,7 @@ describe('corruption', { skip }, () => {
       ));
   }
 
-  it('initial check of ours and of a real member -> each refuses to start; unaltered, it starts', () =>
+  it('initial check: etcd-ts and etcd fail to start only if their data was altered', () =>
     altered(
       ['etcd-ts', 'etcd-ts', 'etcd'],
       () => INITIAL,

@@ -1,6 +1,6 @@
 /**
- * The alerts and dashboards that etcd's users have find every series they query, and each moves
- * when what it stands for happens: a cluster of three works, loses its majority, and gets it back.
+ * Every metric that etcd's usual alerts and dashboards query exists, and changes as expected while
+ * a three-member cluster serves requests, loses its quorum and regains it.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -93,7 +93,7 @@ function becomes(member: MemberProcess, query: Query, value: number): Promise<Pa
   return untilNoneMissing(member, (page) => (sum(page, query) === value ? [] : [query]));
 }
 
-describe("what etcd's alerts and dashboards query", { skip: liveSkipReason() }, () => {
+describe("metrics for etcd's alerts and dashboards", { skip: liveSkipReason() }, () => {
   let cluster: LiveCluster;
   let leader: MemberProcess;
   let others: MemberProcess[];
@@ -105,7 +105,7 @@ describe("what etcd's alerts and dashboards query", { skip: liveSkipReason() }, 
   });
   after(() => cluster.dispose());
 
-  it('a leader that works -> each series is there, and grows', async () => {
+  it('a leader under load -> each metric exists and increases', async () => {
     const was = await scrape(leader);
     const client = cluster.client(leader);
     const watch = openStream(client, '/etcdserverpb.Watch/Watch');
@@ -127,7 +127,7 @@ describe("what etcd's alerts and dashboards query", { skip: liveSkipReason() }, 
     assert.ok((sum(page, ['process_resident_memory_bytes']) ?? 0) > 30e6);
   });
 
-  it('its majority is lost, then back -> no leader, failures, then another leader', async () => {
+  it('quorum lost and regained -> metrics show no leader, failures, an election', async () => {
     const was = await scrape(leader);
     await Promise.all(others.map((other) => other.kill()));
     const client = cluster.client(leader);

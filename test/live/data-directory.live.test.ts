@@ -87,7 +87,7 @@ describe('the lock on the data directory', { skip }, () => {
   });
 });
 
-describe('an earlier copy that is put back over the data directory', () => {
+describe('an older copy is restored over the data directory', () => {
   /** A member with ten keys, and a copy of its directory. */
   async function copied(t: TestContext, isRunning: boolean) {
     const member = await started(t);
@@ -130,7 +130,7 @@ describe('an earlier copy that is put back over the data directory', () => {
     });
   }
 
-  it('a later WAL segment is left over -> the error gives the commands that help', async (t) => {
+  it('a newer WAL segment is left over -> the error gives commands that fix it', async (t) => {
     const { member, putBack } = await copied(t, true);
     await put(member, 'after', 70, 1_000_000);
     await member.kill();
@@ -141,7 +141,7 @@ describe('an earlier copy that is put back over the data directory', () => {
     assert.equal(await keyCount(member), 10);
   });
 
-  it('STORAGE-I16: only the WAL is older -> refused, and the state can be saved', async (t) => {
+  it('STORAGE-I16: only the WAL is older -> startup fails; data can be saved', async (t) => {
     const { member } = await copied(t, false);
     await put(member, 'after', 20);
     await member.stop();
@@ -194,7 +194,7 @@ describe('files that a start does not need', { skip }, () => {
     }
   });
 
-  it('etcdctl backup on a member with --enable-v2 -> fails; a stop removes the guard', async (t) => {
+  it('with --enable-v2, a guard file makes etcdctl backup fail; a stop removes it', async (t) => {
     const member = await started(t, { flags: ['--enable-v2'] });
     assert.match(member.log, /etcdctl backup does not copy v2 keys/);
     // etcdctl 3.6 removed the v2 commands, and with them `backup`.

@@ -1,4 +1,4 @@
-/** Members that find one another through another etcd cluster, ours or a real one. */
+/** Members find each other through a discovery service that runs on etcd or etcd-ts. */
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import {
@@ -29,7 +29,7 @@ describe('discovery', { skip }, () => {
   });
 
   for (const kind of ['etcd', 'etcd-ts'] as const) {
-    it(`two members by a service of ${kind}; a third one is too many`, async () => {
+    it(`v3 discovery on ${kind}: two members join, and a third is rejected`, async () => {
       const service = await MemberProcess.start({ kind, name: 'service' });
       members.push(service);
       await etcdctl(service.endpoint, 'put', '/_etcd/registry/t/_config/size', '2');
@@ -64,7 +64,7 @@ describe('discovery', { skip }, () => {
   const serviceKind = etcdLine() === '3.5' ? 'etcd' : 'etcd-ts';
   const peerKind = etcdLine() === '3.7' ? 'etcd-ts' : 'etcd';
 
-  it(`members of ${peerKind} and etcd-ts by a v2 service of ${serviceKind}`, async () => {
+  it(`v2 discovery on ${serviceKind}: ${peerKind} and etcd-ts form a cluster`, async () => {
     const service = await MemberProcess.start({ kind: serviceKind, flags: ['--enable-v2'] });
     members.push(service);
     const url = `http://${service.endpoint}/v2/keys/clusters/t`;

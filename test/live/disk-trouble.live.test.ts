@@ -1,6 +1,6 @@
 /**
- * A real disk that is full, read-only or not what it should be, under live processes: a clear end,
- * nothing acknowledged lost, and everything goes on once the disk is well.
+ * Member processes on a real disk that is full, read-only or otherwise unusable. They exit with a
+ * clear error, lose no acknowledged write, and recover once the disk is fixed.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -66,8 +66,8 @@ function lastWords({ log }: MemberProcess): string {
   return fatal ?? assert.fail(`no fatal line:\n${lines.slice(-5).join('\n')}`);
 }
 
-describe('a disk in trouble', { skip: smallDiskSkipReason() }, () => {
-  it('full under load -> exit 1 with operation, path and cause; all acknowledged is there with more room', async (t) => {
+describe('disk failures', { skip: smallDiskSkipReason() }, () => {
+  it('disk full -> exit 1 with operation, path and cause; no acknowledged write is lost', async (t) => {
     const disk = new SmallDisk(DISK_MIB);
     const member = await MemberProcess.start({ kind: 'etcd-ts', folder: disk.folder });
     const client = grpcClient(member.endpoint);
@@ -96,7 +96,7 @@ describe('a disk in trouble', { skip: smallDiskSkipReason() }, () => {
     }
   });
 
-  it('full under one of three -> the others go on; with more room it catches up', async (t) => {
+  it('one of three disks is full -> the others serve; it catches up once resized', async (t) => {
     const disk = new SmallDisk(DISK_MIB);
     const cluster = await LiveCluster.start(3, { folders: [disk.folder], flags: [STABLE_LEADER] });
     const [small, ...others] = cluster.members as [MemberProcess, ...MemberProcess[]];
@@ -122,7 +122,7 @@ describe('a disk in trouble', { skip: smallDiskSkipReason() }, () => {
     }
   });
 
-  it('read-only at the start -> exit 1, and says so; writable again -> all is there', async (t) => {
+  it('a read-only disk at startup -> exit 1 with the cause; no data is lost', async (t) => {
     const disk = new SmallDisk(LARGE_MIB);
     const member = await MemberProcess.start({ kind: 'etcd-ts', folder: disk.folder });
     const client = grpcClient(member.endpoint);
@@ -144,7 +144,7 @@ describe('a disk in trouble', { skip: smallDiskSkipReason() }, () => {
     }
   });
 
-  it('too small for a first start -> exit 1, and nothing that the next start would trip over', async (t) => {
+  it('a disk too small to bootstrap -> exit 1; after a resize, the member starts', async (t) => {
     const disk = new SmallDisk(8);
     const member = await MemberProcess.launch({ kind: 'etcd-ts', folder: disk.folder });
     try {
@@ -159,7 +159,7 @@ describe('a disk in trouble', { skip: smallDiskSkipReason() }, () => {
     }
   });
 
-  it('a file in the place of the data directory -> exit 1, and says so', async (t) => {
+  it('the data directory is a regular file -> exit 1 with the cause', async (t) => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'data'), '');
     const member = await MemberProcess.launch({ kind: 'etcd-ts', folder });
@@ -169,7 +169,7 @@ describe('a disk in trouble', { skip: smallDiskSkipReason() }, () => {
     rmSync(folder, { recursive: true });
   });
 
-  it("another user's data directory -> exit 1, and says so", async (t) => {
+  it("another user's data directory -> exit 1 with the cause", async (t) => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'data'), { mode: 0o700 });
     chownSync(join(folder, 'data'), 1, 1);

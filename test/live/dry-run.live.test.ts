@@ -80,7 +80,7 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     });
   }
 
-  it('only expired CAs -> exits with 1; beside a valid one -> with 0', async () => {
+  it('only expired CAs -> exits with 1; one valid CA among them -> with 0', async () => {
     const ca = await Authority.make('ca');
     const { certificate, key } = await ca.signServer();
     const expired = (await ca.sign({ commonName: 'old', validDays: [-2, -1] })).certificate;

@@ -1,4 +1,4 @@
-/** Real etcdctl, old and new, prints the same against us as against real etcd. */
+/** Old and new versions of etcdctl print the same output for etcd-ts as for etcd. */
 import assert from 'node:assert/strict';
 import { basename } from 'node:path';
 import { describe, it } from 'node:test';

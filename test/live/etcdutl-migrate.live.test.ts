@@ -1,7 +1,6 @@
 /**
- * Out of our layout and back, with real processes: a member that was killed under writes becomes one
- * of real etcd in place, and ours again, and neither hash nor anybody's id changes. `SEED=` and
- * `ROUNDS=` try other and more ways there and back.
+ * Kills an etcd-ts member under writes, migrates its data directory in place to etcd, and back. The
+ * KV hash and all IDs stay the same. `SEED=` and `ROUNDS=` vary the round trips.
  */
 import assert from 'node:assert/strict';
 import { cpSync, existsSync } from 'node:fs';
@@ -166,7 +165,7 @@ async function raiseAlarm(member: MemberProcess): Promise<void> {
 describe('etcdutl-ts migrate, backup, check and snapshot save', {
   skip: liveSkipReason('etcd', 'etcdutl'),
 }, () => {
-  it(`there and back ${ROUNDS} times, killed under writes -> the same member with the same data`, async (t) => {
+  it(`${ROUNDS} migrations to etcd and back, after kill -9 -> same IDs and data`, async (t) => {
     const random = new SeededRandom(SEED);
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     let member = await MemberProcess.start({ kind: 'etcd-ts', ...ports });
@@ -207,7 +206,7 @@ describe('etcdutl-ts migrate, backup, check and snapshot save', {
     }
   });
 
-  it('what is saved and backed up -> real etcd restores and starts it', async () => {
+  it('etcd starts from the output of snapshot save and of backup', async () => {
     const random = new SeededRandom(SEED + 1);
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     const started: MemberProcess[] = [member];

@@ -1,6 +1,6 @@
 /**
- * `etcdutl-ts` beside real etcdutl: the same command lines on the same files have the same outcome,
- * and restore the same directories; real etcd starts on them. `SEED=` makes other content.
+ * Compares `etcdutl-ts` with etcdutl: the same command lines on the same files give the same
+ * results and restore the same directories, on which etcd then starts. `SEED=` varies the data.
  */
 import assert from 'node:assert/strict';
 import {
@@ -247,7 +247,7 @@ const RESTORES: readonly string[] = [
 
 const SKIP = liveSkipReason('etcd', 'etcdctl', 'etcdutl');
 
-describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
+describe('etcdutl-ts compared with etcdutl', { skip: SKIP }, () => {
   const folder = temporaryFolder();
   const path = (name: string): string => join(folder, name);
   let expected: Fields;
@@ -284,7 +284,7 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
 
   after(() => rmSync(folder, { recursive: true, force: true }));
 
-  it('the same outcome of every command line', async () => {
+  it('every command line has the same result', async () => {
     const differences: unknown[] = [];
     for (const line of LINES) {
       const etcd = comparable(await inFolder(folder, REAL, line));
@@ -300,7 +300,7 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
     assert.equal(differences.length, 0, JSON.stringify(differences, null, 2));
   });
 
-  it('status: revision, hash, size as etcdutl tells; the keys that are there', async () => {
+  it("snapshot status: etcdutl's revision, hash and size, and the live key count", async () => {
     const status = async (tool: readonly string[], name: string): Promise<Fields> =>
       JSON.parse(await must(folder, tool, `snapshot status ${name} -w json`)) as Fields;
     for (const name of ['whole.db', 'plain.db']) {
@@ -316,7 +316,7 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
     }
   });
 
-  it('hashkv -> what the member told, and nothing is written', async () => {
+  it("hashkv matches the member's HashKV, and does not modify the file", async () => {
     const before = readFileSync(path('whole.db'));
     const found = JSON.parse(await must(folder, OURS, 'hashkv whole.db -w json')) as Fields;
     const { hash, revision, compactRevision } = expected;
@@ -329,7 +329,7 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
   });
 
   for (const [at, line] of RESTORES.entries()) {
-    it(`restore ${line} -> the same directory, and the same lines`, async () => {
+    it(`restore ${line} -> the same directory and output`, async () => {
       const [etcd, ours] = [`etcd${at}`, `ours${at}`];
       const args = `snapshot restore ${line} --data-dir`;
       const theirs = comparable(await inFolder(folder, REAL, `${args} ${etcd}`));
@@ -353,7 +353,7 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
     return restored;
   };
 
-  it('restored -> real etcd serves the same keys, revisions, leases, users and roles', async () => {
+  it('after a restore, etcd has the same keys, revisions, leases, users and roles', async () => {
     const peerPort = await freePort();
     const peer = `http://127.0.0.1:${peerPort}`;
     const flags = `--initial-cluster default=${peer} --initial-advertise-peer-urls ${peer}`;
@@ -374,7 +374,7 @@ describe('etcdutl-ts beside etcdutl', { skip: SKIP }, () => {
     }
   });
 
-  it('restored with a higher revision -> real etcd goes on there, all before compacted', async () => {
+  it('--bump-revision -> etcd continues there, with older revisions compacted', async () => {
     const peerPort = await freePort();
     const peer = `http://127.0.0.1:${peerPort}`;
     const cluster = `--initial-cluster default=${peer} --initial-advertise-peer-urls ${peer}`;
@@ -436,8 +436,8 @@ function withVoters(restored: Fields): Fields {
   return { ...restored, content: { ...content, meta: { ...content['meta'], confState } } };
 }
 
-describe('etcdutl-ts on a directory of ours', { skip: SKIP }, () => {
-  it('hashkv and defrag: refused while the member runs, then the same state', async (t) => {
+describe('etcdutl-ts on an etcd-ts data directory', { skip: SKIP }, () => {
+  it('hashkv and defrag fail while the member runs, and later keep its data', async (t) => {
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     t.after(() => member.dispose());
     const client = grpcClient(member.endpoint);

@@ -1,4 +1,4 @@
-/** Makes each phase of a start fail, in this process, and looks for what it has left. */
+/** Makes each startup phase fail, in this process, and checks for leaked resources and files. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -120,7 +120,7 @@ describe('START-I1 a start that fails leaves nothing open', () => {
     await (await start(dataDir)).stop();
   });
 
-  it('storage: an empty WAL belongs to another member, which shows once its thread runs', async () => {
+  it('storage: the WAL thread finds that an empty WAL belongs to another member', async () => {
     const dataDir = newDirectory();
     mkdirSync(`${dataDir}/member`, { recursive: true });
     const metadata = WalMetadata.encode({ nodeID: 1n, clusterID: 2n });

@@ -1,4 +1,4 @@
-/** Files that a member keeps and gives up, by its flags; as real etcd does where that is found. */
+/** The flags for WAL and snapshot file retention and for fsync; also run on etcd if installed. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
@@ -60,14 +60,14 @@ async function purged(kind: 'etcd' | 'etcd-ts'): Promise<void> {
 
 // Both wait for most of a minute until files are purged: side by side.
 describe('files: --snapshot-count, --max-wals, --max-snapshots', { concurrency: true }, () => {
-  it('segments and snapshots are purged to the newest; a restart serves everything', () =>
+  it('old WAL segments and snapshots are purged, and a restart loses no data', () =>
     purged('etcd-ts'));
 
-  it('the same with real etcd', { skip: liveSkipReason('etcd') }, () => purged('etcd'));
+  it('etcd purges the same way', { skip: liveSkipReason('etcd') }, () => purged('etcd'));
 });
 
 describe('files: --unsafe-no-fsync', () => {
-  it('warned of; kill -9 loses nothing that was answered', async () => {
+  it('logs a warning, and kill -9 loses no acknowledged write', async () => {
     const member = await MemberProcess.start({ kind: 'etcd-ts', flags: ['--unsafe-no-fsync'] });
     const client = grpcClient(member.endpoint);
     try {

@@ -11,7 +11,7 @@ import { STABLE_LEADER } from '../support/stable-leader.ts';
 describe('lease renewals through a follower', () => {
   for (const kind of ['etcd-ts', 'etcd'] as const) {
     const skip = kind === 'etcd' && liveSkipReason('etcd');
-    it(`${kind} leads, 200 ms away -> 1,000 at once all succeed`, { skip }, async (t) => {
+    it(`${kind} leader, 200 ms delay -> 1,000 renewals all succeed`, { skip }, async (t) => {
       const links = new PeerLinks();
       t.after(() => links.dispose());
       const options = { kind: [kind, 'etcd-ts'] as const, links, flags: [STABLE_LEADER] };

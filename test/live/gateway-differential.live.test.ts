@@ -1,4 +1,4 @@
-/** HTTP calls to the JSON gateway get the same status and JSON from us as from real etcd. */
+/** The JSON gateways of etcd-ts and etcd return the same HTTP status and JSON. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
@@ -44,7 +44,7 @@ function knownOf(etcd: HttpAnswer, ours: HttpAnswer): KnownHttpDifference | unde
 }
 
 describe('HTTP calls to the gateways of etcd and etcd-ts', { skip: liveSkipReason('etcd') }, () => {
-  it('every route, good and bad: same status and JSON', async (t) => {
+  it('valid and invalid requests to every route: same status and JSON', async (t) => {
     const line = await oracleLine();
     // The same ports for both, so that member and cluster ids are the same.
     const ports = { clientPort: await freePort(), peerPort: await freePort() };

@@ -1,4 +1,4 @@
-/** Raw gRPC calls get the same bytes, codes and texts from us as from real etcd. */
+/** Raw gRPC calls get the same bytes, status codes and messages from etcd-ts as from etcd. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { untilVersionIsSet } from '../support/cluster-version.ts';
@@ -74,7 +74,7 @@ describe('raw gRPC calls to etcd and etcd-ts', { skip }, () => {
     }
   });
 
-  it('known differences: every one was seen', async () => {
+  it('every listed difference from etcd still occurs', async () => {
     assert.equal(runs.length, Object.keys(SCRIPTS).length, 'all scripts ran');
     assert.deepEqual(unseenDifferences(await oracleLine(), runs), []);
   });

@@ -1,7 +1,6 @@
 /**
- * Proxies, ours and etcd's, before members, ours and etcd's: etcdctl prints the same through each. And
- * what a proxy is there for: many watchers that cost a cluster one, and clients that do not notice when a
- * member is gone.
+ * etcdctl prints the same output through every combination of etcd and etcd-ts as gRPC proxy and as
+ * member. Also tests that the proxy coalesces watches and hides a member's outage from clients.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -88,7 +87,7 @@ async function outputs(proxyKind: Kind, member: MemberProcess): Promise<StepOutp
 }
 
 describe('etcdctl through proxies', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
-  it('same output through ours and through etcd’s, to members of both', async () => {
+  it('same output for etcd and etcd-ts, each as proxy and as member', async () => {
     const ways = [
       ['etcd', 'etcd'],
       ['etcd-ts', 'etcd'],
@@ -108,7 +107,7 @@ describe('etcdctl through proxies', { skip: liveSkipReason('etcd', 'etcdctl') },
     for (const found of others) assert.deepEqual(found, expected);
   });
 
-  it('leased keys: ours and etcd’s give them up to one another, and answer without a cluster', async (t) => {
+  it("leasing proxies of etcd and etcd-ts revoke each other's keys, and read offline", async (t) => {
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     t.after(() => member.dispose());
     const options = { endpoints: [member.endpoint], flags: ['--experimental-leasing-prefix=own/'] };
@@ -171,7 +170,7 @@ describe('etcd-ts grpc-proxy', { skip: liveSkipReason('etcd') }, () => {
     return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]);
   };
 
-  it('1000 watchers of a key are one in the cluster, and go on when the member comes back', async () => {
+  it('1,000 watchers of a key share one upstream watch, and survive a restart', async () => {
     const clients = Array.from({ length: 10 }, () => grpcClient(proxy.endpoint));
     let heard = 0;
     const note = (count: number): void => void (heard += count);

@@ -1,4 +1,4 @@
-/** Every guide of `docs/guide` does what it says. */
+/** Runs the commands of the guides in `docs/guide`, and checks the output that they show. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,14 +10,14 @@ import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../support/v2/etcdctl.ts';
 
 const FOLDER = join(ROOT, 'docs', 'guide');
 
-describe('what guides show', () => {
-  it('`…` stands for anything, all else for itself', () => {
+describe('expected output in guides', () => {
+  it('`…` is a wildcard, and all other text matches literally', () => {
     assert.ok(looksLike('took = 3ms\nand (more) \n', 'took = …\nand (more)\n'));
     assert.ok(!looksLike('took = 3ms\nand less\n', 'took = …\nand (more)\n'));
     assert.ok(!looksLike('more than that', 'more'));
   });
 
-  it('a block without a language is the output of the one before', () => {
+  it("a code block without a language is the previous block's expected output", () => {
     const steps = stepsOf(
       '# A\n\n```sh\nls\n```\n\n```\nx\n```\n\n```ts\nno\n```\n```sh\ncd\n```\n',
     );

@@ -1,6 +1,6 @@
 /**
- * h2spec, the conformance test of HTTP/2 and HPACK, strict, on the member's HTTP/2 server with a
- * handler of the simplest kind: the member's own pages are answered before a request has ended.
+ * Runs h2spec, the HTTP/2 and HPACK conformance suite, in strict mode against the HTTP/2 server. It
+ * uses a minimal handler, because the member's handlers respond before a request has ended.
  */
 
 import assert from 'node:assert/strict';

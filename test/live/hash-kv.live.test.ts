@@ -1,7 +1,6 @@
 /**
- * HashKV against real etcd: one seeded history on both, and after every stretch of it the same
- * answer for many revisions, compacted, remembered and future ones too. `SEED=` and `ROUNDS=`
- * try other and longer histories.
+ * Applies one seeded history to etcd and etcd-ts, and after each round compares HashKV for many
+ * revisions, including compacted, cached and future ones. `SEED=` and `ROUNDS=` vary the history.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -91,9 +90,9 @@ async function answer(client: GrpcClient, [path, request]: Step): Promise<Fields
   }
 }
 
-describe('HashKV against real etcd', { skip: liveSkipReason('etcd') }, () => {
+describe('HashKV compared with etcd', { skip: liveSkipReason('etcd') }, () => {
   for (const seed of [SEED, SEED + 1, SEED + 2]) {
-    it(`the same answers all along (SEED=${seed})`, async (t) => {
+    it(`the same responses after every round (SEED=${seed})`, async (t) => {
       const members = await Promise.all(
         (['etcd', 'etcd-ts'] as const).map(async (kind) =>
           MemberProcess.start({

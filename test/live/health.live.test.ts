@@ -1,6 +1,6 @@
 /**
- * What probes are told: the same questions about health to real members and to ours, when all is
- * well, under alarms and without a leader, on the client port and on that for metrics.
+ * Compares the health endpoints of etcd and etcd-ts, on the client and metrics ports: when healthy,
+ * under alarms, and without a leader.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -124,8 +124,8 @@ async function earlyOf(kind: Kind): Promise<Record<string, Seen>> {
 /** Time passes with waiting, which all can do at once. */
 const options = { skip: liveSkipReason('etcd'), concurrency: true };
 
-describe('health of real members and of ours', options, () => {
-  it('GATEWAY-I1, GATEWAY-I3: well, then full, then corrupt -> the same answers', async () => {
+describe('health endpoints of etcd and etcd-ts', options, () => {
+  it('GATEWAY-I1, GATEWAY-I3: healthy, NOSPACE, CORRUPT -> the same responses', async () => {
     const [ours, real] = await Promise.all([aloneOf('etcd-ts'), aloneOf('etcd')]);
     assert.deepEqual(ours, real);
     const states = ours.map((seen) => [seen['/health']?.status, seen['/readyz']?.status]);
@@ -136,14 +136,14 @@ describe('health of real members and of ours', options, () => {
     ]);
   });
 
-  it('without a leader -> the same answers', async () => {
+  it('without a leader -> the same responses', async () => {
     const [ours, real] = await Promise.all([leftOf('etcd-ts'), leftOf('etcd')]);
     assert.deepEqual(ours, real);
     assert.match(ours['/health']?.body ?? '', /RAFT NO LEADER/);
     assert.equal(ours['/livez']?.status, 200);
   });
 
-  it('before there is a cluster -> the port for metrics answers the same', async () => {
+  it('before the cluster has formed -> the same responses on the metrics port', async () => {
     const [ours, real] = await Promise.all([earlyOf('etcd-ts'), earlyOf('etcd')]);
     assert.deepEqual(ours, real);
     assert.equal(ours['/livez']?.status, 200);

@@ -1,4 +1,6 @@
-/** Heavy, stalled and impatient clients: those that read get what etcd would give them. */
+/**
+ * Heavy, stalled and cancelling clients. Those that keep reading get the same results as in etcd.
+ */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -73,7 +75,7 @@ describe('heavy clients, with more data than the client buffers hold', () => {
     assert.deepEqual(await lists, ['ok', 'ok', 'ok']);
   });
 
-  it('FLOW-I4: a page does not wait for a list that fills the buffers', async (t) => {
+  it('FLOW-I4: a paginated Range does not wait for one that fills the buffers', async (t) => {
     const { stream, outcome } = clientOf(t, member).open('KV/Range', LIST);
     await once(stream.end(), 'data');
     stream.pause();
@@ -83,7 +85,7 @@ describe('heavy clients, with more data than the client buffers hold', () => {
     assert.equal(await outcome, 'ok');
   });
 
-  it('the time that a client takes to read a spooled list is not that of a slow apply', async (t) => {
+  it('a client that reads a spooled Range slowly is not logged as a slow apply', async (t) => {
     const own = await MemberProcess.start({
       kind: 'etcd-ts',
       flags: [BUDGET, '--warning-apply-duration=1ms'],
@@ -105,7 +107,7 @@ describe('heavy clients, with more data than the client buffers hold', () => {
     assert.ok(Number(took) * (unit === 's' ? 1000 : 1) <= readyMs, `${took}${unit}`);
   });
 
-  it('FLOW-I2: stalled watchers are reset, and pages on new connections are served', async (t) => {
+  it('FLOW-I2: stalled watchers are reset, and new connections can still read', async (t) => {
     const stalled: FlowCall[] = [];
     for (let count = 0; count < 20; count++) {
       const call = await watch(clientOf(t, member), { ...LIST, startRevision: 2 });
@@ -201,7 +203,7 @@ describe('heavy clients, with more data than the client buffers hold', () => {
 });
 
 describe('a write txn with large ranges', () => {
-  it('FLOW-I3: takes no memory on a member without its client', async (t) => {
+  it('FLOW-I3: uses no memory on members other than the one that responds', async (t) => {
     const cluster = await LiveCluster.start(2, { flags: [BUDGET, STABLE_LEADER] });
     t.after(() => cluster.dispose());
     const leader = await cluster.leader();

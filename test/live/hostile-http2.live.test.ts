@@ -1,8 +1,7 @@
 /**
- * Peers that attack HTTP/2 itself, on a real member. Each loses its stream or connection by the
- * code of the limit that it broke; a client beside them goes on undisturbed; and the member's
- * memory stays within bounds. Limits in time are tried with a clock of the test's own, in
- * test/unit/http2/connection.test.ts.
+ * Abusive HTTP/2 clients against a member process. Each loses its stream or connection with the
+ * error code for the limit that it exceeded, other clients are unaffected, and memory stays
+ * bounded. Timeouts are tested with a fake clock in test/unit/http2/connection.test.ts.
  */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it, type TestContext } from 'node:test';
@@ -122,7 +121,7 @@ async function unharmed(
   assert.ok(highestMib <= memoryMibMax, `${highestMib} MiB is more than ${memoryMibMax}`);
 }
 
-describe('hostile peers', () => {
+describe('hostile HTTP/2 clients', () => {
   before(async () => {
     member = await MemberProcess.start({ kind: 'etcd-ts' });
     const client = grpcClient(member.endpoint);
@@ -136,7 +135,7 @@ describe('hostile peers', () => {
     await member.dispose();
   });
 
-  describe('floods -> the connection ends by ENHANCE_YOUR_CALM', () => {
+  describe('frame floods -> the connection closes with ENHANCE_YOUR_CALM', () => {
     const NONE = new Uint8Array(0);
     const { NONE: NO_FLAGS } = FrameFlag;
     const { HEADERS, CONTINUATION, PRIORITY } = FrameType;
@@ -189,7 +188,7 @@ describe('hostile peers', () => {
     }
   });
 
-  describe('frames that break a rule -> the connection ends by its code', () => {
+  describe('invalid frames -> the connection closes with the matching error code', () => {
     const open = headers(1, grpc(WATCH), 'open');
     const LARGEST = 0x7fff_ffff;
     const ends: [name: string, frame: Uint8Array, end: string][] = [
@@ -225,7 +224,7 @@ describe('hostile peers', () => {
 
     // An overrun of a stream's window is in data-receiver.test.ts. Over TCP it takes several reads,
     // between which the member may respond or enlarge the window.
-    it('of one stream -> the stream ends by its code, and the connection goes on', (t) =>
+    it('a stream error resets only that stream, and the connection stays open', (t) =>
       unharmed(t, async () => {
         const client = await attacker(
           many(2, (at) => headers(2 * at + 1, grpc(PUT), 'open')),
@@ -243,7 +242,7 @@ describe('hostile peers', () => {
       }));
   });
 
-  describe('slowness', () => {
+  describe('slow clients', () => {
     /** Everything that is not there yet when a peer stops in the middle. */
     const stages: [name: string, sent: Uint8Array][] = [
       ['the connection', new Uint8Array(0)],
@@ -255,7 +254,7 @@ describe('hostile peers', () => {
       ['a message', join([HELLO, headers(1, grpc(PUT), 'open'), data(1, u32(0), 'open')])],
       ['the end of a stream', join([HELLO, headers(1, grpc(WATCH), 'open')])],
     ];
-    it(`${SLOW} connections that stop at each stage -> others are served`, (t) =>
+    it(`${SLOW} connections stalled at each protocol stage -> others are served`, (t) =>
       unharmed(t, async () => {
         const clients: RawClient[] = [];
         for (const [, sent] of stages) {
@@ -269,7 +268,7 @@ describe('hostile peers', () => {
         for (const client of clients) client.destroy();
       }));
 
-    it('a byte of a frame at a time -> others are served', (t) =>
+    it('frames sent one byte at a time -> other clients are served', (t) =>
       unharmed(t, async () => {
         const clients = await Promise.all(Array.from({ length: 20 }, () => attacker()));
         const bytes = request(1, PUT, putBytes('slow', Buffer.from('v')));
@@ -283,7 +282,7 @@ describe('hostile peers', () => {
         }
       }));
 
-    it('a window that grows byte by byte under 10 000 answers -> others are served', (t) =>
+    it('one-byte window updates for 10,000 responses -> other clients are served', (t) =>
       unharmed(t, async () => {
         const client = await attacker(settings([Setting.INITIAL_WINDOW_SIZE, MIB]));
         const range = rangeBytes('bystander');
@@ -301,7 +300,7 @@ describe('hostile peers', () => {
   describe('requests', () => {
     beforeEach(restart);
 
-    it('1000 reads of 4 MiB, each taken back at once -> others are served', (t) =>
+    it('1,000 reads of 4 MiB, each reset immediately -> other clients are served', (t) =>
       unharmed(
         t,
         async () => {
@@ -320,7 +319,7 @@ describe('hostile peers', () => {
         { memoryMibMax: MIBS_READ_MAX },
       ));
 
-    it('4000 puts, each taken back at once -> others are served', (t) =>
+    it('4,000 puts, each reset immediately -> other clients are served', (t) =>
       unharmed(t, async () => {
         const client = await attacker();
         const put = putBytes('taken-back', Buffer.alloc(100));
@@ -336,7 +335,7 @@ describe('hostile peers', () => {
         client.destroy();
       }));
 
-    it('gzip bombs -> no more is inflated than a request may have', (t) =>
+    it('gzip bombs -> decompression stops at the request size limit', (t) =>
       unharmed(t, async () => {
         const client = await attacker();
         const inflated = gzipSync(new Uint8Array(8 * MIB));
@@ -353,7 +352,7 @@ describe('hostile peers', () => {
   describe('memory', () => {
     beforeEach(restart);
 
-    it('20 000 streams that never end -> held', (t) =>
+    it('20,000 streams that stay open -> memory stays bounded', (t) =>
       unharmed(
         t,
         async () => {
@@ -370,7 +369,7 @@ describe('hostile peers', () => {
         { stallMsMax: STREAM_BURST_STALL_MS_MAX },
       ));
 
-    it('300 requests just under the limit, none complete -> HELD_BYTES_MAX of them are held', (t) =>
+    it('300 large incomplete requests -> at most HELD_BYTES_MAX is buffered', (t) =>
       unharmed(
         t,
         async () => {

@@ -1,7 +1,7 @@
 /**
- * Clients that mean harm, or do it anyway, on a real member: sizes, thousands of watches, readers
- * that do not read, connections that go away in the middle. The member answers clearly, lives,
- * and its memory stays within bounds.
+ * Malicious or faulty clients against a member process: oversized requests, thousands of watches,
+ * stalled readers and dropped connections. The member returns clear errors, keeps running, and its
+ * memory stays bounded.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -112,7 +112,7 @@ describe('hostile clients', () => {
     await member.dispose();
   });
 
-  it('requests too large -> refused; as large as may be -> carried out', (t) =>
+  it('oversized requests are rejected, and those at the limit succeed', (t) =>
     withinMemory(t, async () => {
       const tooLarge = '3 etcdserver: request is too large';
       const large = 'k'.repeat(1_600_000);
@@ -130,7 +130,7 @@ describe('hostile clients', () => {
       await assertServes();
     }));
 
-  it('gRPC frames that lie -> a status each, and the connection serves on', async () => {
+  it('malformed gRPC frames -> an error status, and the connection stays usable', async () => {
     const session = http2Session(member.endpoint);
     const get = encode('etcdserverpb.RangeRequest', { key: 'alive' });
     const ends: [name: string, body: Buffer, status: string][] = [
@@ -151,7 +151,7 @@ describe('hostile clients', () => {
     await assertServes();
   });
 
-  it(`${WATCHES} watches on one stream -> all told; memory comes back to use`, (t) =>
+  it(`${WATCHES} watches on one stream -> all get events, and memory is reused`, (t) =>
     withinMemory(t, async () => {
       const stream = openStream(client, WATCH);
       stream.on('error', () => undefined);
@@ -180,7 +180,7 @@ describe('hostile clients', () => {
     }));
 
   it(
-    `a stream that is not read while ${FLOOD_MIB} MiB of events pass -> bounded, and all come`,
+    `a watch stalls for ${FLOOD_MIB} MiB of events -> bounded memory, no event lost`,
     { timeout: 240_000 },
     (t) =>
       withinMemory(t, async () => {
@@ -222,7 +222,7 @@ describe('hostile clients', () => {
       }),
   );
 
-  it(`${CONNECTIONS} connections dropped in the middle -> no socket left open, and it serves`, (t) =>
+  it(`${CONNECTIONS} connections dropped mid-request -> no socket leaks`, (t) =>
     withinMemory(t, async () => {
       const before = openSockets();
       for (let done = 0; done < CONNECTIONS; done += CONNECTIONS_AT_ONCE) {

@@ -1,4 +1,4 @@
-/** `--log-outputs=systemd/journal` with a real journal: lines of ours beside those of a real etcd. */
+/** Compares `--log-outputs=systemd/journal` of etcd-ts and etcd, with a real journald. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { freePort, liveSkipReason, realTool } from '../support/processes.ts';
@@ -101,7 +101,7 @@ describe('the journal', {
     ['ours', 'etcd-ts'],
     ['real', 'etcd'],
   ] as const) {
-    it(`${unit}: each line is an entry with name, priority and the process it is from`, async () => {
+    it(`${unit}: each log line is a journal entry with identifier, priority, PID`, async () => {
       const entries = await entriesOf(unit);
       assert.ok(entries.length > 10);
       const pids = new Set(entries.map(({ _PID }) => _PID));

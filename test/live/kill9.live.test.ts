@@ -1,7 +1,6 @@
 /**
- * kill -9 under concurrent writes, again and again: whatever was acknowledged is there, no
- * transaction is there by half, every restart serves. Writes that got no answer may be there or
- * not: they are unknown, never absent.
+ * Repeats kill -9 under concurrent writes. Every acknowledged write survives, transactions stay
+ * atomic, and every restart succeeds. A write that got no response may or may not be applied.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

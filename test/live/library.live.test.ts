@@ -1,4 +1,4 @@
-/** `startEtcd` and `startCluster` from the bundle, in this process and in hosts of their own. */
+/** `startEtcd` and `startCluster` from the bundle, in this process and in child processes. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -185,7 +185,7 @@ describe('startCluster', () => {
     );
   });
 
-  it('has no leader without a quorum, and a stop ends a start that waits for one', async () => {
+  it('has no leader without a quorum, and stop aborts a start that waits for one', async () => {
     const cluster = await startCluster(3);
     const leader = await cluster.leader();
     for (const member of cluster.members) if (member !== leader) await member.stop();
@@ -203,7 +203,7 @@ describe('startCluster', () => {
     assert.deepEqual(readdirSync(temporary), []);
   });
 
-  it('chooses other ports if one is taken after its probe, but not instead of a given one', async (t) => {
+  it('retries if an automatically chosen port is taken, but not an explicit one', async (t) => {
     const squatter = createServer((socket) => socket.destroy());
     t.after(() => squatter.close());
     let taken: string | undefined;
@@ -236,7 +236,7 @@ describe('startCluster', () => {
     await put(await cluster.leader(), 'still served');
   });
 
-  it('rejects a size or an option that makes no cluster', async () => {
+  it('rejects an invalid cluster size, and the dataDir option', async () => {
     for (const size of [0, 1.5, CLUSTER_SIZE_MAX + 1])
       await assert.rejects(startCluster(size), /size of a cluster/);
     await assert.rejects(startCluster(3, { dataDir: root } as object), /dataDir cannot be set/);
@@ -290,7 +290,7 @@ describe('the host program', () => {
     assert.deepEqual(await runHost(script), { code: 0, stdout: '[]\n', stderr: '' });
   });
 
-  it('may be subject to the file system rules of Windows', async () => {
+  it('works under emulated Windows file system restrictions', async () => {
     const [rules = '', tests = ''] = ['support/windows-rules.cjs', 'library/library.test.js'].map(
       (path) => join(ROOT, 'dist/test', path),
     );

@@ -1,4 +1,4 @@
-/** The Lock and Election services, and etcdctl's own locks, against etcd and against us. */
+/** Compares the Lock and Election services with etcd's, and runs etcdctl's `lock` and `elect`. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -107,7 +107,7 @@ async function observedElections(script: RawScript): Promise<void> {
 
 describe('locks and elections: etcd and etcd-ts', { skip }, () => {
   for (const script of [locks, contendedLocks, elections, observedElections]) {
-    it(`${script.name}: same answers`, async () => {
+    it(`${script.name}: same responses`, async () => {
       const { real, ours } = await linesOfBoth(script);
       assert.deepEqual(ours, real);
     });
@@ -124,7 +124,7 @@ describe('etcdctl lock and elect', { skip }, () => {
   for (const [at, etcdctl] of (skip === false ? etcdctls() : []).entries()) {
     const env = { ETCDCTL_API: '3' };
 
-    it(`${etcdctl}: many lock at once -> one at a time`, async () => {
+    it(`${etcdctl}: concurrent lock commands are mutually exclusive`, async () => {
       const log = join(member.folder, `log${at}`);
       const critical = `echo in >> ${log}; sleep 0.05; echo out >> ${log}`;
       const args = [`--endpoints=${member.endpoint}`, 'lock', 'l', '--', 'sh', '-c', critical];
@@ -138,7 +138,7 @@ describe('etcdctl lock and elect', { skip }, () => {
       assert.equal(readFileSync(log, 'utf8'), 'in\nout\n'.repeat(runs.length));
     });
 
-    it(`${etcdctl}: candidates and a listener -> each leader in its turn`, async () => {
+    it(`${etcdctl}: an observer sees the candidates become leader in order`, async () => {
       const election = `e${at}`;
       const started: ElectProcess[] = [];
       const elect = (...words: string[]): ElectProcess => {

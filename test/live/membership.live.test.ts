@@ -1,4 +1,4 @@
-/** Changes of membership of a running cluster of one get the same answers from us as from real etcd. */
+/** Membership changes in a single-member cluster get the same responses from etcd-ts and etcd. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -143,7 +143,7 @@ function inOrder(answer: Fields, ids: readonly string[]): Fields {
 }
 
 describe('membership of etcd and etcd-ts', { skip }, () => {
-  it('raw calls: same answers, codes and texts', async () => {
+  it('raw gRPC calls: same responses, status codes and messages', async () => {
     const steps = etcdLine() === '3.5' ? withoutUpdates(STEPS) : STEPS;
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     const real = await answersOf(steps, { kind: 'etcd', ...ports });

@@ -1,4 +1,4 @@
-/** What all calls share, and the small services: the same answers from etcd and from us. */
+/** Compares headers, limits, malformed requests and the minor services of etcd and etcd-ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -63,15 +63,15 @@ async function codeOf(
   script.lines.push(...script.lines.splice(from).map((line) => line.replace(/^.* -> /, '')));
 }
 
-describe('what all calls share: etcd and etcd-ts', { skip }, () => {
+describe('behaviour common to all RPCs: etcd and etcd-ts', { skip }, () => {
   for (const script of [headers, healthAndAuth, limits]) {
-    it(`${script.name}: same answers`, async () => {
+    it(`${script.name}: same responses`, async () => {
       const { real, ours } = await linesOfBoth(script);
       assert.deepEqual(ours, real);
     });
   }
 
-  it('malformed bytes -> Internal, and the words of grpc-go up to those about Go types', async () => {
+  it("malformed protobuf -> Internal, with grpc-go's message except for Go types", async () => {
     const malformed = {
       truncated: '0a05616263',
       'truncated varint': '18ff',

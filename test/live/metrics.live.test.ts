@@ -1,6 +1,6 @@
 /**
- * `/metrics` of real processes: ours alone, against the committed list; and the same calls to a
- * real etcd and to ours, compared by name, type, labels, help and, where it can be, by value.
+ * Checks `/metrics` of etcd-ts against the committed list. Then sends the same requests to etcd and
+ * etcd-ts, and compares names, types, labels, help texts and, where possible, values.
  */
 
 import assert from 'node:assert/strict';
@@ -118,7 +118,7 @@ const without = (
 ): Record<string, SeriesShape> =>
   Object.fromEntries(Object.entries(shapes).filter(([name]) => !names.includes(name)));
 
-describe('metrics: ours', () => {
+describe('metrics: etcd-ts', () => {
   it('METRICS-I1: exactly the series of the list, with their types and labels', async () => {
     await withMember('etcd-ts', async (member, client) => {
       await scrape(member);
@@ -136,7 +136,7 @@ describe('metrics: ours', () => {
     });
   });
 
-  it('what the process does shows: disk, calls, memory, files', async () => {
+  it('disk, RPC, memory and file metrics reflect the activity of the process', async () => {
     const launchS = Date.now() / 1000;
     await withMember('etcd-ts', async (member, client) => {
       const before = await scrape(member);
@@ -165,7 +165,7 @@ describe('metrics: ours', () => {
     });
   });
 
-  it('without --metrics=extensive -> no durations of calls', async () => {
+  it('without --metrics=extensive -> no gRPC latency histogram', async () => {
     await withMember(
       'etcd-ts',
       async (member) => {
@@ -206,8 +206,8 @@ const COMPARED: readonly string[] = [
   'grpc_server_started_total',
 ];
 
-describe('metrics: ours and a real etcd', { skip: liveSkipReason('etcd') }, () => {
-  it('METRICS-I2, METRICS-I3: same series, but for those with a reason; same counts', async (t) => {
+describe('metrics: compared with etcd', { skip: liveSkipReason('etcd') }, () => {
+  it('METRICS-I2, METRICS-I3: same series and counts, with listed exceptions', async (t) => {
     let real: Page = new Map();
     let realLine = '';
     await withMember('etcd', async (member, client) => {
@@ -234,7 +234,7 @@ describe('metrics: ours and a real etcd', { skip: liveSkipReason('etcd') }, () =
 });
 
 describe('metrics: the v2 store', () => {
-  it('with --enable-v2 -> requests by action, failed ones too; expired keys; watchers', async () => {
+  it('--enable-v2 -> counts requests by action, failures, expiries and watchers', async () => {
     const use = async (member: MemberProcess): Promise<void> => {
       const send = (method: string, path: string): Promise<Response> =>
         fetch(`http://${member.endpoint}/v2/keys/${path}`, { method });
@@ -295,7 +295,7 @@ describe('metrics: a cluster of three', { skip: liveSkipReason('etcd') }, () => 
     }
   }
 
-  it('METRICS-I2: what peers add to a page -> the same series, and as many of each', async () => {
+  it('METRICS-I2: the peer metrics have the same series as in etcd', async () => {
     const [ours, real] = await Promise.all([pageOf('etcd-ts'), pageOf('etcd')]);
     for (const name of SHOWN_WITH_PEERS) {
       const [mine, theirs] = [ours.get(name), real.get(name)];

@@ -1,7 +1,4 @@
-/**
- * What clients are told by a member that is cut off from the others, and when: the same by real etcd
- * and by us.
- */
+/** A member that is partitioned from the others returns the same errors as etcd, equally fast. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -223,9 +220,9 @@ function settled(told: Told): Told {
   return { ...told, [asked]: String(told[asked]).replace('no leader', 'request timed out') };
 }
 
-describe('a member that is cut off', { skip }, () => {
+describe('an isolated member', { skip }, () => {
   for (const role of ['leader', 'follower'] as const) {
-    it(`the ${role} -> tells clients what real etcd tells them, when it does`, {
+    it(`an isolated ${role} responds as etcd does, with the same timing`, {
       timeout: 180_000,
     }, async () => {
       const [real, ours] = await Promise.all([

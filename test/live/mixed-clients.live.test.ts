@@ -1,7 +1,7 @@
 /**
- * Heavy, slow, stalled and impatient clients at once, drawn from a seed (`LIVE_SEED`), against a small
- * memory budget or a container's limit. Clients that read get no error, and no member takes more than
- * its budget and 100 MiB, or than its limit.
+ * A random mix (`LIVE_SEED`) of heavy, slow, stalled and cancelling clients, against a small memory
+ * budget or a container limit. Clients that keep reading get no error, and no member exceeds its
+ * budget plus 100 MiB, or its limit.
  */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
@@ -144,7 +144,7 @@ for (const { name: setup, mib, mibMax, valueOf, options: given } of SETUPS) {
       await cluster.dispose();
     });
 
-    it(`FLOW-I1, I2, I7: seed ${SEED}`, async (t) => {
+    it(`FLOW-I1, I2, I7: reads succeed and memory is bounded (seed ${SEED})`, async (t) => {
       const random = new SeededRandom(SEED + mib);
       const names = Object.keys(BEHAVIOURS);
       while (names.length < CLIENTS) names.push(random.pick(names));
@@ -249,7 +249,7 @@ describe('FLOW-I9: skewed values at a hard limit of 256 MiB', () => {
 });
 
 describe('FLOW-I8: after a peak', () => {
-  it('the memory of an idle member is back within a minute', async (t) => {
+  it('an idle member releases the memory within a minute', async (t) => {
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     const client = new FlowClient(member.endpoint);
     t.after(() => member.dispose().finally(() => client.close()));

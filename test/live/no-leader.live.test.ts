@@ -1,6 +1,6 @@
 /**
- * What clients are told when a cluster of three has lost its majority, or its leader: the same
- * calls to real members and to ours, which have to agree in code, text and time.
+ * Compares the errors of etcd and etcd-ts when a three-member cluster has lost its quorum or its
+ * leader. Status code, message and timing must match.
  */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -261,7 +261,7 @@ describe('errors without a leader', { skip: liveSkipReason('etcd') }, () => {
       });
 
       for (const { name, agreement } of ROWS) {
-        it(`${name} -> the same code and text, in the same time`, () => {
+        it(`${name} -> the same status, message and timing as in etcd`, () => {
           const mine = ours?.ends.get(name);
           const theirs = real?.ends.get(name);
           assert.ok(mine !== undefined && theirs !== undefined);

@@ -1,6 +1,6 @@
 /**
- * What `npm pack` makes, installed where nothing of ours is, and the scripts of `package.json` that start members.
- * Needs the npm registry, for dependencies.
+ * Installs the output of `npm pack` in an empty directory, and runs the `package.json` scripts that
+ * start members. Needs the npm registry, for dependencies.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -107,7 +107,7 @@ describe('the npm package', () => {
 
   after(() => rmSync(folder, { recursive: true }));
 
-  it('has what runs and what operators need, and nothing else', () => {
+  it('contains only the runtime files, docs and contrib', () => {
     const known =
       /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.(js|d\.ts)|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/program\/)?package\.json|.*\.md|LICENSE|exec\.cmd)$/;
     assert.deepEqual(
@@ -118,7 +118,7 @@ describe('the npm package', () => {
     assert.equal(packed.size, statSync(join(folder, packed.filename)).size);
   });
 
-  it('installs into an empty folder, and `npx etcd-ts` serves', async () => {
+  it('installs into an empty directory, and `npx etcd-ts` serves', async () => {
     const installed = await npm(...INSTALL, ...USERS, ...JESTS, join(folder, packed.filename));
     assert.equal(installed.code, 0, installed.stderr);
     assert.ok(!readdirSync(join(folder, 'node_modules')).includes('typescript'));
@@ -162,7 +162,7 @@ describe('the npm package', () => {
     });
   }
 
-  it('provides the same when it is installed from a git URL', async (t) => {
+  it('also works when installed from a git URL', async (t) => {
     const other = temporaryFolder();
     t.after(() => rmSync(other, { recursive: true }));
     const args = ['--prefix', other, ...INSTALL, ...USERS, `git+file://${ROOT}`];
@@ -173,7 +173,7 @@ describe('the npm package', () => {
 });
 
 describe('scripts that start members', () => {
-  it('`npm start` ends with its member when npm alone gets the signal', async () => {
+  it('a signal sent only to `npm start` also stops the member', async () => {
     const folder = temporaryFolder();
     const { url, flags } = await place();
     const data = `--data-dir=${join(folder, 'data')}`;
@@ -186,7 +186,7 @@ describe('scripts that start members', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('`npm run cluster` ends as the first member that fails, and stops the others', {
+  it('`npm run cluster` exits like the first member that fails, and stops the others', {
     skip: networkSkipReason(),
   }, async () => {
     const folder = temporaryFolder();
@@ -205,7 +205,7 @@ describe('scripts that start members', () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('a command that was never built says so', async () => {
+  it('a command that is run before the build reports the missing build', async () => {
     const folder = temporaryFolder();
     for (const path of ['package.json', 'tools/commands']) {
       cpSync(join(ROOT, path), join(folder, path), { recursive: true });

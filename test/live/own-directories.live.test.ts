@@ -1,6 +1,6 @@
 /**
- * What a released build has written, every later one opens, whole: data directories and a snapshot of
- * former builds, with what clients read from them then (`test/golden/own-directories`).
+ * Backward compatibility: opens data directories and a snapshot written by earlier releases, and
+ * compares their content with what clients read at the time (`test/golden/own-directories`).
  */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
@@ -113,9 +113,9 @@ async function checkServed(member: MemberProcess, expected: Expected): Promise<v
 }
 
 for (const archive of readdirSync(ARCHIVES).filter((name) => name.endsWith('.tar.gz'))) {
-  describe(`written by a former build: ${archive}`, () => {
+  describe(`written by an earlier release: ${archive}`, () => {
     for (const how of ['clean', 'killed']) {
-      it(`a member that was ${how === 'clean' ? 'stopped' : how} -> goes on with all it had`, async () => {
+      it(`a ${how === 'clean' ? 'stopped' : how} member restarts with all its data`, async () => {
         const folder = unpacked(archive);
         const expected = expectedIn(folder)[how];
         assert.ok(expected !== undefined);
@@ -137,7 +137,7 @@ for (const archive of readdirSync(ARCHIVES).filter((name) => name.endsWith('.tar
       });
     }
 
-    it('a snapshot -> restored, a member serves it', async () => {
+    it('a snapshot can be restored and served', async () => {
       const folder = unpacked(archive);
       const expected = expectedIn(folder)['backup.db'];
       assert.ok(expected !== undefined);

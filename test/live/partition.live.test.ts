@@ -1,7 +1,7 @@
 /**
- * Three members on three machines whose connections break: the majority goes on, nobody who was away
- * disturbs it, nothing that was acknowledged is lost, and in the end all hold the same. How
- * quickly is checked in `partition.clock.test.ts`.
+ * Network partitions among three members. The majority keeps serving, a returning member does not
+ * disrupt it, no acknowledged write is lost, and all members converge. `partition.clock.test.ts`
+ * checks the timing.
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -110,7 +110,7 @@ describe('partitions', { skip: networkSkipReason() }, () => {
     assert.equal(await cluster.leader(), member(leader));
   }
 
-  it('the leader alone -> the two others elect one of them, and writes go on', async (t) => {
+  it('the leader is isolated -> the others elect a new one, and writes resume', async (t) => {
     const { leader, followers } = await roles();
     await during(
       () => network.split([leader], followers),
@@ -123,15 +123,15 @@ describe('partitions', { skip: networkSkipReason() }, () => {
     );
   });
 
-  it('a follower alone -> no election, neither meanwhile nor when it is back', () =>
+  it('a follower is isolated -> no election, not even when it returns', () =>
     assertNoElection(({ leader, followers }) =>
       network.split([followers[0]], [leader, followers[1]]),
     ));
 
-  it('leader and one follower do not reach each other -> the third keeps the leader', () =>
+  it('only the link between the leader and one follower fails -> no election', () =>
     assertNoElection(({ leader, followers }) => network.split([leader], [followers[0]])));
 
-  it('what a follower sends is lost, what it is sent arrives -> the others go on', () =>
+  it("only a follower's outgoing traffic is dropped -> no election", () =>
     assertNoElection(({ leader, followers }) => {
       network.cut(followers[0], leader);
       network.cut(followers[0], followers[1]);
@@ -141,7 +141,7 @@ describe('partitions', { skip: networkSkipReason() }, () => {
     ['what the leader sends is lost, what it is sent arrives', true],
     ['what the leader sends arrives, what it is sent is lost', false],
   ] as const) {
-    it(`${what} -> another one leads`, async (t) => {
+    it(`${what} -> a new leader is elected`, async (t) => {
       const { leader, followers } = await roles();
       await during(
         () => {
@@ -159,7 +159,7 @@ describe('partitions', { skip: networkSkipReason() }, () => {
     });
   }
 
-  it('nobody reaches anybody -> nothing is acknowledged until they do', async () => {
+  it('all members are isolated -> no write succeeds until the partition heals', async () => {
     const { leader, followers } = await roles();
     await during(
       () => {

@@ -1,6 +1,6 @@
 /**
- * Patroni elects a leader for PostgreSQL with a cluster of ours, and another one when it is gone. By
- * hand (`npm run test:patroni`), as Patroni waits 20 s at least before it replaces a leader.
+ * Patroni elects a PostgreSQL leader through an etcd-ts cluster, and fails over when it dies. Run
+ * manually (`npm run test:patroni`), since Patroni waits at least 20 s before a failover.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -22,7 +22,7 @@ async function until(node: PatroniNode, role: string): Promise<void> {
 }
 
 describe('Patroni on three members', { skip: patroniSkipReason() }, () => {
-  it('elects a leader, and its replica when it is killed', { timeout: 240_000 }, async (t) => {
+  it('elects a leader, and fails over to the replica', { timeout: 240_000 }, async (t) => {
     const etcd = await LiveCluster.start(3);
     const hosts = etcd.members.map(({ endpoint }) => endpoint);
     const nodes: PatroniNode[] = [];

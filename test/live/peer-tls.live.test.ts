@@ -1,4 +1,4 @@
-/** TLS between members: clusters of our members, of real ones, and of both, over the same files. */
+/** Peer TLS in etcd-ts, etcd and mixed clusters, with the same certificate files. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -158,17 +158,17 @@ for (const kinds of MIXES) {
       for (const { files } of all) files.remove();
     });
 
-    it('client certificates -> all serve, and hold the same', async () => {
+    it('with mTLS, all members serve and have the same KV hash', async () => {
       for (const member of cluster.members) await put(cluster, member, member.endpoint);
       await cluster.equalHash();
     });
 
-    it('each member in turn is missing -> the other two need one another, and go on', async () => {
+    it('each member goes down in turn -> the other two keep a quorum', async () => {
       for (const member of cluster.members) await outage(cluster, member);
       await cluster.equalHash();
     });
 
-    it('renewed certificates, the old ones revoked -> new connections, without a restart', async () => {
+    it('rotated certificates are used for new connections without a restart', async () => {
       for (const { files } of all) files.writePair(await memberPair({ commonName: 'renewed' }));
       for (const member of all) await member.revoke(...firstPairs.map(({ serial }) => serial));
       const [first] = cluster.members as [MemberProcess];
@@ -182,7 +182,7 @@ for (const kinds of MIXES) {
   });
 }
 
-describe('peer TLS: certificates that OpenSSL would refuse', { skip }, () => {
+describe('peer TLS: certificates that OpenSSL would reject', { skip }, () => {
   for (const kinds of MIXES) {
     it(`no digitalSignature, no root: ${kinds.join(', ')} -> one cluster`, async () => {
       const root = await madeAuthority('root');
@@ -215,7 +215,7 @@ describe('peer TLS: certificates that OpenSSL would refuse', { skip }, () => {
 });
 
 describe('peer TLS: members that join later', { skip }, () => {
-  it('ours and a real one join a real one -> one cluster, followers ask the leader', async () => {
+  it('etcd-ts and etcd join an etcd member, and forward requests to the leader', async () => {
     const files = new MemberFiles(await memberPair());
     await files.revoke();
     const cluster = await startCluster([{ kind: 'etcd', flags: files.flags }]);
@@ -265,7 +265,7 @@ describe('peer TLS: members that join later', { skip }, () => {
 });
 
 describe('peer TLS: gRPC clients on the peer port', { skip }, () => {
-  it('with a certificate of the peers -> served; without -> refused', async () => {
+  it('are served with a peer certificate, and rejected without one', async () => {
     const member = new MemberFiles(await memberPair());
     const { files, flags } = member;
     await member.revoke();
@@ -298,7 +298,7 @@ describe('peer TLS: gRPC clients on the peer port', { skip }, () => {
   });
 });
 
-describe('peer TLS: certificates that members make for themselves', { skip }, () => {
+describe('peer TLS: self-signed certificates', { skip }, () => {
   for (const kinds of MIXES) {
     it(`--peer-auto-tls: ${kinds.join(', ')} -> one cluster`, async () => {
       const cluster = await startCluster(
@@ -318,7 +318,7 @@ describe('peer TLS: certificates that members make for themselves', { skip }, ()
   }
 });
 
-describe('peer TLS: a third member that must not get in', { skip }, () => {
+describe('peer TLS: a third member with an unacceptable certificate', { skip }, () => {
   const cases = {
     'of another authority': {
       pair: () => memberPair({}, other),
@@ -354,7 +354,7 @@ describe('peer TLS: a third member that must not get in', { skip }, () => {
     // A real one that is revoked takes part all the same, as far as it is dialled.
     const outsiders: readonly Kind[] = name === 'revoked' ? ['etcd-ts', 'etcd'] : ['etcd-ts'];
     for (const outsider of outsiders) {
-      it(`${outsider} ${name} -> refused by both kinds, which say so and go on`, async () => {
+      it(`${outsider} ${name} -> etcd and etcd-ts reject it, and log why`, async () => {
         const bad = await what.pair();
         const all = [await memberPair(), await memberPair(), bad].map(
           (pair) => new MemberFiles(pair),

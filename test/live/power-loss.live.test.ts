@@ -153,7 +153,7 @@ describe(`power loss (SEED=${SEED})`, { skip: freezableDiskSkipReason() }, () =>
     );
   });
 
-  it('without syncs, a cut does lose writes', async (t) => {
+  it('control: with --unsafe-no-fsync, a power cut does lose writes', async (t) => {
     const rack = await Rack.start(t, 1, ['--unsafe-no-fsync']);
     await rack.load();
     await rack.cut();

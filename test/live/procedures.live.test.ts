@@ -67,7 +67,7 @@ function follow(...blocks: string[]): Promise<void> {
 }
 
 describe('procedures with the production configuration', { skip, concurrency: 3 }, () => {
-  it('a trial: one member goes back, then all after kill -9, and the old etcdutl restores a snapshot', () =>
+  it('trial: rolls back one member, then all after kill -9; old etcdutl restores a snapshot', () =>
     follow(
       ...PREPARE,
       step('3. Migrate one follower'),
@@ -89,7 +89,7 @@ describe('procedures with the production configuration', { skip, concurrency: 3 
       'unset ${!ETCDCTL_*}; etcdctl --user root:secret get key$((writes - 1)) | grep value',
     ));
 
-  it('after the trial: the version rises, and a downgrade leads back', () =>
+  it('ending the trial raises the cluster version; a downgrade allows a rollback', () =>
     follow(
       ...PREPARE,
       step('3. Migrate one follower'),
@@ -102,7 +102,7 @@ describe('procedures with the production configuration', { skip, concurrency: 3 
       ALL_BACK,
     ));
 
-  it('a new cluster: loses a disk, a machine, its majority and everything, and then leaves offline', () =>
+  it('recovers from losing a disk, a machine, quorum and all data; migrates back offline', () =>
     follow(
       'for host in "${hosts[@]}"; do start $host etcd-ts; done',
       // At a member other than the first. etcdctl rejects a flag whose variable is set.

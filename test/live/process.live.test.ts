@@ -1,4 +1,4 @@
-/** The member as a process: how it starts, refuses to start, and ends. Needs no real etcd. */
+/** The member process: startup, startup failures and shutdown. Does not need etcd. */
 
 import assert from 'node:assert/strict';
 import {
@@ -158,7 +158,7 @@ describe('process: a running member', () => {
     assert.ok(!existsSync(dataDir));
   });
 
-  it('a busy peer port -> likewise', async () => {
+  it('a busy peer port -> one fatal line that names it', async () => {
     const dataDir = join(temporaryFolder(), 'data');
     const url = `http://127.0.0.1:${await freePort()}`;
     const result = await runMember(dataDir, url, member.peerUrl);
@@ -168,7 +168,7 @@ describe('process: a running member', () => {
     assert.ok(!existsSync(dataDir));
   });
 
-  it('a second process on one data directory -> ends; the first goes on', async () => {
+  it('a second process on a data directory exits, and the first keeps serving', async () => {
     const url = `http://127.0.0.1:${await freePort()}`;
     const result = await runMember(member.dataDir, url);
     assert.equal(result.code, 1);
@@ -190,7 +190,7 @@ describe('process: a running member', () => {
 });
 
 describe('process: start', () => {
-  it('--wal-dir: the log lies there and a restart finds it', async () => {
+  it('--wal-dir: the WAL is stored there, and a restart finds it', async () => {
     const walDir = join(temporaryFolder(), 'log');
     await withMember({ flags: [`--wal-dir=${walDir}`] }, async (member, client) => {
       await KV.put(client, bytes('k'), bytes('v'));
@@ -225,7 +225,7 @@ describe('process: start', () => {
     assert.match(JSON.stringify(fatal[0]), /file/);
   });
 
-  it('a damaged database of a real etcd -> refused with its name, and left as it is', async () => {
+  it('a corrupt etcd database -> startup fails, names it and leaves it unchanged', async () => {
     const folder = temporaryFolder();
     mkdirSync(join(folder, 'member', 'snap'), { recursive: true });
     writeFileSync(join(folder, 'member', 'snap', 'db'), 'real');
@@ -237,7 +237,7 @@ describe('process: start', () => {
     assert.ok(!existsSync(join(folder, 'member', 'wal')));
   });
 
-  it('at rest -> gives back what its start has left', {
+  it('an idle member releases the memory that its startup used', {
     skip: process.platform !== 'linux',
   }, async () => {
     await withMember({}, async (member) => {
@@ -249,8 +249,8 @@ describe('process: start', () => {
   });
 });
 
-describe('process: damage', () => {
-  it('a flipped bit inside the log -> refused with file and offset, nothing changed', async () => {
+describe('process: corruption', () => {
+  it('a bit flip in the WAL -> startup fails with file and offset, writes nothing', async () => {
     await withMember({}, async (member, client) => {
       for (let n = 0; n < 50; n++) await KV.put(client, bytes(`k${n}`), bytes('v'.repeat(100)));
       await member.kill();
@@ -285,7 +285,7 @@ describe('process: damage', () => {
     });
   });
 
-  it('a log that is gone -> refused: the state alone is not the member', async () => {
+  it('a backend without its WAL -> startup fails', async () => {
     await withMember({}, async (member, client) => {
       await KV.put(client, bytes('k'), bytes('v'));
       await member.stop();
@@ -296,7 +296,7 @@ describe('process: damage', () => {
     });
   });
 
-  it('an older log under newer state -> refused: acknowledged writes would be lost', async () => {
+  it('a WAL older than the backend -> startup fails rather than lose writes', async () => {
     await withMember({}, async (member, client) => {
       await KV.put(client, bytes('k'), bytes('v'));
       await member.stop();
@@ -346,7 +346,7 @@ describe('process: stop', () => {
     });
   }
 
-  it('idle clients that take all files -> calls that are open go on, and later ones', async () => {
+  it('idle clients exhaust file descriptors -> open and later calls succeed', async () => {
     const place: Place = { address: '127.0.0.1', command: ['prlimit', '--nofile=256'] };
     await withMember({ place }, async (member, client) => {
       await KV.put(client, bytes('k'), bytes('before'));
@@ -370,7 +370,7 @@ describe('process: stop', () => {
     ['SIGHUP', -1],
     ['SIGQUIT', 2],
   ] as const) {
-    it(`${signal} -> ends`, async () => {
+    it(`${signal} -> the process exits`, async () => {
       await withMember({}, async (member) => {
         member.signal(signal);
         assert.equal(Math.max(await member.exited, -1), code);
@@ -379,7 +379,7 @@ describe('process: stop', () => {
     });
   }
 
-  it('SIGHUP with nohup -> goes on', async () => {
+  it('SIGHUP under nohup -> keeps serving', async () => {
     const command = ['bash', '-c', 'nohup "$@"', 'bash'] as const;
     const place = { address: '127.0.0.1', command };
     const member = await MemberProcess.start({ kind: 'etcd-ts', place });
@@ -394,7 +394,7 @@ describe('process: stop', () => {
     }
   });
 
-  it('the log begins with the settings and ends with the end', async () => {
+  it('the log begins with the settings and ends with "closed etcd server"', async () => {
     await withMember({}, async (member) => {
       await member.stop();
       const lines = logLines(member.log).map(({ msg }) => msg);
@@ -403,7 +403,7 @@ describe('process: stop', () => {
     });
   });
 
-  it('as process 1 of a container that waits for its cluster -> a signal ends it', {
+  it('a signal stops a member that runs as PID 1 and still waits for its cluster', {
     skip: networkSkipReason(),
   }, async () => {
     const member = await MemberProcess.launch({

@@ -1,7 +1,6 @@
 /**
- * Our peer transport among real members: one of three is ours, with a stub for its raft. Both real
- * ones dial our streams, we dial theirs, and the requests of members to one another are answered as
- * they answer them.
+ * The etcd-ts peer transport, with a stub for raft, in a cluster with two etcd members. Streams
+ * connect in both directions, and peer requests get the same responses as from etcd.
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -68,7 +67,7 @@ function ask(base: string, { path, method, headers, body }: Asked): Promise<unkn
   });
 }
 
-describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => {
+describe('rafthttp with etcd members', { skip: liveSkipReason('etcd') }, () => {
   const real: MemberProcess[] = [];
   let ours: TestMember;
   let follower: StubFollower;
@@ -114,7 +113,7 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
     await Promise.all(real.map((member) => member.dispose()));
   });
 
-  it('streams come about in both directions', async () => {
+  it('streams are established in both directions', async () => {
     await until('both peers active', () => ours.transport.activePeers === 2);
     await until('active in the metrics of a real member', async () => {
       const page = await (await fetch(`http://${real[0]?.endpoint}/metrics`)).text();
@@ -122,7 +121,7 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
     });
   });
 
-  it('a real leader sends a snapshot -> message and database come whole', async () => {
+  it('an etcd leader sends a snapshot -> message and database arrive intact', async () => {
     await until('a snapshot', () => ours.snapshots.saved.length > 0);
     const [{ message, database } = {}] = ours.snapshots.saved;
     assert.ok(message !== undefined && database !== undefined);
@@ -132,14 +131,14 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
     await until('its index', () => follower.last >= (message.snapshot?.metadata.index ?? Infinity));
   });
 
-  it('writes -> their entries come on the append stream', async () => {
+  it('new entries arrive on the append stream', async () => {
     await put(real[0] as MemberProcess, 'marked-key');
     const has = (message: Message): boolean =>
       message.entries.some(({ data }) => Buffer.from(data ?? []).includes('marked-key'));
     await until('the entry', () => ours.events.messages.some(has));
   });
 
-  it('only with our answers is there a majority -> writes go on', async () => {
+  it('writes succeed while the quorum depends on the etcd-ts member', async () => {
     const other = real.findIndex((member) => hexId(follower.leader) !== idOf(member));
     await real[other]?.kill();
     for (let i = 0; i < 5; i++) await put(real[1 - other] as MemberProcess, `quorum${i}`);
@@ -147,7 +146,7 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
     await until('the other one again', () => ours.transport.activePeers === 2);
   });
 
-  it('a snapshot of ours -> a real member saves it, byte by byte', async () => {
+  it('etcd saves a snapshot sent by etcd-ts, byte for byte', async () => {
     const database = ours.snapshots.saved[0]?.database ?? Buffer.alloc(0);
     ours.snapshots.body = async function* () {
       yield database.subarray(0, 5000);
@@ -168,7 +167,7 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
     assert.equal(digest(saved), digest(database));
   });
 
-  it('requests among members -> our answers are those of a real member', async () => {
+  it('peer HTTP requests get the same responses as from etcd', async () => {
     const [target] = real as [MemberProcess];
     const [, , body] = await ask(target.peerUrl, { path: '/members' });
     memberList = String(body)
@@ -189,7 +188,7 @@ describe('rafthttp among real members', { skip: liveSkipReason('etcd') }, () => 
     assert.deepEqual(differing, []);
   });
 
-  it('a posted message for somebody else -> refused as a real member does', async () => {
+  it('a message addressed to another member -> rejected as by etcd', async () => {
     const [target] = real as [MemberProcess];
     const asked = misdirected(hexId(ours.transport.identity.clusterId));
     const theirs = await ask(target.peerUrl, asked);

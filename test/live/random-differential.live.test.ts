@@ -1,6 +1,6 @@
 /**
- * One random script on real etcd and on ours: the same answers all along, and the same state,
- * before and after compactions, kill -9 and restart. `SEED=` replays one, `SEEDS=` runs so many.
+ * Runs one random script on etcd and etcd-ts, and compares responses and state across compactions,
+ * kill -9 and restarts. `SEED=` replays one script, and `SEEDS=` sets how many run.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -83,7 +83,7 @@ async function bothResults(
 // The calls of one seed are sequential, and mostly wait for the disk.
 describe('random calls to etcd and etcd-ts', { skip, concurrency: 3 }, () => {
   for (const seed of seeds) {
-    it(`SEED=${seed}: same answers, same state`, { timeout: 240_000 }, async (t) => {
+    it(`SEED=${seed}: same responses, same state`, { timeout: 240_000 }, async (t) => {
       const line = await oracleLine();
       const { etcd, ours } = await bothResults(seed, line);
       // The first few say what is wrong; what follows them mostly follows from them.

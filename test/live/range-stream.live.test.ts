@@ -1,4 +1,4 @@
-/** KV.RangeStream of a real member, to clients that take their time. */
+/** KV.RangeStream with slow clients, against a member process. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 'node:http2';
@@ -82,7 +82,7 @@ describe('range streams', () => {
     await member.dispose();
   });
 
-  it('API-I19: nobody reads them -> the member holds little, and serves others; then they are whole', async (t) => {
+  it('API-I19: unread streams use little memory, block nobody, and later complete', async (t) => {
     const expected = await call(client, RANGE, ALL);
     const beforeMib = memoryMib(member);
     let streams: ClientHttp2Stream[] = [];
@@ -108,7 +108,7 @@ describe('range streams', () => {
     }
   });
 
-  it('compacted before it is read -> OutOfRange; asked again -> whole', async () => {
+  it('a compaction during the stream -> OutOfRange, and a retry succeeds', async () => {
     const stream = open(ALL);
     await once(stream, 'readable');
     const revision = await KV.put(client, Buffer.from('z'), Buffer.from('v'));

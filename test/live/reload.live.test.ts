@@ -8,7 +8,7 @@ import { comes, ctl, page } from '../support/self-healing.ts';
 
 describe('--auto-reload', { skip: liveSkipReason('etcdctl') }, () => {
   for (const threads of [0, 2]) {
-    it(`with ${threads} connection threads: level, quota, audit log, limits and keys change; the rest asks for a restart`, async (t) => {
+    it(`${threads} connection threads: reloads log level, quota, audit log, rate limits and JWT keys only`, async (t) => {
       const folder = temporaryFolder();
       const at = (name: string) => join(folder, name);
       const read = (name: string) => (existsSync(at(name)) ? readFileSync(at(name), 'utf8') : '');

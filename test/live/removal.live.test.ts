@@ -1,4 +1,4 @@
-/** Three processes of ours whose membership changes while they serve: at once, and by removals. */
+/** Concurrent membership changes, and member removal, in a running etcd-ts cluster. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { changeMembership } from '../support/change-membership.ts';
@@ -30,7 +30,7 @@ describe('changes of membership', () => {
 
   const idOf = async (member: MemberProcess): Promise<string> => (await cluster.status(member)).id;
 
-  it('several at once through all members -> all are made, none waits for its timeout', async () => {
+  it('concurrent updates through all members succeed without a timeout', async () => {
     const startMs = Date.now();
     const updates = cluster.members.flatMap((through) =>
       cluster.members.map(async (member) =>
@@ -44,7 +44,7 @@ describe('changes of membership', () => {
     assert.ok(Date.now() - startMs < REQUEST_TIMEOUT_MS);
   });
 
-  it('a leader removes itself -> answers, ends; the others elect another', {
+  it('a leader removes itself -> responds and exits; the others elect a new leader', {
     timeout: 120_000,
   }, async (t) => {
     const leader = await cluster.leader();
@@ -66,7 +66,7 @@ describe('changes of membership', () => {
 });
 
 describe('a member that is removed while it is down', () => {
-  it('comes back -> is told by its peers, and ends', { timeout: 120_000 }, async () => {
+  it('learns of its removal at restart, and exits', { timeout: 120_000 }, async () => {
     const cluster = await LiveCluster.start(3, { flags: [STABLE_LEADER] });
     try {
       const leader = await cluster.leader();

@@ -1,4 +1,4 @@
-/** What a member tells of its calls: slow ones, the audit log, traces; and its schema. */
+/** Request logging (slow requests, audit log, traces), and gRPC reflection. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,8 +15,8 @@ const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';
 const TRACE = '0af7651916cd43dd8448eb211c80319c';
 
-describe('records of calls', () => {
-  it('a put -> a line of a slow request, one in the audit log, and a span', async () => {
+describe('request logging', () => {
+  it('a put -> a slow request warning, an audit log line, and a trace span', async () => {
     const collector = new TraceCollector();
     const folder = temporaryFolder();
     const audit = join(folder, 'audit.log');
@@ -92,7 +92,7 @@ describe('records of calls', () => {
     }
   });
 
-  it('a client that knows nothing but reflection can put', async () => {
+  it('a client can put using only the schema from gRPC reflection', async () => {
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     const client = grpcClient(member.endpoint);
     try {

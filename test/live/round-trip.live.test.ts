@@ -1,7 +1,7 @@
 /**
- * Random content goes into real etcd and into ours, and from each to the other through a snapshot
- * file: what is served at the end is what was written. `SEED=` draws other content, `KEYS=` and
- * `LARGE=` more of it (`KEYS=300000 LARGE=20`).
+ * Writes random data to etcd and etcd-ts, moves it from each to the other through a snapshot file,
+ * and checks that it is unchanged. `SEED=` varies the data, and `KEYS=` and `LARGE=` set its size
+ * (`KEYS=300000 LARGE=20`).
  */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
@@ -203,11 +203,11 @@ describe(`round trips of random content, SEED=${SEED} KEYS=${SIZE.keys} LARGE=${
     rmSync(folder, { recursive: true, force: true });
   });
 
-  it('the same content -> the same, at every revision', async () => {
+  it('after the same writes, etcd and etcd-ts match at every revision', async () => {
     assert.deepEqual(await dump(ours), written);
   });
 
-  it('ours, restored by real etcdutl -> real etcd serves the same', async () => {
+  it('an etcd-ts snapshot restored by etcdutl -> etcd serves the same data', async () => {
     const file = await saved(ours, 'ours.db');
     const ofOurs = await statusBy(etcdutl, file);
     const ofReal = await statusBy(etcdutl, await saved(real, 'other.db'));
@@ -218,7 +218,7 @@ describe(`round trips of random content, SEED=${SEED} KEYS=${SIZE.keys} LARGE=${
     assert.deepEqual(await dump(again), written);
   });
 
-  it('real, restored by etcdutl-ts -> ours serves the same, and a real one after that', async () => {
+  it('an etcd snapshot restored by etcdutl-ts -> same data in etcd-ts, then etcd', async () => {
     const file = await saved(real, 'real.db');
     const { hash, revision, totalSize } = await statusBy(etcdutlTs, file);
     const expected = await statusBy(etcdutl, file);

@@ -1,4 +1,4 @@
-/** Three members under load heal without a person. */
+/** A three-member cluster under load recovers from failures without an operator. */
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -53,8 +53,8 @@ async function flip(member: MemberProcess, to = 'as-rotten!'): Promise<void> {
   await alterOurs(member.dataDir, { from: 'as-written', to });
 }
 
-describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') }, () => {
-  it('history fills the quota -> NOSPACE comes and goes; live keys do -> it stays, and names them', async (t) => {
+describe('self-healing', { skip: liveSkipReason('etcdctl') }, () => {
+  it('NOSPACE from history is cleared; from live keys it stays, and they are named', async (t) => {
     const cluster = await clusterWith(
       t,
       3,
@@ -117,7 +117,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     assert.equal(await ctl(one, 'put', 'k', 'v'), 'OK\n');
   });
 
-  it('a flipped state -> never served, put aside, replaced; it survives kill -9', async (t) => {
+  it('diverged data is not served, but quarantined and durably replaced', async (t) => {
     const cluster = await clusterWith(t, 3, REPAIR, '--enable-v2');
     const victim = await cluster.leader();
     await ctl(victim, 'put', 'k', 'as-written');
@@ -141,7 +141,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     assert.doesNotMatch(victim.log, /has diverged from|KV hash differs/);
   });
 
-  it('CARE-I1: no majority agrees -> nobody serves, and nothing is repaired; then one does -> repaired, and CORRUPT goes', async (t) => {
+  it('CARE-I1: no serving or repair until a majority agrees on the hash; then CORRUPT is cleared', async (t) => {
     const cluster = await clusterWith(t, 3, '--auto-repair-interval=1s');
     const [victim, sound, absent] = cluster.members as Three;
     await ctl(victim, 'put', 'k', 'as-written');
@@ -165,7 +165,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
   });
 
   for (const [what, harm] of Object.entries({ wiped: wipe, damaged: damage })) {
-    it(`the leader's disk is ${what} -> it comes back as a new member, by its old flags`, async (t) => {
+    it(`the leader's disk is ${what} -> it rejoins as a new member, with the same flags`, async (t) => {
       const cluster = await clusterWith(t, 3, '--auto-rejoin');
       const victim = await cluster.leader();
       const { id } = await cluster.status(victim);
@@ -180,7 +180,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     });
   }
 
-  it('without a quorum -> no member is replaced, and damaged data stays where it is', async (t) => {
+  it('without a quorum -> no member is replaced, and corrupt data is not moved', async (t) => {
     const cluster = await clusterWith(t, 3, REPAIR);
     const [alive, victim, dead] = cluster.members as Three;
     const replace = (name: string) =>
@@ -198,7 +198,7 @@ describe('a cluster that looks after itself', { skip: liveSkipReason('etcdctl') 
     assert.doesNotMatch(alive.log, /configuration change through raft/);
   });
 
-  it("the leader's syncs take 300 ms -> it hands over, once", {
+  it("the leader's fsyncs take 300 ms -> it transfers leadership once", {
     // By default, Linux lets only root attach strace to a process that is not its child.
     skip: process.getuid?.() !== 0 && skipWithout('root', 'needs root, for strace'),
   }, async (t) => {

@@ -1,4 +1,4 @@
-/** Members that lack what the log does not hold any more: they get the leader's state instead. */
+/** Members that need raft entries which are already compacted catch up from a leader's snapshot. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -68,7 +68,7 @@ async function memberList(cluster: LiveCluster, member: MemberProcess): Promise<
   ]);
 }
 
-describe('three of ours, one of which was away for long', { skip: liveSkipReason() }, () => {
+describe('an etcd-ts follower that is far behind', { skip: liveSkipReason() }, () => {
   let cluster: LiveCluster;
   before(async () => {
     cluster = await LiveCluster.start(3, { flags: FLAGS });
@@ -77,7 +77,7 @@ describe('three of ours, one of which was away for long', { skip: liveSkipReason
     await cluster.dispose();
   });
 
-  it('stopped, then started -> has all, by a snapshot, while the others take writes', async () => {
+  it('catches up from a snapshot while the others accept writes', async () => {
     const [away = assert.fail()] = cluster.members;
     await away.stop();
     const leader = await cluster.leader(othersThan(cluster, away));
@@ -97,7 +97,7 @@ describe('three of ours, one of which was away for long', { skip: liveSkipReason
     await cluster.equalHash();
   });
 
-  it('killed again and again while it installs -> has all in the end', {
+  it('catches up despite repeated kills during the snapshot installation', {
     timeout: 180_000,
   }, async (t) => {
     const [away = assert.fail()] = cluster.members;
@@ -117,7 +117,7 @@ describe('three of ours, one of which was away for long', { skip: liveSkipReason
   });
 });
 
-describe('one real member and two of ours', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
+describe('one etcd and two etcd-ts members', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
   const cluster = new LiveCluster();
   let real: MemberProcess;
   before(async () => {
@@ -154,7 +154,7 @@ describe('one real member and two of ours', { skip: liveSkipReason('etcd', 'etcd
     }
   }
 
-  it('the real one leads -> ours catches up by its snapshot', async () => {
+  it("etcd-ts catches up from an etcd leader's snapshot", async () => {
     await lead(real);
     const [, away = assert.fail()] = cluster.members;
     await away.stop();
@@ -167,7 +167,7 @@ describe('one real member and two of ours', { skip: liveSkipReason('etcd', 'etcd
     await assertSame();
   });
 
-  it('one of ours leads -> the real one catches up by its snapshot, and starts on it', async () => {
+  it("etcd catches up from an etcd-ts leader's snapshot, and can restart on it", async () => {
     const [, ours = assert.fail()] = cluster.members;
     await lead(ours);
     await real.stop();
@@ -185,11 +185,11 @@ describe('one real member and two of ours', { skip: liveSkipReason('etcd', 'etcd
   });
 });
 
-describe('newcomers to a cluster whose log begins late', {
+describe('new members of a cluster whose raft log is compacted', {
   skip: liveSkipReason('etcd', 'etcdctl'),
 }, () => {
   for (const kind of ['etcd-ts', 'etcd'] as const) {
-    it(`ours joins a cluster of ${kind} -> learner by a snapshot, then voter`, async (t) => {
+    it(`etcd-ts joins ${kind} as a learner, gets a snapshot, and is promoted`, async (t) => {
       const cluster = new LiveCluster();
       t.after(() => cluster.dispose());
       const flags = kind === 'etcd' ? ETCD_FLAGS : FLAGS;

@@ -1,7 +1,7 @@
 /**
- * `snapshot save` from our member by every real etcdctl at hand; real etcdutl reads, checks and
- * restores the file, and a real etcd that starts on it has the same state. And the reverse: what
- * real etcd has saved is taken in, and given out again as the same.
+ * Runs `snapshot save` against etcd-ts with every installed etcdctl. etcdutl verifies and restores
+ * the file, and etcd then serves the same data. In reverse, an etcd snapshot is unchanged after
+ * etcd-ts imports and exports it.
  */
 
 import assert from 'node:assert/strict';
@@ -191,7 +191,7 @@ after(async () => {
   await member?.dispose();
 });
 
-describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
+describe('snapshot save, read by etcd', { skip: SKIP }, () => {
   const folder = temporaryFolder();
   const etcdutl = realTool('etcdutl') ?? 'etcdutl';
 
@@ -207,7 +207,7 @@ describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
   });
 
   for (const [at, etcdctl] of etcdctls().entries()) {
-    it(`etcdctl ${at} saves it, and etcdutl finds revision and hash in order`, async () => {
+    it(`etcdctl ${at} saves a snapshot with the expected revision and hash`, async () => {
       const path = join(folder, `${at}.db`);
       await save(path, etcdctl);
       const found = await status(path);
@@ -217,7 +217,7 @@ describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
     });
   }
 
-  it('restored, a real etcd has the same keys, revisions and leases', async () => {
+  it('after a restore, etcd has the same keys, revisions and leases', async () => {
     const path = join(folder, 'restore.db');
     await save(path);
     const expected = await state(member);
@@ -241,7 +241,7 @@ describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
     }
   });
 
-  it('saved under writes -> the state of one moment, and the writes go on meanwhile', async () => {
+  it('a snapshot taken under writes is consistent, and does not block them', async () => {
     const path = join(folder, 'busy.db');
     const before = await KV.revision(client);
     let isSaving = true;
@@ -259,7 +259,7 @@ describe('snapshot save, read by real etcd', { skip: SKIP }, () => {
 });
 
 describe('the snapshot stream', { skip: SKIP }, () => {
-  it('chunks, bytes that remain, digest, no header -> as those of real etcd', async (t) => {
+  it('is framed as in etcd: chunks, remaining bytes, digest, no header', async (t) => {
     const real = await MemberProcess.start({ kind: 'etcd' });
     t.after(() => real.dispose());
     const other = grpcClient(real.endpoint);
@@ -271,13 +271,13 @@ describe('the snapshot stream', { skip: SKIP }, () => {
     assert.deepEqual(ours.versions, new Set(['3.7.0']));
   });
 
-  it('several at a time, with nothing written -> all the same file', async () => {
+  it('concurrent snapshots of an idle member are identical', async () => {
     const streams = await Promise.all([1, 2, 3].map(() => received(snapshotStream(client))));
     for (const streamed of streams) assertFraming(streamed);
     assert.equal(new Set(streams.map(({ digest }) => digest.toString('hex'))).size, 1);
   });
 
-  it('compacted, defragmented and written to while a slow client reads -> the state of before', async () => {
+  it('is unaffected by writes, compaction and defrag while a slow client reads', async () => {
     const before = await received(snapshotStream(client));
     const revision = await KV.revision(client);
     const slow = await received(snapshotStream(client), async (count) => {
@@ -293,7 +293,7 @@ describe('the snapshot stream', { skip: SKIP }, () => {
     assert.ok(after.blobs.length < before.blobs.length);
   });
 
-  it('cancelled, or past its deadline -> the call ends, and no state stays pinned', async () => {
+  it('a cancellation or deadline ends the call and releases its read transaction', async () => {
     const cancelled = snapshotStream(client);
     const reading = received(cancelled, async (count) => {
       // Those that had come already come still.
@@ -313,8 +313,8 @@ describe('the snapshot stream', { skip: SKIP }, () => {
   });
 });
 
-describe('snapshot save of real etcd, taken in', { skip: SKIP }, () => {
-  it('given out again -> etcdutl finds the same hash, revision and keys', async (t) => {
+describe('importing an etcd snapshot', { skip: SKIP }, () => {
+  it('exported again -> etcdutl reports the same hash, revision and keys', async (t) => {
     const folder = temporaryFolder();
     t.after(() => rmSync(folder, { recursive: true, force: true }));
     const real = await MemberProcess.start({ kind: 'etcd' });

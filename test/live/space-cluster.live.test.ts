@@ -1,6 +1,6 @@
 /**
- * A cluster of three under the alarm of one of them: what passes and what is refused, on every
- * member, over restarts, and the way out. The same on real etcd.
+ * A three-member cluster in which one member has a NOSPACE alarm, compared with etcd: which
+ * requests each member serves or rejects, across restarts, and how the cluster recovers.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
@@ -104,8 +104,8 @@ async function walkThrough(kind: 'etcd' | 'etcd-ts'): Promise<string[]> {
   }
 }
 
-describe('space: a cluster', { skip: liveSkipReason('etcd') }, () => {
-  it('one member has the alarm -> every member refuses what takes space, as real etcd', async () => {
+describe('NOSPACE in a cluster', { skip: liveSkipReason('etcd') }, () => {
+  it("one member's alarm makes all reject requests that need space, as in etcd", async () => {
     const ours = await walkThrough('etcd-ts');
     assert.equal(ours.filter((text) => text.includes('database space exceeded')).length, 3 * 4 + 3);
     assert.deepEqual(ours, await walkThrough('etcd'));

@@ -1,7 +1,4 @@
-/**
- * A full database, as an operator meets it and gets out of it: the same texts from etcdctl as
- * with real etcd, step by step.
- */
+/** An operator's recovery from NOSPACE: at each step, etcdctl prints the same as with etcd. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
@@ -149,8 +146,8 @@ async function walkThrough(
   }
 }
 
-describe('space', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
-  it('full, alarm, delete, compact, defragment, disarm: as real etcd', async () => {
+describe('NOSPACE', { skip: liveSkipReason('etcd', 'etcdctl') }, () => {
+  it('fill the quota, delete, compact, defragment, disarm: same output as etcd', async () => {
     // The same ports, so that the member ids in the answers are the same.
     const ports = { clientPort: await freePort(), peerPort: await freePort() };
     const real = await walkThrough('etcd', ports);

@@ -1,4 +1,4 @@
-/** Readiness as systemd sees it: a datagram socket that asks the kernel who sent. Needs python3. */
+/** systemd notifications, received on a datagram socket with sender credentials. Needs python3. */
 import assert from 'node:assert/strict';
 import { type ChildProcessByStdio, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -111,7 +111,7 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
     }
   }
 
-  it('a member tells when it serves and when it stops', async () => {
+  it('a member notifies systemd when it is ready and when it stops', async () => {
     await withListener('path', async (listener, socket) => {
       process.env['NOTIFY_SOCKET'] = socket;
       const member = await MemberProcess.start({ kind: 'etcd-ts' });
@@ -130,7 +130,7 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
     });
   });
 
-  it('nobody listens -> the member serves, and says what failed', async () => {
+  it('a missing notify socket -> the member serves, and logs the failure', async () => {
     process.env['NOTIFY_SOCKET'] = join(tmpdir(), 'etcd-ts-no-such-socket');
     const member = await MemberProcess.start({ kind: 'etcd-ts' });
     delete process.env['NOTIFY_SOCKET'];

@@ -1,4 +1,4 @@
-/** Units under a real systemd: ours of `contrib/systemd`, and those of guides and old packages. */
+/** Runs units under a real systemd: from `contrib/systemd`, from guides, and from old packages. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -126,7 +126,7 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
     );
   }
 
-  it('a unit of a guide, as root -> started when it serves, stopped without a failure', async () => {
+  it('a unit from a guide, as root -> active once it serves, and stops cleanly', async () => {
     const started = await machine.run('systemctl', 'start', 'etcd');
     assert.deepEqual([started.code, started.stderr], [0, '']);
     assert.match(await version(ports.guide), /^3\.7/);
@@ -135,7 +135,7 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
     assert.equal(await machine.show('etcd', 'Result'), 'success');
   });
 
-  it('one of etcd 3.3, with its environment file -> started, and serves the v2 API', async () => {
+  it('an etcd 3.3 unit with its environment file -> starts and serves the v2 API', async () => {
     await machine.run('install', '-d', '-o', 'etcd', '/run/package');
     const started = await machine.run('systemctl', 'start', 'etcd-package');
     const { stdout: log } = await machine.run('cat', '/run/package.log');
@@ -148,7 +148,7 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
     assert.equal(await machine.show('etcd-package', 'Result'), 'success');
   });
 
-  it('ours, without root -> started when it serves', async () => {
+  it('the contrib unit, without root -> active once it serves', async () => {
     const started = await machine.run('systemctl', 'start', OURS);
     assert.deepEqual([started.code, started.stderr], [0, '']);
     assert.match(await version(ports.ours), /^3\.7/);
@@ -156,7 +156,7 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
     assert.equal(owner.stdout, 'etcd\n');
   });
 
-  it('the watchdog leaves a member alone that serves, and restarts one that hangs', async () => {
+  it('the watchdog restarts a hung member, but not a healthy one', async () => {
     await sleep(1000 * (WATCHDOG_S + 1));
     assert.equal(await machine.show(OURS, 'NRestarts'), '0');
     await machine.run('systemctl', 'kill', '--kill-whom=main', '--signal=STOP', OURS);

@@ -1,9 +1,8 @@
 /**
- * Data directories that real etcd leaves behind, dead or stopped at any moment: we go on from each
- * with all that a real etcd has that is started on a copy of it.
- *
- * `TAKE_OVER_ROUNDS` sets how many there are. With the server of `ETCD_BIN_DIR` being of 3.4, its
- * directories are taken over as those of a sole member, and refused otherwise.
+ * In-place migration from etcd: etcd-ts starts on the data directory of an etcd that was killed or
+ * stopped at a random time, and must have the same data as an etcd started on a copy.
+ * `TAKE_OVER_ROUNDS` sets the number of rounds. If `ETCD_BIN_DIR` holds etcd 3.4, only
+ * single-member clusters are migrated, and others are rejected.
  */
 import assert from 'node:assert/strict';
 import { cpSync, existsSync, readdirSync } from 'node:fs';
@@ -176,14 +175,14 @@ async function assertGoesOn(ours: MemberProcess, facts: Fields, writes = 0): Pro
   client.close();
 }
 
-describe('a data directory of one real etcd', { skip: SKIP }, () => {
+describe('in-place migration of a single etcd member', { skip: SKIP }, () => {
   const random = new SeededRandom(SEED);
 
   for (let round = 0; round < ROUNDS; round++) {
     const ending = round % 3 === 2 ? 'stopped' : 'killed';
     const label = round % 2 === 0 ? 'with snapshots' : 'with its log elsewhere';
 
-    it(`round ${round}: ${ending} under load, ${label} -> taken over, whole`, async (t) => {
+    it(`round ${round}: ${ending} under load, ${label} -> no data is lost`, async (t) => {
       const home = await newHome();
       const flags = round % 2 === 0 ? ['--snapshot-count=150'] : [`--wal-dir=${home.folder}/wal`];
       const real = await serving('etcd', { ...home, flags });
@@ -204,7 +203,7 @@ describe('a data directory of one real etcd', { skip: SKIP }, () => {
     });
   }
 
-  it('that still runs -> refused, and it goes on', async (t) => {
+  it('etcd is still running -> etcd-ts fails to start, and etcd keeps serving', async (t) => {
     const real = await serving('etcd', await newHome());
     t.after(() => real.dispose());
     const before = readdirSync(join(real.dataDir, 'member'));
@@ -216,7 +215,7 @@ describe('a data directory of one real etcd', { skip: SKIP }, () => {
     await KV.put(grpcClient(real.endpoint), bytes('key'), bytes('v'));
   });
 
-  it('every etcdctl at hand works with it afterwards, alarms included', async (t) => {
+  it('every installed etcdctl works after the migration, and alarms are kept', async (t) => {
     const home = await newHome();
     const real = await serving('etcd', home);
     await addUsers(real);
@@ -247,7 +246,7 @@ describe('a data directory of one real etcd', { skip: SKIP }, () => {
 
 const IN_CLUSTERS = SKIP !== false ? SKIP : LINE === '3.4' && 'clusters of 3.4 are refused';
 
-describe('data directories of a real cluster', { skip: IN_CLUSTERS }, () => {
+describe('in-place migration of an etcd cluster', { skip: IN_CLUSTERS }, () => {
   const cluster = new LiveCluster();
   const homes: (Home & { readonly name: string; readonly initialCluster: string })[] = [];
   let load: ClusterLoad | undefined;
@@ -267,7 +266,7 @@ describe('data directories of a real cluster', { skip: IN_CLUSTERS }, () => {
     cluster.members.push(...(await Promise.all(homes.map((home) => serving('etcd', home)))));
   }
 
-  it('three members, one after the other, under load -> nothing is lost, all are who they were', {
+  it('a rolling migration under load keeps all data and member identities', {
     timeout: 120_000,
   }, async (t) => {
     await startReal();
@@ -296,7 +295,7 @@ describe('data directories of a real cluster', { skip: IN_CLUSTERS }, () => {
     await until('the databases of etcd are removed', () => !cluster.members.some(hasDatabase));
   });
 
-  it('one of three that are lost, with --force-new-cluster -> alone, as etcd would be', async (t) => {
+  it('--force-new-cluster on one of three -> a one-member cluster, as in etcd', async (t) => {
     const lost = await LiveCluster.start(3, { kind: 'etcd', flags: [STABLE_LEADER] });
     t.after(() => lost.dispose());
     const [survivor] = lost.members;
@@ -320,10 +319,10 @@ const FLAGS = ['--snapshot-count=100'];
 /** Before each member is replaced; enough for a snapshot. */
 const WRITES_PER_STEP = 150;
 
-describe('a data directory of one of several of 3.4', {
+describe('in-place migration in a multi-member etcd 3.4 cluster', {
   skip: SKIP !== false ? SKIP : LINE !== '3.4' && 'needs etcd 3.4 in ETCD_BIN_DIR',
 }, () => {
-  it('-> refused, as the others could not go on with us', async (t) => {
+  it('is rejected, since etcd 3.4 cannot share a cluster with etcd-ts', async (t) => {
     const cluster = await LiveCluster.start(3, { kind: 'etcd' });
     t.after(() => cluster.dispose());
     const [member] = cluster.members;

@@ -186,7 +186,7 @@ describe('connection threads', () => {
     }
   });
 
-  it('auto on six cores -> none for a few clients, then four with equal shares, and one count', async (t) => {
+  it('auto on six CPUs -> no threads for few clients, then four evenly loaded ones', async (t) => {
     const member = await startWith(t, SIX_CPUS, []);
     const connect = async (count: number): Promise<void> => {
       for (let at = 0; at < count; at++) {
@@ -239,7 +239,7 @@ describe('connection threads', () => {
     });
   }
 
-  it('THREAD-I3: a thread dies -> the member ends with 1, and says why', async (t) => {
+  it('THREAD-I3: a thread crashes -> the member exits with 1, and logs why', async (t) => {
     const member = await startWith(
       t,
       `

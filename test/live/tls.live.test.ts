@@ -1,4 +1,4 @@
-/** TLS on the client ports: who may connect is the same in etcd and in etcd-ts. */
+/** TLS on the client ports: etcd and etcd-ts accept and reject the same clients. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
@@ -216,7 +216,7 @@ for (const kind of KINDS) {
     });
     after(() => secure.dispose());
 
-    it('client certificates: who is served, and what the log says of the others', async () => {
+    it('accepts a valid client certificate, and logs why it rejects the others', async () => {
       await secure.assertServes('good');
       const rejected = ['revoked', 'expired', 'early', 'unknown', 'serving', 'elsewhere'];
       await Promise.all([
@@ -263,7 +263,7 @@ for (const kind of KINDS) {
       assert.match(await handshake(socket), /^TLSv1\.3/);
     });
 
-    it('plain text on the secure port and TLS on the plain one -> closed, both go on', async () => {
+    it('plaintext on the TLS port, or the reverse -> only that connection closes', async () => {
       const plain = secure.member.endpoint;
       await Promise.all([
         secure.assertRejects('good', { endpoint: `https://${plain}` }),
@@ -289,7 +289,7 @@ for (const kind of KINDS) {
   });
 
   describe(`TLS: ${kind}`, { skip }, () => {
-    it('no CA file -> clients of the authorities that the system trusts', async (t) => {
+    it("no CA file -> client certificates are verified against the system's CAs", async (t) => {
       const files = new TlsFiles();
       files.writePair(server);
       files.write(files.caFile, authority.certificate);
@@ -360,7 +360,7 @@ for (const kind of KINDS) {
       });
     });
 
-    it('a renewed certificate and a longer list: for new connections, without a restart', async () => {
+    it('a renewed certificate and CRL apply to new connections without a restart', async () => {
       await withMember(kind, mutualFlags, async (secure) => {
         const nameOf = (socket: TLSSocket): string =>
           String(socket.getPeerCertificate().subject.CN);
@@ -380,7 +380,7 @@ for (const kind of KINDS) {
       });
     });
 
-    it('--auto-tls: a pair in the data directory, used again after a restart', async () => {
+    it('--auto-tls: the certificate is stored, and reused after a restart', async () => {
       await withMember(
         kind,
         () => ['--auto-tls'],
@@ -403,7 +403,7 @@ for (const kind of KINDS) {
       );
     });
 
-    it('metrics: plain for everyone, secure for certificates of this address', async () => {
+    it("metrics: http is open; https needs a certificate for the client's address", async () => {
       const [plain, secure] = [await freePort(), await freePort()];
       const urls = `http://127.0.0.1:${plain},https://127.0.0.1:${secure}`;
       const { member, files } = await SecureMember.start(kind, (all) => [
@@ -430,7 +430,7 @@ for (const kind of KINDS) {
       }
     });
 
-    it('URLs for HTTP only: gRPC on the others only', async (t) => {
+    it('with --listen-client-http-urls, gRPC is served only on the client URLs', async (t) => {
       const files = new TlsFiles();
       files.writePair(server);
       files.write(files.caFile, authority.certificate);

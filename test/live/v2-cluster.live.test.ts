@@ -1,4 +1,4 @@
-/** The v2 API in a cluster whose members all take writes, and die. */
+/** The v2 API in a cluster, with writes through all members and with member failures. */
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { describe, it } from 'node:test';
@@ -50,7 +50,7 @@ async function stream({ endpoint }: MemberProcess) {
 
 describe('the v2 API in a cluster', () => {
   it(
-    'V2-I1 the leader is killed under writes -> none is lost, no index left out, each event told once',
+    'V2-I1 the leader is killed -> no lost write, skipped index or duplicate event',
     LIMIT,
     async (t) => {
       const cluster = await LiveCluster.start(3, { flags });
@@ -92,80 +92,72 @@ describe('the v2 API in a cluster', () => {
     },
   );
 
-  it(
-    'a member misses history that is compacted -> its waits end, and it has the tree',
-    LIMIT,
-    async (t) => {
-      const short = ['--snapshot-count=10', '--snapshot-catchup-entries=5'];
-      const cluster = await LiveCluster.start(3, { flags: [...flags, ...short, STABLE_LEADER] });
-      t.after(() => cluster.dispose());
-      const leader = await cluster.leader();
-      const late = cluster.members.find((member) => member !== leader) ?? assert.fail();
-      const watch = await stream(late);
-      late.signal('SIGSTOP');
-      // Until the leader has given up the connection: else the entries wait for it in the socket.
-      const filler = { key: 'filler', value: 'x'.repeat(1_000_000) };
-      const put = () => call(cluster.client(leader), '/etcdserverpb.KV/Put', filler);
-      for (let count = 0; count < 30; count++) await put();
-      await sleep(7000);
-      for (let count = 0; count < 60; count++) await keys(leader, `/a?value=${count}`, 'PUT');
-      const { revision } = (await put())['header'] as Fields;
-      await call(cluster.client(leader), '/etcdserverpb.KV/Compact', { revision, physical: true });
-      late.signal('SIGCONT');
-      await until(
-        'the wait ends, or misses nothing',
-        () => watch.isOver || watch.events.length === 60,
-      );
-      assert.equal((await keys(late, '/a?quorum=true')).node.value, '59');
-      assert.equal((await keys(late, '/a?wait=true&waitIndex=4')).node.value, '0');
-      assert.equal((await keys(late, '/a?value=last', 'PUT')).node.modifiedIndex, 64);
-    },
-  );
+  it('catch-up from a snapshot ends v2 watches and restores the v2 keys', LIMIT, async (t) => {
+    const short = ['--snapshot-count=10', '--snapshot-catchup-entries=5'];
+    const cluster = await LiveCluster.start(3, { flags: [...flags, ...short, STABLE_LEADER] });
+    t.after(() => cluster.dispose());
+    const leader = await cluster.leader();
+    const late = cluster.members.find((member) => member !== leader) ?? assert.fail();
+    const watch = await stream(late);
+    late.signal('SIGSTOP');
+    // Until the leader has given up the connection: else the entries wait for it in the socket.
+    const filler = { key: 'filler', value: 'x'.repeat(1_000_000) };
+    const put = () => call(cluster.client(leader), '/etcdserverpb.KV/Put', filler);
+    for (let count = 0; count < 30; count++) await put();
+    await sleep(7000);
+    for (let count = 0; count < 60; count++) await keys(leader, `/a?value=${count}`, 'PUT');
+    const { revision } = (await put())['header'] as Fields;
+    await call(cluster.client(leader), '/etcdserverpb.KV/Compact', { revision, physical: true });
+    late.signal('SIGCONT');
+    await until(
+      'the wait ends, or misses nothing',
+      () => watch.isOver || watch.events.length === 60,
+    );
+    assert.equal((await keys(late, '/a?quorum=true')).node.value, '59');
+    assert.equal((await keys(late, '/a?wait=true&waitIndex=4')).node.value, '0');
+    assert.equal((await keys(late, '/a?value=last', 'PUT')).node.modifiedIndex, 64);
+  });
 });
 
 const NO_V2_API = etcdLine() !== '3.5' && 'etcd 3.6 removed the v2 API';
 
-describe("keys of a real etcd's own store", {
+describe("migration of etcd's v2 store", {
   skip: [liveSkipReason('etcd'), NO_V2_API].find(Boolean) ?? false,
 }, () => {
-  it(
-    'V2-I4 in its snapshot and in its log -> taken over with indexes and times to live',
-    LIMIT,
-    async (t) => {
-      const real = await MemberProcess.start({
-        kind: 'etcd',
-        flags: [...flags, '--snapshot-count=20'],
-      });
-      t.after(() => real.dispose());
-      for (let round = 0; round < 9; round++) {
-        await keys(real, `/queue?value=${round}`, 'POST');
-        await keys(real, `/deep/${round}/ends?value=%C3%A4&ttl=900`, 'PUT');
-        await keys(real, `/empty/${round}?dir=true`, 'PUT');
-        await keys(real, `/_hidden?value=${round}`, 'PUT');
-        await keys(real, `/deep/${round - 5}?recursive=true`, 'DELETE');
-      }
-      const all = async (member: MemberProcess) => {
-        const found = [
-          await keys(member, '?recursive=true&sorted=true'),
-          await keys(member, '/_hidden'),
-        ];
-        return JSON.stringify(found, (name, value: unknown) => (name === 'ttl' ? 0 : value));
-      };
-      const before = await all(real);
-      const last = (await keys(real, '/_last', 'PUT')).node.modifiedIndex;
-      await real.kill();
-      const files = () => readdirSync(real.dataDir, { recursive: true, encoding: 'utf8' }).sort();
-      const left = files();
-      const refused = await MemberProcess.launch({ kind: 'etcd-ts', folder: real.folder });
-      assert.equal(await refused.exited, 1);
-      assert.deepEqual(files(), left, 'a start without the flag leaves the directory as it was');
-      const ours = await MemberProcess.start({ kind: 'etcd-ts', flags, folder: real.folder });
-      t.after(() => ours.dispose());
-      assert.equal(await all(ours), before);
-      await ours.kill();
-      await ours.restart();
-      assert.equal(await all(ours), before);
-      assert.equal((await keys(ours, '/next', 'PUT')).node.modifiedIndex, last + 1);
-    },
-  );
+  it('V2-I4 keys in its snapshot and WAL keep their indexes and TTLs', LIMIT, async (t) => {
+    const real = await MemberProcess.start({
+      kind: 'etcd',
+      flags: [...flags, '--snapshot-count=20'],
+    });
+    t.after(() => real.dispose());
+    for (let round = 0; round < 9; round++) {
+      await keys(real, `/queue?value=${round}`, 'POST');
+      await keys(real, `/deep/${round}/ends?value=%C3%A4&ttl=900`, 'PUT');
+      await keys(real, `/empty/${round}?dir=true`, 'PUT');
+      await keys(real, `/_hidden?value=${round}`, 'PUT');
+      await keys(real, `/deep/${round - 5}?recursive=true`, 'DELETE');
+    }
+    const all = async (member: MemberProcess) => {
+      const found = [
+        await keys(member, '?recursive=true&sorted=true'),
+        await keys(member, '/_hidden'),
+      ];
+      return JSON.stringify(found, (name, value: unknown) => (name === 'ttl' ? 0 : value));
+    };
+    const before = await all(real);
+    const last = (await keys(real, '/_last', 'PUT')).node.modifiedIndex;
+    await real.kill();
+    const files = () => readdirSync(real.dataDir, { recursive: true, encoding: 'utf8' }).sort();
+    const left = files();
+    const refused = await MemberProcess.launch({ kind: 'etcd-ts', folder: real.folder });
+    assert.equal(await refused.exited, 1);
+    assert.deepEqual(files(), left, 'a start without the flag leaves the directory as it was');
+    const ours = await MemberProcess.start({ kind: 'etcd-ts', flags, folder: real.folder });
+    t.after(() => ours.dispose());
+    assert.equal(await all(ours), before);
+    await ours.kill();
+    await ours.restart();
+    assert.equal(await all(ours), before);
+    assert.equal((await keys(ours, '/next', 'PUT')).node.modifiedIndex, last + 1);
+  });
 });

@@ -1,4 +1,4 @@
-/** Members that find one another by the v2 API of one of ours, and what becomes of others. */
+/** v2 discovery with etcd-ts as the discovery service: bootstrap, proxy fallback and errors. */
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +23,7 @@ const NO_DISCOVERY = etcdLine() === '3.7' && 'etcd 3.7 removed v2 discovery';
 /** Of the members that etcd-ts forms a cluster with. */
 const PEER_KIND: Kind = NO_DISCOVERY === false ? 'etcd' : 'etcd-ts';
 
-describe('discovery by --enable-v2', { skip }, () => {
+describe('v2 discovery served by etcd-ts', { skip }, () => {
   const processes: MemberProcess[] = [];
   let service: MemberProcess;
   let tokens = 0;
@@ -64,7 +64,7 @@ describe('discovery by --enable-v2', { skip }, () => {
     return /failed to join discovery cluster \((.*?)\)[",]/.exec(member.log)?.[1] ?? member.log;
   };
 
-  it('real members and ours; who comes late is a proxy, and then a member', async () => {
+  it('a mixed cluster forms; a late node becomes a proxy, and then a member', async () => {
     const url = await tokenFor('3');
     const discovery = `--discovery=${url}`;
     const members = await Promise.all([
@@ -126,7 +126,7 @@ describe('discovery by --enable-v2', { skip }, () => {
   for (const kind of KINDS) {
     const options = { skip: kind === 'etcd' && NO_DISCOVERY };
 
-    it(`${kind}: full`, options, async () => {
+    it(`${kind}: the cluster is full -> startup fails`, options, async () => {
       const discovery = `--discovery=${await tokenFor('1')}`;
       const only = await launch(kind, 'a', discovery);
       await only.untilServing();
@@ -147,7 +147,7 @@ describe('discovery by --enable-v2', { skip }, () => {
       assert.equal(await refusal(member), 'discovery: found duplicate id');
     });
 
-    it(`${kind}: two of one name`, options, async () => {
+    it(`${kind}: a duplicate member name -> startup fails`, options, async () => {
       const discovery = `--discovery=${await tokenFor('2')}`;
       const twins = [await launch(kind, 'a', discovery), await launch(kind, 'a', discovery)];
       for (const twin of twins) {
@@ -155,7 +155,7 @@ describe('discovery by --enable-v2', { skip }, () => {
       }
     });
 
-    it(`${kind}: no size, or one that is no number`, options, async () => {
+    it(`${kind}: a missing or non-numeric size key -> startup fails`, options, async () => {
       const none = await launch(kind, 'a', `--discovery=${await tokenFor(undefined)}`);
       const expected =
         kind === 'etcd'

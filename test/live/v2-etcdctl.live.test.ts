@@ -1,4 +1,4 @@
-/** etcdctl with `ETCDCTL_API=2` prints what it printed beside a real member. */
+/** etcdctl with `ETCDCTL_API=2` prints the same output as was recorded against etcd. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -161,7 +161,7 @@ async function besideSole(steps: readonly Step[], flags: readonly string[]): Pro
 describe('etcdctl with ETCDCTL_API=2', {
   skip: [liveSkipReason('etcdctl'), V2_ETCDCTL_SKIP].find(Boolean) ?? false,
 }, () => {
-  it('keys, directories, watches, users and rights: as beside a real member', async () => {
+  it('keys, directories, watches, users and permissions: same output as etcd', async () => {
     const headings = [
       'Keys',
       'Create',
@@ -179,13 +179,13 @@ describe('etcdctl with ETCDCTL_API=2', {
     assert.deepEqual(await besideSole(steps, FLAGS), []);
   });
 
-  it('a directory gets another time to live: as beside a member of 3.4', async () => {
+  it("updatedir changes a directory's TTL: same output as etcd 3.4", async () => {
     const steps = stepsOf('updatedir against the server of 3.4.23, where it works');
     assert.equal(steps.length, 4);
     assert.deepEqual(await besideSole(steps, FLAGS), []);
   });
 
-  it('a member without --enable-v2: the error that says so', async () => {
+  it('without --enable-v2: the same errors as etcd', async () => {
     const steps = stepsOf('Against a server without --enable-v2');
     assert.equal(steps.length, 5);
     assert.deepEqual(await besideSole(steps, []), []);

@@ -1,4 +1,4 @@
-/** A proxy for the v2 API before clusters, real ones and ours. */
+/** The v2 proxy in front of etcd and etcd-ts clusters. */
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
 import { LiveCluster } from '../support/live-cluster.ts';
@@ -26,7 +26,7 @@ describe('proxy for the v2 API', { skip }, () => {
     members.map(({ peerUrl }, at) => `m${at}=${peerUrl}`).join(',');
 
   for (const kind of ['etcd', 'etcd-ts'] as const) {
-    it(`three members of ${kind}, one of which is killed: writes and waits go on`, {
+    it(`one of three ${kind} members is killed -> writes and watches continue`, {
       skip:
         kind === 'etcd' && etcdLine() !== '3.5' ? 'etcd 3.6 removed the v2 API' : V2_ETCDCTL_SKIP,
     }, async () => {
@@ -79,7 +79,7 @@ describe('proxy for the v2 API', { skip }, () => {
     });
   }
 
-  it('what gRPC clients ask is refused at once', async () => {
+  it('gRPC requests are rejected immediately', async () => {
     const proxy = await MemberProcess.launch({ kind: 'etcd-ts', flags: ['--proxy=on'] });
     processes.push(proxy);
     await untilLogged(proxy, 'ready to proxy');

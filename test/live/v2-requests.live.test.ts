@@ -1,4 +1,4 @@
-/** Requests to `/v2/` get the answers that real members gave, byte for byte. */
+/** Responses from `/v2/` equal those recorded from etcd, byte for byte. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-/** Every YAML block of the documentation, used as its reader would. Guides run theirs themselves. */
+/** Validates every YAML block in the documentation. Those in guides are tested with the guides. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -51,7 +51,7 @@ async function probe(probes: Record<string, { httpGet: { path: string } }>): Pro
 }
 
 describe('YAML samples', () => {
-  it('are found', () => assert.ok(samples.length >= 3));
+  it('the docs contain at least three', () => assert.ok(samples.length >= 3));
 
   for (const { page, text } of samples) {
     it(`${page}: ${text.split(':', 1)[0]}`, async () => {

@@ -9,13 +9,13 @@ import type { Plain } from './wire.ts';
 
 export type StoredKey = Plain<KeyValue>;
 
-/** The most that the page holds for one export, import or restore. */
+/** Size limits for one export, import or restore, which the page holds in memory. */
 export const BULK = { keys: 100_000, bytes: 128_000_000 };
 export const BY_MOD_REVISION = 2;
 
 export interface KeyChange {
   readonly key: Bytes;
-  /** The key as it was seen; undefined if it was not there. */
+  /** The key as it was read; undefined if it did not exist. */
   readonly was: Pick<StoredKey, 'value' | 'lease' | 'modRevision'> | undefined;
   /** Undefined deletes the key. */
   readonly value: Bytes | undefined;
@@ -68,7 +68,7 @@ class Held {
   readonly rows: StoredKey[] = [];
   #bytes = 0;
 
-  /** Returns their bytes. `coming` counts them and all that will follow. */
+  /** Adds `rows` and returns their size in bytes. `coming` is their count plus the rows to come. */
   add(rows: readonly StoredKey[], coming = rows.length): number {
     const bytes = rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     this.#bytes += bytes;
@@ -79,7 +79,7 @@ class Held {
   }
 }
 
-/** Makes all changes or none. Returns the changes that undo them; undefined if a key is not as it was. */
+/** Applies the changes atomically. Returns their undo, or undefined if a key changed meanwhile. */
 export async function change(changes: readonly KeyChange[]): Promise<KeyChange[] | undefined> {
   const { succeeded, header } = await call('Txn', {
     compare: changes.map(({ key, was }) => ({

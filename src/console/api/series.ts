@@ -1,7 +1,7 @@
 import { fromLatin1 } from '../../base/bytes.ts';
 import type { Answered } from './wire.ts';
 
-/** The values of one measure, the oldest first; null for a missed sample. */
+/** The samples of one metric, oldest first; null for a missed sample. */
 export function valuesOf({ measures }: Answered<'Series'>, name: string): (number | null)[] {
   return [
     ...new Float32Array(fromLatin1(measures.find((one) => one.name === name)?.values ?? '').buffer),

@@ -64,7 +64,8 @@ export async function pollSession(): Promise<void> {
   try {
     await loadSession();
   } catch (error) {
-    // One slow response is no reason to give up on a running defragmentation; two failures are.
+    // Abort requests only at the second failed poll, so that one slow response does not abandon a
+    // running defragmentation.
     if (isDisconnected.peek()) abandonRequests();
     contactError.value = error as Error;
   }

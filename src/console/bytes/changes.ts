@@ -1,8 +1,10 @@
-/** Differences between texts, by line, and the merge of two edits of one text. */
+/** Line diffs and three-way merges of text. */
 import { diffArrays } from 'diff';
 import { isJson } from './value.ts';
 
-/** Beyond so many changed lines, all of one text counts as replaced: the search takes their square. */
+/**
+ * Diffing is quadratic in the number of edits, so beyond this, the whole text counts as replaced.
+ */
 const EDITS_MAX = 1000;
 const CONTEXT_LINES = 3;
 
@@ -24,7 +26,7 @@ function changes(before: string[], after: string[]): ChangedLines[] {
   }));
 }
 
-/** The changed lines with a few around them. Undefined stands for a key that is not there. */
+/** The changed lines, with context. An undefined argument means that the key does not exist. */
 export function difference(before: string | undefined, after: string | undefined): ChangedLines[] {
   return changes(before?.split('\n') ?? [], after?.split('\n') ?? []).map(({ sign, lines }) =>
     sign === ' ' && lines.length > 2 * CONTEXT_LINES + 1
@@ -33,7 +35,7 @@ export function difference(before: string | undefined, after: string | undefined
   );
 }
 
-/** For each line of `base`, and for its end: the lines that stand there after an edit. */
+/** For each line of `base`, and for its end: the lines at that position in `edit`. */
 function edited(base: string[], edit: string[]): string[][] {
   const places: string[][] = [...base.map(() => []), []];
   let [at, replaced] = [0, 0];

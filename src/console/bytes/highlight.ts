@@ -14,7 +14,7 @@ const GRAMMARS: Partial<Record<ValueKind, RegExp>> = {
   yaml: /(?<comment>#(?<=(?:^|\s)#).*)|(?<name>[\w"](?<=^[ -]{0,200}.)[^\s:]*(?=:(?:\s|$)))|(?<literal>(?<=[:-] )(?:-?\d[\d.]*|true|false|null)$)|(?<string>(?<=[:-] )[^\s#|>](?:(?! #).)*)/gm,
 };
 
-/** The texts of the tokens add up to `text`. */
+/** Concatenating the tokens gives `text` again. */
 export function highlighted(text: string, kind: ValueKind): Token[] {
   const grammar = GRAMMARS[kind];
   if (grammar === undefined || text.length > HIGHLIGHTED_CHARACTERS) return [{ text }];

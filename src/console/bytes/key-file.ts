@@ -64,12 +64,14 @@ function decodeBase64(field: unknown, path: string): Bytes {
   throw new KeyFileError({ kind: 'base64', path });
 }
 
-/** `info`, `INFO`, `readOnly` or `admin123`; a number; a path. A run of `A` encodes zeros. */
+/**
+ * Matches words (`info`, `readOnly`, `admin123`), numbers and paths, but not base64 zeros (`AA`).
+ */
 const WORD = /^(?:(?:[A-Z]?[a-z]+(?:[A-Z][a-z]{2,})*|(?!AA)[A-Z]+)\d*|\d+|(?:\/[a-z\d]+)+\/?)$/;
 
 /**
- * Text such as `true` or `/app/cfg` is also valid base64, for binary data. A generated file may have
- * been edited, so there only words and numbers are doubted.
+ * Detects plain text where base64 is expected: `true` and `/app/cfg` are valid base64, but decode
+ * to binary data. In a generated file, which may have been edited, only {@link WORD} is flagged.
  */
 function looksPlain(text: string, bytes: Bytes, isGenerated: boolean): boolean {
   const pattern = isGenerated ? WORD : /^[^=]{1,256}$/;

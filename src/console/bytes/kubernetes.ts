@@ -2,12 +2,12 @@
 import { type Bytes, shown, textOf } from './text.ts';
 
 /**
- * Each message is its fields by number, from 1 on, as `name:type` and joined by commas. A type is the index
- * of a message or a letter of SCALARS, behind `[` for a list, `{` for a map, `*` if its zero counts.
- * A field without a name has its own fields in its parent.
+ * Each message is a comma-separated list of `name:type`, ordered by field number from 1. A type is
+ * a message index or a letter of SCALARS, prefixed with `[` for a list, `{` for a map, or `*` if
+ * its zero value is significant. A field without a name is inlined into its parent.
  */
 export interface KubernetesTable {
-  /** By `group/version/Kind`, with the first word of the group. */
+  /** Message indexes by `group/version/Kind`, where `group` is the API group's first word. */
   readonly kinds: Readonly<Record<string, number>>;
   readonly messages: readonly string[];
 }
@@ -75,7 +75,7 @@ function decoded(table: KubernetesTable, type: string, message: WireValue = ''):
   const fields = table.messages[Number(type)]?.split(',') ?? [];
   const object: KubernetesObject = {};
   for (const [number, value] of wireFields(message)) {
-    // Fields of a later Kubernetes are shown by their numbers.
+    // Unknown fields, from a newer Kubernetes, are shown by their numbers.
     const [, name = `field${number}`, shape = '[', inner = '?'] =
       /^(.*):([[{*]?)(.+)$/.exec(fields[number - 1] ?? '') ?? [];
     place(object, { name, shape }, value, (bytes) => decoded(table, inner, bytes));
@@ -100,7 +100,7 @@ function place(
   else if (shape === '*' || (one !== '' && one !== 0n && one !== false)) object[name] = one;
 }
 
-/** Undefined for a value that is encrypted or damaged. */
+/** Undefined for a value that is encrypted or corrupt. */
 export function kubernetesObject(
   table: KubernetesTable,
   value: Bytes,

@@ -1,4 +1,6 @@
-/** Ranges of keys as etcd's requests write them: no end for one key, the end `\0` for all that follow. */
+/**
+ * Key ranges as in etcd's requests: an empty `rangeEnd` is one key, and `\0` means no upper bound.
+ */
 import type { Bytes } from './text.ts';
 
 export interface ByteRange {
@@ -18,7 +20,7 @@ export function holds({ key, rangeEnd }: ByteRange, one: Bytes): boolean {
   return rangeEnd === '' ? one === key : one >= key && (rangeEnd === '\0' || one < rangeEnd);
 }
 
-/** The parts of a prefix that are within the key ranges of a session. */
+/** Intersects a prefix with the key ranges that a session may read or write. */
 export function partsOf(
   prefix: Bytes,
   stretches: readonly { start: Bytes; end: Bytes }[],

@@ -1,12 +1,14 @@
-/** Keys and values as people read and type them. */
+/** Converts keys and values to and from the text that users see and type. */
 import { fromLatin1, latin1 } from '../../base/bytes.ts';
 import { utf8Bytes, utf8Characters, utf8Text } from '../../base/utf8.ts';
 
-/** Bytes as a string with one character for each: it compares, slices and serves as a key of maps. */
+/**
+ * A byte string with one character per byte, so it can be compared, sliced and used as a Map key.
+ */
 export type Bytes = string;
 
 const ASCII = /^[ -~\n\t]*$/;
-/** Controls, characters that turn text round or have no width, and separators other than the space. */
+/** Invisible characters: controls, bidi overrides, zero-width ones, and separators except space. */
 const UNSEEN = /(?! )[\p{C}\p{Z}\p{Default_Ignorable_Code_Point}]/gu;
 
 export function bytesOf(text: string): Bytes {
@@ -26,14 +28,14 @@ function escaped(bytes: Bytes): string {
   return bytes.replace(/./gs, (byte) => `\\x${hexOf(byte)}`);
 }
 
-/** Text in which nothing is hidden; tabs and line ends stay what they are. */
+/** Escapes invisible characters, except tabs and newlines. */
 export function visible(text: string): string {
   return text.replace(UNSEEN, (one) =>
     one === '\n' || one === '\t' ? one : escaped(bytesOf(one)),
   );
 }
 
-/** A key on one line, which {@link typed} reads back to the same bytes. */
+/** Escapes a key for display on one line; {@link typed} is the inverse. */
 export function shown(key: Bytes): string {
   if (/^[ -[\]-~]*$/.test(key)) return key;
   const parts = Array.from(utf8Characters(fromLatin1(key)), (part) =>
@@ -44,7 +46,7 @@ export function shown(key: Bytes): string {
   return parts.join('');
 }
 
-/** The key that somebody has typed: `\x00` is a byte, `\\` a backslash. */
+/** Parses a key that the user typed: `\x00` is a byte, and `\\` a backslash. */
 export function typed(text: string): Bytes {
   return bytesOf(text).replace(/\\x([\da-f]{2})|\\\\/gi, (_, hex?: string) =>
     hex === undefined ? '\\' : String.fromCharCode(Number.parseInt(hex, 16)),
@@ -73,12 +75,12 @@ export function hexDump(bytes: Bytes): string {
   return lines.join('\n');
 }
 
-/** A member or lease as etcdctl prints it. */
+/** A member or lease ID in hex, as etcdctl prints it. */
 export function idText(id: bigint): string {
   return BigInt.asUintN(64, id).toString(16);
 }
 
-/** Undefined for text that is no lease id. */
+/** Parses a hex lease ID; undefined if it is invalid. */
 export function leaseOf(text: string): bigint | undefined {
   const digits = /^(?:0x)?([\da-f]{1,16})$/i.exec(text.trim())?.[1];
   return digits === undefined ? undefined : BigInt.asIntN(64, BigInt(`0x${digits}`));

@@ -1,13 +1,13 @@
-/** Finds out what a value is, and lays it out. */
+/** Detects a value's format, and pretty-prints it. */
 import { isKubernetes } from './kubernetes-signature.ts';
 import { type Bytes, hexDump, textOf } from './text.ts';
 
-/** A longer value is laid out on request only. */
+/** A larger value is pretty-printed only on request. */
 export const FORMATTED_BYTES = 256 * 1024;
 
 export type ValueKind = 'kubernetes' | 'json' | 'yaml' | 'text' | 'binary';
 
-/** The text of a value; undefined if it is not for reading. */
+/** Decodes a value as text; undefined if it is not UTF-8 or contains control characters. */
 export function readable(value: Bytes): string | undefined {
   const text = textOf(value);
   return text === undefined || /(?![\t\n\r])\p{Cc}/u.test(text) ? undefined : text;
@@ -64,7 +64,7 @@ export function isReformatted(before: string, after: string): boolean {
   return isJson(before) && isJson(after) && styleOf(before) !== styleOf(after);
 }
 
-/** A value that is not Kubernetes', as it is best read. */
+/** Formats a non-Kubernetes value for display: as indented JSON, plain text or a hex dump. */
 export function laidOut(value: Bytes): string {
   const text = readable(value);
   if (text === undefined) return hexDump(value);

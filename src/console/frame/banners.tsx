@@ -33,7 +33,7 @@ function StaleBanner() {
 export function Banners({ page }: { page: PageName }) {
   const { isIn, hasLeader, hasNospaceAlarm, isLearner } = session();
   if (isStale.value) return <StaleBanner />;
-  // The Cluster page has its own verdict.
+  // The Cluster page already shows these conditions in its health summary.
   if (!isIn || page === 'cluster') return null;
   const details = <a href={href('cluster')}>{t.seeCluster}</a>;
   if (!hasLeader)

@@ -35,7 +35,7 @@ function memberCommands(cluster: ClusterFacts): PaletteAction[] {
   );
 }
 
-/** The actions on members are loaded, so that they are offered on every page. */
+/** Loads the member list, so that the palette offers member actions on every page. */
 function useCommands() {
   const listed = useMemo(commands, []);
   const { result, error } = useLoad((stop) => call('Members', {}, stop), []);

@@ -1,4 +1,4 @@
-/** Addresses within the page, such as `#/keys//shop/a@r12?in=/shop/`. They never leave the browser. */
+/** Hash routes, such as `#/keys//shop/a@r12?in=/shop/`. They are never sent to the server. */
 import { signal } from '@preact/signals';
 import { type Bytes, hexOf } from '../bytes/text.ts';
 

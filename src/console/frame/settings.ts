@@ -1,4 +1,4 @@
-/** The choices of one's own, kept in this browser. */
+/** User preferences, stored in this browser. */
 import { effect, signal } from '@preact/signals';
 
 const DEFAULTS = {

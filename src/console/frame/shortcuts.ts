@@ -5,7 +5,7 @@
 import { go, PAGES, type PageName } from './route.ts';
 import { settings } from './settings.ts';
 
-/** The letter that follows `g`. */
+/** Pressing `g` and then this letter opens the page. */
 export const PAGE_LETTERS: Readonly<Record<PageName, string>> = {
   cluster: 'c',
   keys: 'k',
@@ -45,7 +45,7 @@ function press(key: string, event: KeyboardEvent): void {
   control.click();
 }
 
-/** The place in a list that a key leads to; undefined for other keys. */
+/** The list index after a navigation key press; undefined for other keys. */
 export function moved(event: KeyboardEvent, at: number, length: number): number | undefined {
   const step = { ArrowDown: 1, ArrowUp: -1, PageDown: 20, PageUp: -20, End: length, Home: -length }[
     event.key

@@ -1,4 +1,6 @@
-/** The editor. In a shadow root it takes constructed style sheets, which the page's policy allows. */
+/**
+ * The CodeMirror editor. In a shadow root it uses constructed style sheets, which the CSP allows.
+ */
 import { history, historyKeymap, standardKeymap } from '@codemirror/commands';
 import { jsonLanguage } from '@codemirror/lang-json';
 import { yamlLanguage } from '@codemirror/lang-yaml';
@@ -35,7 +37,7 @@ const LOOKS = [
 ];
 
 export interface MountedEditor {
-  /** One undoable step. */
+  /** Replaces the whole text, as one undo step. */
   replaceText(text: string): void;
   setKind(kind: ValueKind): void;
   destroy(): void;
@@ -63,7 +65,7 @@ export function mountEditor(
       history(),
       keymap.of([...standardKeymap, ...historyKeymap]),
       language.of(languageOf(kind)),
-      // Line ends stay as the value has them.
+      // Preserve the value's line endings.
       EditorState.lineSeparator.of(
         text.includes('\r\n') && !/(?<!\r)\n/.test(text) ? '\r\n' : '\n',
       ),

@@ -93,7 +93,7 @@ interface FormProps {
   isDanger?: boolean;
   /** Must be typed to confirm. */
   word?: string | undefined;
-  /** The equivalent shell command. A function follows the form's values. */
+  /** The equivalent shell command, or a function that derives it from the form's values. */
   command?: string | undefined | ((values: FormValues) => string | undefined);
   /** Omits Cancel, and keeps the dialog open after `run`. */
   stays?: boolean;

@@ -3,7 +3,7 @@ import { useLoad } from '../api/use-load.ts';
 import type { EditorOptions, MountedEditor } from './code-mirror.ts';
 
 /**
- * Starts with `text`, and takes it again whenever `replacements` changes. Falls back to a plain text
+ * Starts with `text`, and resets to it whenever `replacements` changes. Falls back to a plain text
  * area if the editor cannot be loaded.
  */
 export function Editor({ replacements, ...options }: EditorOptions & { replacements: number }) {

@@ -1,4 +1,4 @@
-/** A Kubernetes object as the page shows it. Loaded, with its table, when the first one is opened. */
+/** Formats a Kubernetes object for display. Loaded lazily, together with its field table. */
 import { kubernetesObject, yamlOf } from '../bytes/kubernetes.ts';
 import table from '../bytes/kubernetes-fields.json';
 import { type Bytes, bytesOf, shellLine } from '../bytes/text.ts';

@@ -14,7 +14,7 @@ import { Failure } from './states.tsx';
 interface Extras {
   /** Offered for a minute, and only on the current page. It has no shortcut, since it writes. */
   readonly undo?: (() => unknown) | undefined;
-  /** Stays until it is dismissed. */
+  /** A shell command to show. The toast then stays until it is dismissed. */
   readonly command?: string | undefined;
 }
 

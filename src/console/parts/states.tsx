@@ -79,7 +79,7 @@ export function Loaded<T>({
   children: (data: T) => ComponentChildren;
 }) {
   const { result, error, reload } = of;
-  // The banner for a lost connection speaks for all loads.
+  // While disconnected, one banner replaces the errors of the individual loads.
   const isOffline = isDisconnected.value;
   return (
     <>

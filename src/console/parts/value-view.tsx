@@ -1,4 +1,4 @@
-/** Values and their differences. They only ever become text nodes. */
+/** Renders values and diffs, always as text nodes and never as HTML. */
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { useLoad } from '../api/use-load.ts';
@@ -123,7 +123,7 @@ async function comparable(name: Bytes, value: Bytes | undefined): Promise<string
 }
 
 const TAGS = { '+': 'ins', '−': 'del', ' ': 'span' } as const;
-/** Of each run of changed lines. */
+/** Maximum number of lines shown for each block of changed lines. */
 const LINES_SHOWN = 2000;
 
 export function Diff({

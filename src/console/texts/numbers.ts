@@ -1,4 +1,4 @@
-/** Numbers, sizes and times as the reader's language writes them. */
+/** Formats numbers, sizes and times for the user's locale. */
 let locale = 'en';
 const formats = new Map<string, Intl.NumberFormat>();
 let clock: Intl.DateTimeFormat | undefined;

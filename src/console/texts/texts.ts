@@ -4,7 +4,7 @@ import { useLocale } from './numbers.ts';
 /** All texts, in the reader's language. */
 export let t: Texts = en;
 
-/** To be called before anything is drawn. */
+/** Loads the texts for `language`. Must be called before the first render. */
 export async function speak(language: string): Promise<void> {
   if (language !== 'zh') return;
   t = (await import('./zh.ts')).zh;

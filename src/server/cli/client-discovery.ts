@@ -2,8 +2,8 @@ import type { ClientDiscovery } from '../client/discover-endpoints.ts';
 import type { CommandFlagValues } from './cobra/flag.ts';
 
 /**
- * Reads the flags by which a command finds the endpoints of a cluster in DNS: `--discovery-srv` and
- * its kin. Undefined when no domain is given.
+ * Reads `--discovery-srv` and the related flags, with which a command finds a cluster's endpoints
+ * in DNS. Undefined if no domain is given.
  */
 export function clientDiscovery(
   flags: CommandFlagValues,

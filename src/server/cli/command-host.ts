@@ -1,7 +1,4 @@
-/**
- * The parts of its process that a command uses: arguments, output, signals. Tests hand in their
- * own.
- */
+/** A command's interface to its process: arguments, output and signals. Tests inject a fake. */
 import { readFileSync } from 'node:fs';
 import { findDefaultHost } from '../platform/default-host.ts';
 import { writeLastLines } from '../platform/logging/last-lines.ts';
@@ -14,7 +11,7 @@ import {
 
 export type StopSignal = 'SIGINT' | 'SIGTERM';
 
-/** How the process ends: by an exit code, or by the signal that stopped it. */
+/** How the process exits: with an exit code, or by re-raising the signal that stopped it. */
 export type Ending = { readonly code: number } | { readonly signal: StopSignal };
 
 export interface CommandHost {
@@ -27,31 +24,31 @@ export interface CommandHost {
   readonly printError: (text: string) => void;
   /** Whether what `printError` prints goes to a terminal. */
   readonly hasTerminal: boolean;
-  /** Resolves at the first SIGINT or SIGTERM; a second one ends the process at once. */
+  /** Resolves at the first SIGINT or SIGTERM; a second one kills the process immediately. */
   readonly stopSignal: () => Promise<StopSignal>;
-  /** Has SIGHUP call `listener`, instead of ending the process. */
+  /** Calls `listener` on SIGHUP, which then no longer terminates the process. */
   readonly onHangup: (listener: () => void) => void;
   readonly sleep: (ms: number) => Promise<void>;
-  /** Tells systemd a state, and never rejects; undefined when systemd has not started us. */
+  /** Notifies systemd (sd_notify) and never rejects. Undefined without `NOTIFY_SOCKET`. */
   readonly notify: ((state: ServiceState) => Promise<Notified>) | undefined;
-  /** Calls `report` with an error that nobody caught; then the process ends. */
+  /** Calls `report` on an uncaught exception, then exits the process. */
   readonly onCrash: (report: (error: unknown) => void) => void;
 }
 
 /** Exit code of a Go program that panics. */
 const CRASH_CODE = 2;
 
-/** Time that the service manager has to take a state. Only the end of the process waits for it. */
+/** Timeout of each systemd notification. Only shutdown waits for a notification. */
 const NOTIFY_MS: Readonly<Record<ServiceState, number>> = { 'READY=1': 10_000, 'STOPPING=1': 1000 };
 
 /** The host of a real process. */
 export function processHost(): CommandHost {
   const socket = process.env['NOTIFY_SOCKET'] ?? '';
   keepWatchdog(process.env);
-  endAtSignals(true);
-  // Programs that this process runs must not report to the service manager in its name.
+  setExitOnSignals(true);
+  // Child processes must not notify systemd on this process's behalf.
   delete process.env['NOTIFY_SOCKET'];
-  // A write to a terminal that was closed fails with EIO, which must not end a member.
+  // A write to a closed terminal fails with EIO, which must not crash the member.
   if (process.stderr.isTTY) process.stderr.on('error', () => undefined);
   return {
     argv: process.argv.slice(2),
@@ -78,37 +75,38 @@ export function processHost(): CommandHost {
 }
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM'] as const;
-/** Exit codes that shells give for a process that one of these signals ended. */
+/** The exit codes that shells report for a process killed by these signals. */
 const SIGNAL_CODES = { SIGINT: 130, SIGTERM: 143 } as const;
 
-const endBy = (signal: NodeJS.Signals): void =>
+const exitForSignal = (signal: NodeJS.Signals): void =>
   process.exit(SIGNAL_CODES[signal === 'SIGINT' ? 'SIGINT' : 'SIGTERM']);
 
 /**
- * Makes these signals end process 1, that of a container: Linux ignores signals to it that have no
- * handler. Other processes end without our help.
+ * Installs or removes handlers that exit on SIGINT and SIGTERM. Only PID 1, as in a container,
+ * needs them: Linux does not deliver a signal to PID 1 unless it has a handler.
  */
-function endAtSignals(ends: boolean): void {
+function setExitOnSignals(isEnabled: boolean): void {
   if (process.pid !== 1) return;
-  for (const each of STOP_SIGNALS) process[ends ? 'on' : 'removeListener'](each, endBy);
+  for (const each of STOP_SIGNALS)
+    process[isEnabled ? 'on' : 'removeListener'](each, exitForSignal);
 }
 
 function stopSignal(): Promise<StopSignal> {
   return new Promise((resolve) => {
     const stop = (signal: NodeJS.Signals): void => {
-      // Without a handler the next signal ends the process at once.
+      // Remove the handlers, so that a second signal kills the process immediately.
       for (const each of STOP_SIGNALS) process.removeListener(each, stop);
-      endAtSignals(true);
+      setExitOnSignals(true);
       resolve(signal === 'SIGINT' ? 'SIGINT' : 'SIGTERM');
     };
-    endAtSignals(false);
+    setExitOnSignals(false);
     for (const each of STOP_SIGNALS) process.on(each, stop);
   });
 }
 
 /**
- * Ends the process. After a signal it dies of that signal, as etcd does, so that its parent sees
- * the reason; process 1 cannot be killed by signals and exits with 0.
+ * Exits the process. Like etcd, it re-raises a stop signal, so that the parent sees the cause. PID
+ * 1 cannot be killed that way, and exits with 0.
  */
 export function endProcess(ending: Ending): void {
   if ('code' in ending) {

@@ -1,7 +1,7 @@
 /** `etcd-ts completion SHELL`: a script that completes flags and subcommands of `etcd-ts`. */
 import type { Flag } from '../config/flag.ts';
 import { FLAG_NAMES, FLAGS } from '../config/flag-table.ts';
-import { completionRefusal, completionScript, TAKES_SHELL } from './cobra/completion.ts';
+import { completionArgsError, completionScript, TAKES_SHELL } from './cobra/completion.ts';
 import { CommandError, type CommandFlag } from './cobra/flag.ts';
 import type { Subcommand } from './subcommand.ts';
 
@@ -14,8 +14,8 @@ export function completionSubcommand(others: readonly Subcommand[]): Subcommand 
     flags: [],
     commands: [],
     print: (args) => {
-      const refusal = completionRefusal(args, 'etcd-ts');
-      if (refusal !== undefined) throw new CommandError(refusal);
+      const argumentError = completionArgsError(args, 'etcd-ts');
+      if (argumentError !== undefined) throw new CommandError(argumentError);
       const commands = [...others, completion];
       const root = { name: 'etcd-ts', takes: '', about: '', flags: memberFlags(), commands };
       return completionScript(args[0] ?? '', root, []);

@@ -1,6 +1,6 @@
 /**
- * Runs a server until a signal or a failure ends it: logs both, tells the service manager, and says
- * how the process has to end.
+ * Runs a server until a signal or a failure. Logs the cause, notifies systemd, and returns how the
+ * process must exit.
  */
 
 import type { LogFields } from '../../base/ports/logger.ts';
@@ -15,18 +15,18 @@ import type { MemberAccess } from './welcome.ts';
 
 /** A member or a proxy that has started. */
 export interface RunningServer {
-  /** Rejects when the server cannot go on. */
+  /** Rejects on a fatal error. */
   readonly failed: Promise<never>;
   /** Logs that clients are served. */
   announce?(): void;
-  /** How clients reach it; only a member has it. */
+  /** How clients connect to the member; undefined for a proxy. */
   readonly access?: MemberAccess;
-  /** Takes new settings; only a member has it. */
+  /** Applies a reloaded configuration; undefined for a proxy. */
   readonly reloadable?: Reloadable | undefined;
   stop(): Promise<void>;
 }
 
-/** The log when no configuration says otherwise: JSON lines on stderr, as etcd's. */
+/** The logger to use without a configuration: JSON lines on stderr, as in etcd. */
 export function defaultLogger(
   { printError }: Pick<CommandHost, 'printError'>,
   level: LogLevel = 'info',
@@ -37,50 +37,51 @@ export function defaultLogger(
 /** Go's names of the signals. */
 const GO_SIGNALS = { SIGINT: 'interrupt', SIGTERM: 'terminated' } as const;
 
-/** Time that a server has to stop after a signal; then the process ends without it. */
+/** Timeout for a graceful shutdown, after which the process exits anyway. */
 export const STOP_MS_MAX = 5_000;
-/** Time to close all files when the state for etcd is written, or has turned out to take too long. */
+/** Time to close all files after the export to `member/snap/db` has finished or timed out. */
 const CLOSING_MS = 2_000;
 
-/** A server to run: its name and fields for the last lines of the log, and how it starts. */
+/** `what` and `about` are the server's name and log fields in the shutdown messages. */
 export interface DaemonOptions {
   readonly what: string;
   readonly about: LogFields;
   readonly start: () => Promise<RunningServer>;
-  /** How long after a signal the server may still be writing what it leaves to etcd. */
+  /** Time allowed after a signal for writing `member/snap/db` (`--write-db-at-stop-timeout`). */
   readonly writingMsMax?: number;
   /** Plain text for the person who has started the server, printed once clients are served. */
   readonly welcome?: ((access: MemberAccess) => string) | undefined;
 }
 
-/** Serves until a signal or a failure, and resolves to how the process has to end. */
+/** Serves until a signal or a failure, and resolves to how the process must exit. */
 export async function runDaemon(
   host: CommandHost,
   logger: NamedLogger,
   daemon: DaemonOptions,
 ): Promise<Ending> {
-  host.onCrash((error) => logger.fatal('the member crashed', failure(error)));
+  host.onCrash((error) => logger.fatal('the member crashed', failureFields(error)));
   logger.info('Running: ', { args: withoutPasswords(host.argv) });
   let server: RunningServer;
   try {
     server = await daemon.start();
   } catch (error) {
-    if (isRemoval(error)) return removed(logger, error);
-    logger.fatal('failed to start etcd', failure(error));
+    if (isRemoval(error)) return reportRemoval(logger, error);
+    logger.fatal('failed to start etcd', failureFields(error));
     return { code: 1 };
   }
-  // Signals are taken first: one may follow the news at once, and must lead to a clean stop.
+  // Install the signal handlers before announcing readiness: a signal may follow immediately, and
+  // must cause a graceful shutdown.
   const ending = serve(host, { ...daemon, server }, logger);
   server.announce?.();
-  void tellReady(host, logger);
+  void notifyReady(host, logger);
   if (daemon.welcome !== undefined && server.access !== undefined) {
     host.printError(daemon.welcome(server.access));
   }
   return ending;
 }
 
-/** Tells the service manager that clients are served. They are, whether or not this succeeds. */
-async function tellReady({ notify }: CommandHost, logger: NamedLogger): Promise<void> {
+/** Sends `READY=1` to systemd. A failure is only logged. */
+async function notifyReady({ notify }: CommandHost, logger: NamedLogger): Promise<void> {
   if (notify === undefined) return;
   logger.info('notifying init daemon');
   const notified = await notify('READY=1');
@@ -91,8 +92,8 @@ async function tellReady({ notify }: CommandHost, logger: NamedLogger): Promise<
   }
 }
 
-/** Log fields of an error. Operating errors have a code and say enough; a bug needs its stack. */
-function failure(error: unknown): LogFields {
+/** Log fields for an error. An error without a code is a bug, so its stack trace is included. */
+function failureFields(error: unknown): LogFields {
   if (!(error instanceof Error) || 'code' in error) return errorFields(error);
   return { error, stacktrace: error.stack };
 }
@@ -101,8 +102,8 @@ function isRemoval(error: unknown): error is ServerError {
   return error instanceof ServerError && error.code === 'SERVER_REMOVED';
 }
 
-/** Ends a member that was removed from its cluster. That was asked for, so the exit code is 0. */
-function removed(logger: NamedLogger, error: ServerError): Ending {
+/** Logs that the member was removed from its cluster. That is intended, so the exit code is 0. */
+function reportRemoval(logger: NamedLogger, error: ServerError): Ending {
   logger.warn('server error', { error });
   logger.warn('data-dir used by this member must be removed');
   return { code: 0 };
@@ -118,7 +119,7 @@ async function serve(
     const ending = await Promise.race([
       host.stopSignal().then((signal) => ({ signal })),
       server.failed.catch((error: unknown) => {
-        if (isRemoval(error)) return removed(logger, error);
+        if (isRemoval(error)) return reportRemoval(logger, error);
         throw error;
       }),
     ]);
@@ -126,16 +127,16 @@ async function serve(
       logger.info('received signal; shutting down', { signal: GO_SIGNALS[ending.signal] });
     }
     logger.info(`closing ${what}`, about);
-    const told = host.notify?.('STOPPING=1');
+    const notification = host.notify?.('STOPPING=1');
     const stopped = server.stop().then(() => true);
     const stopMsMax = Math.max(STOP_MS_MAX, writingMsMax + CLOSING_MS);
     const inTime = await Promise.race([stopped, host.sleep(stopMsMax).then(() => false)]);
-    await told;
+    await notification;
     if (inTime) logger.info(`closed ${what}`, about);
     else logger.warn('the member did not stop in time', { 'timeout-ms': stopMsMax });
     return ending;
   } catch (error) {
-    logger.fatal('the member failed', failure(error));
+    logger.fatal('the member failed', failureFields(error));
     return { code: 1 };
   }
 }

@@ -1,4 +1,4 @@
-/** `etcd-ts gateway start`: a TCP proxy before a cluster. */
+/** `etcd-ts gateway start`: a TCP proxy in front of a cluster. */
 import { dnsResolver } from '../platform/dns-resolver.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { realRandom, realScheduler } from '../platform/real-ports.ts';

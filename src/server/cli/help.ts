@@ -1,4 +1,4 @@
-/** Prints `--help`, and the short usage that follows a command line that cannot be read. */
+/** Formats `--help`, and the short usage that is printed after a command-line syntax error. */
 import { type Flag, flagDescription } from '../config/flag.ts';
 import { FLAG_GROUPS, FLAGS, type FlagName } from '../config/flag-table.ts';
 import type { Subcommand } from './subcommand.ts';
@@ -60,7 +60,7 @@ async function layOut(
   subcommands: readonly Subcommand[],
   groups: typeof FLAG_GROUPS,
 ): Promise<string> {
-  // Loaded here: yargs takes 15 MB, which a running member does not need.
+  // Imported lazily: yargs takes 15 MB, and a running member does not need it.
   const { default: yargs } = await import('yargs');
   const parser = yargs([])
     .scriptName('etcd-ts')

@@ -1,4 +1,4 @@
-/** Shows the hint of an error after its message, so that the message itself stays as etcd has it. */
+/** Prints an error's hint separately, so that its message stays identical to etcd's. */
 import type { LogFields } from '../../base/ports/logger.ts';
 
 /** A line for plain output; empty if the error has no hint. */

@@ -15,8 +15,9 @@ import { shellQuote } from './shell-quote.ts';
 export type StartServer = (config: Config, logger: NamedLogger) => Promise<RunningServer>;
 
 /**
- * A process goes on as what its data directory has it to be. A new one is what `--proxy` says, or a
- * member; and a proxy if others have taken all places of the cluster that it was to join.
+ * An existing data directory decides whether the process is a member or a proxy; otherwise
+ * `--proxy` does. With `--discovery-fallback=proxy`, a new member becomes a proxy if the cluster is
+ * already full.
  */
 export async function startMemberOrProxy(
   config: Config,
@@ -24,10 +25,10 @@ export async function startMemberOrProxy(
   startMember: StartServer,
 ): Promise<RunningServer> {
   const { dataDir, walDir, v2Proxy } = config;
-  const places = { dataDir: resolve(dataDir), walDir: walDir === '' ? '' : resolve(walDir) };
+  const directories = { dataDir: resolve(dataDir), walDir: walDir === '' ? '' : resolve(walDir) };
   const files = new NodeFileSystem();
   checkDataDir(dataDir, files);
-  const role = formerRole(places, files, logger);
+  const role = formerRole(directories, files, logger);
   if (role === 'proxy' || (role === undefined && v2Proxy.mode !== 'off')) {
     return V2ProxyServer.start(config, logger);
   }

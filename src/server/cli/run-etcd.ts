@@ -17,9 +17,9 @@ import { closingFields, logStart } from './start-report.ts';
 import { runSubcommand, type Subcommand } from './subcommand.ts';
 import { type MemberAccess, wantsWelcome, welcomeText } from './welcome.ts';
 
-/** Commands beside the member, called by the first argument: `etcd-ts gateway start`. */
+/** Servers other than the member, selected by the first argument: `etcd-ts gateway start`. */
 const SERVERS: readonly Subcommand[] = [gatewayCommand, grpcProxyCommand];
-/** It takes the member's flags, and needs the code of a start, so `bin/` runs it. */
+/** Listed for help and completion. `bin/` runs it: it needs the member's flags and startup code. */
 export const DRY_RUN: Subcommand = {
   name: 'dry-run',
   takes: ' [flags]',
@@ -33,10 +33,10 @@ const SUBCOMMANDS: readonly Subcommand[] = [
   completionSubcommand([...SERVERS, DRY_RUN]),
 ];
 
-/** Exit code for a command line that cannot be read. */
+/** Exit code for a command line that cannot be parsed. */
 const USAGE_CODE = 2;
 
-/** Runs the whole command and resolves to how the process has to end. */
+/** Runs the command and resolves to how the process must exit. */
 export async function runEtcd(host: CommandHost, startServer: StartServer): Promise<Ending> {
   const subcommand = SUBCOMMANDS.find(({ name }) => name === host.argv[0]);
   if (subcommand !== undefined) return runSubcommand(subcommand, host);

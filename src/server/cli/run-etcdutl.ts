@@ -1,4 +1,4 @@
-/** The `etcdutl-ts` command: finds the command that is called, runs it, and tells how it ended. */
+/** The `etcdutl-ts` program: finds the subcommand, runs it, and returns the exit code. */
 import { CodedError } from '../../base/coded-error.ts';
 import type { OfflinePorts } from '../offline/ports.ts';
 import { makeLogger, type NamedLogger } from '../platform/logging/logger.ts';
@@ -20,7 +20,7 @@ type UtilityHost = Pick<CommandHost, 'print' | 'printError' | 'hasTerminal'> &
 
 const SUCCESS: Ending = { code: 0 };
 
-/** Runs the whole command and resolves to how the process has to end. */
+/** Runs the command and resolves to how the process must exit. */
 export async function runEtcdutl(
   host: UtilityHost & Pick<CommandHost, 'argv'>,
   ports: OfflinePorts,
@@ -29,7 +29,7 @@ export async function runEtcdutl(
   try {
     checkFound(found, GLOBAL_FLAGS);
   } catch (error) {
-    return failed(host, error, `Run '${ROOT.name} --help' for usage.\n`);
+    return reportUsageError(host, error, `Run '${ROOT.name} --help' for usage.\n`);
   }
   const { path } = found;
   const command = path.at(-1) ?? ROOT;
@@ -43,7 +43,7 @@ export async function runEtcdutl(
     }
     checkCall(command, flags);
   } catch (error) {
-    return failed(host, error, `${usage}\n`);
+    return reportUsageError(host, error, `${usage}\n`);
   }
   return run(host, { command, flags, ports });
 }
@@ -63,9 +63,13 @@ function isUnknown({ path, words }: FoundCommand): boolean {
   return path.length === 1 && words.length > 0;
 }
 
-function checkCall({ flags, refuses, argumentHint }: Command, { values, args }: ParsedFlags): void {
-  const refusal = refuses?.(args);
-  if (refusal !== undefined) throw new CommandError(refusal, ExitCode.error, argumentHint?.(args));
+function checkCall(
+  { flags, validateArgs, argumentHint }: Command,
+  { values, args }: ParsedFlags,
+): void {
+  const argumentError = validateArgs?.(args);
+  if (argumentError !== undefined)
+    throw new CommandError(argumentError, ExitCode.error, argumentHint?.(args));
   const missing = flags.filter(
     ({ name, isRequired }) => isRequired === true && !values.isGiven(name),
   );
@@ -106,8 +110,8 @@ async function run(
   }
 }
 
-/** Prints why a command line cannot be read: twice, with `advice` in between, as etcdutl does. */
-function failed(
+/** Prints a command-line error twice, with `advice` in between, as etcdutl does. */
+function reportUsageError(
   { printError }: Pick<CommandHost, 'printError'>,
   error: unknown,
   advice: string,
@@ -118,7 +122,7 @@ function failed(
   return { code: ExitCode.error };
 }
 
-/** A logger whose times have whole seconds, as etcdutl's have. */
+/** A logger whose timestamps are whole seconds, like etcdutl's. */
 function commandLogger(printError: (text: string) => void): NamedLogger {
   const style = { level: 'info', format: 'console' } as const;
   return makeLogger(style, (line) =>

@@ -1,4 +1,4 @@
-/** The lines of the log that tell what starts: version, platform and every setting in effect. */
+/** The startup log messages: version, platform and every setting in effect. */
 import { availableParallelism, cpus } from 'node:os';
 import { goDurationText } from '../../base/go-duration.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
@@ -11,8 +11,8 @@ import { buildFacts } from '../platform/build-facts.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 
 /**
- * Logs etcd's line `starting an etcd server`, with etcd's fields, and one with all other settings by
- * their flags. Neither has passwords.
+ * Logs `starting an etcd server` with etcd's fields, then all other settings by flag name, then the
+ * memory budget. Passwords are redacted.
  */
 export function logStart(logger: Logger, config: Config, settings: SettingTexts): void {
   const fields = {
@@ -22,7 +22,7 @@ export function logStart(logger: Logger, config: Config, settings: SettingTexts)
   };
   logger.info('starting an etcd server', fields);
   const others = Object.entries({ ...settings, ...defaultedFields(config) }).filter(
-    ([flag]) => !Object.hasOwn(fields, flag) && !UNTOLD.has(flag),
+    ([flag]) => !Object.hasOwn(fields, flag) && !UNLOGGED_FLAGS.has(flag),
   );
   logger.info('other settings in effect', Object.fromEntries(others));
   const { budgetBytes, source, shares } = config.memory;
@@ -33,10 +33,10 @@ export function logStart(logger: Logger, config: Config, settings: SettingTexts)
   });
 }
 
-/** Flags that are no settings, and one that etcd's line has by another name. */
-const UNTOLD: ReadonlySet<string> = new Set(['config-file', 'version', 'discovery']);
+/** Flags that are not settings, and `discovery`, which is already logged as `discovery-url`. */
+const UNLOGGED_FLAGS: ReadonlySet<string> = new Set(['config-file', 'version', 'discovery']);
 
-/** Flags whose zeros mean a default. */
+/** The effective values of the flags for which 0 means the default. */
 function defaultedFields(config: Config): LogFields {
   return {
     'backend-batch-interval': goDurationText(config.backendBatchIntervalMs),
@@ -47,7 +47,7 @@ function defaultedFields(config: Config): LogFields {
   };
 }
 
-/** The log fields with which etcd names a member that stops. */
+/** The fields of etcd's shutdown log messages. */
 export function closingFields(config: Config): LogFields {
   return {
     name: config.name,
@@ -73,7 +73,7 @@ function platformFields(): LogFields {
 function memberFields(config: Config): LogFields {
   const memberDir = `${config.dataDir}/member`;
   return {
-    'member-initialized': hasLog(config.walDir || `${memberDir}/wal`),
+    'member-initialized': hasWal(config.walDir || `${memberDir}/wal`),
     name: config.name,
     'data-dir': config.dataDir,
     'wal-dir': config.walDir,
@@ -121,7 +121,7 @@ function settingFields(config: Config, settings: SettingTexts): LogFields {
     ...discoveryFields(settings),
     'downgrade-check-interval': goDurationText(config.downgradeCheckTimeMs),
     'max-learners': config.maxLearners,
-    // The flag has no effect any more, in etcd neither.
+    // Like etcd, log the default regardless of the flag's value.
     'v2-deprecation': 'write-only',
   };
 }
@@ -145,10 +145,10 @@ function discoveryFields(settings: SettingTexts): LogFields {
   };
 }
 
-/** Whether the member has been started before. A folder that cannot be read is refused later. */
-function hasLog(folder: string): boolean {
+/** Whether the member has been started before. An unreadable directory makes startup fail later. */
+function hasWal(directory: string): boolean {
   try {
-    return walExists(new NodeFileSystem(), folder);
+    return walExists(new NodeFileSystem(), directory);
   } catch {
     return false;
   }

@@ -1,7 +1,4 @@
-/**
- * Commands such as `etcd-ts gateway start`, which etcd builds with cobra: what they are, and how
- * they run.
- */
+/** Defines and runs subcommands such as `etcd-ts gateway start`, which etcd builds with cobra. */
 
 import { ConfigError } from '../config/errors.ts';
 import type { LogLevel } from '../config/log-options.ts';
@@ -15,22 +12,19 @@ import { hintLine } from './hints.ts';
 
 export interface Subcommand extends CommandOutline {
   readonly commands: readonly Subcommand[];
-  /**
-   * Turns the flags into what is to run; throws ConfigError. A command without `run` prints its
-   * usage.
-   */
+  /** Builds the server from the flags; throws ConfigError. Without it, the usage is printed. */
   readonly run?: (flags: CommandFlagValues) => Daemon;
-  /** The text that a command prints which runs nothing. Throws CommandError. */
+  /** For a command that starts no server: returns its output. Throws CommandError. */
   readonly print?: (args: readonly string[]) => string;
 }
 
-/** A server that a subcommand starts, and that then runs to the end of the process. */
+/** A server that a subcommand starts, and that runs until the process exits. */
 export interface Daemon {
   readonly logLevel: LogLevel;
   readonly start: (logger: NamedLogger) => Promise<RunningServer>;
 }
 
-/** Runs the command that the arguments name: `start` behind `gateway`, for example. */
+/** Runs the nested command that the arguments select, such as `start` in `gateway start`. */
 export async function runSubcommand(subcommand: Subcommand, host: CommandHost): Promise<Ending> {
   const path = [ROOT, subcommand];
   let words = host.argv.slice(1);

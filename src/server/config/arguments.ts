@@ -1,6 +1,6 @@
 /**
- * The command line by the rules of Go's `flag` package: `-x` equals `--x`, a value follows as
- * the next argument or behind `=`, a boolean stands alone or takes `=`, `--` ends the flags.
+ * Parses the command line like Go's `flag` package: `-x` equals `--x`, a value is the next argument
+ * or follows `=`, a boolean takes a value only after `=`, and `--` ends the flags.
  */
 import { type Assignment, assignValue } from './assignment.ts';
 import { ConfigError } from './errors.ts';
@@ -11,15 +11,15 @@ import { strayArgumentHint } from './stray-argument.ts';
 
 export interface Arguments {
   readonly assignments: readonly Assignment[];
-  /** Whether `-h` or `--help` was met; arguments behind it were not read. */
+  /** Whether `-h` or `--help` was given. Parsing stops there. */
   readonly help: boolean;
 }
 
-/** Throws CONFIG_USAGE for what Go refuses, CONFIG_INVALID for an argument that is no flag. */
+/** Throws CONFIG_USAGE if Go's parser would fail, and CONFIG_INVALID for a positional argument. */
 export function readArguments(argv: readonly string[]): Arguments {
   if (argv.length === 1 && /^--?v+$/i.test(argv[0] ?? '')) {
-    // etcd takes it for a flag of its first releases, and starts a server.
-    throw usage(`flag without an effect: ${argv[0]}${meant('version')}`);
+    // etcd ignores this obsolete flag and starts a server, but the user likely wants the version.
+    throw usage(`flag without an effect: ${argv[0]}${didYouMean('version')}`);
   }
   const assignments: Assignment[] = [];
   let at = 0;
@@ -34,7 +34,7 @@ export function readArguments(argv: readonly string[]): Arguments {
     const flag = KNOWN_FLAGS.get(token.name);
     if (flag === undefined) {
       if (token.name === 'help' || token.name === 'h') return { assignments, help: true };
-      const hint = meant(nearestName(token.name, FLAG_NAMES));
+      const hint = didYouMean(nearestName(token.name, FLAG_NAMES));
       throw usage(`flag provided but not defined: -${token.name}${hint}`);
     }
     at += 1;
@@ -61,7 +61,7 @@ function missingValue({ name, kind }: KnownFlag): ConfigError {
   return usage(`flag needs an argument: -${name}`).withHint(kind.hint?.(''));
 }
 
-function meant(flagName: string | undefined): string {
+function didYouMean(flagName: string | undefined): string {
   return flagName === undefined ? '' : `\nDid you mean --${flagName}?`;
 }
 
@@ -70,7 +70,7 @@ interface Token {
   readonly value: string | undefined;
 }
 
-/** Name and value of `-name`, `--name` or either with `=value`; undefined where flags end. */
+/** Splits `-name[=value]` or `--name[=value]`; undefined if `argument` is not a flag. */
 function tokenOf(argument: string): Token | undefined {
   if (!argument.startsWith('-') || argument === '-' || argument === '--') return undefined;
   const body = argument.slice(argument.startsWith('--') ? 2 : 1);

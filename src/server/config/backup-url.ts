@@ -4,7 +4,7 @@ import { ConfigError } from './errors.ts';
 
 export interface BucketPlace {
   readonly bucket: string;
-  /** Empty, or with a slash at its end. */
+  /** Empty, or with a trailing slash. */
   readonly prefix: string;
   readonly endpoint: string | undefined;
   readonly region: string | undefined;
@@ -14,10 +14,10 @@ export interface BucketPlace {
 
 export type BackupLocation = { readonly folder: string } | BucketPlace;
 
-/** Throws CONFIG_INVALID, with a text that does not repeat the URL: it may hold a secret. */
+/** Throws CONFIG_INVALID. The message omits the URL, which may contain a secret. */
 export function backupLocation(given: string): BackupLocation {
   const text = given.trim();
-  // A single letter is a drive of Windows.
+  // A single letter before the colon is a Windows drive, not a URL scheme.
   if (text !== '' && !/^[a-z][\w+.-]+:\//i.test(text)) return { folder: text };
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol === 'file:' && url.host === '') return { folder: unescaped(url.pathname) };
@@ -42,12 +42,12 @@ function bucketPlace({ username, host, pathname, searchParams }: URL): BucketPla
   if (endpoint !== undefined && !(/^https?:\/\//i.test(endpoint) && URL.canParse(endpoint))) {
     throw invalid('the endpoint must be a URL with http:// or https://');
   }
-  const folders = unescaped(pathname)
+  const segments = unescaped(pathname)
     .split('/')
     .filter((name) => name !== '');
   return {
     bucket: host,
-    prefix: folders.map((name) => `${name}/`).join(''),
+    prefix: segments.map((name) => `${name}/`).join(''),
     endpoint,
     region,
     ...(style !== undefined && { addressingStyle: style }),

@@ -1,4 +1,4 @@
-/** Refuses settings that are each well formed, but that etcd refuses: in its order and words. */
+/** Validates the parsed settings as etcd does, in the same order and with the same messages. */
 import { goDurationText } from '../../base/go-duration.ts';
 import { autoCompactionRetention } from './compaction-retention.ts';
 import { checkDiscovery } from './discovery-config.ts';
@@ -55,10 +55,7 @@ function checkUrls(values: FlagValues): void {
   }
 }
 
-/**
- * Allows only one way to learn the first members. The default of `--initial-cluster` does not
- * count.
- */
+/** Allows only one source of the initial members. The default `--initial-cluster` is ignored. */
 function checkBootstrapSource(values: FlagValues, given: ReadonlySet<FlagName>): void {
   const sources = [
     given.has('initial-cluster') && values['initial-cluster'] !== '',
@@ -93,9 +90,7 @@ function checkTiming(values: FlagValues): void {
   }
 }
 
-/**
- * A member that listens elsewhere must say where it can be reached. As in etcd, a file need not.
- */
+/** Custom client listen URLs need advertise URLs. As in etcd, a configuration file is exempt. */
 function checkAdvertised(given: ReadonlySet<FlagName>): void {
   if (!given.has('listen-client-urls') || given.has('advertise-client-urls')) return;
   throw invalid('--advertise-client-urls is required when --listen-client-urls is set explicitly');
@@ -114,9 +109,7 @@ const NOT_NEGATIVE = [
   'watch-progress-notify-interval',
 ] as const;
 
-/**
- * Refuses negative values that etcd lets pass and then behaves oddly with; no one can mean them.
- */
+/** etcd accepts negative values for these flags and then misbehaves, so etcd-ts rejects them. */
 function checkNotNegative(values: FlagValues): void {
   const negative = NOT_NEGATIVE.find((flag) => values[flag] < 0);
   if (negative !== undefined) throw invalid(`--${negative} must not be negative`);

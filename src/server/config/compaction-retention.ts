@@ -3,12 +3,12 @@ import { ConfigError } from './errors.ts';
 import { nanosecondsToMs, quoted, readDuration } from './go-values.ts';
 import { choiceHint } from './value-hints.ts';
 
-/** The history to keep: of the last `periodMs`, or the last so many revisions. */
+/** The history to keep: a period of time, or a number of revisions. */
 export type CompactionRetention =
   | { readonly mode: 'periodic'; readonly periodMs: number }
   | { readonly mode: 'revision'; readonly revisions: number };
 
-/** A number without a unit, which means hours or revisions, by the mode. */
+/** A number without a unit: hours or revisions, depending on the mode. */
 const PLAIN_COUNT = /^\+?\d+$/;
 const COUNT_MAX = 2n ** 63n - 1n;
 const HOUR_MS = 3_600_000;
@@ -16,8 +16,8 @@ const RETENTION_HINT =
   'expected a number of hours or a duration such as 30m or 72h; in revision mode, a number of revisions';
 
 /**
- * Reads the two flags; undefined for no auto-compaction. Throws CONFIG_INVALID in etcd's words, for
- * a negative duration too: with that, etcd compacts without a pause.
+ * Parses the two flags; undefined if auto-compaction is disabled. Throws CONFIG_INVALID with etcd's
+ * messages. Also rejects a negative duration, with which etcd would compact in a busy loop.
  */
 export function autoCompactionRetention(
   mode: string,
@@ -34,7 +34,7 @@ export function autoCompactionRetention(
   const nanoseconds = count === undefined ? durationOf(retention) : 0n;
   if (nanoseconds < 0n) throw invalid('--auto-compaction-retention must not be negative');
   if (mode === 'revision') {
-    // As in etcd, a duration counts revisions by its nanoseconds: nobody means that.
+    // etcd quirk: in this mode, a duration's nanoseconds are used as the number of revisions.
     const revisions = count ?? Number(nanoseconds);
     return revisions === 0 ? undefined : { mode, revisions };
   }

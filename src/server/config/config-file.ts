@@ -60,8 +60,8 @@ const ENVIRONMENT_FILE_HINT =
 const CURLY_QUOTED_VALUE = /^[\w-]+:\s+[‘’‚“”„«]/;
 
 /**
- * etcd's reader drops a repeated key and further documents, and takes curly quotes for part of a value.
- * For keys that etcd lacks, these are errors.
+ * etcd's parser silently drops duplicate keys and extra documents, and treats curly quotes as part
+ * of a value. For keys that only etcd-ts has, these mistakes are errors.
  */
 function checkOwnKeys(text: string): void {
   const firstLines = firstDocument(text).split('\n').length;
@@ -88,7 +88,7 @@ function isMapping(value: unknown): value is Mapping {
 }
 
 function section(prefix: string, mapping: Mapping, notices: Notice[]): Assignment[] {
-  // Of keys that differ in case alone the last one counts, in the order that Go gives them.
+  // Sort the keys as Go does: of keys that differ only in case, the last one takes precedence.
   const entries = Object.entries(mapping).sort(([a], [b]) => (a < b ? -1 : 1));
   return entries.flatMap(([name, value]) => {
     const key = prefix + name.toLowerCase();
@@ -102,17 +102,17 @@ function section(prefix: string, mapping: Mapping, notices: Notice[]): Assignmen
   });
 }
 
-/** etcd skips such a key without a word, and the member then runs with a default. */
+/** Warns about an unknown key. etcd ignores it silently, so a typo leaves the default in place. */
 function unknownKey(prefix: string, name: string): Notice {
-  const meant = meantKey(prefix, name);
+  const suggestion = suggestKey(prefix, name);
   return warning('unknown key in the configuration file - ignoring', {
     key: prefix + name,
-    ...(meant === undefined ? {} : { 'did-you-mean': meant }),
+    ...(suggestion === undefined ? {} : { 'did-you-mean': suggestion }),
   });
 }
 
-/** The key that may be meant: that of the flag with this name, or one beside it that is alike. */
-function meantKey(prefix: string, name: string): string | undefined {
+/** Suggests the YAML key of the flag `name`, or else a similar key in the same section. */
+function suggestKey(prefix: string, name: string): string | undefined {
   const flagName = name
     .toLowerCase()
     .replace(/^etcd_/, '')
@@ -131,7 +131,7 @@ function assign(flag: KnownFlag, key: string, value: unknown): Assignment {
   return assignValue(flag, () => flag.kind.fromYaml(value), {
     code: 'CONFIG_INVALID',
     given: value,
-    // The reason shows the value.
+    // `reason` quotes the value, so it must not be used for a password.
     explain: (reason) =>
       invalidKey(key, isPassword(flag.name) ? 'must be a string' : reason).message,
   });

@@ -26,14 +26,14 @@ import { type TracingConfig, tracingConfig } from './tracing-config.ts';
 import { type V2ProxyConfig, v2ProxyConfig } from './v2-proxy-config.ts';
 
 /**
- * Guarantees: every field is validated by etcd's rules, zeros that mean "the default" are replaced
- * by it unless the field says otherwise, and no flag stands for something unsafe that the server
- * does not do.
+ * Every field has been validated by etcd's rules. A zero that means "the default" has been replaced
+ * by the default, unless the field says otherwise. Unimplemented flags that are unsafe to ignore
+ * have been rejected.
  */
 export interface Config {
   readonly name: string;
   readonly dataDir: string;
-  /** Folder of the log; empty if it lies inside the data directory. */
+  /** The WAL directory; empty if the WAL is inside the data directory. */
   readonly walDir: string;
 
   /**
@@ -46,17 +46,17 @@ export interface Config {
    */
   readonly listenClientHttpUrls: readonly MemberUrl[];
   readonly listenPeerUrls: readonly MemberUrl[];
-  /** URLs that serve metrics and health only, and earlier than clients are served; may be empty. */
+  /** URLs for metrics and health only, served before the client URLs are; may be empty. */
   readonly listenMetricsUrls: readonly MemberUrl[];
   readonly advertiseClientUrls: readonly MemberUrl[];
   readonly initialAdvertisePeerUrls: readonly MemberUrl[];
   readonly socketReuse: {
-    /** Whether addresses in state TIME_WAIT may be bound: so they may, whatever this says. */
+    /** SO_REUSEADDR. Node.js always sets it, regardless of this value. */
     readonly address: boolean;
-    /** Whether other processes that want it, too, may listen on the same ports. */
+    /** SO_REUSEPORT: other processes that also set it may listen on the same ports. */
     readonly port: boolean;
   };
-  /** TLS of the ports for clients and metrics; defined if one of their URLs is `https` or `unixs`. */
+  /** TLS settings of the client and metrics ports; defined if any uses `https` or `unixs`. */
   readonly clientTls: TlsConfig | undefined;
   readonly peerTls: PeerTlsConfig;
 
@@ -64,13 +64,10 @@ export interface Config {
   readonly initialCluster: string;
   readonly initialClusterState: 'new' | 'existing';
   readonly initialClusterToken: string;
-  /** DNS domain that names the first members in place of `initialCluster`; empty for none. */
+  /** Domain whose SRV records list the initial members instead of `initialCluster`; or empty. */
   readonly discoverySrv: string;
   readonly discoverySrvName: string;
-  /**
-   * A service that names the first members. `initialClusterToken` is then the cluster's token
-   * there.
-   */
+  /** The discovery service, if any. `initialClusterToken` is then the discovery token. */
   readonly discovery: DiscoveryConfig | undefined;
   /** Whether to keep the data and remove all other members, which leaves a one-member cluster. */
   readonly forceNewCluster: boolean;
@@ -83,54 +80,54 @@ export interface Config {
   readonly preVote: boolean;
   readonly strictReconfigCheck: boolean;
   readonly maxLearners: number;
-  /** A start defragments the state first if that frees so many bytes; 0 for never. */
+  /** Defragment at startup if that frees at least this many bytes; 0 disables. */
   readonly bootstrapDefragThresholdBytes: number;
-  /** Time between two checks whether a downgrade is complete; with 0 it is ended by hand only. */
+  /** Interval between checks whether a downgrade is complete; with 0, it must be ended manually. */
   readonly downgradeCheckTimeMs: number;
-  /** Such as `3.5.0`. */
+  /** Upper limit for the cluster version, such as `3.5.0`. */
   readonly maxClusterVersion: string | undefined;
-  /** Time between two comparisons of the members' states; there are none unless it is positive. */
+  /** Interval between comparisons of the members' KV hashes; disabled unless positive. */
   readonly corruptCheckTimeMs: number;
-  /** Time between two comparisons of the hashes that members compute at compactions; 0 for none. */
+  /** Interval between comparisons of the members' compaction hashes; 0 disables. */
   readonly compactHashCheckTimeMs: number;
-  /** Pause between two passes of the scrub; there are none unless it is positive. */
+  /** Pause between scrub passes, which verify stored checksums; disabled unless positive. */
   readonly scrubIntervalMs: number;
-  /** Whether to compare the state with those of other members before taking part. */
+  /** Whether to compare the KV hash with those of the other members at startup. */
   readonly initialCorruptCheck: boolean;
 
-  /** Whether to take over the data directory of an etcd that has keys of the v2 API, without them. */
+  /** Whether to start on an etcd data directory that holds v2 keys, and discard those keys. */
   readonly dropsV2Content: boolean;
 
-  /** Entries that are applied from one snapshot of raft to the next. */
+  /** Number of applied entries between two raft snapshots. */
   readonly snapshotCount: number;
-  /** Entries of the log that are kept behind a snapshot, for slow followers. */
+  /** Number of raft log entries before a snapshot that are kept for slow followers. */
   readonly snapshotCatchupEntries: number;
-  /** Segments of the log to keep; 0 keeps all. */
+  /** Number of WAL segments to keep; 0 keeps all. */
   readonly maxWals: number;
-  /** Files with snapshots of raft to keep; 0 keeps all. */
+  /** Number of `.snap` files to keep; 0 keeps all. */
   readonly maxSnapshots: number;
 
   readonly backendBatchIntervalMs: number;
   readonly backendBatchLimit: number;
-  /** Size of the state that raises the NOSPACE alarm; there is no limit if it is negative. */
+  /** Database size at which the NOSPACE alarm is raised; a negative value disables the quota. */
   readonly quotaBackendBytes: number;
   /**
-   * Whether files are never synced. A crash of the machine may then lose acknowledged writes, and
-   * leave a state that the next start refuses.
+   * Disables fsync. A machine crash may then lose acknowledged writes, and corrupt the data so that
+   * the member fails to start.
    */
   readonly unsafeNoFsync: boolean;
-  /** History that auto-compaction keeps; undefined: all stays until a client compacts it. */
+  /** History that auto-compaction keeps; undefined if auto-compaction is disabled. */
   readonly autoCompactionRetention: CompactionRetention | undefined;
-  /** Revisions that one step of a compaction deletes. */
+  /** Maximum number of revisions deleted in one compaction batch. */
   readonly compactionBatchLimit: number;
   readonly compactionSleepIntervalMs: number;
 
   /**
-   * Time from the signal to stop within which the state has to be in `member/snap/db`, where etcd
-   * looks for it; 0: it is not written.
+   * Time allowed after the stop signal for exporting the backend to `member/snap/db`, etcd's
+   * database file; 0 skips the export.
    */
   readonly writeDbAtStopTimeoutMs: number;
-  /** Time between two such copies while the member runs; 0 for none. */
+  /** Interval between exports to `member/snap/db` while the member runs; 0 disables. */
   readonly writeDbIntervalMs: number;
 
   readonly memory: MemoryPlan;
@@ -139,24 +136,27 @@ export interface Config {
   readonly fastLeaseKeepAlive: boolean;
   /** Whether leases are still revoked while the apply backlog makes other requests fail. */
   readonly priorityRequest: boolean;
-  /** Whether the time that is left of long leases outlives their leader; undefined: it does not. */
+  /** How the remaining TTL of long leases is kept across leader changes; undefined if it is not. */
   readonly leaseCheckpoints: CheckpointMode | undefined;
   readonly maxConcurrentStreams: number;
-  /** Threads that serve all connections of clients; `auto`: by the cores, and only for many clients. */
+  /**
+   * Number of threads that serve client connections. `auto` derives it from the CPU count, and uses
+   * them only when there are many connections.
+   */
   readonly connectionThreads: number | 'auto';
   readonly bcryptCost: number;
-  /** Empty unless the member is to enable authentication at its start. */
+  /** If not empty, the member enables authentication at startup, with this file's password. */
   readonly rootPasswordFile: string;
   readonly tokens: TokenOptions;
-  /** How long a simple token is good after its last use. */
+  /** How long a simple token stays valid after its last use. */
   readonly authTokenTtlMs: number;
   readonly grpcKeepaliveMinTimeMs: number;
   /**
-   * Idle time before the server pings a client. If this or the timeout is 0, gRPC's defaults hold
-   * for both: 2 h and 20 s.
+   * Idle time before the server pings a client. If this or the timeout is 0, both use gRPC's
+   * defaults: 2 h and 20 s.
    */
   readonly grpcKeepaliveIntervalMs: number;
-  /** Time that a client has to answer such a ping. */
+  /** How long to wait for a client to acknowledge a keepalive ping. */
   readonly grpcKeepaliveTimeoutMs: number;
   readonly watchProgressNotifyIntervalMs: number;
   /** Whether the API is served as JSON, too. */
@@ -167,7 +167,7 @@ export interface Config {
   readonly limitsFile: string;
   readonly autoReload: boolean;
   readonly console: {
-    /** Empty for no console. */
+    /** Empty if the console is disabled. */
     readonly urls: readonly MemberUrl[];
     readonly access: FlagValues['console-access'];
     readonly label: string;
@@ -175,15 +175,15 @@ export interface Config {
   };
   /** Serves the v2 API. */
   readonly enableV2: boolean;
-  /** Whether to be a proxy in place of a member, and settings for it. */
+  /** Settings for running as a v2 proxy instead of as a member. */
   readonly v2Proxy: V2ProxyConfig;
-  /** Browser origins that may call over HTTP; empty for all. */
+  /** Origins allowed by CORS; empty allows all. */
   readonly corsOrigins: readonly string[];
-  /** Host names that HTTP without TLS is answered under; empty for all. */
+  /** `Host` header values accepted in HTTP requests without TLS; empty accepts all. */
   readonly hostWhitelist: readonly string[];
   readonly warningApplyDurationMs: number;
   readonly warningUnaryRequestDurationMs: number;
-  /** Whether to measure how long calls take. */
+  /** Whether to record gRPC latency histograms. */
   readonly hasExtensiveMetrics: boolean;
   readonly gatedFeatures: readonly GatedFeature[];
   /** Whether to serve profiles of this process. */
@@ -195,11 +195,11 @@ export interface Config {
   readonly logRotation: LogRotation | undefined;
   /** Settings for the export of traces; undefined for none. */
   readonly tracing: TracingConfig | undefined;
-  /** The file with a line about each call; undefined for none. */
+  /** The audit log, which has one line per client request; undefined if it is disabled. */
   readonly auditLog: { readonly path: string; readonly rotation: LogRotation } | undefined;
 }
 
-/** Time that a request may take at most: 5 s for the work itself, and two elections. */
+/** The request timeout: 5 s for the work itself, plus two election timeouts. */
 export function requestTimeoutMs(config: {
   readonly electionTicks: number;
   readonly heartbeatIntervalMs: number;
@@ -215,7 +215,7 @@ export function dialTimeoutMs(config: {
   return 1000 + electionTimeoutMs(config);
 }
 
-/** Also the allowance for the network in a peer request: it is set to about ten round trips. */
+/** Also added to peer request timeouts for network delay, since it is about ten round trips. */
 export function electionTimeoutMs(config: {
   readonly electionTicks: number;
   readonly heartbeatIntervalMs: number;
@@ -223,7 +223,7 @@ export function electionTimeoutMs(config: {
   return config.electionTicks * config.heartbeatIntervalMs;
 }
 
-/** The configuration of settings that passed `checkSettings`, with what the log should say. */
+/** The `Config` built from settings that passed `checkSettings`, and the notices to log. */
 export interface BuiltConfig {
   readonly config: Config;
   readonly notices: readonly Notice[];
@@ -323,7 +323,7 @@ function corruptionChecks(values: FlagValues) {
   };
 }
 
-/** For each of these flags, zero means the default that stands here. */
+/** Storage settings. Where a flag is followed by `||`, 0 means that default. */
 function storage(values: FlagValues) {
   return {
     dropsV2Content: values['v2-deprecation'] === 'write-only-skip-check',
@@ -397,8 +397,8 @@ const ADVERTISED = {
 } as const;
 
 /**
- * The URLs to advertise. The default ones have `localhost` as their host, which leads nowhere for
- * others: if the member listens on 0.0.0.0, they get the default host and the port listened on.
+ * The URLs to advertise. Other machines cannot reach the default, `localhost`, so a member that
+ * listens on 0.0.0.0 advertises `defaultHost` and its listen port instead.
  */
 function advertised(
   { values }: Settings,

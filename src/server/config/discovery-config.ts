@@ -1,44 +1,39 @@
-/** The service by which the first members of a cluster find one another, from its flags. */
+/** Reads the flags for the discovery service, through which initial members find each other. */
 import { ConfigError } from './errors.ts';
 import type { FlagValues } from './flag-table.ts';
 import { quoted } from './go-values.ts';
 import type { ClientTls } from './tls-config.ts';
-import { checkShownPair } from './tls-config.ts';
+import { checkClientCertPair } from './tls-config.ts';
 
-/**
- * A service with etcd's v2 API, or another etcd cluster, that keeps the list of this cluster's
- * members.
- */
+/** The service at which members register: a v2 discovery URL, or another etcd cluster (v3). */
 export type DiscoveryConfig = V2DiscoveryConfig | V3DiscoveryConfig;
 
 export interface V2DiscoveryConfig {
   readonly api: 'v2';
   /**
-   * URL under which the service keeps the cluster. The ids of the cluster are made with it, too, so
-   * that they differ from those of others.
+   * The cluster's discovery URL. It also serves as the cluster token, which makes the cluster and
+   * member IDs unique.
    */
   readonly token: string;
 }
 
 export interface V3DiscoveryConfig {
   readonly api: 'v3';
-  /** Name that the cluster has at the service. */
+  /** Identifies this cluster at the discovery service. */
   readonly token: string;
-  /** Endpoints of that cluster, at least one. */
+  /** Client endpoints of the discovery service; at least one. */
   readonly endpoints: readonly string[];
   readonly dialTimeoutMs: number;
   readonly requestTimeoutMs: number;
   /** Idle time before an endpoint is pinged; 0 for no pings. */
   readonly keepAliveTimeMs: number;
   readonly keepAliveTimeoutMs: number;
-  /** Settings of TLS; undefined: only endpoints that ask for TLS by their URL get it. */
+  /** If undefined, TLS is used only for endpoints whose URL scheme requires it. */
   readonly tls: ClientTls | undefined;
   readonly user: { readonly name: string; readonly password: string } | undefined;
 }
 
-/**
- * The service that the flags name; undefined for none. `values` has passed {@link checkDiscovery}.
- */
+/** Undefined if no discovery service is set. `values` must have passed {@link checkDiscovery}. */
 export function discoveryConfig(values: FlagValues): DiscoveryConfig | undefined {
   if (values.discovery !== '') return { api: 'v2', token: values.discovery };
   const endpoints = values['discovery-endpoints'];
@@ -56,10 +51,10 @@ export function discoveryConfig(values: FlagValues): DiscoveryConfig | undefined
   };
 }
 
-/** Time to connect when the flag is 0, as Go's clients have it. */
+/** The dial timeout when the flag is 0; the default of Go clients. */
 const DIAL_TIMEOUT_MS = 20_000;
 
-/** Throws CONFIG_INVALID, in etcd's words, for flags of discovery that do not go together. */
+/** Throws CONFIG_INVALID, with etcd's message, for an invalid combination of discovery flags. */
 export function checkDiscovery(values: FlagValues): void {
   const endpoints = values['discovery-endpoints'];
   if (values['discovery-proxy'] !== '' && V3_FLAGS.some((name) => values[name].length > 0)) {
@@ -76,7 +71,7 @@ export function checkDiscovery(values: FlagValues): void {
   }
   if (endpoints.includes(''))
     throw invalid('--discovery-endpoints must not contain empty endpoints');
-  checkShownPair(values['discovery-cert'], values['discovery-key']);
+  checkClientCertPair(values['discovery-cert'], values['discovery-key']);
 }
 
 const V3_FLAGS = [
@@ -103,7 +98,7 @@ function tlsOf(values: FlagValues): ClientTls | undefined {
   };
 }
 
-/** The user at the service: `--discovery-user` may hold `user:password`, or each has its flag. */
+/** The credentials, from `--discovery-user=user:password` or from the two separate flags. */
 function userOf(values: FlagValues): V3DiscoveryConfig['user'] {
   const user = values['discovery-user'];
   const password = values['discovery-password'];

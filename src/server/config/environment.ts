@@ -23,37 +23,36 @@ const BY_VARIABLE: ReadonlyMap<string, KnownFlag> = new Map(
   [...KNOWN_FLAGS.values()].map((flag) => [environmentName(flag.name), flag]),
 );
 
-/** The flag `--version` ends the process; as in etcd, its variable only gives a warning. */
+/** `--version` exits the process, so as in etcd, `ETCD_VERSION` only causes a warning. */
 const UNSETTABLE = environmentName('version');
 
-/** The `ETCD_*` variables that name a flag or look as if they should. */
+/** The names of all `ETCD_*` variables, whether or not they match a flag. */
 export function etcdVariables(environment: Environment): string[] {
   return Object.keys(environment).filter((name) => name.startsWith(PREFIX));
 }
 
 /**
- * Reads the variables of flags that are not in `given`, which the command line gives. Throws
- * CONFIG_INVALID for a value that does not fit, and for a variable (even an empty one) whose flag
- * has another value.
+ * Reads the variables of flags that are not on the command line (`given`). Throws CONFIG_INVALID
+ * for an invalid value, and for a variable (even an empty one) that conflicts with its flag.
  */
 export function readEnvironment(
   environment: Environment,
   given: readonly Assignment[],
 ): EnvironmentFlags {
-  const { values, notices } = unquoted(environment);
+  const { values, notices } = readVariables(environment);
   const assignments: Assignment[] = [];
   for (const [variable, value] of values) {
     const flag = BY_VARIABLE.get(variable);
     const onCommandLine = given.findLast((other) => other.flag === flag);
     if (variable === UNSETTABLE) {
-      notices.push(...unsettable(value));
+      notices.push(...versionVariableNotices(value));
     } else if (flag === undefined) {
-      // etcd logs the value too, which may be a secret of something else.
+      // Unlike etcd, omit the value: it may be another program's secret.
       notices.push(
         warning('unrecognized environment variable', { 'environment-variable': variable }),
       );
     } else if (onCommandLine !== undefined) {
-      notices.push(shadowed(variable, value, onCommandLine));
+      notices.push(checkShadowedVariable(variable, value, onCommandLine));
     } else if (value !== '') {
       assignments.push(assign(flag, variable, value));
       notices.push(
@@ -70,10 +69,13 @@ export function readEnvironment(
 const QUOTED = /^(["'])(.*)\1$/s;
 
 /**
- * The `ETCD_*` variables. Docker takes the quotes of an environment file for a part of its values,
- * which are written for systemd and shells: they are taken off.
+ * The `ETCD_*` variables, with surrounding quotes removed. Environment files written for systemd or
+ * a shell quote their values, and Docker passes those quotes through.
  */
-function unquoted(environment: Environment): { values: [string, string][]; notices: Notice[] } {
+function readVariables(environment: Environment): {
+  values: [string, string][];
+  notices: Notice[];
+} {
   const given = etcdVariables(environment).map((name) => [name, environment[name] ?? ''] as const);
   const variables = given.filter(([, value]) => QUOTED.test(value)).map(([name]) => name);
   const message = 'removed the quotes around the values of these environment variables';
@@ -83,8 +85,8 @@ function unquoted(environment: Environment): { values: [string, string][]; notic
   };
 }
 
-/** Environment files of etcd 3.3 say that it is false, which is no wish. */
-function unsettable(value: string): Notice[] {
+/** Does not warn about `ETCD_VERSION=false`, which etcd 3.3's environment files contain. */
+function versionVariableNotices(value: string): Notice[] {
   if (value === 'false') return [];
   return [warning('cannot set special environment variable', { key: UNSETTABLE, value })];
 }
@@ -98,11 +100,15 @@ function assign(flag: KnownFlag, variable: string, value: string): Assignment {
 }
 
 /**
- * The warning for a variable that says the same as its flag, as with the unit file of etcd's RPMs.
- * Throws CONFIG_INVALID when they differ.
+ * The warning for a variable that repeats its flag's value, as in the systemd unit of etcd's RPMs.
+ * Throws CONFIG_INVALID if the values differ.
  */
-function shadowed(variable: string, value: string, { flag, value: used }: Assignment): Notice {
-  if (isText(flag, value, used)) {
+function checkShadowedVariable(
+  variable: string,
+  value: string,
+  { flag, value: used }: Assignment,
+): Notice {
+  if (parsesTo(flag, value, used)) {
     const message = `recognized environment variable ${variable}, but unused`;
     return warning(`${message}: shadowed by corresponding flag`, { 'variable-name': variable });
   }
@@ -113,8 +119,7 @@ function shadowed(variable: string, value: string, { flag, value: used }: Assign
   );
 }
 
-/** Whether `text` stands for this value of a flag. */
-function isText({ kind }: KnownFlag, text: string, value: unknown): boolean {
+function parsesTo({ kind }: KnownFlag, text: string, value: unknown): boolean {
   try {
     return kind.format(kind.parse(text)) === kind.format(value);
   } catch {

@@ -1,19 +1,19 @@
-/** Operating errors of reading the configuration. */
+/** Errors for an invalid configuration. */
 import { CodedError } from '../../base/coded-error.ts';
 
 export type ConfigErrorCode =
-  /** The command line itself cannot be read: usage goes to stderr and the exit code is 2. */
+  /** The command line cannot be parsed: the usage goes to stderr and the exit code is 2. */
   | 'CONFIG_USAGE'
-  /** The text or YAML value of one flag does not fit its kind. */
+  /** A flag's value cannot be parsed as its type. */
   | 'CONFIG_VALUE'
-  /** The values are well formed but do not make a configuration. */
+  /** The values are well formed, but fail validation. */
   | 'CONFIG_INVALID'
   /** The configuration file cannot be read or is not YAML. */
   | 'CONFIG_FILE'
-  /** A feature that is not built was asked for, and going on without it would be unsafe. */
+  /** An unimplemented feature was requested, and starting without it would be unsafe. */
   | 'CONFIG_REFUSED';
 
-/** Thrown when flags, environment or configuration file do not give a configuration. */
+/** Thrown when the flags, the environment or the configuration file are invalid. */
 export class ConfigError extends CodedError<ConfigErrorCode> {
   override readonly name = 'ConfigError';
   /** What to write instead. It is kept out of `message`, which is often etcd's and matched by scripts. */

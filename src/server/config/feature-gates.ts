@@ -1,11 +1,11 @@
-/** Feature gates of 3.6, and those of 3.7 that are built: `--feature-gates=A=true,B=false`. */
+/** etcd 3.6's feature gates, and the implemented ones of 3.7: `--feature-gates=A=true,B=false`. */
 import { ConfigError } from './errors.ts';
 import { quoted, readBoolean } from './go-values.ts';
 
 interface GateSpec {
   readonly stage: 'alpha' | 'beta';
   readonly enabled: boolean;
-  /** Whether the feature is built, so that the gate turns something on and off. */
+  /** Whether the feature is implemented. If not, the gate has no effect. */
   readonly isBuilt?: true;
 }
 
@@ -25,7 +25,7 @@ export type FeatureGate = keyof typeof GATES;
 
 export const FEATURE_GATES: readonly FeatureGate[] = Object.keys(GATES) as FeatureGate[];
 
-/** Gates that set all gates of one stage, but for those that are set by their own name. */
+/** Gates that set all gates of one stage, except those that are set explicitly. */
 const STAGE_GATES: Readonly<Record<string, GateSpec['stage']>> = {
   AllAlpha: 'alpha',
   AllBeta: 'beta',
@@ -69,7 +69,7 @@ export function parseFeatureGates(text: string): GateSettings {
   return settings;
 }
 
-/** Whether `gate` is on, its stage's gate and its default taken into account. */
+/** The gate's explicit setting; else that of `AllAlpha` or `AllBeta`; else its default. */
 export function gateEnabled(settings: GateSettings, gate: FeatureGate): boolean {
   const own = settings[gate];
   if (own !== undefined) return own;
@@ -85,7 +85,7 @@ export interface GatedFeature {
   readonly isEnabled: boolean;
 }
 
-/** The gates whose features are built. */
+/** The gates whose features are implemented. */
 export function gatedFeatures(settings: GateSettings): GatedFeature[] {
   return FEATURE_GATES.flatMap((name) => {
     const { stage, isBuilt }: GateSpec = GATES[name];
@@ -93,8 +93,8 @@ export function gatedFeatures(settings: GateSettings): GatedFeature[] {
   });
 }
 
-/** The gates whose features are not built, but that are set to another value than their default. */
-export function unbuiltGates(settings: GateSettings): FeatureGate[] {
+/** The unimplemented gates that are set to a non-default value. */
+export function unimplementedGates(settings: GateSettings): FeatureGate[] {
   return FEATURE_GATES.filter((gate) => {
     const { enabled, isBuilt }: GateSpec = GATES[gate];
     return isBuilt === undefined && gateEnabled(settings, gate) !== enabled;

@@ -1,6 +1,6 @@
 /**
- * Every flag that 3.6 knows. This one table drives arguments, environment, YAML, `--help` and
- * what is ignored or refused.
+ * Every flag, including all of etcd 3.6's. This table drives the parsing of arguments, environment
+ * and YAML, the `--help` output, and which flags are ignored or rejected.
  */
 import { defined } from '../../base/assert.ts';
 import type { FeatureGate } from './feature-gates.ts';
@@ -40,14 +40,14 @@ export const FLAGS = {
 
 export type FlagName = keyof typeof FLAGS;
 
-/** One value per flag, by its kind. */
+/** The parsed value of each flag, typed by the flag's kind. */
 export type FlagValues = {
   readonly [Name in FlagName]: (typeof FLAGS)[Name] extends Flag<infer T> ? T : never;
 };
 
 export const FLAG_NAMES: readonly FlagName[] = Object.keys(FLAGS) as FlagName[];
 
-/** The table in the sections of `--help`. */
+/** The flags, grouped into the sections of `--help`. */
 export const FLAG_GROUPS: Readonly<Record<string, Readonly<Record<string, Flag<unknown>>>>> = {
   General: GENERAL_FLAGS,
   Member: MEMBER_FLAGS,
@@ -64,7 +64,7 @@ export const FLAG_GROUPS: Readonly<Record<string, Readonly<Record<string, Flag<u
   Unsafe: UNSAFE_FLAGS,
 };
 
-/** Names of 3.5 that 3.6 still takes (3.7 does not), and what took their place. */
+/** etcd 3.5 flag names that 3.6 still accepts (3.7 does not), mapped to their replacements. */
 const OLD_NAMES: Readonly<Record<string, FlagName>> = {
   'experimental-bootstrap-defrag-threshold-megabytes': 'bootstrap-defrag-threshold-megabytes',
   'experimental-compact-hash-check-time': 'compact-hash-check-time',
@@ -96,7 +96,7 @@ const OLD_GATES: Readonly<Record<string, FeatureGate>> = {
 };
 
 /** Flags of etcd 0.x, which have had no effect since 2.0. */
-const FORGOTTEN: readonly string[] = [
+const OBSOLETE_FLAGS: readonly string[] = [
   'cluster-active-size',
   'cluster-remove-delay',
   'cluster-sync-interval',
@@ -112,12 +112,12 @@ const FORGOTTEN: readonly string[] = [
   'vv',
 ];
 
-/** The YAML key of this flag has a hyphen that the flag has not. */
+/** YAML keys that are spelled differently from their flag. */
 const ODD_YAML_KEYS: Readonly<Record<string, string>> = {
   'experimental-snapshot-catchup-entries': 'experimental-snapshot-catch-up-entries',
 };
 
-/** A name that may stand on the command line, and where its value goes. */
+/** A flag name accepted on the command line, current or legacy, and the setting it maps to. */
 export interface KnownFlag {
   readonly name: string;
   readonly kind: Kind<unknown>;
@@ -134,7 +134,7 @@ export const KNOWN_FLAGS: ReadonlyMap<string, KnownFlag> = new Map(
   [...currentFlags(), ...oldFlags(), ...formerFlags()].map((known) => [known.name, known]),
 );
 
-/** The entry of a name that the caller knows to be in the table. */
+/** Looks up a current flag in {@link KNOWN_FLAGS}. */
 export function knownFlag(name: FlagName): KnownFlag {
   return defined(KNOWN_FLAGS.get(name), `--${name} is in the flag table`);
 }
@@ -167,7 +167,7 @@ function oldFlags(): KnownFlag[] {
         target: { to: 'gate', gate },
       }),
     ),
-    ...FORGOTTEN.map(
+    ...OBSOLETE_FLAGS.map(
       (name): KnownFlag => ({ name, kind: anything, yamlKeys: [], target: { to: 'nothing' } }),
     ),
   ];
@@ -187,7 +187,7 @@ function formerFlags(): KnownFlag[] {
         name,
         kind,
         yamlKeys: yaml === false ? [] : [yaml],
-        // It comes from the names of that table.
+        // The cast is safe: `name` is a key of FORMER_FLAGS.
         target: { to: 'former', former: name as FormerFlagName },
       }),
     ),

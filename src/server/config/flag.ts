@@ -2,8 +2,8 @@
 import type { Kind } from './kinds.ts';
 
 /**
- * How far a flag is supported. The server uses a value other than the default (`built`), warns that
- * it has no effect (`ignored`), or does not start (`refused`), since going on would be unsafe.
+ * What a non-default value does: it takes effect (`built`), causes a warning (`ignored`), or makes
+ * startup fail because ignoring it would be unsafe (`refused`).
  */
 export type Support =
   | { readonly state: 'built' }

@@ -1,6 +1,6 @@
 /**
- * Flags that etcd had up to 3.3, which environment files and scripts of that time still give: what
- * each means in terms of the present ones.
+ * Translates the flags that etcd had up to 3.3 to current flags. Old environment files and scripts
+ * still set them.
  */
 import type { Assignment } from './assignment.ts';
 import { ConfigError } from './errors.ts';
@@ -8,14 +8,14 @@ import { type FlagName, knownFlag } from './flag-table.ts';
 import type { FormerFlagName } from './flags/former.ts';
 import { type Notice, warning } from './notice.ts';
 
-/** Values of flags, and the log's notices about them. */
-export interface PresentTerms {
+/** The translated assignments, and the warnings to log. */
+export interface TranslatedFlags {
   readonly assignments: readonly Assignment[];
   readonly notices: readonly Notice[];
 }
 
 /** Flags without an effect, and the reason. */
-const USELESS: Readonly<Partial<Record<FormerFlagName, string>>> = {
+const IGNORED_FLAGS: Readonly<Partial<Record<FormerFlagName, string>>> = {
   addr: 'use --advertise-client-urls',
   'bind-addr': 'use --listen-client-urls',
   'experimental-grpc-addr': 'gRPC is served at --listen-client-urls',
@@ -28,20 +28,20 @@ const USELESS: Readonly<Partial<Record<FormerFlagName, string>>> = {
 };
 
 /**
- * Puts present flags in the place of former ones. Throws CONFIG_INVALID when both are given and
- * differ, CONFIG_REFUSED for what is gone and cannot be left out.
+ * Replaces legacy flags with current ones. Throws CONFIG_INVALID if both are given and differ, and
+ * CONFIG_REFUSED for a removed feature that is unsafe to ignore.
  */
-export function inPresentTerms(given: readonly Assignment[]): PresentTerms {
+export function translateLegacyFlags(given: readonly Assignment[]): TranslatedFlags {
   const assignments = given.filter(({ flag }) => flag.target.to !== 'former');
   const notices: Notice[] = [];
   for (const { flag, value } of given) {
     if (flag.target.to !== 'former' || value === '' || value === false) continue;
     const { former } = flag.target;
-    const because = USELESS[former];
+    const because = IGNORED_FLAGS[former];
     if (because === undefined) {
-      const present = presentOf(former, value, assignments);
-      assignments.push(...present);
-      notices.push(...present.map(({ flag: { name } }) => insteadOf(former, name)));
+      const current = translateFlag(former, value, assignments);
+      assignments.push(...current);
+      notices.push(...current.map(({ flag: { name } }) => translationWarning(former, name)));
     } else {
       notices.push(warning(`--${former} has no effect: ${because}`, { 'flag-name': former }));
     }
@@ -49,18 +49,25 @@ export function inPresentTerms(given: readonly Assignment[]): PresentTerms {
   return { assignments, notices };
 }
 
-function presentOf(
+function translateFlag(
   former: FormerFlagName,
   value: unknown,
   others: readonly Assignment[],
 ): Assignment[] {
   switch (former) {
     case 'debug':
-      return valueFor('log-level', others) === undefined ? [assigned('log-level', 'debug')] : [];
+      return valueFor('log-level', others) === undefined
+        ? [assignmentOf('log-level', 'debug')]
+        : [];
     case 'ca-file':
-      return authority(former, value, ['trusted-ca-file', 'client-cert-auth'], others);
+      return translateCaFile(former, value, ['trusted-ca-file', 'client-cert-auth'], others);
     case 'peer-ca-file':
-      return authority(former, value, ['peer-trusted-ca-file', 'peer-client-cert-auth'], others);
+      return translateCaFile(
+        former,
+        value,
+        ['peer-trusted-ca-file', 'peer-client-cert-auth'],
+        others,
+      );
     default: {
       const instead = 'use --enable-v2, which stores v2 keys in the v3 keyspace';
       throw new ConfigError('CONFIG_REFUSED', `refused to start with --${former} (${instead})`);
@@ -69,32 +76,32 @@ function presentOf(
 }
 
 /** The old flag set the CA file, and also required client certificates. */
-function authority(
+function translateCaFile(
   former: FormerFlagName,
   path: unknown,
   [file, isRequired]: readonly [FlagName, FlagName],
   others: readonly Assignment[],
 ): Assignment[] {
-  const present = valueFor(file, others) ?? '';
-  if (present !== '' && present !== path) {
+  const current = valueFor(file, others) ?? '';
+  if (current !== '' && current !== path) {
     const both = `cannot set --${former} and --${file} at the same time`;
     throw new ConfigError('CONFIG_INVALID', `${both}, please use --${file} only`);
   }
-  return [assigned(file, path), assigned(isRequired, true)];
+  return [assignmentOf(file, path), assignmentOf(isRequired, true)];
 }
 
 function valueFor(name: FlagName, assignments: readonly Assignment[]): unknown {
   return assignments.findLast(({ flag }) => flag.name === name)?.value;
 }
 
-function assigned(name: FlagName, value: unknown): Assignment {
+function assignmentOf(name: FlagName, value: unknown): Assignment {
   return { flag: knownFlag(name), value };
 }
 
-function insteadOf(former: FormerFlagName, present: string): Notice {
+function translationWarning(former: FormerFlagName, current: string): Notice {
   const fields = { 'flag-name': former };
   return warning(
-    `--${former} is a flag of etcd 3.3 and earlier; treating it as --${present}`,
+    `--${former} is a flag of etcd 3.3 and earlier; treating it as --${current}`,
     fields,
   );
 }

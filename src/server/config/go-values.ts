@@ -1,11 +1,11 @@
 /**
- * Integers, booleans and durations as Go's `strconv` and `time` packages read them, which is
- * what operators' flags, unit files and manifests are written for. A reader returns undefined,
- * or throws {@link ConfigError} CONFIG_VALUE where etcd shows Go's own reason.
+ * Parses integers, booleans and durations like Go's `strconv` and `time` packages, so that existing
+ * unit files and manifests work. For invalid input, a parser returns undefined, or throws {@link
+ * ConfigError} CONFIG_VALUE if etcd prints Go's error message.
  */
 import { ConfigError } from './errors.ts';
 
-/** Quotes a text as Go's `%q` does, as far as it matters for texts of flags. */
+/** Quotes a string like Go's `%q`; close enough for flag values. */
 export function quoted(text: string): string {
   return JSON.stringify(text);
 }
@@ -13,7 +13,7 @@ export function quoted(text: string): string {
 const TRUE_TEXTS = new Set(['1', 't', 'T', 'true', 'TRUE', 'True']);
 const FALSE_TEXTS = new Set(['0', 'f', 'F', 'false', 'FALSE', 'False']);
 
-/** The boolean that `text` spells, or undefined. */
+/** Go's `strconv.ParseBool`; undefined for invalid input. */
 export function readBoolean(text: string): boolean | undefined {
   if (TRUE_TEXTS.has(text)) return true;
   return FALSE_TEXTS.has(text) ? false : undefined;
@@ -23,7 +23,7 @@ export function readBoolean(text: string): boolean | undefined {
 const INTEGER =
   /^(?<digits>0[xX](?:_?[\da-fA-F])+|0[bB](?:_?[01])+|0[oO]?(?:_?[0-7])+|[1-9](?:_?\d)*|0)$/;
 
-/** An integer of `text` in base 0, or undefined. A sign is allowed only if `signed`. */
+/** Go's `strconv.ParseInt` with base 0; undefined if invalid. A sign requires `signed`. */
 export function readInteger(text: string, signed: boolean): bigint | undefined {
   const hasSign = signed && /^[+-]/.test(text);
   const digits = INTEGER.exec(hasSign ? text.slice(1) : text)?.groups?.['digits'];

@@ -1,4 +1,4 @@
-/** The first members of a cluster, which only a member without data needs to know. */
+/** Determines the initial members of a cluster. Only a member without data needs them. */
 import { messageOf } from '../../base/error-text.ts';
 import type { Config } from './config.ts';
 import { ConfigError } from './errors.ts';
@@ -24,13 +24,12 @@ export interface InitialCluster {
 /** Peer URLs of each name. */
 export type UrlsByName = ReadonlyMap<string, readonly MemberUrl[]>;
 
-/** The settings by which a member finds itself in the list. */
-type OwnPlace = Pick<Config, 'name' | 'initialClusterState' | 'initialAdvertisePeerUrls'>;
+/** The settings that identify the local member in the initial cluster. */
+type LocalMemberConfig = Pick<Config, 'name' | 'initialClusterState' | 'initialAdvertisePeerUrls'>;
 
 /**
- * The members that a new cluster starts with, or that the cluster to join has; checked as etcd
- * checks before it bootstraps. Rejects with CONFIG_INVALID. A member that has data never asks: the
- * flags may then say anything.
+ * The members of the cluster to bootstrap or join, validated as etcd does. Rejects with
+ * CONFIG_INVALID. Not called for a member that has data, so its flags may be outdated.
  */
 export async function initialClusterOf(
   config: Config,
@@ -42,7 +41,7 @@ export async function initialClusterOf(
 /** The cluster with these members, one of which must be `own`. Rejects with CONFIG_INVALID. */
 export async function checkedCluster(
   urls: UrlsByName,
-  own: OwnPlace,
+  own: LocalMemberConfig,
   names: NameResolver,
 ): Promise<InitialCluster> {
   const ownUrls = urls.get(own.name);
@@ -54,8 +53,8 @@ export async function checkedCluster(
 }
 
 /**
- * The members that a discovery service names, each as `name=URL,…`. Throws CONFIG_INVALID for texts
- * that are no URLs, and for names or URLs that occur twice.
+ * Parses the members that a discovery service returned, each as `name=URL,…`. Throws CONFIG_INVALID
+ * for an invalid URL, or a duplicate name or URL.
  */
 export function discoveredCluster(found: readonly string[], ownName: string): InitialCluster {
   const urls = new Map<string, readonly MemberUrl[]>();
@@ -83,7 +82,7 @@ function discoveredUrls(text: string): UrlsByName {
 }
 
 async function urlsByName(config: Config, names: NameResolver): Promise<UrlsByName> {
-  // Discovery comes later, when this member has an id.
+  // Discovery runs later, once this member has an ID.
   if (config.discovery !== undefined) {
     return new Map([[config.name, config.initialAdvertisePeerUrls]]);
   }
@@ -117,7 +116,7 @@ export function parseInitialCluster(text: string): UrlsByName {
 }
 
 async function checkAdvertised(
-  { name, initialAdvertisePeerUrls }: OwnPlace,
+  { name, initialAdvertisePeerUrls }: LocalMemberConfig,
   own: readonly MemberUrl[],
   names: NameResolver,
 ): Promise<void> {
@@ -136,7 +135,7 @@ async function checkAdvertised(
   }
   const unlisted = inFlag.filter((text) => !inCluster.includes(text));
   if (unlisted.length > 0) {
-    // etcd shows what is advertised here as the initial cluster.
+    // Like etcd's message, this prints the advertised URLs as the value of --initial-cluster.
     throw invalid(
       `--initial-advertise-peer-urls has ${unlisted.join(',')} but missing from ` +
         `--initial-cluster=${pairs(inFlag)}`,

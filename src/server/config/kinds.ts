@@ -19,13 +19,13 @@ import {
 } from './value-hints.ts';
 
 /**
- * One kind of value. `parse` and `fromYaml` throw {@link ConfigError} CONFIG_VALUE; the message is
- * the reason alone.
+ * A type of flag value. `parse` and `fromYaml` throw {@link ConfigError} CONFIG_VALUE, whose
+ * message gives only the reason; the caller adds the flag's name.
  */
 export interface Kind<T> {
   /** The type that `--help` shows. */
   readonly label: 'boolean' | 'number' | 'string';
-  /** The TypeScript type of the library's option, where `label` does not say enough. */
+  /** The TypeScript type of the option in the library API, if `label` is not precise enough. */
   readonly optionType?: string;
   /** Whether the flag may stand alone on the command line and then means true. */
   readonly standsAlone: boolean;
@@ -38,7 +38,7 @@ export interface Kind<T> {
   readonly hint?: (given: string) => string;
 }
 
-/** A string, taken as it is. */
+/** Any string, unchanged. */
 export const text: Kind<string> = {
   label: 'string',
   standsAlone: false,
@@ -113,7 +113,7 @@ const UINT32: IntegerRange = { min: 0n, max: 2n ** 32n - 1n };
 
 export const int: Kind<number> = integerKind(INT64);
 export const uint: Kind<number> = integerKind(UINT64);
-/** etcd reads its 32-bit flags by a type of its own, whose errors show Go's reason. */
+/** etcd parses its 32-bit flags with a custom type, whose errors include `strconv`'s message. */
 export const uint32: Kind<number> = {
   ...integerKind(
     UINT32,
@@ -138,11 +138,11 @@ function integerKind(
     parse: (given) => {
       const value = readInteger(given, range.min < 0n);
       if (value === undefined) return fail(explain(given, 'invalid syntax'));
-      return saturated(withinRange(value, range, explain(given, 'value out of range')));
+      return clampToSafeInteger(withinRange(value, range, explain(given, 'value out of range')));
     },
     fromYaml: (value) => {
       const integer = yamlInteger(value) ?? mismatch('an integer', value);
-      return saturated(withinRange(integer, range, 'value out of range'));
+      return clampToSafeInteger(withinRange(integer, range, 'value out of range'));
     },
     format: String,
     hint: () => integerHint(range.min < 0n),
@@ -198,7 +198,7 @@ export function minorVersion(valid: readonly string[]): Kind<string> {
   return { ...kind, parse, fromYaml };
 }
 
-/** URLs, comma-separated. Empty text leaves the default in place, as etcd has it. */
+/** Comma-separated URLs. As in etcd, an empty string means the default, `fallback`. */
 export function urls(fallback: string): Kind<readonly MemberUrl[]> {
   const parse = (given: string): readonly MemberUrl[] => {
     const list = given === '' ? fallback : given;
@@ -232,13 +232,13 @@ const commaList = {
   format: (value: readonly string[]): string => value.join(','),
 } as const;
 
-/** Distinct strings in order, comma-separated in text and in YAML. */
+/** Sorted, deduplicated strings; comma-separated both on the command line and in YAML. */
 export const commaStrings: Kind<readonly string[]> = {
   ...commaList,
   fromYaml: (value) => commaList.parse(yamlString(value)),
 };
 
-/** Distinct strings in order: comma-separated in text, a sequence in YAML. */
+/** Sorted, deduplicated strings; comma-separated on the command line, a sequence in YAML. */
 export const strings: Kind<readonly string[]> = {
   ...commaList,
   fromYaml: (value) =>
@@ -282,15 +282,17 @@ function withinRange(value: bigint, range: IntegerRange, message: string): bigin
   return value >= range.min && value <= range.max ? value : fail(message);
 }
 
-/** 64-bit settings are counters of ours: beyond 2^53 they mean "no limit" and stay exact enough. */
-function saturated(value: bigint): number {
+/**
+ * Clamps to the safe integer range. 64-bit settings are counts, so more means "no limit" anyway.
+ */
+function clampToSafeInteger(value: bigint): number {
   if (value > BigInt(Number.MAX_SAFE_INTEGER)) return Number.MAX_SAFE_INTEGER;
   if (value < BigInt(Number.MIN_SAFE_INTEGER)) return Number.MIN_SAFE_INTEGER;
   return Number(value);
 }
 
-function mismatch(wanted: string, value: unknown): never {
-  return fail(`must be ${wanted}, not ${yamlTypeName(value)}`);
+function mismatch(expected: string, value: unknown): never {
+  return fail(`must be ${expected}, not ${yamlTypeName(value)}`);
 }
 
 function yamlTypeName(value: unknown): string {

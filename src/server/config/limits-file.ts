@@ -1,13 +1,16 @@
-/** Reads the file of `--limits-file`. */
+/** Parses the rate limit rules in `--limits-file`. */
 import { atLine, readStrictYaml, type StrictValue } from './strict-yaml.ts';
 
-/** Each call is held against all rules. */
+/** Bounded because every request is checked against every rule. */
 export const LIMIT_RULES_MAX = 1000;
 
 export const MEASURES = ['requests', 'bytes', 'range-keys'] as const;
 export type Measure = (typeof MEASURES)[number];
 
-/** A rule holds for calls that match all that it names. `*` matches every name, and counts each apart. */
+/**
+ * A rule applies to requests that match all of its selectors. `*` matches every name, with a
+ * separate limit for each.
+ */
 export interface LimitRule {
   readonly name: string;
   readonly user: string | undefined;
@@ -48,8 +51,8 @@ export async function readLimits(file: Uint8Array): Promise<LimitRule[]> {
   });
 }
 
-function ruleOf(given: StrictValue, place: string): LimitRule {
-  const fields = fieldsOf(given, KEYS, place);
+function ruleOf(given: StrictValue, label: string): LimitRule {
+  const fields = fieldsOf(given, KEYS, label);
   const text = (key: string): string | undefined => {
     const value = fields.get(key);
     return value === undefined ? undefined : selectorOf(key, value);
@@ -60,10 +63,10 @@ function ruleOf(given: StrictValue, place: string): LimitRule {
     return value === undefined ? [] : { measure, perSecond: amountOf(key, value) };
   });
   if (rates.length === 0) {
-    throw atLine(given.line, `${place} has no rate, such as requests-per-second`);
+    throw atLine(given.line, `${label} has no rate, such as requests-per-second`);
   }
   return {
-    name: text('name') ?? place,
+    name: text('name') ?? label,
     user: text('user'),
     commonName: text('common-name'),
     prefix: text('prefix'),
@@ -71,8 +74,8 @@ function ruleOf(given: StrictValue, place: string): LimitRule {
   };
 }
 
-/** The values with an asterisk that are no pattern. A wildcard certificate has `*.` in its name. */
-const NO_PATTERN: Readonly<Record<string, RegExp>> = {
+/** Values in which `*` is allowed, by key. A wildcard certificate's name begins with `*.`. */
+const ALLOWED_ASTERISKS: Readonly<Record<string, RegExp>> = {
   name: /^/,
   user: /^\*$/,
   'common-name': /^\*(?:\.[^*]+)?$/,
@@ -81,7 +84,7 @@ const NO_PATTERN: Readonly<Record<string, RegExp>> = {
 function selectorOf(key: string, value: StrictValue): string {
   if (value.kind !== 'text') throw atLine(value.line, `${key} must be a single string`);
   const { text, source, line } = value;
-  if (!source.includes('*') || NO_PATTERN[key]?.test(text) === true) return text;
+  if (!source.includes('*') || ALLOWED_ASTERISKS[key]?.test(text) === true) return text;
   const instead =
     key === 'prefix'
       ? 'a prefix already matches every key that begins with it'
@@ -94,29 +97,29 @@ const AMOUNT = /^\+?(0x[\da-f]+|0o[0-7]+|(?:\d+\.?\d*|\.\d+)(?:e[-+]?\d+)?) ?(?:
 
 function amountOf(key: string, value: StrictValue): number {
   const text = value.kind === 'text' ? value.text.replaceAll('_', '') : '';
-  const wrong = (cause: string): Error => atLine(value.line, `${key} ${cause}`);
+  const invalid = (cause: string): Error => atLine(value.line, `${key} ${cause}`);
   if (/\d ?m$/.test(text))
-    throw wrong(`is ambiguous: ${text} may be milli or mega; write 0.5 or 500M`);
+    throw invalid(`is ambiguous: ${text} may be milli or mega; write 0.5 or 500M`);
   if (/^[1-9]\d{0,2}\.\d{3} ?[bB]?$/.test(text)) {
-    throw wrong(`is ambiguous: the point in ${text} may separate thousands; write 10000 or 10.0`);
+    throw invalid(`is ambiguous: the point in ${text} may separate thousands; write 10000 or 10.0`);
   }
   const [, digits, unit = ' ', binary] = AMOUNT.exec(text.toLowerCase()) ?? [];
   const amount = Number(digits) * (binary === undefined ? 1000 : 1024) ** ' kmg'.indexOf(unit);
   if (amount > 0 && Number.isFinite(amount)) return amount;
-  throw wrong('must be a number above 0, such as 500, 20k or 1MiB');
+  throw invalid('must be a number above 0, such as 500, 20k or 1MiB');
 }
 
 function fieldsOf(
   given: StrictValue,
   keys: readonly string[],
-  place: string,
+  label: string,
 ): ReadonlyMap<string, StrictValue> {
   const known = keys.join(', ');
   if (given.kind !== 'mapping')
-    throw atLine(given.line, `${place} must be a mapping with ${known}`);
+    throw atLine(given.line, `${label} must be a mapping with ${known}`);
   for (const [key, { line }] of given.fields) {
     if (!keys.includes(key))
-      throw atLine(line, `${place}: unknown key ${key}; expected one of ${known}`);
+      throw atLine(line, `${label}: unknown key ${key}; expected one of ${known}`);
   }
   return given.fields;
 }

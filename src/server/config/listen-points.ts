@@ -12,17 +12,14 @@ export interface ListenPoint {
   readonly url: MemberUrl;
   readonly serves: Traffic;
   /**
-   * Whether connections come without TLS (`plain`), with it (`secure`), or both ways; then the
-   * first byte of a connection tells.
+   * Whether the port accepts plaintext (`plain`), TLS (`secure`), or both. With both, the first
+   * byte of a connection decides.
    */
   readonly plain: boolean;
   readonly secure: boolean;
 }
 
-/**
- * Each address once, in the order of the URLs. Throws CONFIG_INVALID for one that would have to
- * serve gRPC only and HTTP only.
- */
+/** One listener per address, in URL order. Throws CONFIG_INVALID if an address is in both lists. */
 export function listenPoints(
   clientUrls: readonly MemberUrl[],
   httpUrls: readonly MemberUrl[],
@@ -30,8 +27,8 @@ export function listenPoints(
   const points = new Map<string, ListenPoint>();
   const add = (url: MemberUrl, serves: Traffic): void => {
     const key = 'path' in url ? url.path : `${url.host}:${url.port}`;
-    const present = points.get(key);
-    if (present !== undefined && present.serves !== serves) {
+    const existing = points.get(key);
+    if (existing !== undefined && existing.serves !== serves) {
       throw new ConfigError(
         'CONFIG_INVALID',
         'cannot bind both --listen-client-urls and --listen-client-http-urls ' +
@@ -40,10 +37,10 @@ export function listenPoints(
     }
     const secure = isSecure(url);
     points.set(key, {
-      url: present?.url ?? url,
+      url: existing?.url ?? url,
       serves,
-      plain: present?.plain === true || !secure,
-      secure: present?.secure === true || secure,
+      plain: existing?.plain === true || !secure,
+      secure: existing?.secure === true || secure,
     });
   };
   for (const url of clientUrls) add(url, httpUrls.length === 0 ? 'all' : 'grpc');

@@ -1,4 +1,4 @@
-/** Makes one configuration of arguments, environment and file, by etcd's precedence. */
+/** Merges arguments, environment and configuration file into a `Config`, with etcd's precedence. */
 import { messageOf } from '../../base/error-text.ts';
 import { utf8Text } from '../../base/utf8.ts';
 import { type Arguments, readArguments } from './arguments.ts';
@@ -14,12 +14,12 @@ import {
   readEnvironment,
 } from './environment.ts';
 import { ConfigError } from './errors.ts';
-import { inPresentTerms } from './former-flags.ts';
+import { translateLegacyFlags } from './former-flags.ts';
 import { planMemory } from './memory-plan.ts';
 import { info, type Notice, warning } from './notice.ts';
 import { type SettingTexts, settingTexts } from './setting-texts.ts';
 import { settle } from './settings.ts';
-import { checkUnbuilt } from './unbuilt.ts';
+import { checkUnimplemented } from './unbuilt.ts';
 
 /** Everything that the configuration depends on. */
 export interface ConfigSources {
@@ -50,10 +50,10 @@ export async function loadConfig(sources: ConfigSources): Promise<Invocation> {
   if (given.help) return { asks: 'help' };
   if (lastValue(given, 'version') === true) return { asks: 'version' };
   const { assignments, notices, origin } = await readSources(sources, given);
-  const present = inPresentTerms(assignments);
-  const settings = settle(present.assignments);
+  const translated = translateLegacyFlags(assignments);
+  const settings = settle(translated.assignments);
   checkSettings(settings, origin);
-  const unbuilt = checkUnbuilt(settings.values);
+  const unbuilt = checkUnimplemented(settings.values);
   const memory = planMemory({
     flagBytes: settings.values['memory-budget'],
     cgroup: cgroupMemory((path) => textOrEmpty(sources, path)),
@@ -67,7 +67,7 @@ export async function loadConfig(sources: ConfigSources): Promise<Invocation> {
     settings: settingTexts(settings.values),
     notices: [
       ...notices,
-      ...present.notices,
+      ...translated.notices,
       ...settings.notices,
       ...unbuilt,
       ...built.notices,
@@ -83,8 +83,11 @@ interface SourcedFlags {
 }
 
 const FILE_FLAG = 'config-file';
-/** A file does not overrule it: ignoring it would raise the cluster version, which is hard to undo. */
-const TRIAL_FLAG = 'max-cluster-version';
+/**
+ * Applies even with a configuration file: ignoring it would raise the cluster version, which is
+ * hard to undo.
+ */
+const MAX_VERSION_FLAG = 'max-cluster-version';
 
 function filePath({ environment }: ConfigSources, given: Arguments): string {
   const fromFlag = lastValue(given, FILE_FLAG);
@@ -97,12 +100,12 @@ async function readSources(sources: ConfigSources, given: Arguments): Promise<So
   const path = filePath(sources, given);
   if (path !== '') {
     const { assignments, notices } = await readConfigFile(contentOf(sources, path));
-    const variable = environmentName(TRIAL_FLAG);
-    const flags = given.assignments.filter(({ flag }) => flag.name === TRIAL_FLAG);
+    const variable = environmentName(MAX_VERSION_FLAG);
+    const flags = given.assignments.filter(({ flag }) => flag.name === MAX_VERSION_FLAG);
     const variables = Object.entries(sources.environment).filter(([name]) => name === variable);
-    const trial = readEnvironment(Object.fromEntries(variables), flags).assignments;
+    const fromEnvironment = readEnvironment(Object.fromEntries(variables), flags).assignments;
     return {
-      assignments: [...assignments, ...trial, ...flags],
+      assignments: [...assignments, ...fromEnvironment, ...flags],
       notices: [fileNotice(sources, given, path), ...notices],
       origin: 'file',
     };
@@ -135,7 +138,7 @@ function textOrEmpty(sources: ConfigSources, path: string): string {
   }
 }
 
-/** Says that the file overrules all flags and variables, and names those that were given. */
+/** The notice that the file overrides flags and variables. It lists those that are ignored. */
 function fileNotice(sources: ConfigSources, given: Arguments, path: string): Notice {
   const message =
     'loaded server configuration, other configuration command line flags and environment ' +
@@ -144,7 +147,9 @@ function fileNotice(sources: ConfigSources, given: Arguments, path: string): Not
     ...given.assignments.map(({ flag }) => `--${flag.name}`),
     ...etcdVariables(sources.environment),
   ].filter((name) =>
-    [FILE_FLAG, TRIAL_FLAG].every((flag) => name !== `--${flag}` && name !== environmentName(flag)),
+    [FILE_FLAG, MAX_VERSION_FLAG].every(
+      (flag) => name !== `--${flag}` && name !== environmentName(flag),
+    ),
   );
   return ignored.length === 0 ? info(message, { path }) : warning(message, { path, ignored });
 }

@@ -16,13 +16,13 @@ export interface LogOptions {
   readonly logLevel: LogLevel;
   readonly logFormat: 'json' | 'console';
   /**
-   * Places that the log goes to: `stderr`, `stdout` and paths of files, each once; or {@link JOURNAL}
-   * alone. If there are none, nothing is logged.
+   * Distinct log destinations: `stderr`, `stdout` and file paths, or only {@link JOURNAL}. If
+   * empty, nothing is logged.
    */
   readonly logOutputs: readonly string[];
-  /** Rotation of the one file among `logOutputs`; undefined: it grows without a bound. */
+  /** Rotation of the single file in `logOutputs`; undefined if rotation is disabled. */
   readonly logRotation: LogRotation | undefined;
-  /** The file with a line about each call; undefined for none. */
+  /** The audit log, which has one line per client request; undefined if it is disabled. */
   readonly auditLog: { readonly path: string; readonly rotation: LogRotation } | undefined;
 }
 
@@ -74,7 +74,7 @@ function outputs(given: readonly string[], rotation: boolean): readonly string[]
         "'default'; override 'default' value with something else",
     );
   }
-  // As in etcd, the null device swallows what other outputs would get.
+  // As in etcd, /dev/null also disables all other outputs.
   if (given.includes('/dev/null')) return [];
   const named = given.length === 0 ? ['default'] : given;
   return [...new Set(named.map((name) => (name === 'default' ? 'stderr' : name)))];

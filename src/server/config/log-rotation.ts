@@ -6,13 +6,13 @@ import { messageOf } from '../../base/error-text.ts';
 import { ConfigError } from './errors.ts';
 
 export interface LogRotation {
-  /** Size that a file may have; before it gets larger, it is put away and a new one begins. */
+  /** The file is rotated before it would exceed this size. */
   readonly fileBytesMax: number;
-  /** Days that a file is kept for once it is put away; 0 for ever. */
+  /** Days to keep a rotated file; 0 means no limit. */
   readonly ageDaysMax: number;
-  /** Number of files that are kept once they are put away; 0 for all. */
+  /** Number of rotated files to keep; 0 keeps all. */
   readonly backupsMax: number;
-  /** Whether files that are put away have local time in their names, not UTC. */
+  /** Whether the names of rotated files use local time instead of UTC. */
   readonly isLocalTime: boolean;
   readonly isCompressed: boolean;
 }
@@ -23,7 +23,7 @@ const FILE_MEGABYTES_DEFAULT = 100;
 /** Throws CONFIG_INVALID. Keys that are not known are skipped, as in etcd. */
 export function logRotation(json: string): LogRotation {
   const fields = new Map(
-    Object.entries(parsed(json)).map(([name, value]) => [name.toLowerCase(), value]),
+    Object.entries(parseObject(json)).map(([name, value]) => [name.toLowerCase(), value]),
   );
   const count = (name: string): number => {
     const value = fields.get(name) ?? 0;
@@ -44,7 +44,7 @@ export function logRotation(json: string): LogRotation {
   };
 }
 
-function parsed(json: string): object {
+function parseObject(json: string): object {
   let value: unknown;
   try {
     value = JSON.parse(json);

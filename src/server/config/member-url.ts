@@ -1,6 +1,6 @@
 /**
- * URLs that a member listens on or advertises, read and refused as etcd does (its list type over
- * Go's `net/url`). The text is kept as given, since it goes into member records and compares there.
+ * Parses and validates listen and advertise URLs as etcd does with Go's `net/url`. The original
+ * text is kept, since member records store and compare URLs as strings.
  */
 import { ConfigError } from './errors.ts';
 import { quoted } from './go-values.ts';
@@ -13,7 +13,7 @@ export interface TcpUrl {
   readonly text: string;
 }
 
-/** `path` leads to the socket file. */
+/** `path` is the path of the socket file. */
 export interface UnixUrl {
   readonly scheme: 'unix' | 'unixs';
   readonly path: string;
@@ -33,8 +33,8 @@ export function parseUrlList(list: string): readonly MemberUrl[] {
 }
 
 /**
- * The URLs of a member as requests name them: sorted by text, repeated ones too. Throws CONFIG_VALUE
- * for one that is none, and for an empty list.
+ * Validates and sorts the member URLs of a request, keeping duplicates. Throws CONFIG_VALUE for an
+ * invalid URL or an empty list.
  */
 export function memberUrlTexts(texts: readonly string[]): string[] {
   if (texts.length === 0) throw invalid('no valid URLs given');
@@ -92,7 +92,7 @@ function checkAuthority(text: string, authority: string): void {
   if (odd !== undefined) throw unparsable(text, `invalid character ${quoted(odd)} in host name`);
 }
 
-/** Checks the address, with a zone or without, of `[address]rest`; returns the rest. */
+/** Validates the IPv6 address (zone optional) in `[address]rest`, and returns `rest`. */
 function checkIpLiteral(text: string, authority: string): string {
   const end = authority.indexOf(']');
   if (end < 0) throw unparsable(text, "missing ']' in host");

@@ -22,13 +22,15 @@ const BUDGET_BYTES_PER_THREAD = 256 * MIB;
 /** The limit of each consumer, in bytes. Most are reached only under load, and not all at once. */
 export interface MemoryShares {
   readonly valueCache: number;
-  /** New raft entries between two snapshots; `LogSnapshots` derives from it how many stay. */
+  /**
+   * New raft entries between two snapshots; `LogSnapshots` also derives the retained log from it.
+   */
   readonly raftLog: number;
   /** One batch of the write buffer, and also the flushed rows that stay for slow watchers. */
   readonly writeBuffer: number;
   /** The ring from which connection threads serve reads; a power of two. */
   readonly sharedRows: number;
-  /** Ranges in progress; and as much for unread responses, before further ones are spooled. */
+  /** Range requests in progress. Unread responses may use as much again before they are spooled. */
   readonly ranges: number;
   /** Requests that are not complete, and responses that clients have not read. */
   readonly clientBuffers: number;
@@ -46,7 +48,9 @@ export interface MemoryPlan {
   readonly shares: MemoryShares;
   /** Near this much anonymous memory, threads collect their garbage early. May be Infinity. */
   readonly limitBytes: number;
-  /** What the runtime leaves of the cgroup's hard limit; Infinity without one, or with the flag. */
+  /**
+   * The cgroup's hard limit minus runtime overhead; Infinity with no limit or `--memory-budget`.
+   */
   readonly usableBytes: number;
   /** Upper limit for `--connection-threads=auto`. */
   readonly connectionThreadsMax: number;
@@ -92,7 +96,7 @@ function planOf(budgetBytes: number, source: MemoryPlan['source'], hardBytes: nu
   const share = (divisor: number, minMib: number, maxMib: number, of = budgetBytes): number =>
     clampToMib(of / divisor, minMib, maxMib);
   const usableBytes = source === 'flag' ? Infinity : hardBytes - RUNTIME_BYTES - GARBAGE_BYTES;
-  // At the limits that follow from this, work is rejected or lost, which only a hard limit justifies.
+  // Shares derived from this reject or drop work when full, so only a hard limit may shrink them.
   const overloadBytes = Math.min(hardBytes, usableBytes);
   return {
     budgetBytes,
@@ -122,7 +126,7 @@ export function currentShares(plan: MemoryPlan, indexBytes: number): MemoryShare
   return { ...plan.shares, ...responseShares(plan.budgetBytes, plan.usableBytes - indexBytes) };
 }
 
-/** Smaller than those of a budget, because the other shares must fit in beside them. */
+/** Response shares under a hard limit. They are smaller, since all other shares must fit too. */
 function responseShares(budgetBytes: number, remainingBytes: number): ResponseShares {
   return {
     ranges: clampToMib(Math.min(budgetBytes, remainingBytes) / 8, 8, 256),

@@ -1,4 +1,4 @@
-/** Looks up names in DNS; the real one is `platform/dns-resolver.ts`. */
+/** DNS lookups; implemented by `platform/dns-resolver.ts`. */
 export interface NameResolver {
   /** The first address of a host: an IP address, without brackets. Rejects when there is none. */
   address(host: string): Promise<string>;
@@ -11,11 +11,11 @@ export interface NameResolver {
 }
 
 export interface ServiceRecord {
-  /** A host name; a dot may end it. */
+  /** A host name, possibly with a trailing dot. */
   readonly target: string;
   readonly port: number;
   /** Records with the lowest number are to be used first. */
   readonly priority: number;
-  /** The share of clients that it is to have, relative to other records of its priority. */
+  /** Load-balancing weight, relative to other records of the same priority. */
   readonly weight: number;
 }

@@ -1,27 +1,27 @@
-/** Finds what was meant by a name with a typing error. */
+/** Finds "did you mean" suggestions for a mistyped name. */
 
 /**
- * The one of `names` that is most like `word`; undefined if none is alike. A third of its letters
- * may be wrong. Case does not matter, nor whether words are joined by `-`, `_` or nothing.
+ * The name closest to `word`; undefined if none is within an edit distance of a third of its
+ * length. Ignores case, `-` and `_`.
  */
 export function nearestName(word: string, names: Iterable<string>): string | undefined {
-  const wanted = letters(word);
+  const target = normalize(word);
   let nearest: string | undefined;
-  let least = Math.floor(wanted.length / 3) + 1;
+  let minDistance = Math.floor(target.length / 3) + 1;
   for (const name of names) {
-    const distance = editDistance(wanted, letters(name));
-    if (distance >= least) continue;
+    const distance = editDistance(target, normalize(name));
+    if (distance >= minDistance) continue;
     nearest = name;
-    least = distance;
+    minDistance = distance;
   }
   return nearest;
 }
 
-function letters(name: string): string {
+function normalize(name: string): string {
   return name.toLowerCase().replace(/[-_]/g, '');
 }
 
-/** How many letters must be inserted, removed or replaced to turn one word into the other. */
+/** The Levenshtein distance between `a` and `b`. */
 export function editDistance(a: string, b: string): number {
   let row = Array.from({ length: b.length + 1 }, (_, column) => column);
   for (let line = 1; line <= a.length; line++) {

@@ -1,4 +1,4 @@
-/** TLS between members, from its flags: settings for both directions, checks, and warnings. */
+/** Reads and validates the peer TLS flags, for incoming and outgoing connections. */
 
 import { ConfigError } from './errors.ts';
 import type { FlagName, FlagValues } from './flag-table.ts';
@@ -9,8 +9,8 @@ import { type Notice, warning } from './notice.ts';
 import { hostAndPort } from './same-urls.ts';
 import {
   type CertificateFiles,
+  checkClientCertPair,
   checkPair,
-  checkShownPair,
   checkValidity,
   protocolRules,
   selfSigned,
@@ -20,16 +20,16 @@ import {
 import { isChanged, withoutEffect } from './unbuilt.ts';
 
 export interface PeerTlsConfig {
-  /**
-   * Settings for peers that connect to us; defined if one of the peer URLs is `https` or `unixs`.
-   */
+  /** Settings for incoming peer connections; defined if a peer URL is `https` or `unixs`. */
   readonly accepting: TlsConfig | undefined;
-  /** Settings for peers that we connect to; their URLs say whether TLS is spoken. */
+  /** Settings for outgoing peer connections. The peer's URL decides whether TLS is used. */
   readonly dialling: DialTlsConfig;
 }
 
 export interface DialTlsConfig extends TlsRules {
-  /** Our certificate for peers that ask for one; undefined: that of the port, if there is one. */
+  /**
+   * The client certificate to present. If undefined, the listener's certificate is used, if any.
+   */
   readonly shown: CertificateFiles | undefined;
   /** Whether the certificate of the peer is verified at all. */
   readonly verifiesServer: boolean;
@@ -37,29 +37,28 @@ export interface DialTlsConfig extends TlsRules {
   readonly serverName: string;
 }
 
-/** The settings that the flags make. `values` has passed {@link checkPeerTls}. */
+/** `values` must have passed {@link checkPeerTls}. */
 export function peerTls(values: FlagValues, dataDir: string): PeerTlsConfig {
   const isSelfSigned = isSelfSignedPeer(values);
-  // Certificates that members make for themselves cannot be verified: like etcd, drop the flags
-  // about it.
-  const known = isSelfSigned ? { ...values, ...UNVERIFIED } : values;
+  // Self-signed certificates cannot be verified, so like etcd, ignore the verification flags.
+  const effective = isSelfSigned ? { ...values, ...UNVERIFIED } : values;
   const rules: TlsRules = {
-    trustedCaFile: known['peer-trusted-ca-file'],
-    allowedCommonNames: known['peer-cert-allowed-cn'],
-    allowedHostnames: known['peer-cert-allowed-hostname'],
+    trustedCaFile: effective['peer-trusted-ca-file'],
+    allowedCommonNames: effective['peer-cert-allowed-cn'],
+    allowedHostnames: effective['peer-cert-allowed-hostname'],
     ...protocolRules(values),
   };
   const shown = {
-    certFile: known['peer-client-cert-file'],
-    keyFile: known['peer-client-key-file'],
+    certFile: effective['peer-client-cert-file'],
+    keyFile: effective['peer-client-key-file'],
   };
   return {
-    accepting: hasPeerTls(values) ? { ...acceptingOf(known, dataDir), ...rules } : undefined,
+    accepting: hasPeerTls(values) ? { ...acceptingOf(effective, dataDir), ...rules } : undefined,
     dialling: {
       ...rules,
       shown: shown.certFile === '' ? undefined : shown,
       verifiesServer: !isSelfSigned,
-      // Members found by a domain are members of that domain, unless an authority says who is one.
+      // With SRV discovery and no custom CA, a peer's certificate must be valid for the domain.
       serverName: rules.trustedCaFile === '' ? values['discovery-srv'] : '',
     },
   };
@@ -77,7 +76,7 @@ function acceptingOf(values: FlagValues, dataDir: string): Omit<TlsConfig, keyof
   };
 }
 
-/** Throws CONFIG_INVALID, in etcd's words. In a file, a validity of 0 years means the default. */
+/** Throws CONFIG_INVALID with etcd's message. In YAML, a validity of 0 years means the default. */
 export function checkPeerTls(values: FlagValues, origin: 'flags' | 'file'): void {
   const secure = values['listen-peer-urls'].find(isSecure);
   if (secure !== undefined && !hasPeerTls(values)) {
@@ -90,7 +89,7 @@ export function checkPeerTls(values: FlagValues, origin: 'flags' | 'file'): void
     return;
   }
   checkPair(values['peer-cert-file'], values['peer-key-file']);
-  checkShownPair(values['peer-client-cert-file'], values['peer-client-key-file']);
+  checkClientCertPair(values['peer-client-cert-file'], values['peer-client-key-file']);
   const { 'peer-cert-allowed-cn': names, 'peer-cert-allowed-hostname': hosts } = values;
   if (names.length > 0 && hosts.length > 0) {
     throw invalid(
@@ -100,9 +99,7 @@ export function checkPeerTls(values: FlagValues, origin: 'flags' | 'file'): void
   }
 }
 
-/**
- * Warnings for the log: those of etcd, and one for each flag that has no effect beside the others.
- */
+/** etcd's peer TLS warnings, plus one for each flag that the other flags make ineffective. */
 export function peerTlsNotices(values: FlagValues): Notice[] {
   const ignored = values['peer-auto-tls'] && hasPeerFiles(values);
   return [
@@ -110,7 +107,7 @@ export function peerTlsNotices(values: FlagValues): Notice[] {
     ...values['listen-peer-urls']
       .filter((url) => !isSecure(url))
       .flatMap(({ text }) => plainUrlNotices(text, values)),
-    ...uselessFlags(values),
+    ...ignoredFlagNotices(values),
   ];
 }
 
@@ -128,17 +125,20 @@ function plainUrlNotices(url: string, values: FlagValues): Notice[] {
   return notices;
 }
 
-function uselessFlags(values: FlagValues): Notice[] {
-  const useless = (names: readonly FlagName[], because: string): Notice[] =>
+function ignoredFlagNotices(values: FlagValues): Notice[] {
+  const warnIfSet = (names: readonly FlagName[], because: string): Notice[] =>
     names.filter((name) => isChanged(name, values)).map((name) => withoutEffect(name, because));
   if (isSelfSignedPeer(values)) {
-    return useless(OF_CERTIFICATES, 'certificates generated by --peer-auto-tls are not verified');
+    return warnIfSet(
+      VERIFICATION_FLAGS,
+      'certificates generated by --peer-auto-tls are not verified',
+    );
   }
   if (asksForCertificates(values)) return [];
-  return useless(OF_ARRIVALS, 'connecting peers are not asked for a certificate');
+  return warnIfSet(INCOMING_ONLY_FLAGS, 'connecting peers are not asked for a certificate');
 }
 
-/** The flags about certificates of other members, with the values that ask for nothing. */
+/** The flags for peer certificate verification, with the values that disable it. */
 const UNVERIFIED = {
   'peer-client-cert-auth': false,
   'peer-trusted-ca-file': '',
@@ -150,9 +150,9 @@ const UNVERIFIED = {
   'peer-skip-client-san-verification': false,
 } as const;
 
-const OF_CERTIFICATES = Object.keys(UNVERIFIED) as readonly (keyof typeof UNVERIFIED)[];
-/** The flags among them that matter only for peers that connect to us. */
-const OF_ARRIVALS = ['peer-crl-file', 'peer-skip-client-san-verification'] as const;
+const VERIFICATION_FLAGS = Object.keys(UNVERIFIED) as readonly (keyof typeof UNVERIFIED)[];
+/** The verification flags that apply only to incoming connections. */
+const INCOMING_ONLY_FLAGS = ['peer-crl-file', 'peer-skip-client-san-verification'] as const;
 
 function addressOf(url: MemberUrl): string {
   return 'path' in url ? url.path : hostAndPort(url.host, url.port);

@@ -1,6 +1,6 @@
 /**
- * Whether two lists of peer URLs lead to the same places: host names count as their addresses, as
- * with etcd. `localhost` and sockets stand for themselves.
+ * Compares two lists of peer URLs after resolving their host names, as etcd does. `localhost` and
+ * unix sockets are compared literally.
  */
 
 import { messageOf } from '../../base/error-text.ts';
@@ -10,11 +10,13 @@ import { quoted } from './go-values.ts';
 import type { MemberUrl } from './member-url.ts';
 import type { NameResolver } from './name-resolver.ts';
 
-/** Attempts to look up a name: while the machines of a cluster start, it may not be known yet. */
+/**
+ * DNS lookups are retried: a name may not resolve yet while the cluster's machines are starting.
+ */
 const ATTEMPTS_MAX = 30;
 const RETRY_MS = 1000;
 
-/** Why two lists are not the same, in etcd's words; undefined when they are. */
+/** etcd's message for how the two lists differ; undefined if they are equivalent. */
 export async function urlDifference(
   a: readonly MemberUrl[],
   b: readonly MemberUrl[],
@@ -69,7 +71,7 @@ async function resolvedText(url: MemberUrl, names: NameResolver): Promise<string
   }
 }
 
-/** Address and port that a host name or an address stands for: one text for each address. */
+/** Resolves the host and returns `address:port` in canonical form, for comparison. */
 export async function resolvedAddress(
   { host, port }: { readonly host: string; readonly port: number },
   names: NameResolver,
@@ -77,7 +79,7 @@ export async function resolvedAddress(
   return hostAndPort(canonicalAddress(await names.address(host)), port);
 }
 
-/** An address as Go prints it, so that `0:0:0:0:0:0:0:1` is `::1`, and `::ffff:1.2.3.4` IPv4. */
+/** Formats an address as Go does: `0:0:0:0:0:0:0:1` as `::1`, `::ffff:1.2.3.4` as `1.2.3.4`. */
 function canonicalAddress(address: string): string {
   const [ip = '', zone] = address.split('%');
   if (!ip.includes(':') || !URL.canParse(`http://[${ip}]`)) return address;
@@ -90,7 +92,7 @@ function canonicalAddress(address: string): string {
   return zone === undefined ? short : `${short}%${zone}`;
 }
 
-/** A host and a port as one text. */
+/** `host:port`, with brackets around an IPv6 address. */
 export function hostAndPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

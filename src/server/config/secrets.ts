@@ -1,25 +1,25 @@
 /** Keeps passwords out of what is logged: arguments, variables, settings. */
 
-/** The text that stands in a log in place of a password. */
+/** Logged in place of a password. */
 const HIDDEN = 'xxxxx';
 
 const PASSWORD_FLAG = 'discovery-password';
 /** Its value may be `user:password`. */
 const USER_FLAG = 'discovery-user';
 
-/** Whether the value of this flag is nothing but a password. */
+/** Whether this flag's entire value is a password. */
 export function isPassword(flag: string): boolean {
   return flag === PASSWORD_FLAG;
 }
 
-/** The value of a flag as it may be logged. */
+/** A flag's value with passwords redacted. */
 export function withoutPassword(flag: string, value: string): string {
   if (flag === PASSWORD_FLAG) return value === '' ? '' : HIDDEN;
   if (flag === USER_FLAG) return value.replace(/:.*$/s, `:${HIDDEN}`);
   return withoutUrlPasswords(value);
 }
 
-/** The arguments of a command as they may be logged. */
+/** The command-line arguments with passwords redacted. */
 export function withoutPasswords(argv: readonly string[]): string[] {
   return argv.map((argument, at) => {
     const flag = /^--?([^=]+)$/.exec(argv[at - 1] ?? '')?.[1];

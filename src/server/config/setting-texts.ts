@@ -1,4 +1,4 @@
-/** All settings as texts, for the log. */
+/** Formats all settings for the server log. */
 import type { Flag } from './flag.ts';
 import { FLAG_NAMES, FLAGS, type FlagName, type FlagValues } from './flag-table.ts';
 import { withoutPassword } from './secrets.ts';
@@ -11,6 +11,6 @@ export function settingTexts(values: FlagValues): SettingTexts {
     const { kind }: Flag<unknown> = FLAGS[name];
     return [name, withoutPassword(name, kind.format(values[name]))] as const;
   });
-  // Every name of a flag is among them.
+  // The cast is safe: there is an entry for every flag.
   return Object.fromEntries(texts) as SettingTexts;
 }

@@ -1,4 +1,4 @@
-/** The values of all flags, from what one or more sources say. */
+/** Merges the assignments from all sources with the defaults, into one value per flag. */
 import type { Assignment } from './assignment.ts';
 import { ConfigError } from './errors.ts';
 import type { GateSettings } from './feature-gates.ts';
@@ -7,7 +7,7 @@ import { type Notice, warning } from './notice.ts';
 
 export interface Settings {
   readonly values: FlagValues;
-  /** Flags that some source gives a value, by their present names. */
+  /** The flags that were set explicitly, by their current names. */
   readonly given: ReadonlySet<FlagName>;
 }
 
@@ -28,18 +28,18 @@ export function settle(assignments: readonly Assignment[]): SettledFlags {
     const { target } = flag;
     if (target.to === 'flag') {
       given.add(target.flag);
-      values[target.flag] = target.flag === 'feature-gates' ? merged(values, value) : value;
+      values[target.flag] = target.flag === 'feature-gates' ? mergeGates(values, value) : value;
     } else if (target.to === 'gate') {
       given.add('feature-gates');
-      values['feature-gates'] = merged(values, { [target.gate]: value });
+      values['feature-gates'] = mergeGates(values, { [target.gate]: value });
     }
   }
-  // Each value was made by the kind of its flag, which is what FlagValues says.
+  // The cast is safe: each value was parsed by its flag's kind.
   return { values: values as unknown as FlagValues, given, notices: noticesOf(assignments) };
 }
 
-/** Gates add up over repeated flags; all other flags are replaced. */
-function merged(values: Record<string, unknown>, more: unknown): GateSettings {
+/** Repeated `--feature-gates` flags are merged; for other flags, the last value wins. */
+function mergeGates(values: Record<string, unknown>, more: unknown): GateSettings {
   return { ...(values['feature-gates'] as GateSettings), ...(more as GateSettings) };
 }
 
@@ -66,7 +66,7 @@ function checkOldNames(assignments: readonly Assignment[]): void {
   }
 }
 
-/** Warnings for flags that a later release drops, and for those that have no effect any more. */
+/** Warnings for deprecated flags, and for flags that no longer have an effect. */
 function noticesOf(assignments: readonly Assignment[]): Notice[] {
   const flags = new Map(assignments.map(({ flag }) => [flag.name, flag]));
   return [...flags.values()].flatMap(({ name, target }) => {

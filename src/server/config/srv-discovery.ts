@@ -1,4 +1,4 @@
-/** The first members of a cluster, from the SRV records of a DNS domain (`--discovery-srv`). */
+/** Discovers the initial members from the SRV records of a DNS domain (`--discovery-srv`). */
 import { messageOf } from '../../base/error-text.ts';
 import type { Config } from './config.ts';
 import { ConfigError } from './errors.ts';
@@ -11,16 +11,16 @@ export type SrvConfig = Pick<
   'name' | 'discoverySrv' | 'discoverySrvName' | 'initialAdvertisePeerUrls'
 >;
 
-/** The records of one service, and the scheme of the URLs that they make. */
+/** An SRV service name, and the URL scheme of its targets. */
 interface Service {
   readonly name: string;
   readonly scheme: 'http' | 'https';
 }
 
 /**
- * The members that the records name, as `name=URL` pairs. This member finds itself by an address
- * that it advertises, and has its own name; the others have numbers. Throws CONFIG_INVALID when
- * there are no members.
+ * The members in the SRV records, as `name=URL` pairs. A record that resolves to an advertised
+ * address gets this member's name; the others are numbered. Throws CONFIG_INVALID if no member is
+ * found.
  */
 export async function discoveredPairs(config: SrvConfig, names: NameResolver): Promise<string[]> {
   const suffix = config.discoverySrvName === '' ? '' : `-${config.discoverySrvName}`;

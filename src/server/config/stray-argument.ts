@@ -13,7 +13,9 @@ const ETCDUTL_COMMANDS: ReadonlySet<string> = new Set(
 );
 const SHARED_COMMANDS: ReadonlySet<string> = new Set(['check', 'defrag', 'snapshot']);
 
-/** `previous` is the argument before `word`. Later ones may hold a password, and are not repeated. */
+/**
+ * `previous` is the argument before `word`. The hint omits later arguments, which may be secret.
+ */
 export function strayArgumentHint(word: string, previous = ''): string {
   const flag = KNOWN_FLAGS.get(/^--?([\w-]+)$/.exec(previous)?.[1] ?? '');
   if (flag?.kind.standsAlone === true) {

@@ -1,6 +1,6 @@
 /**
- * Reads YAML files that only etcd-ts has. etcd's reader drops repeated keys and further documents and
- * guesses the type of a scalar; here the former are errors, and a scalar is the text that was typed.
+ * Strict parser for the YAML files that only etcd-ts has. Unlike etcd's parser, it rejects
+ * duplicate keys and extra documents, and returns scalars as text instead of guessing their type.
  */
 import type * as YamlPackage from 'yaml';
 import type { ParsedNode, Scalar, YAMLMap } from 'yaml';
@@ -74,7 +74,7 @@ class Converter {
     this.#source = source;
   }
 
-  /** `parentLine` stands for a node that is absent. */
+  /** `parentLine` is the line number to report if `node` is null. */
   value(node: ParsedNode | null, parentLine: number): StrictValue {
     if (node === null) return { kind: 'null', line: parentLine };
     const line = this.#source.lineAt(node.range[0]);

@@ -1,4 +1,4 @@
-/** TLS of the client ports, from its flags: settings, checks, and warnings. */
+/** Reads and validates the TLS flags of the client ports. */
 import { allowHttp2, checkCipherSuites, missingCipherSuites } from './cipher-suites.ts';
 import { ConfigError } from './errors.ts';
 import type { FlagValues } from './flag-table.ts';
@@ -7,32 +7,30 @@ import { isSecure, type ListenPoint, listenPoints } from './listen-points.ts';
 import type { MemberUrl } from './member-url.ts';
 import { type Notice, warning } from './notice.ts';
 
-/** Rules for the other side of a connection, whichever side began it. */
+/** Requirements for the remote side of a connection, incoming or outgoing. */
 export interface TlsRules {
-  /** File of the authorities to trust; empty: those that the system trusts. */
+  /** Path to the CA bundle; if empty, the system's CAs are trusted. */
   readonly trustedCaFile: string;
   /** The other side's common name must be one of these, if there are any. */
   readonly allowedCommonNames: readonly string[];
   /** The other side's certificate must be valid for one of these, if there are any. */
   readonly allowedHostnames: readonly string[];
-  /** Suites to allow, by Go's names; none means the default. */
+  /** Allowed suites, by their Go names; empty means the default. */
   readonly cipherSuites: readonly string[];
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
 }
 
-/** TLS of one port, of clients or of peers. */
+/** TLS settings of a client or peer listener. */
 export interface TlsConfig extends TlsRules {
   readonly certificate: CertificateSource;
-  /** Whether nobody connects without a trusted certificate. */
+  /** Whether clients must present a trusted certificate (mTLS). */
   readonly requiresClientCert: boolean;
-  /** Whether the common name in that certificate is the user who calls. */
+  /** Whether the client certificate's common name is used as the user name. */
   readonly clientCertAuth: boolean;
-  /**
-   * Whether a certificate with alternative names must be valid for the address that it comes from.
-   */
+  /** Whether a client certificate's SANs, if present, must match the remote address. */
   readonly verifiesAddress: boolean;
-  /** File of revoked certificates; empty for none. */
+  /** Path to the certificate revocation list (CRL); empty for none. */
   readonly crlFile: string;
 }
 
@@ -42,19 +40,19 @@ export interface CertificateFiles {
   readonly keyFile: string;
 }
 
-/** TLS towards servers of other clusters. */
+/** TLS settings for connecting to an etcd cluster as a client. */
 export interface ClientTls {
-  /** Our certificate for servers that ask for one; undefined for none. */
+  /** The client certificate to present, if any. */
   readonly shown: CertificateFiles | undefined;
-  /** File of the authorities to trust; empty: those that the system trusts. */
+  /** Path to the CA bundle; if empty, the system's CAs are trusted. */
   readonly trustedCaFile: string;
-  /** Name that a server's certificate must be valid for; empty: the host that is called. */
+  /** Name that the server's certificate must be valid for; if empty, the endpoint's host. */
   readonly serverName: string;
   /** Whether the certificate of a server is verified at all. */
   readonly verifiesServer: boolean;
 }
 
-/** Where a certificate comes from: files, or a pair that is made in `folder` at the first start. */
+/** Certificate files, or a self-signed certificate generated in `folder` at the first start. */
 export type CertificateSource =
   | ({ readonly from: 'files' } & CertificateFiles)
   | {
@@ -72,10 +70,7 @@ const VERSIONS: ReadonlyMap<string, TlsVersion | undefined> = new Map([
   ['TLS1.3', 'TLSv1.3'],
 ]);
 
-/**
- * TLS of the client ports; undefined when no flag asks for it. `values` has passed
- * {@link checkTls}.
- */
+/** Undefined if client TLS is not configured. `values` must have passed {@link checkTls}. */
 export function clientTls(values: FlagValues, dataDir: string): TlsConfig | undefined {
   if (!hasClientTls(values)) return undefined;
   return {
@@ -93,7 +88,7 @@ export function clientTls(values: FlagValues, dataDir: string): TlsConfig | unde
   };
 }
 
-/** A certificate made here that is valid for the hosts of `urls`. */
+/** Describes a self-signed certificate for the hosts of `urls`. */
 export function selfSigned(
   values: FlagValues,
   folder: string,
@@ -103,7 +98,7 @@ export function selfSigned(
   return { from: 'self-signed', folder, hosts, years: values['self-signed-cert-validity'] || 1 };
 }
 
-/** The rules that flags set for all ports alike. */
+/** The cipher suites and TLS versions, which client and peer ports share. */
 export function protocolRules(
   values: FlagValues,
 ): Pick<TlsRules, 'cipherSuites' | 'minVersion' | 'maxVersion'> {
@@ -114,7 +109,7 @@ export function protocolRules(
   };
 }
 
-/** Throws CONFIG_INVALID, in etcd's words. In a file, a validity of 0 years means the default. */
+/** Throws CONFIG_INVALID with etcd's message. In YAML, a validity of 0 years means the default. */
 export function checkTls(values: FlagValues, origin: 'flags' | 'file'): void {
   checkVersions(values);
   checkCipherSuites(values['cipher-suites']);
@@ -123,21 +118,21 @@ export function checkTls(values: FlagValues, origin: 'flags' | 'file'): void {
 }
 
 function checkVersions(values: FlagValues): void {
-  const least = values['tls-min-version'];
-  const most = values['tls-max-version'];
-  for (const version of [least, most]) {
+  const min = values['tls-min-version'];
+  const max = values['tls-max-version'];
+  for (const version of [min, max]) {
     if (VERSIONS.has(version)) continue;
     throw invalid(`unexpected TLS version ${quoted(version)} (must be one of: TLS1.2, TLS1.3)`);
   }
-  if (most !== '' && least > most) {
-    throw invalid(`min version (${least}) is greater than max version (${most})`);
+  if (max !== '' && min > max) {
+    throw invalid(`min version (${min}) is greater than max version (${max})`);
   }
-  if (least === 'TLS1.3' && values['cipher-suites'].length > 0) {
+  if (min === 'TLS1.3' && values['cipher-suites'].length > 0) {
     throw invalid('cipher suites cannot be configured when only TLS1.3 is enabled');
   }
 }
 
-/** Throws CONFIG_INVALID for a certificate that would never be valid. */
+/** Throws CONFIG_INVALID if `--self-signed-cert-validity` is 0. */
 export function checkValidity(values: FlagValues): void {
   if (values['self-signed-cert-validity'] > 0) return;
   throw invalid('selfSignedCertValidity is invalid,it should be greater than 0');
@@ -167,15 +162,13 @@ function checkClientUrls(values: FlagValues): void {
     ...listenPoints(values['listen-client-urls'], values['listen-client-http-urls']),
     ...listenPoints([], [...metricsUrls, ...consoleUrls]),
   ];
-  if (points.some((point) => point.secure)) checkServed(values, points);
+  if (points.some((point) => point.secure)) checkTlsListeners(values, points);
 }
 
-/**
- * Checks what matters only when a port speaks TLS. etcd fails over it when it is about to serve.
- */
-function checkServed(values: FlagValues, points: readonly ListenPoint[]): void {
+/** Checks that apply only if a port serves TLS. etcd runs them later, just before it serves. */
+function checkTlsListeners(values: FlagValues, points: readonly ListenPoint[]): void {
   checkPair(values['cert-file'], values['key-file']);
-  checkShownPair(values['client-cert-file'], values['client-key-file']);
+  checkClientCertPair(values['client-cert-file'], values['client-key-file']);
   const servesHttp = points.some(({ secure, serves }) => secure && serves !== 'grpc');
   if (servesHttp && !allowHttp2(values['cipher-suites'])) {
     throw invalid(
@@ -192,8 +185,8 @@ export function checkPair(cert: string, key: string): void {
   throw invalid(`KeyFile and CertFile must both be present[key: ${key}, cert: ${cert}]`);
 }
 
-/** The same as {@link checkPair}, for the certificate that is shown to other servers. */
-export function checkShownPair(cert: string, key: string): void {
+/** Like {@link checkPair}, for a client certificate. */
+export function checkClientCertPair(cert: string, key: string): void {
   if ((cert === '') === (key === '')) return;
   throw invalid(
     'ClientKeyFile and ClientCertFile must both be present or both absent: ' +
@@ -201,7 +194,7 @@ export function checkShownPair(cert: string, key: string): void {
   );
 }
 
-/** Warnings for the log: those of etcd, and one for cipher suites that OpenSSL has not. */
+/** etcd's client TLS warnings, plus one for cipher suites that OpenSSL does not support. */
 export function tlsNotices(values: FlagValues): Notice[] {
   const notices: Notice[] = [];
   if (values['auto-tls'] && hasClientFiles(values)) {

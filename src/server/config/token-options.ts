@@ -3,31 +3,31 @@ import { ConfigError } from './errors.ts';
 import { nanosecondsToMs, quoted, readDuration } from './go-values.ts';
 import { durationHint } from './value-hints.ts';
 
-/** Signature methods of JSON web tokens, by their names there. */
+/** The JWT signing algorithms, by their `alg` names. */
 const SIGN_METHODS =
   'RS256 RS384 RS512 PS256 PS384 PS512 ES256 ES384 ES512 HS256 HS384 HS512 EdDSA'.split(' ');
 
 export interface WebTokenOptions {
   readonly signMethod: string;
-  /** PEM files, empty for none; with `HS*` the private one is the secret itself. */
+  /** Paths to PEM files, or empty. With `HS*`, the private key file holds the shared secret. */
   readonly publicKeyPath: string;
   readonly privateKeyPath: string;
   readonly ttlMs: number;
-  /** Names of options that do not exist; they change nothing. */
+  /** Names of unknown options, which are ignored. */
   readonly unknown: readonly string[];
 }
 
 export type TokenOptions =
   | { readonly kind: 'simple' }
-  /** Nobody can log in: users are known by their certificates. */
+  /** No tokens are issued: users can authenticate only with client certificates. */
   | { readonly kind: 'none' }
   | { readonly kind: 'jwt'; readonly jwt: WebTokenOptions };
 
 const TTL_DEFAULT_MS = 300_000;
 
 /**
- * Reads texts such as `simple` or `jwt,sign-method=RS256,priv-key=app.pem`. Throws CONFIG_INVALID,
- * with etcd's words in it.
+ * Parses a value such as `simple` or `jwt,sign-method=RS256,priv-key=app.pem`. Throws
+ * CONFIG_INVALID, with a message that includes etcd's.
  */
 export function tokenOptions(text: string): TokenOptions {
   const [kind = '', ...pairs] = text.split(',');

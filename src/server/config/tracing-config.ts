@@ -8,7 +8,7 @@ export interface TracingConfig {
   readonly serviceName: string;
   /** Id of this instance in traces; empty for none. */
   readonly instanceId: string;
-  /** Calls in a million that begin a trace, among those that do not belong to one. */
+  /** Of the requests that are not already part of a trace, how many per million start one. */
   readonly samplingRate: number;
 }
 
@@ -31,7 +31,7 @@ export function tracingConfig(values: FlagValues): TracingConfig | undefined {
 }
 
 function invalid(why: string): ConfigError {
-  // The spelling is etcd's.
+  // The typo is in etcd's message too.
   const message = `distributed tracing configurition is not valid: (${why})`;
   return new ConfigError('CONFIG_INVALID', message);
 }

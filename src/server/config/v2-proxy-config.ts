@@ -1,22 +1,22 @@
-/** The proxy for the v2 API, from its flags. */
+/** Reads the flags of the v2 proxy. */
 import type { FlagValues } from './flag-table.ts';
 
 export interface V2ProxyConfig {
-  /** Whether a process without data is a proxy. `readonly` passes on GET alone. */
+  /** Whether a process without data runs as a proxy. `readonly` forwards only GET. */
   readonly mode: 'off' | 'on' | 'readonly';
-  /** Whether a member becomes one for which the cluster of its `discovery` has no place. */
+  /** Whether to fall back to a proxy if the cluster at `--discovery` is already full. */
   readonly isFallback: boolean;
-  /** How long a member is left out that could not be reached. */
+  /** How long an unreachable member is skipped. */
   readonly failureWaitMs: number;
-  /** Time between two questions for the members. */
+  /** Interval between refreshes of the member list. */
   readonly refreshIntervalMs: number;
-  /** Limits for connections to members, each 0 for none. */
+  /** Timeouts of connections to members; 0 disables each. */
   readonly dialTimeoutMs: number;
   readonly writeTimeoutMs: number;
   readonly readTimeoutMs: number;
 }
 
-/** More questions than that would help nobody; 0 would be questions without a pause. */
+/** More frequent refreshes are useless, and an interval of 0 would be a busy loop. */
 const REFRESH_INTERVAL_MIN_MS = 100;
 
 export function v2ProxyConfig(values: FlagValues): V2ProxyConfig {
@@ -31,7 +31,7 @@ export function v2ProxyConfig(values: FlagValues): V2ProxyConfig {
   };
 }
 
-/** Whether this may be a process that has no need to advertise URLs. */
+/** Whether the process may run as a proxy, which needs no advertise URLs. */
 export function mayBeProxy(values: FlagValues): boolean {
   return values.proxy !== 'off' || isFallback(values);
 }

@@ -1,7 +1,7 @@
 /**
- * Reads YAML as etcd's reader does, the Go package `sigs.k8s.io/yaml`: every encoding and kind of
- * line end that editors save, the first document alone, and scalars by Go's rules. So `yes` is
- * true, `0144` and `0o144` are octal, and `12e456`, which fits no number, is text.
+ * Parses YAML like etcd's parser, the Go package `sigs.k8s.io/yaml`: it accepts UTF-8, UTF-16 and
+ * any line ending, reads only the first document, and resolves scalars by Go's rules. So `yes` is
+ * true, `0144` and `0o144` are octal, and `12e456`, which overflows a float, is a string.
  */
 import type { Document, ScalarTag, Tags } from 'yaml';
 import { messageOf } from '../../base/error-text.ts';
@@ -9,12 +9,12 @@ import { ConfigError } from './errors.ts';
 import { readInteger } from './go-values.ts';
 
 /**
- * The value of a YAML file: integers are bigint, other numbers number, mappings plain objects.
- * Throws CONFIG_FILE for what is no YAML.
+ * Parses a YAML file. Integers become bigint, floats number, and mappings plain objects. Throws
+ * CONFIG_FILE for invalid YAML.
  */
 export async function readYaml(file: Uint8Array): Promise<unknown> {
   const text = firstDocument(yamlText(file));
-  // Loaded here, since most members have no file and the package takes 9 MB.
+  // Imported lazily: the package takes 9 MB, and most members have no configuration file.
   const { LineCounter, parseDocument } = await import('yaml');
   const lineCounter = new LineCounter();
   const document = parseDocument(text, {
@@ -31,7 +31,7 @@ export async function readYaml(file: Uint8Array): Promise<unknown> {
   throw unreadable(`line ${lineCounter.linePos(error.pos[0]).line}: ${error.message}`, error);
 }
 
-/** The text of a file in any encoding that YAML allows, with line feeds. Throws CONFIG_FILE. */
+/** Decodes a YAML file and normalizes its line endings to LF. Throws CONFIG_FILE. */
 export function yamlText(file: Uint8Array): string {
   return withLineFeeds(textOf(file));
 }
@@ -39,7 +39,7 @@ export function yamlText(file: Uint8Array): string {
 /** Comments, directives and the mark `---` before the first document. */
 const BEFORE_DOCUMENT = /^(?:(?:[ \t]*(?:#.*)?|%.*)\n)*---(?=\s|$)/;
 
-/** Nobody reads what follows the first document, so it may be anything. */
+/** Cuts off the text after the first document. etcd ignores it, so it need not be valid YAML. */
 export function firstDocument(text: string): string {
   const start = BEFORE_DOCUMENT.exec(text)?.[0].length ?? 0;
   const length = text.slice(start).search(/^(?:---|\.\.\.)(?=\s|$)/m);
@@ -57,8 +57,8 @@ function valueOf(document: Document.Parsed): unknown {
   }
 }
 
-/** The characters that YAML 1.1 allows in a file. */
-const ODD_CHARACTER =
+/** Matches a character that YAML 1.1 does not allow in a file. */
+const FORBIDDEN_CHARACTER =
   /[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufefe\uff00-\ufffd\u{10000}-\u{10ffff}]/u;
 
 /** The text of a file in UTF-8 or, if a byte order mark says so, UTF-16. */
@@ -73,13 +73,13 @@ function textOf(file: Uint8Array): string {
   } catch (error) {
     throw unreadable(`the file is not in ${encoding.toUpperCase()}`, error);
   }
-  const odd = ODD_CHARACTER.exec(text);
+  const odd = FORBIDDEN_CHARACTER.exec(text);
   if (odd === null) return text;
   const line = withLineFeeds(text.slice(0, odd.index)).split('\n').length;
   throw unreadable(`line ${line}: control characters are not allowed`);
 }
 
-/** The parser knows two kinds of line ends; YAML 1.1 has those of old Macs and of Unicode, too. */
+/** The `yaml` package handles only LF and CRLF; YAML 1.1 also allows CR and Unicode line breaks. */
 function withLineFeeds(text: string): string {
   return text.replace(/\r\n|[\r\x85\u2028\u2029]/g, '\n');
 }
@@ -102,20 +102,20 @@ const WORDS: ReadonlyMap<string, boolean | null> = new Map([
   ...['', '~', 'null', 'Null', 'NULL'].map((word) => [word, null] as const),
 ]);
 
-const INFINITE_OR_NONE = /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
+const INFINITY_OR_NAN = /^(?:[-+]?\.(?:inf|Inf|INF)|\.(?:nan|NaN|NAN))$/;
 const FLOAT = /^[-+]?(?:\.\d+|\d+(?:\.\d*)?)(?:[eE][-+]?\d+)?$/;
 
-/** The value of a scalar without quotes, as the function `resolve` of Go's reader finds it. */
-function plainValue(text: string, refuse: (reason: string) => void): unknown {
+/** Resolves an unquoted scalar like the function `resolve` in Go's YAML parser. */
+function plainValue(text: string, onError: (reason: string) => void): unknown {
   const word = WORDS.get(text);
   if (word !== undefined) return word;
-  if (INFINITE_OR_NONE.test(text)) refuse(`unsupported value: ${text}`);
+  if (INFINITY_OR_NAN.test(text)) onError(`unsupported value: ${text}`);
   if (!/^[-+.\d]/.test(text)) return text;
   const digits = text.replaceAll('_', '');
   return integerOf(digits) ?? floatOf(digits) ?? text;
 }
 
-/** An integer that Go has a type for; others are floats. */
+/** Undefined unless the value fits int64 or uint64; Go parses larger integers as floats. */
 function integerOf(digits: string): bigint | undefined {
   const value = readInteger(digits, true);
   if (value === undefined) return undefined;

@@ -107,7 +107,7 @@ export class ChangeNotes {
   }
 }
 
-/** The last number from `first` to `last` whose place in a ring of ascending times is not after `timeMs`. */
+/** Binary search: the last index in [first, last] whose time in `ring` is at most `timeMs`. */
 function lastUpTo(
   ring: Float64Array,
   first: number,

@@ -26,7 +26,7 @@ import type { ConsoleMethods } from './console-method.ts';
 import type { MemberOutages } from './member-outages.ts';
 import type { MemberStatusHandler, StatusRpc } from './member-status-handler.ts';
 
-/** `ExtensionRpcClient` adds the time for the network. */
+/** Timeouts for the remote work only; `ExtensionRpcClient` adds an allowance for network delay. */
 const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
   facts: 1000,
   series: 1000,
@@ -35,7 +35,7 @@ const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
   defragment: 3_600_000,
 };
 /** Another member's status is cached for this long, however many pages are open. */
-const FACTS_KEPT_MS = 2000;
+const STATUS_CACHE_MS = 2000;
 
 export interface ClusterMethodPorts {
   readonly member: Member;
@@ -47,9 +47,9 @@ type MemberProgress = Pick<MemberRow, 'facts' | 'behind' | 'isConnected'>;
 
 export class ClusterMethods {
   readonly #ports: ClusterMethodPorts;
-  readonly #kept = new Map<MemberId, Promise<MemberProgress>>();
+  readonly #cache = new Map<MemberId, Promise<MemberProgress>>();
   readonly #outages: MemberOutages;
-  #keptSinceMs = 0;
+  #cachedAtMs = 0;
 
   constructor(ports: ClusterMethodPorts, outages: MemberOutages) {
     this.#outages = outages;
@@ -61,43 +61,42 @@ export class ClusterMethods {
     const { raft } = this.#ports.member;
     return [
       forUsers(Members, () => this.#members()),
-      forUsers(Series, async (asked) =>
-        SeriesResponse.decode(await this.#ask(asked.member, 'series', SeriesRequest.encode(asked))),
+      forUsers(Series, async (request) =>
+        SeriesResponse.decode(
+          await this.#callMember(request.member, 'series', SeriesRequest.encode(request)),
+        ),
       ),
       forRoot(Origin, (request) => this.#origin(request)),
-      forRoot(DefragmentMember, ({ id }) => this.#ask(id, 'defragment').then(() => ({}))),
+      forRoot(DefragmentMember, ({ id }) => this.#callMember(id, 'defragment').then(() => ({}))),
       forRoot(MakeLeader, async (choice) => {
         if (raft.leader === NO_MEMBER) throw new ServerError('SERVER_NO_LEADER', 'no leader');
-        await this.#ask(raft.leader, 'hand-over', MemberChoice.encode(choice));
+        await this.#callMember(raft.leader, 'hand-over', MemberChoice.encode(choice));
         return {};
       }),
     ];
   }
 
-  async #ask(id: MemberId, question: StatusRpc, body = EMPTY_BYTES): Promise<Uint8Array> {
+  async #callMember(id: MemberId, rpc: StatusRpc, body = EMPTY_BYTES): Promise<Uint8Array> {
     const { member, statusHandler, extensionRpc } = this.#ports;
     if (id === member.cluster.localId)
-      return defined(
-        await statusHandler.answer(question, body),
-        'the handler serves every StatusRpc',
-      );
+      return defined(await statusHandler.answer(rpc, body), 'the handler serves every StatusRpc');
     member.cluster.checkExists(id);
     return extensionRpc.ask(
       defined(member.cluster.member(id), 'the member exists'),
-      question,
+      rpc,
       body,
-      TIMEOUTS_MS[question],
+      TIMEOUTS_MS[rpc],
     );
   }
 
   async #members(): Promise<MembersResponse> {
     const { cluster, raft, alarms, clock } = this.#ports.member;
     const nowMs = clock.monotonicMs();
-    if (nowMs >= this.#keptSinceMs + FACTS_KEPT_MS) {
-      this.#kept.clear();
-      this.#keptSinceMs = nowMs;
+    if (nowMs >= this.#cachedAtMs + STATUS_CACHE_MS) {
+      this.#cache.clear();
+      this.#cachedAtMs = nowMs;
     }
-    this.#kept.delete(cluster.localId);
+    this.#cache.delete(cluster.localId);
     return {
       members: await Promise.all(cluster.members.map((one) => this.#row(one))),
       alarms: alarms
@@ -109,8 +108,8 @@ export class ClusterMethods {
   }
 
   async #row({ id, name, peerURLs, clientURLs, isLearner }: ClusterMember): Promise<MemberRow> {
-    const progress = this.#kept.get(id) ?? this.#progressOf(id);
-    this.#kept.set(id, progress);
+    const progress = this.#cache.get(id) ?? this.#progressOf(id);
+    this.#cache.set(id, progress);
     const urls = { peerUrls: [...peerURLs], clientUrls: [...clientURLs] };
     return { id, name, isLearner, ...urls, ...(await progress), ...this.#outages.of(id) };
   }
@@ -121,9 +120,9 @@ export class ClusterMethods {
     const [committed, startMs] = [raft.committedIndex, clock.monotonicMs()];
     let [facts, isConnected] = [undefined as MemberFacts | undefined, true];
     try {
-      facts = MemberFacts.decode(await this.#ask(id, 'facts'));
+      facts = MemberFacts.decode(await this.#callMember(id, 'facts'));
     } catch (error) {
-      // etcd responds with 404.
+      // A member that runs etcd responds with 404, which still proves that it is reachable.
       isConnected = error instanceof RpcError && error.code === 'Unimplemented';
     }
     this.#outages.noteProbe(id, isConnected, startMs);
@@ -134,11 +133,11 @@ export class ClusterMethods {
   }
 
   async #origin(request: OriginRequest): Promise<Author> {
-    const asked = this.#ports.member.cluster.members.map(({ id }) =>
-      this.#ask(id, 'origin', OriginRequest.encode(request)).catch(() => EMPTY_BYTES),
+    const responses = this.#ports.member.cluster.members.map(({ id }) =>
+      this.#callMember(id, 'origin', OriginRequest.encode(request)).catch(() => EMPTY_BYTES),
     );
     return Author.decode(
-      (await Promise.all(asked)).find(({ length }) => length > 0) ?? EMPTY_BYTES,
+      (await Promise.all(responses)).find(({ length }) => length > 0) ?? EMPTY_BYTES,
     );
   }
 }

@@ -12,7 +12,7 @@ import type { Gate, Visit } from './gate.ts';
 import { sendPageFile } from './page-files.ts';
 import type { SnapshotDownloads } from './snapshot-downloads.ts';
 
-const EVERY_ANSWER = Object.entries({
+const SECURITY_HEADERS = Object.entries({
   'Content-Security-Policy':
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; font-src 'self'; " +
     "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'",
@@ -22,49 +22,49 @@ const EVERY_ANSWER = Object.entries({
   'Cache-Control': 'no-store',
 });
 
-const NAME_IT =
+const ORIGINS_HINT =
   'If the console is meant to be served at this address, add it to --console-origins.\n';
 
-/** The API as one kind of visitor gets it. */
-export interface Entrance {
+/** The API servers for one class of caller, trusted or untrusted. */
+export interface ApiServers {
   readonly grpc: GrpcServer;
   readonly gateway: JsonGateway;
 }
 
 export interface ConsoleHttpPorts {
   readonly gate: Gate;
-  readonly entranceFor: (visit: Visit) => Entrance;
+  readonly serversFor: (visit: Visit) => ApiServers;
   readonly downloads: SnapshotDownloads;
 }
 
 export function consoleHttpServer(ports: ConsoleHttpPorts): HttpServer {
-  const { gate, entranceFor } = ports;
-  const server = httpServer((request, response) => answer(request, response, ports));
+  const { gate, serversFor } = ports;
+  const server = httpServer((request, response) => handleRequest(request, response, ports));
   return server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     const visit = visitOf(request);
-    // All ports of a host share their cookies, so none is a token here.
+    // Browsers share cookies among all ports of a host, so never accept one as an auth token.
     delete request.headers.cookie;
     if (request.url === '/v3/watch' && gate.knowsHost(visit) && gate.knowsOrigin(visit)) {
-      void entranceFor(visit).gateway.upgrade({ request, socket, head }, request.url);
+      void serversFor(visit).gateway.upgrade({ request, socket, head }, request.url);
     } else {
       socket.end('HTTP/1.1 403 Forbidden\r\nContent-Length: 0\r\n\r\n', () => socket.destroy());
     }
   });
 }
 
-function answer(
+function handleRequest(
   request: IncomingMessage,
   response: ServerResponse,
-  { gate, entranceFor, downloads }: ConsoleHttpPorts,
+  { gate, serversFor, downloads }: ConsoleHttpPorts,
 ): void {
-  for (const [name, value] of EVERY_ANSWER) response.setHeader(name, value);
+  for (const [name, value] of SECURITY_HEADERS) response.setHeader(name, value);
   const [visit, url] = [visitOf(request), requestUrl(request)];
   if (url === undefined) return sendText(response, 400, '400 Bad Request\n');
-  if (!gate.knowsHost(visit)) return sendText(response, 421, `Unknown host name. ${NAME_IT}`);
-  const { grpc, gateway } = entranceFor(visit);
+  if (!gate.knowsHost(visit)) return sendText(response, 421, `Unknown host name. ${ORIGINS_HINT}`);
+  const { grpc, gateway } = serversFor(visit);
   if (isApiPath(url.pathname)) {
     if (!gate.knowsOrigin(visit))
-      return sendText(response, 403, `Cross-origin request denied. ${NAME_IT}`);
+      return sendText(response, 403, `Cross-origin request denied. ${ORIGINS_HINT}`);
     const isJson = /^application\/json\s*(?:;|$)/i.test(request.headers['content-type'] ?? '');
     if (!isJson) return sendText(response, 415, 'Content-Type must be application/json.\n');
     return gateway.answer(request, response, url.pathname);

@@ -1,4 +1,7 @@
-/** The frame of the console's own methods, which are few and slow enough for promises. */
+/**
+ * Wraps the console's RPC handlers with authentication and error mapping. They are not on a hot
+ * path, so they may use promises.
+ */
 import type { Identity } from '../../auth/index.ts';
 import { BackendError } from '../../base/ports/backend.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
@@ -14,13 +17,13 @@ export interface ConsoleCaller {
 
 export type ConsoleMethod = <Request extends object, Response extends object>(
   method: MethodDescriptor<Request, Response>,
-  answer: (
+  handler: (
     request: Request,
     caller: ConsoleCaller,
   ) => NoInfer<Response> | Promise<NoInfer<Response>>,
 ) => ServiceEntry;
 
-/** Makers of methods: for every user, and for root alone. */
+/** Factories for methods that any user may call, and for methods that require root. */
 export interface ConsoleMethods {
   readonly forUsers: ConsoleMethod;
   readonly forRoot: ConsoleMethod;
@@ -30,21 +33,22 @@ export function consoleMethods(
   callers: Callers,
   onError: (error: unknown, path: string) => void,
 ): ConsoleMethods {
-  const behind =
+  const guardedBy =
     (admit: 'admitUser' | 'admitRoot'): ConsoleMethod =>
-    ({ path, request: codec, response }, answer) =>
+    ({ path, request: codec, response }, handler) =>
       unary(path, codec, (call, request) => {
         const run = async (identity: Identity): Promise<void> => {
           try {
-            call.reply(response.encode(await answer(request, { call, identity })));
+            call.reply(response.encode(await handler(request, { call, identity })));
           } catch (error) {
-            const isPutAway = error instanceof BackendError && error.code === 'BACKEND_CLOSED';
-            const failure = isPutAway ? failureOf('SERVER_STOPPED') : rpcFailure(error);
+            const isBackendClosed =
+              error instanceof BackendError && error.code === 'BACKEND_CLOSED';
+            const failure = isBackendClosed ? failureOf('SERVER_STOPPED') : rpcFailure(error);
             call.fail(failure);
             if (failure.code === 'Internal') onError(error, path);
           }
         };
         callers[admit](call, (identity) => void run(identity));
       });
-  return { forUsers: behind('admitUser'), forRoot: behind('admitRoot') };
+  return { forUsers: guardedBy('admitUser'), forRoot: guardedBy('admitRoot') };
 }

@@ -1,4 +1,4 @@
-/** Decides which requests to a console port are answered at all, and whom it trusts while auth is off. */
+/** Decides which console requests are served, and which callers are trusted while auth is off. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
 import type { Config } from '../config/config.ts';
@@ -22,7 +22,10 @@ export class Gate {
     this.#asksForCertificates = config.clientTls?.requiresClientCert === true;
   }
 
-  /** Without TLS, a name that nobody has announced may be that of a web page which resolves to us. */
+  /**
+   * DNS rebinding protection: without TLS, `Host` must be localhost, an IP address, or listed in
+   * `--console-origins`.
+   */
   knowsHost({ headers, from }: Visit): boolean {
     const name = (headers.host ?? '').toLowerCase().replace(/:\d+$/, '');
     if (from.isTls || LOOPBACK.test(name) || isIP(name.replace(/^\[(.*)\]$/, '$1')) !== 0)
@@ -36,11 +39,12 @@ export class Gate {
     return origin === own || this.#console.origins.includes(origin);
   }
 
-  /** Whether the visitor sees data while auth is off. */
+  /** Whether the caller may access data while auth is disabled. */
   trusts({ headers, httpVersion, from }: Visit): boolean {
     if (this.#console.access !== 'auto') return true;
     if (this.#asksForCertificates) return from.isTls;
-    // Any client that reaches a proxy on this machine can make up `Host` and `Origin`: any sign of one counts.
+    // Through a local reverse proxy, a remote client appears as loopback and can forge `Host` and
+    // `Origin`. So any sign of a proxy makes the caller untrusted.
     const isProxied =
       this.#console.origins.length > 0 ||
       httpVersion === '1.0' ||

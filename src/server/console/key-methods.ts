@@ -41,7 +41,7 @@ export class KeyMethods {
   readonly #notes: ChangeNotes;
   readonly #walks = { search: 0, children: 0, summary: 0 };
   #sliceEndMs = 0;
-  #rest: Promise<void> | undefined;
+  #pause: Promise<void> | undefined;
   readonly #sizes: TimedCache<SizesResponse>;
 
   constructor(member: MemberView, notes: ChangeNotes) {
@@ -53,33 +53,33 @@ export class KeyMethods {
   entries({ forUsers, forRoot }: ConsoleMethods): ServiceEntry[] {
     const { Children, Search, Page, History, RevisionAt, Sizes, Summary } = ConsoleService.methods;
     return [
-      forUsers(Children, (asked, caller) =>
-        this.#walk('children', asked.prefix, caller, (walk) => children(asked, walk)),
+      forUsers(Children, (request, caller) =>
+        this.#walk('children', request.prefix, caller, (walk) => children(request, walk)),
       ),
-      forUsers(Search, (asked, caller) =>
-        this.#walk('search', asked.prefix, caller, (walk) => search(asked, walk)),
+      forUsers(Search, (request, caller) =>
+        this.#walk('search', request.prefix, caller, (walk) => search(request, walk)),
       ),
-      forUsers(Summary, (asked, caller) =>
-        this.#walk('summary', asked.prefix, caller, ({ spans, step }) =>
+      forUsers(Summary, (request, caller) =>
+        this.#walk('summary', request.prefix, caller, ({ spans, step }) =>
           summarize(this.#member, spans, step),
         ),
       ),
-      forUsers(Page, (asked, caller) => this.#page(asked, caller)),
-      forUsers(History, (asked, caller) => this.#history(asked, caller)),
+      forUsers(Page, (request, caller) => this.#page(request, caller)),
+      forUsers(History, (request, caller) => this.#history(request, caller)),
       forUsers(RevisionAt, ({ timeMs }) => ({ timeMs, revision: this.#notes.revisionAt(timeMs) })),
-      forRoot(Sizes, () => this.#keptSizes()),
+      forRoot(Sizes, () => this.#cachedSizes()),
     ];
   }
 
   /** The member, for reading keys. Throws while its state is known to have diverged. */
-  get #sound(): MemberView {
+  get #readableMember(): MemberView {
     if (this.#member.conditions.state === undefined) return this.#member;
     const { code, message } = failureOf('API_REPAIRING');
     throw new RpcError(code, message);
   }
 
   #visible(prefix: Uint8Array, { identity }: ConsoleCaller): KeySpan[] {
-    const { auth } = this.#sound;
+    const { auth } = this.#readableMember;
     const spans = clipped(readableBy(auth.permissionsHeld(identity)).spans, prefixSpan(prefix));
     if (spans.length > 0) return spans;
     throw auth.staleness(identity) ?? new AuthError('AUTH_PERMISSION_DENIED', 'permission denied');
@@ -95,32 +95,32 @@ export class KeyMethods {
     if (this.#walks[kind] >= WALKS_MAX[kind])
       throw new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
     const step: Walk['step'] = async () => {
-      await this.#turn();
+      await this.#throttle();
       if (caller.call.cancelled) throw new RpcError('Canceled', 'context canceled');
       const stale = this.#member.auth.staleness(caller.identity);
       if (stale !== undefined) throw stale;
-      return this.#sound.store.browser;
+      return this.#readableMember.store.browser;
     };
     this.#walks[kind]++;
     return run({ spans, step }).finally(() => this.#walks[kind]--);
   }
 
-  #turn(): Promise<void> | undefined {
+  #throttle(): Promise<void> | undefined {
     const { clock } = this.#member;
     if (clock.monotonicMs() < this.#sliceEndMs) return undefined;
-    this.#rest ??= sleep(4 * SLICE_MS).then(() => {
-      this.#rest = undefined;
+    this.#pause ??= sleep(4 * SLICE_MS).then(() => {
+      this.#pause = undefined;
       this.#sliceEndMs = clock.monotonicMs() + SLICE_MS;
     });
-    return this.#rest;
+    return this.#pause;
   }
 
-  async #page(asked: PageRequest, caller: ConsoleCaller): Promise<PageResponse> {
+  async #page(request: PageRequest, caller: ConsoleCaller): Promise<PageResponse> {
     const { browser, currentRevision: revision } = this.#member.store;
-    const spans = this.#visible(asked.prefix, caller);
+    const spans = this.#visible(request.prefix, caller);
     const total = browser.count(spans);
-    const fromPosition = browser.count(clipped(spans, { start: EMPTY_BYTES, end: asked.from }));
-    const position = Math.max(0, Math.min(fromPosition + asked.position, total - 1));
+    const fromPosition = browser.count(clipped(spans, { start: EMPTY_BYTES, end: request.from }));
+    const position = Math.max(0, Math.min(fromPosition + request.position, total - 1));
     const rows = browser.keys(spans, position, PAGE_KEYS).map((key) => browser.describe(key));
     await this.#readSizes(rows, revision);
     return { rows, position, total, fromPosition, revision };
@@ -131,7 +131,7 @@ export class KeyMethods {
     let bytes = 0;
     for (const [at, row] of rows.entries()) {
       if (row.size >= 0 || bytes >= PAGE_READ_BYTES) continue;
-      const [encoded] = await this.#sound.store.valuesAt([{ key: row.key, revision }]);
+      const [encoded] = await this.#readableMember.store.valuesAt([{ key: row.key, revision }]);
       if (encoded === undefined) continue;
       const { value, lease } = KeyValue.decode(encoded);
       rows[at] = { ...row, size: value.length, lease };
@@ -145,9 +145,9 @@ export class KeyMethods {
   ): Promise<HistoryResponse> {
     const versions: KeyVersion[] = [];
     for (let bytes = 0, upTo = newest > 0 ? newest : Infinity; ; ) {
-      const { store, auth, cluster } = this.#sound;
-      const refusal = auth.keyAccess(identity).refusalToRead({ key, rangeEnd: EMPTY_BYTES });
-      if (refusal !== undefined) throw refusal;
+      const { store, auth, cluster } = this.#readableMember;
+      const denial = auth.keyAccess(identity).refusalToRead({ key, rangeEnd: EMPTY_BYTES });
+      if (denial !== undefined) throw denial;
       const floor = store.compactRevision;
       const revision = upTo < floor ? undefined : store.browser.changeAt(key, upTo);
       const isFull = versions.length === VERSIONS_MAX || bytes >= VERSIONS_BYTES;
@@ -180,7 +180,7 @@ export class KeyMethods {
   }
 
   /** A compaction or an alarm makes the cached result misleading, so either one discards it. */
-  #keptSizes(): Promise<SizesResponse> {
+  #cachedSizes(): Promise<SizesResponse> {
     const { store, alarms } = this.#member;
     return this.#sizes.get(`${store.compactRevision} ${alarms.isActive(AlarmType.NOSPACE)}`);
   }

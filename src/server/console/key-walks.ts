@@ -13,15 +13,15 @@ import type {
 
 export const FOLDERS_MAX = 500;
 export const HITS_MAX = 1000;
-/** Names that one call looks through for folders. */
+/** Maximum number of keys that one request scans for folders. */
 const NAMES_MAX = 20_000;
-/** Bytes of names after which an answer ends. */
-const ANSWER_BYTES = 1024 * 1024;
+/** A response is truncated after this many bytes of keys. */
+const RESPONSE_BYTES = 1024 * 1024;
 
 export interface Walk {
   /** The keys that the caller may see. */
   readonly spans: readonly KeySpan[];
-  /** Rests if it is time to, and gives the index as it is then. Rejects when the caller is gone. */
+  /** Pauses if the time slice is used up, then returns the current index. Rejects if cancelled. */
   readonly step: () => Promise<KeyBrowser>;
 }
 
@@ -29,22 +29,24 @@ function asBuffer({ buffer, byteOffset, length }: Uint8Array): Buffer {
   return Buffer.from(buffer, byteOffset, length);
 }
 
-/** The folders right below a prefix. One that has nothing but another folder is named by that. */
+/**
+ * The folders directly below a prefix. A folder that holds only one subfolder is merged with it.
+ */
 export async function children(
   { prefix, separator, from }: ChildrenRequest,
   { spans, step }: Walk,
 ): Promise<ChildrenResponse> {
   const folders: Folder[] = [];
   let next: Uint8Array | undefined = separator.length === 0 ? undefined : from;
-  // Where folders follow one another, one name is enough to find the next.
+  // Between consecutive folders, reading one key ahead is enough to find the next folder.
   let [names, bytes, ahead] = [0, 0, 1];
-  // A separator that a key begins with makes no folder.
+  // A leading separator, as in `/a`, does not delimit a folder.
   const endOf = (key: Uint8Array) => asBuffer(key).indexOf(separator, Math.max(prefix.length, 1));
   while (
     next !== undefined &&
     folders.length < FOLDERS_MAX &&
     names < NAMES_MAX &&
-    bytes < ANSWER_BYTES
+    bytes < RESPONSE_BYTES
   ) {
     const browser = await step();
     const keys: Uint8Array[] = browser.keys(
@@ -61,14 +63,18 @@ export async function children(
       continue;
     }
     const whole = prefixSpan(first.subarray(0, endOf(first) + separator.length));
-    folders.push(folded(browser, clipped(spans, whole), separator));
+    folders.push(collapsedFolder(browser, clipped(spans, whole), separator));
     bytes += first.length;
     next = whole.end;
   }
   return { folders, next: next ?? EMPTY_BYTES };
 }
 
-function folded(browser: KeyBrowser, spans: readonly KeySpan[], separator: Uint8Array): Folder {
+function collapsedFolder(
+  browser: KeyBrowser,
+  spans: readonly KeySpan[],
+  separator: Uint8Array,
+): Folder {
   const keys = browser.count(spans);
   const [first = EMPTY_BYTES] = browser.keys(spans, 0, 1);
   const [last = EMPTY_BYTES] = browser.keys(spans, keys - 1, 1);
@@ -85,7 +91,7 @@ export async function search(
   { text, limit }: SearchRequest,
   { spans, step }: Walk,
 ): Promise<SearchResponse> {
-  const wanted = Math.min(limit || HITS_MAX, HITS_MAX);
+  const hitsMax = Math.min(limit || HITS_MAX, HITS_MAX);
   const hits: Hit[] = [];
   let bytes = 0;
   const matches = matcherOf(text);
@@ -97,8 +103,8 @@ export async function search(
   for (const span of spans) {
     for (let start: Uint8Array | undefined = span.start; start !== undefined; ) {
       start = (await step()).walk({ start, end: span.end }, 500, visit);
-      if (hits.length > wanted || bytes > ANSWER_BYTES)
-        return { hits: hits.slice(0, wanted), more: true };
+      if (hits.length > hitsMax || bytes > RESPONSE_BYTES)
+        return { hits: hits.slice(0, hitsMax), more: true };
     }
   }
   return { hits, more: false };
@@ -109,7 +115,7 @@ const LOWER_CASE = Uint8Array.from({ length: 256 }, (_, byte) =>
 );
 const lowerCase = (byte: number): number => LOWER_CASE[byte] as number;
 
-/** Keys are decoded only if the text has letters with case beyond ASCII, since that is slow. */
+/** Case-insensitive matcher. It decodes keys, which is slow, only for non-ASCII cased letters. */
 function matcherOf(text: Uint8Array): (key: Uint8Array) => boolean {
   const decoded = utf8Text(text)?.toLowerCase() ?? '';
   if (/(?![a-z])\p{Ll}/u.test(decoded))

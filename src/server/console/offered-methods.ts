@@ -1,4 +1,4 @@
-/** The methods that a console port offers: its own, and those of etcd that `METHODS` marks. */
+/** The methods served on a console port: the Console service, and etcd's marked in `METHODS`. */
 import { ConsoleService } from '../../pb/generated/console.ts';
 import type { Method } from '../api/methods.ts';
 import { type ApiMethod, ROUTES } from '../http/json/api-paths.ts';

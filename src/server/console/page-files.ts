@@ -1,4 +1,6 @@
-/** Serves the files of the page, which the build has written, compressed, beside the program. */
+/**
+ * Serves the console's static files, which the build precompresses and puts next to the program.
+ */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { sendText } from '../http/answers.ts';
 import { readConsoleFiles } from '../platform/installed-files.ts';
@@ -18,17 +20,17 @@ export function sendPageFile(
   request: IncomingMessage,
   response: ServerResponse,
 ): void {
-  const [, name = '', ending = ''] =
+  const [, name = '', extension = ''] =
     /^\/([\w-]+\.(\w+))$/.exec(path === '/' ? '/index.html' : path) ?? [];
-  const type = TYPES.get(ending);
+  const type = TYPES.get(extension);
   const accepted = String(request.headers['accept-encoding']).split(/\s*,\s*/);
   const encoding = ['br', 'gzip'].find((one) => accepted.includes(one));
   const file = encoding === undefined ? name : `${name}.${encoding.slice(0, 2)}`;
   const bytes = type === undefined ? undefined : FILES.get(file);
   if (bytes === undefined) return sendText(response, 404, '404 page not found\n');
   if (encoding !== undefined) response.setHeader('Content-Encoding', encoding);
-  // These have the hash of their content in their name.
-  if (ending === 'js' || ending === 'css')
+  // These file names contain a content hash, so the files can be cached forever.
+  if (extension === 'js' || extension === 'css')
     response.setHeader('Cache-Control', 'max-age=31536000, immutable');
   response
     .setHeader('Content-Type', `${type}; charset=utf-8`)

@@ -16,15 +16,15 @@ export interface SeriesSources {
   readonly connections: () => number;
 }
 
-/** Gives the value of a measure for the `seconds` since it was asked last. */
+/** Returns a metric's value over the `seconds` since the previous call. */
 type Reading = (seconds: number) => number;
 
 function rate(total: () => number): Reading {
   let before = total();
   return (seconds) => {
-    const gained = total() - before;
-    before += gained;
-    return gained / seconds;
+    const delta = total() - before;
+    before += delta;
+    return delta / seconds;
   };
 }
 
@@ -61,7 +61,7 @@ function readings({ member, disk, connections }: SeriesSources): Record<string, 
   };
 }
 
-/** The newest values of all measures, at one pace. */
+/** A sliding window of samples of all metrics, at one sampling interval. */
 class Track {
   readonly #stepMs: number;
   readonly #length: number;
@@ -90,7 +90,7 @@ class Track {
     this.#endMs = nowMs;
   }
 
-  get answer(): SeriesResponse {
+  get response(): SeriesResponse {
     const offset = 4 * (this.#length - this.#count);
     const measures = this.#measures.map(({ name, values }) => ({
       name,
@@ -117,6 +117,6 @@ export class RecordedSeries {
   }
 
   of(isDay: boolean): SeriesResponse {
-    return (isDay ? this.#day : this.#hour).answer;
+    return (isDay ? this.#day : this.#hour).response;
   }
 }

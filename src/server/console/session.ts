@@ -49,7 +49,7 @@ export function sessionMethod(
   );
 }
 
-/** No more than `/health` and `/metrics` report without a login. */
+/** The quorum status. It needs no login, since `/health` and `/metrics` reveal as much. */
 function quorumOf({ member: { raft, cluster }, peers }: SessionPorts): Partial<SessionResponse> {
   const voters = cluster.members.filter(({ isLearner }) => !isLearner);
   const connected = voters.filter(

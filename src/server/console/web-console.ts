@@ -23,7 +23,7 @@ import { describeInAuditLog } from '../request-log/audit-log.ts';
 import { type BackupStatusPorts, backupMethod } from './backup-status.ts';
 import { ChangeNotes, MARK_MS } from './change-notes.ts';
 import { type ClusterMethodPorts, ClusterMethods } from './cluster-methods.ts';
-import { consoleHttpServer, type Entrance } from './console-http.ts';
+import { type ApiServers, consoleHttpServer } from './console-http.ts';
 import { consoleMethods } from './console-method.ts';
 import { Gate } from './gate.ts';
 import { KeyMethods } from './key-methods.ts';
@@ -67,10 +67,10 @@ export class WebConsole {
   readonly http: HttpServer;
   readonly #ports: WebConsolePorts;
   readonly #notes = new ChangeNotes();
-  readonly #entrances: readonly [stranger: Entrance, trusted: Entrance];
+  readonly #servers: readonly [untrusted: ApiServers, trusted: ApiServers];
   readonly #timers: Timer[] = [];
   /** Streams of untrusted callers, which must close when auth is disabled. */
-  #ofStrangers: WeakSet<Call> | undefined;
+  #untrustedCalls: WeakSet<Call> | undefined;
   #isClosed = false;
 
   constructor(ports: WebConsolePorts) {
@@ -99,30 +99,30 @@ export class WebConsole {
     ]);
     const gate = new Gate(config);
     this.#ports = ports;
-    this.#entrances = [this.#entrance(table, false), this.#entrance(table, true)];
+    this.#servers = [this.#createServers(table, false), this.#createServers(table, true)];
     this.http = consoleHttpServer({
       gate,
       downloads,
-      entranceFor: (visit) => this.#entrances[gate.trusts(visit) ? 1 : 0],
+      serversFor: (visit) => this.#servers[gate.trusts(visit) ? 1 : 0],
     });
     describeInAuditLog(ConsoleService);
     member.observers.push({
-      applied: () => this.#endStrangers(),
-      replaced: () => this.#endStrangers(),
+      applied: () => this.#closeUntrustedCalls(),
+      replaced: () => this.#closeUntrustedCalls(),
     });
     // Entries that are replayed at startup must not be recorded with the current time.
     void member.published.then(() => this.#record());
-    // Only then has a joining member learned whether auth is enabled.
+    // A joining member knows whether auth is enabled only once it has published itself.
     void member.published.then(() => this.#warnIfOpen());
   }
 
   close(): void {
     this.#isClosed = true;
     for (const timer of this.#timers) timer.cancel();
-    for (const { grpc } of this.#entrances) grpc.close();
+    for (const { grpc } of this.#servers) grpc.close();
   }
 
-  #entrance(all: ServiceTable, isTrusted: boolean): Entrance {
+  #createServers(all: ServiceTable, isTrusted: boolean): ApiServers {
     const { config, member } = this.#ports;
     const table = new Map<string, ServiceMethod>([
       sessionMethod(this.#ports, this.#notes, isTrusted),
@@ -135,7 +135,7 @@ export class WebConsole {
         if (config.console.access === 'read-only' && effect !== 'read') return call.fail(READ_ONLY);
         if (SNAPSHOT_PATHS.includes(path) && !maySnapshot(config, member.auth))
           return call.fail(NO_SNAPSHOT);
-        if (!isTrusted) (this.#ofStrangers ??= new WeakSet()).add(call);
+        if (!isTrusted) (this.#untrustedCalls ??= new WeakSet()).add(call);
         (handler as typeof guarded)(call, request);
       };
       table.set(path, { kind, handler: guarded });
@@ -166,11 +166,11 @@ export class WebConsole {
     );
   }
 
-  #endStrangers(): void {
-    const strangers = this.#ofStrangers;
-    if (strangers === undefined || this.#ports.member.auth.isEnabled) return;
-    this.#ofStrangers = undefined;
-    this.#ports.calls.endThose((call) => strangers.has(call), CLOSED);
+  #closeUntrustedCalls(): void {
+    const untrusted = this.#untrustedCalls;
+    if (untrusted === undefined || this.#ports.member.auth.isEnabled) return;
+    this.#untrustedCalls = undefined;
+    this.#ports.calls.endThose((call) => untrusted.has(call), CLOSED);
   }
 
   #record(): void {

@@ -22,7 +22,7 @@ export function rangeInWords({ key, rangeEnd }: Permission): string {
     : t.ranges.between(shown(key), shown(rangeEnd));
 }
 
-/** Yes or no, with the role that decides. `wanted` is 0 to read, 1 to write. */
+/** Says whether the user has access, and through which role. `wanted` is 0 (read) or 1 (write). */
 export async function mayUser(name: string, wanted: number, key: Bytes): Promise<string> {
   for (const role of (await call('UserGet', { name })).roles) {
     const permission = (await permissionsOf(role)).find(

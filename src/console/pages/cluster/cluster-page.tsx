@@ -1,4 +1,4 @@
-/** The cluster's health: a verdict, the members, recent activity, backups and disk usage. */
+/** The cluster's health: a summary, the members, recent activity, backups and disk usage. */
 import { call } from '../../api/calls.ts';
 import { valuesOf } from '../../api/series.ts';
 import { hasLeader, session } from '../../api/session.ts';
@@ -17,7 +17,8 @@ export function ClusterPage() {
   return (
     <Loaded of={load}>
       {(loaded) => {
-        // The session is polled more often, and never waits for other members.
+        // Prefer the session's leader status: it is polled more often, and never waits for other
+        // members.
         const cluster = hasLeader.value ? loaded : { ...loaded, leader: 0n };
         return (
           <>

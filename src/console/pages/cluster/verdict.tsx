@@ -1,4 +1,4 @@
-/** One verdict on the cluster, followed by any further findings. Each says what to do next. */
+/** The cluster's health summary, followed by any further findings. Each says what to do next. */
 import { isStale } from '../../api/freshness.ts';
 import { mayAdminister } from '../../api/session.ts';
 import { idText } from '../../bytes/text.ts';

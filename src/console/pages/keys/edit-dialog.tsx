@@ -80,7 +80,9 @@ function fromBase64(text: string): Bytes | undefined {
   }
 }
 
-/** Text that is being typed counts as JSON before it is valid. */
+/**
+ * Guesses the syntax to highlight. Incomplete JSON counts as JSON, since it is still being typed.
+ */
 function syntaxOf(text: string): ValueKind {
   return /^\s*(?:\{|\[\s*[[{"\d\]])/.test(text) ? 'json' : kindOf('', bytesOf(text.slice(0, 1000)));
 }

@@ -12,7 +12,7 @@ import { showAsOf } from './as-of.tsx';
 import { SomeKeys, showKubernetesRefusal, UndoConditions } from './key-actions.tsx';
 
 const LESS = 2;
-/** A scan of more keys than this takes long enough to be announced. */
+/** Above this many keys, the user is notified that a scan is running. */
 const SLOW_SCAN_KEYS = 10_000;
 
 /** Resolves to the revision of the deletion. Deletes nothing if a key was written after `revision`. */

@@ -21,7 +21,7 @@ interface KeyProps {
 }
 
 interface Past {
-  /** The newest version, and some that follow one another, the newest first. */
+  /** The latest version. `versions` is a page of consecutive versions, newest first. */
   readonly newest: Version | undefined;
   readonly versions: readonly Version[];
   readonly more: boolean;
@@ -32,7 +32,7 @@ interface Past {
 const valueIn = (version: Version | undefined): Bytes | undefined =>
   version?.isDelete === false ? version.value : undefined;
 
-/** Has the version at `wanted` and the one before it: among the newest, or else from there on. */
+/** Loads a page of history that includes the version at revision `wanted` and its predecessor. */
 async function pastOf(key: Bytes, wanted: number, stop: AbortSignal): Promise<Past> {
   let { versions, more, newer } = await call('History', { key }, stop);
   const [newest] = versions;

@@ -1,4 +1,4 @@
-/** All keys below a folder, with an exact scrollbar. Only the rows on the screen exist. */
+/** A virtualized list of all keys under a folder: only the visible rows are rendered. */
 import { KeyRound, Plus, Timer } from 'lucide';
 import { useLayoutEffect, useReducer, useRef, useState } from 'preact/hooks';
 import { mayWriteBelow } from '../../api/session.ts';

@@ -1,9 +1,9 @@
-/** The part of a list of any length that is on the screen, and the page of keys around it. */
+/** The state of the virtualized key list: the visible rows, and the loaded page around them. */
 import { call } from '../../api/calls.ts';
 import type { Answered } from '../../api/wire.ts';
 import type { Bytes } from '../../bytes/text.ts';
 
-/** Browsers lay out nothing much higher; a longer list moves more than a row for each row scrolled. */
+/** Browsers limit an element's height, so a longer list scales its scroll position instead. */
 const HEIGHT_MAX = 8_000_000;
 /** Rows that are loaded above the first one on the screen. */
 const LEAD = 60;
@@ -12,7 +12,7 @@ export class ListWindow {
   page: Answered<'Page'> | undefined;
   loadedMs = 0;
   error: unknown;
-  /** Position of the top of the screen, in rows; and of the row that has the focus. */
+  /** `top` is the index of the first visible row, and `cursor` that of the focused row. */
   top = 0;
   cursor = 0;
   rowPx = 28;
@@ -65,13 +65,13 @@ export class ListWindow {
     this.scrollTo(Math.max(position + 1 - this.fit, Math.min(this.top, position)));
   }
 
-  /** Loads the page again. The key at the top stays there, whatever has come or gone above it. */
+  /** Reloads the page, keeping the top key in place even if keys above it were added or deleted. */
   refresh(): Promise<void> {
     this.#isStale = this.#isLoading;
     return this.#load(this.top === 0 ? '' : this.row(Math.floor(this.top))?.key);
   }
 
-  /** The first load: the list begins at `key`, if that is not on its first screen. */
+  /** The initial load. Scrolls to `key`, unless it is on the first screen. */
   async open(key: Bytes): Promise<void> {
     await this.#load(key);
     if (this.cursor < this.fit - 1) this.scrollTo(0);

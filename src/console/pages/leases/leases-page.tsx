@@ -19,7 +19,7 @@ const PAGE_LEASES = 25;
 interface ShownLease {
   readonly ID: bigint;
   readonly grantedTTL: number;
-  /** On the browser's clock. */
+  /** The expiry time, on the browser's clock. */
   readonly endMs: number;
   /** Undefined if the user may not read all of them. */
   readonly keys: readonly Bytes[] | undefined;

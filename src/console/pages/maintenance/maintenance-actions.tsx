@@ -58,7 +58,7 @@ function start(steps: readonly Step[]): void {
 }
 
 function askToCompact(action: string, then: readonly Step[]): void {
-  // With the quota exceeded, it is often the newest history that fills it.
+  // Under NOSPACE, default to compacting all history: recent revisions often fill the quota.
   const ageMs = session().hasNospaceAlarm ? 0 : KEPT_MS;
   ask({
     title: action,

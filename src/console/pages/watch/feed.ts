@@ -27,7 +27,7 @@ export class Feed {
   readonly changes: SeenChange[] = [];
   seen = 0;
   skipped = 0;
-  /** Only changes of keys that contain it are taken. */
+  /** Only events whose key contains this text are kept. */
   filter: Bytes = '';
   /** Events before this revision were compacted before the watch could receive them; 0 for none. */
   compactedTo = 0;
@@ -40,7 +40,7 @@ export class Feed {
   #second = 0;
   #inSecond = 0;
 
-  /** `from` is 0 to begin now. */
+  /** The start revision; 0 watches from now on. */
   readonly from: number;
 
   constructor(from: number) {

@@ -1,11 +1,8 @@
-/** Makes scripts that complete command lines in a shell. They are our own, not those of cobra. */
+/** Generates shell completion scripts. They differ from cobra's scripts. */
 import type { CommandFlag } from './flag.ts';
 import type { CommandOutline } from './usage.ts';
 
-/**
- * Words that can follow, by the commands before them: `snapshot` is followed by `restore`, `save`
- * and others.
- */
+/** The completions for each command path: after `snapshot` come `restore`, `save` and so on. */
 type Choices = readonly (readonly [path: string, words: readonly string[]])[];
 
 const SHELLS: Readonly<Record<string, (program: string, choices: Choices) => string>> = {
@@ -16,14 +13,14 @@ const SHELLS: Readonly<Record<string, (program: string, choices: Choices) => str
   powershell,
 };
 
-/** The shells that there are scripts for. */
+/** The supported shells. */
 export const SHELL_NAMES: readonly string[] = Object.keys(SHELLS);
 
-/** The arguments of a command that prints such a script, for its usage. */
+/** The arguments of the `completion` command, as shown in its usage. */
 export const TAKES_SHELL: string = ` [${SHELL_NAMES.join('|')}]`;
 
-/** Why the arguments of such a command are refused, in cobra's words; undefined if they are fine. */
-export function completionRefusal(args: readonly string[], program: string): string | undefined {
+/** cobra's error message for invalid arguments of `completion`; undefined if they are valid. */
+export function completionArgsError(args: readonly string[], program: string): string | undefined {
   const [shell = ''] = args;
   if (args.length !== 1) return `accepts 1 arg(s), received ${args.length}`;
   if (Object.hasOwn(SHELLS, shell)) return undefined;
@@ -56,7 +53,7 @@ function joined(path: string, name: string): string {
   return path === '' ? name : `${path} ${name}`;
 }
 
-/** A script for bash. Where no word fits it offers names of files. */
+/** The bash script. It falls back to file names if no completion matches. */
 function bash(program: string, choices: Choices): string {
   const name = `_${program.replaceAll('-', '_')}`;
   return `${name}() {

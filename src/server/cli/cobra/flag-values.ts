@@ -31,11 +31,11 @@ const BOUNDS: Readonly<Record<'int' | 'uint' | 'uint32', readonly [bigint, bigin
 
 export interface ParsedFlags {
   readonly values: CommandFlagValues;
-  /** The words that are neither flags nor their values. */
+  /** The positional arguments. */
   readonly args: readonly string[];
 }
 
-/** Throws CommandError with pflag's text for a command line that pflag refuses. */
+/** Throws CommandError with pflag's message for an invalid command line. */
 export function parseFlags(words: readonly string[], flags: readonly CommandFlag[]): ParsedFlags {
   const given = new Map<string, string>();
   const args: string[] = [];
@@ -53,7 +53,7 @@ export function parseFlags(words: readonly string[], flags: readonly CommandFlag
   return { values: valuesOf(flags, given), args };
 }
 
-/** Positions of words that cobra takes for names of commands: neither flags nor their values. */
+/** Indexes of the words that cobra treats as command names: neither flags nor their values. */
 export function plainWords(words: readonly string[], flags: readonly CommandFlag[]): number[] {
   const plain: number[] = [];
   for (let at = 0; at < words.length && words[at] !== '--'; at++) {
@@ -65,8 +65,8 @@ export function plainWords(words: readonly string[], flags: readonly CommandFlag
 }
 
 /**
- * Whether cobra takes the next word for the value of this flag: it does unless it knows the flag as
- * a bool. So `--help`, which it does not know yet, seems to take a value.
+ * Whether cobra treats the next word as this flag's value while it looks up the command. It does
+ * unless the flag is a known bool, so also for `--help`, which is registered later.
  */
 function takesNext(word: string, flags: readonly CommandFlag[]): boolean {
   const isLong = word.startsWith('--');
@@ -77,7 +77,7 @@ function takesNext(word: string, flags: readonly CommandFlag[]): boolean {
   return flag?.type !== 'bool';
 }
 
-interface Reading {
+interface ParseState {
   readonly flags: readonly CommandFlag[];
   readonly given: Map<string, string>;
 }
@@ -87,7 +87,7 @@ function isFlag(word: string): boolean {
 }
 
 /** Reads `--name=value` or `--name value`. Returns how many of the following words belong to it. */
-function readLong(word: string, next: string | undefined, { flags, given }: Reading): 0 | 1 {
+function readLong(word: string, next: string | undefined, { flags, given }: ParseState): 0 | 1 {
   const body = word.slice(2);
   if (body.startsWith('-') || body.startsWith('=')) {
     throw new CommandError(`bad flag syntax: ${word}`);
@@ -107,7 +107,7 @@ function readLong(word: string, next: string | undefined, { flags, given }: Read
  * rest of the word or, if nothing is left, the next word. Returns how many of the following words
  * belong to it.
  */
-function readShort(word: string, next: string | undefined, { flags, given }: Reading): 0 | 1 {
+function readShort(word: string, next: string | undefined, { flags, given }: ParseState): 0 | 1 {
   for (let at = 1; at < word.length; at++) {
     const letter = word[at];
     const flag = flags.find(({ shorthand }) => shorthand === letter);
@@ -130,7 +130,7 @@ function readShort(word: string, next: string | undefined, { flags, given }: Rea
 }
 
 function set<T>(flag: CommandFlag, text: string, given: Map<string, string>, words: T): T {
-  const reason = refusal(flag.type, text);
+  const reason = parseError(flag.type, text);
   if (reason !== undefined) {
     const { name, shorthand } = flag;
     const shown = shorthand === undefined ? `--${name}` : `-${shorthand}, --${name}`;
@@ -140,20 +140,20 @@ function set<T>(flag: CommandFlag, text: string, given: Map<string, string>, wor
       hintFor(flag, text),
     );
   }
-  // A flag of type strings may be given several times: its values are added up.
-  const former = flag.type === 'strings' ? given.get(flag.name) : undefined;
-  given.set(flag.name, former === undefined ? text : `${former},${text}`);
+  // A flag of type strings may be repeated, and its values accumulate.
+  const previous = flag.type === 'strings' ? given.get(flag.name) : undefined;
+  given.set(flag.name, previous === undefined ? text : `${previous},${text}`);
   return words;
 }
 
-/** Go's reason why a text is no value of this type; undefined when it is one. */
-function refusal(type: FlagType, text: string): string | undefined {
+/** Go's error message if `text` is not a valid value of `type`; otherwise undefined. */
+function parseError(type: FlagType, text: string): string | undefined {
   switch (type) {
     case 'string':
     case 'strings':
       return undefined;
     case 'duration':
-      return durationRefusal(text);
+      return durationParseError(text);
     case 'bool':
       return readBoolean(text) === undefined
         ? `strconv.ParseBool: parsing ${JSON.stringify(text)}: invalid syntax`
@@ -170,7 +170,7 @@ function refusal(type: FlagType, text: string): string | undefined {
   }
 }
 
-/** For a value that {@link refusal} has rejected. */
+/** The hint for a value that {@link parseError} has rejected. */
 function hintFor({ name, type }: CommandFlag, text: string): string {
   if (type === 'bool') return BOOLEAN_HINT;
   if (type === 'duration') return durationHint(text);
@@ -178,7 +178,7 @@ function hintFor({ name, type }: CommandFlag, text: string): string {
   return name.endsWith('-ttl') ? unitHint('seconds', text) : integerHint(type === 'int');
 }
 
-function durationRefusal(text: string): string | undefined {
+function durationParseError(text: string): string | undefined {
   try {
     readDuration(text);
     return undefined;

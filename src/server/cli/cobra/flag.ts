@@ -1,4 +1,4 @@
-/** Flags of commands that etcd builds with cobra, and the error that ends such a command. */
+/** Flag and error types for the commands that etcd implements with cobra. */
 import { CodedError } from '../../../base/coded-error.ts';
 
 /** Types of values by their names in Go. The values of `strings` are separated by commas. */
@@ -10,7 +10,7 @@ export interface CommandFlag {
   readonly about: string;
   /** The one-letter form, such as `w` for `-w`. */
   readonly shorthand?: string;
-  /** Value as text when the command line has none; by default empty, zero or `false`. */
+  /** The default value, as text. If omitted, it is empty, zero or `false`. */
   readonly defaultText?: string;
   readonly isRequired?: boolean;
 }
@@ -25,7 +25,7 @@ export interface CommandFlagValues {
   texts(name: string): readonly string[];
   /** Whether a flag of type bool is true. */
   isSet(name: string): boolean;
-  /** The value of a flag of type int, uint or uint32. Beyond 2^53 - 1 it counts as that. */
+  /** The value of a flag of type int, uint or uint32, clamped to the safe integer range. */
   number(name: string): number;
   /** The value of a flag of type duration, in milliseconds. */
   ms(name: string): number;
@@ -36,7 +36,7 @@ export interface CommandFlagValues {
 /** Exit codes of etcd's commands. */
 export const ExitCode = { error: 1, badFeature: 4, badArguments: 128 } as const;
 
-/** Thrown when a command fails with a text, and maybe an exit code, of its own. */
+/** Thrown when a command fails. It carries the message to print and the exit code. */
 export class CommandError extends CodedError<'COMMAND'> {
   override readonly name = 'CommandError';
   readonly exitCode: number;

@@ -1,10 +1,10 @@
-/** Prints the usage of a command in the form that cobra gives it. */
+/** Formats a command's usage as cobra does. */
 import type { CommandFlag } from './flag.ts';
 
 /** The parts of a command that its usage shows. */
 export interface CommandOutline {
   readonly name: string;
-  /** Text behind the name in the usage, such as ` <filename>` or ` [flags]`. */
+  /** Text after the name in the usage, such as ` <filename>` or ` [flags]`. */
   readonly takes: string;
   readonly about: string;
   readonly flags: readonly CommandFlag[];

@@ -17,14 +17,14 @@ export const bootstrapCommand: Command = {
   about: 'Let members that all wait without data create a cluster, and wait until it serves',
   flags: CLIENT_FLAGS,
   commands: [],
-  refuses: exactly(0),
+  validateArgs: exactly(0),
   run,
 };
 
 async function run(call: CommandCall): Promise<void> {
   const { ports, logger, print } = call;
   const { endpoints, tls, timeoutMs } = await clientOptions(call);
-  // All members have to be up, so the first will do.
+  // Bootstrap needs all members to be up, so the first endpoint is enough.
   const [endpoint = ''] = endpoints;
   const url = endpoint.includes('://') ? endpoint : `${tls ? 'https' : 'http'}://${endpoint}`;
   const peerURL = hintOnError(urlsHint(url), () => parseMemberUrl(url).text);

@@ -6,7 +6,7 @@ import type { Command, CommandCall } from './command.ts';
 import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
 import { unsupportedFormat } from './printer.ts';
 
-/** Rows of the history that are checked between two lines of progress. */
+/** Number of key history rows checked between two progress messages. */
 const ROWS_PER_REPORT = 500_000;
 
 const checkV2StoreCommand: Command = {

@@ -1,6 +1,6 @@
 /**
- * A command of `etcdutl-ts`: its place among the others, its flags, and what it does. Command
- * lines, help and errors have etcdutl's form, which `../cobra` makes.
+ * The definition of an `etcdutl-ts` command: its subcommands, flags and action. `../cobra` parses
+ * command lines and formats help and errors as etcdutl does.
  */
 
 import type { OfflinePorts } from '../../offline/ports.ts';
@@ -11,9 +11,11 @@ import type { Printer } from './printer.ts';
 
 export interface Command extends CommandOutline {
   readonly commands: readonly Command[];
-  /** The reason why the command refuses these arguments; undefined when it takes them. */
-  readonly refuses?: (args: readonly string[]) => string | undefined;
-  /** The hint for arguments that `refuses` has rejected. */
+  /**
+   * Validates the positional arguments: returns an error message, or undefined if they are valid.
+   */
+  readonly validateArgs?: (args: readonly string[]) => string | undefined;
+  /** The hint for arguments that `validateArgs` has rejected. */
   readonly argumentHint?: (args: readonly string[]) => string;
   /**
    * Undefined for a command that only groups others: it prints its usage. Rejects with CommandError
@@ -22,7 +24,7 @@ export interface Command extends CommandOutline {
   readonly run?: (call: CommandCall) => Promise<void>;
 }
 
-/** One call of a command: its arguments, its flags, and what it works with. */
+/** One invocation of a command: its arguments, flags and dependencies. */
 export interface CommandCall {
   readonly args: readonly string[];
   readonly flags: CommandFlagValues;
@@ -36,7 +38,7 @@ export interface CommandCall {
   readonly printer: () => Printer;
 }
 
-/** Refuses any other number of arguments, with the text of cobra's `ExactArgs`. */
+/** Requires exactly `count` arguments, with the error message of cobra's `ExactArgs`. */
 export function exactly(count: number): (args: readonly string[]) => string | undefined {
   return ({ length }) =>
     length === count ? undefined : `accepts ${count} arg(s), received ${length}`;

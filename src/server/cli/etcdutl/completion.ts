@@ -1,8 +1,8 @@
-import { completionRefusal, completionScript, TAKES_SHELL } from '../cobra/completion.ts';
+import { completionArgsError, completionScript, TAKES_SHELL } from '../cobra/completion.ts';
 import type { CommandFlag } from '../cobra/flag.ts';
 import type { Command } from './command.ts';
 
-/** `root` is a function, since the tree is made after this command, which is part of it. */
+/** `root` is a function because the command tree contains this command, and is built after it. */
 export function completionCommand(
   root: () => Command,
   globalFlags: readonly CommandFlag[],
@@ -13,7 +13,7 @@ export function completionCommand(
     about: 'Print a shell completion script',
     flags: [],
     commands: [],
-    refuses: (args) => completionRefusal(args, root().name),
+    validateArgs: (args) => completionArgsError(args, root().name),
     run: async ({ args, print }) => print(completionScript(args[0] ?? '', root(), globalFlags)),
   };
 }

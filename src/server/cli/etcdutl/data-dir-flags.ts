@@ -1,4 +1,4 @@
-/** The flags that say where a stopped member's data lies, for all commands that work on it. */
+/** The `--data-dir` and `--wal-dir` flags of the commands that work on a stopped member. */
 
 import { resolve } from 'node:path';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -24,7 +24,10 @@ export function pathsOf(flags: CommandFlagValues): DataDirPaths {
   return dataDirPaths(resolve(flags.text('data-dir')), walDir === '' ? undefined : resolve(walDir));
 }
 
-/** Only warns: root cannot safely change the owner of paths that another user controls. */
+/**
+ * Warns if root runs the command on another user's data directory. It does not chown the new files:
+ * root cannot do that safely under paths that another user controls.
+ */
 export function warnOfOwner(flags: CommandFlagValues, logger: Logger): void {
   const directory = resolve(flags.text('data-dir'), 'member');
   const owner = otherOwner(directory);

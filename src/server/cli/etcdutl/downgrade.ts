@@ -1,4 +1,7 @@
-/** `etcdutl-ts downgrade`: etcdctl 3.5 has no such command, and the JSON gateway rejects client certificates. */
+/**
+ * `etcdutl-ts downgrade`. It exists because etcdctl 3.5 has no such command, and the JSON gateway
+ * rejects client certificates.
+ */
 import { messageOf } from '../../../base/error-text.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import {
@@ -25,7 +28,7 @@ export const downgradeCommand: Command = {
   about: 'Lower the version of a running cluster step by step, and wait for all members',
   flags: CLIENT_FLAGS,
   commands: [],
-  refuses: exactly(1),
+  validateArgs: exactly(1),
   run: (call) => withSession(call, (session) => downgrade(call, session)),
 };
 
@@ -52,7 +55,7 @@ async function downgrade(call: CommandCall, session: Session): Promise<void> {
   call.print(`All members can go back to etcd ${shortText(target)}.\n`);
 }
 
-/** Empty for a member that runs etcd 3.5. */
+/** The storage version of each member; an empty string for a member that runs etcd 3.5. */
 function storageVersions(members: readonly Member[], { options }: Session): Promise<string[]> {
   const request = async ({ name, ID, clientURLs: endpoints }: Member): Promise<string> => {
     const failure = (cause: string): CommandError =>

@@ -1,9 +1,9 @@
-/** Puts errors of files into the words that Go programs use for them. */
+/** Formats file system errors with Go's wording. */
 import { FileError, type FileSystem } from '../../../base/ports/file-system.ts';
 import { BboltError } from '../../../bbolt/index.ts';
 import { CommandError } from '../cobra/flag.ts';
 
-const WORDS: Readonly<Record<string, string>> = {
+const ERRNO_TEXTS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
   EEXIST: 'file exists',
   EFBIG: 'file too large',
@@ -22,14 +22,14 @@ const WORDS: Readonly<Record<string, string>> = {
 export function errorText(error: Error): string {
   if (error instanceof BboltError) return `invalid database: ${error.message}`;
   if (!(error instanceof FileError)) return error.message;
-  // `read x: EISDIR: illegal operation on a directory`: Node's name of the error, and its text.
-  const told = /^(?<what>.*: )(?<name>E[A-Z0-9]+)(?:: [^:]*)?$/s.exec(error.message)?.groups;
-  const words = WORDS[told?.['name'] ?? ''];
-  return words === undefined ? error.message : `${told?.['what']}${words}`;
+  // Extracts the errno name from a message like `read x: EISDIR: illegal operation on a directory`.
+  const parts = /^(?<what>.*: )(?<name>E[A-Z0-9]+)(?:: [^:]*)?$/s.exec(error.message)?.groups;
+  const words = ERRNO_TEXTS[parts?.['name'] ?? ''];
+  return words === undefined ? error.message : `${parts?.['what']}${words}`;
 }
 
 /** Throws CommandError when there is nothing at `path`. */
 export function checkExists(path: string, files: FileSystem): void {
   if (files.stat(path) !== undefined) return;
-  throw new CommandError(`stat ${path}: ${WORDS['ENOENT']}`);
+  throw new CommandError(`stat ${path}: ${ERRNO_TEXTS['ENOENT']}`);
 }

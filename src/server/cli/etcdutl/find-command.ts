@@ -5,7 +5,7 @@ import { CommandError, type CommandFlag } from '../cobra/flag.ts';
 import { plainWords } from '../cobra/flag-values.ts';
 import type { Command } from './command.ts';
 
-/** Letters by which a mistyped word may differ from a command that is then suggested. */
+/** Maximum edit distance at which a command is suggested for a mistyped word. */
 const TYPING_ERRORS_MAX = 2;
 
 export interface FoundCommand {
@@ -16,9 +16,8 @@ export interface FoundCommand {
 }
 
 /**
- * Finds the command that the words name. Any beginning of a name will do if it fits one command
- * only: `snapshot stat` is `snapshot status`. At a word that fits none the command before it is
- * called.
+ * Finds the command that the words name. A unique prefix is enough: `snapshot stat` is `snapshot
+ * status`. The search stops at the first word that matches no subcommand.
  */
 export function findCommand(
   root: Command,
@@ -29,7 +28,7 @@ export function findCommand(
   let rest = [...words];
   for (let command = root; ; ) {
     const at = plainWords(rest, [...globalFlags, ...command.flags])[0];
-    const next = at === undefined ? undefined : named(command.commands, rest[at] ?? '');
+    const next = at === undefined ? undefined : findByPrefix(command.commands, rest[at] ?? '');
     if (at === undefined || next === undefined) return { path, words: rest };
     rest = [...rest.slice(0, at), ...rest.slice(at + 1)];
     path.push(next);
@@ -46,21 +45,21 @@ export function checkFound(
   const at = plainWords(words, globalFlags)[0];
   if (root === undefined || others.length > 0 || at === undefined) return;
   const word = words[at] ?? '';
-  const meant = root.commands.filter(({ name }) => mayBeMeant(word.toLowerCase(), name));
+  const suggestions = root.commands.filter(({ name }) => isSimilar(word.toLowerCase(), name));
   const hint =
-    meant.length === 0
+    suggestions.length === 0
       ? ''
-      : `\n\nDid you mean this?\n${meant.map(({ name }) => `\t${name}\n`).join('')}`;
+      : `\n\nDid you mean this?\n${suggestions.map(({ name }) => `\t${name}\n`).join('')}`;
   throw new CommandError(`unknown command ${JSON.stringify(word)} for "${root.name}"${hint}`);
 }
 
-function named(commands: readonly Command[], word: string): Command | undefined {
+function findByPrefix(commands: readonly Command[], word: string): Command | undefined {
   const exact = commands.find(({ name }) => name === word);
   if (exact !== undefined) return exact;
-  const begun = commands.filter(({ name }) => name.startsWith(word));
-  return begun.length === 1 ? begun[0] : undefined;
+  const matches = commands.filter(({ name }) => name.startsWith(word));
+  return matches.length === 1 ? matches[0] : undefined;
 }
 
-function mayBeMeant(word: string, name: string): boolean {
+function isSimilar(word: string, name: string): boolean {
   return name.startsWith(word) || editDistance(word, name) <= TYPING_ERRORS_MAX;
 }

@@ -17,11 +17,11 @@ export const hashkvCommand: Command = {
     },
   ],
   commands: [],
-  refuses: exactly(1),
+  validateArgs: exactly(1),
   run,
 };
 
-const REFUSALS: Readonly<Record<string, string>> = {
+const ERROR_TEXTS: Readonly<Record<string, string>> = {
   MVCC_COMPACTED: 'mvcc: required revision has been compacted',
   MVCC_FUTURE_REVISION: 'mvcc: required revision is a future revision',
 };
@@ -36,7 +36,7 @@ async function run({
   const format = printer();
   checkExists(path, ports.files);
   const found = await hashKv(path, flags.number('rev'), ports);
-  if (found instanceof MvccError) throw new CommandError(REFUSALS[found.code] ?? found.message);
+  if (found instanceof MvccError) throw new CommandError(ERROR_TEXTS[found.code] ?? found.message);
   print(format(valuesOf(found)));
 }
 

@@ -3,12 +3,12 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import { retry } from '../../../base/retry.ts';
 import type { OfflinePorts } from '../../offline/ports.ts';
 
-/** Time between two attempts, as bbolt has it. */
+/** Interval between attempts to take a file lock, as in bbolt. */
 const RETRY_MS = 50;
 
 /**
- * The same ports, but they wait for files that another process works on: for `timeoutMs`, or for ever
- * if that is 0.
+ * Wraps `ports` to wait up to `timeoutMs` for files that another process has locked. 0 waits
+ * forever.
  */
 export function withLockTimeout(
   ports: OfflinePorts,
@@ -35,9 +35,9 @@ export function withLockTimeout(
         files.stat(path) !== undefined && locks.lockedByOthers([path]).length > 0;
       while (isLocked() && nextDelayMs() !== undefined) await pause(RETRY_MS);
     },
-    openBackend: (folder, mode) => {
-      const nextDelayMs = delaysFor(folder);
-      return retry(() => openBackend(folder, mode), {
+    openBackend: (directory, mode) => {
+      const nextDelayMs = delaysFor(directory);
+      return retry(() => openBackend(directory, mode), {
         pause,
         delayMs: (error) =>
           error instanceof BackendError && error.code === 'BACKEND_LOCKED'

@@ -26,7 +26,7 @@ export const memberReplaceCommand: Command = {
     ...CLIENT_FLAGS,
   ],
   commands: [],
-  refuses: exactly(1),
+  validateArgs: exactly(1),
   run: (call) => withSession(call, (session) => replace(call, session)),
 };
 

@@ -52,7 +52,10 @@ async function run({ flags, ports, logger }: CommandCall): Promise<void> {
   }
 }
 
-/** A forced target above this release is set as on etcd's directories, after the conversion. */
+/**
+ * Converts an etcd-ts data directory. If the target is forced and newer than this release, converts
+ * to this release first, then sets the version as for an etcd data directory.
+ */
 async function convertOwn(options: MigrateOptions, ports: MigratePorts): Promise<void> {
   const newest = defined(parseVersion(CLUSTER_VERSION), 'the release has a version');
   if (!options.force || compareVersions(options.target, newest) <= 0) {
@@ -62,10 +65,7 @@ async function convertOwn(options: MigrateOptions, ports: MigratePorts): Promise
   await migrateEtcd(options, ports);
 }
 
-/**
- * Reads a version such as `3.6`. Throws CommandError, in etcdutl's words, for one that is wrong or
- * below 3.5.
- */
+/** Parses a version such as `3.6`. Throws etcdutl's error if it is invalid or below 3.5. */
 export function parseTargetVersion(text: string): Version {
   const parts = text.split('.');
   if (parts.length !== 2) {

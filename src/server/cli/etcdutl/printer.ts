@@ -2,15 +2,15 @@
 import { choiceHint } from '../../config/value-hints.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 
-/** A value with its names and forms in all formats. */
+/** A value to print, with its label in each output format. */
 export interface PrintedValue {
-  /** Heading of its column in a table. */
+  /** The column heading in the `table` format. */
   readonly title: string;
-  /** Its form in a table and in a line. */
+  /** The value as shown in the `table` and `simple` formats. */
   readonly text: string;
-  /** Its name in the list of fields. */
+  /** The label in the `fields` format. */
   readonly field: string;
-  /** Its name in JSON. */
+  /** The key in the `json` format. */
   readonly name: string;
   readonly value: number | string;
 }

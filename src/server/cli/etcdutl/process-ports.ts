@@ -17,10 +17,10 @@ export function processPorts(): OfflinePorts {
       lock.acquire();
       return () => lock.release();
     },
-    openBackend: async (folder, mode) => {
-      // Loaded here: most commands have no use for LevelDB.
+    openBackend: async (directory, mode) => {
+      // Imported lazily: most commands do not need LevelDB.
       const { PackedBackend } = await import('../../backend/rows/packed-backend.ts');
-      return PackedBackend.open(folder, mode);
+      return PackedBackend.open(directory, mode);
     },
     yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),

@@ -1,4 +1,4 @@
-/** Shows on a terminal how far a command has come with its files, in one line that it rewrites. */
+/** A terminal progress line that shows how many bytes a command has read and written. */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts';
@@ -22,19 +22,19 @@ export class ProgressLine {
     this.#shownMs = clock.monotonicMs();
   }
 
-  /** Prints lines of the command in place of the progress, which comes back below them. */
+  /** Erases the progress line and prints `text`. The next update redraws the line below it. */
   readonly print = (text: string): void => {
     this.end();
     this.#print(text);
   };
 
-  /** Takes the line away. */
+  /** Erases the progress line. */
   end(): void {
     if (this.#isShown) this.#print(ERASE_LINE);
     this.#isShown = false;
   }
 
-  /** The same files; what is read and written through them counts. */
+  /** Wraps `files` to count the bytes that are read and written. */
   counting(files: FileSystem): FileSystem {
     return {
       open: (path, mode) => this.#countingHandle(files.open(path, mode)),

@@ -8,7 +8,7 @@ import { type KeyOutcome, WriteBack, type WriteBackOptions } from '../../restore
 import { CommandError, type CommandFlag } from '../cobra/flag.ts';
 import type { CommandCall } from './command.ts';
 
-export const BRING_BACK_FLAGS: readonly CommandFlag[] = [
+export const WRITE_BACK_FLAGS: readonly CommandFlag[] = [
   {
     name: 'apply',
     type: 'bool',

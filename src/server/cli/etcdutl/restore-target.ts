@@ -4,7 +4,9 @@ import { nanosecondsToMs, readDuration } from '../../config/go-values.ts';
 import type { Target } from '../../restore/restore-plan.ts';
 import { CommandError, type CommandFlagValues, ExitCode } from '../cobra/flag.ts';
 
-/** As RFC 3339, `date` and the log write it; without a zone it is local time. */
+/**
+ * A timestamp as RFC 3339, `date` or the server log writes it. Without a zone, it is local time.
+ */
 const TIME = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?) ?(Z|[+-]\d\d:?\d\d)?$/;
 
 export function targetOf(flags: CommandFlagValues, nowMs: number): Target {
@@ -22,7 +24,7 @@ export function timeOf(given: string, nowMs: number): number {
   const [, day = '', time, zone = ''] =
     TIME.exec(text.toUpperCase().replace(',', '.').replace('UTC', 'Z')) ?? [];
   const ms = Date.parse(`${day}T${time}${zone}`);
-  // The 30th of February would pass for a day of March.
+  // Check the day too: `Date.parse` rolls February 30 over into March.
   if (!Number.isNaN(ms) && new Date(day).toISOString().startsWith(day)) return ms;
   try {
     return nowMs - Math.abs(nanosecondsToMs(readDuration(text)));

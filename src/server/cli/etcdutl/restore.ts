@@ -27,7 +27,7 @@ import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { shellQuote } from '../shell-quote.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
-import { BRING_BACK_FLAGS, restoreKeys } from './restore-keys.ts';
+import { restoreKeys, WRITE_BACK_FLAGS } from './restore-keys.ts';
 import { targetOf } from './restore-target.ts';
 import { NEW_MEMBER_FLAGS, restoreOptions } from './snapshot-restore.ts';
 
@@ -94,11 +94,11 @@ export const restoreCommand: Command = {
         "Do nothing, and exit with 0, if --data-dir already contains a member's data. Else restore a single member with new IDs. For init containers",
     },
     ...NEW_MEMBER_FLAGS,
-    ...BRING_BACK_FLAGS,
+    ...WRITE_BACK_FLAGS,
     ...CLIENT_FLAGS,
   ],
   commands: [],
-  refuses: exactly(0),
+  validateArgs: exactly(0),
   argumentHint: ([file = '']) =>
     'restore reads a continuous backup from --backup-url. For a snapshot file, run: ' +
     `etcdutl-ts snapshot restore ${shellQuote(file)} --data-dir NEW_DIRECTORY`,
@@ -126,8 +126,8 @@ async function run(call: CommandCall): Promise<void> {
   }
   const nowMs = ports.clock.wallMs();
   const request = { target: targetOf(flags, nowMs), series: flags.text('series'), nowMs };
-  const folder = resolve(flags.text('work-dir'), `restore-${randomUUID()}.tmp`);
-  const use = await useOf(call, folder);
+  const workDir = resolve(flags.text('work-dir'), `restore-${randomUUID()}.tmp`);
+  const writeState = await prepareDestination(call, workDir);
   const identities = await readIdentities(call);
   const backup = openStore(backupLocation(flags.text('backup-url')));
   try {
@@ -139,19 +139,21 @@ async function run(call: CommandCall): Promise<void> {
     if (flags.isSet('if-missing')) checkNotOutdated(plan);
     warnOfPlan(plan, histories, logger);
     const past = new PointInTimeState(plan, { ...ports, backup, identities, logger });
-    await past.lend(folder, async (state, point) => {
+    await past.lend(workDir, async (state, point) => {
       const { hash } = await ownHash(state.store);
       print(
         `The state of ${restorePointText(point)} has ${state.store.keyCount} keys and the hash ${hash}.\n`,
       );
-      await use?.(state, plan, point);
+      await writeState?.(state, plan, point);
     });
   } finally {
     backup.close();
   }
 }
 
-/** A restore renames `member` into place when it is complete, so its presence rules out half of one. */
+/**
+ * A restore renames `member` into place last, so an existing `member` is never a partial restore.
+ */
 function hasMember({ flags, ports }: CommandCall): boolean {
   if (flags.text('data-dir') === '') {
     throw new CommandError('--if-missing requires --data-dir', ExitCode.badArguments);
@@ -159,7 +161,10 @@ function hasMember({ flags, ports }: CommandCall): boolean {
   return ports.files.stat(resolve(flags.text('data-dir'), 'member')) !== undefined;
 }
 
-/** An init container keeps its flags from one disaster to the next, and nobody reads its warnings. */
+/**
+ * Fails if the backup continues after `--series`. An init container may still have that flag from
+ * an earlier recovery, and a warning in its log would go unnoticed.
+ */
 function checkNotOutdated(plan: RestorePlan): void {
   const later = laterHistories(plan).map(historyText);
   if (later.length === 0) return;
@@ -189,28 +194,34 @@ async function readIdentities({ flags, ports }: CommandCall): Promise<string[]> 
   return (await Promise.all(keys)).flat();
 }
 
-type UseState = (state: MemberState, plan: RestorePlan, point: RestorePoint) => Promise<void>;
+type WriteState = (state: MemberState, plan: RestorePlan, point: RestorePoint) => Promise<void>;
 
-/** Checks the flags that say where the state goes, before anything is fetched. */
-async function useOf(call: CommandCall, folder: string): Promise<UseState | undefined> {
+/**
+ * Validates the destination flags before anything is downloaded. Returns the function that writes
+ * the restored state there; undefined for `--trial` and `--list`.
+ */
+async function prepareDestination(
+  call: CommandCall,
+  workDir: string,
+): Promise<WriteState | undefined> {
   const {
     flags,
     ports: { files },
     logger,
   } = call;
-  if (flags.isGiven('prefix')) return (state) => intoCluster(call, state);
+  if (flags.isGiven('prefix')) return (state) => restoreIntoCluster(call, state);
   if (!flags.isGiven('data-dir')) return undefined;
-  const given = await restoreOptions(call, `${folder}/moment.db`);
+  const given = await restoreOptions(call, `${workDir}/moment.db`);
   const options = flags.isSet('if-missing') ? withNewIds(given) : given;
   checkFree(options, files);
-  if (folder.startsWith(`${resolve(options.dataDir)}/`)) {
+  if (workDir.startsWith(`${resolve(options.dataDir)}/`)) {
     throw new CommandError('--work-dir must be outside --data-dir', ExitCode.badArguments);
   }
   return (state, plan, point) =>
     writeRestoredMember({ state, plan, point }, options, { files, logger });
 }
 
-function intoCluster(call: CommandCall, { store }: MemberState): Promise<void> {
+function restoreIntoCluster(call: CommandCall, { store }: MemberState): Promise<void> {
   const prefix = utf8Bytes(call.flags.text('prefix'));
   const past = keysUnder(prefix, 0, async (request) => {
     const found = await store.range(request);

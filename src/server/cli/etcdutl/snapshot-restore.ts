@@ -7,7 +7,7 @@ import { type RestoreOptions, restoreSnapshot } from '../../offline/restore-snap
 import { CommandError, type CommandFlag, ExitCode } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
 
-/** Say which member of which new cluster a data directory is made for. */
+/** Flags that describe the restored member and its new cluster. */
 export const NEW_MEMBER_FLAGS: readonly CommandFlag[] = [
   { name: 'data-dir', type: 'string', about: 'Path to the data directory to create' },
   {

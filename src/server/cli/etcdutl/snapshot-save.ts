@@ -10,7 +10,7 @@ export const snapshotSaveCommand: Command = {
   about: 'Write a snapshot file from the data directory of a stopped etcd-ts member',
   flags: [DATA_DIR_FLAG, WAL_DIR_FLAG],
   commands: [],
-  refuses: exactly(1),
+  validateArgs: exactly(1),
   run,
 };
 

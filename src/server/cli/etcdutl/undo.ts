@@ -8,7 +8,7 @@ import { type RevisionRange, Undo } from '../../restore/undo.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
-import { BRING_BACK_FLAGS, type OutcomeCounts, printWriteBack } from './restore-keys.ts';
+import { type OutcomeCounts, printWriteBack, WRITE_BACK_FLAGS } from './restore-keys.ts';
 import { undoCommandLine } from './undo-command-line.ts';
 
 const FROM_BACKUP = 'if you have a continuous backup, use etcdutl-ts restore --prefix';
@@ -30,11 +30,11 @@ export const undoCommand: Command = {
       about:
         'Last revision to revert; keys that changed after it are left alone. Requires --to-revision',
     },
-    ...BRING_BACK_FLAGS,
+    ...WRITE_BACK_FLAGS,
     ...CLIENT_FLAGS,
   ],
   commands: [],
-  refuses: exactly(1),
+  validateArgs: exactly(1),
   run: (call) => withSession(call, (session) => runUndo(call, session)),
 };
 
@@ -90,7 +90,10 @@ async function undoLastChange(
   return undoRange(call, undo, range);
 }
 
-/** The last change may be an undo or a client's write, so neither reverting nor finishing it is safe unasked. */
+/**
+ * The last change looks like an undo, but may be a client's write. Prints the commands to revert it
+ * and to finish it, since neither is safe without the user's decision.
+ */
 async function explainEarlierUndo(
   call: CommandCall,
   undo: Undo,

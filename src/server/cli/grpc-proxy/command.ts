@@ -1,4 +1,4 @@
-/** `etcd-ts grpc-proxy start`: a proxy that speaks gRPC before a cluster. */
+/** `etcd-ts grpc-proxy start`: a gRPC proxy in front of a cluster. */
 import type { CommandFlagValues } from '../cobra/flag.ts';
 import type { Daemon, Subcommand } from '../subcommand.ts';
 import { START_FLAGS } from './flags.ts';
@@ -27,7 +27,7 @@ function proxyDaemon(flags: CommandFlagValues): Daemon {
     logLevel: flags.isSet('debug') ? 'debug' : 'info',
     start: async (logger) => {
       for (const { level, message, fields } of proxyNotices(flags)) logger[level](message, fields);
-      // Loaded here, since a member has no use for it.
+      // Imported lazily: a member does not need the proxy's code.
       const { ProxyServer } = await import('../../proxy/proxy-server.ts');
       return ProxyServer.start(config, logger);
     },

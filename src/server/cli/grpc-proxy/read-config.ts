@@ -1,6 +1,5 @@
 /**
- * Turns the flags of `grpc-proxy start` into a configuration, and refuses wrong ones with etcd's
- * texts.
+ * Builds the configuration of `grpc-proxy start`, and rejects invalid flags with etcd's messages.
  */
 import { checkCipherSuites } from '../../config/cipher-suites.ts';
 import { ConfigError, hintOnError } from '../../config/errors.ts';
@@ -20,7 +19,7 @@ import type { ClusterConfig, ProxyConfig } from '../../proxy/proxy-config.ts';
 import { clientDiscovery } from '../client-discovery.ts';
 import type { CommandFlagValues } from '../cobra/flag.ts';
 
-/** Throws ConfigError for values that are wrong or that contradict one another. */
+/** Throws ConfigError for invalid or conflicting values. */
 export function readProxyConfig(flags: CommandFlagValues): ProxyConfig {
   checkResolver(flags);
   const tls = clientTls(flags);
@@ -115,29 +114,33 @@ const VERSIONS: ReadonlyMap<string, TlsVersion> = new Map([
 ]);
 
 function tlsRules(flags: CommandFlagValues): TlsRules {
-  const [least, most] = ['tls-min-version', 'tls-max-version'].map((name) => {
+  const [min, max] = ['tls-min-version', 'tls-max-version'].map((name) => {
     const version = flags.text(name);
     if (version === '' || VERSIONS.has(version)) return version;
     const reason = `unexpected TLS version ${quoted(version)} (must be one of: TLS1.2, TLS1.3)`;
     throw invalid(`${name} is invalid: ${reason}`);
   }) as [string, string];
-  if (most !== '' && least > most) {
-    throw invalid(`min version (${least}) is greater than max version (${most})`);
+  if (max !== '' && min > max) {
+    throw invalid(`min version (${min}) is greater than max version (${max})`);
   }
   const cipherSuites = flags.texts('listen-cipher-suites');
-  if (least === 'TLS1.3' && cipherSuites.length > 0) {
+  if (min === 'TLS1.3' && cipherSuites.length > 0) {
     throw invalid('cipher suites cannot be configured when only TLS1.3 is enabled');
   }
   checkCipherSuites(cipherSuites);
   return {
-    ...ANYBODY,
+    ...NO_RESTRICTIONS,
     cipherSuites,
-    minVersion: VERSIONS.get(least) ?? 'TLSv1.2',
-    maxVersion: VERSIONS.get(most) ?? 'TLSv1.3',
+    minVersion: VERSIONS.get(min) ?? 'TLSv1.2',
+    maxVersion: VERSIONS.get(max) ?? 'TLSv1.3',
   };
 }
 
-const ANYBODY = { trustedCaFile: '', allowedCommonNames: [], allowedHostnames: [] } as const;
+const NO_RESTRICTIONS = {
+  trustedCaFile: '',
+  allowedCommonNames: [],
+  allowedHostnames: [],
+} as const;
 
 function clusterConfig(flags: CommandFlagValues): ClusterConfig {
   const timeMs = flags.ms('dial-keepalive-time');
@@ -168,7 +171,7 @@ function clusterTls(flags: CommandFlagValues): DialTlsConfig | undefined {
   }
   checkPair(certFile, keyFile);
   return {
-    ...ANYBODY,
+    ...NO_RESTRICTIONS,
     trustedCaFile,
     cipherSuites: [],
     minVersion: 'TLSv1.2',

@@ -12,7 +12,7 @@ const NO_PROXY = 'an HTTP proxy for the discovery service is not implemented';
 
 const V2_STAGES = ['write-only', 'write-only-skip-check', 'write-only-drop-data', 'gone'];
 
-/** In YAML, 3.6 takes any text, since it ignores what is given. */
+/** etcd 3.6 accepts any string in YAML, since it ignores the value. */
 const v2Stage: Kind<string> = {
   ...text,
   parse: (given) => (V2_STAGES.includes(given) ? given : fail(`invalid value ${quoted(given)}`)),

@@ -1,13 +1,13 @@
-/** Flags that etcd had up to 3.3: kinds of their values, and their YAML keys. */
+/** Legacy flags that etcd had up to 3.3, with their value types and YAML keys. */
 import { bool, commaStrings, type Kind, text } from '../kinds.ts';
 
 interface FormerFlag {
   readonly kind: Kind<unknown>;
-  /** The flag's name if not given; false if none. */
+  /** The YAML key. Defaults to the flag's name; false if the flag has no key. */
   readonly yaml?: string | false;
 }
 
-/** `former-flags.ts` says what they mean now. */
+/** `former-flags.ts` translates these to current flags. */
 export const FORMER_FLAGS = {
   addr: { kind: text, yaml: false },
   'bind-addr': { kind: text, yaml: false },
@@ -26,5 +26,5 @@ export const FORMER_FLAGS = {
 
 export type FormerFlagName = keyof typeof FORMER_FLAGS;
 
-/** `--log-output` of 3.3: a text in YAML, where `log-outputs` is a list. */
+/** etcd 3.3's `--log-output` is a string in YAML, whereas `log-outputs` is a list. */
 export const LOG_OUTPUT: Kind<readonly string[]> = commaStrings;

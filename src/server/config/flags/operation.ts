@@ -1,4 +1,6 @@
-/** Flags of running the process: logs, monitoring, unsafe switches, the configuration itself. */
+/**
+ * Operational flags: logging, monitoring, feature gates, unsafe options, the configuration file.
+ */
 
 import { gateTexts } from '../feature-gates.ts';
 import { flag } from '../flag.ts';

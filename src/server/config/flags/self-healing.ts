@@ -1,10 +1,10 @@
-/** Flags with which a cluster looks after itself; etcd has none of them. */
+/** Flags for backup and self-healing; etcd has none of them. */
 import { flag } from '../flag.ts';
 import { bool, durationWithUnit, fail, type Kind, strings, text, urls } from '../kinds.ts';
 
 const HOUR_MS = 3_600_000;
 
-/** `168`, meant as hours, would delete all earlier backups. */
+/** In YAML, a plain `168` meant as hours would be 168 ns, and delete all earlier backups. */
 const retention = durationWithUnit(1000);
 const ownDuration = durationWithUnit();
 /** `3600000`, meant as milliseconds like etcd's `election-timeout`, would be 3.6 ms. */

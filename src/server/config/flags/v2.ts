@@ -4,7 +4,7 @@ import { bool, choice, inUnit, type Kind } from '../kinds.ts';
 
 const PROXY_MODES = choice(['off', 'on', 'readonly']);
 
-/** YAML takes the words `on` and `off` for booleans unless they have quotes. */
+/** YAML parses unquoted `on` and `off` as booleans. */
 const proxyMode: Kind<'off' | 'on' | 'readonly'> = {
   ...PROXY_MODES,
   fromYaml: (value) =>

@@ -36,7 +36,7 @@ describe('command-host: a process', () => {
     ['SIGTERM', 'terminated'],
     ['SIGINT', 'interrupt'],
   ] as const) {
-    it(`${signal} -> it stops its member and dies of the signal, as etcd does`, async () => {
+    it(`${signal} -> stops the member and re-raises the signal, as etcd does`, async () => {
       const { child, logged, ended } = start('run');
       await logged('"msg":"serving"');
       child.kill(signal);
@@ -45,7 +45,7 @@ describe('command-host: a process', () => {
     });
   }
 
-  it('a second signal, of either kind, ends a member that is stopping', async () => {
+  it('a second signal during shutdown kills the process', async () => {
     const { child, logged, ended } = start('hang');
     await logged('"msg":"serving"');
     child.kill('SIGTERM');
@@ -54,7 +54,7 @@ describe('command-host: a process', () => {
     assert.deepEqual(await ended, [null, 'SIGINT']);
   });
 
-  it('what nobody catches -> a fatal line with the stack, and a code that is not 0', async () => {
+  it('an uncaught exception -> a fatal log line with the stack, exit code 2', async () => {
     const { logged, ended } = start('crash');
     assert.deepEqual(await ended, [2, null]);
     const log = await logged('"level":"fatal"');
@@ -62,8 +62,8 @@ describe('command-host: a process', () => {
   });
 });
 
-describe('command-host: the service manager', () => {
-  it('its socket is taken out of the environment, where other programs would find it', () => {
+describe('command-host: systemd', () => {
+  it('NOTIFY_SOCKET is removed from the environment, so children do not inherit it', () => {
     process.env['NOTIFY_SOCKET'] = '/run/x';
     assert.equal(typeof processHost().notify, 'function');
     assert.equal(process.env['NOTIFY_SOCKET'], undefined);

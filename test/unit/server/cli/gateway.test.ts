@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { runCommand } from '../../../support/run-command.ts';
 
 describe('etcd-ts gateway', () => {
-  it('alone, or with a word that is no command -> what there is, in etcd’s layout', async () => {
+  it("no subcommand, or an unknown one -> the usage, in etcd's layout", async () => {
     const text = [
       'Run a TCP proxy that forwards client connections to a cluster',
       '',
@@ -32,20 +32,20 @@ describe('etcd-ts gateway', () => {
     assert.match(out, /--retry-delay duration .* \(default 1m0s\)\n/);
   });
 
-  it('an unknown flag -> the reason before and behind the usage, code 1', async () => {
+  it('an unknown flag -> the error before and after the usage, code 1', async () => {
     const { ending, err } = await runCommand('gateway', 'start', '--bad');
     assert.deepEqual(ending, { code: 1 });
     assert.match(err, /^Error: unknown flag: --bad\nUsage:\n[^]*\nunknown flag: --bad\n$/);
   });
 
-  it('what cannot start says why, code 1', async () => {
+  it('a startup failure -> a fatal log line with the cause, code 1', async () => {
     const { ending, err } = await runCommand('gateway', 'start', '--listen-addr=x');
     assert.deepEqual(ending, { code: 1 });
     const { level, error } = JSON.parse(err.trimEnd().split('\n').at(-1) ?? '');
     assert.deepEqual([level, error], ['fatal', 'failed to validate listen address: x']);
   });
 
-  it('start -> it runs until a signal comes', async () => {
+  it('start -> runs until it receives a signal', async () => {
     const { ending, err } = await runCommand('gateway', 'start', '--listen-addr=127.0.0.1:0');
     assert.deepEqual(ending, { signal: 'SIGTERM' });
     assert.match(err, /"msg":"ready to proxy client requests","endpoints":\["127\.0\.0\.1:2379"\]/);

@@ -37,7 +37,7 @@ describe('etcd-ts grpc-proxy', () => {
     assert.match(out, /--endpoints strings .*\(default \[127\.0\.0\.1:2379\]\)\n/);
   });
 
-  it('no flags -> what etcd does by default', () => {
+  it("no flags -> etcd's defaults", () => {
     const { points, tls, cluster, proxy, maxConcurrentStreams } = configOf();
     assert.deepEqual(
       points.map(({ url, serves, plain }) => [url.text, serves, plain]),
@@ -57,7 +57,7 @@ describe('etcd-ts grpc-proxy', () => {
     });
   });
 
-  it('flags of both sides come to where they belong', () => {
+  it('listener and cluster flags set their configuration fields', () => {
     const config = configOf(
       '--endpoints=a:1,b:1',
       '--endpoints=c:1',
@@ -88,7 +88,7 @@ describe('etcd-ts grpc-proxy', () => {
     assert.deepEqual(config.proxy.resolver, { prefix: 'p', ttlS: 60 });
   });
 
-  const refused: readonly (readonly [string, string])[] = [
+  const invalid: readonly (readonly [string, string])[] = [
     ['--resolver-prefix=x', 'invalid resolver-ttl 0'],
     ['--resolver-ttl=5', 'invalid resolver-prefix ""'],
     [
@@ -110,7 +110,7 @@ describe('etcd-ts grpc-proxy', () => {
     ['--listen-addr=x', 'URL address does not have the form "host:port": http://x'],
     ['--metrics-addr=https://a:1', 'cannot listen on TLS for https://a:1'],
   ];
-  for (const [flags, reason] of refused) {
+  for (const [flags, reason] of invalid) {
     it(`${flags} -> ${reason}`, async () => {
       const { ending, err } = await runCommand('grpc-proxy', 'start', ...flags.split(' '));
       assert.deepEqual(ending, { code: 1 });
@@ -118,7 +118,7 @@ describe('etcd-ts grpc-proxy', () => {
     });
   }
 
-  it('starts before its cluster answers, and warns of what is not built', async () => {
+  it('starts with an unreachable cluster, and warns of unimplemented flags', async () => {
     const flags = ['--listen-addr=127.0.0.1:0', '--endpoints=127.0.0.1:1', '--enable-pprof'];
     const { ending, err } = await runCommand('grpc-proxy', 'start', ...flags);
     assert.deepEqual(ending, { signal: 'SIGTERM' });

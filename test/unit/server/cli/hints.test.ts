@@ -49,7 +49,7 @@ describe('hints: a value that cannot be parsed', () => {
     for (const name of FLAG_NAMES) {
       const error: unknown = await load({ argv: [`--${name}=?`] }).catch((e: unknown) => e);
       if (!(error instanceof ConfigError) || error.hint !== undefined) continue;
-      // These say it in the message, or name a flag or file that is missing.
+      // These messages already say what is expected, or name a missing flag or file.
       const isClear = /must be|must both be|such as|supported values|refused to start|ENOENT/;
       if (!isClear.test(error.message)) silent.push(error.message);
     }
@@ -86,7 +86,7 @@ describe('hints: in the fatal log line', () => {
     ['--listen-peer-urls http://localhost:70000', /0 to 65535/],
     ['gateway start --listen-addr x', /host:port/],
   ] as const) {
-    it(`${line} -> the field hint; code 1`, async () => {
+    it(`${line} -> a hint field in the log; code 1`, async () => {
       const { ending, err } = await runCommand(...line.split(' '));
       assert.deepEqual(ending, { code: 1 });
       assert.match(JSON.parse(err.trimEnd().split('\n').at(-1) ?? '').hint, hint);
@@ -100,17 +100,17 @@ describe('hints: in the fatal log line', () => {
     await assert.rejects(loadYaml('name=a\n'), { hint: /^--config-file takes YAML/ });
   });
 
-  it('--initial-cluster without names', async () => {
+  it('--initial-cluster without names -> a hint about name=URL pairs', async () => {
     const { config } = await load({ argv: ['--initial-cluster=http://a:1'] });
     const unused = (): never => assert.fail();
     const names = { address: unused, services: unused, pause: unused };
     await assert.rejects(initialClusterOf(config, names), { hint: /name=URL pairs/ });
   });
 
-  it('a file as --data-dir -> how to restore it; nothing starts', async (t) => {
-    const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-hints-'));
-    t.after(() => rmSync(folder, { recursive: true }));
-    const [file, log] = [join(folder, 'my snapshot.db'), join(folder, 'log')];
+  it('a file as --data-dir -> startup fails with a snapshot restore hint', async (t) => {
+    const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-hints-'));
+    t.after(() => rmSync(directory, { recursive: true }));
+    const [file, log] = [join(directory, 'my snapshot.db'), join(directory, 'log')];
     writeFileSync(file, '');
     const { host } = recordingHost([`--data-dir=${file}`, `--log-outputs=${log}`]);
     assert.deepEqual(await runEtcd(host, () => assert.fail('started')), { code: 1 });
@@ -130,7 +130,7 @@ describe('hints: subcommands and etcdutl-ts', () => {
     ['grpc-proxy start --listen-addr x', /host:port without a scheme/],
     ['grpc-proxy start --metrics-addr a:1', /--metrics-addr takes a URL/],
   ] as const) {
-    it(`etcd-ts ${line} -> the last line`, async () => {
+    it(`etcd-ts ${line} -> a hint on the last line`, async () => {
       const { ending, err } = await runCommand(...line.split(' '));
       assert.deepEqual(ending, { code: 1 });
       assert.match(lastHint(err), hint);
@@ -145,7 +145,7 @@ describe('hints: subcommands and etcdutl-ts', () => {
     ['snapshot restore x --initial-advertise-peer-urls a:1', /did you mean http:\/\/a:1\?/],
     ['member replace a --peer-urls a:1', /did you mean http:\/\/a:1\?/],
   ] as const) {
-    it(`etcdutl-ts ${line} -> the last line`, async () => {
+    it(`etcdutl-ts ${line} -> a hint on the last line`, async () => {
       const { code, err } = await run(line);
       assert.equal(code, 1);
       assert.match(lastHint(err), hint);

@@ -13,27 +13,27 @@ import { writeLastLines } from '../../../../src/server/platform/logging/last-lin
 import { load } from '../../../support/config-sources.ts';
 import { recordingHost } from '../../../support/run-command.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-cli-'));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-cli-'));
+after(() => rmSync(directory, { recursive: true }));
 
 const NEVER = new Promise<never>(() => {});
 let logs = 0;
 
-interface Trial {
+interface Fixture {
   readonly host: CommandHost;
   readonly out: () => string;
   readonly err: () => string;
-  /** Lines of the log that the configuration opens, in a file. */
+  /** The parsed lines of the `--log-outputs` file. */
   readonly log: () => { level: string; msg: string; error?: string }[];
 }
 
-function trial(argv: readonly string[], signal: Promise<StopSignal> = NEVER): Trial {
-  const path = join(folder, `${(logs += 1)}.log`);
+function fixture(argv: readonly string[], signal: Promise<StopSignal> = NEVER): Fixture {
+  const path = join(directory, `${(logs += 1)}.log`);
   const { host, out, err } = recordingHost(
     argv.includes('run') ? ['--name=m', '--log-outputs', path] : argv,
   );
-  const log = (): ReturnType<Trial['log']> => {
-    // As the end of the process does.
+  const log = (): ReturnType<Fixture['log']> => {
+    // Flush the log, as process exit would.
     writeLastLines();
     return readFileSync(path, 'utf8')
       .trimEnd()
@@ -54,28 +54,28 @@ function trial(argv: readonly string[], signal: Promise<StopSignal> = NEVER): Tr
 
 const unexpected: StartServer = () => assert.fail('the server must not start');
 
-function starting(server: Partial<RunningServer>): StartServer {
-  // As `Attempt` does: it may reject before anything awaits it.
+function stubServer(server: Partial<RunningServer>): StartServer {
+  // Like `Attempt`, mark `failed` as handled: it may reject before anything awaits it.
   server.failed?.catch(() => undefined);
   return () => Promise.resolve({ failed: NEVER, stop: () => Promise.resolve(), ...server });
 }
 
-describe('run-etcd: before a server', () => {
-  it('--version', async () => {
-    const { host, out } = trial(['--version', '--name', 'x']);
+describe('run-etcd: without starting a server', () => {
+  it('--version prints the etcd version', async () => {
+    const { host, out } = fixture(['--version', '--name', 'x']);
     assert.deepEqual(await runEtcd(host, unexpected), { code: 0 });
     assert.match(out(), /^etcd Version: 3\.7\.1\n/);
   });
 
   it('--help names every flag, on stdout', async () => {
-    const { host, out } = trial(['-h']);
+    const { host, out } = fixture(['-h']);
     assert.deepEqual(await runEtcd(host, unexpected), { code: 0 });
     for (const name of FLAG_NAMES) assert.ok(out().includes(`  --${name} `), name);
     assert.match(out(), /etcd-ts grpc-proxy/);
   });
 
   it('--help begins with examples that are valid, and ten common flags', async () => {
-    const { host, out } = trial(['--help']);
+    const { host, out } = fixture(['--help']);
     await runEtcd(host, unexpected);
     const [, examples = '', common = ''] =
       /^Usage: .*\n\n.*\n\nExamples:\n([^]*?)\nCommon flags:\n([^]*?)\n\n/.exec(out()) ?? [];
@@ -86,7 +86,7 @@ describe('run-etcd: before a server', () => {
   });
 
   it('--help mentions only flags that exist, and says which have no effect', async () => {
-    const { host, out } = trial(['--help']);
+    const { host, out } = fixture(['--help']);
     await runEtcd(host, unexpected);
     const known = new Set<string>([...FLAG_NAMES, 'flag']);
     const mentioned = [...out().matchAll(/--(\w[\w-]*)/g)].map(([, name = '']) => name);
@@ -98,39 +98,39 @@ describe('run-etcd: before a server', () => {
   });
 
   it('an unknown flag -> its text and usage on stderr, code 2', async () => {
-    const { host, out, err } = trial(['-x']);
+    const { host, out, err } = fixture(['-x']);
     assert.deepEqual(await runEtcd(host, unexpected), { code: 2 });
     assert.match(err(), /^flag provided but not defined: -x\nUsage: etcd-ts \[flags\]\n/);
     assert.equal(out(), '');
   });
 
-  for (const [argument, said] of [
+  for (const [argument, message] of [
     ['-v', 'flag without an effect: -v'],
     ['--versoin', 'flag provided but not defined: -versoin'],
   ] as const) {
-    it(`${argument} alone -> what was meant, code 2`, async () => {
-      const { host, err } = trial([argument]);
+    it(`${argument} -> suggests --version, code 2`, async () => {
+      const { host, err } = fixture([argument]);
       assert.deepEqual(await runEtcd(host, unexpected), { code: 2 });
-      assert.ok(err().startsWith(`${said}\nDid you mean --version?\nUsage: `), err());
+      assert.ok(err().startsWith(`${message}\nDid you mean --version?\nUsage: `), err());
     });
   }
 
   it('--help lists the feature gates', async () => {
-    const { host, out } = trial(['--help']);
+    const { host, out } = fixture(['--help']);
     await runEtcd(host, unexpected);
     const text = out().replace(/\s+/g, ' ');
     assert.ok(text.includes('FastLeaseKeepAlive=true|false (BETA - default=true)'), text);
   });
 
   it('completion bash -> a script with the flags of members and of subcommands', async () => {
-    const { host, out } = trial(['completion', 'bash']);
+    const { host, out } = fixture(['completion', 'bash']);
     assert.deepEqual(await runEtcd(host, unexpected), { code: 0 });
     assert.match(out(), /^ +'gateway start'\) words='.*--endpoints/m);
     for (const name of FLAG_NAMES) assert.ok(out().includes(` --${name} `), name);
   });
 
-  it('completion for no shell -> code 1', async () => {
-    const { host, err } = trial(['completion']);
+  it('completion without a shell argument -> code 1', async () => {
+    const { host, err } = fixture(['completion']);
     assert.deepEqual(await runEtcd(host, unexpected), { code: 1 });
     assert.match(
       err(),
@@ -156,7 +156,7 @@ describe('run-etcd: before a server', () => {
   ];
   for (const [argv, error] of fatal) {
     it(`${argv.join(' ')} -> one fatal line on stderr, code 1`, async () => {
-      const { host, err } = trial(argv);
+      const { host, err } = fixture(argv);
       assert.deepEqual(await runEtcd(host, unexpected), { code: 1 });
       const line = JSON.parse(err());
       assert.equal(line.level, 'fatal');
@@ -167,12 +167,12 @@ describe('run-etcd: before a server', () => {
 });
 
 describe('run-etcd: with a server', () => {
-  it('the server gets the configuration; the log says what was run and noticed', async () => {
-    const { host, log } = trial(['run'], Promise.resolve('SIGTERM'));
+  it('passes the configuration to the server, and logs startup and shutdown', async () => {
+    const { host, log } = fixture(['run'], Promise.resolve('SIGTERM'));
     let name = '';
     await runEtcd(host, (config) => {
       name = config.name;
-      return starting({})(config, assert.fail as never);
+      return stubServer({})(config, assert.fail as never);
     });
     assert.equal(name, 'm');
     assert.deepEqual(
@@ -191,11 +191,11 @@ describe('run-etcd: with a server', () => {
   });
 
   it('the log names version, data directory and all settings, and no password', async () => {
-    const { host, log } = trial(['run'], Promise.resolve('SIGTERM'));
+    const { host, log } = fixture(['run'], Promise.resolve('SIGTERM'));
     const service = ['--discovery-endpoints=http://a:1', '--discovery-token=t'];
     const user = ['--discovery-user=u', '--discovery-password', 'hush'];
     const argv = [...host.argv, ...service, ...user];
-    await runEtcd({ ...host, argv }, starting({}));
+    await runEtcd({ ...host, argv }, stubServer({}));
     const lines = log();
     const found = Object.assign({}, ...lines) as Record<string, unknown>;
     assert.equal(found['etcd-version'], '3.7.1');
@@ -205,13 +205,13 @@ describe('run-etcd: with a server', () => {
     assert.equal(found['election-timeout'], '1s');
     assert.equal(found['backend-batch-limit'], '10000');
     assert.equal(found['discovery-password'], 'xxxxx');
-    const untold = FLAG_NAMES.filter((name) => !Object.hasOwn(found, name));
-    assert.deepEqual(untold, ['config-file', 'version', 'discovery']);
+    const unlogged = FLAG_NAMES.filter((name) => !Object.hasOwn(found, name));
+    assert.deepEqual(unlogged, ['config-file', 'version', 'discovery']);
     assert.ok(!JSON.stringify(lines).includes('hush'), JSON.stringify(lines));
   });
 
   it('a server that cannot start -> one fatal line, code 1', async () => {
-    const { host, log } = trial(['run']);
+    const { host, log } = fixture(['run']);
     const error = new ServerError('SERVER_START_REFUSED', 'the data directory is in use');
     assert.deepEqual(await runEtcd(host, () => Promise.reject(error)), { code: 1 });
     const { level, msg, error: text } = log().at(-1) ?? assert.fail();
@@ -222,18 +222,18 @@ describe('run-etcd: with a server', () => {
   });
 
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    it(`${signal} -> the server is stopped, and the process ends by the signal`, async () => {
-      const { host } = trial(['run'], Promise.resolve(signal));
+    it(`${signal} -> the server stops, and the signal is re-raised`, async () => {
+      const { host } = fixture(['run'], Promise.resolve(signal));
       let stopped = 0;
       const stop = (): Promise<void> => Promise.resolve(void (stopped += 1));
-      assert.deepEqual(await runEtcd(host, starting({ stop })), { signal });
+      assert.deepEqual(await runEtcd(host, stubServer({ stop })), { signal });
       assert.equal(stopped, 1);
     });
   }
 
-  it('a server that does not stop within STOP_MS_MAX is left behind', async () => {
-    const { host, log } = trial(['run'], Promise.resolve('SIGTERM'));
-    assert.deepEqual(await runEtcd(host, starting({ stop: () => NEVER })), { signal: 'SIGTERM' });
+  it('exits anyway if the server does not stop within STOP_MS_MAX', async () => {
+    const { host, log } = fixture(['run'], Promise.resolve('SIGTERM'));
+    assert.deepEqual(await runEtcd(host, stubServer({ stop: () => NEVER })), { signal: 'SIGTERM' });
     assert.equal(log().at(-1)?.msg, 'the member did not stop in time');
   });
 
@@ -242,11 +242,11 @@ describe('run-etcd: with a server', () => {
       Promise.reject(new ServerError('SERVER_REMOVED', 'removed'));
     let stopped = 0;
     const stop = (): Promise<void> => Promise.resolve(void (stopped += 1));
-    const running = trial(['run']);
-    const start = starting({ failed: removal(), stop });
+    const running = fixture(['run']);
+    const start = stubServer({ failed: removal(), stop });
     assert.deepEqual(await runEtcd(running.host, start), { code: 0 });
     assert.equal(stopped, 1);
-    const beginning = trial(['run']);
+    const beginning = fixture(['run']);
     assert.deepEqual(await runEtcd(beginning.host, removal), { code: 0 });
     for (const { log } of [running, beginning]) {
       assert.deepEqual(
@@ -265,10 +265,10 @@ describe('run-etcd: with a server', () => {
   it('a server that fails, running or stopping -> one fatal line, code 1', async () => {
     const failure = (): Promise<never> =>
       Promise.reject(new ServerError('SERVER_STOPPED', 'fsync failed'));
-    const running = trial(['run']);
-    assert.deepEqual(await runEtcd(running.host, starting({ failed: failure() })), { code: 1 });
-    const stopping = trial(['run'], Promise.resolve('SIGTERM'));
-    assert.deepEqual(await runEtcd(stopping.host, starting({ stop: failure })), { code: 1 });
+    const running = fixture(['run']);
+    assert.deepEqual(await runEtcd(running.host, stubServer({ failed: failure() })), { code: 1 });
+    const stopping = fixture(['run'], Promise.resolve('SIGTERM'));
+    assert.deepEqual(await runEtcd(stopping.host, stubServer({ stop: failure })), { code: 1 });
     for (const { log } of [running, stopping]) {
       const { level, error } = log().at(-1) ?? assert.fail();
       assert.deepEqual([level, error], ['fatal', 'fsync failed']);
@@ -276,34 +276,34 @@ describe('run-etcd: with a server', () => {
   });
 });
 
-describe('run-etcd: the service manager', () => {
-  it('hears of the member when it serves and when it is told to stop', async () => {
-    const { host, log } = trial(['run'], Promise.resolve('SIGTERM'));
-    const told: string[] = [];
+describe('run-etcd: systemd notifications', () => {
+  it('sends READY=1 after startup, and STOPPING=1 before shutdown', async () => {
+    const { host, log } = fixture(['run'], Promise.resolve('SIGTERM'));
+    const events: string[] = [];
     const notify: CommandHost['notify'] = (state) => {
-      told.push(state);
+      events.push(state);
       return Promise.resolve({ sender: 'a program' });
     };
     await runEtcd({ ...host, notify }, (...given) => {
-      told.push('started');
-      return starting({ stop: async () => void told.push('stopped') })(...given);
+      events.push('started');
+      return stubServer({ stop: async () => void events.push('stopped') })(...given);
     });
-    assert.deepEqual(told, ['started', 'READY=1', 'STOPPING=1', 'stopped']);
+    assert.deepEqual(events, ['started', 'READY=1', 'STOPPING=1', 'stopped']);
     assert.ok(log().some(({ msg }) => msg === 'successfully notified init daemon'));
   });
 
-  it('cannot be told -> an error line that says why, and the member goes on', async () => {
-    const { host, log } = trial(['run'], Promise.resolve('SIGTERM'));
+  it('a failed notification is logged, and the member keeps running', async () => {
+    const { host, log } = fixture(['run'], Promise.resolve('SIGTERM'));
     const failures = ['systemd-notify: ENOENT', 'perl: ENOENT'];
     const notify: CommandHost['notify'] = () => Promise.resolve({ failures });
-    assert.deepEqual(await runEtcd({ ...host, notify }, starting({})), { signal: 'SIGTERM' });
+    assert.deepEqual(await runEtcd({ ...host, notify }, stubServer({})), { signal: 'SIGTERM' });
     const line = log().find(({ msg }) => msg === 'failed to notify systemd for readiness');
     assert.equal(line?.level, 'error');
     assert.deepEqual((line as { failures?: unknown } | undefined)?.failures, failures);
   });
 
-  it('hears nothing of a member that does not start', async () => {
-    const { host } = trial(['run']);
+  it('sends no notification if startup fails', async () => {
+    const { host } = fixture(['run']);
     const notify: CommandHost['notify'] = () => assert.fail('nothing serves');
     const start: StartServer = () => Promise.reject(new ServerError('SERVER_STOPPED', 'no'));
     assert.deepEqual(await runEtcd({ ...host, notify }, start), { code: 1 });

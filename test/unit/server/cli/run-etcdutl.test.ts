@@ -1,4 +1,4 @@
-/** The command line as etcdutl 3.7.1 has it: every text here but the descriptions is its own. */
+/** Compares the output with etcdutl 3.7.1's. Only the help descriptions are etcd-ts's own. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
@@ -59,7 +59,7 @@ describe('run etcdutl: help', () => {
     });
   }
 
-  it('help of help', async () => {
+  it('"help --help" -> the usage of the help command', async () => {
     const { out } = await run('help --help');
     assert.match(
       out,
@@ -67,7 +67,7 @@ describe('run etcdutl: help', () => {
     );
   });
 
-  it('an unknown topic -> says so, code 0', async () => {
+  it('an unknown help topic -> a message on stderr, code 0', async () => {
     const { code, out, err } = await run('help nope x');
     assert.deepEqual([code, out], [0, '']);
     assert.match(err, /^Unknown help topic \[`nope` `x`\]\nUsage:\n {2}etcdutl-ts \[command\]\n/);
@@ -75,15 +75,15 @@ describe('run etcdutl: help', () => {
   });
 });
 
-describe('run etcdutl: what cannot be read', () => {
-  it('an unknown command -> code 1, said twice', async () => {
+describe('run etcdutl: invalid command lines', () => {
+  it('an unknown command -> the error is printed twice, code 1', async () => {
     const error = 'Error: unknown command "nope" for "etcdutl-ts"\n';
     const err = `${error}Run 'etcdutl-ts --help' for usage.\n${error}`;
     assert.deepEqual(await run('nope snapshot'), { code: 1, out: '', err });
   });
 
   for (const word of ['snapsht', 'Snapshot', 'SNAP']) {
-    it(`"${word}" -> what may have been meant`, async () => {
+    it(`"${word}" -> suggests "snapshot"`, async () => {
       const { err } = await run(word);
       const error = `Error: unknown command "${word}" for "etcdutl-ts"\n\nDid you mean this?\n\tsnapshot\n\n`;
       assert.equal(err, `${error}Run 'etcdutl-ts --help' for usage.\n${error}`);
@@ -179,10 +179,10 @@ describe('run etcdutl: commands', () => {
     }
   });
 
-  it('a file in use -> waited for, up to --timeout; 0 is for ever', async () => {
+  it('waits up to --timeout for a locked file; 0 waits forever', async () => {
     const files = new MemoryFileSystem();
     files.open('/db', 'create').write(writtenInPlace({ key: {}, meta: {} }), 0);
-    /** Reads the file, which another process closes after `busyMs`; resolves to its time, too. */
+    /** Hashes a file that is locked for `busyMs`. Returns exit code, elapsed ms and stderr. */
     const read = async (flag: string, busyMs: number): Promise<[number, number, string]> => {
       let nowMs = 0;
       const { code, err } = await run(`hashkv ${flag}/db`, {
@@ -197,20 +197,20 @@ describe('run etcdutl: commands', () => {
     const [code, tookMs, err] = await read('', 3000);
     assert.deepEqual([code, tookMs], [0, 3000]);
     assert.match(err, waiting);
-    const refused = /Error: \/db is in use by another process\n$/;
+    const inUseError = /Error: \/db is in use by another process\n$/;
     for (const [flag, busyMs, ...expected] of [
       ['', 60_000, 1, 10_000],
       ['--timeout=1s ', 3000, 1, 1000],
       ['--timeout=-1s ', 3000, 1, 0],
       ['--timeout=0 ', 60_000, 0, 60_000],
     ] as const) {
-      const [ended, atMs, text] = await read(flag, busyMs);
-      assert.deepEqual([ended, atMs], expected, flag);
-      assert.equal(refused.test(text), ended === 1, flag);
+      const [exitCode, atMs, text] = await read(flag, busyMs);
+      assert.deepEqual([exitCode, atMs], expected, flag);
+      assert.equal(inUseError.test(text), exitCode === 1, flag);
     }
   });
 
-  it('a file that is no database -> says what is wrong, code 1', async () => {
+  it('a truncated database file -> an error with the cause, code 1', async () => {
     const files = new MemoryFileSystem();
     files.open('/db', 'create').write(writtenInPlace({ key: {} }).subarray(0, 9000), 0);
     for (const command of ['snapshot status', 'hashkv']) {
@@ -292,7 +292,7 @@ describe('run etcdutl: commands', () => {
     });
   }
 
-  it('restore of a file that is not there -> a log line, then the error', async () => {
+  it('restore of a missing file -> a log line, then the error', async () => {
     const { code, err } = await run('snapshot restore x --wal-dir w --data-dir=d');
     assert.equal(code, 1);
     const fields =

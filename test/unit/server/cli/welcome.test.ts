@@ -60,7 +60,7 @@ describe('welcome: the text', () => {
     });
   }
 
-  it('all addresses, auth, a console and a configuration file are named', async () => {
+  it('reflects a wildcard address, auth, the console and a configuration file', async () => {
     assert.match((await lines(on('http://0.0.0.0:1')))[0] ?? '', /on all addresses/);
     assert.match((await lines([], { isAuthEnabled: true }))[1] ?? '', / --user=root /);
     assert.equal((await lines(['--console']))[2], 'Console: http://localhost:2382');
@@ -72,25 +72,25 @@ describe('welcome: a member that starts', () => {
   const NPM_START = { npm_package_name: 'etcd-ts', npm_lifecycle_event: 'start' };
 
   async function start(given: Partial<CommandHost>, flags: readonly string[] = []) {
-    const folder = temporaryFolder();
+    const directory = temporaryFolder();
     const { host, out, err } = recordingHost([
       ...on('http://127.0.0.1:0'),
       '--listen-peer-urls=http://127.0.0.1:0',
       '--write-db-at-stop-timeout=0',
-      `--data-dir=${folder}/data`,
-      `--log-outputs=${folder}/log`,
+      `--data-dir=${directory}/data`,
+      `--log-outputs=${directory}/log`,
       ...flags,
     ]);
     try {
       await runEtcd({ ...host, ...given }, (config, logger) => Server.start(config, logger));
       writeLastLines();
-      return { printed: out() + err(), log: readFileSync(`${folder}/log`, 'utf8') };
+      return { printed: out() + err(), log: readFileSync(`${directory}/log`, 'utf8') };
     } finally {
-      rmSync(folder, { recursive: true });
+      rmSync(directory, { recursive: true });
     }
   }
 
-  it('`npm start` on a terminal -> the ports that were bound; an open console is logged', async () => {
+  it('`npm start` on a terminal prints the bound ports; an open console warns', async () => {
     const flags = ['--listen-console-urls=http://0.0.0.0:0', '--console-access=full'];
     const { printed, log } = await start({ hasTerminal: true, environment: NPM_START }, flags);
     const address = /serving client traffic.*"address":"(.*?)"/.exec(log)?.[1];

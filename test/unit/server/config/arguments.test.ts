@@ -6,7 +6,7 @@ function values(argv: readonly string[]): (readonly [string, unknown])[] {
   return readArguments(argv).assignments.map(({ flag, value }) => [flag.name, value] as const);
 }
 
-describe('arguments: forms', () => {
+describe('arguments: accepted syntax', () => {
   const forms: readonly (readonly [readonly string[], readonly (readonly [string, unknown])[]])[] =
     [
       [[], []],
@@ -48,7 +48,7 @@ describe('arguments: forms', () => {
     it(JSON.stringify(argv), () => assert.deepEqual(values(argv), expected));
   }
 
-  it('help stops the reading, by either name and whatever its value', () => {
+  it('-h and --help stop parsing, with or without a value', () => {
     for (const name of ['-h', '--h', '-help', '--help', '--help=x']) {
       assert.equal(readArguments([name, '--no-such-flag']).help, true);
     }
@@ -60,7 +60,7 @@ describe('arguments: forms', () => {
   });
 });
 
-describe('arguments: refusals', () => {
+describe('arguments: errors', () => {
   // Errors as etcd 3.5.30 prints them; the quotes around a leftover argument are those of 3.6.
   const usage: readonly (readonly [readonly string[], string])[] = [
     [['-x'], 'flag provided but not defined: -x'],

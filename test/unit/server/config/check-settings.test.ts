@@ -4,8 +4,8 @@ import { load } from '../../../support/config-sources.ts';
 
 const BIND = ['--advertise-client-urls', 'http://localhost:2379', '--listen-client-urls'];
 
-describe('check-settings: refusals', () => {
-  // Errors as etcd 3.5.30 logs them, or for flags that it has not, as the source of 3.6 has them.
+describe('check-settings: invalid settings', () => {
+  // etcd 3.5.30's error messages; for newer flags, those in the source of 3.6.
   const bad: readonly (readonly [readonly string[], string])[] = [
     [['--heartbeat-interval', '0'], '--heartbeat-interval must be >0 (set to 0ms)'],
     [['--election-timeout', '0'], '--election-timeout must be >0 (set to 0ms)'],
@@ -82,7 +82,7 @@ describe('check-settings: refusals', () => {
   }
 });
 
-describe('check-settings: what passes', () => {
+describe('check-settings: valid settings', () => {
   const good: readonly (readonly string[])[] = [
     ['--election-timeout', '50000'],
     ['--heartbeat-interval', '200'],

@@ -10,7 +10,7 @@ import {
 const TLS13 = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256';
 
 describe('cipher-suites', () => {
-  it('every name of Go -> a suite of this OpenSSL, or one that we say is missing', () => {
+  it('every Go suite name maps to an OpenSSL suite, or is reported as missing', () => {
     const known = new Set(getCiphers());
     for (const name of CIPHER_SUITE_NAMES) {
       const suites = openSslCiphers([name]).split(':');
@@ -24,7 +24,7 @@ describe('cipher-suites', () => {
     assert.equal(CIPHER_SUITE_NAMES.length, 27);
   });
 
-  it('several -> in the order given, each once', () => {
+  it('several suites -> kept in order, without duplicates', () => {
     const names = [
       'TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384',
       'TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305',
@@ -35,7 +35,7 @@ describe('cipher-suites', () => {
     assert.equal(openSslCiphers(names), `${TLS13}:${suites}:@SECLEVEL=1`);
   });
 
-  it('none -> those of Go: forward secret ones only', () => {
+  it("no suites -> Go's defaults, all with forward secrecy", () => {
     const suites = openSslCiphers([]).split(':').slice(3, -1);
     assert.equal(suites.length, 10);
     for (const suite of suites) assert.match(suite, /^ECDHE-(?:RSA|ECDSA)-/);

@@ -42,7 +42,7 @@ describe('compaction-retention', () => {
     ['periodic', '-1h', '--auto-compaction-retention must not be negative'],
   ];
   for (const [mode, retention, message] of bad) {
-    it(`${mode} '${retention}' -> refused`, () =>
+    it(`${mode} '${retention}' -> rejected`, () =>
       assert.throws(() => autoCompactionRetention(mode, retention), {
         code: 'CONFIG_INVALID',
         message,

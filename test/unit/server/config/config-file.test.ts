@@ -48,7 +48,7 @@ describe('config-file: values', () => {
       { 'discovery-token': 't', 'discovery-cert': 'c', 'discovery-dial-timeout': 1 },
     ],
     ['experimental-snapshot-catch-up-entries: 7\n', { 'experimental-snapshot-catchup-entries': 7 }],
-    // These are not keys of the file: the flat names of TLS, and flags that only arguments can set.
+    // Not valid YAML keys: TLS flags outside their section, and command-line-only flags.
     ['cert-file: c\nraft-read-timeout: 1\nversion: true\nv: 1\n', {}],
   ];
   for (const [yaml, expected] of good) {
@@ -127,12 +127,12 @@ describe('config-file: values', () => {
   }
 
   for (const yaml of ['[1, 2]\n', 'x\n', 'a: b: c\n', 'a: "b\n', '- 1\n---\n- 2\n']) {
-    it(`${JSON.stringify(yaml)} is no configuration`, async () =>
+    it(`${JSON.stringify(yaml)} -> CONFIG_FILE`, async () =>
       assert.rejects(readConfigFile(Buffer.from(yaml)), { code: 'CONFIG_FILE' }));
   }
 });
 
-describe('config-file: keys that are not known', () => {
+describe('config-file: unknown keys', () => {
   const cases: readonly (readonly [string, string, string | undefined])[] = [
     ['datadir: x\n', 'datadir', 'data-dir'],
     ['DataDir:\n', 'DataDir', 'data-dir'],
@@ -147,21 +147,21 @@ describe('config-file: keys that are not known', () => {
     ['client-transport: {}\n', 'client-transport', undefined],
     ['zzz: x\n', 'zzz', undefined],
   ];
-  for (const [yaml, key, meant] of cases) {
-    it(`${JSON.stringify(yaml)} -> a warning, and ${meant ?? 'nothing'} is suggested`, async () => {
+  for (const [yaml, key, suggestion] of cases) {
+    it(`${JSON.stringify(yaml)} -> a warning, and ${suggestion ?? 'nothing'} is suggested`, async () => {
       const { assignments, notices } = await readConfigFile(Buffer.from(yaml));
       assert.deepEqual(assignments, []);
       assert.deepEqual(notices, [
         {
           level: 'warn',
           message: 'unknown key in the configuration file - ignoring',
-          fields: meant === undefined ? { key } : { key, 'did-you-mean': meant },
+          fields: suggestion === undefined ? { key } : { key, 'did-you-mean': suggestion },
         },
       ]);
     });
   }
 
-  it('the log has them, too', async () => {
+  it('loadConfig returns the warning about an unknown key', async () => {
     const { notices } = await loadYaml('name: a\ndatadir: x\n');
     assert.ok(notices.some(({ fields }) => fields['did-you-mean'] === 'data-dir'));
   });
@@ -185,30 +185,30 @@ describe('config-file: precedence', () => {
     });
   });
 
-  it('a file alone, named by the environment -> no warning', async () => {
+  it('only ETCD_CONFIG_FILE is set -> the file is loaded without a warning', async () => {
     const { config, notices } = await load({ env: { ETCD_CONFIG_FILE: 'etcd.yaml' }, files });
     assert.equal(config.name, 'of-file');
     assert.equal(notices[0]?.level, 'info');
   });
 
-  it('the command line is read all the same', async () => {
+  it('an unknown flag is still an error when a file is given', async () => {
     const argv = ['--config-file', 'etcd.yaml', '--no-such-flag'];
     await assert.rejects(load({ argv, files }), { code: 'CONFIG_USAGE' });
   });
 
-  it('a file that is not there -> an error', async () => {
+  it('a missing file -> CONFIG_FILE', async () => {
     await assert.rejects(load({ argv: ['--config-file', 'none.yaml'] }), {
       code: 'CONFIG_FILE',
       message: /no such file or directory/,
     });
   });
 
-  it('client URLs to listen on need no advertised ones, unlike in flags', async () => {
+  it('in a file, listen-client-urls does not require advertise-client-urls', async () => {
     const { config } = await loadYaml('listen-client-urls: http://localhost:1\n');
     assert.deepEqual(urlTexts(config.advertiseClientUrls), ['http://localhost:2379']);
   });
 
-  it('what flags may not say, a file may not either', async () => {
+  it('values in a file are validated like flags', async () => {
     await assert.rejects(loadYaml('heartbeat-interval: 300\n'), { code: 'CONFIG_INVALID' });
     await assert.rejects(loadYaml('auth-token: jwt\n'), { code: 'CONFIG_INVALID' });
     await assert.rejects(loadYaml('discovery-proxy: a\n'), { code: 'CONFIG_REFUSED' });

@@ -8,7 +8,7 @@ const CLIENT_URL = { scheme: 'http', host: 'localhost', port: 2379, text: 'http:
 const PEER_URL = { scheme: 'http', host: 'localhost', port: 2380, text: 'http://localhost:2380' };
 
 describe('config', () => {
-  it('CFG-I5: nothing given -> the defaults of 3.6, zeros resolved', async () => {
+  it("CFG-I5: no flags -> etcd 3.6's defaults, with zeros replaced", async () => {
     const { config, notices } = await load({});
     assert.deepEqual(config, {
       name: 'default',
@@ -140,7 +140,7 @@ describe('config', () => {
     );
   });
 
-  it('a name alone -> data directory and initial cluster by that name', async () => {
+  it('only --name -> the data directory and initial cluster are derived from it', async () => {
     const { config } = await load({ argv: ['--name', 'm1'] });
     assert.equal(config.dataDir, 'm1.etcd');
     assert.equal(config.initialCluster, 'm1=http://localhost:2380');
@@ -152,12 +152,12 @@ describe('config', () => {
     assert.equal(config.initialCluster, 'm=http://10.0.0.1:2380,m=http://10.0.0.1:3380');
   });
 
-  it('an initial cluster that is given stays', async () => {
+  it('an explicit --initial-cluster is used unchanged', async () => {
     const { config } = await load({ argv: ['--name=m', '--initial-cluster=m=http://h:1'] });
     assert.equal(config.initialCluster, 'm=http://h:1');
   });
 
-  it('settings beyond their bounds are adjusted', async () => {
+  it('the progress interval has a minimum, and election ticks round down', async () => {
     const { config } = await load({
       argv: ['--watch-progress-notify-interval=1ms', '--election-timeout=999'],
     });
@@ -165,12 +165,12 @@ describe('config', () => {
     assert.equal(config.electionTicks, 9);
   });
 
-  it('requests beyond 10 MiB -> a warning', async () => {
+  it('--max-request-bytes above 10 MiB -> a warning', async () => {
     const { notices } = await load({ argv: ['--max-request-bytes=20000000'] });
     assert.ok(notices.some(({ message }) => message === 'exceeded recommended request limit'));
   });
 
-  it('corruption checks -> by the names of 3.6, and by those of 3.5', async () => {
+  it('corruption checks can be set with the flag names of etcd 3.6 or 3.5', async () => {
     const each = [
       '--corrupt-check-time=3s --compact-hash-check-time=5s --feature-gates=CompactHashCheck=true,InitialCorruptCheck=true',
       '--experimental-corrupt-check-time=3s --experimental-compact-hash-check-time=5s --experimental-compact-hash-check-enabled --experimental-initial-corrupt-check=true',
@@ -182,10 +182,10 @@ describe('config', () => {
       assert.equal(config.initialCorruptCheck, true);
     }
     const { config } = await load({ argv: ['--compact-hash-check-time=5s'] });
-    assert.equal(config.compactHashCheckTimeMs, 0, 'its gate is closed');
+    assert.equal(config.compactHashCheckTimeMs, 0, 'the feature gate is disabled');
   });
 
-  it('FastLeaseKeepAlive -> on, but for who turns it off', async () => {
+  it('FastLeaseKeepAlive is enabled by default, and can be disabled', async () => {
     for (const [argv, isOn] of [
       [[], true],
       [['--feature-gates=FastLeaseKeepAlive=false'], false],
@@ -196,7 +196,7 @@ describe('config', () => {
     }
   });
 
-  it('PriorityRequest -> off, but for who turns it on', async () => {
+  it('PriorityRequest is disabled by default, and can be enabled', async () => {
     for (const [argv, isOn] of [
       [[], false],
       [['--feature-gates=PriorityRequest=true'], true],
@@ -207,7 +207,7 @@ describe('config', () => {
     }
   });
 
-  it('lease checkpoints -> by feature gates, and by the flags of 3.5', async () => {
+  it('lease checkpoints can be enabled by feature gates or etcd 3.5 flags', async () => {
     const advice = /^Detected that checkpointing is enabled without persistence\./;
     for (const [argv, expected] of [
       [['--feature-gates=LeaseCheckpoint=true'], 'scheduled'],
@@ -228,7 +228,7 @@ describe('config', () => {
     }
   });
 
-  it('v2-deprecation -> the default, but for write-only-skip-check; not-yet is refused as by etcd', async () => {
+  it('--v2-deprecation: only write-only-skip-check drops v2 keys; not-yet fails', async () => {
     for (const [stage, drops] of [
       ['gone', false],
       ['write-only', false],
@@ -267,13 +267,13 @@ describe('config', () => {
     assert.equal((await load({ argv: [] })).config.unsafeNoFsync, false);
   });
 
-  it('the null device swallows all log outputs; equal ones are one', async () => {
+  it('--log-outputs: /dev/null disables all outputs; duplicates are merged', async () => {
     assert.deepEqual((await load({ argv: ['--log-outputs=a,/dev/null'] })).config.logOutputs, []);
     assert.deepEqual((await load({ argv: ['--log-outputs=a,a'] })).config.logOutputs, ['a']);
     assert.deepEqual((await loadYaml('log-outputs: []\n')).config.logOutputs, ['stderr']);
   });
 
-  it('the journal -> alone, or refused in the words of etcd', async () => {
+  it("systemd/journal combined with another log output -> etcd's error", async () => {
     const { config } = await load({ argv: ['--log-outputs=systemd/journal'] });
     assert.deepEqual(config.logOutputs, ['systemd/journal']);
     await assert.rejects(load({ argv: ['--log-outputs=systemd/journal,stderr'] }), {
@@ -288,7 +288,7 @@ describe('config', () => {
 describe('config: the default host', () => {
   const defaultHost = '192.0.2.2';
 
-  it('a member on 0.0.0.0 advertises it in place of localhost, and joins its cluster by it', async () => {
+  it('listening on 0.0.0.0 -> the default host replaces localhost in peer URLs', async () => {
     const { config, notices } = await load({
       argv: ['--name=m', '--listen-peer-urls=http://0.0.0.0:12380'],
       defaultHost,
@@ -299,7 +299,7 @@ describe('config: the default host', () => {
     assert.ok(notices.some(({ message }) => message === 'detected default host for advertise'));
   });
 
-  it('client URLs that spell the default out are replaced as well', async () => {
+  it('an advertise URL that is explicitly set to the default is replaced too', async () => {
     const listen = ['--listen-client-urls=http://0.0.0.0:2379'];
     const argv = [...listen, '--advertise-client-urls=http://localhost:2379'];
     const { config } = await load({ argv, defaultHost });

@@ -28,7 +28,7 @@ describe('discoveryConfig', () => {
     });
   });
 
-  it('TLS when any flag asks for it', async () => {
+  it('each of the discovery TLS flags enables TLS', async () => {
     const plain = { shown: undefined, trustedCaFile: '', serverName: '', verifiesServer: true };
     const rows = [
       ['--discovery-insecure-transport=false', plain],
@@ -52,7 +52,7 @@ describe('discoveryConfig', () => {
     assert.deepEqual((await discoveryOf(...two)).user, user);
   });
 
-  it('a file has them in a section of their own', async () => {
+  it('in YAML, the settings are in the discovery-config section', async () => {
     const { config } = await loadYaml('discovery-config: {token: t, client: {endpoints: [a:1]}}\n');
     assert.ok(config.discovery?.api === 'v3');
     assert.deepEqual(config.discovery.endpoints, ['a:1']);

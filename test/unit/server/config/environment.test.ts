@@ -20,7 +20,7 @@ describe('environment', () => {
   });
 
   for (const value of ['x', '']) {
-    it(`a variable of value ${JSON.stringify(value)} beside its flag -> fatal`, async () => {
+    it(`variable value ${JSON.stringify(value)} conflicts with its flag -> fatal`, async () => {
       await assert.rejects(load({ argv: ['--name', 'y'], env: { ETCD_NAME: value } }), {
         code: 'CONFIG_INVALID',
         message: /^conflicting environment variable is shadowed by .*: ETCD_NAME$/,
@@ -28,7 +28,7 @@ describe('environment', () => {
     });
   }
 
-  it('an unknown variable -> a warning that does not tell its value', () => {
+  it('an unknown variable -> a warning that omits its value', () => {
     const { assignments, notices } = readEnvironment({ ETCD_ROOT_PASSWORD: 'secret' }, []);
     assert.deepEqual(assignments, []);
     assert.deepEqual(notices, [
@@ -40,7 +40,7 @@ describe('environment', () => {
     ]);
   });
 
-  it('ETCD_VERSION -> a warning, and the member runs; none for false', async () => {
+  it('ETCD_VERSION only causes a warning, and none if it is false', async () => {
     const { notices } = await load({ env: { ETCD_VERSION: '3' } });
     assert.equal(notices[0]?.message, 'cannot set special environment variable');
     assert.deepEqual(readEnvironment({ ETCD_VERSION: 'false' }, []).notices, []);
@@ -54,7 +54,7 @@ describe('environment', () => {
     ['--pre-vote=false', '0'],
   ];
   for (const [flag, value] of equal) {
-    it(`${flag} beside a variable of value ${JSON.stringify(value)} -> a warning`, () => {
+    it(`${flag} and a variable with the same value, ${JSON.stringify(value)} -> a warning`, () => {
       const [, name = ''] = /^--([^=]+)/.exec(flag) ?? [];
       const variable = environmentName(name);
       const { assignments } = readArguments([flag]);
@@ -71,7 +71,7 @@ describe('environment', () => {
     });
   }
 
-  it('quotes around values, as docker passes them on -> left out, with one warning', async () => {
+  it('quotes that Docker leaves around values -> removed, with one warning', async () => {
     const env = {
       ETCD_NAME: '"a"',
       ETCD_DATA_DIR: "'/b'",

@@ -5,22 +5,22 @@ import {
   FEATURE_GATES,
   gateEnabled,
   parseFeatureGates,
-  unbuiltGates,
+  unimplementedGates,
 } from '../../../../src/server/config/feature-gates.ts';
 
 describe('feature-gates', () => {
-  it('nothing set: those of beta are on', () => {
+  it('by default, only the beta gates are enabled', () => {
     const on = FEATURE_GATES.filter((gate) => gateEnabled({}, gate));
     assert.deepEqual(on, ['FastLeaseKeepAlive', 'TxnModeWriteWithSharedBuffer']);
-    assert.deepEqual(unbuiltGates({}), []);
+    assert.deepEqual(unimplementedGates({}), []);
   });
 
-  it('pairs with blanks and Go booleans', () => {
+  it("parses pairs with spaces and Go's boolean spellings", () => {
     const settings = parseFeatureGates(' CompactHashCheck = T ,InitialCorruptCheck=0,');
     assert.deepEqual(settings, { CompactHashCheck: true, InitialCorruptCheck: false });
   });
 
-  it('AllAlpha sets every alpha gate but those set by name', () => {
+  it('AllAlpha sets every alpha gate that is not set explicitly', () => {
     const settings = parseFeatureGates('LeaseCheckpoint=false,AllAlpha=true,AllBeta=false');
     assert.equal(gateEnabled(settings, 'LeaseCheckpoint'), false);
     assert.equal(gateEnabled(settings, 'CompactHashCheck'), true);
@@ -43,7 +43,7 @@ describe('feature-gates', () => {
       assert.throws(() => parseFeatureGates(text), { code: 'CONFIG_VALUE', message }));
   }
 
-  it('LeaseCheckpointPersist without LeaseCheckpoint is refused, with it accepted', () => {
+  it('LeaseCheckpointPersist requires LeaseCheckpoint', () => {
     assert.throws(() => checkFeatureGates({ LeaseCheckpointPersist: true }), {
       code: 'CONFIG_INVALID',
       message:

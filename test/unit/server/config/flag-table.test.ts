@@ -129,7 +129,7 @@ const ETCD_FLAGS: Readonly<Record<string, string>> = {
   'watch-progress-notify-interval': '0s',
 };
 
-/** Flags that etcd 3.5 has, and 3.6 has not. */
+/** Flags of etcd 3.5 that 3.6 removed. */
 const V2_FLAGS: Readonly<Record<string, string>> = {
   'enable-v2': 'false',
   proxy: 'off',
@@ -140,7 +140,7 @@ const V2_FLAGS: Readonly<Record<string, string>> = {
   'proxy-write-timeout': '5000',
 };
 
-/** Flags that etcd has not. */
+/** Flags that only etcd-ts has. */
 const OWN_FLAGS: Readonly<Record<string, string>> = {
   'audit-log-path': '',
   'root-password-file': '',
@@ -213,7 +213,7 @@ const FORGOTTEN_FLAGS = [
   'vv',
 ];
 
-/** Flags that etcd had up to 3.3, or before. */
+/** Legacy flags of etcd 3.3 and earlier. */
 const FORMER_FLAGS = [
   'addr',
   'bind-addr',
@@ -232,7 +232,7 @@ const FORMER_FLAGS = [
 ];
 
 describe('flag-table', () => {
-  it('CFG-I1: every flag of 3.6 is known, with its default, and but a few of ours no other', () => {
+  it("CFG-I1: has exactly etcd 3.6's flags and defaults, plus the listed additions", () => {
     const defaults = FLAG_NAMES.map((name) => {
       const { kind, defaultValue }: Flag<unknown> = FLAGS[name];
       return [name, kind.format(defaultValue)] as const;
@@ -240,19 +240,19 @@ describe('flag-table', () => {
     assert.deepEqual(Object.fromEntries(defaults), { ...ETCD_FLAGS, ...V2_FLAGS, ...OWN_FLAGS });
   });
 
-  it('CFG-I1: so are the names that 3.6 still takes, and those of 3.3', () => {
+  it('CFG-I1: accepts the deprecated names of etcd 3.6, and the flags of 3.3', () => {
     const others = [...KNOWN_FLAGS.keys()].filter(
       (name) => !(name in ETCD_FLAGS || name in V2_FLAGS || name in OWN_FLAGS),
     );
     assert.deepEqual(others.sort(), [...OLD_FLAGS, ...FORGOTTEN_FLAGS, ...FORMER_FLAGS].sort());
   });
 
-  it('each flag stands in one section of the help', () => {
+  it('each flag is in exactly one section of --help', () => {
     const inHelp = Object.values(FLAG_GROUPS).flatMap((flags) => Object.keys(flags));
     assert.deepEqual(inHelp.sort(), [...FLAG_NAMES].sort());
   });
 
-  it('the text of a default reads back as the default', () => {
+  it('every default value survives a format and parse round trip', () => {
     for (const name of FLAG_NAMES) {
       const { kind, defaultValue }: Flag<unknown> = FLAGS[name];
       const text = kind.format(defaultValue);

@@ -1,4 +1,4 @@
-/** What a member of today makes of the environment files, scripts and YAML files of etcd 3.3. */
+/** Environment files, scripts and YAML files written for etcd 3.3 still work. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Notice } from '../../../../src/server/config/notice.ts';
@@ -7,7 +7,7 @@ import { load, loadYaml } from '../../../support/config-sources.ts';
 const warningsOf = (notices: readonly Notice[]): string[] =>
   notices.filter(({ level }) => level === 'warn').map(({ message }) => message);
 
-/** A value for every variable that the packages of 3.3 had a line for: their defaults. */
+/** The default environment file of etcd 3.3's distribution packages. */
 const PACKAGE_DEFAULTS = {
   ETCD_DATA_DIR: '/var/lib/etcd/default.etcd',
   ETCD_WAL_DIR: '',
@@ -63,7 +63,7 @@ const PACKAGE_DEFAULTS = {
 };
 
 describe('former-flags: environment', () => {
-  it('the file of a package with all its defaults makes a member, without a warning', async () => {
+  it("etcd 3.3's default environment file loads, with one deprecation warning", async () => {
     const { config, notices } = await load({ env: PACKAGE_DEFAULTS });
     const deprecated = '--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.';
     assert.deepEqual(warningsOf(notices), [deprecated]);
@@ -74,7 +74,7 @@ describe('former-flags: environment', () => {
     assert.deepEqual(config.logOutputs, ['stderr']);
   });
 
-  it('beside the flags of that package, too, with a warning for each', async () => {
+  it('flags that repeat variables of that file -> one warning each', async () => {
     const argv = [
       '--name=one',
       '--data-dir=/var/lib/etcd/default.etcd',
@@ -93,7 +93,7 @@ describe('former-flags: environment', () => {
     assert.equal((await load({ argv: ['--debug'] })).config.logLevel, 'debug');
   });
 
-  it('ETCD_LOG_OUTPUT is ETCD_LOG_OUTPUTS; both -> refused', async () => {
+  it('ETCD_LOG_OUTPUT is an alias of ETCD_LOG_OUTPUTS; setting both fails', async () => {
     const env = { ETCD_LOG_OUTPUT: 'stdout' };
     assert.deepEqual((await load({ env })).config.logOutputs, ['stdout']);
     await assert.rejects(load({ env: { ...env, ETCD_LOG_OUTPUTS: 'stderr' } }), {
@@ -103,7 +103,7 @@ describe('former-flags: environment', () => {
     });
   });
 
-  it('ETCD_CA_FILE: clients need a certificate of that authority, whatever else is said', async () => {
+  it('ETCD_CA_FILE sets the CA and always requires client certificates', async () => {
     const files = { ETCD_CERT_FILE: 'c', ETCD_KEY_FILE: 'k', ETCD_CLIENT_CERT_AUTH: 'false' };
     const env = { ...files, ETCD_CA_FILE: 'ca' };
     const { clientTls } = (await load({ env })).config;
@@ -120,14 +120,14 @@ describe('former-flags: environment', () => {
     });
   });
 
-  it('ETCD_PEER_CA_FILE: so do peers', async () => {
+  it('ETCD_PEER_CA_FILE sets the CA and requires peer certificates', async () => {
     const files = { ETCD_PEER_CERT_FILE: 'c', ETCD_PEER_KEY_FILE: 'k' };
     const { config } = await load({ env: { ...files, ETCD_PEER_CA_FILE: 'ca' } });
     assert.equal(config.peerTls.accepting?.trustedCaFile, 'ca');
     assert.equal(config.peerTls.accepting?.requiresClientCert, true);
   });
 
-  it('ETCD_EXPERIMENTAL_ENABLE_V2V3 -> refused, with what there is instead', () =>
+  it('ETCD_EXPERIMENTAL_ENABLE_V2V3 -> an error that suggests --enable-v2', () =>
     assert.rejects(load({ env: { ETCD_EXPERIMENTAL_ENABLE_V2V3: '/v2' } }), {
       code: 'CONFIG_REFUSED',
       message:
@@ -135,7 +135,7 @@ describe('former-flags: environment', () => {
         '(use --enable-v2, which stores v2 keys in the v3 keyspace)',
     }));
 
-  const useless: readonly (readonly [string, string, string])[] = [
+  const ignored: readonly (readonly [string, string, string])[] = [
     ['ETCD_LOG_PACKAGE_LEVELS', 'etcdserver=WARNING', '--log-level'],
     ['ETCD_EXPERIMENTAL_V3DEMO', 'true', 'always served'],
     ['ETCD_EXPERIMENTAL_GRPC_ADDR', '127.0.0.1:2378', '--listen-client-urls'],
@@ -146,7 +146,7 @@ describe('former-flags: environment', () => {
     ['ETCD_PEERS', '10.0.0.1:7001', '--initial-cluster'],
     ['ETCD_PEERS_FILE', '/peers', '--initial-cluster'],
   ];
-  for (const [variable, value, instead] of useless) {
+  for (const [variable, value, instead] of ignored) {
     it(`${variable} -> a warning that names ${instead}`, async () => {
       const { notices } = await load({
         env: { ETCD_NAME: 'a', ETCD_DATA_DIR: 'a', [variable]: value },
@@ -159,10 +159,10 @@ describe('former-flags: environment', () => {
   }
 });
 
-describe('former-flags: who may be a proxy', () => {
+describe('former-flags: v2 proxy', () => {
   const listens = { ETCD_LISTEN_CLIENT_URLS: 'http://localhost:1' };
 
-  it('needs no URLs to advertise', async () => {
+  it('a process that may run as a proxy needs no advertise URLs', async () => {
     for (const more of [
       { ETCD_PROXY: 'on' },
       { ETCD_PROXY: 'readonly' },
@@ -199,7 +199,7 @@ log-package-levels:
 log-output: default
 `;
 
-  it('a file of 3.3 is read by the same table', async () => {
+  it('an etcd 3.3 configuration file loads without unknown keys', async () => {
     const { config, notices } = await loadYaml(YAML);
     assert.equal(config.enableV2, true);
     assert.equal(config.logLevel, 'debug');

@@ -15,7 +15,7 @@ describe('go-values: booleans', () => {
     it(`${text} -> false`, () => assert.equal(readBoolean(text), false));
   }
   for (const text of ['', 'yes', 'tRUE', ' true', '2', 'on']) {
-    it(`${JSON.stringify(text)} -> none`, () => assert.equal(readBoolean(text), undefined));
+    it(`${JSON.stringify(text)} -> invalid`, () => assert.equal(readBoolean(text), undefined));
   }
 });
 
@@ -38,7 +38,8 @@ describe('go-values: integers in base 0', () => {
     it(`${text} -> ${value}`, () => assert.equal(readInteger(text, false), value));
   }
   for (const text of ['', '08', '1.5', '1e3', 'abc', '_1', '1_', '1__0', '0x', ' 1', '1 ', '-1']) {
-    it(`${JSON.stringify(text)} -> none`, () => assert.equal(readInteger(text, false), undefined));
+    it(`${JSON.stringify(text)} -> invalid`, () =>
+      assert.equal(readInteger(text, false), undefined));
   }
   it('a sign is read only where signs are allowed', () => {
     assert.equal(readInteger('-0x10', true), -16n);
@@ -68,7 +69,7 @@ describe('go-values: durations', () => {
   for (const [text, ms] of good) {
     it(`${text} -> ${ms} ms`, () => assert.equal(nanosecondsToMs(readDuration(text)), ms));
   }
-  // The reasons are those of Go 1.26.
+  // The error messages of Go 1.26.
   const bad: readonly (readonly [string, string])[] = [
     ['', 'time: invalid duration ""'],
     ['-', 'time: invalid duration "-"'],

@@ -19,7 +19,7 @@ async function clusterOf(known: KnownNames, ...argv: string[]) {
 const ownUrls = async (...argv: string[]): Promise<string[]> => (await clusterOf({}, ...argv)).own;
 
 describe('initial-cluster', () => {
-  it('defaults -> this member alone', async () => {
+  it('defaults -> a single-member cluster', async () => {
     assert.deepEqual(await ownUrls(), ['http://localhost:2380']);
   });
 
@@ -38,7 +38,7 @@ describe('initial-cluster', () => {
     ['[::ffff:a00:1]:1', '10.0.0.1:1'],
   ] as const;
   for (const [advertised, listed] of spellings) {
-    it(`${advertised} is ${listed}`, async () => {
+    it(`${advertised} matches ${listed}`, async () => {
       const urls = await ownUrls(
         `--initial-advertise-peer-urls=http://${advertised}`,
         `--initial-cluster=default=http://${listed}`,
@@ -102,7 +102,7 @@ describe('initial-cluster', () => {
       assert.rejects(ownUrls(...argv), { code: 'CONFIG_INVALID', message }));
   }
 
-  it('several members -> all of them, whatever the state', async () => {
+  it('several members -> all are returned, for a new or an existing cluster', async () => {
     const cluster = 'default=http://localhost:2380,b=http://10.0.0.2:2380,c=http://c:1';
     const all = ['b=http://10.0.0.2:2380', 'c=http://c:1', 'default=http://localhost:2380'];
     for (const state of ['new', 'existing']) {
@@ -111,7 +111,7 @@ describe('initial-cluster', () => {
     }
   });
 
-  it('an existing cluster -> what is advertised need not match', async () => {
+  it('joining an existing cluster -> the advertised URLs need not match', async () => {
     const argv = [
       '--initial-cluster-state=existing',
       '--initial-advertise-peer-urls=http://localhost:3380',
@@ -119,7 +119,7 @@ describe('initial-cluster', () => {
     assert.deepEqual(await ownUrls(...argv), ['http://localhost:2380']);
   });
 
-  it('host names of one address -> the same', async () => {
+  it('host names that resolve to the same address match', async () => {
     const known = { hosts: { a: '10.0.0.1', b: '10.0.0.1', six: 'fd00::1' } };
     const pairs = [
       ['http://a:1', 'http://b:1'],
@@ -135,7 +135,7 @@ describe('initial-cluster', () => {
     }
   });
 
-  it('a host name without an address -> tried for 29 s, then refused', async () => {
+  it('an unresolvable host name -> retried for 29 s, then an error', async () => {
     const argv = ['--initial-advertise-peer-urls=http://a:1'];
     const { config } = await load({ argv });
     const names = new FakeNames();
@@ -148,7 +148,7 @@ describe('initial-cluster', () => {
     assert.equal(names.pausedMs, 29_000);
   });
 
-  it('a member with data never asks: such flags make a configuration', async () => {
+  it('loadConfig does not validate it, since a member with data ignores it', async () => {
     const argv = [
       '--initial-cluster=a=http://h:1,b=http://h:2',
       '--initial-cluster-state=existing',
@@ -170,7 +170,7 @@ describe('initial-cluster: --discovery-srv', () => {
   };
   const records = ['b', 'a', 'c'].map((host) => ({ target: `${host}.example.com.`, port: 2380 }));
 
-  it('records -> this member by its address, the others numbered', async () => {
+  it('the local member is found by its address, and the others are numbered', async () => {
     const services = { 'etcd-server.example.com': records };
     assert.deepEqual((await clusterOf({ hosts, services }, ...ARGV)).all, [
       '0=http://b.example.com:2380',
@@ -179,7 +179,7 @@ describe('initial-cluster: --discovery-srv', () => {
     ]);
   });
 
-  it('--discovery-srv-name, https', async () => {
+  it('--discovery-srv-name adds a suffix, and -ssl records yield https URLs', async () => {
     const services = { 'etcd-server-ssl-x.example.com': records };
     const argv = [
       '--name=n',
@@ -201,12 +201,12 @@ describe('initial-cluster: --discovery-srv', () => {
         'lookup _etcd-server._tcp.example.com: no such host',
     ],
     [
-      'this member is not among them',
+      'no record for the local member',
       { hosts, services: { 'etcd-server.example.com': records.slice(0, 1) } },
       'cannot find local etcd member "n" in SRV records',
     ],
     [
-      'another scheme',
+      'a scheme mismatch',
       { hosts, services: { 'etcd-server-ssl.example.com': records.slice(1, 2) } },
       'error querying DNS SRV records for _etcd-server-ssl bootstrap at ' +
         'https://a.example.com:2380 from DNS for etcd-server-ssl has scheme mismatch with ' +
@@ -216,7 +216,7 @@ describe('initial-cluster: --discovery-srv', () => {
     ],
   ];
   for (const [name, known, reason] of bad) {
-    it(`${name} -> etcd's words`, () =>
+    it(`${name} -> etcd's error message`, () =>
       assert.rejects(clusterOf(known, ...ARGV), {
         code: 'CONFIG_INVALID',
         message: `error setting up initial cluster: ${reason}`,
@@ -224,7 +224,7 @@ describe('initial-cluster: --discovery-srv', () => {
   }
 });
 
-describe('initial-cluster: what a discovery service names', () => {
+describe('initial-cluster: members from a discovery service', () => {
   const textsOf = (...found: string[]): (readonly [string, string])[] =>
     discoveredCluster(found, 'a').members.map(({ name, peerUrls }) => [
       name,
@@ -238,7 +238,7 @@ describe('initial-cluster: what a discovery service names', () => {
     ]);
   });
 
-  it('what makes no cluster is refused', () => {
+  it('rejects an invalid URL, duplicates, and a list without the local member', () => {
     const rows = [
       [['a=x'], 'discovery: invalid peer URL'],
       [['a=http://a:1', 'a=http://b:1'], 'discovery: found duplicate name "a"'],

@@ -8,7 +8,7 @@ const read = (text: string) => readLimits(utf8Bytes(text));
 const withLine = (line: string): string => `limits:\n  - bytes-per-second: 1\n    ${line}\n`;
 
 describe('limits file', () => {
-  it('numbers in the spellings that people use', async () => {
+  it('parses rates with units, separators, exponents and hex digits', async () => {
     const amounts = {
       '0100': 100,
       '2k': 2000,
@@ -28,7 +28,7 @@ describe('limits file', () => {
     }
   });
 
-  it('a name is the text that was typed', async () => {
+  it('names are read literally, without YAML type conversion', async () => {
     const names = {
       no: 'no',
       '007': '007',
@@ -53,7 +53,7 @@ describe('limits file', () => {
     assert.deepEqual([await read('limits:\n'), await read('limits: []')], [[], []]);
   });
 
-  it('what could mean something else is rejected with its line and cause', async () => {
+  it('ambiguous or invalid input is rejected with its line and cause', async () => {
     for (const [text, message] of [
       ['', /^line 1: the file must be a mapping/],
       [

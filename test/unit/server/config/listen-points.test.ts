@@ -11,7 +11,7 @@ function pointsOf(urls: string, httpUrls = ''): string[] {
 }
 
 describe('listen-points', () => {
-  it('no URLs for HTTP -> all serve all', () => {
+  it('without --listen-client-http-urls, every port serves gRPC and HTTP', () => {
     assert.deepEqual(pointsOf('http://127.0.0.1:1,https://[::1]:2,unix://a,unixs://b'), [
       'http://127.0.0.1:1 all plain',
       'https://[::1]:2 all secure',
@@ -20,14 +20,14 @@ describe('listen-points', () => {
     ]);
   });
 
-  it('URLs for HTTP -> these serve HTTP only, the others gRPC only', () => {
+  it('--listen-client-http-urls serve only HTTP, and the client URLs only gRPC', () => {
     assert.deepEqual(pointsOf('http://127.0.0.1:1', 'https://127.0.0.1:2'), [
       'http://127.0.0.1:1 grpc plain',
       'https://127.0.0.1:2 http secure',
     ]);
   });
 
-  it('one address twice -> one point, which may be plain and secure', () => {
+  it('http and https on one address -> one listener that accepts both', () => {
     assert.deepEqual(pointsOf('http://127.0.0.1:1,https://127.0.0.1:1,http://127.0.0.2:1'), [
       'http://127.0.0.1:1 all plain secure',
       'http://127.0.0.2:1 all plain',
@@ -35,7 +35,7 @@ describe('listen-points', () => {
     assert.deepEqual(pointsOf('unix://a,unixs://a'), ['unix://a all plain secure']);
   });
 
-  it('one address for gRPC only and HTTP only -> refused', () => {
+  it('the same address in the gRPC and HTTP lists -> rejected', () => {
     assert.throws(() => pointsOf('http://127.0.0.1:1', 'https://127.0.0.1:1'), {
       code: 'CONFIG_INVALID',
       message:

@@ -13,13 +13,13 @@ const DEFAULTS = {
 };
 
 describe('log rotation', () => {
-  it("etcd's default, nothing at all, and unknown keys -> 100 MB, kept for ever", () => {
+  it('the default, an empty object or unknown keys -> 100 MB files, kept forever', () => {
     for (const json of [FLAGS['log-rotation-config-json'].defaultValue, '{}', '{"other":"x"}']) {
       assert.deepEqual(logRotation(json), DEFAULTS);
     }
   });
 
-  it("lumberjack's fields, in any case, as Go reads them", () => {
+  it("lumberjack's fields are case-insensitive, as in Go", () => {
     const json = '{"MaxSize":1,"maxage":2,"maxbackups":3,"localtime":true,"compress":true}';
     assert.deepEqual(logRotation(json), {
       fileBytesMax: MEGABYTE,
@@ -30,7 +30,7 @@ describe('log rotation', () => {
     });
   });
 
-  it('what is no JSON, or has wrong types -> CONFIG_INVALID', () => {
+  it('invalid JSON or a wrong type -> CONFIG_INVALID', () => {
     const cases = [
       ['{"maxsize": true', /^improperly formatted log rotation config: /],
       ['', /^improperly formatted log rotation config: /],

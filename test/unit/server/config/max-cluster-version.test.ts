@@ -17,7 +17,7 @@ describe('--max-cluster-version', () => {
     assert.equal(await load('name: a'), undefined);
   });
 
-  it('is never ignored', async () => {
+  it('applies despite --config-file, and is never silently ignored', async () => {
     assert.equal(await load('name: a', ['--max-cluster-version=3.6']), '3.6.0');
     assert.equal(await load('name: a', [], { ETCD_MAX_CLUSTER_VERSION: '3.6' }), '3.6.0');
     for (const file of ['max-cluster-version: 3.4', 'name: a\n---\nmax-cluster-version: 3.5'])

@@ -8,7 +8,7 @@ import {
   urlTexts,
 } from '../../../../src/server/config/member-url.ts';
 
-describe('member-url: reading', () => {
+describe('member-url: parsing', () => {
   const good: readonly (readonly [string, object])[] = [
     ['http://localhost:2379', { scheme: 'http', host: 'localhost', port: 2379 }],
     ['https://10.0.0.1:2380', { scheme: 'https', host: '10.0.0.1', port: 2380 }],
@@ -25,7 +25,7 @@ describe('member-url: reading', () => {
     it(text, () => assert.deepEqual(parseMemberUrl(text), { ...parts, text }));
   }
 
-  it('the scheme is lowered in the text', () => {
+  it('the scheme is converted to lower case', () => {
     assert.equal(parseMemberUrl('HTTP://127.0.0.1:1').text, 'http://127.0.0.1:1');
   });
 
@@ -75,13 +75,13 @@ describe('member-url: binding', () => {
     'http://:5',
     'http://[fe80::1%25lo]:1',
   ]) {
-    it(`${text} needs an address`, () =>
+    it(`${text} is rejected: binding needs an IP address`, () =>
       assert.throws(() => checkBindUrls([parseMemberUrl(text)]), {
         code: 'CONFIG_INVALID',
         message: `expected IP in URL for binding (${text})`,
       }));
   }
-  it('a port that does not exist', () => {
+  it('a port above 65535 is rejected', () => {
     assert.throws(() => checkBindUrls(parseUrlList('http://127.0.0.1:99999')), {
       message: 'listen tcp: address 99999: invalid port',
     });
@@ -92,7 +92,7 @@ describe('member-url: advertising', () => {
   it('names and sockets can be advertised', () => {
     checkAdvertiseUrls('advertise-client-urls', parseUrlList('http://etcd-0.svc:1,unix://x'));
   });
-  it('an empty host cannot', () => {
+  it('a URL with an empty host cannot be advertised', () => {
     assert.throws(() => checkAdvertiseUrls('advertise-client-urls', parseUrlList('http://:2379')), {
       code: 'CONFIG_INVALID',
       message:

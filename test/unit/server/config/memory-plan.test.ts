@@ -34,7 +34,7 @@ describe('memory budget', () => {
     }
   });
 
-  it('no limit -> 2 GiB, and any size of the index', async () => {
+  it('no limit -> a 2 GiB budget, and an unbounded key index', async () => {
     assert.deepEqual(await budgetOf({}), [2048, 'default', Infinity]);
     const files = {
       '/proc/self/cgroup': '4:memory:/\n',
@@ -70,7 +70,7 @@ describe('memory budget', () => {
     );
   });
 
-  it('GOMEMLIMIT -> applies if it is lower, and as a soft limit fails no start', async () => {
+  it('GOMEMLIMIT applies if it is lower, but does not limit the key index', async () => {
     const env = { GOMEMLIMIT: '300MiB' };
     assert.deepEqual(await budgetOf({ env }), [300, 'GOMEMLIMIT', Infinity]);
     assert.deepEqual(await budgetOf({ env, files: CONTAINER }), [300, 'GOMEMLIMIT', 448]);
@@ -97,7 +97,7 @@ describe('memory budget', () => {
     }
   });
 
-  it('a hard limit -> shares of what the runtime and the key index leave, unlike the flag', async () => {
+  it('a cgroup limit, unlike the flag, shrinks shares as the key index grows', async () => {
     const sharesOf = async (given: GivenSources, indexMib: number) => {
       const { memory } = (await load(given)).config;
       const { ranges, clientBuffers } = currentShares(memory, indexMib * MIB);

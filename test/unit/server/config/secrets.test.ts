@@ -4,7 +4,7 @@ import { withoutPasswords } from '../../../../src/server/config/secrets.ts';
 import { load, loadYaml } from '../../../support/config-sources.ts';
 
 const SECRET = 'correct-horse';
-/** What discovery by another etcd cluster needs beside the password. */
+/** The other variables that v3 discovery requires. */
 const DISCOVERY = { ETCD_DISCOVERY_TOKEN: 't', ETCD_DISCOVERY_ENDPOINTS: 'http://a:1' };
 
 describe('secrets: arguments', () => {
@@ -32,14 +32,14 @@ describe('secrets: arguments', () => {
 });
 
 describe('secrets: notices and errors', () => {
-  it('a password in the environment -> the log names the variable alone', async () => {
+  it('a password in the environment -> only the variable name is logged', async () => {
     const env = { ...DISCOVERY, ETCD_DISCOVERY_USER: 'u', ETCD_DISCOVERY_PASSWORD: SECRET };
     const { notices } = await load({ env });
     const text = JSON.stringify(notices);
     assert.ok(text.includes('ETCD_DISCOVERY_PASSWORD') && !text.includes(SECRET), text);
   });
 
-  it('a password that YAML takes for a number -> an error without it', async () => {
+  it('a password that YAML parses as a number -> the error does not show it', async () => {
     const yaml = 'discovery-config: {client: {auth: {password: 123456}}}\n';
     await assert.rejects(loadYaml(yaml), {
       message: 'configuration file: discovery-config.client.auth.password: must be a string',

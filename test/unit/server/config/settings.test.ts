@@ -14,12 +14,12 @@ describe('settings', () => {
     assert.deepEqual([...given], ['name']);
   });
 
-  it('feature gates add up', () => {
+  it('repeated --feature-gates flags are merged', () => {
     const { values } = settled('--feature-gates=AllBeta=true', '--feature-gates=AllAlpha=true');
     assert.deepEqual(values['feature-gates'], { AllBeta: true, AllAlpha: true });
   });
 
-  it('an old name sets the present flag and warns', () => {
+  it('a deprecated flag name sets the current flag and warns', () => {
     const { values, given, notices } = settled('--experimental-compaction-batch-limit=5');
     assert.equal(values['compaction-batch-limit'], 5);
     assert.deepEqual([...given], ['compaction-batch-limit']);
@@ -29,7 +29,7 @@ describe('settings', () => {
     );
   });
 
-  it('an old switch sets its feature gate and warns', () => {
+  it('a deprecated boolean flag sets its feature gate and warns', () => {
     const { values, notices } = settled('--experimental-enable-lease-checkpoint');
     assert.deepEqual(values['feature-gates'], { LeaseCheckpoint: true });
     assert.match(notices[0]?.message ?? '', /--feature-gates=LeaseCheckpoint/);
@@ -44,7 +44,7 @@ describe('settings', () => {
     );
   });
 
-  it('max-snapshots and v2-deprecation leave in 3.8', () => {
+  it('--max-snapshots and --v2-deprecation warn of their removal in 3.8', () => {
     const { notices } = settled('--max-snapshots=5', '--v2-deprecation=gone');
     assert.equal(notices.filter(({ message }) => message.includes('3.8.')).length, 2);
   });

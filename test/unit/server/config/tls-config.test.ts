@@ -7,7 +7,7 @@ const BIND = ['--advertise-client-urls', 'http://localhost:2379', '--listen-clie
 const HTTPS = [...BIND, 'https://localhost:1'];
 const FILES = ['--cert-file', 'c.pem', '--key-file', 'k.pem'];
 
-describe('tls-config: refusals', () => {
+describe('tls-config: errors', () => {
   // Errors as etcd 3.6.14 logs them.
   const bad: readonly (readonly [readonly string[], string])[] = [
     [
@@ -74,15 +74,15 @@ describe('tls-config: refusals', () => {
   }
 });
 
-describe('tls-config: what comes of it', () => {
+describe('tls-config: resulting settings', () => {
   const tlsOf = async (argv: readonly string[]): Promise<TlsConfig | undefined> =>
     (await load({ argv: ['--name=n', ...argv] })).config.clientTls;
 
-  it('no flags -> none', async () => {
+  it('no certificate and no --auto-tls -> TLS is disabled', async () => {
     assert.equal(await tlsOf(['--client-cert-auth', '--trusted-ca-file=ca.pem']), undefined);
   });
 
-  it('files -> these, with the defaults of etcd', async () => {
+  it("--cert-file and --key-file -> TLS with etcd's defaults", async () => {
     assert.deepEqual(await tlsOf([...HTTPS, ...FILES]), {
       certificate: { from: 'files', certFile: 'c.pem', keyFile: 'k.pem' },
       trustedCaFile: '',
@@ -98,7 +98,7 @@ describe('tls-config: what comes of it', () => {
     });
   });
 
-  it('every flag -> every field', async () => {
+  it('every flag sets its field', async () => {
     const argv = [
       '--client-cert-auth',
       '--trusted-ca-file=ca.pem',
@@ -129,7 +129,7 @@ describe('tls-config: what comes of it', () => {
     assert.deepEqual([byFlag?.requiresClientCert, byFlag?.clientCertAuth], [true, true]);
   });
 
-  it('--auto-tls -> a pair below the data directory, for the hosts of all URLs', async () => {
+  it('--auto-tls -> a certificate in the data directory, for all listen hosts', async () => {
     const tls = await tlsOf([
       ...BIND,
       'https://localhost:1,unixs://a.sock',
@@ -146,7 +146,7 @@ describe('tls-config: what comes of it', () => {
     });
   });
 
-  it('a file says 0 years -> one', async () => {
+  it('self-signed-cert-validity: 0 in YAML -> the default of one year', async () => {
     const { config } = await loadYaml(
       'self-signed-cert-validity: 0\nclient-transport-security: {auto-tls: true}\n',
     );
@@ -180,7 +180,7 @@ describe('tls-config: notices', () => {
     ]);
   });
 
-  it('cipher suites that Go has and OpenSSL has not -> a warning', async () => {
+  it('cipher suites that OpenSSL does not support -> a warning', async () => {
     const suites = 'TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,TLS_RSA_WITH_RC4_128_SHA';
     assert.deepEqual(await noticesOf([...HTTPS, ...FILES, '--cipher-suites', suites]), [
       [

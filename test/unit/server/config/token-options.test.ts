@@ -3,13 +3,13 @@ import { describe, it } from 'node:test';
 import { tokenOptions } from '../../../../src/server/config/token-options.ts';
 
 describe('token options', () => {
-  it('a kind -> that kind', () => {
+  it('parses the simple and the empty token type', () => {
     assert.deepEqual(tokenOptions('simple'), { kind: 'simple' });
     assert.deepEqual(tokenOptions('simple,a=b'), { kind: 'simple' });
     assert.deepEqual(tokenOptions(''), { kind: 'none' });
   });
 
-  it('jwt -> its options; a time to live of five minutes unless told; unknown ones by name', () => {
+  it('jwt: parses its options, lists unknown ones, and defaults the TTL to 5m', () => {
     const text = 'jwt,pub-key=/a.pub,priv-key=/a.key,sign-method=RS256,ttl=1h30m,color=red';
     assert.deepEqual(tokenOptions(text), {
       kind: 'jwt',

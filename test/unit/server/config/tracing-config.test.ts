@@ -5,7 +5,7 @@ import { load } from '../../../support/config-sources.ts';
 const ON = '--enable-distributed-tracing';
 
 describe('tracing config', () => {
-  it('off unless asked for, whatever else is said', async () => {
+  it('tracing is off by default, and its flags are then not validated', async () => {
     const argv = ['--distributed-tracing-sampling-rate=-1'];
     assert.equal((await load({ argv })).config.tracing, undefined);
     assert.deepEqual((await load({ argv: [ON] })).config.tracing, {
@@ -16,7 +16,7 @@ describe('tracing config', () => {
     });
   });
 
-  it('a rate that is no part of a million -> CONFIG_INVALID, in the words of etcd', async () => {
+  it("a sampling rate outside 0 to 1,000,000 -> etcd's error", async () => {
     for (const [rate, why] of [
       [-1, 'positive'],
       [1_000_001, 'less than 1000000'],

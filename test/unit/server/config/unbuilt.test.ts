@@ -4,7 +4,7 @@ import type { Flag } from '../../../../src/server/config/flag.ts';
 import { FLAG_NAMES, FLAGS, type FlagName } from '../../../../src/server/config/flag-table.ts';
 import { load } from '../../../support/config-sources.ts';
 
-/** A text that flag `name` reads as another value than its default, and that passes the checks. */
+/** A valid non-default value for the flag `name`. */
 function otherValue(name: FlagName): string {
   const special: Partial<Record<FlagName, string>> = {
     'listen-peer-urls': 'http://127.0.0.1:12380',
@@ -18,14 +18,14 @@ function otherValue(name: FlagName): string {
   return typeof defaultValue === 'number' ? '7s' : 'other';
 }
 
-describe('unbuilt', () => {
+describe('flags for unimplemented features', () => {
   for (const name of FLAG_NAMES) {
     const { support } = FLAGS[name];
     if (support.state === 'built') continue;
     const argv = [`--${name}=${otherValue(name)}`];
 
     if (support.state === 'refused') {
-      it(`CFG-I3: ${argv.join(' ')} -> refused`, async () => {
+      it(`CFG-I3: ${argv.join(' ')} -> rejected`, async () => {
         await assert.rejects(load({ argv }), {
           code: 'CONFIG_REFUSED',
           message: `refused to start with --${name} (${support.because})`,
@@ -46,14 +46,14 @@ describe('unbuilt', () => {
     }
   }
 
-  it('a default that is spelled out -> no warning', async () => {
+  it('a flag explicitly set to its default -> no warning', async () => {
     const { notices } = await load({
       argv: ['--name=a', '--data-dir=a', '--quota-backend-bytes=0', '--cert-file='],
     });
     assert.deepEqual(notices, []);
   });
 
-  it('a feature gate other than by default -> a warning, unless it is built', async () => {
+  it('a non-default feature gate -> a warning only if it is unimplemented', async () => {
     const gates = 'CompactHashCheck=true,InitialCorruptCheck=true,SetMemberLocalAddr=true';
     const { notices } = await load({ argv: [`--feature-gates=${gates}`] });
     const named = notices.flatMap(({ fields }) => fields?.['gate'] ?? []);

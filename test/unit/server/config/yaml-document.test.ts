@@ -42,27 +42,27 @@ const scalars: readonly (readonly [string, unknown])[] = [
 const AB = { a: 1n, b: 2n };
 
 const texts: readonly (readonly [string, string, unknown])[] = [
-  ['line ends of old Macs, behind a comment', '# c\ra: 1\rb: 2\r', AB],
-  ['line ends of Windows', '# c\r\na: 1\r\nb: 2\r\n', AB],
-  ['line ends of Unicode', 'a: 1\u2028b: 2\x85', AB],
+  ['CR line endings, after a comment', '# c\ra: 1\rb: 2\r', AB],
+  ['CRLF line endings', '# c\r\na: 1\r\nb: 2\r\n', AB],
+  ['Unicode line breaks', 'a: 1\u2028b: 2\x85', AB],
   ['a byte order mark', '\ufeffa: 1\nb: 2\n', AB],
-  ['a mark of a document at the end', 'a: 1\nb: 2\n---\n', AB],
-  ['marks before and behind', '%YAML 1.1\n# c\n---\na: 1\nb: 2\n...\n', AB],
+  ['a trailing document marker', 'a: 1\nb: 2\n---\n', AB],
+  ['document start and end markers', '%YAML 1.1\n# c\n---\na: 1\nb: 2\n...\n', AB],
   ['several documents', 'a: 1\nb: 2\n---\na: [\n', AB],
-  ['what is no YAML behind the end', 'a: 1\nb: 2\n...\n]', AB],
+  ['invalid YAML after the end marker', 'a: 1\nb: 2\n...\n]', AB],
   ['JSON', '{"a":1,"b":2}', AB],
   ['a merged mapping', 'k: &k {a: 1}\nm: {<<: *k, b: 2}\n', { k: { a: 1n }, m: AB }],
-  ['nothing', '', null],
+  ['an empty file', '', null],
   ['comments alone', '# a\n# b\n', null],
 ];
 
-const refused: readonly (readonly [string, string, RegExp])[] = [
+const invalid: readonly (readonly [string, string, RegExp])[] = [
   ['YAML 1.2', '%YAML 1.2\n---\na: yes\n', /yaml: found incompatible YAML document$/],
-  ['a text that does not end', 'a: 1\nb: "\n', /yaml: line \d: /],
+  ['an unterminated string', 'a: 1\nb: "\n', /yaml: line \d: /],
   ['an unknown anchor', 'a: *b\n', /b/],
   ['infinity', 'a: .inf\n', /unsupported value: \.inf$/],
   ['a control character', 'a: 1\nb: \x07\n', /yaml: line 2: control characters are not allowed$/],
-  ['UTF-16 without a mark', 'a\0:\0', /yaml: line 1: control characters are not allowed$/],
+  ['UTF-16 without a BOM', 'a\0:\0', /yaml: line 1: control characters are not allowed$/],
 ];
 
 describe('yaml-document', () => {
@@ -73,19 +73,19 @@ describe('yaml-document', () => {
   }
 
   for (const [name, text, value] of texts) {
-    it(`${name} -> the values`, async () => {
+    it(`${name} -> parsed`, async () => {
       assert.deepEqual(await readYaml(Buffer.from(text)), value);
     });
   }
 
   for (const order of ['little', 'big'] as const) {
-    it(`UTF-16, ${order} endian -> the values`, async () => {
+    it(`UTF-16, ${order} endian -> parsed`, async () => {
       const file = Buffer.from('\ufeffa: ä\n', 'utf16le');
       assert.deepEqual(await readYaml(order === 'big' ? file.swap16() : file), { a: 'ä' });
     });
   }
 
-  for (const [name, text, message] of refused) {
+  for (const [name, text, message] of invalid) {
     it(`${name} -> CONFIG_FILE`, async () => {
       await assert.rejects(readYaml(Buffer.from(text)), { code: 'CONFIG_FILE', message });
     });

@@ -52,14 +52,14 @@ async function folders(
 }
 
 describe("the console's view of keys", () => {
-  it('folders -> counted, folded, by any separator', async () => {
+  it('lists folders with key counts, collapsing chains, for any separator', async () => {
     const keys = ['/a', '/a/', '/a//x', '/a/b/c/1', '/a/b/c/2', '/d/e/f', 'x::y::z', '\xff/\xff'];
     assert.deepEqual((await folders(keys, '')).names, ['/a/ 4', '/d/e/ 1', '\xff/ 1']);
     assert.deepEqual((await folders(keys, '/a/')).names, ['/a// 1', '/a/b/c/ 2']);
     assert.deepEqual((await folders(keys, '', '::')).names, ['x::y:: 1']);
   });
 
-  it('a state that is known to be wrong -> no key of it is shown', async () => {
+  it('a diverged member rejects all requests for keys', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const methods = consoleMethods(
@@ -76,7 +76,7 @@ describe("the console's view of keys", () => {
     }
   });
 
-  it('more than FOLDERS_MAX folders, or HITS_MAX hits -> cut, and said so', async () => {
+  it('results beyond FOLDERS_MAX or HITS_MAX are truncated and marked as such', async () => {
     const keys = Array.from({ length: 1200 }, (_, at) => `${1000 + at}/k.*`);
     const first = await folders(keys, '');
     assert.equal(first.names.length, FOLDERS_MAX);
@@ -90,7 +90,7 @@ describe("the console's view of keys", () => {
     );
   });
 
-  it('history -> VERSIONS_MAX at a time, down to the one that a compaction has left', async () => {
+  it('history is paged by VERSIONS_MAX, back to the compact revision', async () => {
     const sim = new SimMember(1);
     await sim.start();
     for (let at = 2; at <= 61; at++) await written(sim, at === 10 ? 'other' : 'k', `v${at}`);
@@ -118,7 +118,7 @@ describe("the console's view of keys", () => {
     assert.deepEqual(await history(11), ['v11', 'v9']);
   });
 
-  it('notes -> the newest NOTES_MAX, none across a gap, and marks for earlier times', () => {
+  it('ChangeNotes keeps NOTES_MAX consecutive revisions, and older time marks', () => {
     const notes = new ChangeNotes();
     const put = { id: 0n, kind: 'put', identity: NOBODY } as never;
     notes.mark(1, 15);
@@ -136,9 +136,9 @@ describe("the console's view of keys", () => {
     assert.equal(notes.authorOf(NOTES_MAX + 7, []), undefined);
   });
 
-  it('a long audit log -> the line that made a revision, never one that only saw it', async (t) => {
-    const folder = temporaryFolder();
-    t.after(() => rmSync(folder, { recursive: true }));
+  it('audit log search finds the write that created a revision, not a read', async (t) => {
+    const directory = temporaryFolder();
+    t.after(() => rmSync(directory, { recursive: true }));
     const lines = Array.from({ length: 100_000 }, (_, at) =>
       JSON.stringify({
         user: `u${at}`,
@@ -147,9 +147,9 @@ describe("the console's view of keys", () => {
         code: 'OK',
       }),
     );
-    writeFileSync(`${folder}/audit`, lines.join('\n'));
+    writeFileSync(`${directory}/audit`, lines.join('\n'));
     const found = await Promise.all(
-      [1, 30_001, 49_999, 30_000].map((revision) => auditedChange(`${folder}/audit`, revision)),
+      [1, 30_001, 49_999, 30_000].map((revision) => auditedChange(`${directory}/audit`, revision)),
     );
     assert.deepEqual(
       found.map((line) => line?.user),
@@ -157,7 +157,7 @@ describe("the console's view of keys", () => {
     );
   });
 
-  it('a quantile is one of what was gained', () => {
+  it('deltaQuantile uses only the observations between two histogram readings', () => {
     assert.equal(deltaQuantile(0.5, [1, 2], [100, 100, 100], [100, 110, 110]), 1.5);
     assert.equal(deltaQuantile(0.5, [1, 2], [5, 5, 5], [5, 5, 5]), 0);
   });

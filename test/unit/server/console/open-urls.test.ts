@@ -18,7 +18,7 @@ describe('open console URLs', () => {
     assert.deepEqual(await open(`${remote.join()},${local}`, [FULL]), remote);
   });
 
-  it('auth, or less than full access -> none', async () => {
+  it('auth is enabled, or access is not full -> no URL is open', async () => {
     assert.deepEqual(await open('http://0.0.0.0:1', [FULL], true), []);
     assert.deepEqual(await open('http://0.0.0.0:1', []), []);
     assert.deepEqual(await open('http://0.0.0.0:1', ['--console-access=read-only']), []);

@@ -1,4 +1,4 @@
-/** `migrate`, `backup`, `check` and `snapshot save`, by their command lines. Texts are etcdutl's. */
+/** Runs `migrate`, `backup`, `check` and `snapshot save`, and expects etcdutl's messages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { OfflinePorts } from '../../../../../src/server/offline/ports.ts';
@@ -7,7 +7,7 @@ import { writtenInPlace } from '../../../../support/bbolt/bbolt-files.ts';
 import { run } from '../../../../support/server/etcdutl.ts';
 import { busyMember, PATHS, stoppedPorts } from '../../../../support/server/stopped-members.ts';
 
-async function stopped(): Promise<SimDisks> {
+async function stoppedMemberDisks(): Promise<SimDisks> {
   const sim = await busyMember();
   await sim.stop();
   return sim.disks;
@@ -16,7 +16,7 @@ async function stopped(): Promise<SimDisks> {
 const portsOf = (disks: SimDisks): Partial<OfflinePorts> => stoppedPorts(disks);
 
 describe('etcdutl-ts migrate', () => {
-  it('a version that there is not -> the text and code of etcdutl', async () => {
+  it("an invalid target version -> etcdutl's error and exit code", async () => {
     for (const [version, text] of [
       ['3', 'wrong target version format, expected "X.Y", got "3"'],
       ['3.5.0', 'wrong target version format, expected "X.Y", got "3.5.0"'],
@@ -28,14 +28,14 @@ describe('etcdutl-ts migrate', () => {
     }
   });
 
-  it('no data -> the text of etcdutl', async () => {
+  it("a missing data directory -> etcdutl's error", async () => {
     const ran = await run('migrate --data-dir /none --target-version 3.6');
     const err = 'Error: stat /none/member/snap/db: no such file or directory\n';
     assert.deepEqual(ran, { code: 1, out: '', err });
   });
 
-  it('one of ours, then again, down, up and too far -> the log and the texts of etcdutl', async () => {
-    const ports = portsOf(await stopped());
+  it("converts, downgrades and upgrades a directory, with etcdutl's messages", async () => {
+    const ports = portsOf(await stoppedMemberDisks());
     const migrate = async (words: string): Promise<[number, string]> => {
       const { code, err } = await run(`migrate --data-dir /data --target-version ${words}`, ports);
       return [code, err.replaceAll(/^\S+Z\t(\w+)\t\S+\t/gm, '$1 ')];
@@ -45,7 +45,7 @@ describe('etcdutl-ts migrate', () => {
     assert.match(log, /info writing the database file/);
     assert.ok(log.endsWith(upToDate('3.7')), log);
     assert.deepEqual(await migrate('3.7'), [0, upToDate('3.7')]);
-    // The cluster goes down with its only member: more than etcdutl does.
+    // Unlike etcdutl, this also lowers the cluster version of a single-member cluster.
     for (const version of ['3.6', '3.5']) {
       const [, last] = await migrate(version);
       assert.ok(last.endsWith(updated(version)), last);
@@ -74,7 +74,7 @@ describe('etcdutl-ts migrate', () => {
   });
 
   it('an etcd-ts directory, an unknown version -> converted only with --force', async () => {
-    const disks = await stopped();
+    const disks = await stoppedMemberDisks();
     const line = 'migrate --data-dir /data --target-version 3.8';
     assert.equal((await run(line, portsOf(disks))).code, 1);
     assert.notEqual(disks.files.stat(PATHS.kv), undefined);
@@ -90,8 +90,8 @@ const upToDate = (version: string): string =>
   `info storage version up-to-date\t{"storage-version": "${version}"}\n`;
 
 describe('etcdutl-ts check', () => {
-  it('sound -> 0 and a report, as text or JSON', async () => {
-    const ports = portsOf(await stopped());
+  it('an intact directory -> exit code 0 and a report, as text or JSON', async () => {
+    const ports = portsOf(await stoppedMemberDisks());
     const text = await run('check --data-dir /data', ports);
     assert.equal(text.code, 0);
     assert.match(text.out, /^\/data: layout of etcd-ts\n.*\nok\n$/s);
@@ -104,8 +104,8 @@ describe('etcdutl-ts check', () => {
     );
   });
 
-  it('damaged -> 1, and what is wrong', async () => {
-    const disks = await stopped();
+  it('a missing WAL -> exit code 1 and a report of the problem', async () => {
+    const disks = await stoppedMemberDisks();
     disks.files.removeTree(PATHS.wal);
     const ran = await run('check --data-dir /data', portsOf(disks));
     assert.equal(ran.code, 1);
@@ -113,8 +113,8 @@ describe('etcdutl-ts check', () => {
     assert.equal(ran.err, 'Error: /data failed the integrity check\n');
   });
 
-  it('in use -> refused', async () => {
-    const disks = await stopped();
+  it('a directory that is in use -> exit code 1', async () => {
+    const disks = await stoppedMemberDisks();
     const backend = await disks.openFolder(`${PATHS.kv}/1`, 'existing');
     const ran = await run('check --data-dir /data --timeout=1ms', portsOf(disks));
     assert.equal(ran.code, 1);
@@ -122,8 +122,8 @@ describe('etcdutl-ts check', () => {
     await backend.close();
   });
 
-  it('v2store -> what etcdutl says', async () => {
-    const ran = await run('check v2store --data-dir /data', portsOf(await stopped()));
+  it("check v2store prints etcdutl's message", async () => {
+    const ran = await run('check v2store --data-dir /data', portsOf(await stoppedMemberDisks()));
     const out = 'No custom content found in both v2store and WAL records.\n';
     assert.deepEqual(ran, { code: 0, out, err: '' });
     assert.equal((await run('check v2store --data-dir /none')).code, 0);
@@ -131,8 +131,8 @@ describe('etcdutl-ts check', () => {
 });
 
 describe('etcdutl-ts backup and snapshot save', () => {
-  it('one of ours -> a copy that is sound, and none over another', async () => {
-    const ports = portsOf(await stopped());
+  it('backup makes an intact copy, and does not overwrite an existing one', async () => {
+    const ports = portsOf(await stoppedMemberDisks());
     const line = 'backup --data-dir /data --backup-dir /copy';
     assert.deepEqual(await run(line, ports), { code: 0, out: '', err: '' });
     assert.equal((await run('check --data-dir /copy', ports)).code, 0);
@@ -140,8 +140,8 @@ describe('etcdutl-ts backup and snapshot save', () => {
     assert.equal((await run('backup --data-dir /data', ports)).code, 1);
   });
 
-  it('a snapshot file -> etcdutl-ts snapshot status reads it', async () => {
-    const ports = portsOf(await stopped());
+  it('snapshot save writes a file that snapshot status can read', async () => {
+    const ports = portsOf(await stoppedMemberDisks());
     const ran = await run('snapshot save /data/saved.db --data-dir /data', ports);
     assert.deepEqual([ran.code, ran.out], [0, 'Snapshot saved at /data/saved.db\n']);
     const status = await run('snapshot status /data/saved.db -w json', ports);
@@ -149,9 +149,9 @@ describe('etcdutl-ts backup and snapshot save', () => {
   });
 });
 
-/** A directory with our state up to entry 58, and a database of etcd up to `entry`. */
-async function withBoth(entry: number): Promise<SimDisks> {
-  const disks = await stopped();
+/** A data directory with an etcd-ts backend at index 58, and an etcd database at index `entry`. */
+async function withBothDatabases(entry: number): Promise<SimDisks> {
+  const disks = await stoppedMemberDisks();
   const meta = {
     consistent_index: `\0\0\0\0\0\0\0${String.fromCharCode(entry)}`,
     storageVersion: '3.6.0',
@@ -162,50 +162,53 @@ async function withBoth(entry: number): Promise<SimDisks> {
   return disks;
 }
 
-describe('etcdutl-ts on a directory with a state of ours and one of etcd', () => {
+describe('etcdutl-ts on a directory with both an etcd-ts and an etcd database', () => {
   for (const [entry, newer, path] of [
-    [57, 'ours', PATHS.kv],
+    [57, "etcd-ts's", PATHS.kv],
     [59, "etcd's", PATHS.database],
   ] as const) {
-    const isOurs = newer === 'ours';
+    const isEtcdTs = newer === "etcd-ts's";
 
-    it(`hashkv, ${newer} is newer -> its hash`, async () => {
-      const ran = await run('hashkv /data -w json', portsOf(await withBoth(entry)));
+    it(`hashkv uses the newer database: ${newer}`, async () => {
+      const ran = await run('hashkv /data -w json', portsOf(await withBothDatabases(entry)));
       const { hashRevision } = JSON.parse(ran.out) as { hashRevision: number };
-      assert.equal(hashRevision, isOurs ? 53 : 1);
+      assert.equal(hashRevision, isEtcdTs ? 53 : 1);
     });
 
-    it(`defrag, ${newer} is newer -> it is defragmented`, async () => {
-      const ran = await run('defrag --data-dir /data', portsOf(await withBoth(entry)));
+    it(`defrag uses the newer database: ${newer}`, async () => {
+      const ran = await run('defrag --data-dir /data', portsOf(await withBothDatabases(entry)));
       assert.equal(ran.code, 0);
       const paths = [...ran.err.matchAll(/"path": "([^"]+)"/g)].map(([, found]) => found);
       assert.deepEqual(paths, [path, path]);
     });
 
-    it(`check, ${newer} is newer -> it is checked`, async () => {
-      const ran = await run('check --data-dir /data', portsOf(await withBoth(entry)));
-      assert.match(ran.out, isOurs ? /^\/data: layout of etcd-ts\n/ : /^\/data: layout of etcd\n/);
+    it(`check uses the newer database: ${newer}`, async () => {
+      const ran = await run('check --data-dir /data', portsOf(await withBothDatabases(entry)));
+      assert.match(
+        ran.out,
+        isEtcdTs ? /^\/data: layout of etcd-ts\n/ : /^\/data: layout of etcd\n/,
+      );
     });
 
-    it(`migrate, ${newer} is newer -> it is the one that stays`, async () => {
-      const ports = portsOf(await withBoth(entry));
+    it(`migrate keeps the newer database: ${newer}`, async () => {
+      const ports = portsOf(await withBothDatabases(entry));
       const ran = await run('migrate --data-dir /data --target-version 3.6', ports);
       assert.equal(ran.code, 0);
-      assert.match(ran.err, isOurs ? /updated storage version/ : /storage version up-to-date/);
+      assert.match(ran.err, isEtcdTs ? /updated storage version/ : /storage version up-to-date/);
     });
 
-    it(`backup, ${newer} is newer -> its keys are in the copy`, async () => {
-      const ports = portsOf(await withBoth(entry));
+    it(`backup copies the newer database: ${newer}`, async () => {
+      const ports = portsOf(await withBothDatabases(entry));
       await run('backup --data-dir /data --backup-dir /copy', ports);
       const ran = await run('snapshot status /copy/member/snap/db -w json', ports);
       const { totalKey } = JSON.parse(ran.out) as { totalKey: number };
-      assert.equal(totalKey, isOurs ? 22 : 0);
+      assert.equal(totalKey, isEtcdTs ? 22 : 0);
     });
 
-    it(`snapshot save, ${newer} is newer -> ${isOurs ? 'saved' : 'refused: it is a database already'}`, async () => {
-      const ports = portsOf(await withBoth(entry));
+    it(`snapshot save, ${newer} is newer -> ${isEtcdTs ? 'saved' : 'rejected'}`, async () => {
+      const ports = portsOf(await withBothDatabases(entry));
       const ran = await run('snapshot save /saved.db --data-dir /data', ports);
-      assert.equal(ran.code, isOurs ? 0 : 1);
+      assert.equal(ran.code, isEtcdTs ? 0 : 1);
     });
   }
 });

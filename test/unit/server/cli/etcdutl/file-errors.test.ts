@@ -4,7 +4,7 @@ import { FileError } from '../../../../../src/base/ports/file-system.ts';
 import { BboltError } from '../../../../../src/bbolt/index.ts';
 import { errorText } from '../../../../../src/server/cli/etcdutl/file-errors.ts';
 
-describe('errorText: errors of files', () => {
+describe('errorText: file errors', () => {
   const cases: [message: string, printed: string][] = [
     ['read x: EISDIR: illegal operation on a directory', 'read x: is a directory'],
     ['write x: ENOSPC: no space left on device', 'write x: no space left on device'],
@@ -19,7 +19,7 @@ describe('errorText: errors of files', () => {
     });
   }
 
-  it('a database that is none -> said first', () => {
+  it('a bbolt error gets the prefix "invalid database"', () => {
     const error = new BboltError('BBOLT_NO_META', 'neither meta page is sound');
     assert.equal(errorText(error), 'invalid database: neither meta page is sound');
   });

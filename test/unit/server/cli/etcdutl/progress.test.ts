@@ -6,7 +6,7 @@ import { writtenInPlace } from '../../../../support/bbolt/bbolt-files.ts';
 import { run } from '../../../../support/server/etcdutl.ts';
 
 describe('progress', () => {
-  it('one line, rewritten twice a second; other lines take its place', () => {
+  it('redraws the line twice a second, and erases it before other output', () => {
     let nowMs = 0;
     let shown = '';
     const progress = new ProgressLine((text) => void (shown += text), {
@@ -26,7 +26,7 @@ describe('progress', () => {
     assert.equal(shown, '\r\x1b[Ka line\n');
   });
 
-  it('a command shows it on a terminal only, and leaves none behind', async () => {
+  it('progress is shown only on a terminal, and is erased at the end', async () => {
     for (const hasTerminal of [true, false]) {
       let nowMs = 0;
       const clock = { monotonicMs: () => (nowMs += 1000), wallMs: () => 0 };
