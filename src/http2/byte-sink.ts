@@ -1,20 +1,20 @@
 /**
- * The fate of bytes that a sink was given.
+ * The result of `ByteSink.write`.
  *
- * - `sent`: it needs them no more; they may change.
- * - `kept`: they are the sink's from now on, and do not change any more.
- * - `full`: kept, and its buffer is full: the connection's `onSinkDrained()` follows.
+ * - `sent`: the bytes were written synchronously, so the caller may reuse the buffer.
+ * - `kept`: the sink buffered the bytes, so the caller must not modify them.
+ * - `full`: like `kept`, with backpressure. The sink calls `onSinkDrained()` later.
  */
 export type Written = 'sent' | 'kept' | 'full';
 
-/** The socket, as a connection sees it. It calls the connection back in later turns only. */
+/** A connection's interface to its socket. Its methods never call back synchronously. */
 export interface ByteSink {
-  /** Takes all of `bytes`. */
+  /** Always accepts all of `bytes`, even under backpressure. */
   write(bytes: Uint8Array): Written;
-  /** Gives the connection nothing more to `receive` until `resume`. */
+  /** Stops calls to the connection's `receive` until `resume`. */
   pause(): void;
   resume(): void;
-  /** Closes in order after what was written; the connection's `onSinkClosed()` follows. */
+  /** Closes after flushing buffered writes; the connection's `onSinkClosed()` follows. */
   end(): void;
   /** Closes at once; the connection's `onSinkClosed()` may follow. */
   destroy(): void;

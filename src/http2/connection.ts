@@ -1,6 +1,6 @@
 /**
- * The server's end of one HTTP/2 connection, RFC 9113, over any byte stream. Synchronous: it has
- * no timers and no promises; who owns the socket tells it of time and turns.
+ * The server side of one HTTP/2 connection (RFC 9113) over any byte stream. It has no timers or
+ * promises: the socket's owner drives it through `receive` and `tick`.
  */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -24,25 +24,21 @@ import type { StreamAcceptor } from './stream-port.ts';
 import { StreamTable } from './stream-table.ts';
 import type { Flushable } from './turn-flusher.ts';
 
-/** Bytes that one flush hands over, or little more; the rest waits for the next turn. */
+/** Soft limit on the bytes written per flush. The rest waits for the next event loop turn. */
 export const FLUSH_BYTES_MAX = 1_048_576;
-/**
- * Time for the peer's preface and SETTINGS; without them the connection ends by SETTINGS_TIMEOUT.
- */
+/** Timeout for the peer's preface and SETTINGS; closes the connection with SETTINGS_TIMEOUT. */
 export const SETUP_MS_MAX = 60_000;
 /**
- * Time for a frame or header block to come whole; a slower one ends the connection by
+ * Timeout for the rest of a partly received frame or header block; closes the connection with
  * ENHANCE_YOUR_CALM.
  */
 export const FRAME_MS_MAX = 60_000;
-/**
- * Time to answer the PING of a graceful end; after it, new streams are refused without an answer.
- */
+/** How long a graceful shutdown waits for its PING ack before it rejects new streams anyway. */
 export const DRAIN_PING_MS_MAX = 5000;
-/** Time for the peer, after the end, to read what was written and to close. */
+/** How long the peer of a closed connection has to read the last output and close its side. */
 export const LINGER_MS_MAX = 5000;
 
-/** Marks in our PINGs, by which their answers are told apart. */
+/** PING payloads, which show what an ack belongs to. */
 const KEEPALIVE_MARK = 1;
 const DRAIN_MARK = 2;
 
@@ -59,23 +55,18 @@ export class Http2Connection implements Flushable {
   readonly #reader: FrameReader;
   readonly #keepalive: Keepalive;
   readonly #turn: ReadTurn;
-  /** Bytes that were read and wait for the next turn. */
-  #rest: Uint8Array = EMPTY_BYTES;
+  /** Input that has been received, but deferred to the next event loop turn. */
+  #deferredInput: Uint8Array = EMPTY_BYTES;
   readonly #openedAtMs: number;
-  /** Whether the turn's flush is ordered. */
-  #isDirty = false;
-  #sinkTakesMore = true;
-  /**
-   * The frame or header block that had begun and not ended at the last tick, and when that was
-   * first seen.
-   */
+  /** Whether a flush is scheduled. */
+  #isFlushScheduled = false;
+  #isSinkWritable = true;
+  /** Identifies the frame or header block that was incomplete at the last tick; 0 if none. */
   #unfinished = 0;
   #unfinishedSinceMs = 0;
-  /**
-   * The last stream that a graceful end has promised to serve: it must not be a later one again.
-   */
+  /** The last stream ID announced in a GOAWAY. A later GOAWAY must not increase it. */
   #lastServedId = STREAM_ID_MAX;
-  /** When a graceful end was announced. */
+  /** When graceful shutdown began. */
   #drainingSinceMs: number | undefined;
   #closedAtMs = 0;
 
@@ -88,7 +79,7 @@ export class Http2Connection implements Flushable {
     const control = this.#control;
     const guard = new FloodGuard(clock);
     const held = new ConnectionBudget(shared.held);
-    const table = new StreamTable({ control, guard, held }, () => this.#markDirty());
+    const table = new StreamTable({ control, guard, held }, () => this.#scheduleFlush());
     const headers = new HeaderReceiver({ table, guard, acceptor, streamsMax });
     const data = new DataReceiver(table, control, guard);
     const pings = new PingPolicy(options.pingMinIntervalMs);
@@ -99,60 +90,55 @@ export class Http2Connection implements Flushable {
     this.#pings = pings;
     const parts = { table, headers, data, control, guard, pings, clock };
     this.#dispatcher = new FrameDispatcher(parts, (mark) => {
-      if (mark === DRAIN_MARK && this.#drainingSinceMs !== undefined) this.#refuseNewStreams();
+      if (mark === DRAIN_MARK && this.#drainingSinceMs !== undefined) this.#rejectNewStreams();
     });
     this.#reader = new FrameReader(this.#dispatcher);
     this.#keepalive = new Keepalive(options, this.#openedAtMs);
     this.#turn = new ReadTurn(clock);
-    this.#markDirty();
+    this.#scheduleFlush();
   }
 
-  /** Streams that are open. */
+  /** The number of open streams. */
   get streamCount(): number {
     return this.#table.size;
   }
 
-  /**
-   * Whether the connection has ended: nothing more is read or written, but the sink may have
-   * something left to send.
-   */
+  /** Once closed, nothing more is read or written, but the sink may still have buffered output. */
   get isClosed(): boolean {
     return this.#dispatcher.isClosed;
   }
 
-  /**
-   * Takes what the socket read. Views of `bytes` may be kept: it must never be written to again.
-   */
+  /** Processes input from the socket. Views of `bytes` may be retained, so never reuse it. */
   receive(bytes: Uint8Array): void {
     if (this.isClosed) return;
     this.#keepalive.onRead();
-    assert(this.#rest.length === 0, 'connection: given more while paused');
-    // Users get views of it: not of a subclass that has methods of its own, such as Buffer.
+    assert(this.#deferredInput.length === 0, 'connection: received input while paused');
+    // Stream users must get plain Uint8Array views: Buffer overrides methods such as `slice`.
     this.#read(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
   }
 
-  /** To be called when the sink, which said that it was full, takes bytes again. */
+  /** Call when the sink has drained after a write that returned `full`. */
   onSinkDrained(): void {
-    this.#sinkTakesMore = true;
-    this.#markDirty();
+    this.#isSinkWritable = true;
+    this.#scheduleFlush();
   }
 
-  /** To be called when the socket is gone: the users of all streams are told. */
+  /** Call when the socket has closed. Cancels all streams. */
   onSinkClosed(): void {
     this.#close();
   }
 
-  /** Writes what waits, as far as the peer's windows and the sink allow. */
+  /** Writes queued frames, as far as flow control and the sink's backpressure allow. */
   flush(): void {
-    this.#isDirty = false;
-    if (!this.isClosed && this.#sinkTakesMore) this.#write();
+    this.#isFlushScheduled = false;
+    if (!this.isClosed && this.#isSinkWritable) this.#write();
     this.#table.sendQueue.unpin();
   }
 
   #write(): void {
     const { slab } = this.#shared;
     const { sendQueue } = this.#table;
-    this.#table.cutOffOverdrawn();
+    this.#table.resetOverBudget();
     slab.begin(this.#sink);
     this.#control.moveTo(slab);
     const controlBytes = slab.size;
@@ -160,15 +146,15 @@ export class Http2Connection implements Flushable {
     const sentBytes = slab.size - controlBytes;
     if (sentBytes > 0) {
       this.#pings.forgive();
-      this.#guard.served(sentBytes, sendQueue.sentBlocks);
+      this.#guard.onResponsesSent(sentBytes, sendQueue.sentBlocks);
       sendQueue.sentBlocks = 0;
     }
     slab.finish();
-    this.#sinkTakesMore = slab.takesMore;
-    // A request that has not ended when its answer does is reset by the next flush: curl 7 takes
-    // an answer for a failure when it reads the reset together with it.
-    if (sendQueue.isReady || this.#control.size > 0) this.#markDirty();
-    this.#endWhenDrained();
+    this.#isSinkWritable = slab.isSinkWritable;
+    // If a response completes before its request, RST_STREAM goes out in the next flush: curl 7
+    // reports a failure if it reads the response and the reset together.
+    if (sendQueue.isReady || this.#control.size > 0) this.#scheduleFlush();
+    this.#closeIfDrained();
   }
 
   /** To be called about every second; `nowMs` is the clock's monotonic time. */
@@ -187,23 +173,23 @@ export class Http2Connection implements Flushable {
     }
     if (action === 'ping') this.#control.ping(KEEPALIVE_MARK);
     const drainingSinceMs = this.#drainingSinceMs ?? nowMs;
-    if (nowMs - drainingSinceMs >= DRAIN_PING_MS_MAX) this.#refuseNewStreams();
+    if (nowMs - drainingSinceMs >= DRAIN_PING_MS_MAX) this.#rejectNewStreams();
     this.#afterInput();
   }
 
   /**
-   * Ends the connection when its streams have ended: the peer is told to open no more; those that
-   * it opens before it can know are served.
+   * Starts a graceful shutdown: sends GOAWAY, and closes once all streams have completed. Streams
+   * that the peer opens before it sees the GOAWAY are still served.
    */
   shutdown(): void {
     if (this.isClosed || this.#drainingSinceMs !== undefined) return;
     this.#drainingSinceMs = this.#shared.clock.monotonicMs();
     this.#control.goAway(STREAM_ID_MAX, ErrorCode.NO_ERROR, '');
     this.#control.ping(DRAIN_MARK);
-    this.#markDirty();
+    this.#scheduleFlush();
   }
 
-  /** Ends the connection now. `reason`: ASCII, for the peer's log. */
+  /** Sends GOAWAY and closes immediately. `reason` is the debug data, in ASCII. */
   abort(code: ErrorCode, reason = ''): void {
     if (this.isClosed) return;
     const { slab } = this.#shared;
@@ -221,10 +207,10 @@ export class Http2Connection implements Flushable {
     this.#data.checkInvariants();
     this.#guard.checkInvariants();
     this.#table.checkInvariants();
-    assert(!this.#isOverfull, 'connection: too much waits for a peer that does not read');
+    assert(!this.#isControlQueueFull, 'connection: control queue exceeds its limit');
     const hasOutput = this.#control.size > 0 || this.#table.sendQueue.isReady;
-    const willFlush = this.isClosed || this.#isDirty || !this.#sinkTakesMore;
-    assert(!hasOutput || willFlush, 'connection: output that nobody flushes');
+    const willFlush = this.isClosed || this.#isFlushScheduled || !this.#isSinkWritable;
+    assert(!hasOutput || willFlush, 'connection: pending output without a scheduled flush');
     assert(!this.isClosed || this.#table.size === 0, 'connection: closed, with open streams');
   }
 
@@ -239,15 +225,15 @@ export class Http2Connection implements Flushable {
     this.#afterInput();
   }
 
-  /** Goes on with `rest` in the next turn: what peers ask for may cost far more than to ask. */
+  /** Defers `rest` to the next event loop turn, since even a small input can be expensive. */
   #readLater(rest: Uint8Array): void {
-    this.#rest = rest;
+    this.#deferredInput = rest;
     this.#sink.pause();
     this.#shared.scheduler.defer(() => {
       if (this.isClosed) return;
-      this.#rest = EMPTY_BYTES;
+      this.#deferredInput = EMPTY_BYTES;
       this.#read(rest);
-      if (this.#rest.length === 0) this.#sink.resume();
+      if (this.#deferredInput.length === 0) this.#sink.resume();
     });
   }
 
@@ -257,26 +243,26 @@ export class Http2Connection implements Flushable {
     else throw error;
   }
 
-  get #isOverfull(): boolean {
+  get #isControlQueueFull(): boolean {
     return this.#control.size > CONTROL_BYTES_MAX + CONTROL_BYTES_PER_STREAM * this.#table.sizeMax;
   }
 
   #afterInput(): void {
     if (this.isClosed) return;
-    if (this.#isOverfull) {
+    if (this.#isControlQueueFull) {
       this.abort(
         ErrorCode.ENHANCE_YOUR_CALM,
         'too many control frames are queued for a client that does not read',
       );
       return;
     }
-    if (this.#control.size > 0 || this.#table.sendQueue.isReady) this.#markDirty();
-    this.#endWhenDrained();
+    if (this.#control.size > 0 || this.#table.sendQueue.isReady) this.#scheduleFlush();
+    this.#closeIfDrained();
   }
 
-  #markDirty(): void {
-    if (this.#isDirty || this.#dispatcher.isClosed) return;
-    this.#isDirty = true;
+  #scheduleFlush(): void {
+    if (this.#isFlushScheduled || this.#dispatcher.isClosed) return;
+    this.#isFlushScheduled = true;
     this.#shared.flusher.add(this);
   }
 
@@ -285,7 +271,7 @@ export class Http2Connection implements Flushable {
       this.abort(ErrorCode.SETTINGS_TIMEOUT, 'timed out waiting for SETTINGS');
       return;
     }
-    // Frames of an open block are part of it.
+    // All frames of a header block share one deadline. Negation keeps the two counters distinct.
     const unfinished = -this.#headers.unfinished || this.#reader.unfinished;
     if (unfinished !== this.#unfinished) {
       this.#unfinished = unfinished;
@@ -295,18 +281,16 @@ export class Http2Connection implements Flushable {
     }
   }
 
-  /**
-   * The second step of a graceful end: the peer knows of it by now, so what it opens is refused.
-   */
-  #refuseNewStreams(): void {
-    if (this.#headers.refusesAll) return;
-    this.#headers.refusesAll = true;
+  /** Second phase of graceful shutdown: sends the final GOAWAY and rejects new streams. */
+  #rejectNewStreams(): void {
+    if (this.#headers.rejectsNewStreams) return;
+    this.#headers.rejectsNewStreams = true;
     this.#lastServedId = this.#table.lastId;
     this.#control.goAway(this.#lastServedId, ErrorCode.NO_ERROR, '');
   }
 
-  #endWhenDrained(): void {
-    const isDrained = this.#headers.refusesAll && this.#table.size === 0;
+  #closeIfDrained(): void {
+    const isDrained = this.#headers.rejectsNewStreams && this.#table.size === 0;
     if (!isDrained || this.#control.size > 0 || this.isClosed) return;
     this.#close();
     this.#sink.end();
@@ -318,8 +302,8 @@ export class Http2Connection implements Flushable {
     this.#closedAtMs = this.#shared.clock.monotonicMs();
     this.#control.clear();
     this.#table.cancelAll();
-    // What still comes is dropped, up to the end of the socket.
-    if (this.#rest.length > 0) this.#sink.resume();
-    this.#rest = EMPTY_BYTES;
+    // Keep reading, and discarding, until the socket closes.
+    if (this.#deferredInput.length > 0) this.#sink.resume();
+    this.#deferredInput = EMPTY_BYTES;
   }
 }

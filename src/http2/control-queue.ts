@@ -1,17 +1,17 @@
-/** Small frames that wait for the flush: answers to PING and SETTINGS, window updates, resets. */
+/** Queues control frames until the next flush: PING, SETTINGS, WINDOW_UPDATE, resets, GOAWAY. */
 import { EMPTY_BYTES, writeU32Be } from '../base/bytes.ts';
 import type { ErrorCode } from './error-code.ts';
 import { FRAME_HEADER_BYTES, FrameFlag, FrameType, writeFrameHeader } from './frame.ts';
 import type { OutputSlab } from './output-slab.ts';
 
 /**
- * Most bytes of such frames that wait for a peer that does not read; beyond, the connection ends by
- * ENHANCE_YOUR_CALM.
+ * Limit on the control frames queued for a peer that does not read. Exceeding it closes the
+ * connection with ENHANCE_YOUR_CALM.
  */
 export const CONTROL_BYTES_MAX = 262_144;
-/** Added for each stream, since all may end at once: one WINDOW_UPDATE and one RST_STREAM. */
+/** Extra limit per stream, since all may close at once: a WINDOW_UPDATE and a RST_STREAM. */
 export const CONTROL_BYTES_PER_STREAM: number = 2 * (FRAME_HEADER_BYTES + 4);
-const FIRST_BYTES = 128;
+const INITIAL_BYTES = 128;
 const PING_BYTES = 8;
 
 export class ControlQueue {
@@ -31,13 +31,13 @@ export class ControlQueue {
     this.#frame(0, FrameType.SETTINGS, 0, FrameFlag.ACK);
   }
 
-  /** Answers a PING; `bytes[start, start + 8)` is what the peer sent. */
+  /** Acknowledges a PING whose payload is `bytes[start, start + 8)`. */
   pingAck(bytes: Uint8Array, start: number): void {
     const at = this.#frame(PING_BYTES, FrameType.PING, 0, FrameFlag.ACK);
     this.#bytes.set(bytes.subarray(start, start + PING_BYTES), at);
   }
 
-  /** Sends a PING of ours; the answer carries `mark`, 32 bits, too. */
+  /** Queues a PING. The peer's ack echoes the 32-bit `mark`. */
   ping(mark: number): void {
     const at = this.#frame(PING_BYTES, FrameType.PING, 0);
     writeU32Be(this.#bytes, at, 0);
@@ -54,7 +54,7 @@ export class ControlQueue {
     writeU32Be(this.#bytes, at, code);
   }
 
-  /** Announces the end of the connection; `debugData` is ASCII. */
+  /** `debugData` must be ASCII. */
   goAway(lastStreamId: number, code: ErrorCode, debugData: string): void {
     const at = this.#frame(8 + debugData.length, FrameType.GOAWAY, 0);
     writeU32Be(this.#bytes, at, lastStreamId);
@@ -72,12 +72,10 @@ export class ControlQueue {
 
   clear(): void {
     this.#fill = 0;
-    if (this.#bytes.length > FIRST_BYTES) this.#bytes = EMPTY_BYTES;
+    if (this.#bytes.length > INITIAL_BYTES) this.#bytes = EMPTY_BYTES;
   }
 
-  /**
-   * Begins a frame. Returns where in `#bytes`, which it may replace, the payload is to be written.
-   */
+  /** Appends a frame header and returns the payload's offset. May reallocate `#bytes`. */
   #frame(length: number, type: number, streamId: number, flags: number = FrameFlag.NONE): number {
     const at = this.#fill;
     this.#fill = at + FRAME_HEADER_BYTES + length;
@@ -87,7 +85,7 @@ export class ControlQueue {
   }
 
   #grow(): void {
-    const larger = new Uint8Array(Math.max(FIRST_BYTES, 2 * this.#fill));
+    const larger = new Uint8Array(Math.max(INITIAL_BYTES, 2 * this.#fill));
     larger.set(this.#bytes);
     this.#bytes = larger;
   }

@@ -1,4 +1,4 @@
-/** DATA frames: counts them against both windows and hands their bodies to the streams' users. */
+/** Applies connection and stream flow control to DATA frames, and delivers their bodies. */
 import { assert } from '../base/assert.ts';
 import type { ControlQueue } from './control-queue.ts';
 import { ErrorCode } from './error-code.ts';
@@ -19,7 +19,7 @@ export class DataReceiver {
   readonly #control: ControlQueue;
   readonly #guard: FloodGuard;
   #window: number = CONNECTION_WINDOW_BYTES;
-  /** The stream of the DATA frame that has begun; undefined when its body is dropped. */
+  /** The stream of the current DATA frame; undefined if its body is being discarded. */
   #stream: Stream | undefined = undefined;
   #endsStream = false;
 
@@ -43,7 +43,7 @@ export class DataReceiver {
     }
     const violation = this.#violation(stream, payloadBytes, bodyBytes);
     if (violation !== undefined) {
-      this.#table.cutOff(stream, violation);
+      this.#table.failStream(stream, violation);
       return;
     }
     stream.receiveWindow -= payloadBytes;
@@ -53,7 +53,7 @@ export class DataReceiver {
     this.#stream = stream;
   }
 
-  onDataPiece(bytes: Uint8Array, start: number, end: number): void {
+  onDataChunk(bytes: Uint8Array, start: number, end: number): void {
     const stream = this.#stream;
     if (stream?.user === undefined) return;
     this.#table.hold(stream, end - start);
@@ -73,8 +73,8 @@ export class DataReceiver {
   }
 
   /**
-   * Counts bytes against the connection's window. As that is given back at half, and a frame is far
-   * smaller, no peer can use it up.
+   * Charges the connection window. It is replenished at half, and a frame is far smaller than that,
+   * so it never runs out.
    */
   #takeFromWindow(bytes: number): void {
     this.#window -= bytes;

@@ -1,4 +1,4 @@
-/** Codes for the end of a stream or a connection: RFC 9113 section 7. */
+/** Error codes of RST_STREAM and GOAWAY: RFC 9113 section 7. */
 export const ErrorCode = {
   NO_ERROR: 0x0,
   PROTOCOL_ERROR: 0x1,

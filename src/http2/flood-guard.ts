@@ -1,7 +1,7 @@
 /**
- * Bounds frames that cause work and serve nobody. Each kind has a token bucket, which time refills, and
- * so does every response: a client may follow one with a reset, window updates or a ping. A peer that
- * empties a bucket loses its connection with ENHANCE_YOUR_CALM.
+ * Rate-limits frames that cost work without producing a response. Each kind has a token bucket.
+ * Buckets refill over time, and also with each response, which a client may follow with a reset,
+ * window updates or a ping. An empty bucket closes the connection with ENHANCE_YOUR_CALM.
  */
 import { assert } from '../base/assert.ts';
 import type { Clock } from '../base/ports/clock.ts';
@@ -9,31 +9,32 @@ import { Http2Error } from './http2-error.ts';
 import { STREAMS_MAX } from './shared.ts';
 
 export interface FloodLimit {
-  /** Frames that are taken at once. */
+  /** Capacity of the token bucket, in frames. */
   readonly burstMax: number;
-  /** Frames that are taken every second, on average. */
+  /** Refill rate, in frames per second. */
   readonly perSecond: number;
 }
 
 export type FloodKind =
   /** Streams that the peer resets: a client may cancel all its watches at once. */
   | 'resets'
-  /** Requests refused, malformed or cut off. */
+  /** Requests that are rejected, malformed, or reset with a stream error. */
   | 'badRequests'
   /** Frames that change nothing: PRIORITY, unknown types, frames of closed streams. */
   | 'ignored'
-  /** WINDOW_UPDATE: some clients send two for every answer that they read. */
+  /** WINDOW_UPDATE: some clients send two for every response. */
   | 'windowUpdates'
-  /**
-   * PING: Go's clients measure the network with them, one for the DATA that has come, as it comes.
-   */
+  /** PING: grpc-go sends one when DATA arrives, to estimate the bandwidth-delay product. */
   | 'pings'
-  /** SETTINGS: one that changes the windows of many streams counts for many. */
+  /** SETTINGS: a frame costs extra tokens if it resizes the windows of many streams. */
   | 'settings'
-  /** DATA frames without a byte of body that do not end their stream. */
+  /** Empty DATA frames without END_STREAM. */
   | 'emptyData';
 
-/** A client may cancel all its streams at once, or have frames in flight when the server ends all. */
+/**
+ * Sized for a client that cancels all its streams at once, or that has frames in flight when the
+ * server closes them all.
+ */
 export const FLOOD_LIMITS: Readonly<Record<FloodKind, FloodLimit>> = {
   resets: { burstMax: STREAMS_MAX, perSecond: 2000 },
   badRequests: { burstMax: 20_000, perSecond: 2000 },
@@ -61,19 +62,17 @@ export class FloodGuard {
     this.#clock = clock;
   }
 
-  /**
-   * Counts one frame, or one that costs as much as `times`; throws Http2Error ENHANCE_YOUR_CALM.
-   */
+  /** Consumes `times` tokens. Throws Http2Error ENHANCE_YOUR_CALM if there are too few. */
   count(kind: FloodKind, times = 1): void {
     const bucket = this.#buckets[kind] ?? this.#open(kind);
-    // The clock is asked only when the burst is used up.
+    // Refill lazily, to avoid a clock read per frame.
     if (bucket.tokens < times) this.#refill(bucket);
     if (bucket.tokens < times) throw new Http2Error('ENHANCE_YOUR_CALM', `too many: ${kind}`);
     bucket.tokens -= times;
   }
 
-  /** To be called after a write of `bytes` of responses, with `blocks` header blocks among them. */
-  served(bytes: number, blocks: number): void {
+  /** Grants tokens for `bytes` of written responses, which included `blocks` header blocks. */
+  onResponsesSent(bytes: number, blocks: number): void {
     const acknowledgements = 1 + Math.floor(bytes / BYTES_PER_ACKNOWLEDGEMENT);
     this.#allow('pings', acknowledgements);
     this.#allow('windowUpdates', 2 * (acknowledgements + blocks));

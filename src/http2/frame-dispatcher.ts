@@ -1,4 +1,4 @@
-/** Sees to the order of frames, and to those that are about the connection or a stream's state. */
+/** Validates frame order, dispatches HEADERS and DATA, and handles all control frames. */
 import { readU32Be } from '../base/bytes.ts';
 import type { Clock } from '../base/ports/clock.ts';
 import type { ControlQueue } from './control-queue.ts';
@@ -18,7 +18,7 @@ const TABLE_BYTES_DEFAULT = 4096;
 const PING_BYTES = 8;
 const GOAWAY_BYTES_MIN = 8;
 const PRIORITY_BYTES = 5;
-/** Streams whose windows SETTINGS can change for about the cost of a frame that changes none. */
+/** Resizing this many stream windows costs about as much as handling one SETTINGS frame. */
 const STREAMS_PER_SETTINGS = 1000;
 
 export interface DispatcherParts {
@@ -35,12 +35,12 @@ export class FrameDispatcher implements FrameHandler {
   readonly #parts: DispatcherParts;
   readonly #data: DataReceiver;
   readonly #onPingAck: (mark: number) => void;
-  /** Whether the connection has ended, from whatever side. */
+  /** Whether either side has closed the connection. */
   isClosed = false;
-  /** Whether the peer's first SETTINGS have come. */
+  /** Whether the peer's initial SETTINGS frame has arrived. */
   hasSettings = false;
 
-  /** `onPingAck` is told when the peer has answered a PING of ours that carried `mark`. */
+  /** `onPingAck` is called with the `mark` of each PING that the peer acknowledges. */
   constructor(parts: DispatcherParts, onPingAck: (mark: number) => void) {
     this.#parts = parts;
     this.#onPingAck = onPingAck;
@@ -78,8 +78,8 @@ export class FrameDispatcher implements FrameHandler {
     this.#data.onDataStart(frame, payloadBytes, bodyBytes);
   }
 
-  onDataPiece(bytes: Uint8Array, start: number, end: number): void {
-    this.#data.onDataPiece(bytes, start, end);
+  onDataChunk(bytes: Uint8Array, start: number, end: number): void {
+    this.#data.onDataChunk(bytes, start, end);
   }
 
   onDataEnd(): void {
@@ -112,9 +112,9 @@ export class FrameDispatcher implements FrameHandler {
     this.#checkNotIdle(streamId);
     const stream = table.get(streamId);
     if (stream === undefined) return;
-    if (increment === 0) table.cutOff(stream, ErrorCode.PROTOCOL_ERROR);
+    if (increment === 0) table.failStream(stream, ErrorCode.PROTOCOL_ERROR);
     else if (!table.growSendWindow(stream, increment)) {
-      table.cutOff(stream, ErrorCode.FLOW_CONTROL_ERROR);
+      table.failStream(stream, ErrorCode.FLOW_CONTROL_ERROR);
     }
   }
 
@@ -164,9 +164,7 @@ export class FrameDispatcher implements FrameHandler {
     }
   }
 
-  /**
-   * Changes nothing: the peer opens no more streams, or so it says, and those that are open go on.
-   */
+  /** A client's GOAWAY is validated and ignored; its open streams continue. */
   #onGoAway(frame: Frame): void {
     checkConnectionFrame(frame);
     if (frame.end - frame.start < GOAWAY_BYTES_MIN)
@@ -174,7 +172,7 @@ export class FrameDispatcher implements FrameHandler {
     this.#parts.guard.count('ignored');
   }
 
-  /** Priorities mean nothing to us, RFC 9113 section 5.3.2; broken ones are still refused. */
+  /** Priorities are ignored (RFC 9113 section 5.3.2), but malformed frames are still rejected. */
   #onPriority(frame: Frame): void {
     if (frame.streamId === 0) throw new Http2Error('PROTOCOL_ERROR', 'PRIORITY on stream 0');
     checkLength(frame, PRIORITY_BYTES);

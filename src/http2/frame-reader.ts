@@ -1,7 +1,6 @@
 /**
- * Cuts what the socket read into frames, in place: only a frame other than DATA that is cut by
- * the end of a chunk is copied together; the pieces of a cut DATA frame are passed on as they
- * come. So a reader holds at most one payload.
+ * Splits socket input into frames without copying. Only a non-DATA frame that spans chunks is
+ * reassembled; a DATA body is delivered chunk by chunk. So at most one payload is buffered.
  */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -18,54 +17,56 @@ import { Http2Error } from './http2-error.ts';
 import type { ReadTurn } from './read-turn.ts';
 
 /**
- * Takes the frames that a reader finds. Any method may throw Http2Error, and the reader must not be
+ * Receives the parsed frames. Any method may throw Http2Error, after which the reader must not be
  * used again.
  */
 export interface FrameHandler {
-  /** True when the rest of the chunk is of no interest. */
+  /** When true, the reader stops and ignores the remaining input. */
   readonly isClosed: boolean;
   /** A whole frame of any type but DATA; valid during the call. */
   onFrame(frame: Frame): void;
-  /** A DATA frame begins: `payloadBytes` count against the windows, `bodyBytes` will come. */
+  /**
+   * A DATA frame starts. `payloadBytes` includes padding, for flow control; `bodyBytes` does not.
+   */
   onDataStart(frame: Frame, payloadBytes: number, bodyBytes: number): void;
-  /** Some of the DATA frame's body, `bytes[start, end)`, never empty. */
-  onDataPiece(bytes: Uint8Array, start: number, end: number): void;
+  /** Delivers a non-empty chunk of the DATA frame's body, `bytes[start, end)`. */
+  onDataChunk(bytes: Uint8Array, start: number, end: number): void;
   /** The DATA frame is complete. */
   onDataEnd(): void;
 }
 
-/** The part of the stream that the next byte belongs to. */
+/** Parser state: what the next input byte belongs to. */
 type Position = 'preface' | 'head' | 'payload' | 'padLength' | 'body' | 'padding';
 
 export class FrameReader {
   readonly #handler: FrameHandler;
   readonly #frame: Frame = { type: 0, flags: 0, streamId: 0, bytes: EMPTY_BYTES, start: 0, end: 0 };
   #position: Position = 'preface';
-  /** A head that is cut: its first `#filled` bytes. */
+  /** Reassembles a frame header that spans chunks; `#filled` bytes have arrived. */
   readonly #head = new Uint8Array(FRAME_HEADER_BYTES);
-  /** A payload that is cut: its first `#filled` bytes. */
+  /** Reassembles a payload that spans chunks; `#filled` bytes have arrived. */
   #payload: Uint8Array = EMPTY_BYTES;
   #filled = 0;
-  /** Payload bytes of the frame by its head. */
+  /** Payload length from the current frame's header. */
   #length = 0;
   #bodyLeft = 0;
   #paddingLeft = 0;
-  /** Number of frames, the preface among them, that are complete. */
+  /** The number of complete frames read, counting the preface as one. */
   #framesRead = 0;
 
   constructor(handler: FrameHandler) {
     this.#handler = handler;
   }
 
-  /** Names the frame, or the preface, that has begun and not ended; 0 when there is none. */
+  /** Sequence number of the partly received frame or preface; 0 if there is none. */
   get unfinished(): number {
     if (this.#position === 'head' && this.#filled === 0) return 0;
     return this.#framesRead + 1;
   }
 
   /**
-   * Takes the next bytes of the stream; views of them may be kept by the handler. Returns where it
-   * stopped: before their end when the turn was over, or the connection.
+   * Parses the next chunk, of which the handler may retain views. Returns the number of bytes
+   * consumed, which falls short if the time slice ran out or the connection closed.
    */
   read(bytes: Uint8Array, turn: Pick<ReadTurn, 'isOver'>): number {
     let at = 0;
@@ -77,21 +78,24 @@ export class FrameReader {
   }
 
   checkInvariants(): void {
-    const wanted = { preface: PREFACE.length, head: FRAME_HEADER_BYTES, payload: this.#length };
+    const expected = { preface: PREFACE.length, head: FRAME_HEADER_BYTES, payload: this.#length };
     const position = this.#position;
     if (position === 'preface' || position === 'head' || position === 'payload') {
-      assert(this.#filled < wanted[position], `reader: a whole ${position} was not passed on`);
+      assert(this.#filled < expected[position], `reader: complete ${position} was not delivered`);
     }
     assert(this.#payload.length <= FRAME_PAYLOAD_BYTES_MAX, 'reader: holds more than a frame');
     assert(
       (position === 'payload') === (this.#payload !== EMPTY_BYTES),
-      'reader: holds no payload',
+      'reader: payload buffer does not match the state',
     );
-    assert(position !== 'body' || this.#bodyLeft > 0, 'reader: waits for no body');
-    assert(position !== 'padding' || this.#paddingLeft > 0, 'reader: waits for no padding');
+    assert(position !== 'body' || this.#bodyLeft > 0, 'reader: in body state with no bytes left');
+    assert(
+      position !== 'padding' || this.#paddingLeft > 0,
+      'reader: in padding state with no bytes left',
+    );
   }
 
-  /** Takes one step; returns where the bytes of the next one begin. */
+  /** Runs one parser step and returns the offset of the next unread byte. */
   #step(bytes: Uint8Array, at: number): number {
     switch (this.#position) {
       case 'head':
@@ -157,7 +161,7 @@ export class FrameReader {
     }
     const end = at + this.#length;
     if (end <= bytes.length) {
-      this.#passFrame(bytes, at, end);
+      this.#deliverFrame(bytes, at, end);
       return end;
     }
     this.#payload = new Uint8Array(this.#length);
@@ -172,12 +176,12 @@ export class FrameReader {
     if (this.#filled === this.#length) {
       const payload = this.#payload;
       this.#payload = EMPTY_BYTES;
-      this.#passFrame(payload, 0, payload.length);
+      this.#deliverFrame(payload, 0, payload.length);
     }
     return next;
   }
 
-  #passFrame(bytes: Uint8Array, start: number, end: number): void {
+  #deliverFrame(bytes: Uint8Array, start: number, end: number): void {
     const frame = this.#frame;
     frame.bytes = bytes;
     frame.start = start;
@@ -203,7 +207,7 @@ export class FrameReader {
   #readBody(bytes: Uint8Array, at: number): number {
     const next = Math.min(bytes.length, at + this.#bodyLeft);
     this.#bodyLeft -= next - at;
-    this.#handler.onDataPiece(bytes, at, next);
+    this.#handler.onDataChunk(bytes, at, next);
     if (this.#bodyLeft === 0) this.#endBody();
     return next;
   }

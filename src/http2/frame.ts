@@ -8,8 +8,8 @@ export const PREFACE: Uint8Array = Uint8Array.from(
 
 export const FRAME_HEADER_BYTES = 9;
 /**
- * Largest payload either side sends: SETTINGS_MAX_FRAME_SIZE is left at its default here, and a
- * peer's larger one is not used. A larger frame ends the connection by FRAME_SIZE_ERROR.
+ * The largest payload in either direction: the default SETTINGS_MAX_FRAME_SIZE, even if the peer
+ * allows more. A larger frame closes the connection with FRAME_SIZE_ERROR.
  */
 export const FRAME_PAYLOAD_BYTES_MAX = 16_384;
 export const STREAM_ID_MAX = 0x7fff_ffff;
@@ -39,7 +39,7 @@ export const FrameFlag = {
   PRIORITY: 0x20,
 } as const;
 
-/** A frame's header, and where its payload lies: `bytes[start, end)`. Reused for every frame. */
+/** A frame's header and its payload, `bytes[start, end)`. One object is reused for all frames. */
 export interface Frame {
   type: number;
   flags: number;
@@ -66,7 +66,7 @@ export function writeFrameHeader(target: Uint8Array, at: number, header: FrameHe
   writeU32Be(target, at + 5, streamId);
 }
 
-/** Four bytes without the first bit, which is reserved in stream ids and window increments. */
+/** Reads a big-endian stream ID or window increment, ignoring the reserved top bit. */
 export function readU31(bytes: Uint8Array, at: number): number {
   return (
     (((bytes[at] as number) & 0x7f) << 24) |

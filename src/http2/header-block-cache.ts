@@ -7,27 +7,27 @@ import type { Frame } from './frame.ts';
 import type { CheckedRequest } from './request-head.ts';
 
 /** The longest block that is cached. A longer one has literals, and is unlikely to repeat. */
-export const KNOWN_BLOCK_BYTES_MAX = 64;
+export const CACHED_BLOCK_BYTES_MAX = 64;
 /** Slots of the direct-mapped cache; must be a power of two. */
 const SLOTS = 8;
 
-interface Known {
+interface CacheEntry {
   readonly block: Uint8Array;
   readonly head: CheckedRequest;
 }
 
 export class HeaderBlockCache {
-  readonly #slots: (Known | undefined)[] = Array.from({ length: SLOTS }, () => undefined);
+  readonly #slots: (CacheEntry | undefined)[] = Array.from({ length: SLOTS }, () => undefined);
 
   /** The cached headers for the payload of this frame, if any. */
   find({ bytes, start, end }: Frame): CheckedRequest | undefined {
-    if (end - start > KNOWN_BLOCK_BYTES_MAX) return undefined;
-    const known = this.#slots[slotOf(bytes, start, end)];
-    if (known === undefined || known.block.length !== end - start) return undefined;
+    if (end - start > CACHED_BLOCK_BYTES_MAX) return undefined;
+    const entry = this.#slots[slotOf(bytes, start, end)];
+    if (entry === undefined || entry.block.length !== end - start) return undefined;
     for (let at = start; at < end; at++) {
-      if (known.block[at - start] !== bytes[at]) return undefined;
+      if (entry.block[at - start] !== bytes[at]) return undefined;
     }
-    return known.head;
+    return entry.head;
   }
 
   /**
@@ -35,7 +35,7 @@ export class HeaderBlockCache {
    * table, since a hit would skip that change.
    */
   add({ bytes, start, end }: Frame, head: CheckedRequest): void {
-    if (end - start > KNOWN_BLOCK_BYTES_MAX) return;
+    if (end - start > CACHED_BLOCK_BYTES_MAX) return;
     this.#slots[slotOf(bytes, start, end)] = { block: bytes.slice(start, end), head };
   }
 

@@ -1,4 +1,4 @@
-/** HEADERS and CONTINUATION frames: puts blocks together, decodes them, opens and ends requests. */
+/** Reassembles and decodes HEADERS and CONTINUATION frames: request headers and trailers. */
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import { ErrorCode } from './error-code.ts';
@@ -12,15 +12,13 @@ import type { Stream } from './stream.ts';
 import type { StreamAcceptor } from './stream-port.ts';
 import { HELD_BYTES_PER_STREAM, type StreamTable } from './stream-table.ts';
 
-/** A header block longer than this, as it was sent, ends the connection by ENHANCE_YOUR_CALM. */
+/** A longer encoded header block closes the connection with ENHANCE_YOUR_CALM. */
 export const HEADER_BLOCK_BYTES_MAX = 262_144;
-/**
- * More CONTINUATION frames in one block than this end the connection by ENHANCE_YOUR_CALM, too.
- */
+/** More CONTINUATION frames in one block close the connection with ENHANCE_YOUR_CALM. */
 export const CONTINUATION_FRAMES_MAX = 64;
 /**
- * A list of fields that counts for more (RFC 9113 section 6.5.2) is answered by 431; as trailers
- * it ends the stream by ENHANCE_YOUR_CALM. Tokens and cookies of single sign-on take up to 100 KB.
+ * Limit on the decoded header list size (RFC 9113 section 6.5.2). Larger headers get status 431;
+ * larger trailers reset the stream with ENHANCE_YOUR_CALM. SSO tokens and cookies reach 100 KB.
  */
 export const HEADER_LIST_BYTES_MAX = 262_144;
 
@@ -31,7 +29,7 @@ export interface HeaderReceiverOptions {
   readonly table: StreamTable;
   readonly guard: FloodGuard;
   readonly acceptor: StreamAcceptor;
-  /** Streams that may be open at once. */
+  /** The maximum number of concurrent streams. */
   readonly streamsMax: number;
 }
 
@@ -41,14 +39,14 @@ export class HeaderReceiver {
   readonly #acceptor: StreamAcceptor;
   readonly #streamsMax: number;
   readonly #decoder = new HpackDecoder({ listBytesMax: HEADER_LIST_BYTES_MAX });
-  readonly #known = new HeaderBlockCache();
-  /** Set when the last streams have been announced: all further ones are refused. */
-  refusesAll = false;
+  readonly #cache = new HeaderBlockCache();
+  /** Set once the final GOAWAY is queued. */
+  rejectsNewStreams = false;
 
-  /** The stream whose block goes on in CONTINUATION frames; 0: none. */
+  /** The stream whose header block awaits CONTINUATION frames; 0 if none. */
   #openId = 0;
   #openEndsStream = false;
-  /** The part of that block that has come: `#block[0, #blockLength)`. */
+  /** The fragments received so far: `#block[0, #blockLength)`. */
   #block: Uint8Array = EMPTY_BYTES;
   #blockLength = 0;
   #continuations = 0;
@@ -61,7 +59,7 @@ export class HeaderReceiver {
     this.#streamsMax = options.streamsMax;
   }
 
-  /** Names the block that has begun and not ended; 0 when there is none. */
+  /** Sequence number of the partly received header block; 0 if there is none. */
   get unfinished(): number {
     return this.#openId === 0 ? 0 : this.#blocksOpened;
   }
@@ -105,7 +103,10 @@ export class HeaderReceiver {
   checkInvariants(): void {
     this.#decoder.checkInvariants();
     assert(this.#blockLength <= HEADER_BLOCK_BYTES_MAX, 'headers: a block too long');
-    assert(this.#openId !== 0 || this.#block === EMPTY_BYTES, 'headers: holds what has ended');
+    assert(
+      this.#openId !== 0 || this.#block === EMPTY_BYTES,
+      'headers: completed block is retained',
+    );
     assert(this.#table.size <= this.#streamsMax, 'headers: too many streams');
   }
 
@@ -126,46 +127,46 @@ export class HeaderReceiver {
   /** Handles a whole block, which is the payload of `frame`. */
   #onBlock(frame: Frame, endsStream: boolean): void {
     const { streamId } = frame;
-    const known = this.#table.isIdle(streamId) ? this.#known.find(frame) : undefined;
-    if (known !== undefined) {
-      this.#onRequest(streamId, endsStream, known);
+    const cached = this.#table.isIdle(streamId) ? this.#cache.find(frame) : undefined;
+    if (cached !== undefined) {
+      this.#onRequest(streamId, endsStream, cached);
       return;
     }
     const tableChanges = this.#decoder.tableChanges;
-    // Every block is decoded, whatever becomes of it: the next ones build on its table.
+    // Decode even a block that will be rejected, to keep the HPACK dynamic table in sync.
     const fields: HeaderField[] = [];
-    const isWhole = this.#decoder.decode(frame.bytes, frame.start, frame.end, fields);
-    const isPlain = this.#decoder.tableChanges === tableChanges;
-    if (!isPlain) this.#known.clear();
+    const isWithinLimit = this.#decoder.decode(frame.bytes, frame.start, frame.end, fields);
+    const isTableUnchanged = this.#decoder.tableChanges === tableChanges;
+    if (!isTableUnchanged) this.#cache.clear();
     const stream = this.#table.get(streamId);
     if (stream !== undefined) {
-      const violation = trailersViolation(stream, endsStream, isWhole ? fields : undefined);
+      const violation = trailersViolation(stream, endsStream, isWithinLimit ? fields : undefined);
       if (violation === undefined) this.#table.endRequest(stream);
-      else this.#table.cutOff(stream, violation);
+      else this.#table.failStream(stream, violation);
     } else if (this.#table.isIdle(streamId)) {
-      const head = isWhole ? checkRequest(fields) : 'too large';
-      if (isPlain && head instanceof CheckedRequest) this.#known.add(frame, head);
+      const head = isWithinLimit ? checkRequest(fields) : 'too large';
+      if (isTableUnchanged && head instanceof CheckedRequest) this.#cache.add(frame, head);
       this.#onRequest(streamId, endsStream, head);
     } else {
       this.#onClosedStream(streamId);
     }
   }
 
-  /** Refuses a request or opens its stream. `head` is undefined if it is malformed. */
+  /** Rejects a request or opens its stream. `head` is undefined if the request is malformed. */
   #onRequest(
     streamId: number,
     endsStream: boolean,
     head: CheckedRequest | 'too large' | undefined,
   ): void {
     this.#table.use(streamId);
-    if (this.#refuses()) this.#table.refuse(streamId, ErrorCode.REFUSED_STREAM, endsStream);
-    else if (head === 'too large') this.#answerTooLarge(streamId, endsStream);
+    if (this.#mustReject()) this.#table.reject(streamId, ErrorCode.REFUSED_STREAM, endsStream);
+    else if (head === 'too large') this.#respondTooLarge(streamId, endsStream);
     else this.#openRequest(streamId, endsStream, head);
   }
 
-  #refuses(): boolean {
+  #mustReject(): boolean {
     return (
-      this.refusesAll ||
+      this.rejectsNewStreams ||
       this.#table.size >= this.#streamsMax ||
       !this.#table.held.hasRoom(HELD_BYTES_PER_STREAM)
     );
@@ -173,18 +174,18 @@ export class HeaderReceiver {
 
   #openRequest(streamId: number, endsStream: boolean, request: CheckedRequest | undefined): void {
     if (request === undefined || (endsStream && request.contentLength > 0)) {
-      this.#table.refuse(streamId, ErrorCode.PROTOCOL_ERROR, endsStream);
+      this.#table.reject(streamId, ErrorCode.PROTOCOL_ERROR, endsStream);
       return;
     }
     const stream = this.#table.open(streamId, request.bytes);
     stream.bodyBytesLeft = request.contentLength;
     const user = this.#acceptor.accept(stream, request, endsStream);
     if (stream.isClosed) return;
-    if (!stream.isAnswerEnded) stream.user = user;
+    if (!stream.isResponseEnded) stream.user = user;
     if (endsStream) this.#table.endRequest(stream);
   }
 
-  #answerTooLarge(streamId: number, endsStream: boolean): void {
+  #respondTooLarge(streamId: number, endsStream: boolean): void {
     this.#guard.count('badRequests');
     const stream = this.#table.open(streamId, 0);
     stream.isRequestEnded = endsStream;
@@ -192,9 +193,9 @@ export class HeaderReceiver {
   }
 
   #onClosedStream(streamId: number): void {
-    if (this.#table.wasResetByUs(streamId)) {
+    if (this.#table.wasResetLocally(streamId)) {
       this.#guard.count('ignored');
-    } else if (this.#table.wasPassedOver(streamId)) {
+    } else if (this.#table.wasSkipped(streamId)) {
       throw new Http2Error('PROTOCOL_ERROR', 'stream IDs must increase');
     } else {
       throw new Http2Error('STREAM_CLOSED', 'HEADERS on a closed stream');
@@ -206,8 +207,8 @@ export class HeaderReceiver {
 function stripPadding(frame: Frame): number {
   const isPadded = (frame.flags & FrameFlag.PADDED) !== 0;
   const hasPriority = (frame.flags & FrameFlag.PRIORITY) !== 0;
-  const leastBytes = (isPadded ? 1 : 0) + (hasPriority ? PRIORITY_BYTES : 0);
-  if (frame.end - frame.start < leastBytes) throw new Http2Error('FRAME_SIZE_ERROR', 'HEADERS');
+  const bytesMin = (isPadded ? 1 : 0) + (hasPriority ? PRIORITY_BYTES : 0);
+  if (frame.end - frame.start < bytesMin) throw new Http2Error('FRAME_SIZE_ERROR', 'HEADERS');
   const padding = isPadded ? (frame.bytes[frame.start] as number) : 0;
   if (isPadded) frame.start++;
   const dependency = hasPriority ? readU31(frame.bytes, frame.start) : -1;
@@ -217,9 +218,7 @@ function stripPadding(frame: Frame): number {
   return dependency;
 }
 
-/**
- * The mistake in a second header block of a request; `fields` is undefined if they are too large.
- */
+/** The stream error for invalid trailers, if any. `fields` is undefined if they are too large. */
 function trailersViolation(
   stream: Stream,
   endsStream: boolean,

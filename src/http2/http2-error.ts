@@ -1,7 +1,7 @@
 import { CodedError } from '../base/coded-error.ts';
 import { ErrorCode } from './error-code.ts';
 
-/** Thrown when a peer breaks a rule or limit that ends the whole connection. */
+/** A connection error: thrown when the peer violates the protocol or exceeds a limit. */
 export class Http2Error extends CodedError<keyof typeof ErrorCode> {
   override readonly name = 'Http2Error';
 

@@ -1,39 +1,39 @@
-/** Finds out whether a silent peer is still there: a PING, and then nothing read for too long. */
+/** Detects dead peers: pings an idle connection, and closes it if nothing arrives in time. */
 export interface KeepaliveOptions {
-  /** A peer that was silent for so long is sent a PING. */
+  /** Time without input after which a PING is sent. */
   readonly keepaliveIntervalMs: number;
-  /** A peer that is silent for so long after the PING is gone. */
+  /** Time without input after the PING until the connection is closed. */
   readonly keepaliveTimeoutMs: number;
 }
 
 export class Keepalive {
   readonly #options: KeepaliveOptions;
-  #heardAtMs: number;
-  #hasHeard = false;
+  #lastReadAtMs: number;
+  #hasRead = false;
   #pingedAtMs: number | undefined;
 
   constructor(options: KeepaliveOptions, nowMs: number) {
     this.#options = options;
-    this.#heardAtMs = nowMs;
+    this.#lastReadAtMs = nowMs;
   }
 
-  /** Notes that something was read. Asks no clock: `tick` finds out when it was. */
+  /** Records input without reading the clock; the next `tick` supplies the timestamp. */
   onRead(): void {
-    this.#hasHeard = true;
+    this.#hasRead = true;
   }
 
-  /** To be called about every second; says what is to be done now. */
+  /** Call about once a second. Returns the action that the connection must take. */
   tick(nowMs: number): 'nothing' | 'ping' | 'close' {
-    if (this.#hasHeard) {
-      this.#hasHeard = false;
-      this.#heardAtMs = nowMs;
+    if (this.#hasRead) {
+      this.#hasRead = false;
+      this.#lastReadAtMs = nowMs;
       this.#pingedAtMs = undefined;
       return 'nothing';
     }
     if (this.#pingedAtMs !== undefined) {
       return nowMs - this.#pingedAtMs < this.#options.keepaliveTimeoutMs ? 'nothing' : 'close';
     }
-    if (nowMs - this.#heardAtMs < this.#options.keepaliveIntervalMs) return 'nothing';
+    if (nowMs - this.#lastReadAtMs < this.#options.keepaliveIntervalMs) return 'nothing';
     this.#pingedAtMs = nowMs;
     return 'ping';
   }

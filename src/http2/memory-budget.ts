@@ -1,11 +1,12 @@
 /**
  * Accounts for the memory that clients make the server hold, in two parts.
  *
- * _Paced_ bytes are stream messages and long responses. They are always queued: their producers wait,
- * for the stream to drain or for room in the budget. When memory is short, stalled streams are reset.
+ * _Paced_ bytes are subject to backpressure: stream messages and long responses. They are always
+ * queued, and their producers wait for the stream to drain or for free budget. Under memory
+ * pressure, stalled streams are reset.
  *
- * The _unpaced_ rest has no producer that could wait: request bodies, short unary responses, and the
- * overhead of each open stream. Beyond its limits, new data is rejected.
+ * _Unpaced_ bytes have no producer that could wait: request bodies, short unary responses, and the
+ * overhead of each open stream. Beyond their limits, new data is rejected.
  */
 import { assert } from '../base/assert.ts';
 
@@ -16,22 +17,22 @@ export const HELD_BYTES_MAX = 268_435_456;
  * each connection is limited to {@link HELD_BYTES_SHARE} of them.
  */
 export const HELD_BYTES_TOTAL_MAX = 1_073_741_824;
-/** What a connection may always hold, so that greedy connections cannot starve the others. */
+/** The bytes guaranteed to each connection, so that greedy ones cannot starve the others. */
 export const HELD_BYTES_SHARE = 1_048_576;
-/** Memory is short from this part of the limit on, so that it is freed before producers wait. */
-const SHORT_FRACTION = 3 / 4;
+/** Memory pressure starts at this fraction of the limit, to free memory before producers block. */
+const PRESSURE_FRACTION = 3 / 4;
 
-/** What a connection may hold for streams that allow bursts; below its share, so none is reset. */
+/** Per-connection limit for `allowBursts`. Below `HELD_BYTES_SHARE`, so bursts cause no resets. */
 export const BURST_BYTES_MAX: number = HELD_BYTES_SHARE / 2;
 
 /** The number of threads that can share a budget. */
 const THREADS = 33;
 /** Distance between two threads' counters, in cells: one cache line, to avoid false sharing. */
 const STRIDE = 8;
-/** The cells of a thread. */
+/** Offsets of a thread's two counters. */
 const UNPACED = 0;
 const PACED = 1;
-/** The cell with the limit, after those of all threads. */
+/** Index of the cell that stores the limit, after the counters of all threads. */
 const LIMIT = THREADS * STRIDE;
 
 /**
@@ -41,9 +42,9 @@ const LIMIT = THREADS * STRIDE;
 export class MemoryBudget {
   readonly memory: SharedArrayBuffer;
   readonly #cells: Float64Array;
-  readonly #own: number;
+  readonly #threadOffset: number;
 
-  /** Further threads pass the first thread's `memory`, and their own number, from 1 on. */
+  /** Worker threads pass the main thread's `memory` and their own index, starting at 1. */
   constructor(
     bytesMax: number = HELD_BYTES_TOTAL_MAX,
     memory: SharedArrayBuffer = new SharedArrayBuffer((LIMIT + 1) * 8),
@@ -52,7 +53,7 @@ export class MemoryBudget {
     assert(thread < THREADS, 'held bytes: a cell for each thread');
     this.memory = memory;
     this.#cells = new Float64Array(memory);
-    this.#own = thread * STRIDE;
+    this.#threadOffset = thread * STRIDE;
     this.bytesMax ||= bytesMax;
   }
 
@@ -75,7 +76,7 @@ export class MemoryBudget {
 
   /** Negative `bytes` are released. */
   add(bytes: number, isPaced = false): void {
-    const at = this.#own + (isPaced ? PACED : UNPACED);
+    const at = this.#threadOffset + (isPaced ? PACED : UNPACED);
     this.#cells[at] = (this.#cells[at] as number) + bytes;
   }
 
@@ -100,9 +101,9 @@ export class ConnectionBudget {
     return this.#bytes;
   }
 
-  /** Whether stalled streams have to give up their memory. */
+  /** Whether there is memory pressure, under which stalled streams are reset. */
   get isShort(): boolean {
-    return this.#total.bytes >= SHORT_FRACTION * this.#total.bytesMax;
+    return this.#total.bytes >= PRESSURE_FRACTION * this.#total.bytesMax;
   }
 
   /** Whether `bytes` more unpaced bytes may be held. */
@@ -129,6 +130,6 @@ export class ConnectionBudget {
   checkInvariants(): void {
     const isReleasedTwice = this.#unpacedBytes < 0 || this.#bytes < this.#unpacedBytes;
     assert(!isReleasedTwice, 'held bytes: more was released than held');
-    assert(this.#total.bytes >= this.#bytes, 'held bytes: the total lacks some');
+    assert(this.#total.bytes >= this.#bytes, 'held bytes: a connection exceeds the total');
   }
 }

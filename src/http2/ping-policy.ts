@@ -1,14 +1,11 @@
 /**
- * How often a client may send PING, by the rules of grpc-go's server, which clients know: a ping
- * that comes too early is a strike, an answer sent since the last ping forgives all strikes.
+ * grpc-go's keepalive enforcement policy, which clients expect. A PING that arrives too early is a
+ * strike. Any response sent since the previous PING resets the strikes.
  */
 
-/**
- * Most strikes of a client. With one more the connection ends by ENHANCE_YOUR_CALM,
- * "too_many_pings".
- */
+/** One more strike closes the connection with ENHANCE_YOUR_CALM, "too_many_pings". */
 export const PING_STRIKES_MAX = 2;
-/** Least time between the pings of a client without a stream. */
+/** Minimum ping interval for a client without open streams. */
 export const IDLE_PING_INTERVAL_MIN_MS = 7_200_000;
 
 export class PingPolicy {
@@ -17,17 +14,17 @@ export class PingPolicy {
   #strikes = 0;
   #isForgiven = false;
 
-  /** `intervalMinMs`: least time between the pings of a client that has streams. */
+  /** `intervalMinMs` is the minimum ping interval for a client with open streams. */
   constructor(intervalMinMs: number) {
     this.#intervalMinMs = intervalMinMs;
   }
 
-  /** To be called when headers or data of an answer were written. */
+  /** Call after writing response headers or data. The next PING then resets the strikes. */
   forgive(): void {
     this.#isForgiven = true;
   }
 
-  /** Counts a PING; returns false when the client has gone too far. */
+  /** Records a PING. Returns false if the client has exceeded `PING_STRIKES_MAX`. */
   onPing(nowMs: number, hasStreams: boolean): boolean {
     const sinceMs = nowMs - this.#lastMs;
     this.#lastMs = nowMs;

@@ -1,18 +1,18 @@
-/** How long a connection may handle what it read before others are heard. */
+/** Time-slices input processing, so that one connection cannot starve the others. */
 import type { Clock } from '../base/ports/clock.ts';
 
 /**
- * Milliseconds that a connection may take of a turn. The rest of what was read waits for the next
- * turn, and nothing more is read until then.
+ * A connection's time slice per event loop turn. Remaining input is deferred to the next turn, and
+ * the socket is paused until then.
  */
 export const READ_TURN_MS_MAX = 5;
-/** Steps of the reader, of which a request takes two at least, between looks at the clock. */
-const STEPS_PER_LOOK = 4;
+/** Parser steps between clock reads. A request takes at least two steps. */
+const STEPS_PER_CLOCK_READ = 4;
 
 export class ReadTurn {
   readonly #clock: Clock;
-  #stepsLeft = STEPS_PER_LOOK;
-  /** When the turn was first looked at; most are over by then. */
+  #stepsLeft = STEPS_PER_CLOCK_READ;
+  /** Time of the first clock read in this slice. Most input is processed before that read. */
   #startMs: number | undefined;
 
   constructor(clock: Clock) {
@@ -20,14 +20,14 @@ export class ReadTurn {
   }
 
   begin(): void {
-    this.#stepsLeft = STEPS_PER_LOOK;
+    this.#stepsLeft = STEPS_PER_CLOCK_READ;
     this.#startMs = undefined;
   }
 
-  /** To be asked after each step. */
+  /** Whether the time slice is used up. Call after each parser step. */
   isOver(): boolean {
     if (--this.#stepsLeft > 0) return false;
-    this.#stepsLeft = STEPS_PER_LOOK;
+    this.#stepsLeft = STEPS_PER_CLOCK_READ;
     const nowMs = this.#clock.monotonicMs();
     this.#startMs ??= nowMs;
     return nowMs - this.#startMs >= READ_TURN_MS_MAX;

@@ -1,10 +1,10 @@
-/** Header lists as HTTP/2 wants them: RFC 9113 sections 8.1.1, 8.2 and 8.3. */
+/** Validates request headers and trailers: RFC 9113 sections 8.1.1, 8.2 and 8.3. */
 import { type HeaderField, HeaderKind } from './hpack/index.ts';
 import type { RequestField, RequestHead } from './stream-port.ts';
 
 const UNKNOWN = -1;
 
-/** A request's head, and its content-length if it has one, else -1. */
+/** Validated request headers. `contentLength` is -1 if that header is absent. */
 export class CheckedRequest implements RequestHead {
   method = '';
   scheme = '';
@@ -12,7 +12,7 @@ export class CheckedRequest implements RequestHead {
   path = '';
   readonly fields: readonly RequestField[];
   contentLength: number = UNKNOWN;
-  /** Size of all fields by RFC 9113 section 6.5.2, the pseudo ones too. */
+  /** The header list size (RFC 9113 section 6.5.2), including pseudo-headers. */
   readonly bytes: number;
   note: unknown = undefined;
 
@@ -25,8 +25,8 @@ export class CheckedRequest implements RequestHead {
 }
 
 /**
- * Checks the header list of a request. Takes `fields` over: the pseudo-headers are removed from it.
- * Returns undefined when the request is malformed.
+ * Validates request headers; returns undefined if they are malformed. Takes ownership of `fields`
+ * and removes the pseudo-headers from it.
  */
 export function checkRequest(fields: HeaderField[]): CheckedRequest | undefined {
   const request = new CheckedRequest(fields);
@@ -34,9 +34,9 @@ export function checkRequest(fields: HeaderField[]): CheckedRequest | undefined 
   for (let at = 0; at < fields.length; at++) {
     const field = fields[at] as HeaderField;
     if (field.kind <= HeaderKind.contentLength) {
-      if (field.kind === HeaderKind.contentLength && !takeLength(request, field)) return undefined;
+      if (field.kind === HeaderKind.contentLength && !setLength(request, field)) return undefined;
       fields[kept++] = field;
-    } else if (kept > 0 || !takePseudo(request, field)) {
+    } else if (kept > 0 || !setPseudoHeader(request, field)) {
       return undefined;
     }
   }
@@ -44,24 +44,21 @@ export function checkRequest(fields: HeaderField[]): CheckedRequest | undefined 
   return isComplete(request) ? request : undefined;
 }
 
-/** Whether the header list may end a request. */
+/** Whether the fields are valid as request trailers. */
 export function areTrailers(fields: readonly HeaderField[]): boolean {
   return fields.every((field) => field.kind <= HeaderKind.contentLength);
 }
 
-/** Takes the content-length; false when there was one before. */
-function takeLength(request: CheckedRequest, field: HeaderField): boolean {
+/** Returns false if content-length is a duplicate. */
+function setLength(request: CheckedRequest, field: HeaderField): boolean {
   const length = Number(field.value);
   const isFirst = request.contentLength === UNKNOWN;
   request.contentLength = length;
   return isFirst;
 }
 
-/**
- * Takes a pseudo-header; false when a request has none of the kind, it is malformed, or a second
- * one.
- */
-function takePseudo(request: CheckedRequest, field: HeaderField): boolean {
+/** Returns false if the field is not a request pseudo-header, is malformed, or is a duplicate. */
+function setPseudoHeader(request: CheckedRequest, field: HeaderField): boolean {
   switch (field.kind) {
     case HeaderKind.method:
       if (request.method !== '') return false;

@@ -1,18 +1,18 @@
-/** Body bytes of one stream that wait to be sent; gRPC prefixes are made when they leave. */
+/** The queued response body of one stream. gRPC message prefixes are generated on output. */
 import { assert, defined } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
 
 /** Length of gRPC's prefix of a message: a byte for "not compressed" and four for the length. */
 export const MESSAGE_PREFIX_BYTES = 5;
 
-/** Half of the buffers that short messages share. */
+/** Half the size of the pooled buffers that short messages are encoded into. */
 const SHORT_BYTES = 32_768;
 
-class Piece {
+class Chunk {
   bytes: Uint8Array;
-  /** Bytes of the prefix that goes before the bytes: 0 or {@link MESSAGE_PREFIX_BYTES}. */
+  /** Length of the prefix to send before `bytes`: 0 or {@link MESSAGE_PREFIX_BYTES}. */
   readonly prefixBytes: number;
-  next: Piece | undefined = undefined;
+  next: Chunk | undefined = undefined;
 
   constructor(bytes: Uint8Array, prefixBytes: number) {
     this.bytes = bytes;
@@ -21,27 +21,27 @@ class Piece {
 }
 
 export class SendBuffer {
-  /** Bytes that wait, prefixes included. */
+  /** Unsent bytes, including prefixes. */
   length = 0;
-  #first: Piece | undefined = undefined;
-  #last: Piece | undefined = undefined;
-  /** The last piece that {@link unpin} has seen, unless that has left. */
-  #unpinned: Piece | undefined = undefined;
-  /** Bytes of the first piece, its prefix included, that have left. */
-  #taken = 0;
+  #first: Chunk | undefined = undefined;
+  #last: Chunk | undefined = undefined;
+  /** The last chunk that {@link unpin} processed, if it is still queued. */
+  #unpinned: Chunk | undefined = undefined;
+  /** Bytes of the first chunk that have been sent, including its prefix. */
+  #sentBytes = 0;
 
-  /** Bytes in memory: a piece stays there as a whole until its last byte has left. */
+  /** Bytes retained in memory. A partly sent chunk counts in full. */
   get heldBytes(): number {
-    return this.length + this.#taken;
+    return this.length + this.#sentBytes;
   }
 
   /** Appends `bytes`, which must not change any more. */
   add(bytes: Uint8Array, prefixBytes: number): void {
     if (bytes.length + prefixBytes === 0) return;
-    const piece = new Piece(bytes, prefixBytes);
-    if (this.#last === undefined) this.#first = piece;
-    else this.#last.next = piece;
-    this.#last = piece;
+    const chunk = new Chunk(bytes, prefixBytes);
+    if (this.#last === undefined) this.#first = chunk;
+    else this.#last.next = chunk;
+    this.#last = chunk;
     this.length += bytes.length + prefixBytes;
   }
 
@@ -50,21 +50,21 @@ export class SendBuffer {
     const end = at + count;
     let next = at;
     while (next < end) {
-      const piece = defined(this.#first, 'send buffer: fewer bytes than asked for');
-      next = this.#movePrefix(piece, target, next, end);
-      next = this.#moveBytes(piece, target, next, end);
-      if (this.#taken === piece.prefixBytes + piece.bytes.length) this.#dropFirst(piece);
+      const chunk = defined(this.#first, 'send buffer: fewer bytes than asked for');
+      next = this.#movePrefix(chunk, target, next, end);
+      next = this.#moveBytes(chunk, target, next, end);
+      if (this.#sentBytes === chunk.prefixBytes + chunk.bytes.length) this.#dropFirst(chunk);
     }
     this.length -= count;
   }
 
-  /** Copies short pieces out of larger buffers, which they would keep alive while they wait. */
+  /** Copies short chunks out of larger buffers, which they would otherwise keep alive. */
   unpin(): void {
-    let piece = this.#unpinned === undefined ? this.#first : this.#unpinned.next;
-    for (; piece !== undefined; piece = piece.next) {
-      const { length, buffer } = piece.bytes;
+    let chunk = this.#unpinned === undefined ? this.#first : this.#unpinned.next;
+    for (; chunk !== undefined; chunk = chunk.next) {
+      const { length, buffer } = chunk.bytes;
       if (length < SHORT_BYTES && 2 * length < buffer.byteLength)
-        piece.bytes = copyBytes(piece.bytes);
+        chunk.bytes = copyBytes(chunk.bytes);
     }
     this.#unpinned = this.#last;
   }
@@ -73,51 +73,50 @@ export class SendBuffer {
     this.#unpinned = undefined;
     this.#first = undefined;
     this.#last = undefined;
-    this.#taken = 0;
+    this.#sentBytes = 0;
     this.length = 0;
   }
 
   checkInvariants(): void {
-    let length = -this.#taken;
-    let last: Piece | undefined;
-    for (let piece = this.#first; piece !== undefined; piece = piece.next) {
-      length += piece.prefixBytes + piece.bytes.length;
-      last = piece;
+    let length = -this.#sentBytes;
+    let last: Chunk | undefined;
+    for (let chunk = this.#first; chunk !== undefined; chunk = chunk.next) {
+      length += chunk.prefixBytes + chunk.bytes.length;
+      last = chunk;
     }
-    assert(length === this.length, 'send buffer: its length is not that of its pieces');
-    assert(last === this.#last, 'send buffer: its last piece is not the last');
+    assert(length === this.length, 'send buffer: length is not the sum of its chunks');
+    assert(last === this.#last, 'send buffer: wrong tail pointer');
   }
 
   /** Writes what is left of the prefix to `target[at, end)`; returns where that ends. */
-  #movePrefix(piece: Piece, target: Uint8Array, at: number, end: number): number {
-    const length = piece.bytes.length;
+  #movePrefix(chunk: Chunk, target: Uint8Array, at: number, end: number): number {
+    const length = chunk.bytes.length;
     let next = at;
-    while (this.#taken < piece.prefixBytes && next < end) {
-      // The first byte says "not compressed", the others are the length, highest byte first.
-      const shift = 8 * (MESSAGE_PREFIX_BYTES - 1 - this.#taken);
+    while (this.#sentBytes < chunk.prefixBytes && next < end) {
+      // A compressed flag of 0, then the big-endian length.
+      const shift = 8 * (MESSAGE_PREFIX_BYTES - 1 - this.#sentBytes);
       target[next++] = shift === 32 ? 0 : length >>> shift;
-      this.#taken++;
+      this.#sentBytes++;
     }
     return next;
   }
 
-  #moveBytes(piece: Piece, target: Uint8Array, at: number, end: number): number {
-    const from = this.#taken - piece.prefixBytes;
-    const count = Math.min(end - at, piece.bytes.length - from);
+  #moveBytes(chunk: Chunk, target: Uint8Array, at: number, end: number): number {
+    const from = this.#sentBytes - chunk.prefixBytes;
+    const count = Math.min(end - at, chunk.bytes.length - from);
     if (count <= 0) return at;
-    const isWhole = count === piece.bytes.length;
-    target.set(isWhole ? piece.bytes : piece.bytes.subarray(from, from + count), at);
-    this.#taken += count;
+    const isWhole = count === chunk.bytes.length;
+    target.set(isWhole ? chunk.bytes : chunk.bytes.subarray(from, from + count), at);
+    this.#sentBytes += count;
     return at + count;
   }
 
-  #dropFirst(piece: Piece): void {
-    this.#first = piece.next;
-    if (piece === this.#unpinned) this.#unpinned = undefined;
-    if (piece.next === undefined) this.#last = undefined;
-    // Cut off, or a piece that V8 has promoted would keep all that came after it from cheap
-    // collection.
-    piece.next = undefined;
-    this.#taken = 0;
+  #dropFirst(chunk: Chunk): void {
+    this.#first = chunk.next;
+    if (chunk === this.#unpinned) this.#unpinned = undefined;
+    if (chunk.next === undefined) this.#last = undefined;
+    // Unlink, or a chunk in V8's old generation would keep all its successors alive in minor GCs.
+    chunk.next = undefined;
+    this.#sentBytes = 0;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Sends what the streams of a connection have queued, under the peer's windows. Streams take turns:
- * at each turn one sends its headers, one DATA frame at most, and its end if nothing is left.
+ * Sends the queued output of a connection's streams, subject to flow control. Streams are served
+ * round robin: each sends its headers, at most one DATA frame, and END_STREAM if it is finished.
  */
 import { assert } from '../base/assert.ts';
 import {
@@ -19,8 +19,8 @@ import { StreamList } from './stream-list.ts';
 import { SEND_BUFFER_BYTES } from './stream-port.ts';
 
 /**
- * A header table size of 0, RFC 7541 section 4.2: what our header blocks need. It is told, before
- * anything else, to a peer that made its table smaller.
+ * A dynamic table size update to 0 (RFC 7541 section 4.2); the encoder needs no table. It is
+ * prepended to the next header block after the peer reduces its table size.
  */
 const TABLE_SIZE_ZERO = 0x20;
 
@@ -38,14 +38,12 @@ export class SendQueue {
    * `#ready`, so that the two lists are one round robin.
    */
   readonly #starved = new StreamList();
-  /** Streams with `isFed`. */
-  readonly #fed: Stream[] = [];
+  /** Streams with `needsUnpin` set. */
+  readonly #toUnpin: Stream[] = [];
   #window: number = WINDOW_BYTES_DEFAULT;
-  #tellsTableSize = false;
+  #needsTableSizeUpdate = false;
 
-  /**
-   * `onSent` is told when the answer of a stream, which it ended itself, has been written whole.
-   */
+  /** `onSent` is called when a stream's complete response has been written. */
   constructor(held: ConnectionBudget, onSent: (stream: Stream) => void) {
     this.#held = held;
     this.#onSent = onSent;
@@ -56,60 +54,57 @@ export class SendQueue {
     return this.#next !== undefined;
   }
 
-  /** To be called when something was queued on the stream, `bytes` of it body. */
+  /** Call after queueing output on `stream`. `bytes` is the number of body bytes added. */
   add(stream: Stream, bytes: number): void {
     this.#held.add(bytes, stream.isPaced);
     this.resume(stream);
-    if (!stream.isFed) this.#fed.push(stream);
-    stream.isFed = true;
+    if (!stream.needsUnpin) this.#toUnpin.push(stream);
+    stream.needsUnpin = true;
   }
 
-  /** To be called after each flush: what has to wait takes no more than twice what it counts for. */
+  /** Call after each flush, so that queued chunks retain at most twice their accounted size. */
   unpin(): void {
-    for (let stream = this.#fed.pop(); stream !== undefined; stream = this.#fed.pop()) {
-      stream.isFed = false;
+    for (let stream = this.#toUnpin.pop(); stream !== undefined; stream = this.#toUnpin.pop()) {
+      stream.needsUnpin = false;
       stream.body.unpin();
     }
   }
 
-  /** To be called when the stream's own window has changed, or what it has to send. */
+  /** Reschedules `stream` after a change to its send window or its queued output. */
   resume(stream: Stream): void {
     const canSend = this.#canSend(stream);
     if (canSend && stream.list === undefined) this.#ready.add(stream);
     if (!canSend && stream.list !== undefined) stream.list.remove(stream);
   }
 
-  /** Forgets what the stream had to send. */
+  /** Discards the stream's queued output. */
   remove(stream: Stream): void {
     this.#held.release(stream.body.heldBytes, stream.isPaced);
     stream.body.clear();
     stream.list?.remove(stream);
   }
 
-  /**
-   * Lets `increment` more bytes go out on the connection; false when that is more than there can
-   * be.
-   */
+  /** Increases the connection's send window. Returns false if it overflows. */
   grow(increment: number): boolean {
     this.#window += increment;
     return this.#window <= WINDOW_BYTES_MAX;
   }
 
-  /**
-   * To be called when the peer keeps a smaller table than header blocks are made for by default.
-   */
+  /** Call when the peer sets SETTINGS_HEADER_TABLE_SIZE below the default. */
   onTableShrunk(): void {
-    this.#tellsTableSize = true;
+    this.#needsTableSizeUpdate = true;
   }
 
-  /** Lets streams send in turn until none can, `out` has `bytesMax` or its sink is full. */
+  /**
+   * Writes frames round robin until no stream can send, `bytesMax` is reached or the sink is full.
+   */
   moveTo(out: OutputSlab, bytesMax: number): void {
-    while (out.takesMore && out.size < bytesMax) {
+    while (out.isSinkWritable && out.size < bytesMax) {
       const stream = this.#next;
       if (stream === undefined) return;
       stream.list?.remove(stream);
       const list = this.#window === 0 ? this.#starved : this.#ready;
-      this.#takeTurn(stream, out);
+      this.#writeStream(stream, out);
       if (!stream.isClosed && this.#canSend(stream)) list.add(stream);
       if (stream.isPaused && stream.body.length < SEND_BUFFER_BYTES) {
         stream.isPaused = false;
@@ -121,7 +116,7 @@ export class SendQueue {
   checkInvariants(streams: Iterable<Stream>): void {
     this.#ready.checkInvariants();
     this.#starved.checkInvariants();
-    assert(this.#window >= 0, 'send queue: more was sent than the connection takes');
+    assert(this.#window >= 0, 'send queue: connection window exceeded');
     for (const stream of streams) {
       stream.body.checkInvariants();
       assert(stream.sendWindow <= WINDOW_BYTES_MAX, 'send queue: a window too large');
@@ -131,8 +126,8 @@ export class SendQueue {
   }
 
   /**
-   * The stream whose turn it is. However many are starved, the peer's window lets only so many of
-   * them go on: a window that grows byte by byte costs no more for many streams than for one.
+   * The next stream to serve. Starved streams are visited only while the connection window is open,
+   * so a tiny window update costs the same however many streams are waiting.
    */
   get #next(): Stream | undefined {
     return (this.#window > 0 ? this.#starved.first : undefined) ?? this.#ready.first;
@@ -141,32 +136,32 @@ export class SendQueue {
   /** Whether there is anything to send that the stream's own window allows. */
   #canSend(stream: Stream): boolean {
     if (stream.headers !== undefined) return true;
-    return stream.body.length > 0 ? stream.sendWindow > 0 : stream.isAnswerEnded;
+    return stream.body.length > 0 ? stream.sendWindow > 0 : stream.isResponseEnded;
   }
 
-  #takeTurn(stream: Stream, out: OutputSlab): void {
-    const waiting = stream.body.length;
-    const endsWithData = stream.isAnswerEnded && stream.trailers === undefined;
+  #writeStream(stream: Stream, out: OutputSlab): void {
+    const queuedBytes = stream.body.length;
+    const endsWithData = stream.isResponseEnded && stream.trailers === undefined;
     let isEndSent = false;
     if (stream.headers !== undefined) {
-      isEndSent = endsWithData && waiting === 0;
+      isEndSent = endsWithData && queuedBytes === 0;
       this.#writeBlock(stream.id, stream.headers, isEndSent, out);
       stream.headers = undefined;
     }
-    if (waiting > 0) {
-      const count = this.#bucket(stream);
+    if (queuedBytes > 0) {
+      const count = this.#sendableBytes(stream);
       if (count === 0) return;
-      isEndSent = endsWithData && count === waiting;
+      isEndSent = endsWithData && count === queuedBytes;
       this.#writeData(stream, count, isEndSent, out);
-      if (count < waiting) return;
+      if (count < queuedBytes) return;
     }
-    if (!stream.isAnswerEnded) return;
+    if (!stream.isResponseEnded) return;
     if (stream.trailers !== undefined) this.#writeBlock(stream.id, stream.trailers, true, out);
     else if (!isEndSent) this.#writeData(stream, 0, true, out);
     this.#onSent(stream);
   }
 
-  #bucket(stream: Stream): number {
+  #sendableBytes(stream: Stream): number {
     const window = Math.min(stream.sendWindow, this.#window);
     return Math.max(0, Math.min(stream.body.length, window, FRAME_PAYLOAD_BYTES_MAX));
   }
@@ -187,7 +182,7 @@ export class SendQueue {
   #writeBlock(streamId: number, block: Uint8Array, endsStream: boolean, out: OutputSlab): void {
     const endStream = endsStream ? FrameFlag.END_STREAM : FrameFlag.NONE;
     this.sentBlocks++;
-    if (this.#tellsTableSize || block.length > FRAME_PAYLOAD_BYTES_MAX) {
+    if (this.#needsTableSizeUpdate || block.length > FRAME_PAYLOAD_BYTES_MAX) {
       this.#writeLongBlock(streamId, block, endStream, out);
       return;
     }
@@ -200,8 +195,8 @@ export class SendQueue {
 
   /** Writes a block that takes several frames, or the first one after the peer's table shrank. */
   #writeLongBlock(streamId: number, block: Uint8Array, endStream: number, out: OutputSlab): void {
-    const rest = this.#tellsTableSize ? Uint8Array.of(TABLE_SIZE_ZERO, ...block) : block;
-    this.#tellsTableSize = false;
+    const rest = this.#needsTableSizeUpdate ? Uint8Array.of(TABLE_SIZE_ZERO, ...block) : block;
+    this.#needsTableSizeUpdate = false;
     for (let start = 0; start === 0 || start < rest.length; start += FRAME_PAYLOAD_BYTES_MAX) {
       const part = rest.subarray(start, start + FRAME_PAYLOAD_BYTES_MAX);
       const isLast = start + part.length === rest.length;

@@ -23,8 +23,8 @@ export interface PeerSettings {
 }
 
 /**
- * Checks a SETTINGS frame that is no acknowledgement. A setting that comes twice counts as it came
- * last. Throws Http2Error.
+ * Parses and validates a non-ACK SETTINGS frame. A repeated window size overrides the earlier one.
+ * Throws Http2Error.
  */
 export function readSettings(frame: Frame): PeerSettings {
   const { bytes, start, end } = frame;
@@ -36,7 +36,7 @@ export function readSettings(frame: Frame): PeerSettings {
     const value = readU32Be(bytes, at + 2);
     checkSetting(id, value);
     if (id === Setting.HEADER_TABLE_SIZE) {
-      // The smallest of several is what the peer's table has been cut to: RFC 7541, section 4.2.
+      // If the setting is repeated, the minimum matters: RFC 7541 section 4.2.
       headerTableBytes = Math.min(value, headerTableBytes ?? value);
     }
     if (id === Setting.INITIAL_WINDOW_SIZE) initialWindowBytes = value;
@@ -44,7 +44,7 @@ export function readSettings(frame: Frame): PeerSettings {
   return { headerTableBytes, initialWindowBytes };
 }
 
-/** Throws Http2Error for a value that its setting cannot have. Unknown settings are ignored. */
+/** Throws Http2Error for an out-of-range value. Unknown settings are ignored. */
 function checkSetting(id: number, value: number): void {
   if (id === Setting.ENABLE_PUSH && value > 1) {
     throw new Http2Error('PROTOCOL_ERROR', 'bad SETTINGS_ENABLE_PUSH');
@@ -61,9 +61,9 @@ function checkSetting(id: number, value: number): void {
 /** The payload that announces `settings`, pairs of id and value. */
 export function settingsPayload(settings: readonly (readonly [number, number])[]): Uint8Array {
   const payload = new Uint8Array(settings.length * SETTING_BYTES);
-  for (const [place, [id, value]] of settings.entries()) {
-    payload[place * SETTING_BYTES + 1] = id;
-    writeU32Be(payload, place * SETTING_BYTES + 2, value);
+  for (const [index, [id, value]] of settings.entries()) {
+    payload[index * SETTING_BYTES + 1] = id;
+    writeU32Be(payload, index * SETTING_BYTES + 2, value);
   }
   return payload;
 }

@@ -8,13 +8,13 @@ import { OutputSlab } from './output-slab.ts';
 import { Setting, settingsPayload } from './settings.ts';
 import { TurnFlusher } from './turn-flusher.ts';
 
-/** Most streams that are open at once on a connection, whatever the options allow. */
+/** Hard limit on concurrent streams per connection, whatever the options allow. */
 export const STREAMS_MAX = 131_072;
 
 export interface Http2Options extends KeepaliveOptions {
-  /** Streams that a peer may have open at once; further ones are reset by REFUSED_STREAM. */
+  /** Per-connection limit; further streams are reset with REFUSED_STREAM. */
   readonly maxConcurrentStreams: number;
-  /** Least time between the pings of a client that has streams; see PingPolicy. */
+  /** Minimum ping interval for a client with open streams; see PingPolicy. */
   readonly pingMinIntervalMs: number;
 }
 

@@ -1,7 +1,7 @@
 import { assert } from '../base/assert.ts';
 import type { Stream } from './stream.ts';
 
-/** Streams in a row; each is in one list at most, and leaves it in constant time. */
+/** An intrusive doubly linked list with O(1) removal. A stream is in at most one list. */
 export class StreamList {
   #first: Stream | undefined = undefined;
   #last: Stream | undefined = undefined;
@@ -34,10 +34,10 @@ export class StreamList {
   checkInvariants(): void {
     let previous: Stream | undefined;
     for (let stream = this.#first; stream !== undefined; stream = stream.next) {
-      assert(stream.list === this, 'stream list: a stream does not know its list');
+      assert(stream.list === this, 'stream list: wrong list pointer');
       assert(stream.previous === previous, 'stream list: links do not agree');
       previous = stream;
     }
-    assert(previous === this.#last, 'stream list: its last stream is not the last');
+    assert(previous === this.#last, 'stream list: wrong tail pointer');
   }
 }

@@ -1,8 +1,8 @@
 /**
- * Streams by id, chained through the streams themselves. A Map would do, but for its dead tables:
- * with an insert and a delete per call V8 makes a new table every few calls, and one that was
- * promoted keeps its successors, and the streams in them, from cheap collection. That takes a
- * quarter of an empty call's time.
+ * An intrusive hash table of streams by ID. With one insert and one delete per RPC, a Map would
+ * reallocate its backing table every few RPCs. A discarded table in V8's old generation then keeps
+ * its successors and their streams alive in minor GCs, which costs a quarter of an empty RPC's
+ * time.
  */
 import { assert } from '../base/assert.ts';
 import type { Stream } from './stream.ts';
@@ -10,9 +10,7 @@ import type { Stream } from './stream.ts';
 const BUCKETS_MIN = 16;
 
 export class StreamMap {
-  /**
-   * A power of two of chains; a client's ids are odd, so neighbours come to neighbouring chains.
-   */
+  /** The length is a power of two. Client stream IDs are odd, so the hash drops the low bit. */
   #buckets: (Stream | undefined)[] = emptyBuckets(BUCKETS_MIN);
   #mask = BUCKETS_MIN - 1;
   #size = 0;
@@ -47,11 +45,11 @@ export class StreamMap {
     }
     stream.nextInBucket = undefined;
     this.#size--;
-    // A burst of streams leaves no large table behind on a connection that then sits idle.
+    // Shrink, so that an idle connection does not keep the large table from a burst.
     if (this.#size === 0 && this.#mask >= BUCKETS_MIN) this.#rebuild(BUCKETS_MIN);
   }
 
-  /** All streams as they are now; they may be removed while one looks at them. */
+  /** Returns a copy, so callers may remove streams while iterating. */
   values(): Stream[] {
     const streams: Stream[] = [];
     for (const first of this.#buckets) {

@@ -1,20 +1,19 @@
 /**
- * The port between a connection and the users of its streams.
+ * The interface between a connection and the handlers of its streams (`StreamUser`).
  *
- * All calls are synchronous. What a user sends is queued and leaves when the turn ends, all streams
- * of the connection in one write. A user may call any method of a stream from any of the callbacks.
- * Once the stream is closed, by either side, the stream's methods do nothing and the user hears
- * nothing more.
+ * All calls are synchronous. Output is queued, and flushed at the end of the event loop turn in one
+ * write per connection. Any callback may call any method of a stream. Once either side has closed
+ * the stream, its methods do nothing and there are no more callbacks.
  */
 import type { ErrorCode } from './error-code.ts';
 
-/** One field of a request; one character per byte (latin1) in both. */
+/** A request header. Name and value are Latin-1 strings. */
 export interface RequestField {
   readonly name: string;
   readonly value: string;
 }
 
-/** A request that passed HTTP/2's own rules: RFC 9113 section 8.3. */
+/** Request headers that are valid by RFC 9113 section 8.3. */
 export interface RequestHead {
   readonly method: string;
   /** Empty for CONNECT, as is `path`. */
@@ -22,53 +21,53 @@ export interface RequestHead {
   /** Empty when the request has none. */
   readonly authority: string;
   readonly path: string;
-  /** The fields without the pseudo ones, in their order; names are lower case. */
+  /** The headers in wire order, without pseudo-headers. Names are lower case. */
   readonly fields: readonly RequestField[];
-  /** Room for what the acceptor has worked out of the head: equal requests share a head. */
+  /** The acceptor may cache derived data here: requests with equal headers share this object. */
   note?: unknown;
 }
 
 export interface StreamAcceptor {
   /**
-   * Takes a request that has begun, and returns who hears of its body. With `endStream` there is
-   * none, and `onEnd` follows at once. The acceptor may answer, and end the stream, in this call.
+   * Accepts a new request and returns its handler. With `endStream` there is no body, and `onEnd`
+   * follows immediately. The acceptor may respond and end the stream inside this call.
    */
   accept(stream: Http2Stream, request: RequestHead, endStream: boolean): StreamUser;
 }
 
 export interface StreamUser {
-  /** A piece of the body, never empty: a view that may be kept (it pins what the socket read). */
+  /** A non-empty body chunk. The view may be retained, but pins the socket's whole read buffer. */
   onData(bytes: Uint8Array): void;
   /** The body is complete. Trailers of a request are checked and dropped. */
   onEnd(): void;
   /**
-   * The stream ended before the user ended its answer, and not by the user's own `reset`: the
-   * peer reset it, the connection is gone, or a rule or limit was broken.
+   * The stream closed before the response was ended: the peer reset it, the connection closed, or
+   * there was a stream error. Not called after the handler's own `reset`.
    */
   onCancel(): void;
-  /** Follows a `send` that returned false: less than {@link SEND_BUFFER_BYTES} wait again. */
+  /** After `send` returned false, the queue has drained below {@link SEND_BUFFER_BYTES}. */
   onDrain(): void;
 }
 
-/** Bytes waiting on one stream at which `send` asks its user to pause. */
+/** A stream's high-water mark: with this many bytes queued, `send` returns false. */
 export const SEND_BUFFER_BYTES = 65_536;
 
-/** An answer: headers, then data, then an end; or an end alone. */
+/** The response side of a stream. Send headers, then data, then end it; or send trailers only. */
 export interface Http2Stream {
   readonly id: number;
 
-  /** Queues the answer's first header block, HPACK encoded without the dynamic table. */
+  /** Queues the response headers, which must be HPACK-encoded without the dynamic table. */
   sendHeaders(block: Uint8Array): void;
 
   /**
-   * Queues body bytes, which must not change any more. False when {@link SEND_BUFFER_BYTES} or
-   * more wait: the user should pause until `onDrain`.
+   * Queues body bytes, which must not be modified afterwards. Returns false for backpressure once
+   * {@link SEND_BUFFER_BYTES} are queued: the caller should then wait for `onDrain`.
    */
   send(bytes: Uint8Array): boolean;
 
   /**
-   * From now on `send` returns false only when the connection has no room for a burst either. For a
-   * user that gets many messages within one turn, and to which a pause is expensive.
+   * Delays backpressure until the connection's burst budget is used up too. For handlers that send
+   * many messages in one event loop turn, and for which pausing is expensive.
    */
   allowBursts(): void;
 
@@ -79,33 +78,32 @@ export interface Http2Stream {
   sendMessage(bytes: Uint8Array): boolean;
 
   /**
-   * Ends the answer with a header block, after the data that is queued. Without `sendHeaders`
-   * before it, it is the whole answer. A request that has not ended by then is cut off by
-   * RST_STREAM NO_ERROR.
+   * Ends the response with trailers, after the queued data. Without a prior `sendHeaders` this is a
+   * trailers-only response. A request that is still open is then reset with NO_ERROR.
    */
   endWithTrailers(block: Uint8Array): void;
 
   /**
-   * The whole answer at once: `sendHeaders`, `sendMessage` and `endWithTrailers`. A short one is
-   * dropped if the peer has left too many unread, and `onCancel` follows.
+   * Sends a unary response: `sendHeaders`, `sendMessage` and `endWithTrailers` in one call. A short
+   * response is dropped if the peer has left too many unread, and `onCancel` follows.
    */
   answer(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void;
 
-  /** Ends the answer with the data that is queued; cuts the request off as `endWithTrailers`. */
+  /** Like `endWithTrailers`, but ends the response after the queued data, without trailers. */
   endWithData(): void;
 
-  /** Ends the stream at once; what was queued is dropped. */
+  /** Sends RST_STREAM and discards the queued output. */
   reset(code: ErrorCode): void;
 
   /**
-   * Says that the user holds `bytes` of the body no more: the peer may send others instead. Not
-   * needed for the rest when the stream ends.
+   * Returns flow-control credit for `bytes` of the body that the handler has consumed. Uncredited
+   * bytes are released when the stream closes.
    */
   credit(bytes: number): void;
 
   /**
-   * Says that the user needs `bytes` more of the body before it can credit any: the peer may send
-   * them at once, beyond the usual window.
+   * Grows the receive window beyond its default, for a handler that needs `bytes` more of the body
+   * before it can consume any.
    */
   expect(bytes: number): void;
 }

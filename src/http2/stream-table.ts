@@ -1,4 +1,4 @@
-/** The streams of a connection: which ids are open, were used, or were cut off by us lately. */
+/** Tracks a connection's open streams, and which stream IDs were used or recently reset. */
 import { assert } from '../base/assert.ts';
 import type { ControlQueue } from './control-queue.ts';
 import { ErrorCode } from './error-code.ts';
@@ -11,14 +11,14 @@ import { StreamMap } from './stream-map.ts';
 import type { StreamUser } from './stream-port.ts';
 
 /**
- * Most streams remembered that we reset before their requests had ended: their frames may be under
- * way. Frames for a forgotten one are answered by STREAM_CLOSED.
+ * How many locally reset streams are remembered, so that their in-flight request frames can be
+ * ignored. Frames for older streams get STREAM_CLOSED.
  */
 export const RECENT_RESETS_MAX = 1024;
-/** Bytes that an open stream counts as holding, besides the fields of its request. */
+/** The overhead charged to the memory budget for each open stream, on top of its headers. */
 export const HELD_BYTES_PER_STREAM = 1024;
 
-/** A stream is stalled when the peer has neither read nor sent its data for so many ticks. */
+/** A stream is stalled when the peer has neither read nor sent its data for this many ticks. */
 export const STALLED_TICKS = 5;
 
 export interface TableParts {
@@ -33,21 +33,21 @@ export class StreamTable implements StreamHost {
   readonly #control: ControlQueue;
   readonly #guard: FloodGuard;
   readonly #onChange: () => void;
-  /** Counts the bytes that all of the streams hold, and those that wait to be sent on them. */
+  /** Accounts for the memory of all streams, including their queued output. */
   readonly held: ConnectionBudget;
   readonly sendQueue: SendQueue;
-  /** Streams with a short response for which there was no room. */
-  readonly #overdrawn = new Set<Stream>();
+  /** Streams whose short unary response exceeded the memory budget. */
+  readonly #overBudget = new Set<Stream>();
   #initialSendWindow: number = WINDOW_BYTES_DEFAULT;
   #lastId = 0;
   #sizeMax = 0;
   /** Whether DATA has arrived since the last tick. */
   #hasReceivedData = false;
-  /** Ids between these two, both used, were passed over last. */
-  #passedOverFrom = 0;
-  #passedOverTo = 0;
+  /** Exclusive bounds of the most recent range of stream IDs that the peer skipped. */
+  #skippedFrom = 0;
+  #skippedTo = 0;
 
-  /** `onChange` is told when a user did something that the next flush must see to. */
+  /** `onChange` is called when a stream's handler does something that requires a flush. */
   constructor({ control, guard, held }: TableParts, onChange: () => void) {
     this.#control = control;
     this.#guard = guard;
@@ -60,7 +60,7 @@ export class StreamTable implements StreamHost {
     return this.#streams.size;
   }
 
-  /** The most streams that were open at once. */
+  /** The peak number of concurrent streams. */
   get sizeMax(): number {
     return this.#sizeMax;
   }
@@ -74,45 +74,45 @@ export class StreamTable implements StreamHost {
     return this.#streams.get(id);
   }
 
-  /** Whether the peer has not come to the id; it never comes to an even one. */
+  /** Whether the stream is idle (RFC 9113 section 5.1). Even IDs always are. */
   isIdle(id: number): boolean {
     return id > this.#lastId || (id & 1) === 0;
   }
 
-  /** Whether the peer never used the id and has passed it: known of the last gap alone. */
-  wasPassedOver(id: number): boolean {
-    return id > this.#passedOverFrom && id < this.#passedOverTo;
+  /** Whether the peer skipped this ID. Only the most recent gap is remembered. */
+  wasSkipped(id: number): boolean {
+    return id > this.#skippedFrom && id < this.#skippedTo;
   }
 
-  /** Whether we reset the stream lately, before its request had ended. */
-  wasResetByUs(id: number): boolean {
+  /** Whether the server recently reset the stream while its request was still open. */
+  wasResetLocally(id: number): boolean {
     return this.#recentResets.has(id);
   }
 
-  /** Notes that the peer used an idle id, whatever becomes of the request. */
+  /** Marks an idle ID as used, whether or not the request is accepted. */
   use(id: number): void {
     if (id > this.#lastId + 2) {
-      this.#passedOverFrom = this.#lastId;
-      this.#passedOverTo = id;
+      this.#skippedFrom = this.#lastId;
+      this.#skippedTo = id;
     }
     this.#lastId = id;
   }
 
-  /** Opens a stream; `fieldBytes` is what the fields of its request take. */
+  /** Opens a stream. `fieldBytes` is the size of its request headers. */
   open(id: number, fieldBytes: number): Stream {
     const stream = new Stream(id, this, this.#initialSendWindow);
-    stream.ownBytes = HELD_BYTES_PER_STREAM + fieldBytes;
-    this.held.add(stream.ownBytes);
+    stream.overheadBytes = HELD_BYTES_PER_STREAM + fieldBytes;
+    this.held.add(stream.overheadBytes);
     this.#streams.add(stream);
     this.#sizeMax = Math.max(this.#sizeMax, this.size);
     return stream;
   }
 
   /**
-   * Resets an id that has no stream; `isEnded` says whether its request has ended. May throw
+   * Resets a request without opening a stream. `isEnded` is its END_STREAM flag. May throw
    * Http2Error.
    */
-  refuse(id: number, code: ErrorCode, isEnded: boolean): void {
+  reject(id: number, code: ErrorCode, isEnded: boolean): void {
     this.#guard.count('badRequests');
     this.#reset(id, code, isEnded);
   }
@@ -120,21 +120,21 @@ export class StreamTable implements StreamHost {
   /** Handles DATA for a stream that has closed. May throw Http2Error. */
   onLateData(id: number, isEnded: boolean): void {
     this.#guard.count('ignored');
-    if (!this.wasResetByUs(id)) this.#reset(id, ErrorCode.STREAM_CLOSED, isEnded);
+    if (!this.wasResetLocally(id)) this.#reset(id, ErrorCode.STREAM_CLOSED, isEnded);
   }
 
-  /** Resets a stream on which a rule or limit was broken. May throw Http2Error. */
-  cutOff(stream: Stream, code: ErrorCode): void {
+  /** Handles a stream error: resets the stream and cancels its handler. May throw Http2Error. */
+  failStream(stream: Stream, code: ErrorCode): void {
     this.#guard.count('badRequests');
     const user = this.#remove(stream);
     this.#reset(stream.id, code, stream.isRequestEnded);
     user?.onCancel();
   }
 
-  /** Ends the request of the stream, unless content-length said more. */
+  /** Handles END_STREAM. A body shorter than its content-length is a stream error. */
   endRequest(stream: Stream): void {
     if (stream.bodyBytesLeft > 0) {
-      this.cutOff(stream, ErrorCode.PROTOCOL_ERROR);
+      this.failStream(stream, ErrorCode.PROTOCOL_ERROR);
       return;
     }
     stream.isRequestEnded = true;
@@ -145,7 +145,7 @@ export class StreamTable implements StreamHost {
     this.#remove(stream)?.onCancel();
   }
 
-  /** Closes all streams of a connection that is gone. */
+  /** Cancels all streams when the connection closes. */
   cancelAll(): void {
     for (const stream of this.#streams.values()) this.#remove(stream)?.onCancel();
     this.#recentResets.clear();
@@ -168,20 +168,20 @@ export class StreamTable implements StreamHost {
 
   mayQueue(stream: Stream, bytes: number): boolean {
     if (this.held.hasRoom(bytes)) return true;
-    stream.isOverdrawn = true;
-    this.#overdrawn.add(stream);
+    stream.isOverBudget = true;
+    this.#overBudget.add(stream);
     this.#onChange();
     return false;
   }
 
-  /** Ends the streams for whose answers there was no room. */
-  cutOffOverdrawn(): void {
-    for (const stream of this.#overdrawn) this.#evict(stream);
+  /** Resets the streams whose responses exceeded the memory budget. */
+  resetOverBudget(): void {
+    for (const stream of this.#overBudget) this.#evict(stream);
   }
 
   /**
-   * To be called about every second: while memory is short, resets stalled streams. It counts ticks,
-   * not time, so that a pause of this process stalls no stream.
+   * Call about once a second. Resets stalled streams under memory pressure. It counts ticks, not
+   * elapsed time, so that a pause of this process does not make streams look stalled.
    */
   tick(): void {
     if (this.held.bytes > HELD_BYTES_SHARE) this.#evictStalled();
@@ -199,7 +199,7 @@ export class StreamTable implements StreamHost {
     for (const stream of stalled) if (this.held.isShort && !stream.isClosed) this.#evict(stream);
   }
 
-  /** A stream that only waits for its turn on a busy connection does not. */
+  /** False for a stream that is merely queued after others on a busy connection. */
   #waitsForPeer({ body, sendWindow, heldBytes, isRequestEnded }: Stream): boolean {
     if (body.length > 0) return sendWindow <= 0 || !this.sendQueue.hasSentData;
     return heldBytes > 0 && !isRequestEnded && !this.#hasReceivedData;
@@ -220,16 +220,14 @@ export class StreamTable implements StreamHost {
     this.held.release(bytes);
   }
 
-  /** Counts bytes that the user of the stream is given. */
+  /** Charges the memory budget for body bytes delivered to the stream's handler. */
   hold(stream: Stream, bytes: number): void {
     stream.heldBytes += bytes;
     this.#hasReceivedData = true;
     this.held.add(bytes);
   }
 
-  /**
-   * Lets `increment` more bytes go out on the stream; false when that is more than there can be.
-   */
+  /** Increases the stream's send window. Returns false if it overflows. */
   growSendWindow(stream: Stream, increment: number): boolean {
     stream.sendWindow += increment;
     this.sendQueue.resume(stream);
@@ -237,8 +235,7 @@ export class StreamTable implements StreamHost {
   }
 
   /**
-   * Sets the size that the peer's windows begin with, those of open streams too; false when one
-   * gets too large.
+   * Applies SETTINGS_INITIAL_WINDOW_SIZE, to open streams too. Returns false if a window overflows.
    */
   setInitialSendWindow(bytes: number): boolean {
     const change = bytes - this.#initialSendWindow;
@@ -256,21 +253,24 @@ export class StreamTable implements StreamHost {
     this.#streams.checkInvariants();
     for (const stream of this.#streams.values()) {
       const { id } = stream;
-      heldBytes += stream.ownBytes + stream.heldBytes + stream.body.heldBytes;
+      heldBytes += stream.overheadBytes + stream.heldBytes + stream.body.heldBytes;
       assert(!stream.isClosed, 'stream table: a stream that is closed');
       assert(!this.isIdle(id), 'stream table: a stream whose id is idle');
       assert(!this.#recentResets.has(id), 'stream table: an open stream that was reset');
       assert(stream.receiveWindow >= 0, 'stream table: more was received than the window');
       assert(stream.heldBytes >= 0, 'stream table: more was credited than received');
-      const isUsual = stream.receiveWindow + stream.heldBytes <= STREAM_WINDOW_BYTES;
-      assert(isUsual || stream.receiveWindow <= WINDOW_BYTES_MAX, 'stream table: a large window');
+      const isDefault = stream.receiveWindow + stream.heldBytes <= STREAM_WINDOW_BYTES;
+      assert(
+        isDefault || stream.receiveWindow <= WINDOW_BYTES_MAX,
+        'stream table: window overflow',
+      );
     }
     assert(heldBytes === this.held.bytes, 'stream table: held bytes miscounted');
     this.held.checkInvariants();
-    for (const stream of this.#overdrawn) {
-      assert(!stream.isClosed, 'stream table: an overdrawn stream that is closed');
+    for (const stream of this.#overBudget) {
+      assert(!stream.isClosed, 'stream table: an over-budget stream is closed');
     }
-    assert(this.#recentResets.size <= RECENT_RESETS_MAX, 'stream table: remembers too much');
+    assert(this.#recentResets.size <= RECENT_RESETS_MAX, 'stream table: too many recent resets');
     this.sendQueue.checkInvariants(this.#streams.values());
   }
 
@@ -279,16 +279,16 @@ export class StreamTable implements StreamHost {
     if (!stream.isRequestEnded) this.#reset(stream.id, ErrorCode.NO_ERROR, false);
   }
 
-  /** Closes the stream; returns who is to be told, if its end was not the user's own doing. */
+  /** Closes the stream. Returns the handler to cancel, unless it has already ended its response. */
   #remove(stream: Stream): StreamUser | undefined {
     const { user } = stream;
     stream.user = undefined;
     stream.isClosed = true;
     this.sendQueue.remove(stream);
-    this.held.release(stream.ownBytes + stream.heldBytes);
-    stream.ownBytes = 0;
+    this.held.release(stream.overheadBytes + stream.heldBytes);
+    stream.overheadBytes = 0;
     stream.heldBytes = 0;
-    if (stream.isOverdrawn) this.#overdrawn.delete(stream);
+    if (stream.isOverBudget) this.#overBudget.delete(stream);
     this.#streams.remove(stream);
     return user;
   }

@@ -1,10 +1,10 @@
 /**
- * One stream: what its user calls, and the state that the rest of the module reads and writes.
+ * One stream: the methods for its handler, and the state that the rest of the module uses.
  *
- * A stream is in the table from its request's header block until its answer has been written
- * whole, or until it is reset. In RFC 9113's terms it is then open, or half-closed (remote) once
- * `isRequestEnded`. An answer that is complete before its request leaves it half-closed (local),
- * and out of the table, for a turn: RST_STREAM follows.
+ * A stream is in the table from its request headers until its response is fully written or it is
+ * reset. In RFC 9113's terms it is open, or half-closed (remote) once `isRequestEnded`. If the
+ * response completes before the request, the stream leaves the table and is half-closed (local) for
+ * one event loop turn, until RST_STREAM is sent.
  */
 import type { ErrorCode } from './error-code.ts';
 import { WINDOW_BYTES_DEFAULT } from './frame.ts';
@@ -12,22 +12,22 @@ import { MESSAGE_PREFIX_BYTES, SendBuffer } from './send-buffer.ts';
 import type { StreamList } from './stream-list.ts';
 import { type Http2Stream, SEND_BUFFER_BYTES, type StreamUser } from './stream-port.ts';
 
-/** Bytes that the peer may send on a stream before its user has taken any of them. */
+/** The initial receive window of a stream. */
 export const STREAM_WINDOW_BYTES: number = WINDOW_BYTES_DEFAULT;
-/** Least growth of a window that is worth a frame: half of it has been used. */
+/** The smallest increment that is worth a WINDOW_UPDATE: half the window. */
 const WINDOW_STEP_BYTES = (STREAM_WINDOW_BYTES + 1) / 2;
 /** Stands for the length of a body without content-length. */
 const LENGTH_UNKNOWN = -1;
 
-/** The connection, as its streams see it. */
+/** A stream's interface to its connection. */
 export interface StreamHost {
-  /** Something was queued, `bytes` of it body. */
+  /** Output was queued, including `bytes` body bytes. */
   onQueued(stream: Stream, bytes: number): void;
   onResetByUser(stream: Stream, code: ErrorCode): void;
   /** Whether an unpaced response may be queued; if not, the stream is about to be reset. */
   mayQueue(stream: Stream, bytes: number): boolean;
   readonly hasRoomForBurst: boolean;
-  /** The user holds `bytes` of the body no more. */
+  /** The handler has consumed `bytes` of the request body. */
   onCredited(bytes: number): void;
   onWindowGrown(stream: Stream, increment: number): void;
 }
@@ -36,38 +36,38 @@ export class Stream implements Http2Stream {
   readonly id: number;
   readonly #host: StreamHost;
   /**
-   * Hears of the request. Undefined until the acceptor has named one, and when the stream's end is
-   * settled.
+   * The request's handler. Undefined until `accept` returns, and after the response is ended or the
+   * stream is closed.
    */
   user: StreamUser | undefined = undefined;
 
   /** How many bytes the peer may still send. */
   receiveWindow: number = STREAM_WINDOW_BYTES;
-  /** Bytes that an open stream counts for, whatever is done on it. */
-  ownBytes = 0;
-  /** Bytes that the user was given and has not credited. */
+  /** The fixed charge to the memory budget: per-stream overhead plus request headers. */
+  overheadBytes = 0;
+  /** Body bytes delivered to the handler and not yet released with `credit`. */
   heldBytes = 0;
-  /** Bytes of the body that are to come by content-length. */
+  /** Body bytes still expected according to content-length. */
   bodyBytesLeft: number = LENGTH_UNKNOWN;
   isRequestEnded = false;
 
-  /** How many bytes the peer takes; negative after it made its initial window smaller. */
+  /** Can be negative after the peer reduces SETTINGS_INITIAL_WINDOW_SIZE. */
   sendWindow: number;
   headers: Uint8Array | undefined = undefined;
   readonly body: SendBuffer = new SendBuffer();
   trailers: Uint8Array | undefined = undefined;
-  /** Whether the user has ended its answer; what is queued may be still to be sent. */
-  isAnswerEnded = false;
-  /** Whether the user has queued something since the last flush. */
-  isFed = false;
-  /** Whether the user was told to pause. */
+  /** Whether the handler has ended the response. Output may still be queued. */
+  isResponseEnded = false;
+  /** Whether output has been queued since the last flush. */
+  needsUnpin = false;
+  /** Whether `send` has returned false, and `onDrain` is still due. */
   isPaused = false;
   #allowsBursts = false;
   /** Whether the body counts as paced in the memory budget: all but a short unary response. */
   isPaced = true;
   /** Whether its response exceeded the memory budget. The next flush then resets the stream. */
-  isOverdrawn = false;
-  /** Ticks in a row in which the stream held data, and the peer moved none of it. */
+  isOverBudget = false;
+  /** Consecutive ticks in which the stream held data and the peer made no progress. */
   stalledTicks = 0;
   /** Whether the stream is not in the table any more. */
   isClosed = false;
@@ -84,7 +84,7 @@ export class Stream implements Http2Stream {
   }
 
   sendHeaders(block: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     this.headers = block;
     this.#host.onQueued(this, 0);
   }
@@ -101,22 +101,22 @@ export class Stream implements Http2Stream {
     this.#allowsBursts = true;
   }
 
-  sendChunks(pieces: readonly Uint8Array[]): boolean {
-    if (this.#isOver) return true;
-    const bytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
-    for (const piece of pieces) this.body.add(piece, 0);
-    return this.#queued(bytes);
+  sendChunks(chunks: readonly Uint8Array[]): boolean {
+    if (this.#isFinished) return true;
+    const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
+    for (const chunk of chunks) this.body.add(chunk, 0);
+    return this.#afterQueue(bytes);
   }
 
   endWithTrailers(block: Uint8Array): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     this.trailers = block;
     this.endWithData();
   }
 
   answer(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
     const bytes = message.length + MESSAGE_PREFIX_BYTES;
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     this.isPaced = bytes > SEND_BUFFER_BYTES;
     if (!this.isPaced && !this.#host.mayQueue(this, bytes)) return;
     this.headers = headers;
@@ -126,7 +126,7 @@ export class Stream implements Http2Stream {
   }
 
   endWithData(): void {
-    if (!this.#isOver) this.#end(0);
+    if (!this.#isFinished) this.#end(0);
   }
 
   reset(code: ErrorCode): void {
@@ -134,7 +134,7 @@ export class Stream implements Http2Stream {
   }
 
   credit(bytes: number): void {
-    if (this.#isOver) return;
+    if (this.#isFinished) return;
     const released = Math.min(bytes, this.heldBytes);
     this.heldBytes -= released;
     this.#host.onCredited(released);
@@ -143,38 +143,37 @@ export class Stream implements Http2Stream {
   }
 
   expect(bytes: number): void {
-    // More than asked for: at a window of 0, clients on nghttp2 keep back even the empty frame
-    // that ends the request.
+    // Grant extra: at a window of 0, nghttp2 clients withhold even the empty END_STREAM frame.
     const growth = bytes + WINDOW_STEP_BYTES - this.receiveWindow;
-    if (!this.#isOver && bytes >= this.receiveWindow) this.#growWindow(growth);
+    if (!this.#isFinished && bytes >= this.receiveWindow) this.#growWindow(growth);
   }
 
-  /** Grows the window by the padding that came: the user, who never sees it, cannot credit it. */
+  /** Returns flow-control credit for padding, which the handler never sees. */
   creditPadding(bytes: number): void {
-    if (!this.#isOver) this.#growWindow(bytes);
+    if (!this.#isFinished) this.#growWindow(bytes);
   }
 
-  /** Whether nothing that the user does matters any more. */
-  get #isOver(): boolean {
-    return this.isClosed || this.isAnswerEnded || this.isOverdrawn;
+  /** Whether further calls from the handler are ignored. */
+  get #isFinished(): boolean {
+    return this.isClosed || this.isResponseEnded || this.isOverBudget;
   }
 
-  /** Ends the answer: nothing follows what is queued, the last `bytes` of it just now. */
+  /** Ends the response. `bytes` is the number of body bytes that the caller has just queued. */
   #end(bytes: number): void {
-    this.isAnswerEnded = true;
+    this.isResponseEnded = true;
     this.user = undefined;
     this.#host.onQueued(this, bytes);
   }
 
   #queue(bytes: Uint8Array, prefixBytes: number): boolean {
-    if (this.#isOver) return true;
+    if (this.#isFinished) return true;
     this.body.add(bytes, prefixBytes);
-    return this.#queued(bytes.length + prefixBytes);
+    return this.#afterQueue(bytes.length + prefixBytes);
   }
 
-  #queued(bytes: number): boolean {
+  #afterQueue(bytes: number): boolean {
     this.#host.onQueued(this, bytes);
-    // A pause lasts until `onDrain`, even if the connection has room again before.
+    // Backpressure lasts until `onDrain`, even if burst budget becomes available earlier.
     this.isPaused ||=
       this.body.length >= SEND_BUFFER_BYTES && !(this.#allowsBursts && this.#host.hasRoomForBurst);
     return !this.isPaused;

@@ -4,7 +4,7 @@ export interface Flushable {
   flush(): void;
 }
 
-/** Flushes, at the end of a turn, every connection that has something to send: one task for all. */
+/** Flushes all connections with pending output in one task, at the end of the event loop turn. */
 export class TurnFlusher {
   readonly #scheduler: Pick<Scheduler, 'defer'>;
   #waiting: Flushable[] = [];
@@ -13,9 +13,7 @@ export class TurnFlusher {
     this.#scheduler = scheduler;
   }
 
-  /**
-   * `flushable` is flushed once for each call. What is added by a flush waits for the next turn.
-   */
+  /** Schedules one flush per call. A call made during a flush is deferred to the next turn. */
   add(flushable: Flushable): void {
     this.#waiting.push(flushable);
     if (this.#waiting.length === 1) this.#scheduler.defer(() => this.#flush());

@@ -2,17 +2,17 @@ import { assert, defined } from '../../base/assert.ts';
 import type { HeaderField } from './header-field.ts';
 
 /**
- * Size of a dynamic table unless SETTINGS_HEADER_TABLE_SIZE says otherwise. Ours never does, so a
- * peer that asks for more gets HPACK_TABLE_SIZE.
+ * The default SETTINGS_HEADER_TABLE_SIZE, which this server never changes. A larger size update
+ * fails with HPACK_TABLE_SIZE.
  */
 export const TABLE_BYTES_MAX = 4096;
 
-const FIRST_RING_LENGTH = 16;
+const INITIAL_RING_LENGTH = 16;
 
-/** Fields that one end has told the other to remember, bounded by bytes, RFC 7541 section 4. */
+/** The HPACK dynamic table: a FIFO of header fields, limited in bytes (RFC 7541 section 4). */
 export class DynamicTable {
-  /** A power of two slots; grows to what the fields need, at most 128. */
-  #ring: (HeaderField | undefined)[] = emptyRing(FIRST_RING_LENGTH);
+  /** Ring buffer whose length is a power of two. It grows on demand, up to 128 slots. */
+  #ring: (HeaderField | undefined)[] = emptyRing(INITIAL_RING_LENGTH);
   /** Where the next field goes; the newest one is in the slot before. */
   #next = 0;
   #length = 0;
@@ -33,10 +33,10 @@ export class DynamicTable {
     return this.#bytesMax;
   }
 
-  /** The field that `newer` fields have been added behind; undefined when there is none. */
-  at(newer: number): HeaderField | undefined {
-    if (newer >= this.#length) return undefined;
-    return this.#ring[(this.#next - 1 - newer) & (this.#ring.length - 1)];
+  /** The field at `index`, where 0 is the newest; undefined if out of range. */
+  at(index: number): HeaderField | undefined {
+    if (index >= this.#length) return undefined;
+    return this.#ring[(this.#next - 1 - index) & (this.#ring.length - 1)];
   }
 
   /** Adds a field, evicting the oldest; one larger than the table leaves it empty. */
@@ -59,13 +59,13 @@ export class DynamicTable {
 
   checkInvariants(): void {
     let bytes = 0;
-    for (let newer = 0; newer < this.#length; newer++) {
-      bytes += defined(this.at(newer), 'header table: no gap between fields').bytes;
+    for (let index = 0; index < this.#length; index++) {
+      bytes += defined(this.at(index), 'header table: no gap between fields').bytes;
     }
-    assert(bytes === this.#bytes, 'header table: bytes are those of its fields');
+    assert(bytes === this.#bytes, 'header table: size is the sum of its fields');
     assert(bytes <= this.#bytesMax, 'header table: within its bound');
     const held = this.#ring.filter((field) => field !== undefined).length;
-    assert(held === this.#length, 'header table: evicted fields are let go');
+    assert(held === this.#length, 'header table: evicted fields are released');
   }
 
   #evictTo(bytesMax: number): void {
@@ -79,8 +79,8 @@ export class DynamicTable {
 
   #grow(): void {
     const larger = emptyRing(this.#ring.length * 2);
-    for (let newer = 0; newer < this.#length; newer++) {
-      larger[this.#length - 1 - newer] = this.at(newer);
+    for (let index = 0; index < this.#length; index++) {
+      larger[this.#length - 1 - index] = this.at(index);
     }
     this.#ring = larger;
     this.#next = this.#length;

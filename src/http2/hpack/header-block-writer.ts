@@ -1,11 +1,11 @@
 import { encodeHuffman, huffmanBits } from './huffman-encoder.ts';
 
-const FIRST_BYTES = 256;
+const INITIAL_BYTES = 256;
 const INTEGER_BYTES_MAX = 6;
 
-/** The primitives that header blocks are made of, RFC 7541 section 5. */
+/** Writes HPACK integers and string literals (RFC 7541 section 5). */
 export class HeaderBlockWriter {
-  #bytes = new Uint8Array(FIRST_BYTES);
+  #bytes = new Uint8Array(INITIAL_BYTES);
   #length = 0;
 
   /** Writes an integer below 2^31 in the low `prefixBits` of a byte that begins with `pattern`. */
@@ -22,7 +22,7 @@ export class HeaderBlockWriter {
     this.#bytes[this.#length++] = rest;
   }
 
-  /** Writes a string of one byte a UTF-16 unit, in the shorter of its two forms. */
+  /** Writes a Latin-1 string, Huffman-coded if that is shorter. */
   string(text: string): void {
     const huffmanBytes = Math.ceil(huffmanBits(text) / 8);
     if (huffmanBytes < text.length) {
@@ -36,7 +36,7 @@ export class HeaderBlockWriter {
     for (let at = 0; at < text.length; at++) this.#bytes[this.#length++] = text.charCodeAt(at);
   }
 
-  /** The block that was written, in bytes of its own; the writer is empty again. */
+  /** Returns a copy of the written block and clears the writer. */
   take(): Uint8Array {
     const block = this.#bytes.slice(0, this.#length);
     this.clear();

@@ -1,15 +1,15 @@
 import { type HeaderKind, kindOfField, kindOfName } from './header-kind.ts';
 
-/** Bytes that a field counts for beyond its characters, RFC 7541 section 4.1. */
+/** Per-field overhead in HPACK size calculations (RFC 7541 section 4.1). */
 export const FIELD_OVERHEAD_BYTES = 32;
 
-/** A field of a header list; one character a byte (Latin-1) in name and value. Immutable. */
+/** An immutable header field. Name and value are Latin-1 strings. */
 export class HeaderField {
   readonly name: string;
   readonly value: string;
-  /** Bytes that the field counts for in a table and in a list. */
+  /** The field's size for the limits on the dynamic table and the header list. */
   readonly bytes: number;
-  /** The kind as far as the name says: given to fields that take their name from this one. */
+  /** The kind implied by the name alone. Reused by fields that refer to this name by index. */
   readonly nameKind: HeaderKind;
   readonly kind: HeaderKind;
 

@@ -1,12 +1,11 @@
 /**
- * The kinds of header fields that HTTP/2 itself tells apart, RFC 9113 sections 8.2 and 8.3. A kind
- * is computed when its field is made, so that a request of fields that the tables know is judged by
- * numbers alone.
+ * Classifies header fields by RFC 9113 sections 8.2 and 8.3. The kind is computed when a field is
+ * created, so indexed fields are validated by integer comparisons alone.
  */
 
 /**
- * The order is made for comparisons: fields that any message may have, up to `contentLength`;
- * pseudo-headers, up to `otherPseudo`; fields that no message may have.
+ * Ordered for range checks: regular fields up to `contentLength`, then pseudo-headers up to
+ * `otherPseudo`, then forbidden fields.
  */
 export const HeaderKind = {
   regular: 0,
@@ -21,11 +20,11 @@ export const HeaderKind = {
   status: 7,
   /** Any other name that begins with a colon. */
   otherPseudo: 8,
-  /** A field about one HTTP/1 connection, or `te` with another value than `trailers`. */
+  /** An HTTP/1 hop-by-hop header, or `te` with a value other than `trailers`. */
   connectionSpecific: 9,
   /** Empty, with an upper-case letter, or not a token. */
   invalidName: 10,
-  /** The name is fine; the value is not one that the name can have. */
+  /** The name is valid, but the value is not allowed for it. */
   invalidValue: 11,
 } as const;
 
@@ -66,7 +65,7 @@ for (let unit = 0; unit < 256; unit++) {
     (/[0-9]/.test(character) ? DIGIT : 0);
 }
 
-/** The kind of a field as far as its name says; never `invalidValue`. */
+/** Classifies a field by its name alone; never returns `invalidValue`. */
 export function kindOfName(name: string): HeaderKind {
   const known = KNOWN_NAMES.get(name);
   if (known !== undefined) return known;
@@ -74,7 +73,7 @@ export function kindOfName(name: string): HeaderKind {
   return isMadeOf(name, LOWER_TOKEN) ? HeaderKind.regular : HeaderKind.invalidName;
 }
 
-/** The kind of a field, given what its name says. Looks at the characters of the value only. */
+/** Classifies a field, given the result of `kindOfName`. Scans only the value. */
 export function kindOfField(nameKind: HeaderKind, value: string): HeaderKind {
   switch (nameKind) {
     case HeaderKind.method:
@@ -108,7 +107,7 @@ function isWhiteSpace(text: string, at: number): boolean {
   return unit === 0x20 || unit === 0x09;
 }
 
-/** Whether `text` has characters, all of them of the class. */
+/** Whether `text` is non-empty and all its characters are in `characterClass`. */
 function isMadeOf(text: string, characterClass: number): boolean {
   for (let at = 0; at < text.length; at++) {
     if (((CLASSES[text.charCodeAt(at)] as number) & characterClass) === 0) return false;

@@ -8,20 +8,20 @@ import { STATIC_TABLE } from './static-table.ts';
 import { textOf } from './text.ts';
 
 /**
- * Most table sizes that a block may tell: the smallest since the last block and the one that holds
- * now.
+ * A block needs at most two table size updates: the minimum since the previous block, and the final
+ * size.
  */
 const SIZE_UPDATES_MAX = 2;
-/** Shift of the last byte that an integer may have behind its prefix: values go up to 2^28. */
+/** Shift of an integer's last allowed continuation byte, which limits values to about 2^28. */
 const INTEGER_SHIFT_MAX = 21;
 const STATIC_LENGTH = STATIC_TABLE.length;
 
 export interface HpackDecoderOptions {
-  /** A list whose fields count for more (characters and 32 for each) is not kept whole. */
+  /** Limit on the header list size (name + value + 32 per field). Excess fields are dropped. */
   readonly listBytesMax: number;
 }
 
-/** One direction of one connection: blocks must come whole and in the order of the wire. */
+/** Decodes one direction of one connection. Blocks must be complete and in wire order. */
 export class HpackDecoder {
   readonly #listBytesMax: number;
   readonly #table = new DynamicTable();
@@ -34,17 +34,17 @@ export class HpackDecoder {
     this.#listBytesMax = options.listBytesMax;
   }
 
-  /** Number of changes of the table: while it stays the same, equal blocks have equal fields. */
+  /** Counts dynamic table changes. While it is constant, equal blocks decode to equal fields. */
   get tableChanges(): number {
     return this.#table.changes;
   }
 
   /**
-   * Appends the fields of the block `bytes[start, end)` to `fields`. Returns false when the list
-   * is larger than `listBytesMax`: the fields that fit were appended, and the decoder is ready
-   * for the next block. What it costs is bounded by the length of the block, which the caller
-   * bounds: indexes make no strings. Keeps no view of `bytes`. Throws HpackError, after which the
-   * connection cannot go on.
+   * Appends the fields of the block `bytes[start, end)` to `fields`. Returns false if the list
+   * exceeds `listBytesMax`: only the fields that fit are appended, and the decoder stays usable.
+   *
+   * Indexed fields allocate no strings, so the cost is bounded by the block's length, which the
+   * caller must limit. Does not retain `bytes`. Throws HpackError, a connection error.
    */
   decode(bytes: Uint8Array, start: number, end: number, fields: HeaderField[]): boolean {
     this.#bytes = bytes;
@@ -91,7 +91,7 @@ export class HpackDecoder {
     }
     if (first >= 0x20)
       throw new HpackError('HPACK_TABLE_SIZE', 'dynamic table size update after a header field');
-    // Without indexing, or never indexed: the same to one who does not pass it on.
+    // "Without indexing" and "never indexed" differ only for intermediaries.
     return this.#readLiteral(4);
   }
 
@@ -102,7 +102,7 @@ export class HpackDecoder {
     return field;
   }
 
-  /** A literal field whose name's index has `prefixBits`; index 0: the name is literal, too. */
+  /** Reads a literal field whose name index has a `prefixBits` prefix. 0 means a literal name. */
   #readLiteral(prefixBits: number): HeaderField {
     const index = this.#readInteger(prefixBits);
     if (index === 0) return new HeaderField(this.#readString(), this.#readString());

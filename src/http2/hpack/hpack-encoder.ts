@@ -4,12 +4,11 @@ import { staticIndexOf, staticIndexOfName } from './static-table.ts';
 const WRITER = new HeaderBlockWriter();
 
 /**
- * The header block of `fields`, pairs of name and value of one byte a UTF-16 unit. It touches no
- * dynamic table: it may be sent any number of times, on any connection, whatever its settings.
- * Names must be in lower case.
+ * Encodes Latin-1 name-value pairs; names must be lower case. The block does not use the dynamic
+ * table, so it can be sent repeatedly on any connection, whatever its settings.
  */
 export function encodeHeaderBlock(fields: readonly (readonly [string, string])[]): Uint8Array {
-  // A text that was refused may have left something.
+  // An earlier call may have thrown on an invalid string and left partial output.
   WRITER.clear();
   for (const [name, value] of fields) {
     const index = staticIndexOf(name, value);

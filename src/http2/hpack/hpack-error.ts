@@ -5,16 +5,16 @@ export type HpackErrorCode =
   | 'HPACK_CUT'
   /** An index that neither table has. */
   | 'HPACK_INDEX'
-  /** An integer of more bytes than any value we accept needs. */
+  /** An integer has too many continuation bytes. */
   | 'HPACK_INTEGER'
-  /** A string with EOS in it, or with padding that is not the start of EOS or a whole byte. */
+  /** A string contains EOS, or its padding is longer than 7 bits or not a prefix of EOS. */
   | 'HPACK_HUFFMAN'
-  /** A table size beyond the setting, behind a field, or the third of a block. */
+  /** A table size update exceeds the limit, follows a field, or is the third in its block. */
   | 'HPACK_TABLE_SIZE';
 
 /**
- * Thrown when a header block cannot be decoded. The tables of both ends may differ from then on:
- * the connection must end, with COMPRESSION_ERROR.
+ * Thrown when a header block cannot be decoded. The dynamic tables may now be out of sync, so the
+ * connection must be closed with COMPRESSION_ERROR.
  */
 export class HpackError extends CodedError<HpackErrorCode> {
   override readonly name = 'HpackError';

@@ -1,6 +1,6 @@
 /** The Huffman code of HPACK, RFC 7541 appendix B. */
 
-/** Bits of the code of each byte, and last of EOS. The code is canonical: lengths say it all. */
+/** Code length for each byte value, then EOS. The code is canonical, so the lengths define it. */
 export const CODE_BITS: Uint8Array = Uint8Array.from([
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28,
   28, 28, 28, 28, 28, 28, 28, 28, 6, 10, 10, 12, 13, 6, 8, 11, 10, 10, 8, 11, 8, 6, 6, 6, 5, 5, 5,
@@ -16,10 +16,10 @@ export const CODE_BITS: Uint8Array = Uint8Array.from([
 
 export const EOS = 256;
 
-/** The code of each byte, and last of EOS, in the low bits. */
+/** The right-aligned code for each byte value, then EOS. */
 export const CODES: Uint32Array = canonicalCodes();
 
-/** Codes count up through the symbols in order of length, then of value. */
+/** Assigns consecutive codes to the symbols, sorted by code length and then by value. */
 function canonicalCodes(): Uint32Array {
   const codes = new Uint32Array(CODE_BITS.length);
   const symbols = Array.from(codes.keys()).sort(

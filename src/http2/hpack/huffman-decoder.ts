@@ -1,16 +1,16 @@
 /**
- * Huffman decoding, four bits a step. The states are the inner nodes of the code's tree, 256 of
- * them; as no code is shorter than five bits, a step ends at most one symbol.
+ * A table-driven Huffman decoder that consumes four bits per step. The states are the 256 inner
+ * nodes of the code tree. No code is shorter than five bits, so a step emits at most one symbol.
  */
 
 import { HpackError } from './hpack-error.ts';
 import { CODE_BITS, CODES, EOS } from './huffman-code.ts';
 import { textOf } from './text.ts';
 
-/** A step has the state it leads to (low byte), a symbol (second byte), and these flags. */
+/** An entry of `STEPS` packs the next state (low byte), a symbol (second byte) and these flags. */
 const EMITS = 0x1_0000;
 const FAILS = 0x2_0000;
-/** States below this are reached from the root by ones only, fewer than a byte of them. */
+/** States below this are valid padding: up to seven 1 bits from the root. */
 const PADDING_STATES = 8;
 
 const STEPS = makeSteps();
@@ -18,9 +18,9 @@ const STEPS = makeSteps();
 const SHORT_TEXT_BYTES = 4096;
 const SHORT_TEXT = new Uint8Array(SHORT_TEXT_BYTES);
 
-/** Decodes `bytes[start, end)`, one UTF-16 unit a byte. Throws HPACK_HUFFMAN. */
+/** Decodes `bytes[start, end)` to a Latin-1 string. Throws HPACK_HUFFMAN. */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string {
-  // Five bits a symbol at least.
+  // Each symbol takes at least five bits.
   const lengthMax = Math.ceil((end - start) * 1.6);
   const text = lengthMax <= SHORT_TEXT_BYTES ? SHORT_TEXT : new Uint8Array(lengthMax);
   let length = 0;
@@ -40,7 +40,7 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
   return textOf(text, 0, length);
 }
 
-/** The step of each state with each four bits, at `state << 4 | bits`. */
+/** Builds the transition table, indexed by `state << 4 | nibble`. */
 function makeSteps(): Uint32Array {
   const children = makeTree();
   const steps = new Uint32Array(256 * 16);
@@ -61,8 +61,8 @@ function makeSteps(): Uint32Array {
 }
 
 /**
- * Children of inner nodes, at `node << 1 | bit`: an inner node, or a symbol's complement. Nodes
- * are numbered as they are met on the way to EOS first, so that node n < 30 is that of n ones.
+ * Builds the code tree. Entry `node << 1 | bit` is an inner node, or `~symbol` for a leaf. EOS is
+ * inserted first, so node n < 30 is the one reached by n 1 bits.
  */
 function makeTree(): Int16Array {
   const children = new Int16Array(256 * 2);

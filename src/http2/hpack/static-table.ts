@@ -1,4 +1,4 @@
-/** The table that both ends know from the start, RFC 7541 appendix A. */
+/** The HPACK static table (RFC 7541 appendix A). */
 import { HeaderField } from './header-field.ts';
 
 const NAMES_AND_VALUES =
@@ -12,7 +12,7 @@ const NAMES_AND_VALUES =
   'proxy-authorization|range|referer|refresh|retry-after|server|set-cookie|' +
   'strict-transport-security|transfer-encoding|user-agent|vary|via|www-authenticate';
 
-/** The fields by place; HPACK's index is one higher. Fields of one name follow one another. */
+/** Zero-based, whereas HPACK indexes start at 1. Fields with the same name are adjacent. */
 export const STATIC_TABLE: readonly HeaderField[] = NAMES_AND_VALUES.split('|').map((field) => {
   const space = field.indexOf(' ');
   return space < 0
@@ -20,21 +20,21 @@ export const STATIC_TABLE: readonly HeaderField[] = NAMES_AND_VALUES.split('|').
     : new HeaderField(field.slice(0, space), field.slice(space + 1));
 });
 
-const FIRST_PLACE_OF_NAME: ReadonlyMap<string, number> = new Map(
-  STATIC_TABLE.map(({ name }, place) => [name, place] as const).reverse(),
+const FIRST_POSITION_BY_NAME: ReadonlyMap<string, number> = new Map(
+  STATIC_TABLE.map(({ name }, position) => [name, position] as const).reverse(),
 );
 
 /** HPACK's index of the field; 0 when the table does not have it. */
 export function staticIndexOf(name: string, value: string): number {
   const first = staticIndexOfName(name);
   if (first === 0) return 0;
-  for (let place = first - 1; STATIC_TABLE[place]?.name === name; place++) {
-    if (STATIC_TABLE[place]?.value === value) return place + 1;
+  for (let position = first - 1; STATIC_TABLE[position]?.name === name; position++) {
+    if (STATIC_TABLE[position]?.value === value) return position + 1;
   }
   return 0;
 }
 
 /** HPACK's first index of a field of that name; 0 when the table has none. */
 export function staticIndexOfName(name: string): number {
-  return (FIRST_PLACE_OF_NAME.get(name) ?? -1) + 1;
+  return (FIRST_POSITION_BY_NAME.get(name) ?? -1) + 1;
 }

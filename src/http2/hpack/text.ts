@@ -1,9 +1,9 @@
 import { latin1 } from '../../base/bytes.ts';
 
-/** Longest text that is put together here; `latin1` is faster for longer ones. */
+/** Above this length, `latin1` is faster than `String.fromCharCode`. */
 const SHORT_BYTES = 128;
 
-/** `bytes[start, end)` as a string of one UTF-16 unit a byte; made for the length of fields. */
+/** Decodes `bytes[start, end)` as Latin-1. Optimized for short strings such as header fields. */
 export function textOf(bytes: Uint8Array, start: number, end: number): string {
   if (end - start > SHORT_BYTES) return latin1(bytes.subarray(start, end));
   const units: number[] = [];

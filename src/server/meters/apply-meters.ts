@@ -1,4 +1,4 @@
-/** Measures how long requests take: entries to apply, and ranges to read. */
+/** Measures the duration of applies and range reads. */
 import { exponentialBounds, Histogram } from '../../base/histogram.ts';
 import type { LoggedRequest, Outcome, RequestKind } from '../apply/requests.ts';
 import { Durations } from './durations.ts';
@@ -40,16 +40,16 @@ const OPERATIONS: Readonly<Record<RequestKind, string>> = {
   downgradeVersionTest: 'unknown',
 };
 
-/** Called for each entry that took longer than expected. */
+/** Called for each entry that took longer than `--warning-apply-duration` to apply. */
 export type OnSlowApply = (request: LoggedRequest, outcome: Outcome, tookMs: number) => void;
 
 export class ApplyMeters {
-  /** Number of entries that took longer than expected. */
+  /** The number of entries that took longer than `--warning-apply-duration` to apply. */
   slow = 0;
   readonly #warningApplyDurationMs: number;
   readonly #onSlow: OnSlowApply;
   readonly #durations = new Durations(REQUEST_BOUNDS_S);
-  /** When the last entry was done: one that waited for it began no earlier. */
+  /** When the previous apply finished, which is the earliest that the next can have started. */
   endedMs = 0;
 
   constructor(warningApplyDurationMs: number, onSlow: OnSlowApply) {
@@ -57,7 +57,7 @@ export class ApplyMeters {
     this.#onSlow = onSlow;
   }
 
-  /** Records an entry that is done at `nowMs` and began at `sinceMs` or later. */
+  /** Records an apply that finished at `nowMs`, timed from the later of `sinceMs` and `endedMs`. */
   ended(
     request: LoggedRequest,
     outcome: Outcome,
@@ -71,25 +71,22 @@ export class ApplyMeters {
     this.#onSlow(request, outcome, tookMs);
   }
 
-  /** The histograms of operations that there have been. */
+  /** The non-empty histograms, by operation and success. */
   durations(): LabelledHistogram[] {
     return this.#durations.histograms((op, success) => ({ op, success, version: 'v3' }));
   }
 }
 
-/** Whether the request has what it wanted, as has a compaction that came after a newer one. */
+/** A compaction to an already compacted revision is counted as a success. */
 function isSuccess({ error }: Outcome): boolean {
   return error === undefined || error.code === 'MVCC_COMPACTED';
 }
 
 export type RangeCounts = readonly [slow: number, succeeded: Float64Array, failed: Float64Array];
 
-/** Measures how long ranges take from when they may be read. */
+/** Measures range reads, excluding the wait for the ReadIndex. */
 export class RangeMeters {
-  /**
-   * Number of reads of clients that took longer than expected, waiting included. Counted where they
-   * are logged.
-   */
+  /** The number of slow client reads, timed including waits. Incremented where they are logged. */
   slow = 0;
   readonly #succeeded = new Histogram(REQUEST_BOUNDS_S);
   readonly #failed = new Histogram(REQUEST_BOUNDS_S);
@@ -98,7 +95,7 @@ export class RangeMeters {
     (isSuccess ? this.#succeeded : this.#failed).observe(durationMs / 1000);
   }
 
-  /** Empties the meters, and returns what they had for the {@link add} of another thread. */
+  /** Returns and resets the counts, so that another thread can merge them with {@link add}. */
   take(): RangeCounts {
     const { slow } = this;
     this.slow = 0;

@@ -1,4 +1,4 @@
-/** Measures what a member does on its disks: log, .snap files and backend. */
+/** Disk metrics for the WAL, .snap files and the backend. */
 import { exponentialBounds, Histogram } from '../../base/histogram.ts';
 
 /** Buckets of etcd's disk histograms: 1 ms to 8 s. */
@@ -9,10 +9,9 @@ const HISTOGRAM_CELLS = Histogram.cellsFor(DISK_BOUNDS_S);
 const CELLS = HISTOGRAMS * HISTOGRAM_CELLS + 1;
 
 /**
- * Figures of the log and of .snap files. Most are written by the WAL thread and read by the main
- * thread: two instances on one memory show the same. Nothing is locked: each number has one writer
- * and is written whole, so that a reader may at most see the bucket of an observation before its
- * sum.
+ * Metrics of the WAL and .snap files, in shared memory. The WAL thread writes most of them, and the
+ * main thread reads them. No lock is needed, since each number has one writer and is written in one
+ * store. At worst, a reader sees an observation in its bucket but not yet in the sum.
  */
 export class WalMeters {
   readonly memory: SharedArrayBuffer;
@@ -23,8 +22,7 @@ export class WalMeters {
   /** How long it takes to encode a .snap file, which the main thread does. */
   readonly snapshotEncodeSeconds: Histogram;
   /**
-   * How long it takes from then until the log records the snapshot, the wait for the thread
-   * included.
+   * Time from encoding until the WAL records the snapshot, including the wait for the WAL thread.
    */
   readonly snapshotSaveSeconds: Histogram;
   readonly #writtenBytes: Float64Array;
@@ -51,15 +49,15 @@ export class WalMeters {
   }
 }
 
-/** Figures of the backend. */
+/** Metrics of backend commits and read views. */
 export class BackendMeters {
   readonly commitSeconds = new Histogram(DISK_BOUNDS_S);
-  /** The part of a commit that merges changed rows with those around them, and moves others. */
+  /** The commit phase that merges changed rows with their neighbours and relocates other rows. */
   readonly rebalanceSeconds = new Histogram(DISK_BOUNDS_S);
-  /** The part that lays out rows as they will be on the disk. */
+  /** The commit phase that encodes rows in their on-disk format. */
   readonly spillSeconds = new Histogram(DISK_BOUNDS_S);
-  /** The part that writes and syncs. */
+  /** The commit phase that writes and syncs. */
   readonly writeSeconds = new Histogram(DISK_BOUNDS_S);
-  /** Views that are not closed; each keeps rows on disk that are gone otherwise. */
+  /** Open read views. Each one keeps deleted rows from being reclaimed. */
   openViews = 0;
 }

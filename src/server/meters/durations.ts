@@ -12,7 +12,7 @@ export type DurationCounts = readonly (readonly [
   failed: Float64Array,
 ])[];
 
-/** How long things of several types take, those that succeed apart from those that fail. */
+/** Duration histograms by operation type and success. */
 export class Durations {
   readonly #boundsS: readonly number[];
   readonly #types = new Map<string, Outcomes>();
@@ -26,7 +26,7 @@ export class Durations {
     (isSuccess ? succeeded : failed).observe(durationMs / 1000);
   }
 
-  /** Empties the histograms, and returns what they had for the {@link add} of another thread. */
+  /** Returns and resets the counts, so that another thread can merge them with {@link add}. */
   take(): DurationCounts {
     return [...this.#types].map(([type, { succeeded, failed }]) => [
       type,

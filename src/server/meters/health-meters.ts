@@ -1,12 +1,12 @@
-/** Counts what this member answers when it is asked for its health. */
+/** Counts the results of this member's health checks. */
 
-/** A check by its endpoint and name: `readyz` and `linearizable_read`. */
+/** Identifies a check by endpoint and name, such as `readyz` and `linearizable_read`. */
 export interface HealthCheck {
   readonly type: string;
   readonly name: string;
 }
 
-/** The answers of one check. */
+/** The results of one check. */
 export interface HealthCheckCounts extends HealthCheck {
   successes: number;
   failures: number;
@@ -15,7 +15,7 @@ export interface HealthCheckCounts extends HealthCheck {
 }
 
 export class HealthMeters {
-  /** Answers of `/health`. */
+  /** Results of `/health`. */
   successes = 0;
   failures = 0;
   /** The checks that have been run, by endpoint and name. */
@@ -25,7 +25,7 @@ export class HealthMeters {
     return this.#checks.values();
   }
 
-  /** A check of `/livez` or `/readyz` was run. */
+  /** Records the result of one `/livez` or `/readyz` check. */
   checked({ type, name }: HealthCheck, holds: boolean): void {
     const key = `${type}/${name}`;
     let counts = this.#checks.get(key);

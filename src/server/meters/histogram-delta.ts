@@ -10,20 +10,20 @@ export function summedCounts(histograms: readonly Histogram[]): number[] {
 }
 
 /**
- * The quantile `share` (0 to 1) of the observations between the cumulative counts `before` and
- * `now`; 0 if there were none. Interpolates linearly within a bucket, like Prometheus's
+ * The `quantile` (0 to 1) of the observations between the cumulative counts `before` and `now`; 0
+ * if there were none. Interpolates linearly within a bucket, like Prometheus's
  * `histogram_quantile`.
  */
 export function deltaQuantile(
-  share: number,
+  quantile: number,
   bounds: readonly number[],
   before: readonly number[],
   now: readonly number[],
 ): number {
-  const gained = now.map((count, at) => count - (before[at] ?? 0));
-  const rank = share * (gained.at(-1) ?? 0);
+  const deltas = now.map((count, at) => count - (before[at] ?? 0));
+  const rank = quantile * (deltas.at(-1) ?? 0);
   if (rank === 0) return 0;
-  const at = gained.findIndex((count) => count >= rank);
-  const [low = 0, below = 0, upTo = 0] = [bounds[at - 1], gained[at - 1], gained[at]];
+  const at = deltas.findIndex((count) => count >= rank);
+  const [low = 0, below = 0, upTo = 0] = [bounds[at - 1], deltas[at - 1], deltas[at]];
   return low + (((bounds[at] ?? low) - low) * (rank - below)) / (upTo - below);
 }

@@ -1,6 +1,6 @@
 import type { Histogram } from '../../base/histogram.ts';
 
-/** Labels that tell series of one name apart: `{ op: 'Put', success: 'true' }`. */
+/** Prometheus labels, such as `{ op: 'Put', success: 'true' }`. */
 export type Labels = Readonly<Record<string, string>>;
 
 export interface LabelledHistogram {

@@ -1,4 +1,4 @@
-/** Measures the snapshots that go to other members and come from them. */
+/** Times the snapshots sent to and received from other members. */
 import type { OutgoingSnapshot, SnapshotExchange } from '../../base/ports/peer-transport.ts';
 import type { Message } from '../../pb/index.ts';
 import type { CreateFile, StageState } from '../snapshot/ports.ts';
@@ -15,7 +15,7 @@ export function measuredExchange(
   };
 }
 
-/** Measures from here until the snapshot is closed, sent or not. */
+/** Times the snapshot from now until it is closed, whether or not it was sent. */
 function measuredOutgoing(
   outgoing: OutgoingSnapshot<Message>,
   meters: OperationMeters,
@@ -36,7 +36,7 @@ function measuredOutgoing(
   };
 }
 
-/** Makes files for received snapshots whose syncs are measured. */
+/** Wraps `createFile` to time the fsyncs of received snapshot files. */
 export function measuredSyncs(createFile: CreateFile, syncs: OperationMeters): CreateFile {
   return async (path) => {
     const file = await createFile(path);
@@ -48,7 +48,7 @@ export function measuredSyncs(createFile: CreateFile, syncs: OperationMeters): C
   };
 }
 
-/** Stages states whose last sync is measured, if they are received as a row stream. */
+/** Wraps `stage` to time the final sync of a snapshot that is received as a row stream. */
 export function measuredKeeps(stage: StageState, syncs: OperationMeters): StageState {
   return async () => {
     const staged = await stage();

@@ -1,4 +1,4 @@
-/** The figures of a member that `/metrics` shows beside those that its modules count themselves. */
+/** The member's metrics that the core modules do not count themselves. */
 import { exponentialBounds, Histogram } from '../../base/histogram.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { CompactedPart, CompactionObserver, FinishedCompaction } from '../../mvcc/index.ts';
@@ -37,18 +37,18 @@ export class MemberMeters {
   /** Computing the hash of the keys at a revision. */
   readonly revisionHashes: OperationMeters;
   readonly health = new HealthMeters();
-  /** Promotions of learners that were asked of this member as leader. */
+  /** Learner promotions that this member handled as leader. */
   readonly promotions: PromotionCounters = { successes: 0, failures: new Map() };
   /** Sending a snapshot to a client or another member. */
   readonly snapshots: OperationMeters;
   /** Receiving a snapshot of another member, until it is saved. */
   readonly receivedSnapshots: OperationMeters;
   readonly receivedSnapshotSyncs: OperationMeters;
-  /** Whether a received snapshot is taking the place of this member's state. */
+  /** Whether a received snapshot is being installed. */
   isInstalling = false;
   /** Requests of this member that were not applied in time. */
   failedProposals = 0;
-  /** Leases revoked because their time was over. */
+  /** Leases revoked because their TTL expired. */
   expiredLeases = 0;
 
   constructor({ clock, warningApplyDurationMs, onSlowApply }: MeterOptions) {
@@ -67,13 +67,13 @@ export class MemberMeters {
 
 /** Measures the compactions of the store. */
 export class CompactionMeters implements CompactionObserver {
-  /** Rows removed by compactions that are done. */
+  /** Rows removed by completed compactions. */
   removedRows = 0;
   /** Unix time in seconds at which the last compaction ended; 0 before the first. */
   lastEndS = 0;
   /** How long whole compactions take, pauses included; buckets from 0.1 s to 819 s. */
   readonly durationsMs = new Histogram(exponentialBounds(100, 2, 14));
-  /** How long slices of the work took, during which all else waited. */
+  /** Durations of the compaction slices, each of which blocks the event loop. */
   readonly pausesMs: Readonly<Record<CompactedPart, Histogram>> = {
     index: new Histogram(exponentialBounds(0.5, 2, 14)),
     rows: new Histogram(exponentialBounds(1, 2, 13)),

@@ -1,9 +1,9 @@
-/** Measures operations that run for a while: how long they take, and how many are under way. */
+/** Tracks the duration and the in-flight count of long-running operations. */
 import { Histogram } from '../../base/histogram.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 
 export class OperationMeters {
-  /** Operations under way. */
+  /** The number of operations in flight. */
   running = 0;
   /** How long the operations that succeeded took. */
   readonly seconds: Histogram;

@@ -1,6 +1,6 @@
 /**
- * Measures how responses get to watchers. The clock is looked at twice for all responses of a
- * commit, of which there may be thousands: each counts with its share of the time.
+ * Measures watch delivery. One commit can produce thousands of responses, so they are timed
+ * together, with two clock reads, and each is recorded with the average.
  */
 import { Histogram } from '../../base/histogram.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -8,18 +8,20 @@ import type { DeliveryObserver } from '../../mvcc/index.ts';
 import { LATENCY_BOUNDS_S } from './request-meters.ts';
 
 export class WatchMeters implements DeliveryObserver {
-  /** Handing a response with events to its client, until there is room for the next one. */
+  /** Time to send a response with events, including any backpressure that it causes. */
   readonly responsesS = new Histogram(LATENCY_BOUNDS_S);
-  /** The same for each of its events, without waiting for room. */
+  /** Send time per event, excluding backpressure. */
   readonly eventsS = new Histogram(LATENCY_BOUNDS_S);
-  /** Answering a request for a watcher, or for its end. */
+  /** Time to respond to a watch create or cancel request. */
   readonly answersS = new Histogram(LATENCY_BOUNDS_S);
-  /** Telling the watchers of a stream how far they are. */
+  /** Time to send progress notifications to a stream's watchers. */
   readonly progressS = new Histogram(LATENCY_BOUNDS_S);
   readonly #clock: Clock;
   #startMs = 0;
-  /** Responses of this round that took the last room; they are measured when there is room again. */
-  #filling = 0;
+  /**
+   * Responses in this batch that caused backpressure. They are recorded when their stream drains.
+   */
+  #blockedResponses = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -27,24 +29,26 @@ export class WatchMeters implements DeliveryObserver {
 
   began(): void {
     this.#startMs = this.#clock.monotonicMs();
-    this.#filling = 0;
+    this.#blockedResponses = 0;
   }
 
   ended(responses: number, events: number): void {
     if (responses === 0) return;
     const tookS = (this.#clock.monotonicMs() - this.#startMs) / 1000;
-    this.responsesS.observe(tookS / responses, responses - this.#filling);
+    this.responsesS.observe(tookS / responses, responses - this.#blockedResponses);
     this.eventsS.observe(tookS / events, responses);
   }
 
-  /** To be called when a client has no room for more. Returns what to call when it has. */
+  /**
+   * Call when a response causes backpressure. Call the returned function when the stream drains.
+   */
   filled(): () => void {
     const startMs = this.#clock.monotonicMs();
-    this.#filling++;
+    this.#blockedResponses++;
     return () => this.responsesS.observe((this.#clock.monotonicMs() - startMs) / 1000);
   }
 
-  /** Runs `work`, and records in `histogram` how long it takes; not if it returns false. */
+  /** Runs `work` and records its duration in `histogram`, unless it returns false. */
   measured<T>(histogram: Histogram, work: () => T): T {
     const startMs = this.#clock.monotonicMs();
     const result = work();

@@ -1,4 +1,4 @@
-/** Log, snapshots and backend on their disks: `etcd_disk_*`, `etcd_snap_*`. */
+/** Disk metrics of the WAL, snapshots and backend: `etcd_disk_*`, `etcd_snap_*`. */
 import type { Histogram } from '../../base/histogram.ts';
 import type { BackendMeters, WalMeters } from '../meters/disk-meters.ts';
 import {
@@ -73,7 +73,7 @@ export function diskSeries({ wal, backend }: DiskMeters): SeriesGroup {
   };
 }
 
-/** A phase of a commit, by the name that it has in bbolt; docs/monitoring.md says what it is here. */
+/** A commit phase under its bbolt name. README.md explains what each phase means in etcd-ts. */
 function commitPhase(phase: string, observed: Histogram): HistogramSeries {
   return histogram(
     `etcd_debugging_disk_backend_commit_${phase}_duration_seconds`,

@@ -1,6 +1,6 @@
 /**
- * Writes series in Prometheus' text format, version 0.0.4. No library does it, since requests wait
- * while the page is made, and a general one takes several times as long for its two thousand lines.
+ * Renders the Prometheus text format, version 0.0.4. Rendering blocks requests, and a general
+ * library takes several times as long for the page's 2,000 lines.
  */
 import type { Labels } from '../meters/labelled-histogram.ts';
 import type { HistogramSeries, NumberSeries, Series, SummarySeries } from './series.ts';
@@ -10,9 +10,7 @@ export function expositionOf(all: readonly Series[]): string {
   return all.map(familyOf).join('');
 }
 
-/**
- * The lines of one series; none if it has no samples, as with the client library that etcd uses.
- */
+/** Renders one metric family. As in etcd, a family without samples is omitted. */
 function familyOf(series: Series): string {
   const { name, help, type } = series;
   const samples = linesOf(series);
@@ -35,7 +33,7 @@ function summaryLines(series: SummarySeries): string {
   const summary = series.read();
   if (summary === undefined) return '';
   const quantiles = summary.quantiles.map(
-    ([share, value]) => `${name}{quantile="${share}"} ${numberText(value)}\n`,
+    ([quantile, value]) => `${name}{quantile="${quantile}"} ${numberText(value)}\n`,
   );
   const { sum, count } = summary;
   return `${quantiles.join('')}${name}_sum ${numberText(sum)}\n${name}_count ${count}\n`;
@@ -55,16 +53,16 @@ function histogramLines(series: HistogramSeries): string {
   let lines = '';
   for (const { labels, histogram } of series.read()) {
     const pairs = pairsOf(labels);
-    const before = pairs === '' ? '' : `${pairs},`;
+    const labelPrefix = pairs === '' ? '' : `${pairs},`;
     const counts = histogram.cumulativeCounts();
     const all = counts.at(-1) as number;
     for (const [at, bound] of histogram.bounds.entries()) {
-      lines += `${name}_bucket{${before}le="${boundText(bound)}"} ${counts[at]}\n`;
+      lines += `${name}_bucket{${labelPrefix}le="${boundText(bound)}"} ${counts[at]}\n`;
     }
-    const own = pairs === '' ? '' : `{${pairs}}`;
+    const labelSet = pairs === '' ? '' : `{${pairs}}`;
     lines +=
-      `${name}_bucket{${before}le="+Inf"} ${all}\n` +
-      `${name}_sum${own} ${numberText(histogram.sum)}\n${name}_count${own} ${all}\n`;
+      `${name}_bucket{${labelPrefix}le="+Inf"} ${all}\n` +
+      `${name}_sum${labelSet} ${numberText(histogram.sum)}\n${name}_count${labelSet} ${all}\n`;
   }
   return lines;
 }
@@ -72,12 +70,12 @@ function histogramLines(series: HistogramSeries): string {
 function pairsOf(labels: Labels): string {
   let pairs = '';
   for (const name in labels) {
-    pairs += `${pairs === '' ? '' : ','}${name}="${escaped(labels[name] as string)}"`;
+    pairs += `${pairs === '' ? '' : ','}${name}="${escapeLabelValue(labels[name] as string)}"`;
   }
   return pairs;
 }
 
-function escaped(value: string): string {
+function escapeLabelValue(value: string): string {
   if (!/[\\"\n]/.test(value)) return value;
   return value.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replaceAll('\n', '\\n');
 }

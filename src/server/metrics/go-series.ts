@@ -1,6 +1,7 @@
 /**
- * `go_*`, which dashboards for etcd ask for: V8's heap and garbage collections, threads and stack, with the
- * names and help of Go's Prometheus client. docs/monitoring.md has those that have no meaning here.
+ * The `go_*` metrics that etcd dashboards query, filled from V8's heap and GC, and the process's
+ * threads and stack. Names and help are those of Go's Prometheus client. docs/monitoring.md lists
+ * the metrics that have no equivalent.
  */
 import { availableParallelism } from 'node:os';
 import { PerformanceObserver } from 'node:perf_hooks';
@@ -10,17 +11,17 @@ import { HEAP_GROWTH_PERCENT } from '../platform/heap-growth.ts';
 import type { ProcessFacts } from '../platform/process-facts.ts';
 import { gauge, infoGauge, type Series, type SeriesGroup, type SummarySeries } from './series.ts';
 
-/** The last collections, which the quantiles are of; as many as Go remembers. */
+/** The number of recent GC pauses used for the quantiles, as in Go. */
 const PAUSES_KEPT = 256;
 const QUANTILES = [0, 0.25, 0.5, 0.75, 1];
 
-/** Watches the collections of the main thread's heap, from when it is made. */
+/** Records the main thread's GC pauses, starting at construction. */
 class GcPauses {
   count = 0;
   sumS = 0;
-  /** Unix time of the end of the last one; 0 before there is any, as in Go. */
+  /** Unix time at which the last pause ended; 0 before the first, as in Go. */
   lastS = 0;
-  readonly #last: number[] = [];
+  readonly #recent: number[] = [];
 
   constructor() {
     const observer = new PerformanceObserver((list) => {
@@ -29,15 +30,15 @@ class GcPauses {
     observer.observe({ entryTypes: ['gc'] });
   }
 
-  /** The longest of the given share of the last pauses, in seconds. */
-  quantiles(): (readonly [share: number, seconds: number])[] {
-    const ascending = this.#last.toSorted((a, b) => a - b);
+  /** Quantiles of the recent pauses, in seconds. */
+  quantiles(): (readonly [quantile: number, seconds: number])[] {
+    const ascending = this.#recent.toSorted((a, b) => a - b);
     const end = ascending.length - 1;
-    return QUANTILES.map((share) => [share, ascending[Math.floor(share * end)] ?? 0]);
+    return QUANTILES.map((quantile) => [quantile, ascending[Math.floor(quantile * end)] ?? 0]);
   }
 
   #add(startMs: number, durationMs: number): void {
-    this.#last[this.count % PAUSES_KEPT] = durationMs / 1000;
+    this.#recent[this.count % PAUSES_KEPT] = durationMs / 1000;
     this.count++;
     this.sumS += durationMs / 1000;
     this.lastS = (performance.timeOrigin + startMs + durationMs) / 1000;
@@ -47,7 +48,7 @@ class GcPauses {
 /** Shared by the members of a process, since an observer is never collected. */
 let pauses: GcPauses | undefined;
 
-/** Collections are watched from the first scrape on: a member that nobody watches has no cost of it. */
+/** GC observation starts at the first scrape, so it costs an unmonitored member nothing. */
 export function goSeries(): SeriesGroup {
   let heap = getHeapStatistics();
   return {
@@ -80,7 +81,7 @@ function pauseSeries(pauses: () => GcPauses | undefined): SummarySeries {
   };
 }
 
-/** Buffers lie outside of V8's heap, and in that of Go: they count here. */
+/** Includes buffers: they are outside V8's heap, but Go would count them as heap. */
 function heapSeries(heap: () => HeapInfo): Series[] {
   const inUse = (): number => heap().used_heap_size + heap().external_memory;
   return [
@@ -137,7 +138,7 @@ function heapSeries(heap: () => HeapInfo): Series[] {
   ];
 }
 
-/** The `go_*` series of the process, from facts that the caller has read. */
+/** The `go_*` metrics that describe the process. The caller keeps `facts` up to date. */
 export function goProcessSeries(facts: () => Partial<ProcessFacts>): Series[] {
   return [
     gauge(

@@ -1,7 +1,4 @@
-/**
- * The series about calls: `grpc_server_*` by method, as go-grpc-prometheus has them, and others of
- * etcd.
- */
+/** gRPC metrics: per-method `grpc_server_*` as in go-grpc-prometheus, and etcd's client traffic. */
 import {
   type CallCounters,
   type MethodCounters,
@@ -16,13 +13,16 @@ import { counter, type NumberSeries, type Sample, type SeriesGroup } from './ser
 const CODES: readonly string[] = Object.keys(StatusCode);
 
 /** Services whose methods have no series before their first call: etcd registers them too late. */
-const SHOWN_WHEN_CALLED: ReadonlySet<string> = new Set(['v3electionpb.Election', 'v3lockpb.Lock']);
+const EXPORTED_AFTER_FIRST_CALL: ReadonlySet<string> = new Set([
+  'v3electionpb.Election',
+  'v3lockpb.Lock',
+]);
 
-/** One method, with what its series need. */
+/** The labels and counters of one gRPC method. */
 interface Method {
   readonly labels: Labels;
   readonly counters: MethodCounters;
-  readonly isShownUncalled: boolean;
+  readonly isAlwaysExported: boolean;
 }
 
 /** The series for the methods in `table`. */
@@ -48,7 +48,7 @@ export function grpcSeries(table: ServiceTable, counters: CallCounters): SeriesG
       'Total number of gRPC stream messages sent by the server.',
       ({ sentMessages }) => sentMessages,
     ),
-    handled(methods),
+    handledSeries(methods),
     counter(
       'etcd_network_client_grpc_received_bytes_total',
       'The total number of bytes received from grpc clients.',
@@ -63,7 +63,7 @@ export function grpcSeries(table: ServiceTable, counters: CallCounters): SeriesG
   return { series: isTimed ? [...series, handling(methods)] : series };
 }
 
-/** The series for calls by the API version that their clients speak. */
+/** Request counts by client API version. */
 export function clientRequestSeries({ counts }: ClientRequests): SeriesGroup {
   const ofKind = (type: CallKind): Sample[] =>
     [...counts[type]].map(([client_api_version, value]) => ({
@@ -89,11 +89,11 @@ function perMethod(
   read: (counters: MethodCounters) => number,
 ): NumberSeries {
   const samples = (): Sample[] =>
-    shown(methods).map(({ labels, counters }) => ({ labels, value: read(counters) }));
+    exportedMethods(methods).map(({ labels, counters }) => ({ labels, value: read(counters) }));
   return { type: 'counter', name, help, read: samples };
 }
 
-function handled(methods: readonly Method[]): NumberSeries {
+function handledSeries(methods: readonly Method[]): NumberSeries {
   return {
     type: 'counter',
     name: 'grpc_server_handled_total',
@@ -102,12 +102,12 @@ function handled(methods: readonly Method[]): NumberSeries {
   };
 }
 
-function handledOf({ labels, counters, isShownUncalled }: Method): Sample[] {
+function handledOf({ labels, counters, isAlwaysExported }: Method): Sample[] {
   const samples = CODES.map((code, i) => ({
     labels: { grpc_code: code, ...labels },
     value: counters.ended[i] as number,
   }));
-  return isShownUncalled ? samples : samples.filter(({ value }) => value > 0);
+  return isAlwaysExported ? samples : samples.filter(({ value }) => value > 0);
 }
 
 function handling(methods: readonly Method[]): SeriesGroup['series'][number] {
@@ -116,14 +116,16 @@ function handling(methods: readonly Method[]): SeriesGroup['series'][number] {
     name: 'grpc_server_handling_seconds',
     help: 'Histogram of response latency (seconds) of gRPC that had been application-level handled by the server.',
     read: () =>
-      shown(methods).flatMap(({ labels, counters }) =>
+      exportedMethods(methods).flatMap(({ labels, counters }) =>
         counters.handling === undefined ? [] : [{ labels, histogram: counters.handling }],
       ),
   };
 }
 
-function shown(methods: readonly Method[]): readonly Method[] {
-  return methods.filter(({ isShownUncalled, counters }) => isShownUncalled || counters.started > 0);
+function exportedMethods(methods: readonly Method[]): readonly Method[] {
+  return methods.filter(
+    ({ isAlwaysExported, counters }) => isAlwaysExported || counters.started > 0,
+  );
 }
 
 function methodsOf(table: ServiceTable, counters: CallCounters): Method[] {
@@ -137,7 +139,7 @@ function methodsOf(table: ServiceTable, counters: CallCounters): Method[] {
           grpc_type: typeOf(method),
         },
         counters: counters.of(method.path),
-        isShownUncalled: !SHOWN_WHEN_CALLED.has(typeName),
+        isAlwaysExported: !EXPORTED_AFTER_FIRST_CALL.has(typeName),
       })),
   );
 }

@@ -1,4 +1,4 @@
-/** Puts together the page of metrics of a member. */
+/** Assembles a member's `/metrics` page. */
 import type { CallCounters, ServiceTable } from '../../grpc/index.ts';
 import type { ClientRequests } from '../api/client-requests.ts';
 import type { GatedFeature } from '../config/feature-gates.ts';
@@ -45,7 +45,7 @@ export function memberMetrics(sources: MetricsSources): MetricsPage {
   ]);
 }
 
-/** The page of a member that has not opened its data yet. */
+/** The metrics served during startup, before the data directory is open. */
 export function startingMetrics(): MetricsPage {
   return new MetricsPage([
     { series: [hasLeaderSeries(() => false)] },

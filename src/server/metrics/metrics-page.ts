@@ -1,4 +1,4 @@
-/** The text behind `/metrics`: refreshes all series, writes them, and counts its own scrapes. */
+/** The `/metrics` page: refreshes and renders all series, and counts its own scrapes. */
 import { expositionOf } from './exposition.ts';
 import { counter, gauge, type Series, type SeriesGroup } from './series.ts';
 
@@ -8,7 +8,7 @@ export class MetricsPage {
   readonly #series: readonly Series[];
   #served = 0;
   #failed = 0;
-  #underWay = 0;
+  #inFlight = 0;
 
   constructor(groups: readonly SeriesGroup[]) {
     this.#groups = groups;
@@ -16,9 +16,9 @@ export class MetricsPage {
     this.#series = series.sort((a, b) => (a.name < b.name ? -1 : 1));
   }
 
-  /** The page with the values of this moment. Rejects when one of them cannot be read. */
+  /** Renders the current values. Rejects if one cannot be read. */
   async text(): Promise<string> {
-    this.#underWay++;
+    this.#inFlight++;
     try {
       await Promise.all(this.#groups.map(async (group) => group.refresh?.()));
       const text = expositionOf(this.#series);
@@ -28,7 +28,7 @@ export class MetricsPage {
       this.#failed++;
       throw error;
     } finally {
-      this.#underWay--;
+      this.#inFlight--;
     }
   }
 
@@ -37,7 +37,7 @@ export class MetricsPage {
       gauge(
         'promhttp_metric_handler_requests_in_flight',
         'Current number of scrapes being served.',
-        () => this.#underWay,
+        () => this.#inFlight,
       ),
       {
         ...counter(

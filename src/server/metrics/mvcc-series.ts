@@ -1,5 +1,5 @@
 /**
- * The series about store, watchers, leases and users: `etcd_mvcc_*` and most of `etcd_debugging_*`.
+ * Metrics of the store, watchers, leases and auth: `etcd_mvcc_*` and most of `etcd_debugging_*`.
  */
 import type { WatchCounts } from '../../mvcc/index.ts';
 import type { Member } from '../member/member.ts';
@@ -176,7 +176,7 @@ function watchSeries(hub: StoreFacts['hub'], counts: () => WatchCounts): Series[
 }
 
 function leaseSeries({ lessor, meters }: StoreFacts): Series[] {
-  // A lessor that replaces this one, after a snapshot, goes on with the same counters.
+  // Safe to capture: the lessor that replaces this one after a snapshot reuses the counters.
   const { counters } = lessor;
   return [
     counter(

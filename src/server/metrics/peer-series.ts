@@ -1,4 +1,4 @@
-/** The series about the other members and the traffic with them: `etcd_network_*`. */
+/** Metrics of peers and peer traffic: `etcd_network_*`. */
 import type { Histogram } from '../../base/histogram.ts';
 import type { MemberId } from '../../base/ids.ts';
 import { hexId } from '../cluster/member.ts';
@@ -20,10 +20,7 @@ export interface PeerCounts {
   readonly all: ReadonlyMap<string, PeerCounters>;
 }
 
-/**
- * One series of these: its name behind `etcd_network_`, its help, and the labels that name the
- * peer.
- */
+/** Defines a per-peer metric: its name after `etcd_network_`, its help, and the peer's labels. */
 interface Row {
   readonly name: string;
   readonly help: string;
@@ -32,7 +29,7 @@ interface Row {
 
 interface NumberRow extends Row {
   readonly type: NumberSeries['type'];
-  /** The value for a peer; undefined while there is nothing to show. */
+  /** The value for a peer; undefined omits the sample. */
   read(peer: PeerCounters): number | undefined;
 }
 
@@ -41,7 +38,7 @@ interface HistogramRow extends Row {
 }
 
 /** Leaves out a counter that is still zero, as the client library of etcd does. */
-const begun = (count: number): number | undefined => (count > 0 ? count : undefined);
+const omitZero = (count: number): number | undefined => (count > 0 ? count : undefined);
 
 const NUMBERS: readonly NumberRow[] = [
   {
@@ -57,35 +54,35 @@ const NUMBERS: readonly NumberRow[] = [
     name: 'disconnected_peers_total',
     help: 'The total number of disconnected peers.',
     by: 'Local, Remote',
-    read: ({ disconnected }) => begun(disconnected),
+    read: ({ disconnected }) => omitZero(disconnected),
   },
   {
     type: 'counter',
     name: 'peer_sent_bytes_total',
     help: 'The total number of bytes sent to peers.',
     by: 'To',
-    read: ({ sentBytes }) => begun(sentBytes),
+    read: ({ sentBytes }) => omitZero(sentBytes),
   },
   {
     type: 'counter',
     name: 'peer_received_bytes_total',
     help: 'The total number of bytes received from peers.',
     by: 'From',
-    read: ({ receivedBytes }) => begun(receivedBytes),
+    read: ({ receivedBytes }) => omitZero(receivedBytes),
   },
   {
     type: 'counter',
     name: 'peer_sent_failures_total',
     help: 'The total number of send failures from peers.',
     by: 'To',
-    read: ({ sentFailures }) => begun(sentFailures),
+    read: ({ sentFailures }) => omitZero(sentFailures),
   },
   {
     type: 'counter',
     name: 'peer_received_failures_total',
     help: 'The total number of receive failures from peers.',
     by: 'From',
-    read: ({ receivedFailures }) => begun(receivedFailures),
+    read: ({ receivedFailures }) => omitZero(receivedFailures),
   },
   ...snapshotRows('send', 'To', ({ snapshotsSent }) => snapshotsSent),
   ...snapshotRows('receive', 'From', ({ snapshotsReceived }) => snapshotsReceived),
@@ -113,7 +110,7 @@ const HISTOGRAMS: readonly HistogramRow[] = [
 ];
 
 function snapshotRows(
-  way: 'send' | 'receive',
+  direction: 'send' | 'receive',
   by: Row['by'],
   of: (peer: PeerCounters) => SnapshotCounters,
 ): NumberRow[] {
@@ -122,22 +119,22 @@ function snapshotRows(
   return [
     {
       type: 'counter',
-      name: `snapshot_${way}_success`,
-      help: `Total number of successful snapshot ${way}s`,
+      name: `snapshot_${direction}_success`,
+      help: `Total number of successful snapshot ${direction}s`,
       by,
-      read: (peer) => begun(of(peer).done),
+      read: (peer) => omitZero(of(peer).done),
     },
     {
       type: 'counter',
-      name: `snapshot_${way}_failures`,
-      help: `Total number of snapshot ${way} failures`,
+      name: `snapshot_${direction}_failures`,
+      help: `Total number of snapshot ${direction} failures`,
       by,
-      read: (peer) => begun(of(peer).failed),
+      read: (peer) => omitZero(of(peer).failed),
     },
     {
       type: 'gauge',
-      name: `snapshot_${way}_inflights_total`,
-      help: `Total number of inflight snapshot ${way}s`,
+      name: `snapshot_${direction}_inflights_total`,
+      help: `Total number of inflight snapshot ${direction}s`,
       by,
       read: (peer) => (hasBegun(of(peer)) ? of(peer).inFlight : undefined),
     },
@@ -154,7 +151,7 @@ export function peerSeries(member: PeerFacts, counts: PeerCounts): SeriesGroup {
   };
 }
 
-/** `known_peers`: 1 for each member, ours included, and 0 for each one that was removed. */
+/** `known_peers`: 1 for each member, including this one, and 0 for each removed member. */
 function knownPeers(member: PeerFacts): NumberSeries {
   const row: Row = {
     name: 'known_peers',
@@ -162,7 +159,7 @@ function knownPeers(member: PeerFacts): NumberSeries {
     by: 'Local, Remote',
   };
   return {
-    ...named(row),
+    ...nameAndHelp(row),
     type: 'gauge',
     read: () => {
       const { members, removed } = member.cluster;
@@ -177,7 +174,7 @@ function knownPeers(member: PeerFacts): NumberSeries {
 
 function numberSeries(row: NumberRow, member: PeerFacts, counts: PeerCounts): NumberSeries {
   return {
-    ...named(row),
+    ...nameAndHelp(row),
     type: row.type,
     read: () =>
       [...counts.all].flatMap(([peer, counters]) => {
@@ -193,7 +190,7 @@ function histogramSeries(
   counts: PeerCounts,
 ): HistogramSeries {
   return {
-    ...named(row),
+    ...nameAndHelp(row),
     type: 'histogram',
     read: () =>
       [...counts.all]
@@ -205,7 +202,7 @@ function histogramSeries(
   };
 }
 
-function named({ name, help }: Row): Pick<Series, 'name' | 'help'> {
+function nameAndHelp({ name, help }: Row): Pick<Series, 'name' | 'help'> {
   return { name: `etcd_network_${name}`, help };
 }
 

@@ -1,6 +1,4 @@
-/**
- * The series about the process: from the operating system, and from Node.
- */
+/** Process metrics from the operating system and from Node. */
 import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { type ProcessFacts, readProcessFacts, residentBytes } from '../platform/process-facts.ts';

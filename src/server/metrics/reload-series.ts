@@ -13,7 +13,7 @@ export function limitSeries(limits: RateLimiter): Series {
 
 export interface ReloadMeters {
   readonly results: { applied: number; failed: number };
-  /** Flags that have changed, and take a restart. */
+  /** Changed flags that take effect only after a restart. */
   waiting: readonly string[];
 }
 

@@ -1,11 +1,8 @@
-/**
- * Metrics as named series, which are read when somebody asks for the page, and the short ways to
- * write them.
- */
+/** Types and constructors for metrics whose values are read at scrape time. */
 import type { Histogram } from '../../base/histogram.ts';
 import type { LabelledHistogram, Labels } from '../meters/labelled-histogram.ts';
 
-/** One line of a series. */
+/** One labelled value of a metric. */
 export interface Sample {
   readonly labels: Labels;
   readonly value: number;
@@ -27,7 +24,7 @@ export interface HistogramSeries extends SeriesName {
   read(): readonly LabelledHistogram[];
 }
 
-/** Quantiles of the last observations, with sum and count of all. */
+/** Quantiles of the recent observations, and the sum and count of all observations. */
 export interface Summary {
   readonly quantiles: readonly (readonly [share: number, value: number])[];
   readonly sum: number;
@@ -44,7 +41,7 @@ export type Series = NumberSeries | HistogramSeries | SummarySeries;
 /** Series that are refreshed together. */
 export interface SeriesGroup {
   readonly series: readonly Series[];
-  /** Called before the series are read, to fetch values that take time. */
+  /** Called before each scrape, to fetch values that are expensive to read. */
   refresh?(): void | Promise<void>;
 }
 

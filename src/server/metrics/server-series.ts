@@ -1,4 +1,4 @@
-/** The series about a member in its cluster, its proposals, reads and alarms: `etcd_server_*`. */
+/** Metrics of a member's role, proposals, reads and alarms: `etcd_server_*`. */
 import { AlarmType } from '../../pb/index.ts';
 import { alarmName } from '../api/maintenance.ts';
 import { hexId } from '../cluster/member.ts';
@@ -144,9 +144,7 @@ function promotionSeries({ meters }: ServerFacts): NumberSeries[] {
   ];
 }
 
-/**
- * The reasons of failed promotions: etcd's errors as its server has them; clients get other texts.
- */
+/** Values of the `Reason` label: etcd's internal error messages, not those that clients get. */
 const PROMOTION_FAILURES: Readonly<Record<string, string>> = {
   MEMBERSHIP_ID_NOT_FOUND: 'membership: ID not found',
   MEMBERSHIP_ID_REMOVED: 'membership: ID removed',

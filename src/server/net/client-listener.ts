@@ -1,7 +1,6 @@
 /**
- * Accepts connections, and hands each to the server of HTTP/2 or to that of HTTP/1. With TLS the
- * handshake says which of them is spoken (ALPN), otherwise the first bytes do. The server gets the
- * connection as if nothing had been read from it.
+ * Accepts connections and dispatches each to the HTTP/2 or HTTP/1 server. The protocol is detected
+ * by ALPN with TLS, and otherwise by peeking at the first bytes.
  */
 import type { Server as HttpServer, IncomingMessage } from 'node:http';
 import type { AddressInfo, Server, Socket } from 'node:net';
@@ -28,7 +27,7 @@ import { TlsAcceptor } from './tls/tls-acceptor.ts';
 export interface ClientListenerOptions {
   /** The addresses to listen on; port 0 takes any free port. */
   readonly points: readonly ListenPoint[];
-  /** Certificate and rules of the secure points; there if a point is secure. */
+  /** Required if any of `points` uses TLS. */
   readonly tls: ServerTls | undefined;
   /**
    * How long a connection may take to send the HTTP/2 preface or a whole HTTP/1 request header;
@@ -41,14 +40,14 @@ export interface ClientListenerOptions {
    */
   readonly handshakeTimeoutMs: number;
   readonly callers: CallerKind;
-  /** Whether others may listen on the ports, too. */
+  /** Whether to listen with SO_REUSEPORT. */
   readonly reusesPort?: boolean;
   /** False for a listener that gets its connections from another one, by `adopt`. */
   readonly listens?: boolean;
-  /** Told of connections that the system could not accept, and of TLS files that cannot be used. */
+  /** Logs accept errors and unusable TLS files. */
   readonly logger: Logger;
   readonly rejections: RejectionLog;
-  /** Looks up the names and addresses of clients; by the system, if it is not given. */
+  /** DNS resolver for verifying client addresses. Defaults to the system's. */
   readonly hosts?: Hosts | undefined;
 }
 
@@ -58,7 +57,7 @@ export interface ClientServers {
   readonly http2: (connection: Socket, from: ConnectionOrigin, serves: Traffic) => void;
   /** Takes all other connections; need not listen itself. */
   readonly http: HttpServer;
-  /** Asked first: true if it takes a connection to the point with this number away, unread. */
+  /** Called before any read, with the index into `points`. Returns true if it takes the socket. */
   readonly divert?: ((connection: Socket, point: number) => boolean) | undefined;
 }
 
@@ -70,8 +69,8 @@ interface Port {
   readonly probeTls: TlsAcceptor | undefined;
 }
 
-/** The facts about a connection when HTTP begins on it. */
-interface Arrival {
+/** A connection's origin, and the kind of traffic that its listen address serves. */
+interface ConnectionInfo {
   readonly from: ConnectionOrigin;
   readonly serves: Traffic;
 }
@@ -84,15 +83,15 @@ export class ClientListener {
   readonly #httpServers: HttpServer[] = [];
   /** All open connections; one with TLS is there twice, as raw socket and as TLS socket. */
   readonly #sockets = new Set<Socket>();
-  /** Connections whose first header is not complete yet, with the timer that ends them. */
-  readonly #undecided = new Map<Socket, NodeJS.Timeout>();
-  /** Connections that came before {@link serve}, from which nothing was read yet. */
+  /** Connections whose first request header is incomplete, each with its timeout timer. */
+  readonly #deadlines = new Map<Socket, NodeJS.Timeout>();
+  /** Connections accepted before {@link serve}, from which nothing has been read yet. */
   readonly #early = new Map<Socket, Port>();
   /** Set by {@link serve}. */
-  #takers: ClientServers | undefined;
+  #targets: ClientServers | undefined;
   /** Set from {@link serveProbes} until {@link serve}. */
   #probes: HttpServer | undefined;
-  /** Connections that turned out to be no probes, and how to hand each over later. */
+  /** Non-probe connections that wait for {@link serve}, each with its dispatch callback. */
   readonly #parked = new Map<Socket, () => void>();
   #isProvisional = false;
   #isAccepting = true;
@@ -102,8 +101,8 @@ export class ClientListener {
   }
 
   /**
-   * Listens on every address, or on none and throws {@link ListenError}. Connections are taken, but
-   * not read from before {@link serve}: a client that comes early waits.
+   * Binds all addresses, or none and throws {@link ListenError}. Connections are accepted but not
+   * read until {@link serve}, so early clients wait.
    */
   static async open(options: ClientListenerOptions): Promise<ClientListener> {
     const listener = new ClientListener(options);
@@ -116,14 +115,14 @@ export class ClientListener {
     return listener;
   }
 
-  /** The addresses in the order of the points, a path for a unix socket. */
+  /** The bound addresses in the order of `points`; a path for a unix socket. */
   get addresses(): readonly (AddressInfo | string)[] {
     return this.#servers.map((server) => server.address()).filter((address) => address !== null);
   }
 
-  /** Serves HTTP/1 alone until {@link serve} is called. */
+  /** Serves only HTTP/1 until {@link serve} is called. */
   serveProvisionally(http: HttpServer): void {
-    this.#setTakers({ http, http2: (connection) => connection.destroy() });
+    this.#setTargets({ http, http2: (connection) => connection.destroy() });
     this.#isProvisional = true;
   }
 
@@ -133,48 +132,48 @@ export class ClientListener {
    * been read from, and so can no longer be diverted.
    */
   serveProbes(http: HttpServer): void {
-    if (this.#takers !== undefined && !this.#isProvisional) return;
+    if (this.#targets !== undefined && !this.#isProvisional) return;
     this.#probes = http;
-    this.#begin(http);
+    this.#attachHttp(http);
   }
 
-  /** Begins to hand connections over; those first that came before. */
+  /** Starts dispatching connections, beginning with those that are already waiting. */
   serve(servers: ClientServers): void {
     this.#probes = undefined;
-    this.#setTakers(servers);
+    this.#setTargets(servers);
     this.#isProvisional = false;
   }
 
-  #setTakers(servers: ClientServers): void {
-    assert(this.#takers === undefined || this.#isProvisional, 'a listener begins to serve once');
-    this.#takers = servers;
-    this.#begin(servers.http);
-    for (const handOver of this.#parked.values()) handOver();
+  #setTargets(servers: ClientServers): void {
+    assert(this.#targets === undefined || this.#isProvisional, 'a listener begins to serve once');
+    this.#targets = servers;
+    this.#attachHttp(servers.http);
+    for (const dispatch of this.#parked.values()) dispatch();
     this.#parked.clear();
   }
 
-  #begin(http: HttpServer): void {
+  #attachHttp(http: HttpServer): void {
     this.#httpServers.push(http);
     http.on('request', this.#onRequest);
     limitLaterHeaders(http, this.#options.readHeaderTimeoutMs);
-    for (const [socket, port] of this.#early) this.#receive(socket, port);
+    for (const [socket, port] of this.#early) this.#detectProtocol(socket, port);
     this.#early.clear();
   }
 
-  /** Takes a connection that another listener has accepted at the point with this number. */
+  /** Takes a connection that another listener accepted. `point` is an index into `points`. */
   adopt(socket: Socket, point: number): void {
     if (!this.#isAccepting) socket.destroy();
     else this.#accept(socket, defined(this.#ports[point], 'both listeners have the same points'));
   }
 
-  /** Frees the addresses and drops connections without a whole first header; others go on. */
+  /** Stops listening, and drops connections whose first header is incomplete. Others stay open. */
   stopAccepting(): void {
     this.#isAccepting = false;
     for (const server of this.#servers) server.close();
-    for (const socket of this.#undecided.keys()) socket.destroy();
+    for (const socket of this.#deadlines.keys()) socket.destroy();
   }
 
-  /** Stops accepting and cuts every connection; resolves when all are gone. */
+  /** Stops listening and destroys all connections. Resolves when they have closed. */
   async close(): Promise<void> {
     this.#isAccepting = false;
     const closed = this.#servers.map(
@@ -186,20 +185,22 @@ export class ClientListener {
   }
 
   checkInvariants(): void {
-    for (const socket of this.#undecided.keys()) {
-      assert(this.#sockets.has(socket), 'an undecided connection is an open connection');
+    for (const socket of this.#deadlines.keys()) {
+      assert(this.#sockets.has(socket), 'a connection with a deadline is open');
     }
     for (const socket of this.#early.keys()) {
-      assert(this.#takers === undefined, 'nobody waits once the listener serves');
-      assert(this.#undecided.has(socket), 'an early connection is undecided');
+      assert(this.#targets === undefined, 'no connection waits once the listener serves');
+      assert(this.#deadlines.has(socket), 'an early connection has a deadline');
     }
   }
 
   async #listen(point: ListenPoint): Promise<void> {
-    const tls = point.secure ? this.#acceptor(point.serves) : undefined;
+    const tls = point.secure ? this.#createAcceptor(point.serves) : undefined;
     const { callers, logger, reusesPort = false, listens = true } = this.#options;
     const mayBeProbed = point.secure && listens && callers === 'client';
-    const probeTls = mayBeProbed ? this.#acceptor(point.serves, ['http/1.1', 'h2']) : undefined;
+    const probeTls = mayBeProbed
+      ? this.#createAcceptor(point.serves, ['http/1.1', 'h2'])
+      : undefined;
     const port = { point, tls, probeTls };
     this.#ports.push(port);
     if (!listens) return;
@@ -209,7 +210,7 @@ export class ClientListener {
     );
   }
 
-  #acceptor(serves: Traffic, protocols = ['h2', 'http/1.1']): TlsAcceptor {
+  #createAcceptor(serves: Traffic, protocols = ['h2', 'http/1.1']): TlsAcceptor {
     const { tls, handshakeTimeoutMs, logger, rejections, hosts } = this.#options;
     return new TlsAcceptor(defined(tls, 'TLS is there for a secure point'), {
       protocols: serves === 'grpc' ? ['h2'] : protocols,
@@ -226,85 +227,87 @@ export class ClientListener {
 
   #accept(socket: Socket, port: Port): void {
     this.#track(socket);
-    if (this.#takers === undefined && this.#probes === undefined) this.#early.set(socket, port);
-    else this.#receive(socket, port);
+    if (this.#targets === undefined && this.#probes === undefined) this.#early.set(socket, port);
+    else this.#detectProtocol(socket, port);
   }
 
-  /** Notes a connection, and limits the time until its first header is there. */
+  /** Registers a connection and sets the deadline for its first request header. */
   #track(socket: Socket): void {
     this.#sockets.add(socket);
-    this.#limit(socket, this.#options.readHeaderTimeoutMs, () => {
-      // An upgraded HTTP/1 connection emits no request and stays undecided, but has been answered.
+    this.#setDeadline(socket, this.#options.readHeaderTimeoutMs, () => {
+      // An upgraded HTTP/1 connection emits no `request` event, but has had a response: keep it.
       if (socket.bytesWritten === 0) socket.destroy();
     });
-    // The server that has the socket deals with its errors; here they only must not be uncaught.
+    // The server that gets the socket handles its errors. This only prevents uncaught exceptions.
     socket.on('error', () => socket.destroy());
     socket.once('close', () => {
-      this.#decide(socket);
+      this.#clearDeadline(socket);
       this.#sockets.delete(socket);
       this.#early.delete(socket);
       this.#parked.delete(socket);
     });
   }
 
-  #receive(socket: Socket, port: Port): void {
-    if (this.#takers?.divert?.(socket, this.#ports.indexOf(port)) === true) return;
+  #detectProtocol(socket: Socket, port: Port): void {
+    if (this.#targets?.divert?.(socket, this.#ports.indexOf(port)) === true) return;
     const { point } = port;
     if (!point.plain) {
-      this.#limit(socket, this.#options.handshakeTimeoutMs, () => this.#reject(socket, TIMED_OUT));
+      this.#setDeadline(socket, this.#options.handshakeTimeoutMs, () =>
+        this.#reject(socket, TIMED_OUT),
+      );
     }
     const from = { peer: remoteAddress(socket), clientCommonName: undefined, isTls: false };
     readFirst(socket, (first) => {
       if (isTlsHandshake(first)) return () => this.#handshake(socket, port);
       if (!point.plain) return () => this.#reject(socket, NOT_TLS);
-      return this.#byVersion(first, socket, { from, serves: point.serves });
+      return this.#chooseHandler(first, socket, { from, serves: point.serves });
     });
   }
 
   #handshake(socket: Socket, port: Port): void {
-    this.#decide(socket);
+    this.#clearDeadline(socket);
     const tls = this.#probes === undefined ? port.tls : port.probeTls;
-    // A client that tries TLS on an address without it would understand no answer.
+    // A TLS client on a plaintext address could not parse an error response, so just close.
     if (tls === undefined) socket.destroy();
     else tls.handshake(socket);
   }
 
-  #acceptSecure(connection: TLSSocket, arrival: Arrival): void {
+  #acceptSecure(connection: TLSSocket, info: ConnectionInfo): void {
     if (!this.#isAccepting) {
       connection.destroy();
       return;
     }
     this.#track(connection);
     const { alpnProtocol } = connection;
-    if (alpnProtocol === 'h2') this.#handOver(connection, 'http2', arrival);
+    if (alpnProtocol === 'h2') this.#dispatch(connection, 'http2', info);
     else if (alpnProtocol === 'http/1.1' && this.#probes === undefined)
-      this.#handOver(connection, 'http1', arrival);
-    else readFirst(connection, (first) => this.#byVersion(first, connection, arrival));
+      this.#dispatch(connection, 'http1', info);
+    else readFirst(connection, (first) => this.#chooseHandler(first, connection, info));
   }
 
-  #byVersion(first: Buffer, socket: Socket, arrival: Arrival): (() => void) | undefined {
+  #chooseHandler(first: Buffer, socket: Socket, info: ConnectionInfo): (() => void) | undefined {
     const version = httpVersion(first);
     const probes = this.#probes;
     const isForProbes = probes !== undefined && isProbe(first);
     if (version === undefined || isForProbes === undefined) return undefined;
-    if (probes !== undefined && isForProbes) return () => serveHttp1(probes, socket, arrival);
-    return () => this.#handOver(socket, version, arrival);
+    if (probes !== undefined && isForProbes) return () => serveHttp1(probes, socket, info);
+    return () => this.#dispatch(socket, version, info);
   }
 
-  #handOver(socket: Socket, version: HttpVersion, arrival: Arrival): void {
-    if (this.#takers === undefined) {
-      this.#parked.set(socket, () => this.#handOver(socket, version, arrival));
+  #dispatch(socket: Socket, version: HttpVersion, info: ConnectionInfo): void {
+    if (this.#targets === undefined) {
+      this.#parked.set(socket, () => this.#dispatch(socket, version, info));
       return;
     }
-    const { http, http2 } = this.#takers;
-    const { from, serves } = arrival;
-    if (version === 'http1') return serveHttp1(http, socket, arrival);
-    // An address that serves HTTP alone takes HTTP/2 only with TLS, as in etcd.
+    const { http, http2 } = this.#targets;
+    const { from, serves } = info;
+    if (version === 'http1') return serveHttp1(http, socket, info);
+    // As in etcd, an HTTP-only address accepts HTTP/2 only over TLS.
     if (serves === 'http' && !from.isTls) {
       socket.destroy();
       return;
     }
-    this.#decide(socket);
+    this.#clearDeadline(socket);
     socket.allowHalfOpen = false;
     http2(socket, from, serves);
   }
@@ -314,22 +317,24 @@ export class ClientListener {
     socket.destroy();
   }
 
-  readonly #onRequest = (request: IncomingMessage): void => this.#decide(request.socket);
+  readonly #onRequest = (request: IncomingMessage): void => this.#clearDeadline(request.socket);
 
-  /** Calls `onOverdue` unless the connection is decided in time. Replaces an earlier limit. */
-  #limit(socket: Socket, limitMs: number, onOverdue: () => void): void {
-    clearTimeout(this.#undecided.get(socket));
-    this.#undecided.set(socket, setTimeout(onOverdue, limitMs));
+  /** Calls `onTimeout` unless the deadline is cleared in time. Replaces an earlier deadline. */
+  #setDeadline(socket: Socket, limitMs: number, onTimeout: () => void): void {
+    clearTimeout(this.#deadlines.get(socket));
+    this.#deadlines.set(socket, setTimeout(onTimeout, limitMs));
   }
 
-  /** Lifts the time limit: the first header is there, or somebody else watches the time now. */
-  #decide(socket: Socket): void {
-    clearTimeout(this.#undecided.get(socket));
-    this.#undecided.delete(socket);
+  /**
+   * Call when the first header has arrived, or when the TLS or HTTP/2 layer's timeout takes over.
+   */
+  #clearDeadline(socket: Socket): void {
+    clearTimeout(this.#deadlines.get(socket));
+    this.#deadlines.delete(socket);
   }
 }
 
-function serveHttp1(http: HttpServer, socket: Socket, { from, serves }: Arrival): void {
+function serveHttp1(http: HttpServer, socket: Socket, { from, serves }: ConnectionInfo): void {
   if (serves === 'grpc') socket.destroy();
   else {
     setOrigin(socket, from);
@@ -338,8 +343,8 @@ function serveHttp1(http: HttpServer, socket: Socket, { from, serves }: Arrival)
 }
 
 /**
- * Limits the time from the first to the last byte of every header of a kept connection. Node starts
- * this check at the event `listening`, which a server that is given its connections never gets.
+ * Enables `headersTimeout` for later requests on keep-alive connections. Node starts that check on
+ * the `listening` event, which a server with injected connections never emits.
  */
 function limitLaterHeaders(http: HttpServer, headersTimeout: number): void {
   const connectionsCheckingInterval = Math.ceil(headersTimeout / 10);

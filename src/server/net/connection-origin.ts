@@ -12,12 +12,12 @@ export interface ConnectionOrigin {
 
 const origins = new WeakMap<Duplex, ConnectionOrigin>();
 
-/** Notes the origin of a connection for those who will see no more than its socket. */
+/** Records a connection's origin for HTTP handlers, which see only the socket. */
 export function setOrigin(connection: Duplex, origin: ConnectionOrigin): void {
   origins.set(connection, origin);
 }
 
-/** The origin that was noted for a connection; without a note it is taken for one without TLS. */
+/** The origin recorded by `setOrigin`. Without one, the connection is treated as plaintext. */
 export function originOf(connection: Socket): ConnectionOrigin {
   const plain = { peer: remoteAddress(connection), clientCommonName: undefined, isTls: false };
   return origins.get(connection) ?? plain;

@@ -30,9 +30,9 @@ export function isProbe(first: Buffer): boolean | undefined {
 }
 
 /**
- * Reads from a connection until `decide` knows what to do with it. `decide` gets all bytes so far,
- * again with each piece; the function that it returns at last is called when all bytes are back in
- * the connection's read buffer. A connection that ends before that is destroyed.
+ * Peeks at a connection's first bytes. After each chunk, `decide` gets all bytes read so far. Once
+ * it returns a callback, the bytes are unshifted back into the socket and the callback runs. A
+ * connection that ends before that is destroyed.
  */
 export function readFirst(
   socket: Socket,

@@ -1,7 +1,6 @@
 /**
- * Carries HTTP/2 requests that are not gRPC to the handlers of a `node:http` server, which know
- * HTTP/1.1 alone: each request goes to the server over a connection within the process, and the
- * answer goes back on the request's HTTP/2 stream.
+ * Proxies non-gRPC HTTP/2 requests to a `node:http` server, whose handlers speak only HTTP/1.1.
+ * Each request gets an in-process connection, and the response is relayed to its HTTP/2 stream.
  */
 import {
   type ClientRequest,
@@ -21,19 +20,19 @@ import { type ConnectionOrigin, setOrigin } from './connection-origin.ts';
 import { SocketEnd, type SocketPair } from './socket-pair.ts';
 
 /**
- * How many bridged requests one HTTP/2 connection may have under way; Go's HTTP/2 server takes as
- * many. Further ones are refused with REFUSED_STREAM, so that the client may send them again.
+ * Limit on in-flight bridged requests per HTTP/2 connection, as in Go's HTTP/2 server. Further
+ * requests are reset with REFUSED_STREAM, so that the client can retry them.
  */
 export const BRIDGED_REQUESTS_MAX = 250;
 
-/** The part of an HTTP/2 stream that the answer to a bridged request is sent with. */
-export type AnswerStream = Pick<
+/** The stream methods needed to send the response to a bridged request. */
+export type ResponseStream = Pick<
   Http2Stream,
   'sendHeaders' | 'send' | 'endWithData' | 'reset' | 'credit'
 >;
 
-/** Ignores whatever else comes on the stream of a request that was refused. */
-const DEAF: StreamUser = {
+/** Ignores all further events of a rejected request. */
+const IGNORE_EVENTS: StreamUser = {
   onData: () => undefined,
   onEnd: () => undefined,
   onCancel: () => undefined,
@@ -44,48 +43,48 @@ const DEAF: StreamUser = {
 export class HttpBridge {
   readonly #server: HttpServer;
   readonly #origin: ConnectionOrigin;
-  #underWay = 0;
+  #inFlight = 0;
 
   /**
-   * `server` need not listen, as the bridge hands it connections. Its handlers see `origin` as the
-   * place where they come from.
+   * `server` need not listen, since the bridge injects connections. Its handlers see `origin` as
+   * the origin of each request.
    */
   constructor(server: HttpServer, origin: ConnectionOrigin) {
     this.#server = server;
     this.#origin = origin;
   }
 
-  /** Sends a request on to the server; `endStream` says that it has no body. */
-  accept(stream: AnswerStream, head: RequestHead, endStream: boolean): StreamUser {
-    if (this.#underWay >= BRIDGED_REQUESTS_MAX) {
+  /** Forwards a request to the server. `endStream` means that it has no body. */
+  accept(stream: ResponseStream, head: RequestHead, endStream: boolean): StreamUser {
+    if (this.#inFlight >= BRIDGED_REQUESTS_MAX) {
       stream.reset(ErrorCode.REFUSED_STREAM);
-      return DEAF;
+      return IGNORE_EVENTS;
     }
     const pair = SocketEnd.connect(new SocketEnd(), new SocketEnd());
     setOrigin(pair.server, this.#origin);
-    this.#underWay += 1;
+    this.#inFlight += 1;
     pair.client.once('close', () => {
-      this.#underWay -= 1;
+      this.#inFlight -= 1;
     });
     this.#server.emit('connection', pair.server);
     return new BridgedRequest(stream, head, !endStream, pair);
   }
 }
 
-/** One request on its way to the HTTP/1.1 server, and the answer on its way back. */
+/** Relays one request to the HTTP/1.1 server, and its response back. */
 class BridgedRequest implements StreamUser {
-  readonly #stream: AnswerStream;
+  readonly #stream: ResponseStream;
   readonly #connection: SocketPair;
   readonly #request: ClientRequest;
-  #answer: IncomingMessage | undefined;
-  /** Set when the stream has ended, or when all of the answer is queued on it. */
-  #isOver = false;
+  #response: IncomingMessage | undefined;
+  /** Set when the stream has closed or the whole response is queued on it. */
+  #isFinished = false;
 
   /**
-   * Begins the request on `connection`, which is closed when the answer is complete. HTTP/1.1 can
-   * carry every request that our HTTP/2 server lets pass, so that this does not throw.
+   * Starts the request on `connection`, which is closed when the response is complete. Does not
+   * throw, since every request that passes HTTP/2 validation can be expressed in HTTP/1.1.
    */
-  constructor(stream: AnswerStream, head: RequestHead, hasBody: boolean, connection: SocketPair) {
+  constructor(stream: ResponseStream, head: RequestHead, hasBody: boolean, connection: SocketPair) {
     this.#stream = stream;
     this.#connection = connection;
     this.#request = httpRequest({
@@ -94,16 +93,16 @@ class BridgedRequest implements StreamUser {
       headers: requestFields(head, hasBody),
       createConnection: () => connection.client,
     });
-    this.#request.on('response', (answer) => this.#begin(answer));
-    this.#request.on('error', () => this.#failed());
-    // The server ends the connection behind its answer, whether or not it took all of the body.
+    this.#request.on('response', (response) => this.#onResponse(response));
+    this.#request.on('error', () => this.#onError());
+    // The server ends the connection after its response, even if it has not read the whole body.
     connection.client.once('end', () => connection.client.destroy());
     if (hasBody) this.#request.flushHeaders();
   }
 
   onData(bytes: Uint8Array): void {
-    if (this.#isOver) return;
-    // Copied, as handlers may be slow to take bytes: a view would pin all that was read with them.
+    if (this.#isFinished) return;
+    // Copy, since the handler may be slow and a view would pin the socket's whole read buffer.
     this.#request.write(copyBytes(bytes), () => this.#stream.credit(bytes.length));
   }
 
@@ -112,45 +111,45 @@ class BridgedRequest implements StreamUser {
   }
 
   onCancel(): void {
-    this.#isOver = true;
-    this.#cut();
+    this.#isFinished = true;
+    this.#destroyConnection();
   }
 
   onDrain(): void {
-    this.#answer?.resume();
+    this.#response?.resume();
   }
 
-  #begin(answer: IncomingMessage): void {
-    this.#answer = answer;
-    this.#stream.sendHeaders(encodeHeaderBlock(answerFields(answer)));
-    answer.on('data', (chunk: Buffer) => {
+  #onResponse(response: IncomingMessage): void {
+    this.#response = response;
+    this.#stream.sendHeaders(encodeHeaderBlock(responseFields(response)));
+    response.on('data', (chunk: Buffer) => {
       const bytes = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length);
-      if (!this.#stream.send(bytes)) answer.pause();
+      if (!this.#stream.send(bytes)) response.pause();
     });
-    answer.on('end', () => {
-      if (this.#isOver) return;
-      this.#isOver = true;
+    response.on('end', () => {
+      if (this.#isFinished) return;
+      this.#isFinished = true;
       this.#stream.endWithData();
     });
-    answer.on('error', () => this.#failed());
+    response.on('error', () => this.#onError());
   }
 
-  /** Ends a request that the HTTP/1.1 server gave up, before its answer or in the middle of it. */
-  #failed(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#cut();
+  /** Resets the stream when the HTTP/1.1 server aborts, before or during its response. */
+  #onError(): void {
+    if (this.#isFinished) return;
+    this.#isFinished = true;
+    this.#destroyConnection();
     this.#stream.reset(ErrorCode.INTERNAL_ERROR);
   }
 
-  /** Destroys both ends of the connection: the server's notices nothing while it does not read. */
-  #cut(): void {
+  /** Destroys both sides, since the server's side would not notice EOF while it is not reading. */
+  #destroyConnection(): void {
     this.#connection.server.destroy();
     this.#connection.client.destroy();
   }
 }
 
-/** Header fields that speak of one connection only: they end at the bridge, in both directions. */
+/** Hop-by-hop headers, which the bridge strips in both directions. */
 const CONNECTION_FIELDS: ReadonlySet<string> = new Set([
   'connection',
   'http2-settings',
@@ -175,8 +174,8 @@ const METHODS_WITHOUT_BODY: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The header fields of an HTTP/2 request for HTTP/1.1 (RFC 9113 section 8), names and values in
- * turn. Leaves out `expect`: clients wait a moment only for the `100 (Continue)` that never comes.
+ * Converts HTTP/2 request headers to HTTP/1.1 (RFC 9113 section 8), as alternating names and
+ * values. Drops `expect`: clients wait only briefly for `100 Continue` before they send the body.
  */
 function requestFields(head: RequestHead, hasBody: boolean): string[] {
   const host = head.authority === '' ? valuesOf(head, 'host').join() : head.authority;
@@ -185,17 +184,17 @@ function requestFields(head: RequestHead, hasBody: boolean): string[] {
     if (CONNECTION_FIELDS.has(name) || REPLACED_FIELDS.has(name)) continue;
     fields.push(name, value);
   }
-  const crumbs = valuesOf(head, 'cookie');
-  if (crumbs.length > 0) fields.push('cookie', crumbs.join('; '));
-  // How the body ends is said here: `node:http` writes the body of a GET without any framing.
+  const cookies = valuesOf(head, 'cookie');
+  if (cookies.length > 0) fields.push('cookie', cookies.join('; '));
+  // Set the framing explicitly: `node:http` would write the body of a GET without any.
   if (valuesOf(head, 'content-length').length > 0) return fields;
   if (hasBody) fields.push('transfer-encoding', 'chunked');
   else if (!METHODS_WITHOUT_BODY.has(head.method)) fields.push('content-length', '0');
   return fields;
 }
 
-/** The header fields of an HTTP/1.1 answer for HTTP/2. A field that is repeated stays so. */
-function answerFields({ statusCode, rawHeaders }: IncomingMessage): [string, string][] {
+/** Converts HTTP/1.1 response headers to HTTP/2. Repeated headers stay separate. */
+function responseFields({ statusCode, rawHeaders }: IncomingMessage): [string, string][] {
   const fields: [string, string][] = [[':status', String(statusCode)]];
   for (let at = 0; at + 1 < rawHeaders.length; at += 2) {
     const name = rawHeaders[at]?.toLowerCase() ?? '';

@@ -1,4 +1,4 @@
-/** The `node:http` servers behind all ports, with the limits of Go's server where Node has lower ones. */
+/** Creates the `node:http` servers of all ports, with Go's limits where Node's are lower. */
 import {
   createServer,
   type Server as HttpServer,
@@ -8,11 +8,11 @@ import {
 } from 'node:http';
 import { HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
 
-/** A longer header of a request is answered with 431, over HTTP/1 as over HTTP/2. */
+/** Larger request headers get status 431, over both HTTP/1 and HTTP/2. */
 export const HTTP_HEADER_BYTES_MAX: number = HEADER_LIST_BYTES_MAX;
 
 interface Options extends ServerOptions {
-  /** Whether a request that asks for another protocol may have it; Node has this since 22.21. */
+  /** Decides whether to accept an `Upgrade` request. Available since Node 22.21. */
   readonly shouldUpgradeCallback?: (request: IncomingMessage) => boolean;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The HTTP/2 connections of a process: our HTTP/2 on Node's sockets, with limits and timers that
- * all connections share, and one end for all of them.
+ * Runs `src/http2` on Node's sockets. All connections share limits and one timer, and are shut down
+ * together.
  */
 import type { Socket } from 'node:net';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -15,7 +15,7 @@ import {
   type Written,
 } from '../../http2/index.ts';
 
-/** How often keepalive and time limits are looked at, for all connections at once. */
+/** Interval of the keepalive and timeout checks for all connections. */
 const TICK_MS = 1000;
 
 export interface Http2ServerPorts {
@@ -41,7 +41,7 @@ export class Http2Server {
     return this.#connections.size;
   }
 
-  /** Takes over a connection from which nothing was read, or what was read was put back. */
+  /** Serves HTTP/2 on `socket`. Any bytes already read from it must have been unshifted. */
   injectConnection(socket: Socket, acceptor: StreamAcceptor): void {
     if (this.#onEmpty !== undefined || socket.destroyed) {
       socket.destroy();
@@ -55,14 +55,14 @@ export class Http2Server {
     });
   }
 
-  /** Takes no new streams, lets others end for at most `graceMs`, then cuts all connections. */
+  /** Rejects new streams, drains open ones for up to `graceMs`, then destroys all connections. */
   async shutdown(graceMs: number): Promise<void> {
     await new Promise<void>((resolve) => {
-      const cut = this.#scheduler.after(graceMs, () => {
+      const graceTimer = this.#scheduler.after(graceMs, () => {
         for (const connection of this.#connections) connection.destroy();
       });
       this.#onEmpty = () => {
-        cut.cancel();
+        graceTimer.cancel();
         resolve();
       };
       for (const { connection } of this.#connections) connection.shutdown();
@@ -76,7 +76,7 @@ export class Http2Server {
   }
 }
 
-/** One socket and the HTTP/2 connection on it: each hears of the other through this. */
+/** Adapts a Node socket to an `Http2Connection`. */
 class Http2Socket implements ByteSink {
   readonly connection: Http2Connection;
   readonly #socket: Socket;
@@ -86,17 +86,17 @@ class Http2Socket implements ByteSink {
     this.connection = new Http2Connection(this, acceptor, shared);
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
-    socket.on('error', closeFollows);
-    // By HTTP/2's rules, a client that sends no more has left.
+    socket.on('error', ignoreError);
+    // HTTP/2 has no TCP half-close, so EOF means that the client is gone.
     socket.once('end', () => this.connection.onSinkClosed());
     socket.once('close', () => this.connection.onSinkClosed());
   }
 
   write(bytes: Uint8Array): Written {
-    const hasRoom = this.#socket.write(bytes);
-    // `hasRoom` judges by what Node was given, even when the system has taken all of it at once.
+    const isWritable = this.#socket.write(bytes);
+    // `write` returns false for a large chunk even if the kernel accepted all of it synchronously.
     if (this.#socket.writableLength === 0) return 'sent';
-    if (hasRoom) return 'kept';
+    if (isWritable) return 'kept';
     this.#socket.once('drain', () => this.connection.onSinkDrained());
     return 'full';
   }
@@ -118,11 +118,11 @@ class Http2Socket implements ByteSink {
   }
 
   #onData(chunk: Buffer): void {
-    // No Buffer goes further: its `slice` is a view where that of Uint8Array is a copy.
+    // Pass a plain Uint8Array: its `slice` copies, whereas Buffer's returns a view.
     this.connection.receive(new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length));
   }
 }
 
-function closeFollows(): void {
-  // Node destroys a socket that fails, and then tells of its close.
+function ignoreError(): void {
+  // Node destroys a failed socket and then emits `close`, which is handled.
 }

@@ -26,14 +26,14 @@ export class ListenError extends CodedError<ListenErrorCode> {
   }
 }
 
-/** The rules for connections to an address, and their handler. */
+/** The options and connection handler of one listen address. */
 export interface Acceptor {
   readonly callers: CallerKind;
-  /** Whether others may listen on the port, too; without effect unless {@link canReusePorts}. */
+  /** Whether to set SO_REUSEPORT. Has no effect unless {@link canReusePorts}. */
   readonly reusesPort?: boolean;
-  /** Told of connections that cannot be accepted. */
+  /** Logs accept failures. */
   readonly logger: Logger;
-  /** Whether nothing is read from a connection before its handler asks for it. */
+  /** Whether new sockets start paused (Node's `pauseOnConnect`). */
   readonly pauses?: boolean;
   readonly onConnection: (socket: Socket) => void;
 }
@@ -47,7 +47,7 @@ const [NODE_MAJOR = 0, NODE_MINOR = 0] = process.versions.node.split('.').map(Nu
 export const canReusePorts: boolean = NODE_MAJOR > 22 || (NODE_MAJOR === 22 && NODE_MINOR >= 12);
 
 /** HTTP/1 clients may half-close after their request, as node:http's own listener allows. */
-const ACCEPTING = {
+const SERVER_OPTIONS = {
   allowHalfOpen: true,
   noDelay: true,
   keepAlive: true,
@@ -62,7 +62,7 @@ export async function listenOn(
   if ('path' in url) prepareSocketPath(url);
   const { openFilesLimit } = readProcessFacts();
   const reserve = new FileReserve(openFilesLimit, callers, { logger, clock: realClock });
-  const server = createServer({ ...ACCEPTING, pauseOnConnect: pauses }, (socket) => {
+  const server = createServer({ ...SERVER_OPTIONS, pauseOnConnect: pauses }, (socket) => {
     if (reserve.admits(socket)) onConnection(socket);
   });
   const address: Address = { ...(await addressOf(url)), reusePort: reusesPort };
@@ -70,11 +70,11 @@ export async function listenOn(
     server.once('error', (error) => reject(listenError(url.text, error)));
     server.listen(address, resolve);
   });
-  server.removeAllListeners('error').on('error', (error) => reserve.refused(error));
+  server.removeAllListeners('error').on('error', (error) => reserve.logFailure(error));
   return server;
 }
 
-/** The error for what the operating system said to listening on `url`. */
+/** Converts a system error from listening on `url` to a ListenError. */
 export function listenError(url: string, cause: NodeJS.ErrnoException): ListenError {
   switch (cause.code) {
     case 'EADDRINUSE':
@@ -95,26 +95,26 @@ export function listenError(url: string, cause: NodeJS.ErrnoException): ListenEr
   }
 }
 
-/** Hosts that stand for every address of the machine, of IPv4 and of IPv6. */
+/** Wildcard hosts. Either one binds all IPv4 and IPv6 addresses. */
 const ALL_ADDRESSES: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
 
 async function addressOf(url: MemberUrl): Promise<ListenOptions> {
   if ('path' in url) return { path: url.path };
   const { host, port } = url;
-  // Without a host Node listens on both versions of IP, as far as the machine has them.
+  // Without a host, Node listens dual-stack where the machine supports it.
   if (ALL_ADDRESSES.has(host)) return { port };
   if (host !== 'localhost') return { host, port };
-  // Where `localhost` has several addresses, Go takes the first one of IPv4.
+  // If `localhost` has several addresses, Go uses the first IPv4 address.
   const { address } = await lookup(host, { verbatim: false });
   return { host: address, port };
 }
 
-/** Refuses a path that the system would cut, and removes the socket of a process that was killed. */
+/** Rejects a path that the OS would truncate, and removes a killed process's stale socket. */
 function prepareSocketPath({ path, text }: UnixUrl): void {
   const bytes = Buffer.byteLength(path);
   if (bytes > SOCKET_PATH_BYTES_MAX) {
-    const why = `a unix socket path is limited to ${SOCKET_PATH_BYTES_MAX} bytes, but this one has ${bytes}`;
-    throw new ListenError('LISTEN_FAILED', `${text}: ${why}`);
+    const reason = `a unix socket path is limited to ${SOCKET_PATH_BYTES_MAX} bytes, but this one has ${bytes}`;
+    throw new ListenError('LISTEN_FAILED', `${text}: ${reason}`);
   }
   if (statSync(path, { throwIfNoEntry: false })?.isSocket() === true) rmSync(path, { force: true });
 }

@@ -1,6 +1,6 @@
 /**
- * The ports that a process serves on, of a member or of a grpc-proxy. Each port has TLS and
- * handlers of its own; HTTP/2 connections have the same limits on all of them, and end together.
+ * The listening ports of a member or grpc-proxy. Each port has its own TLS settings and handlers.
+ * The HTTP/2 connections of all ports share their limits and are shut down together.
  *
  * ```ts
  * const ports = new ListeningPorts(config, logger);
@@ -27,12 +27,12 @@ import type { ServerTls } from './tls/server-tls.ts';
 const READ_HEADER_TIMEOUT_MS = 5 * 60 * 1000;
 const HANDSHAKE_TIMEOUT_MS = 10 * 1000;
 
-/** grpc-go's own settings, which hold in etcd where its flags are 0. */
+/** grpc-go's defaults, which etcd uses when the corresponding flags are 0. */
 const PING_INTERVAL_MIN_DEFAULT_MS = 5 * 60 * 1000;
 const KEEPALIVE_INTERVAL_DEFAULT_MS = 2 * 60 * 60 * 1000;
 const KEEPALIVE_TIMEOUT_DEFAULT_MS = 20 * 1000;
 
-/** The flags that HTTP/2 connections heed. */
+/** The flags that configure HTTP/2 connections. */
 export type Http2Flags = Pick<
   Config,
   | 'maxConcurrentStreams'
@@ -41,15 +41,15 @@ export type Http2Flags = Pick<
   | 'grpcKeepaliveTimeoutMs'
 >;
 
-/** Settings that hold for all ports alike. */
+/** Settings shared by all ports. */
 export type PortFlags = Http2Flags & Partial<Pick<Config, 'socketReuse'>>;
 
 export interface PortOptions {
-  /** Addresses that are served alike; none is allowed, and then nobody can connect. */
+  /** The addresses to listen on, which share their handlers. May be empty. */
   readonly points: readonly ListenPoint[];
-  /** Certificate and rules for the points that are secure; there if one is. */
+  /** Required if any of `points` uses TLS. */
   readonly tls: ServerTls | undefined;
-  /** The kind of callers: other members (`peer`) or anybody else. */
+  /** `peer` for the port that other members connect to. Defaults to `client`. */
   readonly callers?: CallerKind;
   /** False for a port whose connections another thread accepts. */
   readonly listens?: boolean;
@@ -75,8 +75,8 @@ export class ListeningPorts {
   }
 
   /**
-   * Listens on all points, or on none and rejects with ListenError. Clients that connect before the
-   * port is told what to serve wait for that.
+   * Binds all `points`, or none and rejects with ListenError. Clients that connect early wait until
+   * `serve` is called.
    */
   async open({
     points,
@@ -104,12 +104,12 @@ export class ListeningPorts {
     return this.#http2.connectionCount;
   }
 
-  /** Frees the addresses; open connections go on. */
+  /** Stops listening. Established connections stay open. */
   stopAccepting(): void {
     for (const listener of this.#listeners) listener.stopAccepting();
   }
 
-  /** Lets running HTTP/2 requests end, for at most `graceMs`; then cuts every connection. */
+  /** Drains in-flight HTTP/2 requests for up to `graceMs`, then destroys all connections. */
   async close(graceMs: number): Promise<void> {
     await this.#http2.shutdown(graceMs);
     await Promise.all(this.#listeners.map((listener) => listener.close()));
@@ -120,7 +120,7 @@ export class ListeningPorts {
   }
 }
 
-/** An open port. Clients can connect to it, but wait until {@link serve} says what is served. */
+/** A bound port. Clients can connect, but wait until {@link serve} is called. */
 export class ListeningPort {
   readonly #listener: ClientListener;
   readonly #http2: Http2Server;
@@ -132,12 +132,12 @@ export class ListeningPort {
     this.#callers = callers;
   }
 
-  /** Where clients can connect, in the order of the points. */
+  /** The bound addresses, in the order of `points`. */
   get addresses(): ClientListener['addresses'] {
     return this.#listener.addresses;
   }
 
-  /** Serves a connection that another thread has accepted at the point with this number. */
+  /** Serves a connection that another thread accepted. `point` is an index into `points`. */
   adopt(socket: Socket, point: number): void {
     this.#listener.adopt(socket, point);
   }
@@ -147,19 +147,19 @@ export class ListeningPort {
     this.#listener.serveProbes(http);
   }
 
-  /** Serves HTTP/1 alone until {@link serve} is called. */
+  /** Serves only HTTP/1 until {@link serve} is called. */
   serveProvisionally(http: HttpServer): void {
     this.#listener.serveProvisionally(http);
   }
 
-  /** Begins to serve, once: gRPC if it is given, and HTTP, each where a point serves it. */
+  /** Starts serving HTTP and, if given, gRPC on the addresses configured for each. Call once. */
   serve({ grpc, http, divert }: RequestTargets & Omit<ClientServers, 'http2'>): void {
     const targets = { all: { grpc, http }, grpc: { grpc }, http: { http } };
     this.#listener.serve({
       http,
       divert,
       http2: (connection, from, serves) => {
-        // The name in a certificate of a peer is that of a member, not of a user.
+        // A peer certificate's common name identifies a member, so it must not authenticate a user.
         const caller = this.#callers === 'peer' ? { ...from, clientCommonName: undefined } : from;
         this.#http2.injectConnection(connection, new RequestRouter(targets[serves], caller));
       },
@@ -168,8 +168,8 @@ export class ListeningPort {
 }
 
 /**
- * Limits and timers of HTTP/2 connections. As in etcd, 0 leaves the default in place, and either of
- * `--grpc-keepalive-interval` and `--grpc-keepalive-timeout` does that for both.
+ * Converts flags to HTTP/2 options. As in etcd, 0 selects the default. If either
+ * `--grpc-keepalive-interval` or `--grpc-keepalive-timeout` is 0, both use their defaults.
  */
 export function http2Options(flags: Http2Flags): Http2Options {
   const isSet = flags.grpcKeepaliveIntervalMs > 0 && flags.grpcKeepaliveTimeoutMs > 0;

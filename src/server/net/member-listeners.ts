@@ -1,6 +1,6 @@
 /**
- * The ports of a member: for peers, for clients, and for metrics alone. All are bound at the start,
- * and served one after the other, as the member gets ready for each kind of caller.
+ * A member's peer, client and metrics ports. All are bound at startup, and each starts serving when
+ * the member is ready for its traffic.
  */
 
 import type { Server as HttpServer, RequestListener } from 'node:http';
@@ -31,18 +31,20 @@ import { ServerTls } from './tls/server-tls.ts';
 /** The parts of the client port that other threads need to serve it, too. */
 export interface ClientPortFacts {
   readonly http: HttpServer;
-  /** The memory in which all threads count the bytes that they hold for connections. */
+  /** The shared memory of the `MemoryBudget` that all threads use. */
   readonly held: SharedArrayBuffer;
   readonly certificate: CertificateFiles | undefined;
-  /** Accepts a connection again that `takes` took, but that no thread has read from. */
+  /**
+   * Returns to the listener a connection that `takes` claimed, but that no thread has read from.
+   */
   readonly giveBack: (socket: Socket, point: number) => void;
 }
 
-/** Other threads that serve connections of clients. */
+/** Worker threads that serve client connections. */
 export interface ClientThreads {
-  /** Resolves when the threads are ready that have to be before the first client. */
+  /** Resolves when the threads that must start before the first client are ready. */
   open(port: ClientPortFacts): Promise<void>;
-  /** Takes a new connection to the address with this number, or leaves it to the caller. */
+  /** Offers a new connection on listen address number `point`. True if a thread claims it. */
   takes(socket: Socket, point: number, port: ClientPortFacts): boolean;
   stopAccepting(): void;
   close(graceMs: number): Promise<void>;
@@ -51,8 +53,8 @@ export interface ClientThreads {
 /** A member's handlers for each of its ports. */
 export interface PortHandlers {
   /**
-   * gRPC on the client ports; on the peer ports too, as in etcd up to 3.5, unless that would be a
-   * way around the TLS of the client ports.
+   * The gRPC services of the client ports. As in etcd up to 3.5, the peer ports serve them too,
+   * unless that would bypass client TLS.
    */
   readonly table: ServiceTable;
   /** Makes the HTTP server of the client ports, which may make gRPC calls itself. */
@@ -63,9 +65,9 @@ export interface PortHandlers {
   readonly peerHttp: RequestListener;
   readonly threads: ClientThreads;
   readonly counters: CallCounters;
-  /** Keeps records of gRPC calls that have ended. */
+  /** Records completed gRPC calls for request logging. */
   readonly record: CallRecorder;
-  /** Told of exceptions that escape a gRPC handler; its call ends as Internal. */
+  /** Called when a gRPC handler throws unexpectedly. The call fails with status Internal. */
   readonly onHandlerError: (error: unknown, path: string) => void;
 }
 
@@ -74,7 +76,7 @@ interface OpenPorts {
   readonly peer: ListeningPort;
   readonly client: ListeningPort;
   readonly certificate: CertificateFiles | undefined;
-  /** Serves metrics and health alone; on no address if no URL asks for it. */
+  /** Serves only metrics and health checks. Has no address without `--listen-metrics-urls`. */
   readonly metrics: ListeningPort;
   readonly console: ListeningPort;
 }
@@ -104,8 +106,8 @@ export class MemberListeners {
   }
 
   /**
-   * Binds all ports, with what TLS needs read, or none and rejects with TlsError or ListenError.
-   * Who connects waits until the port is served.
+   * Loads the TLS files and binds all ports, or binds none and rejects with TlsError or
+   * ListenError. Connections wait until their port starts serving.
    */
   static async open(config: Config, tls: PeerTls, logger: NamedLogger): Promise<MemberListeners> {
     logSocketReuse(config, logger);
@@ -157,7 +159,7 @@ export class MemberListeners {
     this.#ports[port].serveProbes(httpServer(onCleanPaths(closing)));
   }
 
-  /** Begins to serve other members, once: they are needed before clients can be served. */
+  /** Starts serving peers, which must happen before clients can be served. Call once. */
   servePeers(handlers: PortHandlers): void {
     const { table, peerHttp } = handlers;
     const { maxRequestBytes } = this.#config;
@@ -168,7 +170,7 @@ export class MemberListeners {
     this.#ports.peer.serve({ grpc, http });
   }
 
-  /** Begins to serve metrics and health, once: they tell why clients have to wait. */
+  /** Starts serving metrics and health checks, which show why clients still wait. Call once. */
   serveMetrics({ metricsHttp }: PortHandlers): void {
     this.#ports.metrics.serve({ http: httpServer(onCleanPaths(metricsHttp)) });
     for (const { text } of this.#config.listenMetricsUrls) {
@@ -176,7 +178,7 @@ export class MemberListeners {
     }
   }
 
-  /** Begins to serve the console, once. */
+  /** Starts serving the console. Call once. */
   serveConsole(http: HttpServer): void {
     const { urls, access } = this.#config.console;
     this.#ports.console.serve({ http });
@@ -189,7 +191,7 @@ export class MemberListeners {
     return this.#ports.all.http2Connections;
   }
 
-  /** Begins to serve clients, once, after {@link servePeers}. */
+  /** Starts serving clients. Call once, after {@link servePeers}. */
   async serveClients({ http, threads }: PortHandlers): Promise<void> {
     const grpc = defined(this.#grpc, 'peers are served first');
     const { all, client, certificate } = this.#ports;
@@ -217,18 +219,18 @@ export class MemberListeners {
     };
   }
 
-  /** Frees the ports; connections go on. */
+  /** Stops listening. Established connections stay open. */
   stopAccepting(): void {
     this.#ports.all.stopAccepting();
     this.#threads?.stopAccepting();
   }
 
-  /** Breaks the connections of this thread without a GOAWAY, and accepts no more. */
+  /** Stops listening, and destroys this thread's connections without a GOAWAY. */
   dropConnections(): void {
     this.#ports.all.dropConnections();
   }
 
-  /** Lets running calls end, for at most `graceMs`; then cuts every connection. Only once. */
+  /** Drains in-flight calls for up to `graceMs`, then destroys all connections. Idempotent. */
   close(graceMs: number): Promise<void> {
     this.#closed ??= Promise.all([
       this.#ports.all.close(graceMs),
@@ -238,20 +240,20 @@ export class MemberListeners {
   }
 }
 
-/** Whether the peer ports are as hard to get through as the client ports. */
+/** True only if the peer ports are at least as well protected as the client ports. */
 export function servesClientsOnPeerPorts(config: Config): boolean {
   const { listenClientUrls, listenPeerUrls, clientTls, peerTls } = config;
   // The peer ports are served before `--root-password-file` has enabled authentication.
   if (config.rootPasswordFile !== '') return false;
-  // A client URL that only this machine can reach opens nothing to the network.
+  // A loopback-only client URL does not justify serving clients on a public peer URL.
   const comparable = listenClientUrls.filter(
     (url) => listenPeerUrls.every(isLocal) || !isLocal(url),
   );
   if (comparable.length === 0) return false;
   if (!comparable.every(isSecure)) return true;
-  const asksClients = clientTls?.requiresClientCert === true;
-  const asksPeers = peerTls.accepting?.requiresClientCert === true;
-  return listenPeerUrls.every(isSecure) && (asksPeers || !asksClients);
+  const hasClientMtls = clientTls?.requiresClientCert === true;
+  const hasPeerMtls = peerTls.accepting?.requiresClientCert === true;
+  return listenPeerUrls.every(isSecure) && (hasPeerMtls || !hasClientMtls);
 }
 
 function isLocal(url: MemberUrl): boolean {
@@ -283,7 +285,7 @@ function withBoundPorts(
   });
 }
 
-/** A certificate of our own is made even where no port will show it, as etcd does. */
+/** As in etcd, `--auto-tls` generates a certificate even if no port uses TLS. */
 export async function openClientTls(
   config: Config,
   logger: NamedLogger,
@@ -301,7 +303,7 @@ export async function openClientTls(
   return tls;
 }
 
-/** TLS of the client ports, but for one check that etcd makes on the metrics ports alone. */
+/** The client TLS settings, plus the client address check that etcd adds on metrics ports. */
 export async function openMetricsTls(
   { clientTls, listenMetricsUrls }: Config,
   logger: NamedLogger,
@@ -316,7 +318,7 @@ const TRAFFIC_NAMES: Readonly<Record<Traffic, string>> = {
   http: 'http',
 };
 
-/** Says in the log what is served to clients at which address, and what of it without TLS. */
+/** Logs each client address, the traffic that it serves, and whether it uses TLS. */
 function logServing(
   points: readonly ListenPoint[],
   { addresses }: ListeningPort,

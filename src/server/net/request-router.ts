@@ -1,6 +1,6 @@
 /**
- * Divides the requests of an HTTP/2 connection between gRPC and HTTP: gRPC gets those with a
- * content type of its own, `application/grpc`, and HTTP the others.
+ * Routes HTTP/2 requests by content type: `application/grpc` to the gRPC server, all others to the
+ * HTTP server.
  */
 import type { Server as HttpServer } from 'node:http';
 import { assert } from '../../base/assert.ts';
@@ -9,7 +9,7 @@ import type { Http2Stream, RequestHead, StreamAcceptor, StreamUser } from '../..
 import type { ConnectionOrigin } from './connection-origin.ts';
 import { HttpBridge } from './http-bridge.ts';
 
-/** The servers behind a port, at least one. Where there is one alone, it gets all requests. */
+/** A port's servers. At least one is required; if there is only one, it gets all requests. */
 export interface RequestTargets {
   readonly grpc?: Pick<GrpcServer, 'accept'> | undefined;
   readonly http?: HttpServer | undefined;
@@ -19,7 +19,7 @@ export interface RequestTargets {
 export class RequestRouter implements StreamAcceptor {
   readonly #targets: RequestTargets;
   readonly #origin: ConnectionOrigin;
-  /** The way to the HTTP server, made for the first request that needs it. */
+  /** Created on the first non-gRPC request. */
   #bridge: HttpBridge | undefined;
 
   constructor(targets: RequestTargets, origin: ConnectionOrigin) {

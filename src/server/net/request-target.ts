@@ -1,33 +1,33 @@
-/** Paths of HTTP requests as Go's `ServeMux` takes them: decoded, and redirected to a clean form. */
+/** Decodes request paths and redirects them to their canonical form, like Go's `ServeMux`. */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
 import { posix } from 'node:path';
 
 export interface RequestTarget {
   /** Decoded; begins with `/`. Each character is one byte. */
   readonly path: string;
-  /** From the question mark on, as it was sent; empty when there is none. */
+  /** The raw query string including its `?`, or empty. */
   readonly search: string;
 }
 
-/** Scheme and host, which a client of a proxy writes before the path. */
+/** The scheme and host of an absolute-form request target, as sent to proxies. */
 const ORIGIN = /^https?:\/\/[^/?]*/i;
 const BAD_ESCAPE = /%(?![\da-f]{2})/i;
 
-/** Undefined when the target of a request is none. */
+/** Parses the request target. Returns undefined if it is malformed. */
 export function requestTarget({ url = '/' }: IncomingMessage): RequestTarget | undefined {
   const target = url.replace(ORIGIN, '');
   const pathLength = target.includes('?') ? target.indexOf('?') : target.length;
-  const written = target.slice(0, pathLength) || '/';
-  if (!written.startsWith('/') || BAD_ESCAPE.test(written)) return undefined;
-  const path = written.replace(/%(..)/g, (_, hex: string) =>
+  const rawPath = target.slice(0, pathLength) || '/';
+  if (!rawPath.startsWith('/') || BAD_ESCAPE.test(rawPath)) return undefined;
+  const path = rawPath.replace(/%(..)/g, (_, hex: string) =>
     String.fromCharCode(Number.parseInt(hex, 16)),
   );
   return { path, search: target.slice(pathLength) };
 }
 
 /**
- * Sends the client on when its path has two slashes in a row, `.` or `..`, as it has when an
- * endpoint was configured with a slash at its end. Returns whether it was.
+ * Redirects a path that contains `//`, `.` or `..`, as happens when a client's endpoint has a
+ * trailing slash. Returns whether it redirected.
  */
 export function redirectsToClean(request: IncomingMessage, response: ServerResponse): boolean {
   const target = requestTarget(request);
@@ -38,7 +38,7 @@ export function redirectsToClean(request: IncomingMessage, response: ServerRespo
   return true;
 }
 
-/** Answers requests to clean paths by `onRequest`, and redirects others. */
+/** Wraps `onRequest` so that non-canonical paths are redirected instead of handled. */
 export function onCleanPaths(onRequest: RequestListener): RequestListener {
   return (request, response) => {
     if (!redirectsToClean(request, response)) onRequest(request, response);
@@ -46,33 +46,33 @@ export function onCleanPaths(onRequest: RequestListener): RequestListener {
 }
 
 /**
- * Sends the client to another path, as Go does. Requests with a body get 308 in place of its 301,
- * which makes clients ask with GET and without the body, unless `status` is given.
+ * Redirects like Go. Unless `status` is given, methods other than GET and HEAD get 308 instead of
+ * Go's 301, which would make clients retry with GET and drop the body.
  */
 export function redirect(
   { method }: IncomingMessage,
   response: ServerResponse,
   { path, search, status }: RequestTarget & { readonly status?: number },
 ): void {
-  const isPlain = method === 'GET' || method === 'HEAD';
-  response.statusCode = status ?? (isPlain ? 301 : 308);
-  const to = encoded(path);
+  const isGetOrHead = method === 'GET' || method === 'HEAD';
+  response.statusCode = status ?? (isGetOrHead ? 301 : 308);
+  const to = encodePath(path);
   response.setHeader(
     'Location',
-    to + search.replace(/[^ -~]/g, (byte) => escaped(byte).toLowerCase()),
+    to + search.replace(/[^ -~]/g, (byte) => percentEncode(byte).toLowerCase()),
   );
-  const page = isPlain ? `<a href="${htmlText(to + search)}">Moved Permanently</a>.\n\n` : '';
-  if (isPlain) response.setHeader('Content-Type', 'text/html; charset=utf-8');
+  const page = isGetOrHead ? `<a href="${escapeHtml(to + search)}">Moved Permanently</a>.\n\n` : '';
+  if (isGetOrHead) response.setHeader('Content-Type', 'text/html; charset=utf-8');
   if (method !== 'HEAD') response.setHeader('Content-Length', page.length);
   response.end(page, 'latin1');
 }
 
-/** Writes a path with the escapes that Go writes. */
-function encoded(path: string): string {
-  return path.replace(/[^\w.~$&+,/:;=@-]/g, escaped);
+/** Percent-encodes a path as Go does. */
+function encodePath(path: string): string {
+  return path.replace(/[^\w.~$&+,/:;=@-]/g, percentEncode);
 }
 
-function escaped(byte: string): string {
+function percentEncode(byte: string): string {
   return `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`;
 }
 
@@ -84,6 +84,6 @@ const HTML_ESCAPES: Readonly<Record<string, string>> = {
   "'": '&#39;',
 };
 
-function htmlText(text: string): string {
+function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (character) => HTML_ESCAPES[character] ?? character);
 }

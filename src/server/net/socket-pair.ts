@@ -1,4 +1,4 @@
-/** A connection within the process, of two ends: what is written to one is read from the other. */
+/** An in-process socket pair: what is written to one side is read from the other. */
 import { Duplex } from 'node:stream';
 
 export interface SocketPair {
@@ -7,18 +7,18 @@ export interface SocketPair {
 }
 
 /**
- * One end of the connection. It holds no more unread bytes than its high-water mark and the one
- * write that crosses it: then the other end has to wait.
+ * One side of the pair. It buffers up to its high-water mark plus one write, and then applies
+ * backpressure to the other side.
  *
- * When an end is destroyed, the other can still read what it wrote before, then sees the end; what
- * is written to the destroyed end is dropped.
+ * After one side is destroyed, the other reads the remaining data and then EOF. Writes to a
+ * destroyed side are discarded.
  */
 export class SocketEnd extends Duplex {
   #other: SocketEnd | undefined;
-  /** Ends the other end's last write; called when this end asks for more. */
-  #onTaken: (() => void) | undefined;
+  /** Callback of the other side's pending write; called when this side wants more data. */
+  #onConsumed: (() => void) | undefined;
 
-  /** Joins two new ends to one connection. */
+  /** Connects two new sockets to each other. */
   static connect(client: SocketEnd, server: SocketEnd): SocketPair {
     client.#other = server;
     server.#other = client;
@@ -26,18 +26,18 @@ export class SocketEnd extends Duplex {
   }
 
   override _read(): void {
-    const onTaken = this.#onTaken;
-    this.#onTaken = undefined;
-    onTaken?.();
+    const onConsumed = this.#onConsumed;
+    this.#onConsumed = undefined;
+    onConsumed?.();
   }
 
-  override _write(chunk: Buffer, _encoding: BufferEncoding, onTaken: () => void): void {
+  override _write(chunk: Buffer, _encoding: BufferEncoding, onConsumed: () => void): void {
     const other = this.#other;
     if (other === undefined || other.destroyed) {
-      onTaken();
+      onConsumed();
       return;
     }
-    other.#onTaken = onTaken;
+    other.#onConsumed = onConsumed;
     other.push(chunk);
   }
 

@@ -1,4 +1,4 @@
-/** A short run of the fuzzer of `test/fuzz`, and what failed in longer ones. */
+/** A short run of the fuzzer in `test/fuzz`, and replays of captured client traffic. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { readCaptures } from '../../fuzz/captures.ts';
@@ -10,7 +10,7 @@ import { describeScript } from '../../fuzz/script.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const FRAMES = Number(process.env['FRAMES'] ?? 20_000);
-/** Most pairs of state and frame that a run as short as this may miss. */
+/** How many (state, frame) pairs this short run may leave uncovered. */
 const PAIRS_MISSED_MAX = 30;
 const HEAP_GROWTH_BYTES_MAX = 20 * 2 ** 20;
 
@@ -20,7 +20,7 @@ function statesVisited(coverage: Coverage): Set<string> {
 
 describe(`http2 and grpc: fuzzed (SEED=${SEED})`, () => {
   for (const threads of [0, 3]) {
-    it(`${FRAMES} frames, ${threads} threads -> every rule is kept, every state visited, nothing left`, (t) => {
+    it(`${FRAMES} frames, ${threads} threads -> no violation or leak, all states hit`, (t) => {
       const { coverage, frames, heapBytes, scripts } = fuzz(SEED, FRAMES, threads);
       t.diagnostic(`${scripts} scripts, ${frames} frames, ${coverage.visits.size} pairs`);
       assert.deepEqual(statesVisited(coverage), new Set([...STREAM_STATES, ...CONNECTION_STATES]));
@@ -32,13 +32,13 @@ describe(`http2 and grpc: fuzzed (SEED=${SEED})`, () => {
 
   it('the same seed -> the same scripts', () => {
     const captures = readCaptures();
-    const draw = (): string[] =>
+    const generate = (): string[] =>
       Array.from({ length: 50 }, (_, number) => describeScript(drawScript(SEED, number, captures)));
-    assert.deepEqual(draw(), draw());
+    assert.deepEqual(generate(), generate());
   });
 
   for (const { name, steps } of readCaptures()) {
-    it(`${name} as it was recorded -> every call is answered`, () => {
+    it(`replaying ${name} -> every call gets a response`, () => {
       const rest = { pieces: { kind: 'whole' }, answers: true, isValid: true } as const;
       const { outcome } = runScript({ handlerSeed: SEED, steps, ...rest });
       assert.ok(outcome.streams > 0);

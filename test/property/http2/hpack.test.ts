@@ -14,15 +14,15 @@ const SEED = Number(process.env['SEED'] ?? 20261120);
 
 const anyListBytesMax = fc.constantFrom(0, 100, 1000, 10_000, 1 << 20);
 
-/** The longest beginning of a list that counts for `bytesMax` or less. */
-function fitting(pairs: readonly Pair[], bytesMax: number): readonly Pair[] {
+/** The longest prefix of `pairs` whose header list size is at most `bytesMax`. */
+function prefixWithin(pairs: readonly Pair[], bytesMax: number): readonly Pair[] {
   let length = 0;
   while (length < pairs.length && listBytes(pairs.slice(0, length + 1)) <= bytesMax) length++;
   return pairs.slice(0, length);
 }
 
-/** Decodes whatever it is; the fields, or undefined when it was refused. */
-function outcome(decoder: HpackDecoder, bytes: Uint8Array, start = 0, end = bytes.length) {
+/** Returns the decoded fields, or undefined on HpackError. */
+function tryDecode(decoder: HpackDecoder, bytes: Uint8Array, start = 0, end = bytes.length) {
   const fields: HeaderField[] = [];
   try {
     decoder.decode(bytes, start, end, fields);
@@ -36,7 +36,7 @@ function outcome(decoder: HpackDecoder, bytes: Uint8Array, start = 0, end = byte
 }
 
 describe(`HPACK (SEED=${SEED})`, () => {
-  it('blocks in every form, tables resized and full -> as the model has it (HPACK-I1, I4, I6)', () => {
+  it('random blocks and table sizes -> match the reference model (HPACK-I1, I4, I6)', () => {
     let evicted = 0;
     fc.assert(
       fc.property(
@@ -49,12 +49,12 @@ describe(`HPACK (SEED=${SEED})`, () => {
           for (const order of orders) {
             const { block, pairs } = model.encode(order);
             const fields: HeaderField[] = [];
-            const isWhole = decoder.decode(block, 0, block.length, fields);
+            const isWithinLimit = decoder.decode(block, 0, block.length, fields);
             decoder.checkInvariants();
-            const kept = fitting(pairs, listBytesMax);
+            const kept = prefixWithin(pairs, listBytesMax);
             const expected = kept.map(([name, value]) => new HeaderField(name, value));
             assert.deepEqual(fields, expected);
-            assert.equal(isWhole, kept.length === pairs.length);
+            assert.equal(isWithinLimit, kept.length === pairs.length);
             sent += listBytes(pairs);
           }
           if (sent > 4096) evicted++;
@@ -65,8 +65,8 @@ describe(`HPACK (SEED=${SEED})`, () => {
     assert.ok(evicted > 50, 'tables that overflow are among the cases');
   });
 
-  it('valid blocks cut anywhere, changed anywhere -> fields or HpackError (HPACK-I2, I3)', () => {
-    const seen = { refused: 0, decoded: 0 };
+  it('truncated or mutated blocks -> fields or HpackError (HPACK-I2, I3)', () => {
+    const seen = { rejected: 0, decoded: 0 };
     const listBytesMax = 2000;
     const anyChange = fc.record({ at: fc.nat(), byte: fc.nat(255) });
     fc.assert(
@@ -80,36 +80,36 @@ describe(`HPACK (SEED=${SEED})`, () => {
         for (const hostile of [...cuts.map((end) => block.slice(0, end)), changed]) {
           const decoder = new HpackDecoder({ listBytesMax });
           decoder.decode(before, 0, before.length, []);
-          const fields = outcome(decoder, hostile);
-          seen[fields === undefined ? 'refused' : 'decoded']++;
+          const fields = tryDecode(decoder, hostile);
+          seen[fields === undefined ? 'rejected' : 'decoded']++;
           const bytes = fields?.reduce((sum, field) => sum + field.bytes, 0) ?? 0;
           assert.ok(bytes <= listBytesMax);
         }
       }),
       { seed: SEED, numRuns: 150 },
     );
-    assert.ok(seen.refused > 100 && seen.decoded > 100, JSON.stringify(seen));
+    assert.ok(seen.rejected > 100 && seen.decoded > 100, JSON.stringify(seen));
   });
 
-  it('random bytes in the middle of others -> the others are not looked at (HPACK-I2)', () => {
+  it('bytes outside [start, end) do not affect decoding (HPACK-I2)', () => {
     fc.assert(
       fc.property(
         fc.uint8Array({ maxLength: 40 }),
         fc.uint8Array(),
         fc.uint8Array(),
         (...parts) => {
-          const [block, before, behind] = parts;
-          const around = Uint8Array.from([...before, ...block, ...behind]);
+          const [block, before, after] = parts;
+          const around = Uint8Array.from([...before, ...block, ...after]);
           const end = before.length + block.length;
-          const alone = outcome(roomyDecoder(), block);
-          assert.deepEqual(outcome(roomyDecoder(), around, before.length, end), alone);
+          const alone = tryDecode(roomyDecoder(), block);
+          assert.deepEqual(tryDecode(roomyDecoder(), around, before.length, end), alone);
         },
       ),
       { seed: SEED, numRuns: 1000 },
     );
   });
 
-  it('any list encoded -> decodes to itself, whatever the table (HPACK-I5)', () => {
+  it('any header list round-trips, whatever the dynamic table holds (HPACK-I5)', () => {
     const unit = fc.nat(255).map((code) => String.fromCharCode(code));
     const anyName = fc.oneof(fc.constantFrom(':status', 'content-type'), fc.string({ unit }));
     const anyValue = fc.oneof(fc.constantFrom('200', '404'), fc.string({ unit, maxLength: 300 }));

@@ -1,6 +1,6 @@
 /**
- * Node's own HTTP/2 client as the other side: whatever the bodies, the windows and the order, each
- * request is answered in full, or was given up by one side, and the connection ends empty.
+ * Tests against Node's HTTP/2 client. For any bodies, windows and order, each request gets a full
+ * response or is aborted by one side, and no stream is left open.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
@@ -27,40 +27,40 @@ const HEADERS = encodeHeaderBlock([[':status', '200']]);
 const TRAILERS = encodeHeaderBlock([['verdict', 'fine']]);
 const BODY_BYTES_MAX = 150_000;
 
-/** How the server is to answer a request, named by its path. */
-type Manner = 'echo' | 'collect' | 'early' | 'reset';
-const MANNERS: readonly Manner[] = ['echo', 'echo', 'collect', 'collect', 'early', 'reset'];
+/** How the server responds; selected by the request path. */
+type Mode = 'echo' | 'collect' | 'early' | 'reset';
+const MODES: readonly Mode[] = ['echo', 'echo', 'collect', 'collect', 'early', 'reset'];
 const EARLY = Uint8Array.from({ length: 70_000 }, (_, at) => at);
 
-/** Answers as its manner is; counts how often it was told of an end. */
-class Answerer implements StreamUser {
+/** Responds according to its mode, and counts `onEnd` and `onCancel` calls. */
+class Responder implements StreamUser {
   readonly #stream: Http2Stream;
-  readonly #manner: Manner;
-  /** Pieces of the body that it was given and has not credited. */
+  readonly #mode: Mode;
+  /** Body chunks that were received but not yet credited. */
   readonly #held: Uint8Array[] = [];
   #isPaused = false;
   ends = 0;
   cancels = 0;
 
-  constructor(stream: Http2Stream, manner: Manner, length: number) {
+  constructor(stream: Http2Stream, mode: Mode, length: number) {
     this.#stream = stream;
-    this.#manner = manner;
-    if (manner === 'collect') stream.expect(length);
+    this.#mode = mode;
+    if (mode === 'collect') stream.expect(length);
     else stream.sendHeaders(HEADERS);
-    if (manner !== 'early') return;
+    if (mode !== 'early') return;
     stream.send(EARLY);
     stream.endWithTrailers(TRAILERS);
   }
 
   onData(bytes: Uint8Array): void {
-    if (this.#manner === 'reset') this.#stream.reset(ErrorCode.INTERNAL_ERROR);
+    if (this.#mode === 'reset') this.#stream.reset(ErrorCode.INTERNAL_ERROR);
     this.#held.push(bytes);
-    if (this.#manner === 'echo' && !this.#isPaused) this.#echo();
+    if (this.#mode === 'echo' && !this.#isPaused) this.#echo();
   }
 
   onEnd(): void {
     this.ends++;
-    if (this.#manner === 'collect') this.#stream.sendHeaders(HEADERS);
+    if (this.#mode === 'collect') this.#stream.sendHeaders(HEADERS);
     this.#echo();
     this.#stream.endWithTrailers(TRAILERS);
   }
@@ -71,7 +71,7 @@ class Answerer implements StreamUser {
 
   onDrain(): void {
     this.#isPaused = false;
-    if (this.#manner === 'echo') this.#echo();
+    if (this.#mode === 'echo') this.#echo();
   }
 
   #echo(): void {
@@ -82,26 +82,26 @@ class Answerer implements StreamUser {
   }
 }
 
-class Answerers implements StreamAcceptor {
-  readonly all: Answerer[] = [];
+class Responders implements StreamAcceptor {
+  readonly all: Responder[] = [];
 
   accept(...[stream, request]: Parameters<StreamAcceptor['accept']>): StreamUser {
-    const [, manner, length] = request.path.split('/');
-    const answerer = new Answerer(stream, manner as Manner, Number(length));
-    this.all.push(answerer);
-    return answerer;
+    const [, mode, length] = request.path.split('/');
+    const responder = new Responder(stream, mode as Mode, Number(length));
+    this.all.push(responder);
+    return responder;
   }
 }
 
 interface Exchange {
-  readonly manner: Manner;
+  readonly mode: Mode;
   readonly body: Uint8Array;
   readonly isCancelled: boolean;
 }
 
-/** Resolves when the request has been answered, or has been given up. */
-async function carryOut(stream: ClientHttp2Stream, exchange: Exchange): Promise<void> {
-  const { manner, body, isCancelled } = exchange;
+/** Resolves when the request has completed or been aborted. */
+async function runExchange(stream: ClientHttp2Stream, exchange: Exchange): Promise<void> {
+  const { mode, body, isCancelled } = exchange;
   const got: Buffer[] = [];
   let verdict: unknown;
   stream.on('data', (bytes: Buffer) => got.push(bytes));
@@ -109,8 +109,8 @@ async function carryOut(stream: ClientHttp2Stream, exchange: Exchange): Promise<
     verdict = trailers['verdict'];
   });
   stream.on('error', () => undefined);
-  // Node keeps a stream that was cut off by NO_ERROR until what it has to send is gone.
-  if (manner === 'early') stream.on('end', () => stream.destroy());
+  // After RST_STREAM NO_ERROR, Node keeps the stream open while it has unsent data.
+  if (mode === 'early') stream.on('end', () => stream.destroy());
   const closed = new Promise((resolve) => stream.on('close', resolve));
   const half = body.length >> 1;
   stream.write(body.subarray(0, half), () => {
@@ -119,30 +119,30 @@ async function carryOut(stream: ClientHttp2Stream, exchange: Exchange): Promise<
   });
   await closed;
   if (isCancelled) return;
-  if (manner === 'reset') {
+  if (mode === 'reset') {
     const code = body.length > 0 ? ErrorCode.INTERNAL_ERROR : ErrorCode.NO_ERROR;
     assert.equal(stream.rstCode, code);
     return;
   }
   assert.equal(stream.rstCode, ErrorCode.NO_ERROR);
   assert.equal(verdict, 'fine');
-  assert.deepEqual(Buffer.concat(got), Buffer.from(manner === 'early' ? EARLY : body));
+  assert.deepEqual(Buffer.concat(got), Buffer.from(mode === 'early' ? EARLY : body));
 }
 
 function randomExchange(random: SeededRandom): Exchange {
   const length = random.below(3) === 0 ? random.below(BODY_BYTES_MAX) : random.below(300);
   return {
-    manner: MANNERS[random.below(MANNERS.length)] ?? 'echo',
+    mode: MODES[random.below(MODES.length)] ?? 'echo',
     body: new Uint8Array(length).map((_, at) => at + length),
     isCancelled: random.below(8) === 0,
   };
 }
 
-test('http2: H2-I2 random exchanges with Node’s client -> each is answered or given up', async () => {
+test('http2: H2-I2 random requests from Node’s client -> each completes or aborts', async () => {
   await fc.assert(
     fc.asyncProperty(fc.nat(), async (seed) => {
       const random = new SeededRandom(seed);
-      const acceptor = new Answerers();
+      const acceptor = new Responders();
       const { session, connection } = nodeSession(acceptor, {
         initialWindowSize: [200, 1000, 65_535, 1_000_000][random.below(4)] ?? 0,
         headerTableSize: [0, 100, 4096, 65_536][random.below(4)] ?? 0,
@@ -152,19 +152,19 @@ test('http2: H2-I2 random exchanges with Node’s client -> each is answered or 
       const exchanges = Array.from({ length: 1 + random.below(20) }, () => randomExchange(random));
       await Promise.all(
         exchanges.map(async (exchange) => {
-          const { manner, body } = exchange;
+          const { mode, body } = exchange;
           const stream = session.request({
             ':method': 'POST',
-            ':path': `/${manner}/${body.length}`,
+            ':path': `/${mode}/${body.length}`,
             'x-noise': `${random.below(3)}`.repeat(random.below(100)),
             ...(exchange.isCancelled ? {} : { 'content-length': String(body.length) }),
           });
-          await carryOut(stream, exchange);
+          await runExchange(stream, exchange);
         }),
       );
-      const gone = once(session, 'close');
+      const sessionClosed = once(session, 'close');
       connection.shutdown();
-      await gone;
+      await sessionClosed;
       assert.equal(connection.streamCount, 0);
       assert.ok(connection.isClosed);
       connection.checkInvariants();

@@ -37,9 +37,9 @@ function tickFor(peer: TestPeer, ms: number): void {
   for (let passed = 0; passed < ms; passed += TICK_MS) peer.wait(TICK_MS);
 }
 
-describe('http2 connection: turns', () => {
-  /** Every request takes `ms` to answer. */
-  function slow(ms: number): TestPeer {
+describe('http2 connection: time slicing', () => {
+  /** A connection on which handling each request takes `ms`. */
+  function slowPeer(ms: number): TestPeer {
     const peer = TestPeer.greeted();
     peer.acceptor.onAccept = () => {
       peer.nowMs += ms;
@@ -49,8 +49,8 @@ describe('http2 connection: turns', () => {
   const request = (id: number): Uint8Array => headers(id, GET, 'end');
   const requests = Array.from({ length: 40 }, (_, at) => request(2 * at + 1));
 
-  it('H2-I8: a read that takes READ_TURN_MS_MAX -> the rest waits for turns to come', () => {
-    const peer = slow(1);
+  it('H2-I8: reading exceeds READ_TURN_MS_MAX -> the rest is deferred to later turns', () => {
+    const peer = slowPeer(1);
     peer.receive(...requests);
     const inFirstTurn = peer.acceptor.requests.length;
     assert.ok(inFirstTurn >= READ_TURN_MS_MAX && inFirstTurn < 20, `${inFirstTurn} requests`);
@@ -62,15 +62,15 @@ describe('http2 connection: turns', () => {
     assert.equal(peer.sink.isPaused, false);
   });
 
-  it('requests that are answered in no time -> one turn', () => {
-    const peer = slow(0);
+  it('fast requests -> all handled in one event loop turn', () => {
+    const peer = slowPeer(0);
     peer.receive(...requests);
     assert.equal(peer.acceptor.requests.length, 40);
     assert.equal(peer.sink.isPaused, false);
   });
 
-  it('the connection ends meanwhile -> the rest is dropped, and the socket read to its end', () => {
-    const peer = slow(1);
+  it('abort with deferred input -> the input is dropped and the socket resumed', () => {
+    const peer = slowPeer(1);
     peer.receive(...requests);
     const { length } = peer.acceptor.requests;
     peer.connection.abort(ErrorCode.INTERNAL_ERROR);
@@ -80,8 +80,8 @@ describe('http2 connection: turns', () => {
   });
 });
 
-describe('http2 connection: graceful end', () => {
-  it('shutdown -> announced; after the round trip the last id; then streams drain', () => {
+describe('http2 connection: graceful shutdown', () => {
+  it('shutdown -> GOAWAY, a final GOAWAY after the PING ack, close once streams drain', () => {
     const peer = TestPeer.greeted();
     peer.send(headers(1, GET, 'end'));
     peer.connection.shutdown();
@@ -99,7 +99,7 @@ describe('http2 connection: graceful end', () => {
     assert.deepEqual(peer.read(), ['HEADERS 1 end']);
   });
 
-  it('an error after the last id was announced -> no later stream is named', () => {
+  it('an error after the final GOAWAY -> the last stream ID does not increase', () => {
     const peer = TestPeer.greeted();
     peer.connection.shutdown();
     peer.turns();
@@ -110,7 +110,7 @@ describe('http2 connection: graceful end', () => {
     assert.deepEqual(peer.read(), ['GOAWAY 1 PROTOCOL_ERROR']);
   });
 
-  it('the peer does not answer the PING by DRAIN_PING_MS_MAX -> the same', () => {
+  it('no PING ack within DRAIN_PING_MS_MAX -> the final GOAWAY is sent anyway', () => {
     const peer = TestPeer.greeted();
     peer.connection.shutdown();
     peer.connection.shutdown();
@@ -126,7 +126,7 @@ describe('http2 connection: graceful end', () => {
     assert.equal(peer.sink.ends, 'ended');
   });
 
-  it('a PING ack that we did not ask for -> nothing', () => {
+  it('an unsolicited PING ack -> ignored', () => {
     const peer = TestPeer.greeted();
     peer.send(DRAIN_ACK);
     peer.send(headers(1, GET, 'end'));
@@ -135,8 +135,8 @@ describe('http2 connection: graceful end', () => {
   });
 });
 
-describe('http2 connection: H2-I5 sudden end', () => {
-  it('abort -> GOAWAY, then the end; streams are told; nothing is read or written any more', () => {
+describe('http2 connection: H2-I5 abrupt close', () => {
+  it('abort -> GOAWAY and close; streams are cancelled; no further reads or writes', () => {
     const peer = TestPeer.greeted();
     peer.send(headers(1, GET, 'end'), headers(3, POST, 'open'));
     peer.acceptor.stream(3).endWithTrailers(Uint8Array.of(0x88));
@@ -153,7 +153,7 @@ describe('http2 connection: H2-I5 sudden end', () => {
     assert.deepEqual([peer.read(), peer.acceptor.events()], [[], []]);
   });
 
-  it('the peer does not close by LINGER_MS_MAX -> destroyed', () => {
+  it('the peer does not close within LINGER_MS_MAX -> the socket is destroyed', () => {
     const peer = TestPeer.greeted();
     peer.connection.abort(0x2);
     peer.wait(LINGER_MS_MAX - 1);
@@ -162,7 +162,7 @@ describe('http2 connection: H2-I5 sudden end', () => {
     assert.equal(peer.sink.ends, 'destroyed');
   });
 
-  it('the socket is gone -> streams are told', () => {
+  it('the socket closes -> all streams are cancelled', () => {
     const peer = TestPeer.greeted();
     peer.send(headers(1, GET, 'end'), headers(3, GET, 'end'));
     peer.connection.onSinkClosed();
@@ -175,7 +175,7 @@ describe('http2 connection: H2-I5 sudden end', () => {
 });
 
 describe('http2 connection: time limits', () => {
-  it('no SETTINGS by SETUP_MS_MAX -> SETTINGS_TIMEOUT, whatever trickles in', () => {
+  it('no SETTINGS within SETUP_MS_MAX -> SETTINGS_TIMEOUT, even after partial input', () => {
     for (const bytes of [NO_BYTES, PREFACE.subarray(0, 9), HELLO.subarray(0, 30)]) {
       const peer = new TestPeer();
       peer.send(bytes);
@@ -190,13 +190,13 @@ describe('http2 connection: time limits', () => {
     const request = headers(1, POST, 'open');
     const unfinished = frame({ type: FrameType.HEADERS, streamId: 1 }, Uint8Array.of(0x82));
     const more = frame({ type: FrameType.CONTINUATION, streamId: 1 }, Uint8Array.of(0x82));
-    const slow: readonly (readonly [Uint8Array, Uint8Array])[] = [
+    const cases: readonly (readonly [Uint8Array, Uint8Array])[] = [
       [request.subarray(0, 5), NO_BYTES],
       [request.subarray(0, 12), NO_BYTES],
       [join([request, data(1, new Uint8Array(99), 'open').subarray(0, 20)]), Uint8Array.of(1)],
       [unfinished, more],
     ];
-    for (const [begin, trickle] of slow) {
+    for (const [begin, trickle] of cases) {
       const peer = TestPeer.greeted();
       peer.send(begin);
       tickFor(peer, FRAME_MS_MAX / 2);
@@ -211,7 +211,7 @@ describe('http2 connection: time limits', () => {
     }
   });
 
-  it('a peer that is always inside a frame, but goes on -> lives', () => {
+  it('a peer that is always mid-frame but makes progress -> no timeout', () => {
     const peer = TestPeer.greeted();
     const unknown = frame({ type: 0x77 }, new Uint8Array(20));
     let sent = 0;
@@ -223,7 +223,7 @@ describe('http2 connection: time limits', () => {
     assert.deepEqual(peer.read(), []);
   });
 
-  it('keepalive: silence -> a PING; silence after it -> destroyed', () => {
+  it('keepalive: an idle peer is pinged, and disconnected if it stays silent', () => {
     const peer = TestPeer.greeted({ keepaliveIntervalMs: 10_000, keepaliveTimeoutMs: 4000 });
     peer.send(headers(1, GET, 'end'));
     tickFor(peer, 11_000);
@@ -242,9 +242,7 @@ describe('http2 connection: time limits', () => {
 describe('http2 connection: H2-I6 floods', () => {
   const opened = headers(1, POST, 'open');
   const malformed = (id: number): Uint8Array => headers(id, [], 'end');
-  /**
-   * The frame of each flood, sent again and again on stream 1, which is open, or on further ones.
-   */
+  /** Builds the repeated frame of each flood kind. Stream 1 is open, and `id` is a new stream. */
   const floods: Readonly<Record<string, (id: number) => Uint8Array>> = {
     resets: () => reset(1),
     badRequests: malformed,
@@ -255,7 +253,7 @@ describe('http2 connection: H2-I6 floods', () => {
     emptyData: () => data(1, NO_BYTES, 'open'),
   };
 
-  /** Receives so many frames of a flood; `firstId` names the stream of the first. */
+  /** Feeds `frames` frames of a flood to the connection, with stream IDs from `firstId`. */
   function flood(peer: TestPeer, kind: string, frames: number, firstId: number): void {
     for (let at = 0; at < frames && !peer.connection.isClosed; at++) {
       peer.connection.receive(floods[kind]?.(firstId + 2 * at) ?? NO_BYTES);
@@ -263,10 +261,10 @@ describe('http2 connection: H2-I6 floods', () => {
   }
 
   for (const [kind, { burstMax, perSecond }] of Object.entries(FLOOD_LIMITS)) {
-    it(`${kind}: ${burstMax} at once -> lives; one more -> ENHANCE_YOUR_CALM`, () => {
+    it(`${kind}: a burst of ${burstMax} is allowed; one more -> ENHANCE_YOUR_CALM`, () => {
       const peer = TestPeer.greeted();
       peer.send(opened);
-      // The hello had SETTINGS, too.
+      // The initial SETTINGS frame has already used one token.
       flood(peer, kind, kind === 'settings' ? burstMax - 1 : burstMax, 3);
       peer.turns();
       peer.nowMs += 1000;
@@ -277,7 +275,7 @@ describe('http2 connection: H2-I6 floods', () => {
     });
   }
 
-  it('SETTINGS that change the windows of 99 000 streams -> count for 100', () => {
+  it('SETTINGS that resize 99,000 stream windows -> cost 100 tokens', () => {
     const peer = new TestPeer({ maxConcurrentStreams: 200_000 });
     peer.connection.receive(HELLO);
     for (let at = 0; at < 99_000; at++) peer.connection.receive(headers(2 * at + 1, GET, 'end'));
@@ -290,7 +288,7 @@ describe('http2 connection: H2-I6 floods', () => {
     assert.match(peer.read().at(-1) ?? '', /ENHANCE_YOUR_CALM too many: settings$/);
   });
 
-  it('CONTROL_BYTES_MAX wait for a peer that does not read -> ENHANCE_YOUR_CALM', () => {
+  it('over CONTROL_BYTES_MAX queued for a peer that does not read -> ENHANCE_YOUR_CALM', () => {
     const peer = TestPeer.greeted();
     peer.sink.isFull = true;
     peer.send(ping());
@@ -307,7 +305,7 @@ describe('http2 connection: H2-I6 floods', () => {
     );
   });
 
-  it('RECENT_RESETS_MAX -> older ones are forgotten', () => {
+  it('over RECENT_RESETS_MAX resets -> DATA on the oldest stream gets STREAM_CLOSED', () => {
     const peer = TestPeer.greeted({ maxConcurrentStreams: 1 });
     peer.send(opened);
     for (let at = 1; at <= RECENT_RESETS_MAX + 1; at++)
@@ -319,7 +317,7 @@ describe('http2 connection: H2-I6 floods', () => {
     assert.deepEqual(peer.read(), []);
   });
 
-  it('pings that come too early -> too_many_pings, unless answers were sent between', () => {
+  it('frequent pings -> too_many_pings, unless a response was sent in between', () => {
     const peer = TestPeer.greeted();
     for (let at = 0; at < 3; at++) peer.send(ping());
     assert.ok(!peer.connection.isClosed);
@@ -332,7 +330,7 @@ describe('http2 connection: H2-I6 floods', () => {
     assert.equal(peer.read().at(-1), 'GOAWAY 1 ENHANCE_YOUR_CALM too_many_pings');
   });
 
-  it('H2-I13: a late end and a reset for every response, beyond the burst -> no flood', () => {
+  it('H2-I13: a late END_STREAM and RST_STREAM after every response -> not a flood', () => {
     const peer = TestPeer.greeted({ maxConcurrentStreams: 2000 });
     for (let first = 1; first < 2.2 * FLOOD_LIMITS.resets.burstMax; first += 4000) {
       const ids = Array.from({ length: 2000 }, (_, at) => first + 2 * at);
@@ -345,7 +343,7 @@ describe('http2 connection: H2-I6 floods', () => {
     assert.ok(!peer.connection.isClosed);
   });
 
-  it('H2-I13: the server ends 30,000 open streams at once -> their resets fit', () => {
+  it('H2-I13: the server resets 30,000 streams at once -> no control queue overflow', () => {
     const peer = TestPeer.greeted({ maxConcurrentStreams: 30_000 });
     const ids = Array.from({ length: 30_000 }, (_, at) => 1 + 2 * at);
     for (const id of ids) peer.connection.receive(headers(id, POST, 'open'));
@@ -354,7 +352,7 @@ describe('http2 connection: H2-I6 floods', () => {
     assert.ok(!peer.connection.isClosed);
   });
 
-  it('a ping for every answer, as Go sends them, for very long -> no flood', () => {
+  it('a PING after every response, as grpc-go sends -> not a flood', () => {
     const peer = TestPeer.greeted();
     for (let at = 0; at < 2 * FLOOD_LIMITS.pings.burstMax; at++) {
       const id = 2 * at + 1;

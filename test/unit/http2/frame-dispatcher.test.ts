@@ -21,22 +21,22 @@ const { DATA, HEADERS, PRIORITY, RST_STREAM, SETTINGS, PUSH_PROMISE, PING, GOAWA
 const { WINDOW_UPDATE, CONTINUATION } = FrameType;
 const body = new Uint8Array(4);
 const opened = headers(1, POST, 'open');
-const answered = headers(1, GET, 'end');
+const completeGet = headers(1, GET, 'end');
 const unfinished = frame({ type: HEADERS, streamId: 1 }, body);
 
-/** Frames that end the connection by the code when they come after HELLO. */
+/** Connection errors: the expected code, then the frames to send after HELLO. */
 const FATAL: Readonly<Record<string, readonly [string, ...Uint8Array[]]>> = {
   'DATA on stream 0': ['PROTOCOL_ERROR', data(0, body, 'open')],
   'DATA on an idle stream': ['PROTOCOL_ERROR', data(1, body, 'open')],
   'DATA on an even stream': ['PROTOCOL_ERROR', opened, data(2, body, 'open')],
   'HEADERS on stream 0': ['PROTOCOL_ERROR', headers(0, GET, 'end')],
   'HEADERS on an even stream': ['PROTOCOL_ERROR', headers(2, GET, 'end')],
-  'HEADERS on a stream passed over': [
+  'HEADERS on a skipped stream ID': [
     'PROTOCOL_ERROR',
     headers(5, GET, 'end'),
     headers(3, GET, 'end'),
   ],
-  'HEADERS on a stream the peer reset': ['STREAM_CLOSED', opened, reset(1), answered],
+  'HEADERS on a stream the peer reset': ['STREAM_CLOSED', opened, reset(1), completeGet],
   'HEADERS that depend on themselves': [
     'PROTOCOL_ERROR',
     frame(
@@ -44,7 +44,7 @@ const FATAL: Readonly<Record<string, readonly [string, ...Uint8Array[]]>> = {
       new Uint8Array([0, 0, 0, 1, 9]),
     ),
   ],
-  'HEADERS without room for its priority': [
+  'HEADERS too short for its priority': [
     'FRAME_SIZE_ERROR',
     frame({ type: HEADERS, flags: FrameFlag.PRIORITY, streamId: 1 }, body),
   ],
@@ -61,7 +61,7 @@ const FATAL: Readonly<Record<string, readonly [string, ...Uint8Array[]]>> = {
     opened,
     frame({ type: DATA, flags: FrameFlag.PADDED, streamId: 1 }, Uint8Array.of(4, 0, 0, 0)),
   ],
-  'padded DATA without a byte': [
+  'padded DATA with an empty payload': [
     'FRAME_SIZE_ERROR',
     opened,
     frame({ type: DATA, flags: FrameFlag.PADDED, streamId: 1 }),
@@ -120,23 +120,17 @@ const FATAL: Readonly<Record<string, readonly [string, ...Uint8Array[]]>> = {
   'WINDOW_UPDATE beyond 2^31': ['FLOW_CONTROL_ERROR', windowUpdate(0, WINDOW_BYTES_MAX)],
 };
 
-/**
- * Frames that reset stream 1 by the code when they come after HELLO and its request, which has not
- * ended.
- */
+/** Stream errors: the expected code, and the frame to send while stream 1 is open. */
 const PER_STREAM: Readonly<Record<string, readonly [string, Uint8Array]>> = {
   'WINDOW_UPDATE of 0': ['PROTOCOL_ERROR', windowUpdate(1, 0)],
   'WINDOW_UPDATE beyond 2^31': ['FLOW_CONTROL_ERROR', windowUpdate(1, WINDOW_BYTES_MAX)],
-  'a second header block that does not end it': [
-    'PROTOCOL_ERROR',
-    headers(1, [['x', 'y']], 'open'),
-  ],
+  'trailers without END_STREAM': ['PROTOCOL_ERROR', headers(1, [['x', 'y']], 'open')],
   'trailers with a pseudo-header': ['PROTOCOL_ERROR', headers(1, GET, 'end')],
 };
 
-describe('http2 frames: broken rules', () => {
+describe('http2 frames: protocol violations', () => {
   for (const [name, [code, ...frames]] of Object.entries(FATAL)) {
-    it(`${name} -> the connection ends by ${code}`, () => {
+    it(`${name} -> connection error ${code}`, () => {
       const peer = TestPeer.greeted();
       peer.send(...frames);
       const goAway = peer.read().at(-1) ?? '';
@@ -147,7 +141,7 @@ describe('http2 frames: broken rules', () => {
   }
 
   for (const [name, [code, bytes]] of Object.entries(PER_STREAM)) {
-    it(`${name} -> the stream ends by ${code}, the connection goes on`, () => {
+    it(`${name} -> stream error ${code}; the connection stays open`, () => {
       const peer = TestPeer.greeted();
       peer.send(opened, bytes);
       assert.deepEqual(peer.read(), [`RST_STREAM 1 ${code}`]);
@@ -161,23 +155,23 @@ describe('http2 frames: broken rules', () => {
     const http1 = new TestPeer();
     http1.send(new Uint8Array(Buffer.from('GET / HTTP/1.1\r\n')));
     assert.match(http1.read().at(-1) ?? '', /^GOAWAY 0 PROTOCOL_ERROR bad connection preface/);
-    for (const first of [ping(), answered, frame({ type: SETTINGS, flags: FrameFlag.ACK })]) {
+    for (const first of [ping(), completeGet, frame({ type: SETTINGS, flags: FrameFlag.ACK })]) {
       const peer = new TestPeer();
       peer.send(PREFACE, first);
       assert.match(peer.read().at(-1) ?? '', /^GOAWAY 0 PROTOCOL_ERROR the first frame/);
     }
   });
 
-  it('what follows a fatal frame -> is not read', () => {
+  it('frames after a connection error -> not processed', () => {
     const peer = TestPeer.greeted();
-    peer.send(ping(), data(1, body, 'open'), answered);
-    peer.send(answered);
+    peer.send(ping(), data(1, body, 'open'), completeGet);
+    peer.send(completeGet);
     assert.deepEqual(peer.acceptor.events(), []);
     assert.deepEqual(peer.read(), ['PING ack', 'GOAWAY 0 PROTOCOL_ERROR DATA on an idle stream']);
   });
 });
 
-describe('http2 frames: what has no effect', () => {
+describe('http2 frames: ignored frames', () => {
   it('frames for a stream that has ended -> are ignored, other than HEADERS and DATA', () => {
     const peer = TestPeer.greeted();
     peer.send(opened, reset(1), reset(1), windowUpdate(1, 0));
@@ -208,7 +202,7 @@ describe('http2 frames: what has no effect', () => {
 });
 
 describe('http2 frames: the connection', () => {
-  it('hello -> our SETTINGS and window, then an ack', () => {
+  it('connection setup -> the server sends SETTINGS, WINDOW_UPDATE, then the ack', () => {
     const peer = new TestPeer();
     peer.turn();
     assert.deepEqual(peer.read(), ['SETTINGS', 'WINDOW_UPDATE 16711681']);
@@ -216,13 +210,13 @@ describe('http2 frames: the connection', () => {
     assert.deepEqual(peer.read(), ['SETTINGS ack']);
   });
 
-  it('PING -> answered with what it carried', () => {
+  it('PING -> acknowledged with the same payload', () => {
     const peer = TestPeer.greeted();
     peer.send(ping(0, 0xdeadbeef));
     assert.deepEqual(peer.readBytes().subarray(13), u32(0xdeadbeef));
   });
 
-  it('everything of a turn -> one write', () => {
+  it('all output of one event loop turn -> a single write', () => {
     const peer = TestPeer.greeted();
     peer.acceptor.onAccept = (stream) => stream.endWithTrailers(Uint8Array.of(0x88));
     peer.receive(ping(), headers(1, GET, 'end'));

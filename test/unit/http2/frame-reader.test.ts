@@ -10,7 +10,7 @@ import { type FrameHandler, FrameReader } from '../../../src/http2/frame-reader.
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { data, frame, join, paddedData, ping } from '../../support/http2/frames.ts';
 
-/** Writes down what it is told, the pieces of a body as one. */
+/** Records each callback as a line, joining the chunks of a DATA body. */
 class Recorder implements FrameHandler {
   isClosed = false;
   readonly lines: string[] = [];
@@ -25,7 +25,7 @@ class Recorder implements FrameHandler {
     this.#body = [];
   }
 
-  onDataPiece(bytes: Uint8Array, start: number, end: number): void {
+  onDataChunk(bytes: Uint8Array, start: number, end: number): void {
     assert.ok(end > start);
     this.#body.push(...bytes.subarray(start, end));
   }
@@ -35,7 +35,7 @@ class Recorder implements FrameHandler {
   }
 }
 
-/** A turn that takes as long as it likes. */
+/** A time slice that never runs out. */
 const ENDLESS = { isOver: () => false };
 
 function linesOf(chunks: readonly Uint8Array[]): string[] {
@@ -49,7 +49,7 @@ function linesOf(chunks: readonly Uint8Array[]): string[] {
 }
 
 describe('http2 frame reader', () => {
-  it('H2-I1: cut anywhere -> the same frames', () => {
+  it('H2-I1: input split at any offsets -> the same frames', () => {
     const random = new SeededRandom(5);
     const frames = Array.from({ length: 40 }, () => {
       const body = new Uint8Array(random.below(20)).map(() => random.below(256));
@@ -74,7 +74,7 @@ describe('http2 frame reader', () => {
     }
   });
 
-  it('a frame of FRAME_PAYLOAD_BYTES_MAX -> taken; a larger one -> FRAME_SIZE_ERROR by its head', () => {
+  it('FRAME_PAYLOAD_BYTES_MAX is accepted; a larger length -> FRAME_SIZE_ERROR', () => {
     const exact = frame({ type: FrameType.HEADERS }, new Uint8Array(FRAME_PAYLOAD_BYTES_MAX));
     assert.equal(linesOf([PREFACE, exact.subarray(0, 99), exact.subarray(99)]).length, 1);
     const large = frame({ type: FrameType.DATA }, new Uint8Array(FRAME_PAYLOAD_BYTES_MAX + 1));
@@ -90,7 +90,7 @@ describe('http2 frame reader', () => {
     assert.deepEqual(recorder.lines, []);
   });
 
-  it('unfinished: names what has begun, another number for each', () => {
+  it('unfinished: a distinct number for each partial frame, and 0 between frames', () => {
     const reader = new FrameReader(new Recorder());
     const seen = [reader.unfinished];
     reader.read(PREFACE, ENDLESS);

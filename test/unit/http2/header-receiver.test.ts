@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { FrameFlag, FrameType } from '../../../src/http2/frame.ts';
-import { KNOWN_BLOCK_BYTES_MAX } from '../../../src/http2/header-block-cache.ts';
+import { CACHED_BLOCK_BYTES_MAX } from '../../../src/http2/header-block-cache.ts';
 import {
   CONTINUATION_FRAMES_MAX,
   HEADER_BLOCK_BYTES_MAX,
@@ -24,8 +24,8 @@ import { TestPeer } from '../../support/http2/test-peer.ts';
 const { HEADERS, CONTINUATION } = FrameType;
 const REQUEST_ENDS = FrameFlag.END_STREAM;
 
-/** A request on stream 1 whose block comes in HEADERS and so many CONTINUATIONs. */
-function inPieces(block: Uint8Array, continuations: number, endHeaders = true): Uint8Array[] {
+/** Splits a request on stream 1 into HEADERS and `continuations` CONTINUATION frames. */
+function splitBlock(block: Uint8Array, continuations: number, endHeaders = true): Uint8Array[] {
   const size = Math.ceil(block.length / (continuations + 1));
   return Array.from({ length: continuations + 1 }, (_, at) => {
     const type = at === 0 ? HEADERS : CONTINUATION;
@@ -35,7 +35,7 @@ function inPieces(block: Uint8Array, continuations: number, endHeaders = true): 
   });
 }
 
-describe('http2 requests: heads', () => {
+describe('http2 requests: headers', () => {
   it('a request -> method, scheme, authority, path; the other fields in order', () => {
     const peer = TestPeer.greeted();
     peer.send(headers(1, [...POST, ['a', '1'], ['te', 'trailers'], ['a', '2']], 'end'));
@@ -49,7 +49,7 @@ describe('http2 requests: heads', () => {
     assert.deepEqual(peer.acceptor.events(), ['1 POST / end', '1 end']);
   });
 
-  it('CONNECT has an authority and no more', () => {
+  it('CONNECT is accepted with only :authority, and rejected with :path', () => {
     const peer = TestPeer.greeted();
     const connect: Fields = [
       [':method', 'CONNECT'],
@@ -69,15 +69,15 @@ describe('http2 requests: heads', () => {
     'a second scheme': [...GET, [':scheme', 'http']],
     'a second authority': [...GET, [':authority', 'a']],
     'a second path': [...GET, [':path', '/']],
-    'a pseudo-header behind a field': [...GET.slice(0, 3), ['a', '1'], [':path', '/']],
-    'a pseudo-header of answers': [...GET, [':status', '200']],
+    'a pseudo-header after a regular header': [...GET.slice(0, 3), ['a', '1'], [':path', '/']],
+    'a response pseudo-header': [...GET, [':status', '200']],
     'an unknown pseudo-header': [...GET, [':protocol', 'websocket']],
     'an upper-case name': [...GET, ['Accept', '*/*']],
-    'a name that is no token': [...GET, ['a b', '1']],
+    'a name that is not a token': [...GET, ['a b', '1']],
     'a line break in a value': [...GET, ['a', 'b\r\nc: d']],
-    'a connection field': [...GET, ['connection', 'close']],
+    'a connection-specific header': [...GET, ['connection', 'close']],
     'te other than trailers': [...GET, ['te', 'gzip']],
-    'a content-length that is no number': [...GET, ['content-length', '1x']],
+    'a non-numeric content-length': [...GET, ['content-length', '1x']],
     'two content-lengths': [...GET, ['content-length', '1'], ['content-length', '1']],
     'a content-length and no body': [...GET, ['content-length', '1']],
   };
@@ -90,14 +90,14 @@ describe('http2 requests: heads', () => {
     });
   }
 
-  it('trailers -> end the request and are not seen', () => {
+  it('trailers -> end the request, and are not passed to the handler', () => {
     const peer = TestPeer.greeted();
     peer.send(headers(1, POST, 'open'), data(1, new Uint8Array(3), 'open'));
     peer.send(headers(1, [['checksum', '7']], 'end'));
     assert.deepEqual(peer.acceptor.events(), ['1 POST /', '1 data 3', '1 end']);
   });
 
-  it('trailers after the end -> STREAM_CLOSED on the stream', () => {
+  it('trailers after END_STREAM -> STREAM_CLOSED on the stream', () => {
     const peer = TestPeer.greeted();
     peer.send(headers(1, GET, 'end'), headers(1, [['a', 'b']], 'end'));
     assert.deepEqual(peer.read(), ['RST_STREAM 1 STREAM_CLOSED']);
@@ -105,8 +105,8 @@ describe('http2 requests: heads', () => {
   });
 });
 
-describe('http2 requests: heads that come again (H2-I10)', () => {
-  /** GET with a path that the header table gets now, or with the one that it got last. */
+describe('http2 requests: header block cache (H2-I10)', () => {
+  /** GET blocks that add their path to the dynamic table, or refer to its newest entry. */
   const newPath = (path: string) => [0x82, 0x86, 0x44, path.length, ...Buffer.from(path)];
   const lastPath = [0x82, 0x86, 0xbe];
   const get = (streamId: number, block: readonly number[]) =>
@@ -115,7 +115,7 @@ describe('http2 requests: heads that come again (H2-I10)', () => {
       Uint8Array.from(block),
     );
 
-  it('the same bytes -> the same head, until the header table changes', () => {
+  it('a repeated block -> the cached headers, until the dynamic table changes', () => {
     const peer = TestPeer.greeted();
     peer.send(get(1, newPath('/a')), get(3, lastPath), get(5, lastPath));
     peer.send(get(7, newPath('/b')), get(9, lastPath), get(11, lastPath));
@@ -128,7 +128,7 @@ describe('http2 requests: heads that come again (H2-I10)', () => {
     assert.equal(requests[4], requests[5]);
   });
 
-  it('a header table made empty -> bytes that stood for a head are an error', () => {
+  it('the dynamic table is cleared -> a cached block now gives COMPRESSION_ERROR', () => {
     const peer = TestPeer.greeted();
     peer.send(get(1, newPath('/a')), get(3, lastPath), get(5, [0x20, 0x82, 0x86, 0x84]));
     peer.send(get(7, lastPath));
@@ -136,14 +136,14 @@ describe('http2 requests: heads that come again (H2-I10)', () => {
     assert.equal(peer.acceptor.requests.length, 3);
   });
 
-  it('a block of KNOWN_BLOCK_BYTES_MAX -> kept; one byte more -> not', () => {
+  it('a block of CACHED_BLOCK_BYTES_MAX is cached; a longer block is not', () => {
     const peer = TestPeer.greeted();
-    const spelledOut = (bytes: number) => {
+    const literalBlock = (bytes: number) => {
       const path = `/${'p'.repeat(bytes - 5)}`;
       return [0x82, 0x86, 0x04, path.length, ...Buffer.from(path)];
     };
-    const longest = spelledOut(KNOWN_BLOCK_BYTES_MAX);
-    const longer = spelledOut(KNOWN_BLOCK_BYTES_MAX + 1);
+    const longest = literalBlock(CACHED_BLOCK_BYTES_MAX);
+    const longer = literalBlock(CACHED_BLOCK_BYTES_MAX + 1);
     peer.send(get(1, longest), get(3, longest), get(5, longer), get(7, longer));
     const { requests } = peer.acceptor;
     assert.equal(requests[0], requests[1]);
@@ -151,7 +151,7 @@ describe('http2 requests: heads that come again (H2-I10)', () => {
     assert.deepEqual(requests[2], requests[3]);
   });
 
-  it('a head known from a request -> no trailers', () => {
+  it('a cached request block sent as trailers -> PROTOCOL_ERROR', () => {
     const peer = TestPeer.greeted();
     peer.send(get(1, [0x82, 0x86, 0x84]), headers(3, POST, 'open'), get(3, [0x82, 0x86, 0x84]));
     assert.deepEqual(peer.read(), ['RST_STREAM 3 PROTOCOL_ERROR']);
@@ -159,42 +159,42 @@ describe('http2 requests: heads that come again (H2-I10)', () => {
 });
 
 describe('http2 requests: H2-I6 limits', () => {
-  it('CONTINUATION_FRAMES_MAX -> taken; one more -> ENHANCE_YOUR_CALM', () => {
+  it('CONTINUATION_FRAMES_MAX -> accepted; one more -> ENHANCE_YOUR_CALM', () => {
     const block = encodeHeaderBlock([...GET, ['x', 'y'.repeat(300)]]);
     const peer = TestPeer.greeted();
-    peer.send(...inPieces(block, CONTINUATION_FRAMES_MAX));
+    peer.send(...splitBlock(block, CONTINUATION_FRAMES_MAX));
     assert.deepEqual(peer.acceptor.events(), ['1 GET / end', '1 end']);
     const flooded = TestPeer.greeted();
-    flooded.send(...inPieces(block, CONTINUATION_FRAMES_MAX + 1));
+    flooded.send(...splitBlock(block, CONTINUATION_FRAMES_MAX + 1));
     assert.deepEqual(flooded.read(), ['GOAWAY 0 ENHANCE_YOUR_CALM too many: CONTINUATION']);
   });
 
   it('HEADER_BLOCK_BYTES_MAX -> decoded; one byte more -> ENHANCE_YOUR_CALM', () => {
     const exact = new Uint8Array(HEADER_BLOCK_BYTES_MAX).fill(0x82);
     const peer = TestPeer.greeted();
-    peer.send(...inPieces(exact, 16), ping());
+    peer.send(...splitBlock(exact, 16), ping());
     assert.deepEqual(peer.read(), ['PING ack', 'HEADERS 1 end']);
     const tooLong = TestPeer.greeted();
-    tooLong.send(...inPieces(new Uint8Array(HEADER_BLOCK_BYTES_MAX + 1).fill(0x82), 16, false));
+    tooLong.send(...splitBlock(new Uint8Array(HEADER_BLOCK_BYTES_MAX + 1).fill(0x82), 16, false));
     assert.deepEqual(tooLong.read(), ['GOAWAY 0 ENHANCE_YOUR_CALM header block too long']);
   });
 
-  it('HEADER_LIST_BYTES_MAX -> taken; more -> 431, and the connection goes on', () => {
+  it('HEADER_LIST_BYTES_MAX -> accepted; more -> 431, and the connection stays open', () => {
     const others = GET.reduce((sum, [name, value]) => sum + name.length + value.length + 32, 33);
     const fields = (length: number): Fields => [...GET, ['x', 'y'.repeat(length - others)]];
     const peer = TestPeer.greeted();
-    peer.send(...inPieces(encodeHeaderBlock(fields(HEADER_LIST_BYTES_MAX)), 16));
+    peer.send(...splitBlock(encodeHeaderBlock(fields(HEADER_LIST_BYTES_MAX)), 16));
     assert.deepEqual(peer.acceptor.events(), ['1 GET / end', '1 end']);
     const large = TestPeer.greeted();
-    large.send(...inPieces(encodeHeaderBlock(fields(HEADER_LIST_BYTES_MAX + 1)), 16), ping());
+    large.send(...splitBlock(encodeHeaderBlock(fields(HEADER_LIST_BYTES_MAX + 1)), 16), ping());
     assert.deepEqual(large.acceptor.events(), []);
-    const answer = large.readBytes();
-    assert.equal(Buffer.from(answer.subarray(-3)).toString(), '431');
+    const response = large.readBytes();
+    assert.equal(Buffer.from(response.subarray(-3)).toString(), '431');
     assert.equal(large.connection.streamCount, 0);
     assert.ok(!large.connection.isClosed);
   });
 
-  it('a list too large as trailers -> ENHANCE_YOUR_CALM on the stream', () => {
+  it('oversized trailers -> ENHANCE_YOUR_CALM on the stream', () => {
     const peer = TestPeer.greeted();
     const many: Fields = Array.from({ length: 4400 }, () => ['accept-encoding', 'gzip, deflate']);
     peer.send(headers(1, POST, 'open'), headers(1, many, 'end'));
@@ -210,7 +210,7 @@ describe('http2 requests: H2-I6 limits', () => {
     assert.deepEqual(peer.acceptor.events().slice(-3), ['1 cancel', '7 GET / end', '7 end']);
   });
 
-  it('STREAMS_MAX holds whatever the options say', () => {
+  it('STREAMS_MAX applies even if maxConcurrentStreams is higher', () => {
     const peer = TestPeer.greeted({ maxConcurrentStreams: 0xffff_ffff });
     const request = headers(1, GET, 'end').subarray(9);
     for (let id = 1; id < 2 * STREAMS_MAX; id += 2) {

@@ -21,15 +21,15 @@ import {
 import { TestPeer } from '../../support/http2/test-peer.ts';
 
 const OK = encodeHeaderBlock([[':status', '200']]);
-const PIECE = data(1, new Uint8Array(16_384), 'open');
+const CHUNK = data(1, new Uint8Array(16_384), 'open');
 const LONG = new Uint8Array(2 * HELD_BYTES_SHARE);
 const SHORT = new Uint8Array(32_768);
 
 const resets = (peer: TestPeer): string[] => peer.read().filter((line) => line.startsWith('RST'));
 
-/** Streams 1 and 3 have been asked for, and the peer's window lets none of an answer through. */
-function asked(beside?: TestPeer): TestPeer {
-  const peer = new TestPeer({}, beside);
+/** A peer with requests on streams 1 and 3, whose zero window blocks all response data. */
+function blockedPeer(sharesBudgetWith?: TestPeer): TestPeer {
+  const peer = new TestPeer({}, sharesBudgetWith);
   peer.send(HELLO, settings([Setting.INITIAL_WINDOW_SIZE, 0]));
   peer.send(headers(1, POST, 'open'), headers(3, GET, 'end'));
   peer.turns();
@@ -38,34 +38,34 @@ function asked(beside?: TestPeer): TestPeer {
   return peer;
 }
 
-describe('http2: H2-I9 bytes held for a peer', () => {
-  it('bodies of HELD_BYTES_MAX -> ENHANCE_YOUR_CALM on the stream that goes beyond', () => {
-    const peer = asked();
+describe('http2: H2-I9 memory budget', () => {
+  it('bodies exceed HELD_BYTES_MAX -> ENHANCE_YOUR_CALM on the offending stream', () => {
+    const peer = blockedPeer();
     peer.acceptor.stream(1).expect(HELD_BYTES_MAX);
-    while (peer.shared.held.bytes < HELD_BYTES_MAX) peer.connection.receive(PIECE);
+    while (peer.shared.held.bytes < HELD_BYTES_MAX) peer.connection.receive(CHUNK);
     peer.turns();
     peer.read();
-    peer.send(PIECE);
+    peer.send(CHUNK);
     assert.deepEqual(peer.read(), ['RST_STREAM 1 ENHANCE_YOUR_CALM']);
     assert.equal(peer.acceptor.events().at(-1), '1 cancel');
-    assert.ok(peer.shared.held.bytes < HELD_BYTES_SHARE, 'and what it held is free');
+    assert.ok(peer.shared.held.bytes < HELD_BYTES_SHARE, 'the memory of the stream is released');
   });
 
-  it('long responses beyond every limit -> other calls go on, on any connection', () => {
-    const first = asked();
+  it('long responses exceed every limit -> other calls succeed on all connections', () => {
+    const first = blockedPeer();
     first.acceptor.stream(3).answer(OK, new Uint8Array(HELD_BYTES_TOTAL_MAX), OK);
-    const second = asked(first);
+    const second = blockedPeer(first);
     second.acceptor.stream(3).sendChunks([LONG, LONG]);
     for (const peer of [first, second]) {
-      peer.send(PIECE, headers(5, GET, 'end'));
+      peer.send(CHUNK, headers(5, GET, 'end'));
       peer.acceptor.stream(5).answer(OK, SHORT, OK);
       peer.turns();
       assert.deepEqual(resets(peer), []);
     }
   });
 
-  it('short responses at the total limit -> those beyond the share are reset, and told once', () => {
-    const peer = asked();
+  it('at the total limit, short responses past HELD_BYTES_SHARE are cancelled once', () => {
+    const peer = blockedPeer();
     const ids = Array.from({ length: HELD_BYTES_SHARE / SHORT.length + 1 }, (_, at) => 5 + 2 * at);
     peer.send(...ids.map((id) => headers(id, GET, 'end')));
     peer.acceptor.events();
@@ -81,8 +81,8 @@ describe('http2: H2-I9 bytes held for a peer', () => {
     );
   });
 
-  it('the fields of open requests count', () => {
-    const peer = asked();
+  it('the headers of open requests are charged to the budget', () => {
+    const peer = blockedPeer();
     const before = peer.shared.held.bytes;
     peer.send(headers(5, [...GET, ['x', 'v'.repeat(5000)]], 'end'));
     assert.ok(peer.shared.held.bytes > before + 5000);
@@ -99,8 +99,8 @@ describe('http2: H2-I12 stalled streams', () => {
     }
   };
 
-  it('are kept while there is memory, and reset as soon as it is short', () => {
-    const peer = asked();
+  it('a stalled stream is reset only under memory pressure', () => {
+    const peer = blockedPeer();
     peer.acceptor.stream(3).send(LONG);
     wait(peer, 3 * STALLED_TICKS);
     assert.deepEqual(resets(peer), []);
@@ -111,8 +111,8 @@ describe('http2: H2-I12 stalled streams', () => {
     assert.ok(peer.shared.held.bytes < HELD_BYTES_TOTAL_MAX + HELD_BYTES_SHARE);
   });
 
-  it('a stream that is read slowly stays; a stalled one on its connection goes', () => {
-    const peer = asked();
+  it('a slowly read stream is kept; a stalled stream on its connection is reset', () => {
+    const peer = blockedPeer();
     peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
     for (const id of [1, 3]) peer.acceptor.stream(id).send(LONG);
     const read = (): void => peer.send(windowUpdate(1, 100));
@@ -122,8 +122,8 @@ describe('http2: H2-I12 stalled streams', () => {
     assert.deepEqual(resets(peer), ['RST_STREAM 3 ENHANCE_YOUR_CALM']);
   });
 
-  it('streams that wait for their turn on a slow connection stay, until it stalls', () => {
-    const peer = asked();
+  it('streams queued on a slow connection are kept until the connection stalls', () => {
+    const peer = blockedPeer();
     peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
     const ids = Array.from({ length: 50 }, (_, at) => 5 + 2 * at);
     peer.send(settings([Setting.INITIAL_WINDOW_SIZE, 1 << 20]));
@@ -135,8 +135,8 @@ describe('http2: H2-I12 stalled streams', () => {
     assert.equal(resets(peer).length, ids.length);
   });
 
-  it('those that hold less than the share stay, also beside a long response', () => {
-    const peer = asked();
+  it('stalled streams below HELD_BYTES_SHARE are kept, even next to a long response', () => {
+    const peer = blockedPeer();
     peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
     peer.acceptor.stream(1).send(LONG);
     peer.acceptor.stream(3).send(new Uint8Array(HELD_BYTES_SHARE / 2));
@@ -144,12 +144,12 @@ describe('http2: H2-I12 stalled streams', () => {
     assert.deepEqual(resets(peer), []);
   });
 
-  it('an upload that has stopped is reset too', () => {
-    const peer = asked();
+  it('a stalled upload is reset', () => {
+    const peer = blockedPeer();
     peer.acceptor.stream(1).expect(LONG.length);
-    while (peer.shared.held.bytes <= HELD_BYTES_SHARE) peer.send(PIECE);
+    while (peer.shared.held.bytes <= HELD_BYTES_SHARE) peer.send(CHUNK);
     peer.shared.held.add(HELD_BYTES_TOTAL_MAX, true);
-    wait(peer, 3 * STALLED_TICKS, () => peer.send(PIECE));
+    wait(peer, 3 * STALLED_TICKS, () => peer.send(CHUNK));
     assert.deepEqual(resets(peer), []);
     wait(peer, STALLED_TICKS + 1);
     assert.deepEqual(resets(peer), ['RST_STREAM 1 ENHANCE_YOUR_CALM']);

@@ -8,8 +8,8 @@ import {
 
 const INTERVAL_MS = 5000;
 
-/** Pings `everyMs` apart: how many are taken, 10 at most. */
-function taken(policy: PingPolicy, everyMs: number, hasStreams: boolean): number {
+/** Sends up to 10 pings `everyMs` apart, and returns how many were accepted. */
+function countAccepted(policy: PingPolicy, everyMs: number, hasStreams: boolean): number {
   for (let count = 0; count < 10; count++) {
     if (!policy.onPing(count * everyMs, hasStreams)) return count;
   }
@@ -17,24 +17,27 @@ function taken(policy: PingPolicy, everyMs: number, hasStreams: boolean): number
 }
 
 describe('http2 ping policy', () => {
-  it('with streams: as often as is allowed -> for ever; more often -> strikes', () => {
-    assert.equal(taken(new PingPolicy(INTERVAL_MS), INTERVAL_MS, true), 10);
-    assert.equal(taken(new PingPolicy(INTERVAL_MS), INTERVAL_MS - 1, true), 1 + PING_STRIKES_MAX);
-  });
-
-  it('without streams: every two hours', () => {
-    assert.equal(taken(new PingPolicy(INTERVAL_MS), IDLE_PING_INTERVAL_MIN_MS, false), 10);
+  it('with streams: pings at the minimum interval pass; faster pings are strikes', () => {
+    assert.equal(countAccepted(new PingPolicy(INTERVAL_MS), INTERVAL_MS, true), 10);
     assert.equal(
-      taken(new PingPolicy(INTERVAL_MS), IDLE_PING_INTERVAL_MIN_MS - 1, false),
+      countAccepted(new PingPolicy(INTERVAL_MS), INTERVAL_MS - 1, true),
       1 + PING_STRIKES_MAX,
     );
   });
 
-  it('an answer -> the next ping is free and the strikes are gone', () => {
+  it('without streams: the minimum ping interval is two hours', () => {
+    assert.equal(countAccepted(new PingPolicy(INTERVAL_MS), IDLE_PING_INTERVAL_MIN_MS, false), 10);
+    assert.equal(
+      countAccepted(new PingPolicy(INTERVAL_MS), IDLE_PING_INTERVAL_MIN_MS - 1, false),
+      1 + PING_STRIKES_MAX,
+    );
+  });
+
+  it('a response -> the next ping is accepted and resets the strikes', () => {
     const policy = new PingPolicy(INTERVAL_MS);
-    assert.equal(taken(policy, 1, true), 1 + PING_STRIKES_MAX);
+    assert.equal(countAccepted(policy, 1, true), 1 + PING_STRIKES_MAX);
     policy.forgive();
     assert.ok(policy.onPing(20, true));
-    assert.equal(taken(policy, 1, true), PING_STRIKES_MAX);
+    assert.equal(countAccepted(policy, 1, true), PING_STRIKES_MAX);
   });
 });

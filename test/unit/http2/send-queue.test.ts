@@ -21,8 +21,8 @@ import { TestPeer } from '../../support/http2/test-peer.ts';
 const OK = encodeHeaderBlock([[':status', '200']]);
 const LARGE = 0x3fff_ffff;
 
-/** Requests with the ids 1, 3, …, and a peer whose windows are as wide as is said. */
-function requested(streams: number, window: number): TestPeer {
+/** Opens `streams` requests with IDs 1, 3, …, each with a send window of `window` bytes. */
+function openStreams(streams: number, window: number): TestPeer {
   const peer = TestPeer.greeted();
   peer.send(settings([Setting.INITIAL_WINDOW_SIZE, window]), windowUpdate(0, LARGE));
   for (let at = 0; at < streams; at++) peer.send(headers(2 * at + 1, GET, 'end'));
@@ -31,13 +31,13 @@ function requested(streams: number, window: number): TestPeer {
   return peer;
 }
 
-function answer(stream: Http2Stream, bytes: number): void {
+function respond(stream: Http2Stream, bytes: number): void {
   stream.sendHeaders(OK);
   stream.send(new Uint8Array(bytes));
   stream.endWithData();
 }
 
-describe('http2 answers: their frames', () => {
+describe('http2 responses: framing', () => {
   const cases: Readonly<Record<string, readonly [(stream: Http2Stream) => void, string[]]>> = {
     'headers, data, trailers': [
       (stream) => {
@@ -47,9 +47,9 @@ describe('http2 answers: their frames', () => {
       },
       ['HEADERS 1', 'DATA 1 8', 'HEADERS 1 end'],
     ],
-    'an end alone': [(stream) => stream.endWithTrailers(OK), ['HEADERS 1 end']],
-    'headers and no body': [(stream) => answer(stream, 0), ['HEADERS 1 end']],
-    'a body': [(stream) => answer(stream, 10), ['HEADERS 1', 'DATA 1 10 end']],
+    'trailers only': [(stream) => stream.endWithTrailers(OK), ['HEADERS 1 end']],
+    'headers and no body': [(stream) => respond(stream, 0), ['HEADERS 1 end']],
+    'a body': [(stream) => respond(stream, 10), ['HEADERS 1', 'DATA 1 10 end']],
     'an empty message': [
       (stream) => {
         stream.sendHeaders(OK);
@@ -58,7 +58,7 @@ describe('http2 answers: their frames', () => {
       },
       ['HEADERS 1', 'DATA 1 5 end'],
     ],
-    'several pieces': [
+    'several messages': [
       (stream) => {
         stream.sendHeaders(OK);
         for (let at = 0; at < 9; at++) stream.sendMessage(new Uint8Array(4000));
@@ -72,15 +72,15 @@ describe('http2 answers: their frames', () => {
   };
   for (const [name, [act, frames]] of Object.entries(cases)) {
     it(`${name} -> ${frames.length} frames`, () => {
-      const peer = requested(1, 65_535);
+      const peer = openStreams(1, 65_535);
       act(peer.acceptor.stream(1));
       peer.turns();
       assert.deepEqual(peer.read(), frames);
     });
   }
 
-  it('the end in a later turn -> an empty DATA frame', () => {
-    const peer = requested(1, 65_535);
+  it('ending a response after its headers were flushed -> an empty DATA frame', () => {
+    const peer = openStreams(1, 65_535);
     peer.acceptor.stream(1).sendHeaders(OK);
     peer.turns();
     peer.acceptor.stream(1).endWithData();
@@ -88,16 +88,16 @@ describe('http2 answers: their frames', () => {
     assert.deepEqual(peer.read(), ['HEADERS 1', 'DATA 1 0 end']);
   });
 
-  it('a message -> its prefix says how long it is', () => {
-    const peer = requested(1, 65_535);
+  it('sendMessage -> prepends the gRPC length prefix', () => {
+    const peer = openStreams(1, 65_535);
     peer.acceptor.stream(1).sendMessage(new Uint8Array(0x1_02_03).fill(7));
     peer.turns();
     const bytes = peer.readBytes();
     assert.deepEqual(bytes.subarray(9, 15), Uint8Array.of(0, 0, 1, 2, 3, 7));
   });
 
-  it('messages under a window that grows by single bytes -> the same bytes', () => {
-    const peer = requested(1, 0);
+  it('the window grows one byte at a time -> messages and prefixes arrive intact', () => {
+    const peer = openStreams(1, 0);
     const stream = peer.acceptor.stream(1);
     for (const length of [0, 3, 0x123]) stream.sendMessage(new Uint8Array(length).fill(9));
     const sent: number[] = [];
@@ -109,24 +109,24 @@ describe('http2 answers: their frames', () => {
     assert.deepEqual(sent, [...expected, ...Array<number>(0x123).fill(9)]);
   });
 
-  it('an answer before the request has ended -> cut off by NO_ERROR behind it', () => {
+  it('a response completes before its request -> RST_STREAM NO_ERROR follows', () => {
     const peer = TestPeer.greeted();
     peer.send(headers(1, POST, 'open'));
-    answer(peer.acceptor.stream(1), 3);
+    respond(peer.acceptor.stream(1), 3);
     peer.turns();
     assert.deepEqual(peer.read(), ['HEADERS 1', 'DATA 1 3 end', 'RST_STREAM 1 NO_ERROR']);
     assert.equal(peer.connection.streamCount, 0);
   });
 
-  it('an answer given inside accept -> is sent, and nothing more is heard', () => {
+  it('a response inside accept -> sent, with no further callbacks', () => {
     const peer = TestPeer.greeted();
-    peer.acceptor.onAccept = (stream) => answer(stream, 1);
+    peer.acceptor.onAccept = (stream) => respond(stream, 1);
     peer.send(headers(1, POST, 'end'));
     assert.deepEqual(peer.read(), ['HEADERS 1', 'DATA 1 1 end']);
     assert.deepEqual(peer.acceptor.events(), ['1 POST / end']);
   });
 
-  it('reset inside accept -> the stream ends, and nothing is heard', () => {
+  it('reset inside accept -> one RST_STREAM, with no further callbacks', () => {
     const peer = TestPeer.greeted();
     peer.acceptor.onAccept = (stream) => {
       stream.reset(0x2);
@@ -138,18 +138,18 @@ describe('http2 answers: their frames', () => {
   });
 
   it('reset -> what was queued is dropped', () => {
-    const peer = requested(1, 65_535);
-    answer(peer.acceptor.stream(1), 10);
+    const peer = openStreams(1, 65_535);
+    respond(peer.acceptor.stream(1), 10);
     peer.acceptor.stream(1).reset(0x2);
-    answer(peer.acceptor.stream(1), 10);
+    respond(peer.acceptor.stream(1), 10);
     assert.equal(peer.acceptor.stream(1).send(new Uint8Array(SEND_BUFFER_BYTES)), true);
     peer.turns();
     assert.deepEqual(peer.read(), ['RST_STREAM 1 INTERNAL_ERROR']);
     assert.deepEqual(peer.acceptor.events(), []);
   });
 
-  it('a peer whose header table shrank -> is told that ours has size 0, once', () => {
-    const peer = requested(2, 65_535);
+  it('the peer shrinks its header table -> one table size update to 0 is sent', () => {
+    const peer = openStreams(2, 65_535);
     peer.send(settings([Setting.HEADER_TABLE_SIZE, 0], [Setting.HEADER_TABLE_SIZE, 4096]));
     for (const id of [1, 3]) peer.acceptor.stream(id).endWithTrailers(OK);
     peer.readBytes();
@@ -160,10 +160,10 @@ describe('http2 answers: their frames', () => {
   });
 });
 
-describe('http2 answers: H2-I3 the peer’s windows', () => {
+describe('http2 responses: H2-I3 flow control', () => {
   it('the stream’s window is used up -> waits for WINDOW_UPDATE', () => {
-    const peer = requested(1, 10);
-    answer(peer.acceptor.stream(1), 25);
+    const peer = openStreams(1, 10);
+    respond(peer.acceptor.stream(1), 25);
     peer.turns();
     assert.deepEqual(peer.read(), ['HEADERS 1', 'DATA 1 10']);
     peer.send(windowUpdate(1, 14));
@@ -172,9 +172,9 @@ describe('http2 answers: H2-I3 the peer’s windows', () => {
     assert.deepEqual(peer.read(), ['DATA 1 1 end']);
   });
 
-  it('a smaller initial window makes a window negative -> it must be filled up first', () => {
-    const peer = requested(1, 10);
-    answer(peer.acceptor.stream(1), 25);
+  it('SETTINGS make a window negative -> no DATA until it is positive again', () => {
+    const peer = openStreams(1, 10);
+    respond(peer.acceptor.stream(1), 25);
     peer.turns();
     peer.send(settings([Setting.INITIAL_WINDOW_SIZE, 3]), windowUpdate(1, 7));
     assert.deepEqual(peer.read(), ['HEADERS 1', 'DATA 1 10', 'SETTINGS ack']);
@@ -184,13 +184,13 @@ describe('http2 answers: H2-I3 the peer’s windows', () => {
     assert.deepEqual(peer.read(), ['SETTINGS ack', 'DATA 1 5']);
   });
 
-  it('the connection’s window is used up -> waits, and those without data go on', () => {
+  it('the connection window runs out -> DATA waits; responses without DATA are sent', () => {
     const peer = TestPeer.greeted();
     peer.send(settings([Setting.INITIAL_WINDOW_SIZE, LARGE]));
     peer.send(headers(1, GET, 'end'), headers(3, GET, 'end'), headers(5, GET, 'end'));
     peer.read();
-    answer(peer.acceptor.stream(1), 65_530);
-    answer(peer.acceptor.stream(3), 10);
+    respond(peer.acceptor.stream(1), 65_530);
+    respond(peer.acceptor.stream(3), 10);
     peer.acceptor.stream(5).endWithTrailers(OK);
     peer.turns();
     const sent = peer.read();
@@ -207,11 +207,11 @@ describe('http2 answers: H2-I3 the peer’s windows', () => {
     assert.deepEqual(peer.read(), ['DATA 1 3', 'DATA 1 2 end']);
   });
 
-  it('it grows by single bytes -> the streams that wait for it go on in turn, a byte each', () => {
+  it('one-byte connection window updates -> waiting streams are served round robin', () => {
     const peer = TestPeer.greeted();
     peer.send(settings([Setting.INITIAL_WINDOW_SIZE, LARGE]));
     peer.send(headers(1, GET, 'end'), headers(3, GET, 'end'), headers(5, GET, 'end'));
-    for (const id of [1, 3, 5]) answer(peer.acceptor.stream(id), 65_535);
+    for (const id of [1, 3, 5]) respond(peer.acceptor.stream(id), 65_535);
     peer.turns();
     peer.read();
     const seen: string[] = [];
@@ -229,10 +229,10 @@ describe('http2 answers: H2-I3 the peer’s windows', () => {
     ]);
   });
 
-  it('a window made smaller while the stream waits for the connection -> it waits for both', () => {
+  it('both the stream and connection windows are closed -> DATA waits for both', () => {
     const peer = TestPeer.greeted();
     peer.send(settings([Setting.INITIAL_WINDOW_SIZE, LARGE]), headers(1, GET, 'end'));
-    answer(peer.acceptor.stream(1), 65_536);
+    respond(peer.acceptor.stream(1), 65_536);
     peer.turns();
     peer.read();
     peer.send(settings([Setting.INITIAL_WINDOW_SIZE, 65_535]), windowUpdate(0, 1));
@@ -241,10 +241,10 @@ describe('http2 answers: H2-I3 the peer’s windows', () => {
     assert.deepEqual(peer.read(), ['DATA 1 1 end']);
   });
 
-  it('streams take turns, a frame each', () => {
-    const peer = requested(2, LARGE);
-    answer(peer.acceptor.stream(1), 40_000);
-    answer(peer.acceptor.stream(3), 20_000);
+  it('streams are served round robin, one DATA frame each', () => {
+    const peer = openStreams(2, LARGE);
+    respond(peer.acceptor.stream(1), 40_000);
+    respond(peer.acceptor.stream(3), 20_000);
     peer.turns();
     assert.deepEqual(peer.read(), [
       'HEADERS 1',
@@ -257,16 +257,16 @@ describe('http2 answers: H2-I3 the peer’s windows', () => {
     ]);
   });
 
-  describe('H2-I11 beside long responses that have used up the connection’s window', () => {
+  describe('H2-I11 long responses have exhausted the connection window', () => {
     const LONG_IDS = [1, 3, 5, 7];
     const SHORT_ID = 9;
 
-    function starved(): TestPeer {
+    function starvedPeer(): TestPeer {
       const peer = TestPeer.greeted();
       peer.send(settings([Setting.INITIAL_WINDOW_SIZE, LARGE]));
       for (const id of [...LONG_IDS, SHORT_ID]) peer.send(headers(id, GET, 'end'));
       peer.acceptor.stream(SHORT_ID).sendHeaders(OK);
-      for (const id of LONG_IDS) answer(peer.acceptor.stream(id), 64 * FRAME_PAYLOAD_BYTES_MAX);
+      for (const id of LONG_IDS) respond(peer.acceptor.stream(id), 64 * FRAME_PAYLOAD_BYTES_MAX);
       peer.turns();
       peer.read();
       return peer;
@@ -279,25 +279,25 @@ describe('http2 answers: H2-I3 the peer’s windows', () => {
       return peer.read().map((frame) => Number(frame.split(' ')[1]));
     }
 
-    it('a short message waits for one frame of each, not for a window of each', () => {
-      const peer = starved();
+    it('a short message waits for only one frame of each other stream', () => {
+      const peer = starvedPeer();
       peer.acceptor.stream(SHORT_ID).sendMessage(new Uint8Array(10));
       peer.turns();
       assert.deepEqual(sendersOf(peer, 32).slice(0, 5), [...LONG_IDS, SHORT_ID]);
     });
 
     it('the round robin continues across window updates', () => {
-      const peer = starved();
+      const peer = starvedPeer();
       const senders = [3, 1, 6, 2].flatMap((frames) => sendersOf(peer, frames));
       assert.deepEqual(senders, [...LONG_IDS, ...LONG_IDS, ...LONG_IDS]);
     });
   });
 
-  it('a stream that waits for the connection is reset -> forgotten', () => {
+  it('reset while waiting for the connection window -> the stream sends no more', () => {
     const peer = TestPeer.greeted();
     peer.send(settings([Setting.INITIAL_WINDOW_SIZE, LARGE]));
     peer.send(headers(1, GET, 'end'), headers(3, GET, 'end'));
-    for (const id of [1, 3]) answer(peer.acceptor.stream(id), 100_000);
+    for (const id of [1, 3]) respond(peer.acceptor.stream(id), 100_000);
     peer.turns();
     peer.read();
     peer.send(reset(1), windowUpdate(0, 100_000));
@@ -306,9 +306,9 @@ describe('http2 answers: H2-I3 the peer’s windows', () => {
   });
 });
 
-describe('http2 answers: H2-I4 back-pressure', () => {
-  it('SEND_BUFFER_BYTES wait -> send says false, and onDrain follows', () => {
-    const peer = requested(1, 10);
+describe('http2 responses: H2-I4 backpressure', () => {
+  it('SEND_BUFFER_BYTES are queued -> send returns false, and onDrain follows', () => {
+    const peer = openStreams(1, 10);
     const stream = peer.acceptor.stream(1);
     assert.equal(stream.send(new Uint8Array(SEND_BUFFER_BYTES - 1)), true);
     assert.equal(stream.send(new Uint8Array(11)), false);
@@ -320,8 +320,8 @@ describe('http2 answers: H2-I4 back-pressure', () => {
     assert.deepEqual(peer.acceptor.events(), []);
   });
 
-  it('streams that allow bursts -> false when their connection holds BURST_BYTES_MAX', () => {
-    const peer = requested(2, LARGE);
+  it('allowBursts -> send returns false once the connection holds BURST_BYTES_MAX', () => {
+    const peer = openStreams(2, LARGE);
     const [first, second] = [peer.acceptor.stream(1), peer.acceptor.stream(3)];
     for (const stream of [first, second]) stream.allowBursts();
     assert.equal(first.send(new Uint8Array(BURST_BYTES_MAX / 2)), true);
@@ -330,8 +330,8 @@ describe('http2 answers: H2-I4 back-pressure', () => {
     assert.deepEqual(peer.acceptor.events(), ['3 drain']);
   });
 
-  it('a quarter of the total is held -> no bursts', () => {
-    const peer = requested(1, LARGE);
+  it('a quarter of the total budget is in use -> bursts are disabled', () => {
+    const peer = openStreams(1, LARGE);
     const stream = peer.acceptor.stream(1);
     stream.allowBursts();
     peer.shared.held.add(HELD_BYTES_TOTAL_MAX / 4);
@@ -339,7 +339,7 @@ describe('http2 answers: H2-I4 back-pressure', () => {
   });
 
   it('onDrain may send more, or reset', () => {
-    const peer = requested(2, LARGE);
+    const peer = openStreams(2, LARGE);
     peer.acceptor.onDrain = (stream) => {
       if (stream.id === 1) stream.endWithTrailers(OK);
       else stream.reset(0x8);
@@ -350,13 +350,13 @@ describe('http2 answers: H2-I4 back-pressure', () => {
     assert.deepEqual(ends.sort(), ['HEADERS 1 end', 'RST_STREAM 3 CANCEL']);
   });
 
-  it('the sink is full -> nothing is written until it drains; control frames neither', () => {
-    const peer = requested(2, LARGE);
+  it('the sink is full -> not even control frames are written until it drains', () => {
+    const peer = openStreams(2, LARGE);
     peer.sink.isFull = true;
-    answer(peer.acceptor.stream(1), 3);
+    respond(peer.acceptor.stream(1), 3);
     peer.turns();
     assert.deepEqual(peer.read(), ['HEADERS 1', 'DATA 1 3 end']);
-    answer(peer.acceptor.stream(3), 3);
+    respond(peer.acceptor.stream(3), 3);
     peer.send(ping());
     peer.turns();
     assert.deepEqual(peer.read(), []);
@@ -364,9 +364,9 @@ describe('http2 answers: H2-I4 back-pressure', () => {
     assert.deepEqual(peer.read(), ['PING ack', 'HEADERS 3', 'DATA 3 3 end']);
   });
 
-  it('FLUSH_BYTES_MAX -> the rest leaves in the next turns', () => {
-    const peer = requested(1, LARGE);
-    answer(peer.acceptor.stream(1), 3 * FLUSH_BYTES_MAX);
+  it('output beyond FLUSH_BYTES_MAX -> written in later event loop turns', () => {
+    const peer = openStreams(1, LARGE);
+    respond(peer.acceptor.stream(1), 3 * FLUSH_BYTES_MAX);
     peer.turn();
     const bytes = peer.readBytes().length;
     assert.ok(bytes >= FLUSH_BYTES_MAX && bytes < FLUSH_BYTES_MAX + 2 * FRAME_PAYLOAD_BYTES_MAX);
@@ -374,8 +374,8 @@ describe('http2 answers: H2-I4 back-pressure', () => {
     assert.equal(peer.read().at(-1)?.endsWith('end'), true);
   });
 
-  it('pieces written to the sink -> are not written to again', () => {
-    const peer = requested(1, LARGE);
+  it('buffers retained by the sink are never overwritten', () => {
+    const peer = openStreams(1, LARGE);
     const stream = peer.acceptor.stream(1);
     const copies: Buffer[] = [];
     for (let turn = 0; turn < 40; turn++) {
@@ -388,10 +388,10 @@ describe('http2 answers: H2-I4 back-pressure', () => {
   });
 });
 
-describe('http2 answers that have to wait', () => {
+describe('http2 responses: queued output', () => {
   for (const reason of ['window', 'sink']) {
-    it(`for the ${reason} -> short ones let go of the buffer that they lay in`, () => {
-      const peer = requested(1, reason === 'window' ? 2 : LARGE);
+    it(`blocked by the ${reason} -> short messages are copied out of shared buffers`, () => {
+      const peer = openStreams(1, reason === 'window' ? 2 : LARGE);
       const stream = peer.acceptor.stream(1);
       peer.sink.isFull = reason === 'sink';
       stream.sendHeaders(OK);

@@ -18,7 +18,7 @@ function stream(id: number): Stream {
 }
 
 describe('stream map', () => {
-  it('any adds and removes -> what a Map would hold', () => {
+  it('random adds and removes -> the same contents as a Map', () => {
     const action = fc.record({ id: fc.nat(300).map((n) => 2 * n + 1), adds: fc.boolean() });
     fc.assert(
       fc.property(fc.array(action, { maxLength: 500 }), (actions) => {
@@ -43,7 +43,7 @@ describe('stream map', () => {
     );
   });
 
-  it('ids that share a chain: each is found, and goes alone', () => {
+  it('removing one of several colliding IDs keeps the others', () => {
     const map = new StreamMap();
     const streams = [1, 33, 65, 97].map(stream);
     for (const each of streams) map.add(each);
@@ -55,7 +55,7 @@ describe('stream map', () => {
     map.checkInvariants();
   });
 
-  it('streams that are removed while one looks at them all: each is seen once', () => {
+  it('removing streams while iterating over values() visits each once', () => {
     const map = new StreamMap();
     for (let id = 1; id < 200; id += 2) map.add(stream(id));
     const seen = map.values();
@@ -65,7 +65,7 @@ describe('stream map', () => {
     map.checkInvariants();
   });
 
-  it('a stream that is not in the map -> assertion', () => {
+  it('removing an unknown stream fails an assertion', () => {
     const map = new StreamMap();
     map.add(stream(1));
     assert.throws(() => map.remove(stream(1)), /not in it/);

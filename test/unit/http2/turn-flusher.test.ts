@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { TurnFlusher } from '../../../src/http2/turn-flusher.ts';
 
-it('turn flusher: many in a turn -> one task; what a flush adds -> the next turn', () => {
+it('turn flusher: one task per turn; an add during a flush waits for the next turn', () => {
   const tasks: (() => void)[] = [];
   const flushed: string[] = [];
   const flusher = new TurnFlusher({ defer: (task) => void tasks.push(task) });

@@ -1,9 +1,9 @@
-/** The alternative names of a certificate, as they are encoded (RFC 5280 section 4.2.1.6). */
+/** Parses a certificate's subject alternative names (SANs; RFC 5280 section 4.2.1.6). */
 import { SocketAddress } from 'node:net';
 import { elementAt, elementsIn, expect, malformed, SEQUENCE } from './der.ts';
 
 export interface AlternativeNames {
-  /** All of them as they are encoded, one character for each byte. */
+  /** The extension's raw DER, as a Latin-1 string. */
   readonly encoded: string;
   readonly dnsNames: readonly string[];
   readonly emails: readonly string[];
@@ -20,10 +20,10 @@ const ADDRESS = 0x87;
 /** Reads the value of the extension; names of other kinds are left out. Throws TLS_DER. */
 export function alternativeNames(value: Buffer): AlternativeNames {
   const all = elementsIn(value, expect(SEQUENCE, elementAt(value, 0, value.length)));
-  const bytesOf = (wanted: number): Buffer[] =>
-    all.filter(({ tag }) => tag === wanted).map(({ start, end }) => value.subarray(start, end));
-  const texts = (wanted: number): string[] =>
-    bytesOf(wanted).map((bytes) => {
+  const bytesOf = (nameTag: number): Buffer[] =>
+    all.filter(({ tag }) => tag === nameTag).map(({ start, end }) => value.subarray(start, end));
+  const texts = (nameTag: number): string[] =>
+    bytesOf(nameTag).map((bytes) => {
       if (bytes.some((byte) => byte > 0x7f)) throw malformed();
       return bytes.toString('latin1');
     });

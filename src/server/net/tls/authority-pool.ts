@@ -1,4 +1,4 @@
-/** Certificates among which the issuer of another one is looked for. */
+/** A set of CA certificates, indexed by subject for issuer lookup. */
 import type { ParsedCertificate } from './parsed-certificate.ts';
 
 export class AuthorityPool {
@@ -21,17 +21,17 @@ export class AuthorityPool {
   }
 
   /**
-   * All that have the name of the certificate's issuer, so that several of one name may stand
-   * beside each other. Those come first whose key identifiers suggest that they are the one.
+   * All candidates whose subject equals the certificate's issuer; several CAs may share a name.
+   * Candidates with a matching key identifier come first.
    */
   issuersOf({ issuer, extensions }: ParsedCertificate): readonly ParsedCertificate[] {
-    const named = this.#bySubject.get(issuer) ?? [];
-    if (named.length < 2) return named;
-    const wanted = extensions.authorityKeyId;
+    const candidates = this.#bySubject.get(issuer) ?? [];
+    if (candidates.length < 2) return candidates;
+    const issuerKeyId = extensions.authorityKeyId;
     const distance = ({ extensions: { subjectKeyId } }: ParsedCertificate): number => {
-      if (subjectKeyId === wanted) return 0;
-      return subjectKeyId === '' || wanted === '' ? 1 : 2;
+      if (subjectKeyId === issuerKeyId) return 0;
+      return subjectKeyId === '' || issuerKeyId === '' ? 1 : 2;
     };
-    return named.toSorted((one, other) => distance(one) - distance(other));
+    return candidates.toSorted((one, other) => distance(one) - distance(other));
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Judges the certificate of a client after the handshake: whether it is trusted, allowed and not
- * revoked, whose name it bears, and whether it is valid for the address it is shown from.
+ * Verifies a client certificate after the handshake (trust chain, allowed names, revocation and
+ * source address), and extracts its common name.
  */
 import type { X509Certificate } from 'node:crypto';
 import { reverse } from 'node:dns/promises';
@@ -19,10 +19,10 @@ import {
   plainAddress,
   subjectNames,
 } from './subject-names.ts';
-import { ALERTS, RefusedCertificate } from './tls-error.ts';
+import { ALERTS, CertificateError } from './tls-error.ts';
 import { checkTrust } from './trusted-chain.ts';
 
-/** A client that may connect. */
+/** A client whose certificate has been verified. */
 export interface Client {
   readonly certificate: X509Certificate;
   /** The user that the certificate names; undefined without `--client-cert-auth`. */
@@ -30,8 +30,8 @@ export interface Client {
 }
 
 /**
- * The client of a connection; undefined where clients need no certificate. Throws TLS_REFUSED for a
- * client that may not connect, and another TlsError when the revocation list cannot be read.
+ * Verifies the connection's client certificate; returns undefined if none is required. Throws
+ * TLS_REFUSED if the client is rejected, and another TlsError if the CRL cannot be read.
  */
 export function identifyClient(
   connection: TLSSocket,
@@ -39,34 +39,37 @@ export function identifyClient(
   nowMs: number,
 ): Client | undefined {
   if (!tls.config.requiresClientCert) return undefined;
-  const shown = shownCertificates(connection);
-  const [certificate] = shown;
+  const presented = shownCertificates(connection);
+  const [certificate] = presented;
   if (certificate === undefined) {
-    const isNew = connection.getProtocol() === 'TLSv1.3';
-    const alert = isNew ? ALERTS.certificateRequired : ALERTS.handshakeFailure;
-    throw new RefusedCertificate(NO_CERTIFICATE, alert);
+    const isTls13 = connection.getProtocol() === 'TLSv1.3';
+    const alert = isTls13 ? ALERTS.certificateRequired : ALERTS.handshakeFailure;
+    throw new CertificateError(NO_CERTIFICATE, alert);
   }
-  checkTrust(shown, { trusted: tls.trusted(), side: 'client', nowMs });
-  if (!isAllowed(certificate, tls.config)) throw new RefusedCertificate(NOT_ALLOWED);
-  checkRevocation(shown, tls.revoked());
-  const isNamed = tls.config.clientCertAuth;
-  return { certificate, commonName: isNamed ? commonName(certificate) : undefined };
+  checkTrust(presented, { trusted: tls.trusted(), side: 'client', nowMs });
+  if (!isAllowed(certificate, tls.config)) throw new CertificateError(NOT_ALLOWED);
+  checkRevocation(presented, tls.revoked());
+  const namesUser = tls.config.clientCertAuth;
+  return { certificate, commonName: namesUser ? commonName(certificate) : undefined };
 }
 
-/** Refuses who shows a revoked certificate, its own or an authority's above it, roots aside. */
-function checkRevocation(shown: readonly X509Certificate[], revoked: ReadonlySet<string>): void {
-  const found = shown.find(
+/** Rejects a chain with a revoked leaf or intermediate CA. Root CAs are not checked. */
+function checkRevocation(
+  presented: readonly X509Certificate[],
+  revoked: ReadonlySet<string>,
+): void {
+  const found = presented.find(
     ({ serialNumber, subject, issuer }, at) =>
       revoked.has(serialNumber) && (at === 0 || subject !== issuer),
   );
   if (found === undefined) return;
   const serial = found.serialNumber.toLowerCase();
-  throw new RefusedCertificate(`transport: certificate serial ${serial} revoked`, ALERTS.revoked);
+  throw new CertificateError(`transport: certificate serial ${serial} revoked`, ALERTS.revoked);
 }
 
-/** Look-ups of hosts at name servers. Both methods reject when there is no answer. */
+/** A DNS resolver. Both methods reject if the lookup fails. */
 export interface Hosts {
-  /** The names of an address, without the dot at their end. */
+  /** Reverse lookup. The names have no trailing dot. */
   namesOf(address: string): Promise<readonly string[]>;
   addressesOf(name: string): Promise<readonly string[]>;
 }
@@ -77,12 +80,12 @@ export const systemHosts: Hosts = {
 };
 
 /**
- * Checks that a certificate is valid for `address`, where it is shown from: etcd's check of peers.
- * A peer's key that was stolen is then of no use elsewhere, as long as name servers can be trusted.
+ * Checks that a certificate is valid for the connection's source `address`, as etcd does for peers.
+ * A stolen peer key is then useless on another host, provided that DNS can be trusted.
  *
- * A certificate without alternative names passes. In others one must be the address itself, a name
- * that resolves to it, or a name (also `*.example.com`) that a reverse lookup of it gives. Rejects
- * with TLS_REFUSED, or throws that if no lookup can help; undefined if none is needed.
+ * A certificate without SANs passes. Otherwise one SAN must be the address, resolve to it, or match
+ * its reverse lookup (wildcards included). Returns a promise only if DNS lookups are needed. On a
+ * mismatch, throws or rejects with TLS_REFUSED.
  */
 export function checkAddress(
   certificate: X509Certificate,
@@ -94,49 +97,53 @@ export function checkAddress(
   if (dnsNames.length === 0 && ipAddresses.length === 0) return undefined;
   const from = plainAddress(address);
   if (isValidFor(from, names)) return undefined;
-  if (dnsNames.length === 0) throw new RefusedCertificate(notValidFor(from, names));
+  if (dnsNames.length === 0) throw new CertificateError(notValidFor(from, names));
   return checkNames(from, dnsNames, hosts);
 }
 
 async function checkNames(from: string, dnsNames: readonly string[], hosts: Hosts): Promise<void> {
-  const found = await isNamed(from, dnsNames, hosts);
-  if (found.isNamed) return;
+  const found = await matchByDns(from, dnsNames, hosts);
+  if (found.isMatch) return;
   const list = dnsNames.map((name) => JSON.stringify(name)).join(' ');
-  const reason = found.problem === undefined ? '' : ` (${found.problem})`;
-  throw new RefusedCertificate(`tls: "${from}" does not match any of DNSNames [${list}]${reason}`);
+  const reason = found.lookupError === undefined ? '' : ` (${found.lookupError})`;
+  throw new CertificateError(`tls: "${from}" does not match any of DNSNames [${list}]${reason}`);
 }
 
-interface Found {
-  readonly isNamed: boolean;
+interface DnsMatch {
+  readonly isMatch: boolean;
   /** The error of the last lookup that failed. */
-  readonly problem: string | undefined;
+  readonly lookupError: string | undefined;
 }
 
-/** Whether one of the names belongs to the address `from`, by a lookup in either direction. */
-async function isNamed(from: string, dnsNames: readonly string[], hosts: Hosts): Promise<Found> {
-  const endings = dnsNames.filter((name) => name.startsWith('*.')).map((name) => name.slice(1));
+/** Whether one of `dnsNames` matches the address `from`, by reverse or forward lookup. */
+async function matchByDns(
+  from: string,
+  dnsNames: readonly string[],
+  hosts: Hosts,
+): Promise<DnsMatch> {
+  const suffixes = dnsNames.filter((name) => name.startsWith('*.')).map((name) => name.slice(1));
   const names = dnsNames.filter((name) => !name.startsWith('*.'));
-  const told = await answered(hosts.namesOf(from));
-  const isOurs = (name: string): boolean =>
-    names.includes(name) || endings.some((ending) => name.endsWith(ending));
-  if (told.list.some(isOurs)) return { isNamed: true, problem: undefined };
-  let { problem } = told;
+  const reverseLookup = await tryLookup(hosts.namesOf(from));
+  const matchesSan = (name: string): boolean =>
+    names.includes(name) || suffixes.some((suffix) => name.endsWith(suffix));
+  if (reverseLookup.list.some(matchesSan)) return { isMatch: true, lookupError: undefined };
+  let { lookupError } = reverseLookup;
   for (const name of names) {
-    const { list, problem: failure } = await answered(hosts.addressesOf(name));
+    const { list, lookupError: failure } = await tryLookup(hosts.addressesOf(name));
     if (list.some((address) => plainAddress(address) === from)) {
-      return { isNamed: true, problem: undefined };
+      return { isMatch: true, lookupError: undefined };
     }
-    problem = failure ?? problem;
+    lookupError = failure ?? lookupError;
   }
-  return { isNamed: false, problem };
+  return { isMatch: false, lookupError };
 }
 
-async function answered(
-  question: Promise<readonly string[]>,
-): Promise<{ readonly list: readonly string[]; readonly problem: string | undefined }> {
+async function tryLookup(
+  pendingLookup: Promise<readonly string[]>,
+): Promise<{ readonly list: readonly string[]; readonly lookupError: string | undefined }> {
   try {
-    return { list: await question, problem: undefined };
+    return { list: await pendingLookup, lookupError: undefined };
   } catch (error) {
-    return { list: [], problem: messageOf(error) };
+    return { list: [], lookupError: messageOf(error) };
   }
 }

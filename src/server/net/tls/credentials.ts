@@ -1,6 +1,6 @@
 /**
- * Certificate, key and trusted authorities of one side of TLS: read from PEM files, checked, and
- * handed to Node. The texts of errors are Go's, which etcd logs.
+ * Loads and validates a certificate, its key and the trusted CAs from PEM files. Error messages
+ * match Go's, which etcd logs.
  */
 import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
@@ -12,20 +12,20 @@ import { parseCertificate } from './parsed-certificate.ts';
 import { pemBlocks } from './pem.ts';
 import { TlsError } from './tls-error.ts';
 
-/** The certificate that one side of TLS shows, and the authorities that it trusts. */
+/** The certificate that a TLS endpoint presents, and the CAs that it trusts. */
 export interface Credentials {
-  /** Our certificate, then those of the authorities between it and a root, as PEM. */
+  /** The leaf certificate followed by its intermediate CAs, as PEM. */
   readonly cert: string;
   readonly key: string;
-  /** The authorities of the file as PEM, to be named to clients that look for a certificate. */
+  /** The trusted CAs as PEM. Their names are sent to clients, to help them pick a certificate. */
   readonly ca?: string[];
-  /** The same, to judge by; undefined: those that the system trusts. */
+  /** The trusted CAs, parsed for verification. Undefined means the system's CAs. */
   readonly trusted?: AuthorityPool;
 }
 
 /**
- * Credentials from the contents of three PEM files; `authorities` may be left out. Throws
- * TLS_CREDENTIALS when they cannot be read, or do not belong together.
+ * Parses the contents of the certificate, key and optional CA files. Throws TLS_CREDENTIALS if they
+ * are malformed or the key does not match the certificate.
  */
 export function readCredentials(
   certificate: Buffer,
@@ -53,7 +53,7 @@ export function readCredentials(
   return credentials;
 }
 
-/** The certificates in a PEM file of trusted authorities. Throws TLS_CREDENTIALS. */
+/** Parses a PEM bundle of trusted CAs. Throws TLS_CREDENTIALS. */
 export function readAuthorities(
   authorities: Buffer,
 ): Required<Pick<Credentials, 'ca' | 'trusted'>> {
@@ -86,7 +86,7 @@ function privateKeyOf(contents: Buffer): KeyObject {
   }
 }
 
-/** Has OpenSSL judge the credentials now: it refuses, for instance, keys that are too short. */
+/** Fails early on credentials that OpenSSL rejects, such as keys that are too short. */
 function checkUsable({ cert, key, ca = [] }: Credentials): void {
   try {
     createSecureContext({ cert, key, ca, ciphers: openSslCiphers([]) });
@@ -100,8 +100,8 @@ function invalid(message: string, cause?: unknown): TlsError {
 }
 
 /**
- * Node's options for a connection of either side, by the flags and the files. No session is ever
- * resumed, so that each connection is judged by the files as they are when it comes.
+ * Node's TLS options for a client or server. Session resumption is disabled, so that every
+ * connection is verified against the current files.
  */
 export function contextOptions(
   rules: TlsRules,
@@ -110,7 +110,7 @@ export function contextOptions(
   return {
     cert,
     key,
-    // Without a list OpenSSL would read the authorities that Node comes with, for nothing.
+    // Without an explicit list, OpenSSL would needlessly load Node's bundled CAs.
     ca,
     minVersion: rules.minVersion,
     maxVersion: rules.maxVersion,

@@ -1,6 +1,6 @@
 /**
- * Reads DER, the encoding of certificates and revocation lists (X.690), without copying. Throws
- * TLS_DER for what is no DER.
+ * A zero-copy reader for DER (X.690), the encoding of certificates and CRLs. Throws TLS_DER on
+ * malformed input.
  */
 import { TlsError } from './tls-error.ts';
 
@@ -9,31 +9,31 @@ export const INTEGER = 0x02;
 export const OCTET_STRING = 0x04;
 export const SEQUENCE = 0x30;
 
-/** One value of DER: a tag, a length and the bytes themselves. */
+/** One DER tag-length-value element. */
 export interface DerElement {
   readonly tag: number;
-  /** Where its tag lies. */
+  /** Offset of the tag. */
   readonly at: number;
-  /** Where the bytes behind tag and length lie: `[start, end)`. */
+  /** The contents after tag and length are at `[start, end)`. */
   readonly start: number;
   readonly end: number;
 }
 
-/** Reads the element at `at`, which must end by `limit`, with its length in front. */
+/** Reads the element at offset `at`. It must have a definite length and end by `limit`. */
 export function elementAt(der: Buffer, at: number, limit: number): DerElement {
   const tag = der[at];
   const first = der[at + 1];
   if (tag === undefined || first === undefined) throw malformed();
-  const more = first < 0x80 ? 0 : first & 0x7f;
-  if (first === 0x80 || more > 4 || at + 2 + more > limit) throw malformed();
-  const length = more === 0 ? first : der.readUIntBE(at + 2, more);
-  const start = at + 2 + more;
+  const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
+  if (first === 0x80 || lengthBytes > 4 || at + 2 + lengthBytes > limit) throw malformed();
+  const length = lengthBytes === 0 ? first : der.readUIntBE(at + 2, lengthBytes);
+  const start = at + 2 + lengthBytes;
   const end = start + length;
   if (end > limit) throw malformed();
   return { tag, at, start, end };
 }
 
-/** The elements that a constructed one consists of. */
+/** The children of a constructed element. */
 export function elementsIn(der: Buffer, { start, end }: DerElement): DerElement[] {
   const found: DerElement[] = [];
   for (let at = start; at < end; ) {
@@ -44,7 +44,7 @@ export function elementsIn(der: Buffer, { start, end }: DerElement): DerElement[
   return found;
 }
 
-/** Gives back the element, if it is there and has this tag. */
+/** Returns `element`. Throws TLS_DER if it is missing or has another tag. */
 export function expect(tag: number, element: DerElement | undefined): DerElement {
   if (element?.tag !== tag) throw malformed();
   return element;

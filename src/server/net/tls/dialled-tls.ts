@@ -1,4 +1,4 @@
-/** Connects to a server with TLS, and judges its certificate before anybody hears of it. */
+/** Dials a TLS server, and verifies its certificate before `secureConnect` is emitted. */
 import { isIP } from 'node:net';
 import {
   type ConnectionOptions,
@@ -10,15 +10,15 @@ import type { AuthorityPool } from './authority-pool.ts';
 import { HandshakeAlerts } from './handshake-alert.ts';
 import { shownCertificates } from './shown-certificates.ts';
 import { isAllowed, NOT_ALLOWED } from './subject-names.ts';
-import { RefusedCertificate } from './tls-error.ts';
+import { CertificateError } from './tls-error.ts';
 import { checkTrust } from './trusted-chain.ts';
 
 export interface DialRules {
   /** Our certificate, versions and cipher suites. */
   readonly context: SecureContextOptions;
-  /** Undefined to take any server. */
+  /** The trusted CAs. Undefined skips verification. */
   readonly trusted: AuthorityPool | undefined;
-  /** Name that the certificate must be valid for; empty: the host that is dialled. */
+  /** The name that the certificate must match. If empty, the dialled host is used. */
   readonly serverName: string;
   readonly allowed: Parameters<typeof isAllowed>[1];
 }
@@ -26,16 +26,16 @@ export interface DialRules {
 const alerts = new HandshakeAlerts('client');
 
 /**
- * Begins to connect. What is written at once is sent only to a server whose certificate does; else
- * the connection fails with a {@link RefusedCertificate}.
+ * Starts connecting. Early writes are sent only after the server's certificate is verified. If it
+ * is rejected, the connection fails with a {@link CertificateError}.
  */
 export function dialTls(to: ConnectionOptions, rules: DialRules): TLSSocket {
-  const named = [rules.serverName, to.servername, to.host];
-  const host = named.find((name) => name !== undefined && name !== '') ?? 'localhost';
+  const candidates = [rules.serverName, to.servername, to.host];
+  const host = candidates.find((name) => name !== undefined && name !== '') ?? 'localhost';
   const connection = connect({
     ...to,
     ...rules.context,
-    // OpenSSL trusts nobody, so that a certificate which is not judged below is good for nothing.
+    // Give OpenSSL no CAs, so that only the verification below can accept a certificate.
     ca: [],
     rejectUnauthorized: false,
     servername: isIP(host) === 0 ? host.replace(/\.$/, '') : '',
@@ -45,35 +45,35 @@ export function dialTls(to: ConnectionOptions, rules: DialRules): TLSSocket {
   // Listeners of this event assume that the server is verified, and start to send.
   connection.emit = (event: string, ...rest: unknown[]): boolean => {
     if (event !== 'secureConnect') return emit(event, ...rest);
-    const refusal = whyNot(connection, host, rules);
-    if (refusal !== undefined) alerts.send(connection, refusal.alert);
+    const rejection = verifyServer(connection, host, rules);
+    if (rejection !== undefined) alerts.send(connection, rejection.alert);
     alerts.forget(connection);
-    if (refusal === undefined) return emit(event, ...rest);
-    connection.destroy(refusal);
+    if (rejection === undefined) return emit(event, ...rest);
+    connection.destroy(rejection);
     return false;
   };
   return connection;
 }
 
 /**
- * Says why the certificate of a server does not do. The revocation list is not looked at, as in
- * etcd: a member that refused to dial a leader whom others follow would be cut off.
+ * Returns an error if the server's certificate is rejected. As in etcd, the CRL is not checked: a
+ * member that rejected a leader which the others follow would be isolated.
  */
-function whyNot(
+function verifyServer(
   connection: TLSSocket,
   host: string,
   { trusted, allowed }: DialRules,
-): RefusedCertificate | undefined {
+): CertificateError | undefined {
   if (trusted === undefined) return undefined;
-  const shown = shownCertificates(connection);
-  const [own] = shown;
-  if (own === undefined) return new RefusedCertificate('tls: received empty certificates message');
+  const presented = shownCertificates(connection);
+  const [leaf] = presented;
+  if (leaf === undefined) return new CertificateError('tls: received empty certificates message');
   try {
-    checkTrust(shown, { trusted, side: 'server', host, nowMs: Date.now() });
+    checkTrust(presented, { trusted, side: 'server', host, nowMs: Date.now() });
     // The text says "client" though the certificate is a server's: so does etcd's.
-    return isAllowed(own, allowed) ? undefined : new RefusedCertificate(NOT_ALLOWED);
+    return isAllowed(leaf, allowed) ? undefined : new CertificateError(NOT_ALLOWED);
   } catch (error) {
-    if (error instanceof RefusedCertificate) return error;
+    if (error instanceof CertificateError) return error;
     throw error;
   }
 }

@@ -1,4 +1,4 @@
-/** Failures of TLS handshakes in Go's words, as etcd logs them; Node has OpenSSL's. */
+/** Translates OpenSSL's handshake errors to Go's messages, which etcd logs. */
 import { messageOf } from '../../../base/error-text.ts';
 
 /** Go's names of TLS alerts, by number (RFC 8446 section 6). */
@@ -56,7 +56,7 @@ export function handshakeFailure(error: NodeJS.ErrnoException): string {
   return reason === undefined ? messageOf(error) : `tls: ${reason}`;
 }
 
-/** Whether the connection was lost, or given up by its client: etcd does not warn of these. */
-export function isGivenUp({ code }: NodeJS.ErrnoException): boolean {
+/** Whether the connection was lost or aborted by the client. etcd logs no warning for that. */
+export function isAborted({ code }: NodeJS.ErrnoException): boolean {
   return code === 'ECONNRESET' || code === 'EPIPE';
 }

@@ -1,6 +1,6 @@
 /**
- * Name constraints (RFC 5280 section 4.2.1.10): an authority may say for which names certificates
- * below it are valid. Rules and texts are those of Go's `crypto/x509`.
+ * Name constraints (RFC 5280 section 4.2.1.10), by which a CA restricts the names of certificates
+ * issued under it. Rules and error messages follow Go's `crypto/x509`.
  */
 import { isIP } from 'node:net';
 import { quoted } from '../../config/go-values.ts';
@@ -9,7 +9,7 @@ import { type DerElement, elementAt, elementsIn, expect, malformed, SEQUENCE } f
 
 type Kind = 'IP address' | 'DNS name' | 'URI' | 'email address';
 
-/** Names of one kind, and what they have in common. */
+/** One permitted or excluded range of names (a GeneralSubtree). */
 interface Subtree {
   readonly kind: Kind;
   /** A domain or a mailbox; for addresses the network as Go writes it, `10.0.0.0/8`. */
@@ -25,7 +25,7 @@ export interface NameConstraints {
   readonly hasUnknown: boolean;
 }
 
-/** A name is compared with at most this many constraints, all names taken together. */
+/** Limit on the number of names times the number of constraints. */
 export const CONSTRAINT_COMPARISONS_MAX = 250_000;
 
 const PERMITTED = 0xa0;
@@ -37,19 +37,19 @@ const KINDS: ReadonlyMap<number, Kind> = new Map([
   [0x87, 'IP address'],
 ]);
 
-/** Reads the extension. Throws TLS_DER if it is damaged, or constrains nothing. */
+/** Parses the extension. Throws TLS_DER if it is malformed or empty. */
 export function nameConstraints(value: Buffer | undefined): NameConstraints | undefined {
   if (value === undefined) return undefined;
   const lists = elementsIn(value, expect(SEQUENCE, elementAt(value, 0, value.length)));
-  const isOdd = lists.some(({ tag }) => tag !== PERMITTED && tag !== EXCLUDED);
-  const subtrees = (wanted: number): DerElement[] =>
+  const hasUnknownTag = lists.some(({ tag }) => tag !== PERMITTED && tag !== EXCLUDED);
+  const subtrees = (listTag: number): DerElement[] =>
     lists
-      .filter(({ tag }) => tag === wanted)
+      .filter(({ tag }) => tag === listTag)
       .flatMap((list) => elementsIn(value, list))
       .map((subtree) => elementAt(value, expect(SEQUENCE, subtree).start, subtree.end));
   const [permitted, excluded] = [subtrees(PERMITTED), subtrees(EXCLUDED)];
   const all = [...permitted, ...excluded];
-  if (isOdd || all.length === 0) throw malformed();
+  if (hasUnknownTag || all.length === 0) throw malformed();
   const read = (bases: readonly DerElement[]): Subtree[] =>
     bases.flatMap((base) => subtreeOf(value, base));
   return {
@@ -77,17 +77,17 @@ function subtreeOf(der: Buffer, { tag, start, end }: DerElement): Subtree[] {
   return [{ kind, text: `${address}/${prefix}`, network: bytes }];
 }
 
-/** A name of a certificate as it is compared. */
+/** A subject alternative name, prepared for matching. */
 interface Name {
   readonly kind: Kind;
-  /** As it is written. */
+  /** The name as it appears in the certificate. */
   readonly text: string;
-  /** The domain in it; for addresses nothing. */
+  /** The domain part; empty for IP addresses. */
   readonly domain: string;
   readonly address?: Buffer;
 }
 
-/** Go's text for names that the constraints of an authority forbid; undefined if all are allowed. */
+/** Go's error message if a name violates the CA's constraints; undefined if all are allowed. */
 export function forbiddenName(
   names: AlternativeNames,
   { permitted, excluded }: NameConstraints,
@@ -102,7 +102,9 @@ export function forbiddenName(
     if (allowed.length > 0 && !allowed.some((subtree) => isWithin(name, subtree))) {
       return `${name.kind} ${quoted(name.text)} is not permitted by any constraint`;
     }
-    const forbidden = excluded.find((subtree) => isWithin(name, subtree) || reaches(name, subtree));
+    const forbidden = excluded.find(
+      (subtree) => isWithin(name, subtree) || wildcardCovers(name, subtree),
+    );
     if (forbidden !== undefined) {
       const constraint = quoted(forbidden.text);
       return `${name.kind} ${quoted(name.text)} is excluded by constraint ${constraint}`;
@@ -111,7 +113,7 @@ export function forbiddenName(
   return undefined;
 }
 
-/** The names in the order in which Go looks at them, or its text for one that cannot be compared. */
+/** The names in the order that Go checks them, or Go's error message for an unusable name. */
 function namesOf({ addresses, dnsNames, uris, emails }: AlternativeNames): Name[] | string {
   const named: Name[] = [];
   for (const text of uris) {
@@ -130,8 +132,8 @@ function namesOf({ addresses, dnsNames, uris, emails }: AlternativeNames): Name[
     if (domain === undefined) return `cannot parse rfc822Name ${quoted(text)}`;
     named.push({ kind: 'email address', text, domain });
   }
-  const odd = dnsNames.find((name) => /[^!-~]|\.\.|\.$/.test(name));
-  if (odd !== undefined) return `x509: cannot parse dnsName ${quoted(odd)}`;
+  const invalid = dnsNames.find((name) => /[^!-~]|\.\.|\.$/.test(name));
+  if (invalid !== undefined) return `x509: cannot parse dnsName ${quoted(invalid)}`;
   return [
     ...addresses.map(
       (address) =>
@@ -146,7 +148,7 @@ function isWithin({ kind, text, domain, address }: Name, subtree: Subtree): bool
   if (kind !== subtree.kind) return false;
   if (address !== undefined) return isInNetwork(address, subtree.network);
   if (subtree.text.includes('@')) return isSameMailbox(text, subtree.text);
-  return isBelow(domain.toLowerCase(), subtree.text.toLowerCase());
+  return isInDomain(domain.toLowerCase(), subtree.text.toLowerCase());
 }
 
 function isInNetwork(address: Buffer, network: Buffer | undefined): boolean {
@@ -163,14 +165,14 @@ function isSameMailbox(one: string, other: string): boolean {
   return local === otherLocal && domain.toLowerCase() === otherDomain.toLowerCase();
 }
 
-/** Whether a domain is the other or below it; with a dot in front, only names below it are. */
-function isBelow(domain: string, other: string): boolean {
+/** Whether `domain` equals `other` or is a subdomain. A leading dot matches only subdomains. */
+function isInDomain(domain: string, other: string): boolean {
   if (other === '' || domain === other) return true;
   return domain.endsWith(other.startsWith('.') ? other : `.${other}`);
 }
 
-/** Whether a name such as `*.example.com` stands for one that is excluded: `a.example.com`. */
-function reaches({ kind, domain }: Name, subtree: Subtree): boolean {
+/** Whether a wildcard such as `*.example.com` covers an excluded name such as `a.example.com`. */
+function wildcardCovers({ kind, domain }: Name, subtree: Subtree): boolean {
   if (kind === 'IP address' || kind !== subtree.kind || !domain.startsWith('*.')) return false;
   const parent = /^[^.]*(\..+)$/.exec(subtree.text)?.[1];
   return parent?.toLowerCase() === domain.slice(1).toLowerCase();

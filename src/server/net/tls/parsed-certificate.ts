@@ -1,7 +1,7 @@
 /**
- * Reads of a certificate (RFC 5280 section 4) what decides whether it is trusted, as Go's
- * `crypto/x509` does. Node reads certificates as well, but tells neither names as they are encoded
- * nor path lengths, key identifiers, name constraints, or which extensions are critical.
+ * Parses the certificate fields (RFC 5280 section 4) that Go's `crypto/x509` uses for verification.
+ * Node's X509Certificate does not expose raw names, path lengths, key identifiers, name
+ * constraints, or which extensions are critical.
  */
 import type { X509Certificate } from 'node:crypto';
 import { type AlternativeNames, alternativeNames } from './alternative-names.ts';
@@ -18,7 +18,7 @@ import {
 } from './der.ts';
 import { type NameConstraints, nameConstraints } from './name-constraints.ts';
 
-/** Bytes are texts here, one character for each, so that `===` and maps compare them. */
+/** Binary fields are Latin-1 strings, so that they work with `===` and as Map keys. */
 export interface ParsedCertificate {
   readonly x509: X509Certificate;
   /** The whole certificate. */
@@ -27,9 +27,9 @@ export interface ParsedCertificate {
   readonly version: number;
   readonly issuer: string;
   readonly subject: string;
-  /** The public key with its kind. */
+  /** SubjectPublicKeyInfo: the public key and its algorithm. */
   readonly publicKeyInfo: string;
-  /** How it was signed: the identifier of the algorithm with its parameters, in hex. */
+  /** The signature's AlgorithmIdentifier, including parameters, in hex. */
   readonly signedBy: string;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
@@ -37,22 +37,22 @@ export interface ParsedCertificate {
 }
 
 export interface Extensions {
-  /** Whether it says that it is an authority; undefined if it says nothing of that. */
-  readonly isAuthority: boolean | undefined;
-  /** How many authorities may stand between it and the certificate at the end. */
+  /** The CA flag of basicConstraints; undefined without that extension. */
+  readonly isCa: boolean | undefined;
+  /** The maximum number of intermediate CAs between this certificate and the leaf. */
   readonly pathLengthMax: number | undefined;
-  /** False if it says what its key is for, and signing certificates is not among that. */
+  /** False if key usages are listed and keyCertSign is not among them. */
   readonly maySignCertificates: boolean;
-  /** Identifiers, in hex, of what it may be used for; none means anything. */
+  /** Extended key usage OIDs in hex. An empty list allows any usage. */
   readonly usages: readonly string[];
   readonly subjectKeyId: string;
   readonly authorityKeyId: string;
-  /** Undefined if it has no such extension. */
+  /** Undefined without a subjectAltName extension. */
   readonly names: AlternativeNames | undefined;
   readonly constraints: NameConstraints | undefined;
-  /** Whether it wants a policy in all certificates below it, which we cannot check. */
+  /** Whether the certificate has policy constraints, which are not supported. */
   readonly requiresPolicy: boolean;
-  /** Whether it has an extension that must be understood and is not. */
+  /** Whether the certificate has an unsupported critical extension. */
   readonly hasUnknownCritical: boolean;
 }
 
@@ -62,16 +62,19 @@ const CONSTRUCTED_3 = 0xa3;
 /** Bit 5 of the key usages, counted from the left. */
 const KEY_CERT_SIGN = 0x04;
 
-/** Throws TLS_DER if the certificate, or an extension that matters, is damaged. */
+/** Throws TLS_DER if the certificate or a supported extension is malformed. */
 export function parseCertificate(x509: X509Certificate): ParsedCertificate {
   const der = x509.raw;
   const [signed] = elementsIn(der, expect(SEQUENCE, elementAt(der, 0, der.length)));
   const fields = elementsIn(der, expect(SEQUENCE, signed));
   const version = fields[0]?.tag === CONSTRUCTED_0 ? fields.shift() : undefined;
   const [serial, signature, issuer, , subject, key, ...more] = fields;
-  // Go refuses negative serial numbers, too.
+  // Go rejects negative serial numbers too.
   if ((der[expect(INTEGER, serial).start] ?? 0x80) >= 0x80) throw malformed();
-  const whole = (element: DerElement | undefined, encoding: BufferEncoding = 'latin1'): string => {
+  const rawSequence = (
+    element: DerElement | undefined,
+    encoding: BufferEncoding = 'latin1',
+  ): string => {
     const { at, end } = expect(SEQUENCE, element);
     return der.toString(encoding, at, end);
   };
@@ -80,10 +83,10 @@ export function parseCertificate(x509: X509Certificate): ParsedCertificate {
     x509,
     der: der.toString('latin1'),
     version: version === undefined ? 1 : (der[version.end - 1] ?? 0) + 1,
-    signedBy: whole(signature, 'hex'),
-    issuer: whole(issuer),
-    subject: whole(subject),
-    publicKeyInfo: whole(key),
+    signedBy: rawSequence(signature, 'hex'),
+    issuer: rawSequence(issuer),
+    subject: rawSequence(subject),
+    publicKeyInfo: rawSequence(key),
     notBeforeMs: Date.parse(x509.validFrom),
     notAfterMs: Date.parse(x509.validTo),
     extensions: readExtensions(der, extensions),
@@ -103,7 +106,7 @@ function readExtensions(der: Buffer, list: DerElement | undefined): Extensions {
       const parts = elementsIn(der, expect(SEQUENCE, element));
       const [id, second] = parts;
       const value = expect(OCTET_STRING, parts.at(-1));
-      // Go refuses two extensions of one kind, too: which of them would hold?
+      // Duplicate extensions are ambiguous, and Go rejects them too.
       if (id === undefined || all.has(hex(der, id))) throw malformed();
       const isCritical = second?.tag === BOOLEAN && der[second.start] !== 0;
       all.set(hex(der, id), { isCritical, value: der.subarray(value.start, value.end) });
@@ -112,7 +115,7 @@ function readExtensions(der: Buffer, list: DerElement | undefined): Extensions {
   const value = (id: string): Buffer | undefined => all.get(id)?.value;
   const names = value(ID.alternativeNames);
   const constraints = nameConstraints(value(ID.nameConstraints));
-  const unread = [...all].some(([id, { isCritical }]) => isCritical && !KNOWN.has(id));
+  const hasUnsupported = [...all].some(([id, { isCritical }]) => isCritical && !KNOWN.has(id));
   return {
     ...readBasicConstraints(value(ID.basicConstraints)),
     maySignCertificates: maySignCertificates(value(ID.keyUsage)),
@@ -122,11 +125,11 @@ function readExtensions(der: Buffer, list: DerElement | undefined): Extensions {
     names: names && alternativeNames(names),
     constraints,
     requiresPolicy: all.has(ID.policyConstraints),
-    hasUnknownCritical: unread || constraints?.hasUnknown === true,
+    hasUnknownCritical: hasUnsupported || constraints?.hasUnknown === true,
   };
 }
 
-/** Identifiers of extensions, in hex: those of `id-ce` (2.5.29) end with their number. */
+/** Extension OIDs in hex: `id-ce` (2.5.29) followed by the extension's number. */
 const ID = {
   subjectKeyId: '551d0e',
   keyUsage: '551d0f',
@@ -138,10 +141,10 @@ const ID = {
   extendedKeyUsage: '551d25',
 } as const;
 
-/** Extensions that may be critical: those above, and some that ask nothing of who verifies. */
+/** Extensions that may be critical: those in `ID`, and some that need no verification. */
 const KNOWN: ReadonlySet<string> = new Set([
   ...Object.values(ID),
-  '551d1f', // where revocation lists are
+  '551d1f', // CRL distribution points
   '551d20', // policies, which matter only where one is required
   '551d21',
   '551d36',
@@ -149,20 +152,20 @@ const KNOWN: ReadonlySet<string> = new Set([
 
 function readBasicConstraints(
   value: Buffer | undefined,
-): Pick<Extensions, 'isAuthority' | 'pathLengthMax'> {
-  if (value === undefined) return { isAuthority: undefined, pathLengthMax: undefined };
+): Pick<Extensions, 'isCa' | 'pathLengthMax'> {
+  if (value === undefined) return { isCa: undefined, pathLengthMax: undefined };
   const parts = elementsIn(value, expect(SEQUENCE, elementAt(value, 0, value.length)));
   const [flag] = parts;
   const length = parts.find(({ tag }) => tag === INTEGER);
   return {
-    isAuthority: flag?.tag === BOOLEAN && value[flag.start] !== 0,
+    isCa: flag?.tag === BOOLEAN && value[flag.start] !== 0,
     pathLengthMax: length && Number.parseInt(hex(value, length), 16),
   };
 }
 
 function maySignCertificates(value: Buffer | undefined): boolean {
   if (value === undefined) return true;
-  // A string of bits: how many of its last byte do not count, then its bytes.
+  // A BIT STRING starts with its number of unused bits.
   const { start, end } = elementAt(value, 0, value.length);
   const bits = value.subarray(start + 1, end);
   return bits.every((byte) => byte === 0) || ((bits[0] ?? 0) & KEY_CERT_SIGN) !== 0;

@@ -1,7 +1,4 @@
-/**
- * TLS between members, for peers that connect to us and for those that we dial. The files of both
- * sides are read again when they have changed.
- */
+/** TLS for incoming and outgoing peer connections. The files are reloaded when they change. */
 import type { ConnectionOptions, TLSSocket } from 'node:tls';
 import { defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -56,8 +53,8 @@ export class PeerTls {
   }
 
   /**
-   * Begins to connect to a peer, by the files as they are now; the address is in Node's options.
-   * Fails as {@link dialTls} does. Throws TlsError if the files cannot be used.
+   * Dials a peer using the current files. The connection fails as described at {@link dialTls}.
+   * Throws TlsError if the files are unusable.
    */
   connect(to: ConnectionOptions): TLSSocket {
     return dialTls(to, {
@@ -68,7 +65,7 @@ export class PeerTls {
     });
   }
 
-  /** The authorities whose peers are trusted; undefined if any peer is. */
+  /** The CAs that verify peers; undefined if verification is disabled. */
   #trusted(): AuthorityPool | undefined {
     if (!this.#config.verifiesServer) return undefined;
     return this.#current().trusted ?? systemAuthorities();
@@ -84,7 +81,7 @@ export class PeerTls {
   }
 }
 
-/** The certificate that is shown and the authorities that are trusted, each if there is a file. */
+/** Loads the client certificate and the trusted CAs. Both are optional. */
 function credentialsOf(
   shown: CertificateFiles | undefined,
   trustedCaFile: string,
@@ -97,8 +94,12 @@ function credentialsOf(
   }
   const paths = [shown.certFile, shown.keyFile, ...authorityPaths];
   return new ReloadedFiles(paths, ([certificate, key, authorities]) =>
-    readCredentials(defined(certificate, EACH), defined(key, EACH), authorities),
+    readCredentials(
+      defined(certificate, ALL_FILES_READ),
+      defined(key, ALL_FILES_READ),
+      authorities,
+    ),
   );
 }
 
-const EACH = 'each configured TLS file has been read';
+const ALL_FILES_READ = 'each configured TLS file has been read';

@@ -1,16 +1,16 @@
-/** Says in the log which connections were rejected, as etcd does, in a bounded number of lines. */
+/** Logs rejected connections like etcd, but rate-limited. */
 import type { X509Certificate } from 'node:crypto';
 import { BoundedLog, type BoundedLogPorts } from '../../../base/bounded-log.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import { type SubjectNames, subjectNames } from './subject-names.ts';
 
 export interface Rejection {
-  /** The client's address; empty when the connection is gone, and its address with it. */
+  /** The client's address; empty if the socket has already closed. */
   readonly remoteAddress: string;
   readonly error: string;
-  /** Whether the client gave up by itself: then the line is for debugging, not a warning. */
-  readonly isGivenUp?: boolean;
-  /** The host that the client asked for, if it came to that. */
+  /** Whether the client aborted, which is logged at debug level instead of as a warning. */
+  readonly isAborted?: boolean;
+  /** The SNI host name, if the handshake got that far. */
   readonly serverName?: string;
   readonly certificate?: X509Certificate | undefined;
 }
@@ -25,7 +25,7 @@ export class RejectionLog {
   }
 
   add(rejection: Rejection): void {
-    const level = rejection.isGivenUp === true ? 'debug' : 'warn';
+    const level = rejection.isAborted === true ? 'debug' : 'warn';
     this.#log.repeat(level, this.#message, { fields: () => fieldsOf(rejection) });
   }
 }
@@ -46,7 +46,7 @@ function namesIn(certificate: X509Certificate | undefined): SubjectNames | undef
   try {
     return certificate && subjectNames(certificate);
   } catch {
-    // It may have been rejected because it is damaged.
+    // The certificate may have been rejected for being malformed.
     return undefined;
   }
 }

@@ -1,17 +1,16 @@
 /**
- * Reads small files again when they have changed: certificates are renewed, and revocation lists
- * grow, while the server runs. Each handshake looks whether they have; that takes some
- * microseconds, so it is done synchronously.
+ * Reloads small files when they change, since certificates and CRLs are updated while the server
+ * runs. Every handshake checks for changes; that takes microseconds, so it is synchronous.
  */
 
 import { readFileSync, statSync } from 'node:fs';
 import { stampOf } from '../../platform/file-stamp.ts';
 import { TlsError } from './tls-error.ts';
 
-/** The largest file that is read; a larger one is refused with TLS_FILE. */
+/** A larger file is rejected with TLS_FILE. */
 export const TLS_FILE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** The value that was built of the files, or the reason why there is none. */
+/** The value built from the files, or the error from loading them. */
 type ReloadOutcome<T> = { readonly value: T } | { readonly error: unknown };
 
 export class ReloadedFiles<T> {
@@ -20,18 +19,18 @@ export class ReloadedFiles<T> {
   #stamp: string | undefined;
   #outcome: ReloadOutcome<T> | undefined;
 
-  /** `build` makes a value of the files' contents, in the order of the paths. It may throw. */
+  /** `build` gets the files' contents in the order of `paths`. It may throw. */
   constructor(paths: readonly string[], build: (contents: readonly Buffer[]) => T) {
     this.#paths = paths;
     this.#build = build;
   }
 
   /**
-   * The value for the files as they are now: the same object until one of them changes. When a file
-   * cannot be read (TlsError), or `build` throws, each call throws the same error until then.
+   * The value for the current files, cached until one of them changes. A read error (TlsError) or
+   * an error from `build` is cached too, and thrown by each call.
    */
   current(): T {
-    // The stamp is taken first: a change while the files are read is seen by the next call.
+    // Stat before reading, so that the next call detects a change made during the read.
     const stamp = this.#paths.map(stampOf).join();
     if (this.#outcome === undefined || stamp !== this.#stamp) {
       this.#outcome = this.#load();
@@ -61,7 +60,7 @@ function contentsOf(path: string): Buffer {
   }
 }
 
-/** The error for a file that cannot be read, in Go's words. */
+/** Converts a file read error to a TlsError with Go's message. */
 function fileError(path: string, error: NodeJS.ErrnoException): TlsError {
   switch (error.code) {
     case 'ENOENT':

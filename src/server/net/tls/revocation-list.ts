@@ -1,9 +1,9 @@
 /**
- * Reads the serial numbers in a certificate revocation list (RFC 5280 section 5.1), DER or PEM. As
- * in etcd neither its signature nor its age is looked at: it is a file of the operator's own.
+ * Reads the serial numbers of a DER or PEM certificate revocation list (CRL; RFC 5280 section 5.1).
+ * As in etcd, its signature and dates are not checked, since the operator supplies the file.
  *
- * The parser is our own: lists of public authorities have hundreds of thousands of entries, and
- * that of @peculiar/x509 takes 36 us for each and stops at 10 000 nodes.
+ * @peculiar/x509 is not used: it takes 36 µs per entry and stops at 10,000 nodes, while the CRLs of
+ * public CAs have hundreds of thousands of entries.
  */
 import { type DerElement, elementAt, expect, INTEGER, malformed, SEQUENCE } from './der.ts';
 import { pemBlocks, pemBytes } from './pem.ts';

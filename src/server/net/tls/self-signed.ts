@@ -1,4 +1,4 @@
-/** Makes the certificate that signs itself, for `--auto-tls` and `--peer-auto-tls`. */
+/** Generates the self-signed certificate for `--auto-tls` and `--peer-auto-tls`. */
 import { KeyObject, randomBytes, webcrypto } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -20,8 +20,8 @@ const YEAR_MS = 365 * 24 * 60 * 60 * 1000;
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-521', hash: 'SHA-512' };
 
 /**
- * The certificate and key in the folder, made if they are not there. One that is there is used
- * whatever its age. Rejects with TLS_SELF_SIGNED.
+ * Returns the certificate and key files in `options.folder`, generating them if they are missing.
+ * An existing certificate is reused even if it has expired. Rejects with TLS_SELF_SIGNED.
  */
 export async function selfSigned(
   options: SelfSignedOptions,
@@ -47,7 +47,7 @@ export async function selfSigned(
   return { certFile, keyFile };
 }
 
-/** The pair that an earlier start has generated. */
+/** The certificate and key files generated at an earlier startup, if both exist. */
 export function existingSelfSigned(options: SelfSignedOptions): CertificateFiles | undefined {
   const files = pathsOf(options);
   return existsSync(files.certFile) && existsSync(files.keyFile) ? files : undefined;
@@ -57,7 +57,7 @@ function pathsOf({ folder }: SelfSignedOptions): CertificateFiles {
   return { certFile: resolve(folder, 'cert.pem'), keyFile: resolve(folder, 'key.pem') };
 }
 
-/** Makes certificate and key, both as PEM of the kinds that etcd writes. */
+/** Generates a certificate and key in the PEM formats that etcd writes. */
 async function makePair(
   hosts: readonly string[],
   startMs: number,

@@ -1,4 +1,4 @@
-/** TLS of the server's side of a port: the files as they are now, and the rules for its clients. */
+/** The server-side TLS settings of a port, with files that are reloaded when they change. */
 import { defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { CertificateFiles, TlsConfig } from '../../config/tls-config.ts';
@@ -9,8 +9,8 @@ import { revokedSerials } from './revocation-list.ts';
 import { selfSigned } from './self-signed.ts';
 import { systemAuthorities } from './system-authorities.ts';
 
-const EACH = 'each configured TLS file has been read';
-const NOTHING: ReadonlySet<string> = new Set();
+const ALL_FILES_READ = 'each configured TLS file has been read';
+const NO_SERIALS: ReadonlySet<string> = new Set();
 
 export class ServerTls {
   readonly config: TlsConfig;
@@ -19,8 +19,8 @@ export class ServerTls {
   readonly #revoked: ReloadedFiles<ReadonlySet<string>> | undefined;
 
   /**
-   * Makes the certificate if it is to be one of our own and is not there yet, and reads all files
-   * but the revocation list, as etcd does. Throws TlsError.
+   * Generates the self-signed certificate if one is configured and missing. Like etcd, reads all
+   * files except the CRL. Throws TlsError.
    */
   static async open(config: TlsConfig, logger: Logger): Promise<ServerTls> {
     const { certificate } = config;
@@ -28,7 +28,7 @@ export class ServerTls {
       certificate.from === 'files' ? certificate : await selfSigned(certificate, logger);
     const tls = new ServerTls(config, files);
     tls.credentials();
-    // Reading those of the system takes a while: no handshake is to wait for it.
+    // Loading the system's CAs is slow, so do it before the first handshake.
     if (config.requiresClientCert) tls.trusted();
     return tls;
   }
@@ -40,10 +40,16 @@ export class ServerTls {
     const { trustedCaFile, crlFile } = config;
     const paths = [files.certFile, files.keyFile, ...(trustedCaFile === '' ? [] : [trustedCaFile])];
     this.#credentials = new ReloadedFiles(paths, ([certificate, key, authorities]) =>
-      readCredentials(defined(certificate, EACH), defined(key, EACH), authorities),
+      readCredentials(
+        defined(certificate, ALL_FILES_READ),
+        defined(key, ALL_FILES_READ),
+        authorities,
+      ),
     );
     if (crlFile === '') return;
-    this.#revoked = new ReloadedFiles([crlFile], ([list]) => revokedSerials(defined(list, EACH)));
+    this.#revoked = new ReloadedFiles([crlFile], ([list]) =>
+      revokedSerials(defined(list, ALL_FILES_READ)),
+    );
   }
 
   /**
@@ -54,25 +60,25 @@ export class ServerTls {
     return this.#credentials.current();
   }
 
-  /** The authorities whose clients are trusted. Throws TlsError. */
+  /** The CAs that verify client certificates. Throws TlsError. */
   trusted(): AuthorityPool {
     return this.credentials().trusted ?? systemAuthorities();
   }
 
   /** The serial numbers, in upper-case hex, of revoked certificates. Throws TlsError. */
   revoked(): ReadonlySet<string> {
-    return this.#revoked?.current() ?? NOTHING;
+    return this.#revoked?.current() ?? NO_SERIALS;
   }
 
   /**
-   * Files and rules as etcd's log has them. `shown` is the certificate for connections to others.
+   * Formats etcd's `tls-info` log field. `clientFiles` is the key pair for outgoing connections.
    */
-  describe(shown: CertificateFiles = { certFile: '', keyFile: '' }): string {
+  describe(clientFiles: CertificateFiles = { certFile: '', keyFile: '' }): string {
     const { certFile, keyFile } = this.files;
     const { trustedCaFile, clientCertAuth, crlFile } = this.config;
     return (
       `cert = ${certFile}, key = ${keyFile}, ` +
-      `client-cert=${shown.certFile}, client-key=${shown.keyFile}, ` +
+      `client-cert=${clientFiles.certFile}, client-key=${clientFiles.keyFile}, ` +
       `trusted-ca = ${trustedCaFile}, client-cert-auth = ${clientCertAuth}, crl-file = ${crlFile}`
     );
   }

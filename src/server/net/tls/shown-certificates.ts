@@ -2,13 +2,13 @@ import type { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 
 /**
- * All certificates that the other side has shown, its own first; none if it has shown none. To be
- * asked for once only: a second time Node leaves out those of the authorities.
+ * The certificate chain that the remote side presented, leaf first; may be empty. Call only once
+ * per connection: on a second call Node omits the CA certificates.
  */
 export function shownCertificates(connection: TLSSocket): X509Certificate[] {
-  const shown: X509Certificate[] = [];
-  // Node links each to the next one that was shown, whether that issued it or not.
+  const presented: X509Certificate[] = [];
+  // `issuerCertificate` is simply the next certificate presented, not necessarily the issuer.
   let next = connection.getPeerX509Certificate();
-  for (; next !== undefined; next = next.issuerCertificate) shown.push(next);
-  return shown;
+  for (; next !== undefined; next = next.issuerCertificate) presented.push(next);
+  return presented;
 }

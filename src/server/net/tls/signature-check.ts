@@ -1,4 +1,4 @@
-/** Checks which certificate signed another one, by Go's rules and in its words. */
+/** Verifies certificate signatures, with Go's rules and error messages. */
 import type { KeyObject } from 'node:crypto';
 import type { ParsedCertificate } from './parsed-certificate.ts';
 
@@ -6,11 +6,11 @@ type KeyKind = 'RSA' | 'ECDSA' | 'Ed25519';
 
 interface Algorithm {
   readonly key: KeyKind;
-  /** Go's name of one that anybody can forge by now. */
+  /** Go's name for the algorithm, set only if it is insecure. */
   readonly insecure?: string;
 }
 
-/** Algorithms by their identifier in hex. */
+/** Signature algorithms by their OID in hex. */
 const ALGORITHMS: ReadonlyMap<string, Algorithm> = new Map<string, Algorithm>([
   ['2a864886f70d010104', { key: 'RSA', insecure: 'MD5-RSA' }],
   ['2a864886f70d010105', { key: 'RSA', insecure: 'SHA1-RSA' }],
@@ -25,7 +25,7 @@ const ALGORITHMS: ReadonlyMap<string, Algorithm> = new Map<string, Algorithm>([
 ]);
 
 const RSA_PSS = '2a864886f70d01010a';
-/** SHA-256, SHA-384 or SHA-512, twice, and a salt of the same length. */
+/** SHA-256, SHA-384 or SHA-512 for both the message and MGF1, and a salt of the digest's length. */
 const PSS_PARAMETERS =
   /^30..a0..30..060960864801650304020(?<hash>[123])(?:0500)?a1..30..06092a864886f70d01010830..060960864801650304020\k<hash>(?:0500)?a2030201(?<salt>..)$/;
 const SALTS: Readonly<Record<string, string>> = { 1: '20', 2: '30', 3: '40' };
@@ -37,25 +37,25 @@ const KEYS: Readonly<Record<string, { readonly kind: KeyKind; readonly goType: s
 };
 const CURVES: ReadonlySet<string> = new Set(['secp224r1', 'prime256v1', 'secp384r1', 'secp521r1']);
 
-const FORGED: Readonly<Record<KeyKind, string>> = {
+const VERIFICATION_ERRORS: Readonly<Record<KeyKind, string>> = {
   RSA: 'crypto/rsa: verification error',
   ECDSA: 'x509: ECDSA verification failure',
   Ed25519: 'x509: Ed25519 verification failure',
 };
 const UNSUPPORTED = 'x509: cannot verify signature: algorithm unimplemented';
 const RSA_BITS_MIN = 1024;
-/** The longest RSA key that is taken: with longer ones, others could keep us busy. */
+/** Larger RSA keys are rejected, since verifying them would allow a CPU denial of service. */
 export const RSA_BITS_MAX = 8192;
 
-/** Go's text if `issuer` did not, or may not, sign the certificate; undefined if all is well. */
-export function whyNotSigned(
+/** Go's error message if `issuer` did not or may not sign the certificate; otherwise undefined. */
+export function signatureProblem(
   certificate: ParsedCertificate,
   issuer: ParsedCertificate,
 ): string | undefined {
-  const { isAuthority, maySignCertificates } = issuer.extensions;
-  // The first versions of certificates could not say that they are an authority's.
-  const isOld = isAuthority === undefined && issuer.version < 3;
-  if (!(isAuthority === true || isOld) || !maySignCertificates) {
+  const { isCa, maySignCertificates } = issuer.extensions;
+  // X.509 v1 and v2 have no basicConstraints extension to mark a CA.
+  const isLegacy = isCa === undefined && issuer.version < 3;
+  if (!(isCa === true || isLegacy) || !maySignCertificates) {
     return 'x509: invalid signature: parent certificate cannot sign this kind of certificate';
   }
   const algorithm = algorithmOf(certificate);
@@ -65,16 +65,16 @@ export function whyNotSigned(
     return `x509: cannot verify signature: insecure algorithm ${algorithm.insecure}`;
   }
   if (algorithm.key !== key.kind) {
-    const wanted = `x509: signature algorithm specifies an ${algorithm.key} public key`;
-    return `${wanted}, but have public key of type ${key.goType}`;
+    const expected = `x509: signature algorithm specifies an ${algorithm.key} public key`;
+    return `${expected}, but have public key of type ${key.goType}`;
   }
   const problem = keyProblem(issuer.x509.publicKey);
   if (problem !== undefined) return problem;
-  return certificate.x509.verify(issuer.x509.publicKey) ? undefined : FORGED[key.kind];
+  return certificate.x509.verify(issuer.x509.publicKey) ? undefined : VERIFICATION_ERRORS[key.kind];
 }
 
 function algorithmOf({ signedBy }: ParsedCertificate): Algorithm | undefined {
-  // A sequence, in it the identifier, then the parameters: all are short.
+  // A SEQUENCE of the OID and its parameters, all with one-byte lengths.
   const idEnd = 8 + Number.parseInt(signedBy.slice(6, 8), 16) * 2;
   const id = signedBy.slice(8, idEnd);
   if (id !== RSA_PSS) return ALGORITHMS.get(id);
@@ -82,7 +82,7 @@ function algorithmOf({ signedBy }: ParsedCertificate): Algorithm | undefined {
   return SALTS[hash] === salt && salt !== undefined ? { key: 'RSA' } : undefined;
 }
 
-/** Go's text for a key that it does not take; undefined for a good one. */
+/** Go's error message for an insecure or unsupported key; otherwise undefined. */
 export function keyProblem(key: KeyObject): string | undefined {
   const { modulusLength, namedCurve } = key.asymmetricKeyDetails ?? {};
   if (modulusLength !== undefined && modulusLength < RSA_BITS_MIN) {

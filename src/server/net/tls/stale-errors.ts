@@ -15,9 +15,9 @@ interface Internals extends TLSSocket {
   readonly _handle: { onerror: (error: Error) => void };
 }
 
-/** Has `server` begin the handshake on `socket`, with stale errors filtered out until it ends. */
+/** Starts the handshake on `socket`, ignoring stale OpenSSL errors until it completes. */
 export function acceptIgnoringStaleErrors(server: Server, socket: Socket): void {
-  // A TLS server hands out its socket only when the handshake ends, which is too late.
+  // Patch `_init`, since tls.Server exposes its TLSSocket only after the handshake.
   const prototype = TLSSocket.prototype as Internals;
   const init = prototype._init;
   prototype._init = function (...parameters) {
@@ -43,8 +43,8 @@ function filterErrors(connection: Internals): void {
 }
 
 /**
- * A failed handshake always adds an error of the TLS library to the queue. Ignoring one by mistake
- * would admit nobody: OpenSSL does not complete a handshake after a failure.
+ * A real handshake failure always includes an "SSL routines" error. Ignoring one by mistake would
+ * be safe, since OpenSSL never completes a handshake after a failure.
  */
 function isStale({ message }: Error): boolean {
   return message.includes(':error:') && !message.includes(':SSL routines:');

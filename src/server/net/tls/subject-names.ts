@@ -1,4 +1,4 @@
-/** The names in a certificate, and which of them count: Go's rules of matching hosts, our flags. */
+/** Matches a certificate's names against hosts (by Go's rules) and the allowed-name flags. */
 import type { X509Certificate } from 'node:crypto';
 import { isIP, isIPv6, SocketAddress } from 'node:net';
 import type { TlsRules } from '../../config/tls-config.ts';
@@ -12,8 +12,8 @@ export interface SubjectNames {
 }
 
 /**
- * The alternative names of a certificate; the common name counts for no host, as in Go. Throws
- * TLS_DER if the certificate is damaged.
+ * A certificate's subject alternative names. As in Go, the common name is not a host name. Throws
+ * TLS_DER if the certificate is malformed.
  */
 export function subjectNames(certificate: X509Certificate): SubjectNames {
   const { names } = parseCertificate(certificate).extensions;
@@ -23,20 +23,21 @@ export function subjectNames(certificate: X509Certificate): SubjectNames {
 }
 
 /**
- * Whether a certificate with these names is valid for `host`, an address or a name. Names match
- * without regard to case, and `*.example.com` stands for one more label in front.
+ * Whether the names match `host`, an IP address or DNS name. Matching is case-insensitive, and the
+ * wildcard in `*.example.com` matches exactly one label.
  */
 export function isValidFor(host: string, { dnsNames, ipAddresses }: SubjectNames): boolean {
   const address = /^\[(.+)\]$/.exec(host)?.[1] ?? host;
   if (isIP(address) !== 0) return ipAddresses.includes(plainAddress(address));
-  const wanted = host.toLowerCase();
-  const labels = wanted.replace(/\.$/, '').split('.');
+  const lowerHost = host.toLowerCase();
+  const labels = lowerHost.replace(/\.$/, '').split('.');
   const isName = labels.every((label) => LABEL.test(label));
   return dnsNames.some((name) => {
     const pattern = name.toLowerCase();
     const parts = pattern.split('.');
     const isPattern = parts.every((part, at) => LABEL.test(part) || (at === 0 && part === '*'));
-    if (!isName || !isPattern || pattern === '*') return pattern === wanted && /[^.]/.test(wanted);
+    if (!isName || !isPattern || pattern === '*')
+      return pattern === lowerHost && /[^.]/.test(lowerHost);
     return (
       parts.length === labels.length &&
       parts.every((part, at) => part === '*' || part === labels[at])
@@ -44,7 +45,7 @@ export function isValidFor(host: string, { dnsNames, ipAddresses }: SubjectNames
   });
 }
 
-/** One label of a host name, as Go takes it. */
+/** A host name label that Go considers valid. */
 const LABEL = /^[a-z\d_][a-z\d_-]*$/;
 
 /** Go's text for a certificate that is not valid for `host`, which etcd logs. */
@@ -59,19 +60,19 @@ export function notValidFor(host: string, { dnsNames, ipAddresses }: SubjectName
     : `x509: certificate is valid for ${valid}, not ${host}`;
 }
 
-/** An address as it is compared: `::1` for `0:0::1`, `10.0.0.1` for `::ffff:10.0.0.1`. */
+/** Normalizes an IP address: `0:0::1` to `::1`, and `::ffff:10.0.0.1` to `10.0.0.1`. */
 export function plainAddress(address: string): string {
   if (!isIPv6(address)) return address;
   const { address: text } = new SocketAddress({ address, family: 'ipv6' });
   return text.replace(/^::ffff:(?=[\d.]+$)/, '');
 }
 
-/** etcd's text for a certificate that {@link isAllowed} refuses, be it a client's or a server's. */
+/** etcd's error message when {@link isAllowed} rejects a client or server certificate. */
 export const NOT_ALLOWED = 'client certificate authentication failed';
 
 type Allowed = Pick<TlsRules, 'allowedCommonNames' | 'allowedHostnames'>;
 
-/** Whether a trusted certificate has one of the names that the flags allow, if they name any. */
+/** Whether the certificate has an allowed common name or host name. True if none are set. */
 export function isAllowed(
   certificate: X509Certificate,
   { allowedCommonNames, allowedHostnames }: Allowed,

@@ -1,7 +1,4 @@
-/**
- * The authorities that the system trusts, looked for where Go looks: etcd trusts them when no file
- * names others.
- */
+/** Loads the system's trusted CAs from the same paths as Go. They apply if no CA file is set. */
 import { X509Certificate } from 'node:crypto';
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,8 +7,8 @@ import { AuthorityPool } from './authority-pool.ts';
 import { type ParsedCertificate, parseCertificate } from './parsed-certificate.ts';
 import { pemBlocks } from './pem.ts';
 
-/** Where distributions keep them; the first file that is there counts. */
-const FILES = [
+/** The CA bundles of various distributions. Only the first readable file is used. */
+const CA_FILES = [
   '/etc/ssl/certs/ca-certificates.crt',
   '/etc/pki/tls/certs/ca-bundle.crt',
   '/etc/ssl/ca-bundle.pem',
@@ -19,31 +16,37 @@ const FILES = [
   '/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem',
   '/etc/ssl/cert.pem',
 ];
-/** All files in these folders count as well. */
-const FOLDERS = ['/etc/ssl/certs', '/etc/pki/tls/certs'];
+/** All files in these directories are loaded too. */
+const CA_DIRECTORIES = ['/etc/ssl/certs', '/etc/pki/tls/certs'];
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-let known: AuthorityPool | undefined;
+let cached: AuthorityPool | undefined;
 
-/** They are read once, when they are first needed. */
+/** The system's CAs, loaded on first use and then cached. */
 export function systemAuthorities(): AuthorityPool {
-  known ??= readSystemAuthorities(process.env);
-  return known;
+  cached ??= readSystemAuthorities(process.env);
+  return cached;
 }
 
 /**
- * Reads them now. `SSL_CERT_FILE` and `SSL_CERT_DIR` (folders, with colons between them) replace
- * the usual places, as for Go; `NODE_EXTRA_CA_CERTS` adds a file, as for every program of Node.
+ * Loads the system's CAs without caching. As in Go, `SSL_CERT_FILE` and the colon-separated
+ * `SSL_CERT_DIR` replace the default paths. As in Node, `NODE_EXTRA_CA_CERTS` adds a file.
  */
 export function readSystemAuthorities(env: Environment): AuthorityPool {
-  const { SSL_CERT_FILE: file = '', SSL_CERT_DIR: folders = '', NODE_EXTRA_CA_CERTS: extra } = env;
-  const first = firstContents(file === '' ? FILES : [file]);
-  const inFolders = (folders === '' ? FOLDERS : folders.split(':')).flatMap(contentsIn);
+  const {
+    SSL_CERT_FILE: file = '',
+    SSL_CERT_DIR: directories = '',
+    NODE_EXTRA_CA_CERTS: extra,
+  } = env;
+  const first = firstContents(file === '' ? CA_FILES : [file]);
+  const inDirectories = (directories === '' ? CA_DIRECTORIES : directories.split(':')).flatMap(
+    contentsIn,
+  );
   const more = extra === undefined ? [] : [contentsOf(extra)];
-  const found = [first, ...inFolders, ...more].flatMap((contents) => contents ?? []);
+  const found = [first, ...inDirectories, ...more].flatMap((contents) => contents ?? []);
   const hasKeychain = process.platform === 'darwin' || process.platform === 'win32';
-  // These systems keep them in no file. Node's own are the nearest to them.
+  // macOS and Windows do not store CAs in files; Node's bundled CAs are the closest substitute.
   const builtIn = hasKeychain ? [Buffer.from(rootCertificates.join('\n'))] : [];
   return new AuthorityPool(certificatesIn([...found, ...builtIn]));
 }
@@ -56,14 +59,14 @@ function firstContents(paths: readonly string[]): Buffer | undefined {
   return undefined;
 }
 
-function contentsIn(folder: string): (Buffer | undefined)[] {
+function contentsIn(dir: string): (Buffer | undefined)[] {
   try {
-    const entries = readdirSync(folder, { withFileTypes: true });
-    // A link within the folder leads to a file that is read anyway.
-    const isDouble = (name: string): boolean => !readlinkSync(join(folder, name)).includes('/');
+    const entries = readdirSync(dir, { withFileTypes: true });
+    // Skip symlinks within the directory, since their targets are read anyway.
+    const isDuplicate = (name: string): boolean => !readlinkSync(join(dir, name)).includes('/');
     return entries
-      .filter((entry) => !(entry.isSymbolicLink() && isDouble(entry.name)))
-      .map(({ name }) => contentsOf(join(folder, name)));
+      .filter((entry) => !(entry.isSymbolicLink() && isDuplicate(entry.name)))
+      .map(({ name }) => contentsOf(join(dir, name)));
   } catch {
     return [];
   }
@@ -77,7 +80,7 @@ function contentsOf(path: string): Buffer | undefined {
   }
 }
 
-/** The certificates in these files, each once; what cannot be read is left out, as in Go. */
+/** Parses and deduplicates the files' certificates. Malformed ones are skipped, as in Go. */
 function certificatesIn(files: readonly Buffer[]): ParsedCertificate[] {
   const blocks = files.flatMap(pemBlocks).filter(({ label }) => label === 'CERTIFICATE');
   return [...new Set(blocks.map(({ text }) => text))].flatMap((text) => {

@@ -1,7 +1,6 @@
 /**
- * Does the handshakes of TLS on connections that were accepted elsewhere. Clients' certificates are
- * asked for in the handshake and judged when it is done: only so does Node let us say in the log
- * who was refused.
+ * Performs the TLS handshake on accepted sockets. Client certificates are requested during the
+ * handshake but verified after it, since only then can the rejected client's identity be logged.
  */
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
@@ -12,11 +11,11 @@ import { checkAddress, type Hosts, identifyClient, systemHosts } from './client-
 import type { Credentials } from './credentials.ts';
 import { contextOptions } from './credentials.ts';
 import { HandshakeAlerts } from './handshake-alert.ts';
-import { handshakeFailure, isGivenUp, TIMED_OUT } from './handshake-failure.ts';
+import { handshakeFailure, isAborted, TIMED_OUT } from './handshake-failure.ts';
 import type { RejectionLog } from './rejection-log.ts';
 import type { ServerTls } from './server-tls.ts';
 import { acceptIgnoringStaleErrors } from './stale-errors.ts';
-import { RefusedCertificate, TlsError } from './tls-error.ts';
+import { CertificateError, TlsError } from './tls-error.ts';
 import { UnusableFiles } from './unusable-files.ts';
 
 export interface TlsAcceptorOptions {
@@ -26,9 +25,9 @@ export interface TlsAcceptorOptions {
   readonly handshakeTimeoutMs: number;
   readonly logger: Logger;
   readonly rejections: RejectionLog;
-  /** Looks up the names and addresses of clients; by the system, if it is not given. */
+  /** DNS resolver for verifying client addresses. Defaults to the system's. */
   readonly hosts?: Hosts | undefined;
-  /** Takes each connection that may be served, with the user that its certificate names. */
+  /** Called for each verified connection, with the user name from its client certificate. */
   readonly onSecure: (connection: TLSSocket, commonName: string | undefined) => void;
 }
 
@@ -58,15 +57,15 @@ export class TlsAcceptor {
       this.#server.on('keylog', (line, connection) => this.#alerts.note(connection, line));
     }
     this.#server.on('secureConnection', (connection) => {
-      this.#judge(connection);
+      this.#verifyClient(connection);
       this.#alerts.forget(connection);
     });
     this.#server.on('tlsClientError', (error, connection) => {
-      this.#reject(connection, handshakeFailure(error), isGivenUp(error));
+      this.#reject(connection, handshakeFailure(error), isAborted(error));
     });
   }
 
-  /** Takes over a socket and begins the handshake, with the bytes that wait in its read buffer. */
+  /** Takes ownership of `socket` and starts the handshake, including already buffered bytes. */
   handshake(socket: Socket): void {
     try {
       this.#refresh();
@@ -77,7 +76,7 @@ export class TlsAcceptor {
       socket.destroy();
       return;
     }
-    // A client that sends no more in the middle of a handshake has given it up.
+    // Treat a half-close during the handshake as an abort.
     socket.allowHalfOpen = false;
     if (this.#tls.config.requiresClientCert) acceptIgnoringStaleErrors(this.#server, socket);
     else this.#server.emit('connection', socket);
@@ -90,33 +89,33 @@ export class TlsAcceptor {
     this.#applied = credentials;
   }
 
-  #judge(connection: TLSSocket): void {
+  #verifyClient(connection: TLSSocket): void {
     try {
       const client = identifyClient(connection, this.#tls, Date.now());
       // A client without an address came through a unix socket: it is on this host.
       const { remoteAddress: address } = connection;
-      const isElsewhere = this.#tls.config.verifiesAddress && address !== undefined;
+      const needsAddressCheck = this.#tls.config.verifiesAddress && address !== undefined;
       const { hosts = systemHosts } = this.#options;
       const lookup =
-        client !== undefined && isElsewhere
+        client !== undefined && needsAddressCheck
           ? checkAddress(client.certificate, address, hosts)
           : undefined;
       if (lookup === undefined) this.#options.onSecure(connection, client?.commonName);
       else void this.#afterLookup(connection, lookup, client?.commonName);
     } catch (error) {
-      if (error instanceof RefusedCertificate) this.#alerts.send(connection, error.alert);
-      this.#refuse(connection, error);
+      if (error instanceof CertificateError) this.#alerts.send(connection, error.alert);
+      this.#rejectWithError(connection, error);
     }
   }
 
-  /** Serves a client when the names in its certificate are found to be valid for its address. */
+  /** Serves the connection once DNS confirms that its certificate matches its address. */
   async #afterLookup(
     connection: TLSSocket,
     lookup: Promise<void>,
     commonName: string | undefined,
   ): Promise<void> {
     const { handshakeTimeoutMs, onSecure } = this.#options;
-    // Nobody else listens for errors of the connection yet.
+    // The connection has no error listener yet, so an error would be uncaught.
     connection.on('error', () => connection.destroy());
     const timer = setTimeout(() => this.#reject(connection, TIMED_OUT), handshakeTimeoutMs);
     connection.once('close', () => clearTimeout(timer));
@@ -124,24 +123,24 @@ export class TlsAcceptor {
       await lookup;
       if (!connection.destroyed) onSecure(connection, commonName);
     } catch (error) {
-      if (!connection.destroyed) this.#refuse(connection, error);
+      if (!connection.destroyed) this.#rejectWithError(connection, error);
     } finally {
       clearTimeout(timer);
     }
   }
 
-  #refuse(connection: TLSSocket, error: unknown): void {
+  #rejectWithError(connection: TLSSocket, error: unknown): void {
     if (!(error instanceof TlsError)) throw error;
     this.#reject(connection, error.message);
   }
 
-  #reject(connection: TLSSocket, error: string, isGivenUp = false): void {
+  #reject(connection: TLSSocket, error: string, isAborted = false): void {
     this.#options.rejections.add({
       remoteAddress: remoteAddress(connection),
       serverName: typeof connection.servername === 'string' ? connection.servername : '',
       certificate: connection.getPeerX509Certificate(),
       error,
-      isGivenUp,
+      isAborted,
     });
     connection.destroy();
   }

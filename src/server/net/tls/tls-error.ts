@@ -5,18 +5,18 @@ export type TlsErrorCode =
   | 'TLS_FILE_MISSING'
   /** A file cannot be read, or is too large. */
   | 'TLS_FILE'
-  /** A certificate, its key, or the certificates of authorities cannot be used. */
+  /** A certificate, its key or the CA bundle is unusable. */
   | 'TLS_CREDENTIALS'
-  /** The file is no revocation list, or is damaged. */
+  /** The certificate revocation list is malformed. */
   | 'TLS_REVOCATION_LIST'
-  /** Bytes that should be DER are not. */
+  /** Malformed DER. */
   | 'TLS_DER'
   /** The certificate of `--auto-tls` or `--peer-auto-tls` could not be made. */
   | 'TLS_SELF_SIGNED'
-  /** The other side showed no certificate, or one that does not do. */
+  /** The remote side presented no certificate, or one that failed verification. */
   | 'TLS_REFUSED';
 
-/** Thrown when TLS cannot be set up, at all or with one client. The text is etcd's, or Go's. */
+/** Thrown when TLS setup or one connection's verification fails. Messages match etcd's or Go's. */
 export class TlsError extends CodedError<TlsErrorCode> {
   override readonly name = 'TlsError';
 
@@ -36,9 +36,9 @@ export const ALERTS = {
   certificateRequired: 116,
 } as const;
 
-/** Thrown when the other side showed no certificate, or one that does not do. */
-export class RefusedCertificate extends TlsError {
-  /** The number of the alert that tells the other side. */
+/** Thrown when the remote side presents no certificate, or one that fails verification. */
+export class CertificateError extends TlsError {
+  /** The TLS alert to send to the remote side. */
   readonly alert: number;
 
   constructor(message: string, alert: number = ALERTS.badCertificate) {

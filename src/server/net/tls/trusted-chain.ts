@@ -1,11 +1,10 @@
 /**
- * Decides whether a certificate is trusted: the rules, and the words, of Go's `crypto/x509`, as
- * `crypto/tls` applies them. OpenSSL's are stricter, and would turn away members and clients that
- * etcd serves.
+ * Verifies certificate chains with the rules and error messages of Go's `crypto/x509`, as
+ * `crypto/tls` applies them. OpenSSL is stricter, and would reject peers and clients that etcd
+ * accepts.
  *
- * A chain leads from the certificate over authorities that the other side has shown to any
- * authority that is trusted, be it a root or not. All ways are tried: of several authorities with
- * one name the right one is found.
+ * A chain leads from the leaf through presented intermediates to any trusted CA, which need not be
+ * a root. All paths are tried, so several CAs may have the same name.
  */
 import type { X509Certificate } from 'node:crypto';
 import { assert } from '../../../base/assert.ts';
@@ -13,57 +12,60 @@ import { quoted } from '../../config/go-values.ts';
 import { AuthorityPool } from './authority-pool.ts';
 import { forbiddenName } from './name-constraints.ts';
 import { type ParsedCertificate, parseCertificate } from './parsed-certificate.ts';
-import { keyProblem, whyNotSigned } from './signature-check.ts';
+import { keyProblem, signatureProblem } from './signature-check.ts';
 import { commonName, isValidFor, notValidFor, subjectNames } from './subject-names.ts';
-import { ALERTS, RefusedCertificate } from './tls-error.ts';
+import { ALERTS, CertificateError } from './tls-error.ts';
 
 export interface TrustRules {
   readonly trusted: AuthorityPool;
-  /** The side that has shown the certificate. */
+  /** The side that presented the certificate. */
   readonly side: 'client' | 'server';
   /** The host that a server's certificate must be valid for. */
   readonly host?: string;
   readonly nowMs: number;
 }
 
-/** How many authorities are tried for one certificate; with more it is refused, as in Go. */
+/** Limit on the candidate issuers tried in one verification, as in Go. */
 export const SIGNATURE_CHECKS_MAX = 100;
 
-/** Identifiers of usages, in hex. */
+/** Extended key usage OIDs, in hex. */
 const ANY_USAGE = '551d2500';
 const USAGES = { server: '2b06010505070301', client: '2b06010505070302' } as const;
 
 type Chain = readonly ParsedCertificate[];
 
 /**
- * Checks the certificate that comes first in `shown`; the others are the authorities that were
- * shown with it, in any order. Throws {@link RefusedCertificate}.
+ * Verifies the leaf, `presented[0]`. The other elements are intermediate CAs, in any order. Throws
+ * {@link CertificateError}.
  */
-export function checkTrust(shown: readonly X509Certificate[], rules: TrustRules): void {
-  const [own, ...others] = parsed(shown, rules.side);
-  assert(own !== undefined, 'there is a certificate to be judged');
-  const problem = new Judgement(rules, others).problemOf(own);
+export function checkTrust(presented: readonly X509Certificate[], rules: TrustRules): void {
+  const [leaf, ...intermediates] = parseChain(presented, rules.side);
+  assert(leaf !== undefined, 'there is a certificate to verify');
+  const problem = new ChainVerifier(rules, intermediates).verify(leaf);
   if (problem === undefined) return;
-  // Go's clients send the same alert whatever it is.
+  // Go's clients send bad_certificate for every verification failure.
   const alert = rules.side === 'server' ? ALERTS.badCertificate : problem.alert;
-  throw new RefusedCertificate(`tls: failed to verify certificate: ${problem.text}`, alert);
+  throw new CertificateError(`tls: failed to verify certificate: ${problem.text}`, alert);
 }
 
-function parsed(shown: readonly X509Certificate[], side: TrustRules['side']): ParsedCertificate[] {
+function parseChain(
+  presented: readonly X509Certificate[],
+  side: TrustRules['side'],
+): ParsedCertificate[] {
   const from = side === 'client' ? 'client certificate' : 'certificate from server';
   try {
-    const all = shown.map(parseCertificate);
+    const all = presented.map(parseCertificate);
     for (const { x509 } of all) {
       const problem = keyProblem(x509.publicKey);
       if (problem !== undefined)
-        throw new RefusedCertificate(`tls: ${from}: ${problem}`, ALERTS.badCertificate);
+        throw new CertificateError(`tls: ${from}: ${problem}`, ALERTS.badCertificate);
     }
     return all;
   } catch (error) {
-    if (error instanceof RefusedCertificate) throw error;
+    if (error instanceof CertificateError) throw error;
     // Node throws errors of its own for keys that it cannot read.
     const text = `tls: failed to parse ${from}: x509: malformed certificate`;
-    throw new RefusedCertificate(text, ALERTS.decodeError);
+    throw new CertificateError(text, ALERTS.decodeError);
   }
 }
 
@@ -76,25 +78,25 @@ function invalid(text: string, alert: number = ALERTS.badCertificate): Problem {
   return { text: `x509: ${text}`, alert };
 }
 
-class Judgement {
+class ChainVerifier {
   readonly #rules: TrustRules;
-  readonly #others: AuthorityPool;
+  readonly #intermediates: AuthorityPool;
   #signatureChecks = 0;
 
-  constructor(rules: TrustRules, others: readonly ParsedCertificate[]) {
+  constructor(rules: TrustRules, intermediates: readonly ParsedCertificate[]) {
     this.#rules = rules;
-    this.#others = new AuthorityPool(others);
+    this.#intermediates = new AuthorityPool(intermediates);
   }
 
-  problemOf(own: ParsedCertificate): Problem | undefined {
+  verify(leaf: ParsedCertificate): Problem | undefined {
     const { host, trusted } = this.#rules;
-    const problem = this.#invalidity(own, [], 'own') ?? hostProblem(own, host);
+    const problem = this.#checkCertificate(leaf, [], 'leaf') ?? hostProblem(leaf, host);
     if (problem !== undefined) return problem;
-    const chains = trusted.has(own) ? [[own]] : this.#chainsFrom([own]);
-    return Array.isArray(chains) ? this.#problemOfAll(chains) : chains;
+    const chains = trusted.has(leaf) ? [[leaf]] : this.#chainsFrom([leaf]);
+    return Array.isArray(chains) ? this.#checkChains(chains) : chains;
   }
 
-  /** All chains that begin with this one and end in a trusted authority, or why there is none. */
+  /** All extensions of `chain` that end in a trusted CA, or the reason why there are none. */
   #chainsFrom(chain: Chain): Chain[] | Problem {
     const certificate = chain.at(-1) as ParsedCertificate;
     const found: Chain[] = [];
@@ -107,15 +109,15 @@ class Judgement {
         );
         break;
       }
-      if (isIn(chain, issuer)) continue;
-      const unsigned = whyNotSigned(certificate, issuer);
-      if (unsigned !== undefined) {
-        hint ??= hintAt(unsigned, issuer);
+      if (isInChain(chain, issuer)) continue;
+      const signatureError = signatureProblem(certificate, issuer);
+      if (signatureError !== undefined) {
+        hint ??= candidateHint(signatureError, issuer);
         continue;
       }
-      problem = this.#invalidity(issuer, chain, role);
+      problem = this.#checkCertificate(issuer, chain, role);
       if (problem !== undefined) {
-        hint ??= hintAt(problem.text, issuer);
+        hint ??= candidateHint(problem.text, issuer);
         continue;
       }
       const longer = [...chain, issuer];
@@ -132,24 +134,24 @@ class Judgement {
 
   *#issuersOf(
     certificate: ParsedCertificate,
-  ): Generator<readonly ['root' | 'between', ParsedCertificate]> {
+  ): Generator<readonly ['root' | 'intermediate', ParsedCertificate]> {
     for (const issuer of this.#rules.trusted.issuersOf(certificate)) yield ['root', issuer];
-    for (const issuer of this.#others.issuersOf(certificate)) yield ['between', issuer];
+    for (const issuer of this.#intermediates.issuersOf(certificate)) yield ['intermediate', issuer];
   }
 
-  /** The fault, if any, of a certificate that is to stand behind `chain`. */
-  #invalidity(
+  /** Checks whether a certificate is valid as the next element of `chain`. */
+  #checkCertificate(
     { notBeforeMs, notAfterMs, extensions }: ParsedCertificate,
     chain: Chain,
-    role: 'own' | 'between' | 'root',
+    role: 'leaf' | 'intermediate' | 'root',
   ): Problem | undefined {
     const { nowMs } = this.#rules;
-    const { pathLengthMax, isAuthority } = extensions;
+    const { pathLengthMax, isCa } = extensions;
     if (extensions.hasUnknownCritical) return invalid('unhandled critical extension');
-    // A time that could not be read is NaN, and neither before nor after anything.
-    if (!(nowMs >= notBeforeMs)) return outOfTime(nowMs, 'before', notBeforeMs);
-    if (!(nowMs <= notAfterMs)) return outOfTime(nowMs, 'after', notAfterMs);
-    if (role === 'between' && isAuthority !== true) {
+    // The comparisons are negated so that an unparsable time (NaN) fails them.
+    if (!(nowMs >= notBeforeMs)) return validityProblem(nowMs, 'before', notBeforeMs);
+    if (!(nowMs <= notAfterMs)) return validityProblem(nowMs, 'after', notAfterMs);
+    if (role === 'intermediate' && isCa !== true) {
       return invalid('certificate is not authorized to sign other certificates');
     }
     if (pathLengthMax !== undefined && chain.length - 1 > pathLengthMax) {
@@ -158,14 +160,14 @@ class Judgement {
     return undefined;
   }
 
-  /** Why none of the chains will do; undefined if one does. */
-  #problemOfAll(chains: readonly Chain[]): Problem | undefined {
+  /** Checks policies, key usage and name constraints. Undefined if at least one chain passes. */
+  #checkChains(chains: readonly Chain[]): Problem | undefined {
     const usage = USAGES[this.#rules.side];
     let forbidden: string | undefined;
-    let [unusable, unruly] = [0, 0];
+    let [badUsage, badPolicy] = [0, 0];
     for (const chain of chains) {
-      if (chain.slice(0, -1).some(({ extensions }) => extensions.requiresPolicy)) unruly++;
-      else if (!chain.every((one) => isFor(usage, one))) unusable++;
+      if (chain.slice(0, -1).some(({ extensions }) => extensions.requiresPolicy)) badPolicy++;
+      else if (!chain.every((cert) => allowsUsage(usage, cert))) badUsage++;
       else {
         const name = forbiddenIn(chain);
         if (name === undefined) return undefined;
@@ -176,38 +178,38 @@ class Judgement {
       const text = 'a root or intermediate certificate is not authorized to sign for this name';
       return invalid(`${text}: ${forbidden}`);
     }
-    if (unruly === 0) return invalid('certificate specifies an incompatible key usage');
+    if (badPolicy === 0) return invalid('certificate specifies an incompatible key usage');
     const details = [
-      ...(unusable > 0 ? [`${unusable} candidate chains with incompatible key usage`] : []),
-      `${unruly} candidate chains with invalid policies`,
+      ...(badUsage > 0 ? [`${badUsage} candidate chains with incompatible key usage`] : []),
+      `${badPolicy} candidate chains with invalid policies`,
     ];
     return invalid(`no valid chains built: ${details.join(', ')}`);
   }
 }
 
-function hostProblem(own: ParsedCertificate, host: string | undefined): Problem | undefined {
+function hostProblem(leaf: ParsedCertificate, host: string | undefined): Problem | undefined {
   if (host === undefined) return undefined;
-  const names = subjectNames(own.x509);
+  const names = subjectNames(leaf.x509);
   if (isValidFor(host, names)) return undefined;
   const isLegacy =
-    own.extensions.names === undefined &&
-    isValidFor(host, { dnsNames: [commonName(own.x509)], ipAddresses: [] });
+    leaf.extensions.names === undefined &&
+    isValidFor(host, { dnsNames: [commonName(leaf.x509)], ipAddresses: [] });
   if (isLegacy) return invalid('certificate relies on legacy Common Name field, use SANs instead');
   return { text: notValidFor(host, names), alert: ALERTS.badCertificate };
 }
 
-function outOfTime(nowMs: number, relation: 'before' | 'after', limitMs: number): Problem {
+function validityProblem(nowMs: number, relation: 'before' | 'after', limitMs: number): Problem {
   const compared = `current time ${goTime(nowMs)} is ${relation} ${goTime(limitMs)}`;
   return invalid(`certificate has expired or is not yet valid: ${compared}`, ALERTS.expired);
 }
 
-/** A time as Go's errors have it: `2026-12-19T02:08:56Z`. */
+/** Formats a time as in Go's errors: `2026-12-19T02:08:56Z`. */
 function goTime(ms: number): string {
   return Number.isNaN(ms) ? 'unknown' : new Date(ms).toISOString().replace(/\.\d+/, '');
 }
 
-/** Go's hint at an authority that might have been meant. */
-function hintAt(problem: string, { x509 }: ParsedCertificate): string {
+/** The suffix of Go's "unknown authority" error that says why a candidate CA was rejected. */
+function candidateHint(problem: string, { x509 }: ParsedCertificate): string {
   const { O: organization } = x509.toLegacyObject().subject as { readonly O?: string | string[] };
   const names = [commonName(x509), [organization ?? ''].flat()[0]];
   const name = names.find(Boolean) ?? `serial:${BigInt(`0x${x509.serialNumber}`)}`;
@@ -217,22 +219,25 @@ function hintAt(problem: string, { x509 }: ParsedCertificate): string {
   );
 }
 
-/** Whether the chain has the authority already, be it by another certificate: else it could turn. */
-function isIn(chain: Chain, { subject, publicKeyInfo, extensions }: ParsedCertificate): boolean {
+/** Whether the chain already contains this CA, even as a different certificate. Prevents cycles. */
+function isInChain(
+  chain: Chain,
+  { subject, publicKeyInfo, extensions }: ParsedCertificate,
+): boolean {
   return chain.some(
-    (one) =>
-      one.subject === subject &&
-      one.publicKeyInfo === publicKeyInfo &&
-      one.extensions.names?.encoded === extensions.names?.encoded,
+    (cert) =>
+      cert.subject === subject &&
+      cert.publicKeyInfo === publicKeyInfo &&
+      cert.extensions.names?.encoded === extensions.names?.encoded,
   );
 }
 
-/** Whether a certificate, and those below it, may be used so. */
-function isFor(usage: string, { extensions: { usages } }: ParsedCertificate): boolean {
+/** Whether the certificate's extended key usage permits `usage`. */
+function allowsUsage(usage: string, { extensions: { usages } }: ParsedCertificate): boolean {
   return usages.length === 0 || usages.includes(ANY_USAGE) || usages.includes(usage);
 }
 
-/** Go's text for a name in the chain that an authority above it forbids. */
+/** Go's error message if a name in the chain violates the name constraints of a CA above it. */
 function forbiddenIn(chain: Chain): string | undefined {
   for (const [at, { extensions }] of chain.entries()) {
     if (extensions.names === undefined) continue;

@@ -1,4 +1,4 @@
-/** Says in the log that a certificate cannot be used, once for each change of its files. */
+/** Logs unusable certificate files, once per change of the files. */
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { CertificateFiles } from '../../config/tls-config.ts';
 import { TlsError } from './tls-error.ts';
@@ -11,8 +11,8 @@ export class UnusableFiles {
   #reported: unknown;
 
   /**
-   * `name` is etcd's word for the certificate: `peer` for the one that a port shows, also a client
-   * port; `client` for the one that we show to others.
+   * `name` is the term in etcd's log message: `peer` for any listener's certificate, even on a
+   * client port, and `client` for the certificate of outgoing connections.
    */
   constructor(name: 'peer' | 'client', files: CertificateFiles, logger: Logger) {
     this.#name = name;

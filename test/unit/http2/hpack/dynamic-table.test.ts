@@ -6,10 +6,10 @@ const field = (name: string, bytes = 33): HeaderField =>
   new HeaderField(name, 'v'.repeat(bytes - 32 - name.length));
 
 const namesOf = (table: DynamicTable): (string | undefined)[] =>
-  Array.from({ length: table.length }, (_, newer) => table.at(newer)?.name);
+  Array.from({ length: table.length }, (_, index) => table.at(index)?.name);
 
 describe('DynamicTable', () => {
-  it('as many of the smallest fields as fit, and more -> the newest 128, in order', () => {
+  it('overfilled with tiny fields -> keeps at most the newest 128, in order', () => {
     const table = new DynamicTable();
     const empty = new HeaderField('', '');
     for (let count = 1; count <= 300; count++) {
@@ -23,7 +23,7 @@ describe('DynamicTable', () => {
     assert.deepEqual(namesOf(table), names.reverse().slice(0, Math.floor(TABLE_BYTES_MAX / 33)));
   });
 
-  it('a field that needs room -> the oldest are evicted, no more than needed (HPACK-I4)', () => {
+  it('adding to a full table -> evicts only as many old fields as needed (HPACK-I4)', () => {
     const table = new DynamicTable();
     table.resize(33 * 4);
     for (const name of ['a', 'b', 'c', 'd']) table.add(field(name));
@@ -33,7 +33,7 @@ describe('DynamicTable', () => {
     table.checkInvariants();
   });
 
-  it('a field as large as the table, then one larger -> alone, then none at all', () => {
+  it('a field of the table size evicts all others; a larger one empties the table', () => {
     const table = new DynamicTable();
     table.add(field('a'));
     table.add(field('b', TABLE_BYTES_MAX));
@@ -43,7 +43,7 @@ describe('DynamicTable', () => {
     table.checkInvariants();
   });
 
-  it('a smaller size -> evicts at once; a larger one brings nothing back', () => {
+  it('shrinking evicts immediately; growing does not restore evicted fields', () => {
     const table = new DynamicTable();
     for (const name of ['a', 'b', 'c']) table.add(field(name));
     table.resize(66);

@@ -80,7 +80,7 @@ const ROWS: Record<keyof typeof HeaderKind, readonly (readonly [string, string])
 
 describe('HeaderKind', () => {
   for (const [kind, rows] of Object.entries(ROWS)) {
-    it(`fields of kind ${kind} -> are of that kind`, () => {
+    it(`classifies the examples of kind ${kind}`, () => {
       for (const [name, value] of rows)
         assert.equal(kindOf(name, value), kind, `${name}: ${value}`);
     });
@@ -92,12 +92,12 @@ describe('HeaderKind', () => {
     assert.deepEqual(Object.values(HeaderKind), [...Object.keys(ROWS).keys()]);
   });
 
-  it('a name that lends itself -> what it says is known without its characters (HPACK-I6)', () => {
+  it('reusing the nameKind of an indexed name -> the same kind (HPACK-I6)', () => {
     for (const rows of Object.values(ROWS)) {
       for (const [name, value] of rows) {
-        const lender = new HeaderField(name, 'another value\0');
+        const nameSource = new HeaderField(name, 'another value\0');
         assert.equal(
-          new HeaderField(name, value, lender.nameKind).kind,
+          new HeaderField(name, value, nameSource.nameKind).kind,
           new HeaderField(name, value).kind,
         );
       }

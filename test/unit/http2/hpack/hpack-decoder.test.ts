@@ -18,20 +18,23 @@ const VALUE_BYTES = Array.from({ length: 256 }, (_, byte) => byte).filter(
   (byte) => byte === 9 || (byte >= 32 && byte !== 127),
 );
 
-async function sameAsNode(answers: OutgoingHttpHeaders[], tableSize: number): Promise<void> {
-  const blocks = await tapHeaderBlocks(answers, tableSize);
+async function assertDecodesNodeOutput(
+  responses: OutgoingHttpHeaders[],
+  tableSize: number,
+): Promise<void> {
+  const blocks = await tapHeaderBlocks(responses, tableSize);
   const decoder = roomyDecoder();
-  for (const [index, answer] of answers.entries()) {
+  for (const [index, response] of responses.entries()) {
     const block = blocks[index] ?? new Uint8Array(0);
     const decoded = Object.fromEntries(decodeBlock(decoder, block));
     delete decoded['date'];
-    const expected = Object.entries(answer).map(([name, value]) => [name, String(value)]);
-    assert.deepEqual(decoded, Object.fromEntries(expected), `answer ${index}`);
+    const expected = Object.entries(response).map(([name, value]) => [name, String(value)]);
+    assert.deepEqual(decoded, Object.fromEntries(expected), `response ${index}`);
   }
 }
 
-/** Answers that repeat some fields and fill a table several times over. */
-function randomAnswers(count: number): OutgoingHttpHeaders[] {
+/** Response headers that repeat some fields and fill the dynamic table several times over. */
+function randomResponses(count: number): OutgoingHttpHeaders[] {
   const random = new SeededRandom(7);
   const text = (): string =>
     Array.from({ length: random.below(60) }, () => 33 + random.below(94))
@@ -39,16 +42,16 @@ function randomAnswers(count: number): OutgoingHttpHeaders[] {
       .join('');
   const pool = Array.from({ length: 40 }, (_, at) => [`x-field-${at}`, text()] as const);
   return Array.from({ length: count }, () => {
-    const answer: OutgoingHttpHeaders = { ':status': 200 + 4 * random.below(2) };
+    const response: OutgoingHttpHeaders = { ':status': 200 + 4 * random.below(2) };
     for (let fields = random.below(12); fields > 0; fields--) {
       const [name, value] = pool[random.below(pool.length)] ?? ['x', ''];
-      answer[name] = random.below(4) === 0 ? text() : value;
+      response[name] = random.below(4) === 0 ? text() : value;
     }
-    return answer;
+    return response;
   });
 }
 
-const refuses = (code: HpackErrorCode, ...bytes: number[]): void => {
+const assertRejects = (code: HpackErrorCode, ...bytes: number[]): void => {
   const decoder = roomyDecoder();
   assert.throws(
     () => decoder.decode(Uint8Array.from(bytes), 0, bytes.length, []),
@@ -57,31 +60,31 @@ const refuses = (code: HpackErrorCode, ...bytes: number[]): void => {
 };
 
 describe('HpackDecoder', () => {
-  it('Huffman-coded values with every byte -> as Node sent them', async () => {
-    // The e's are so short that the whole is shorter coded, whatever the byte.
+  it("decodes Node's Huffman-coded values with every allowed byte", async () => {
+    // 'e' has a short code, so Node chooses Huffman coding whatever the byte is.
     const value = (byte: number): string =>
       `${'e'.repeat(20)}${String.fromCharCode(byte)}${'a'.repeat(20)}`;
-    await sameAsNode(
+    await assertDecodesNodeOutput(
       VALUE_BYTES.map((byte) => ({ ':status': 200, 'x-value': value(byte) })),
       4096,
     );
   });
 
-  it('a table that fills and evicts -> as Node sent them', async () => {
-    await sameAsNode(randomAnswers(300), 4096);
+  it("decodes Node's blocks while the dynamic table fills and evicts", async () => {
+    await assertDecodesNodeOutput(randomResponses(300), 4096);
   });
 
-  it('smaller tables and none -> as Node sent them', async () => {
-    await sameAsNode(randomAnswers(60), 200);
-    await sameAsNode(randomAnswers(60), 0);
+  it("decodes Node's blocks with table sizes of 200 and 0", async () => {
+    await assertDecodesNodeOutput(randomResponses(60), 200);
+    await assertDecodesNodeOutput(randomResponses(60), 0);
   });
 
-  it('a block in CONTINUATION frames, with long integers -> as Node sent it', async () => {
+  it("decodes Node's block with CONTINUATION frames and multi-byte integers", async () => {
     const long = 'y'.repeat(20_000);
-    await sameAsNode([{ ':status': 200, 'x-long': long }, { ':status': 200 }], 4096);
+    await assertDecodesNodeOutput([{ ':status': 200, 'x-long': long }, { ':status': 200 }], 4096);
   });
 
-  it('fields that are never to be indexed -> as Node sent them, and not remembered', async () => {
+  it("decodes Node's never-indexed fields, which are sent as literals each time", async () => {
     const secret = { ':status': 200, 'x-secret': 'one', [sensitiveHeaders]: ['x-secret'] };
     const blocks = await tapHeaderBlocks([secret, secret], 4096);
     const decoder = roomyDecoder();
@@ -91,35 +94,35 @@ describe('HpackDecoder', () => {
     }
   });
 
-  it('index 0, an index of nothing -> HPACK_INDEX', () => {
-    refuses('HPACK_INDEX', 0x80);
-    refuses('HPACK_INDEX', 0xbe);
-    refuses('HPACK_INDEX', 0x7e, 0x00);
-    refuses('HPACK_INDEX', 0x0f, 0x2f, 0x00);
+  it('index 0 or an out-of-range index -> HPACK_INDEX', () => {
+    assertRejects('HPACK_INDEX', 0x80);
+    assertRejects('HPACK_INDEX', 0xbe);
+    assertRejects('HPACK_INDEX', 0x7e, 0x00);
+    assertRejects('HPACK_INDEX', 0x0f, 0x2f, 0x00);
   });
 
   it('a block that ends inside a field -> HPACK_CUT', () => {
-    refuses('HPACK_CUT', 0x40);
-    refuses('HPACK_CUT', 0x40, 0x01);
-    refuses('HPACK_CUT', 0x40, 0x05, 0x61);
-    refuses('HPACK_CUT', 0x41);
-    refuses('HPACK_CUT', 0xff);
-    refuses('HPACK_CUT', 0x3f, 0xff);
+    assertRejects('HPACK_CUT', 0x40);
+    assertRejects('HPACK_CUT', 0x40, 0x01);
+    assertRejects('HPACK_CUT', 0x40, 0x05, 0x61);
+    assertRejects('HPACK_CUT', 0x41);
+    assertRejects('HPACK_CUT', 0xff);
+    assertRejects('HPACK_CUT', 0x3f, 0xff);
   });
 
-  it('an integer of more than four bytes behind its prefix -> HPACK_INTEGER', () => {
-    refuses('HPACK_INTEGER', 0xff, 0x80, 0x80, 0x80, 0x80, 0x01);
-    refuses('HPACK_INTEGER', 0x0f, 0xff, 0xff, 0xff, 0xff, 0x00);
+  it('an integer of more than four bytes after its prefix -> HPACK_INTEGER', () => {
+    assertRejects('HPACK_INTEGER', 0xff, 0x80, 0x80, 0x80, 0x80, 0x01);
+    assertRejects('HPACK_INTEGER', 0x0f, 0xff, 0xff, 0xff, 0xff, 0x00);
   });
 
-  it('integers with needless zero bytes -> their values', () => {
+  it('integers with redundant zero bytes -> decoded', () => {
     const block = Uint8Array.of(0x3f, 0xe1, 0x9f, 0x80, 0x00, 0x7f, 0x80, 0x00, 0x00);
     const decoder = roomyDecoder();
     assert.throws(() => decodeBlock(decoder, block), { code: 'HPACK_INDEX' });
     assert.deepEqual(decodeBlock(decoder, block.subarray(0, 5)), []);
   });
 
-  it('two table sizes before the fields -> both hold, the second from then on', () => {
+  it('two table size updates at the start of a block -> both applied, in order', () => {
     const decoder = roomyDecoder();
     decodeBlock(decoder, Uint8Array.of(0x40, 0x01, 0x61, 0x01, 0x62));
     assert.deepEqual(decodeBlock(decoder, Uint8Array.of(0xbe)), [['a', 'b']]);
@@ -128,23 +131,23 @@ describe('HpackDecoder', () => {
     assert.equal(TABLE_BYTES_MAX, 31 + 0x61 + 0x1f * 128);
   });
 
-  it('table sizes too large, behind a field, or three of them -> HPACK_TABLE_SIZE', () => {
-    refuses('HPACK_TABLE_SIZE', 0x3f, 0xe2, 0x1f);
-    refuses('HPACK_TABLE_SIZE', 0x88, 0x20);
-    refuses('HPACK_TABLE_SIZE', 0x20, 0x20, 0x20);
+  it('a size update that is too large, after a field, or the third -> HPACK_TABLE_SIZE', () => {
+    assertRejects('HPACK_TABLE_SIZE', 0x3f, 0xe2, 0x1f);
+    assertRejects('HPACK_TABLE_SIZE', 0x88, 0x20);
+    assertRejects('HPACK_TABLE_SIZE', 0x20, 0x20, 0x20);
   });
 });
 
 describe('HpackDecoder: lists larger than listBytesMax', () => {
   const LIST_BYTES_MAX = 10_000;
-  /** A field to be remembered that counts for 4032 bytes. */
+  /** A 4032-byte literal field with incremental indexing. */
   const large = encodeWith((writer) => {
     writer.integer(0x40, 6, 0);
     writer.string('a');
     writer.string('v'.repeat(3999));
   });
 
-  it('indexes of a large field, 60 000 times -> two kept, both the one object (HPACK-I3)', () => {
+  it('60,000 references to a large field -> two kept, sharing one object (HPACK-I3)', () => {
     const decoder = new HpackDecoder({ listBytesMax: LIST_BYTES_MAX });
     const fields: HeaderField[] = [];
     assert.ok(decoder.decode(large, 0, large.length, fields));
@@ -155,7 +158,7 @@ describe('HpackDecoder: lists larger than listBytesMax', () => {
     assert.equal(fields[0], fields[1]);
   });
 
-  it('a field that fits behind one that did not -> not kept, as it is no longer the list', () => {
+  it('a small field after the limit was exceeded -> dropped too', () => {
     const decoder = new HpackDecoder({ listBytesMax: 100 });
     const fields: HeaderField[] = [];
     const block = Uint8Array.of(0x82, ...large, 0x82);
@@ -163,7 +166,7 @@ describe('HpackDecoder: lists larger than listBytesMax', () => {
     assert.equal(fields.length, 1);
   });
 
-  it('fields to be remembered behind the bound -> the next block finds them (HPACK-I3)', () => {
+  it('fields past the limit -> still added to the dynamic table (HPACK-I3)', () => {
     const decoder = new HpackDecoder({ listBytesMax: 0 });
     const fields: HeaderField[] = [];
     const block = Uint8Array.of(0x40, 0x01, 0x61, 0x01, 0x62);
@@ -173,7 +176,7 @@ describe('HpackDecoder: lists larger than listBytesMax', () => {
     assert.equal(fields.length, 0);
   });
 
-  it('many literals that take their names from a large one -> its name is looked at once', () => {
+  it('many literals that refer to one long name -> the name is scanned only once', () => {
     const decoder = new HpackDecoder({ listBytesMax: 1 << 30 });
     const named = encodeWith((writer) => {
       writer.integer(0x40, 6, 0);

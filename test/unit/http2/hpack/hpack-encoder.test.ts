@@ -12,7 +12,7 @@ const REQUEST = [
 ] as const;
 
 describe('encodeHeaderBlock', () => {
-  it('fields that the static table has -> a byte each; names that it has -> their index', () => {
+  it('static table fields take one byte; static table names are sent by index', () => {
     assert.deepEqual([...encodeHeaderBlock([[':status', '200']])], [0x88]);
     assert.deepEqual([...encodeHeaderBlock([[':status', '201']])].slice(0, 1), [0x08]);
     assert.deepEqual([...encodeHeaderBlock([['age', '~']])], [0x0f, 0x06, 0x01, 0x7e]);
@@ -22,11 +22,11 @@ describe('encodeHeaderBlock', () => {
     const block = encodeHeaderBlock(STATIC_TABLE.map(({ name, value }) => [name, value]));
     assert.deepEqual(
       [...block],
-      STATIC_TABLE.map((_, place) => 0x80 + place + 1),
+      STATIC_TABLE.map((_, position) => 0x80 + position + 1),
     );
   });
 
-  it('requests with values of every byte, short and long -> Node reads what was meant', async () => {
+  it('short and long values with every visible byte -> Node decodes them', async () => {
     const bytes = Array.from({ length: 256 }, (_, byte) => String.fromCharCode(byte));
     const visible = bytes.filter((byte) => byte > ' ' && byte !== '\x7f');
     const lists = [
@@ -37,14 +37,14 @@ describe('encodeHeaderBlock', () => {
     assert.deepEqual(await headersReadByNode(lists.map(encodeHeaderBlock)), lists);
   });
 
-  it('blocks one after the other -> each in bytes of its own', () => {
+  it('encoding another block does not modify an earlier result', () => {
     const first = encodeHeaderBlock([['a', 'first']]);
     const before = first.slice();
     encodeHeaderBlock([['b', 'second']]);
     assert.deepEqual(first, before);
   });
 
-  it('text that is not one byte a unit -> our own bug', () => {
+  it('a non-Latin-1 string -> InvariantError, and the encoder stays usable', () => {
     assert.throws(() => encodeHeaderBlock([['a', 'Ā']]), InvariantError);
     assert.deepEqual([...encodeHeaderBlock([['age', '~']])], [0x0f, 0x06, 0x01, 0x7e]);
   });

@@ -7,7 +7,7 @@ import {
   huffmanBits,
 } from '../../../../src/http2/hpack/index.ts';
 
-/** Decodes a code given in hex, as many bits of it as stated, padded with ones. */
+/** Decodes one code of length `bits`, padded with 1 bits. */
 function decodeCode(code: number, bits: number): string {
   const padded = code
     .toString(2)
@@ -19,7 +19,7 @@ function decodeCode(code: number, bits: number): string {
 
 const hex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'hex'));
 
-const refuses = (bytes: Uint8Array): void => {
+const assertRejects = (bytes: Uint8Array): void => {
   assert.throws(
     () => decodeHuffman(bytes, 0, bytes.length),
     (error) => error instanceof HpackError && error.code === 'HPACK_HUFFMAN',
@@ -60,22 +60,22 @@ describe('Huffman code', () => {
     );
   });
 
-  it('padding that is not ones, or a byte of it, or EOS -> refused', () => {
-    refuses(hex('f1e3c2e5f23a6ba0ab90f4fe'));
-    refuses(hex('aec3771a4bff'));
-    refuses(hex('ffffffff'));
+  it('padding with 0 bits, a full byte of padding, or EOS -> rejected', () => {
+    assertRejects(hex('f1e3c2e5f23a6ba0ab90f4fe'));
+    assertRejects(hex('aec3771a4bff'));
+    assertRejects(hex('ffffffff'));
   });
 
-  it('any number of padding bits, then a byte more of them -> decoded, then refused', () => {
+  it('0 to 7 padding bits are accepted; an extra padding byte is rejected', () => {
     for (let length = 1; length <= 8; length++) {
       const bytes = new Uint8Array(Math.ceil((5 * length) / 8) + 1).fill(0xff);
       const end = encodeHuffman('a'.repeat(length), bytes, 0);
       assert.equal(decodeHuffman(bytes, 0, end), 'a'.repeat(length));
-      refuses(bytes);
+      assertRejects(bytes);
     }
   });
 
-  it('text of every byte -> the same through both directions', () => {
+  it('a string with every byte value round-trips', () => {
     const text = Array.from({ length: 1000 }, (_, at) => String.fromCharCode((at * 7) % 256)).join(
       '',
     );

@@ -1,4 +1,4 @@
-/** Appendix C of RFC 7541: every example, with the tables that the blocks leave behind. */
+/** All examples of RFC 7541 appendix C, including the dynamic table after each block. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
@@ -22,7 +22,7 @@ const bytesOf = (hex: string): Uint8Array =>
 const texts = (pairs: readonly (readonly [string, string])[]): string[] =>
   pairs.map(([name, value]) => `${name}: ${value}`);
 
-/** The dynamic table, asked for index by index. */
+/** Reads the dynamic table by decoding each index until one fails. */
 function tableOf(decoder: HpackDecoder): string[] {
   const table: string[] = [];
   for (let index = 62; ; index++) {
@@ -35,7 +35,7 @@ function tableOf(decoder: HpackDecoder): string[] {
   }
 }
 
-function decodes(decoder: HpackDecoder, examples: readonly Example[]): void {
+function assertDecodes(decoder: HpackDecoder, examples: readonly Example[]): void {
   for (const { block, fields, table } of examples) {
     assert.deepEqual(texts(decodeBlock(decoder, bytesOf(block))), fields);
     assert.deepEqual(tableOf(decoder), table);
@@ -82,7 +82,7 @@ const LOCATION = 'location: https://www.example.com';
 const COOKIE = 'set-cookie: foo=ASDJKHQKBZXOQWEOPIUAXQWEOIU; max-age=3600; version=1';
 const PRIVATE = 'cache-control: private';
 
-const ANSWERS: readonly Omit<Example, 'block'>[] = [
+const RESPONSES: readonly Omit<Example, 'block'>[] = [
   {
     fields: [':status: 302', PRIVATE, DATE_21, LOCATION],
     table: [LOCATION, DATE_21, PRIVATE, ':status: 302'],
@@ -115,7 +115,7 @@ describe('RFC 7541 appendix C', () => {
     }
   });
 
-  it('C.2 each representation -> its field, remembered or not', () => {
+  it('C.2 each representation -> its field, added to the table only if indexed', () => {
     for (const example of [
       {
         block: '400a637573746f6d2d6b65790d637573746f6d2d686561646572',
@@ -126,7 +126,7 @@ describe('RFC 7541 appendix C', () => {
       { block: '100870617373776f726406736563726574', fields: ['password: secret'], table: [] },
       { block: '82', fields: [':method: GET'], table: [] },
     ]) {
-      decodes(roomyDecoder(), [example]);
+      assertDecodes(roomyDecoder(), [example]);
     }
   });
 
@@ -136,7 +136,7 @@ describe('RFC 7541 appendix C', () => {
       '828684be58086e6f2d6361636865',
       '828785bf400a637573746f6d2d6b65790c637573746f6d2d76616c7565',
     ];
-    decodes(roomyDecoder(), examples(REQUESTS, ...blocks));
+    assertDecodes(roomyDecoder(), examples(REQUESTS, ...blocks));
   });
 
   it('C.4 requests with Huffman code -> their fields and tables', () => {
@@ -145,10 +145,10 @@ describe('RFC 7541 appendix C', () => {
       '828684be5886a8eb10649cbf',
       '828785bf408825a849e95ba97d7f8925a849e95bb8e8b4bf',
     ];
-    decodes(roomyDecoder(), examples(REQUESTS, ...blocks));
+    assertDecodes(roomyDecoder(), examples(REQUESTS, ...blocks));
   });
 
-  it('C.5 answers without Huffman code, fields evicted -> their fields and tables', () => {
+  it('C.5 responses without Huffman code, fields evicted -> their fields and tables', () => {
     const blocks = [
       `4803 3330 3258 0770 7269 7661 7465 611d 4d6f 6e2c 2032 3120 4f63 7420 3230 3133
        2032 303a 3133 3a32 3120 474d 546e 1768 7474 7073 3a2f 2f77 7777 2e65 7861 6d70
@@ -159,10 +159,10 @@ describe('RFC 7541 appendix C', () => {
        5541 5851 5745 4f49 553b 206d 6178 2d61 6765 3d33 3630 303b 2076 6572 7369 6f6e
        3d31`,
     ];
-    decodes(decoderOf256Bytes(), examples(ANSWERS, ...blocks));
+    assertDecodes(decoderOf256Bytes(), examples(RESPONSES, ...blocks));
   });
 
-  it('C.6 answers with Huffman code, fields evicted -> their fields and tables', () => {
+  it('C.6 responses with Huffman code, fields evicted -> their fields and tables', () => {
     const blocks = [
       `4882 6402 5885 aec3 771a 4b61 96d0 7abe 9410 54d4 44a8 2005 9504 0b81 66e0 82a6
        2d1b ff6e 919d 29ad 1718 63c7 8f0b 97c8 e9ae 82ae 43d3`,
@@ -171,6 +171,6 @@ describe('RFC 7541 appendix C', () => {
        77ad 94e7 821d d7f2 e6c7 b335 dfdf cd5b 3960 d5af 2708 7f36 72c1 ab27 0fb5 291f
        9587 3160 65c0 03ed 4ee5 b106 3d50 07`,
     ];
-    decodes(decoderOf256Bytes(), examples(ANSWERS, ...blocks));
+    assertDecodes(decoderOf256Bytes(), examples(RESPONSES, ...blocks));
   });
 });

@@ -16,7 +16,7 @@ const failure = (code: 'MVCC_COMPACTED' | 'MVCC_KEY_NOT_FOUND') => ({
 });
 
 describe('ApplyMeters', () => {
-  it('by operation and success; a compaction that came too late succeeded', () => {
+  it('labels durations by operation and success; MVCC_COMPACTED is a success', () => {
     const meters = new ApplyMeters(100, ignored);
     assert.deepEqual(meters.durations(), []);
     meters.ended(entry('put'), done, { sinceMs: 1000, nowMs: 1000.05 });
@@ -37,20 +37,20 @@ describe('ApplyMeters', () => {
     ]);
   });
 
-  it('longer than the limit -> slow', () => {
-    const told: number[] = [];
-    const meters = new ApplyMeters(100, (_request, _outcome, tookMs) => told.push(tookMs));
+  it('an apply longer than the warning duration is counted and reported as slow', () => {
+    const reported: number[] = [];
+    const meters = new ApplyMeters(100, (_request, _outcome, tookMs) => reported.push(tookMs));
     for (const [at, tookMs] of [99, 100, 101].entries()) {
       const sinceMs = at * 1000;
       meters.ended(entry('put'), done, { sinceMs, nowMs: sinceMs + tookMs });
     }
     assert.equal(meters.slow, 1);
-    assert.deepEqual(told, [101]);
+    assert.deepEqual(reported, [101]);
   });
 });
 
-describe('ApplyMeters: entries of one turn', () => {
-  it('each from the end of the one before', () => {
+describe('ApplyMeters: entries applied in one batch', () => {
+  it('each entry is timed from the end of the previous entry', () => {
     const meters = new ApplyMeters(100, ignored);
     for (const nowMs of [60, 120, 230]) meters.ended(entry('put'), done, { sinceMs: 0, nowMs });
     assert.equal(meters.slow, 1);
@@ -58,7 +58,7 @@ describe('ApplyMeters: entries of one turn', () => {
 });
 
 describe('RangeMeters', () => {
-  it('by success', () => {
+  it('labels range durations by success', () => {
     const meters = new RangeMeters();
     assert.deepEqual(meters.durations(), []);
     meters.ended(true, 0.05);

@@ -22,7 +22,7 @@ describe('measured snapshots', () => {
     return Promise.resolve();
   };
 
-  it('a state that leaves: until it is closed; one that comes: until it is saved', async () => {
+  it('times an outgoing snapshot until closed, and an incoming one until saved', async () => {
     const meters = new MemberMeters(options);
     const exchange = measuredExchange(
       {

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { OperationMeters } from '../../../../src/server/meters/operation-meters.ts';
 
 describe('OperationMeters', () => {
-  it('running while it runs, its time when it succeeds; a failure passes through', async () => {
+  it('counts in-flight operations, times successes, and rethrows failures', async () => {
     let nowMs = 0;
     const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
     const meters = new OperationMeters([1, 2], clock);

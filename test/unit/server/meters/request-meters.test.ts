@@ -8,7 +8,7 @@ const seen = (meters: RequestMeters): unknown[] =>
   meters.durations().map(({ labels, histogram }) => [labels, histogram.count, histogram.sum]);
 
 describe('RequestMeters', () => {
-  it('by type, in the words of etcd, and success', () => {
+  it("labels durations by etcd's request type and by success", () => {
     const meters = new RequestMeters();
     assert.deepEqual(seen(meters), []);
     meters.ended('put', true, 1000);
@@ -24,7 +24,7 @@ describe('RequestMeters', () => {
 });
 
 describe('the durations of reads', () => {
-  it('ranges and read-only txns from when they came; no other call', () => {
+  it('only ranges and read-only txns are recorded, timed from their arrival', () => {
     const meters = new RequestMeters();
     const failure = { code: 'OutOfRange', message: 'compacted' } as const;
     readDurations(meters)(

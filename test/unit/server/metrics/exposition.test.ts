@@ -15,7 +15,7 @@ import { parsePrometheus } from '../../../support/metrics/prometheus-text.ts';
 const text = (...series: Series[]): string => expositionOf(series);
 
 describe('Exposition', () => {
-  it('METRICS-I1: each family: help, type, samples; in the order given', () => {
+  it('METRICS-I1: renders help, type and samples of each family, in the given order', () => {
     assert.equal(
       text(
         counter('a_total', 'A counter.', () => 3),
@@ -86,7 +86,7 @@ describe('Exposition', () => {
     ]);
   });
 
-  it('a labelled histogram: the labels stand on each of its lines', () => {
+  it('a labelled histogram repeats its labels on every line', () => {
     const observed = new Histogram(exponentialBounds(1, 2, 3));
     observed.observe(1);
     const page = text({

@@ -22,14 +22,14 @@ async function valuesOf(page: MetricsPage): Promise<Map<string, number>> {
 }
 
 describe('go series', () => {
-  it('a collection -> counted with its time, from the first scrape on', async () => {
+  it('GC pauses are counted and timed from the first scrape on', async () => {
     const page = new MetricsPage([goSeries()]);
     const before = await valuesOf(page);
     assert.equal(before.get('go_gc_duration_seconds_count'), 0);
     assert.equal(before.get('go_memstats_last_gc_time_seconds'), 0);
     const startS = (performance.timeOrigin + performance.now()) / 1000;
     collect();
-    // Node tells of it some turns later.
+    // Node reports the GC a few event loop turns later.
     let after = before;
     for (
       let turns = 0;
@@ -47,9 +47,9 @@ describe('go series', () => {
     assert.ok(value('go_memstats_last_gc_time_seconds') >= startS - 0.01);
   });
 
-  it('buffers, which V8 has outside of its heap -> part of the memory in use', async () => {
+  it('off-heap buffers are included in go_memstats_alloc_bytes', async () => {
     const page = new MetricsPage([goSeries()]);
-    // Twice: buffers that other tests have left are freed behind the collection that finds them.
+    // Collect twice: garbage buffers from other tests are freed only after the GC that finds them.
     collect();
     collect();
     const before = (await valuesOf(page)).get('go_memstats_alloc_bytes') ?? Number.NaN;
@@ -58,7 +58,7 @@ describe('go series', () => {
     assert.ok(after - before > 0.8 * buffer.length, `${before} -> ${after}`);
   });
 
-  it('threads and stack, as Linux tells them', async () => {
+  it('exports the thread count and stack size that Linux reports', async () => {
     const values = await valuesOf(new MetricsPage([processSeries()]));
     assert.ok((values.get('go_threads') ?? 0) > 1);
     assert.ok((values.get('go_memstats_stack_sys_bytes') ?? 0) > 10_000);

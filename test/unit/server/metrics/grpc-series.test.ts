@@ -41,7 +41,7 @@ describe('grpcSeries', () => {
     assert.equal(families.has('grpc_server_handling_seconds'), false);
   });
 
-  it('grpc_type: by what streams', async () => {
+  it('grpc_type distinguishes unary, server-streaming and bidi methods', async () => {
     const families = await page(new CallCounters({ hasExtensiveMetrics: false }));
     const types = new Map(
       families
@@ -53,7 +53,7 @@ describe('grpcSeries', () => {
     assert.equal(types.get('Range'), 'unary');
   });
 
-  it('Lock and Election are shown from their first call on, with the codes there were', async () => {
+  it('Lock and Election appear after their first call, with only the codes seen', async () => {
     const counters = new CallCounters({ hasExtensiveMetrics: false });
     const before = await page(counters);
     const ofLock = ({ samples = [] }: Partial<Family> = {}): string[] =>
@@ -70,7 +70,7 @@ describe('grpcSeries', () => {
     assert.deepEqual(ofLock(after.get('grpc_server_handled_total')), ['Lock OK']);
   });
 
-  it('counts appear under their method and code; bytes in all', async () => {
+  it('calls are counted by method and code, and bytes in total', async () => {
     const counters = new CallCounters({ hasExtensiveMetrics: false });
     const put = counters.of('/etcdserverpb.KV/Put');
     Object.assign(put, { started: 5, receivedMessages: 4, sentMessages: 3 });
@@ -86,7 +86,7 @@ describe('grpcSeries', () => {
     assert.equal(valueOf(families, 'etcd_network_client_grpc_sent_bytes_total'), 20);
   });
 
-  it('timed calls: a histogram of each method', async () => {
+  it('extensive metrics add a latency histogram per method', async () => {
     const counters = new CallCounters({ hasExtensiveMetrics: true });
     counters.of('/etcdserverpb.KV/Put').handling?.observe(0.02);
     const families = await page(counters);
@@ -97,7 +97,7 @@ describe('grpcSeries', () => {
 });
 
 describe('clientRequestSeries', () => {
-  it('by kind of call and version of the client; not shown before the first', async () => {
+  it('counts by call type and client version; absent before the first request', async () => {
     const requests = new ClientRequests();
     const name = 'etcd_server_client_requests_total';
     const page = async (): Promise<Map<string, Family>> =>

@@ -1,4 +1,4 @@
-/** Uses a simulated member, and looks at how its metrics change. */
+/** Sends requests to a simulated member and checks its metrics. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CallCounters } from '../../../../src/grpc/index.ts';
@@ -43,14 +43,14 @@ async function withMember(use: (sim: SimMember, scrape: () => Promise<Page>) => 
   await sim.stop();
 }
 
-const applied = (page: Page, op: string, success = 'true'): number | undefined =>
+const applyCount = (page: Page, op: string, success = 'true'): number | undefined =>
   valueOf(page, 'etcd_server_apply_duration_seconds_count', { op, success, version: 'v3' });
 
-const asked = (page: Page, type: string, success = 'true'): number | undefined =>
+const requestCount = (page: Page, type: string, success = 'true'): number | undefined =>
   valueOf(page, 'etcd_server_request_duration_seconds_count', { success, type });
 
 describe('member metrics', () => {
-  it('a member that serves: who it is, that it leads, what it may store', async () => {
+  it('a running member exports its ID, versions, leadership and quota', async () => {
     await withMember(async (sim, scrape) => {
       await sim.until(() => sim.member.cluster.version !== undefined);
       const page = await scrape();
@@ -66,12 +66,12 @@ describe('member metrics', () => {
       assert.equal(valueOf(page, 'etcd_server_leader_changes_seen_total'), 1);
       assert.equal(valueOf(page, 'etcd_server_quota_backend_bytes'), 123_456_789);
       assert.equal(valueOf(page, 'etcd_debugging_mvcc_compact_revision'), -1);
-      assert.equal(applied(page, 'ClusterMemberAttrSet'), 1);
-      assert.equal(applied(page, 'ClusterVersionSet'), 1);
+      assert.equal(applyCount(page, 'ClusterMemberAttrSet'), 1);
+      assert.equal(applyCount(page, 'ClusterVersionSet'), 1);
     });
   });
 
-  it('promotions of learners: refused, by the words of etcd within its server; then made', async () => {
+  it("failed learner promotions are labelled with etcd's internal error messages", async () => {
     await withMember(async (sim, scrape) => {
       const promote = async (ID: bigint): Promise<void> => {
         const call = sim.unary('/etcdserverpb.Cluster/MemberPromote', MemberPromoteRequest, { ID });
@@ -90,7 +90,7 @@ describe('member metrics', () => {
     });
   });
 
-  it('proposals: committed and applied with each write, pending while one is under way', async () => {
+  it('a write is counted as pending while in flight, then committed and applied', async () => {
     await withMember(async (sim, scrape) => {
       await written(sim, 'a', '1');
       const before = await scrape();
@@ -107,13 +107,13 @@ describe('member metrics', () => {
       );
       assert.equal(valueOf(after, 'etcd_server_proposals_pending'), 0);
       assert.equal(valueOf(after, 'etcd_server_proposals_failed_total'), 0);
-      assert.equal(applied(after, 'Put'), 2);
-      assert.equal(applied(after, 'Put', 'false'), undefined);
-      assert.equal(asked(after, 'Put'), 2);
+      assert.equal(applyCount(after, 'Put'), 2);
+      assert.equal(applyCount(after, 'Put', 'false'), undefined);
+      assert.equal(requestCount(after, 'Put'), 2);
     });
   });
 
-  it('a proposal that a hanging disk holds up -> failed when its time is over', async () => {
+  it('a proposal that times out on a stalled disk is counted as failed', async () => {
     await withMember(async (sim, scrape) => {
       sim.log.isStalled = true;
       const call = put(sim, 'a', '1');
@@ -145,7 +145,7 @@ describe('member metrics', () => {
       const ranges = 'etcd_server_range_duration_seconds_count';
       assert.equal(valueOf(page, ranges, { success: 'true' }), 1);
       assert.equal(valueOf(page, ranges, { success: 'false' }), 1);
-      assert.equal(applied(page, 'Put', 'false'), 1);
+      assert.equal(applyCount(page, 'Put', 'false'), 1);
       assert.ok((valueOf(page, 'etcd_mvcc_db_total_size_in_bytes') ?? -1) >= 0);
     });
   });
@@ -167,7 +167,7 @@ describe('member metrics', () => {
     });
   });
 
-  it('watches: streams, watchers and events; they go with their stream', async () => {
+  it('counts watch streams, watchers and events; cancelling resets the gauges', async () => {
     await withMember(async (sim, scrape) => {
       const watch = sim.bidi('/etcdserverpb.Watch/Watch');
       const create = WatchCreateRequest.create({ key: Uint8Array.of(97) });
@@ -217,7 +217,7 @@ describe('member metrics', () => {
   it('hashes and defragmentations: counted when they are done', async () => {
     await withMember(async (sim, scrape) => {
       await written(sim, 'a', '1');
-      const done = async <Request>(
+      const callMaintenance = async <Request>(
         method: string,
         codec: MessageCodec<Request>,
         request: Request,
@@ -226,10 +226,10 @@ describe('member metrics', () => {
         await sim.until(() => call.isOver);
         assert.equal(call.failure, undefined);
       };
-      await done('Hash', HashRequest, HashRequest.create());
-      await done('HashKV', HashKVRequest, HashKVRequest.create());
-      await done('HashKV', HashKVRequest, HashKVRequest.create({ revision: 2 }));
-      await done('Defragment', DefragmentRequest, DefragmentRequest.create());
+      await callMaintenance('Hash', HashRequest, HashRequest.create());
+      await callMaintenance('HashKV', HashKVRequest, HashKVRequest.create());
+      await callMaintenance('HashKV', HashKVRequest, HashKVRequest.create({ revision: 2 }));
+      await callMaintenance('Defragment', DefragmentRequest, DefragmentRequest.create());
       const page = await scrape();
       assert.equal(valueOf(page, 'etcd_mvcc_hash_duration_seconds_count'), 1);
       assert.equal(valueOf(page, 'etcd_mvcc_hash_rev_duration_seconds_count'), 2);

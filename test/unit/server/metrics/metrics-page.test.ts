@@ -7,7 +7,7 @@ import { parsePrometheus, valueOf } from '../../../support/metrics/prometheus-te
 const HANDLED = 'promhttp_metric_handler_requests_total';
 
 describe('MetricsPage', () => {
-  it('refreshes what takes time before it reads', async () => {
+  it('awaits refresh before reading the series', async () => {
     let fresh = 0;
     const group = {
       refresh: async () => {
@@ -21,7 +21,7 @@ describe('MetricsPage', () => {
     assert.equal(valueOf(parsePrometheus(await page.text()), 'fresh'), 2);
   });
 
-  it('counts scrapes: those that failed, and those under way', async () => {
+  it('counts successful, failed and in-flight scrapes', async () => {
     let fails = true;
     const group = {
       refresh: () => (fails ? Promise.reject(new TypeError('no disk')) : Promise.resolve()),

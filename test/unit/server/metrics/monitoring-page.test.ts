@@ -9,21 +9,21 @@ import { LACKING } from '../../../support/metrics/expected-metrics.ts';
 const ROOT = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..', '..', '..');
 
 describe('docs/monitoring.md', () => {
-  it('each series that etcd has and we have not is in the table of absent ones, and no other', () => {
+  it('lists exactly the etcd metrics that are not exported', () => {
     const page = readFileSync(join(ROOT, 'docs', 'monitoring.md'), 'utf8');
     const [, rest = ''] = page.split('### etcd metrics that are not exported\n');
     const [table = ''] = rest.split('\n##');
     const named = [...table.matchAll(/`([a-z0-9_]+)(\*?)`/g)].map(([, name = '', star]) => ({
       name,
-      isMeant: (series: string) => (star === '*' ? series.startsWith(name) : series === name),
+      matches: (series: string) => (star === '*' ? series.startsWith(name) : series === name),
     }));
     const lacking = Object.keys(LACKING);
     for (const series of lacking) {
       assert.ok(
-        named.some(({ isMeant }) => isMeant(series)),
+        named.some(({ matches }) => matches(series)),
         `${series} is in the table`,
       );
     }
-    for (const { name, isMeant } of named) assert.ok(lacking.some(isMeant), `${name} is lacking`);
+    for (const { name, matches } of named) assert.ok(lacking.some(matches), `${name} is lacking`);
   });
 });

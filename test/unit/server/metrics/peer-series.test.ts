@@ -18,7 +18,7 @@ async function page(meters: PeerMeters, localId = 0xan) {
 }
 
 describe('peer series', () => {
-  it('nothing has happened -> only who is known, this member too, and who was', async () => {
+  it('no traffic -> only known_peers, including this member and removed members', async () => {
     const found = await page(new PeerMeters());
     assert.deepEqual([...found.keys()], ['etcd_network_known_peers']);
     const known = (Remote: string): number | undefined =>
@@ -26,7 +26,7 @@ describe('peer series', () => {
     assert.deepEqual([known('a'), known('b'), known('c')], [1, 1, 0]);
   });
 
-  it('METRICS-I2: everything has happened -> all series, with the labels of etcd', async () => {
+  it("METRICS-I2: all counters set -> every series, with etcd's labels", async () => {
     const meters = new PeerMeters();
     const peer = meters.of(0xbn);
     Object.assign(peer, {
@@ -71,7 +71,7 @@ describe('peer series', () => {
     );
   });
 
-  it('a peer that was lost -> inactive, and still shown', async () => {
+  it('a disconnected peer is still exported, with active_peers 0', async () => {
     const meters = new PeerMeters();
     meters.of(0xbn).disconnected = 1;
     const found = await page(meters);

@@ -4,7 +4,7 @@ import { MetricsPage } from '../../../../src/server/metrics/metrics-page.ts';
 import { processSeries } from '../../../../src/server/metrics/process-series.ts';
 
 describe('processSeries', () => {
-  it('no file can be opened to read the memory by -> the page lacks it, and has the rest', async () => {
+  it('reading the RSS fails with EMFILE -> only that metric is omitted', async () => {
     const page = new MetricsPage([processSeries()]);
     assert.match(await page.text(), /^process_resident_memory_bytes \d+$/m);
     const rss = mock.method(process.memoryUsage, 'rss', () => {

@@ -16,7 +16,7 @@ import { GrpcEndpoint } from '../../../support/grpc/grpc-endpoint.ts';
 import { type ListenerSetup, openListener, portOf } from '../../../support/tls/listeners.ts';
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
-/** An empty SETTINGS frame: what a client sends next, and what a server answers first. */
+/** An empty SETTINGS frame, which must follow the client's preface. */
 const SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
 
 const ECHO: ServiceTable = new Map([
@@ -75,7 +75,7 @@ async function httpGet(port: number, path: string, agent?: Agent): Promise<strin
 }
 
 /** Everything the server sends until it closes. */
-async function received(socket: Socket): Promise<string> {
+async function readUntilClose(socket: Socket): Promise<string> {
   let text = '';
   socket.on('data', (chunk: Buffer) => {
     text += chunk.toString('latin1');
@@ -97,7 +97,7 @@ describe('ClientListener: protocols', () => {
     });
   });
 
-  it('HTTP/1: several requests on one connection, and a body behind the header', async () => {
+  it('HTTP/1: serves several requests on one connection, one with a body', async () => {
     await withListener({}, async ({ port }) => {
       const agent = new Agent({ keepAlive: true, maxSockets: 1 });
       assert.equal(await httpGet(port, '/a', agent), 'GET /a');
@@ -110,15 +110,15 @@ describe('ClientListener: protocols', () => {
     });
   });
 
-  it('HTTP/1: a client that half-closes after its request -> is answered', async () => {
+  it('HTTP/1: a client that half-closes after its request gets a response', async () => {
     await withListener({}, async (ports) => {
       const socket = ports.dial();
       socket.end('GET /x HTTP/1.0\r\n\r\n');
-      assert.match(await received(socket), /GET \/x$/);
+      assert.match(await readUntilClose(socket), /GET \/x$/);
     });
   });
 
-  for (const [name, opening, isAnswer] of [
+  for (const [name, opening, isResponse] of [
     ['HTTP/2', Buffer.concat([Buffer.from(PREFACE), SETTINGS]), (first: Buffer) => first[3] === 4],
     [
       'HTTP/1',
@@ -130,50 +130,50 @@ describe('ClientListener: protocols', () => {
       await withListener({}, async (ports) => {
         const socket = ports.dial().setNoDelay(true);
         await once(socket, 'connect');
-        const answered = once(socket, 'data') as Promise<[Buffer]>;
+        const firstData = once(socket, 'data') as Promise<[Buffer]>;
         for (const byte of opening) {
           socket.write(Uint8Array.of(byte));
           await new Promise(setImmediate);
         }
-        const [first] = await answered;
-        assert.ok(isAnswer(first), first.toString('latin1'));
+        const [first] = await firstData;
+        assert.ok(isResponse(first), first.toString('latin1'));
       });
     });
   }
 
-  it('first bytes that are no protocol -> 400, closed; others are served', async () => {
+  it('an unknown protocol -> 400 and close; other clients are served', async () => {
     await withListener({}, async (ports) => {
       const socket = ports.dial();
       socket.write('\u0017\u0003\u0001 no such thing\r\n\r\n');
-      assert.match(await received(socket), /^HTTP\/1\.1 400 /);
+      assert.match(await readUntilClose(socket), /^HTTP\/1\.1 400 /);
       assert.equal(await httpGet(ports.port, '/ok'), 'GET /ok');
     });
   });
 
-  it('the hello of TLS on a plain port -> closed without a word; others are served', async () => {
+  it('a TLS ClientHello on a plaintext port -> closed; other clients are served', async () => {
     await withListener({}, async (ports) => {
       const socket = ports.dial();
       socket.write(Buffer.from([0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3]));
-      assert.equal(await received(socket), '');
+      assert.equal(await readUntilClose(socket), '');
       assert.equal(await httpGet(ports.port, '/ok'), 'GET /ok');
     });
   });
 
-  it('the preface and then nonsense -> the connection is closed; others are served', async () => {
+  it('garbage after the HTTP/2 preface -> closed; other clients are served', async () => {
     await withListener({}, async (ports) => {
       const socket = ports.dial();
       socket.write(`${PREFACE}${'\u00ff'.repeat(64)}`);
-      await received(socket);
+      await readUntilClose(socket);
       assert.equal(await httpGet(ports.port, '/ok'), 'GET /ok');
     });
   });
 
-  it('a client that ends before it has said what it speaks -> closed', async () => {
+  it('EOF before the protocol is detected -> closed', async () => {
     await withListener({}, async (ports) => {
       for (const opening of ['', 'P', 'PRI * HTTP']) {
         const socket = ports.dial();
         socket.end(opening);
-        assert.equal(await received(socket), '');
+        assert.equal(await readUntilClose(socket), '');
       }
     });
   });
@@ -187,7 +187,7 @@ describe('ClientListener: header timeout', () => {
         socket.write(opening);
         // Node's limit for HTTP/1 headers is due at the same time, and may come first.
         assert.match(
-          await received(socket),
+          await readUntilClose(socket),
           opening.startsWith('GET') ? /^$|^HTTP\/1.1 408/ : /^$/,
         );
       });
@@ -200,19 +200,19 @@ describe('ClientListener: header timeout', () => {
       socket.write('GET /a HTTP/1.1\r\nhost: x\r\n\r\n');
       await once(socket, 'data');
       socket.write('GET /b HTTP/1.1\r\nhost:');
-      assert.match(await received(socket), /^HTTP\/1.1 408 /);
+      assert.match(await readUntilClose(socket), /^HTTP\/1.1 408 /);
     });
   });
 
-  it('connections whose header came in time -> stay open after it', async () => {
+  it('connections that sent a header in time stay open past the timeout', async () => {
     await withListener({ readHeaderTimeoutMs: 150 }, async (ports) => {
       const client = new BytesClient(ports.port);
       const { messages: peer } = await client.unary('/t.T/Peer', '');
       const agent = new Agent({ keepAlive: true, maxSockets: 1 });
       await httpGet(ports.port, '/a', agent);
       const late = ports.dial();
-      await received(late);
-      // Both older connections have outlived the time limit when the silent one is cut off.
+      await readUntilClose(late);
+      // The silent connection has timed out, so both older connections are past the timeout too.
       assert.deepEqual((await client.unary('/t.T/Peer', '')).messages, peer);
       assert.equal(Object.values(agent.freeSockets).flat()[0]?.destroyed, false);
       assert.equal(await httpGet(ports.port, '/b', agent), 'GET /b');
@@ -226,13 +226,13 @@ describe('ClientListener: before it serves', () => {
   it('a client that comes early -> waits, and is served when serving begins', async () => {
     const listener = await openListener({});
     const port = portOf(listener);
-    const answer = once(get({ host: '127.0.0.1', port }), 'response');
+    const pendingResponse = once(get({ host: '127.0.0.1', port }), 'response');
     const other = connect(port, '127.0.0.1');
     await once(other, 'connect');
     listener.checkInvariants();
     const http = createServer((_request, response) => response.end('late but served'));
     listener.serve({ http2: (socket) => socket.destroy(), http });
-    const [response] = (await answer) as [IncomingMessage];
+    const [response] = (await pendingResponse) as [IncomingMessage];
     assert.equal(response.statusCode, 200);
     response.destroy();
     listener.checkInvariants();
@@ -256,10 +256,10 @@ describe('ClientListener: split traffic', () => {
       assert.equal(await bodyOf(response), 'GET /x');
       const http1 = dial();
       http1.write('GET /version HTTP/1.1\r\nhost: a\r\n\r\n');
-      assert.equal(await received(http1), '');
+      assert.equal(await readUntilClose(http1), '');
       const http2 = connect(httpPort, '::1');
       http2.write(PREFACE);
-      assert.equal(await received(http2), '');
+      assert.equal(await readUntilClose(http2), '');
     });
   });
 });
@@ -312,7 +312,7 @@ describe('ClientListener: ports', () => {
     await assert.rejects(open(['http://192.0.2.1:2379']), { code: 'LISTEN_ADDRESS_UNAVAILABLE' });
   });
 
-  it('a unix socket whose path the system would cut -> refused by name', async () => {
+  it('a unix socket path that is too long -> LISTEN_FAILED, naming the URL', async () => {
     const url = `unix:///tmp/${'x'.repeat(SOCKET_PATH_BYTES_MAX - 4)}`;
     await assert.rejects(open([url]), {
       code: 'LISTEN_FAILED',
@@ -321,11 +321,11 @@ describe('ClientListener: ports', () => {
   });
 
   it('a unix socket -> served, also where a dead process left its socket file', async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'etcd-ts-socket-'));
-    const path = join(folder, 'client.sock');
-    for (let life = 0; life < 2; life++) {
-      // In its second life the listener finds a socket file that nobody listens on.
-      if (life === 1) leaveSocketFile(path);
+    const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-socket-'));
+    const path = join(directory, 'client.sock');
+    for (let attempt = 0; attempt < 2; attempt++) {
+      // On the second attempt, the listener finds a stale socket file.
+      if (attempt === 1) leaveSocketFile(path);
       await withListener({ urls: [`unix://${path}`] }, async () => {
         const [response] = (await once(
           get({ socketPath: path, path: '/x', agent: false }),
@@ -334,19 +334,19 @@ describe('ClientListener: ports', () => {
         assert.equal(await bodyOf(response), 'GET /x');
       });
     }
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
-  it('stopAccepting -> the port is free, undecided connections go, others are served', async () => {
+  it('stopAccepting frees the port, and drops only connections without a header', async () => {
     await withListener({}, async ({ listener, port, dial }) => {
       const client = new BytesClient(port);
       await client.unary('/t.T/Echo', 'a');
       const silent = dial();
       await once(silent, 'connect');
-      // This is answered after `silent` has connected: the listener has accepted that one by then.
+      // This round trip ensures that the listener has accepted `silent`.
       await httpGet(port, '/');
       listener.stopAccepting();
-      await received(silent);
+      await readUntilClose(silent);
       assert.equal((await client.unary('/t.T/Echo', 'b')).code, 0);
       const reopened = await open([`http://127.0.0.1:${port}`]);
       await reopened.close();
@@ -354,19 +354,19 @@ describe('ClientListener: ports', () => {
     });
   });
 
-  it('close -> every connection is cut; again -> no harm', async () => {
+  it('close destroys every connection and is idempotent', async () => {
     await withListener({}, async ({ listener, dial }) => {
       const socket = dial();
       socket.write('GET / HTTP/1.1\r\nhost: a\r\n\r\n');
       await once(socket, 'data');
       await listener.close();
-      await received(socket);
+      await readUntilClose(socket);
       await listener.close();
     });
   });
 });
 
-/** Leaves a socket file behind, as a listening process does that is killed. */
+/** Creates a stale socket file by killing a listening process. */
 function leaveSocketFile(path: string): void {
   const script = `require('net').createServer().listen(${JSON.stringify(path)}, () =>
     process.kill(process.pid, 'SIGKILL'))`;

@@ -10,14 +10,14 @@ import { RecordingLogger } from '../../../support/recording-logger.ts';
 
 const clock = { nowMs: 0, monotonicMs: () => clock.nowMs };
 
-/** A socket with this descriptor, which notes whether it was closed. */
+/** A fake socket with descriptor `fd` that records whether it was destroyed. */
 function socketOf(fd: number): Socket & { destroyed: boolean } {
   const socket = { _handle: { fd }, destroyed: false, destroy: () => (socket.destroyed = true) };
   return socket as unknown as Socket & { destroyed: boolean };
 }
 
 describe('FileReserve', () => {
-  it('the first descriptor that no connection gets: half of few, RESERVED_FILES_MAX of many', () => {
+  it('reserves half of a low file limit, and RESERVED_FILES_MAX of a high one', () => {
     const rows: [number | undefined, CallerKind, number][] = [
       [256, 'client', 128],
       [256, 'peer', 192],
@@ -26,19 +26,19 @@ describe('FileReserve', () => {
     ];
     for (const [limit, callers, first] of rows) {
       const reserve = new FileReserve(limit, callers, { logger: new RecordingLogger(), clock });
-      const [last, refused] = [socketOf(first - 1), socketOf(first)];
+      const [last, rejected] = [socketOf(first - 1), socketOf(first)];
       assert.deepEqual([reserve.admits(last), last.destroyed], [true, false]);
-      assert.deepEqual([reserve.admits(refused), refused.destroyed], [false, true]);
+      assert.deepEqual([reserve.admits(rejected), rejected.destroyed], [false, true]);
     }
   });
 
-  it('a limit that nobody knows, a socket without a descriptor -> admitted', () => {
+  it('an unknown file limit or a socket without a descriptor -> admitted', () => {
     const ports = { logger: new RecordingLogger(), clock };
     assert.ok(new FileReserve(undefined, 'client', ports).admits(socketOf(1_000_000)));
     assert.ok(new FileReserve(10, 'client', ports).admits({} as Socket));
   });
 
-  it('thousands are refused -> one line a second, which tells how many were left out', () => {
+  it('thousands of rejections -> one log line a second, with the suppressed count', () => {
     const logger = new RecordingLogger();
     const reserve = new FileReserve(10, 'client', { logger, clock });
     for (clock.nowMs = 0; clock.nowMs < 2500; clock.nowMs++) reserve.admits(socketOf(9));

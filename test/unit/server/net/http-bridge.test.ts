@@ -16,12 +16,12 @@ const ORIGIN = { peer: '192.0.2.1:50000', clientCommonName: 'alice', isTls: true
 
 type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
-interface Asked {
+interface Exchange {
   readonly stream: FakeAnswerStream;
   readonly user: StreamUser;
 }
 
-interface Question {
+interface RequestSpec {
   readonly head?: Partial<RequestHead>;
   /** The whole body; undefined for a request without one. */
   readonly body?: Uint8Array;
@@ -35,7 +35,7 @@ function headOf(head: Partial<RequestHead> = {}): RequestHead {
   return { method: 'GET', scheme: 'http', authority: 'a:1', path: '/', fields: [], ...head };
 }
 
-function ask(bridge: HttpBridge, { head, body }: Question = {}): Asked {
+function sendRequest(bridge: HttpBridge, { head, body }: RequestSpec = {}): Exchange {
   const stream = new FakeAnswerStream();
   const user = bridge.accept(stream, headOf(head), body === undefined);
   if (body !== undefined && body.length > 0) user.onData(body);
@@ -43,7 +43,7 @@ function ask(bridge: HttpBridge, { head, body }: Question = {}): Asked {
   return { stream, user };
 }
 
-function begin(bridge: HttpBridge, head: Partial<RequestHead> = {}): Asked {
+function startRequest(bridge: HttpBridge, head: Partial<RequestHead> = {}): Exchange {
   const stream = new FakeAnswerStream();
   return { stream, user: bridge.accept(stream, headOf({ method: 'POST', ...head }), false) };
 }
@@ -54,7 +54,7 @@ async function bodyOf(request: IncomingMessage): Promise<Buffer> {
   return Buffer.concat(chunks);
 }
 
-/** Answers with the request that it got, as JSON. */
+/** Responds with a JSON description of the request. */
 const echo: Handler = (request, response) => {
   void bodyOf(request).then((body) => {
     const { method, url, headers, httpVersion } = request;
@@ -62,21 +62,21 @@ const echo: Handler = (request, response) => {
   });
 };
 
-async function echoed(question: Question): Promise<Record<string, unknown>> {
-  const { stream } = ask(bridgeTo(echo), question);
+async function fetchEcho(spec: RequestSpec): Promise<Record<string, unknown>> {
+  const { stream } = sendRequest(bridgeTo(echo), spec);
   assert.equal(await stream.ended(), 'complete');
   assert.equal(stream.status, '200');
   return JSON.parse(stream.body.toString()) as Record<string, unknown>;
 }
 
 describe('HttpBridge: requests', () => {
-  it('method, path, authority, fields -> an HTTP/1.1 request of the same', async () => {
+  it('method, path, authority and headers are forwarded as HTTP/1.1', async () => {
     const fields = [
       { name: 'x-one', value: '1' },
       { name: 'accept', value: 'caf\xe9' },
     ];
     const head = { method: 'DELETE', path: '/a/b?c=d%20e', fields };
-    assert.deepEqual(await echoed({ head }), {
+    assert.deepEqual(await fetchEcho({ head }), {
       method: 'DELETE',
       url: '/a/b?c=d%20e',
       headers: { host: 'a:1', 'x-one': '1', accept: 'caf\xe9', connection: 'close' },
@@ -85,15 +85,15 @@ describe('HttpBridge: requests', () => {
     });
   });
 
-  it('no authority -> the host field; both -> the authority', async () => {
+  it('Host comes from :authority, falling back to the host header', async () => {
     const fields = [{ name: 'host', value: 'b:2' }];
     const hostOf = async (authority: string): Promise<unknown> =>
-      ((await echoed({ head: { authority, fields } }))['headers'] as { host: string }).host;
+      ((await fetchEcho({ head: { authority, fields } }))['headers'] as { host: string }).host;
     assert.equal(await hostOf(''), 'b:2');
     assert.equal(await hostOf('a:1'), 'a:1');
   });
 
-  it('cookie crumbs -> one field; fields of the connection and expect -> left out', async () => {
+  it('cookie headers are joined; hop-by-hop headers and expect are dropped', async () => {
     const fields = [
       { name: 'cookie', value: 'a=1' },
       { name: 'te', value: 'trailers' },
@@ -101,42 +101,42 @@ describe('HttpBridge: requests', () => {
       { name: 'expect', value: '100-continue' },
       { name: 'upgrade', value: 'websocket' },
     ];
-    const { headers } = await echoed({ head: { fields } });
+    const { headers } = await fetchEcho({ head: { fields } });
     assert.deepEqual(headers, { host: 'a:1', cookie: 'a=1; b=2', connection: 'close' });
   });
 
   for (const method of ['GET', 'POST', 'DELETE', 'OPTIONS']) {
-    it(`${method} with a body, with its length and without -> framed, not taken for another request (BRIDGE-I1)`, async () => {
+    it(`${method} with or without content-length -> no smuggling (BRIDGE-I1)`, async () => {
       const body = Buffer.from('GET /smuggled HTTP/1.1\r\nhost: x\r\n\r\n');
       const length = [{ name: 'content-length', value: String(body.length) }];
       for (const fields of [[], length]) {
-        const seen = await echoed({ head: { method, fields }, body });
+        const seen = await fetchEcho({ head: { method, fields }, body });
         assert.deepEqual([seen['method'], seen['body']], [method, body.length]);
       }
-      const empty = await echoed({ head: { method }, body: new Uint8Array(0) });
+      const empty = await fetchEcho({ head: { method }, body: new Uint8Array(0) });
       assert.equal(empty['body'], 0);
     });
   }
 
-  it('a POST without a body -> a length of zero', async () => {
-    const { headers } = await echoed({ head: { method: 'POST' } });
+  it('a POST without a body -> content-length: 0', async () => {
+    const { headers } = await fetchEcho({ head: { method: 'POST' } });
     assert.deepEqual(headers, { host: 'a:1', 'content-length': '0', connection: 'close' });
   });
 
-  it('every character that HTTP/2 lets pass in a path or a value -> carried, or refused by 400', async () => {
+  it('every character HTTP/2 allows in a path or value -> forwarded, or 400', async () => {
     for (let unit = 0x21; unit <= 0xff; unit++) {
       if (unit === 0x7f) continue;
       const character = String.fromCharCode(unit);
-      const { headers } = await echoed({ head: { fields: [{ name: 'x', value: character }] } });
+      const { headers } = await fetchEcho({ head: { fields: [{ name: 'x', value: character }] } });
       assert.equal((headers as { x?: string }).x, character);
-      const { stream } = ask(bridgeTo(echo), { head: { path: `/${character}` } });
+      const { stream } = sendRequest(bridgeTo(echo), { head: { path: `/${character}` } });
       assert.equal(await stream.ended(), 'complete');
       assert.equal(stream.status, unit < 0x7f ? '200' : '400');
     }
   });
 
-  it('the handler sees who asks', async () => {
-    const { stream } = ask(
+  it('the handler sees the origin of the HTTP/2 connection', async () => {
+    const { stream } = sendRequest(
       bridgeTo(({ socket }, response) => {
         response.end(JSON.stringify(originOf(socket)));
       }),
@@ -146,9 +146,9 @@ describe('HttpBridge: requests', () => {
   });
 });
 
-describe('HttpBridge: answers', () => {
-  it('status, fields and body -> as given, without those of the connection', async () => {
-    const { stream } = ask(
+describe('HttpBridge: responses', () => {
+  it('status, headers and body are relayed, without hop-by-hop headers', async () => {
+    const { stream } = sendRequest(
       bridgeTo((_request, response) => {
         response.sendDate = false;
         response.writeHead(418, [
@@ -177,7 +177,7 @@ describe('HttpBridge: answers', () => {
     ['304', 'GET', 304],
   ] as const) {
     it(`${name} -> no body`, async () => {
-      const { stream } = ask(
+      const { stream } = sendRequest(
         bridgeTo((_request, response) => {
           if (method === 'HEAD') response.setHeader('Content-Length', 5);
           response.writeHead(status).end('hello');
@@ -190,8 +190,8 @@ describe('HttpBridge: answers', () => {
     });
   }
 
-  it('interim answers are not passed on', async () => {
-    const { stream } = ask(
+  it('1xx responses are not relayed', async () => {
+    const { stream } = sendRequest(
       bridgeTo((_request, response) => {
         response.writeProcessing();
         response.end('ok');
@@ -201,8 +201,8 @@ describe('HttpBridge: answers', () => {
     assert.deepEqual([stream.status, stream.body.toString()], ['200', 'ok']);
   });
 
-  it('a piece at a time -> each leaves before the next is written', async () => {
-    const { stream } = ask(
+  it('a streamed response is relayed before the handler ends it', async () => {
+    const { stream } = sendRequest(
       bridgeTo((_request, response) => {
         response.write('first');
         void stream.headers().then(() => response.end(' second'));
@@ -212,9 +212,9 @@ describe('HttpBridge: answers', () => {
     assert.equal(stream.body.toString(), 'first second');
   });
 
-  it('answered before the body is complete -> complete; what comes of the body is ignored', async () => {
+  it('a response before the body ends -> relayed; the remaining body is ignored', async () => {
     const bridge = bridgeTo((_request, response) => response.writeHead(413).end('too much'));
-    const { stream, user } = begin(bridge);
+    const { stream, user } = startRequest(bridge);
     user.onData(new Uint8Array(100_000));
     assert.equal(await stream.ended(), 'complete');
     user.onData(new Uint8Array(100_000));
@@ -222,27 +222,27 @@ describe('HttpBridge: answers', () => {
     assert.deepEqual([stream.status, stream.body.toString()], ['413', 'too much']);
   });
 
-  it('a handler that gives up, before its answer or within -> reset', async () => {
-    for (const isBegun of [false, true]) {
+  it('the handler aborts before or during its response -> INTERNAL_ERROR', async () => {
+    for (const hasStarted of [false, true]) {
       const bridge = bridgeTo((_request, response) => {
-        if (isBegun) response.write('some');
+        if (hasStarted) response.write('some');
         setImmediate(() => response.destroy());
       });
-      const { stream } = ask(bridge);
+      const { stream } = sendRequest(bridge);
       assert.equal(await stream.ended(), 'INTERNAL_ERROR');
-      assert.equal(stream.body.toString(), isBegun ? 'some' : '');
+      assert.equal(stream.body.toString(), hasStarted ? 'some' : '');
     }
   });
 
-  it('CONNECT -> reset, as the server takes none', async () => {
-    const { stream } = begin(bridgeTo(echo), { method: 'CONNECT', path: '', scheme: '' });
+  it('CONNECT, which the server does not support -> INTERNAL_ERROR', async () => {
+    const { stream } = startRequest(bridgeTo(echo), { method: 'CONNECT', path: '', scheme: '' });
     assert.equal(await stream.ended(), 'INTERNAL_ERROR');
   });
 });
 
 describe('HttpBridge: flow control', () => {
-  it('a large body -> whole, credited as the handler takes it', async () => {
-    const { stream, user } = begin(bridgeTo(echo));
+  it('a large body is delivered in full, and credited as the handler reads it', async () => {
+    const { stream, user } = startRequest(bridgeTo(echo));
     for (let at = 0; at < 64; at++) user.onData(new Uint8Array(65_536));
     user.onEnd();
     assert.equal(await stream.ended(), 'complete');
@@ -250,9 +250,9 @@ describe('HttpBridge: flow control', () => {
     assert.equal(stream.credited, 4 * MIB);
   });
 
-  it('a piece of what the socket read -> the handler gets a copy, which pins nothing', async () => {
+  it('body chunks are copied, so the handler does not pin the read buffer', async () => {
     const sizes: number[] = [];
-    const { stream, user } = begin(
+    const { stream, user } = startRequest(
       bridgeTo((request, response) => {
         request.on('data', (chunk: Buffer) => sizes.push(chunk.buffer.byteLength));
         request.on('end', () => response.end());
@@ -265,22 +265,22 @@ describe('HttpBridge: flow control', () => {
     assert.ok(sizes.length > 0 && Math.max(...sizes) < MIB);
   });
 
-  it('a handler that does not read -> the client is held back, until it reads (BRIDGE-I2)', async () => {
-    let asked: IncomingMessage | undefined;
+  it('a handler that does not read -> backpressure on the client (BRIDGE-I2)', async () => {
+    let pending: IncomingMessage | undefined;
     const arrived = new Promise<void>((resolve) => {
       const bridge = bridgeTo((request, response) => {
-        asked = request;
+        pending = request;
         request.on('end', () => response.end());
         request.pause();
         resolve();
       });
-      const { stream, user } = begin(bridge);
+      const { stream, user } = startRequest(bridge);
       void (async () => {
         for (let at = 0; at < 64; at++) user.onData(new Uint8Array(16_384));
         user.onEnd();
         for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate);
         assert.ok(stream.credited <= 128 * 1024, `${stream.credited} bytes were credited`);
-        asked?.resume();
+        pending?.resume();
         await stream.ended();
         assert.equal(stream.credited, MIB);
       })();
@@ -288,19 +288,19 @@ describe('HttpBridge: flow control', () => {
     await arrived;
   });
 
-  it('a client that does not read -> the handler is held back, until it reads (BRIDGE-I2)', async () => {
-    const PIECE = Buffer.alloc(16_384, 'x');
-    const PIECES = 256;
+  it('a client that does not read -> backpressure on the handler (BRIDGE-I2)', async () => {
+    const CHUNK = Buffer.alloc(16_384, 'x');
+    const CHUNKS = 256;
     let written = 0;
     const bridge = bridgeTo((_request, response) => {
-      const writeOn = (): void => {
-        while (written < PIECES) {
+      const writeMore = (): void => {
+        while (written < CHUNKS) {
           written += 1;
-          if (!response.write(PIECE)) return void response.once('drain', writeOn);
+          if (!response.write(CHUNK)) return void response.once('drain', writeMore);
         }
         response.end();
       };
-      writeOn();
+      writeMore();
     });
     const stream = new FakeAnswerStream();
     stream.isOpen = false;
@@ -308,57 +308,57 @@ describe('HttpBridge: flow control', () => {
     user.onEnd();
     for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate);
     assert.equal(stream.waitingMost, SEND_BUFFER_BYTES);
-    assert.ok(written <= 16, `${written} pieces were written`);
+    assert.ok(written <= 16, `${written} chunks were written`);
     stream.isOpen = true;
     user.onDrain();
     assert.equal(await stream.ended(), 'complete');
-    assert.equal(stream.body.length, PIECES * PIECE.length);
+    assert.equal(stream.body.length, CHUNKS * CHUNK.length);
   });
 });
 
 describe('HttpBridge: cancellation and limits', () => {
   for (const [name, act] of [
-    ['before it has answered', () => undefined],
-    ['within its answer', (response: ServerResponse) => void response.write('some')],
+    ['before the response', () => undefined],
+    ['during the response', (response: ServerResponse) => void response.write('some')],
     [
-      'while it does not read',
+      'while the request is paused',
       (_: ServerResponse, request: IncomingMessage) => void request.pause(),
     ],
   ] as const) {
-    it(`the client cancels, ${name} -> the handler is told (BRIDGE-I2)`, async () => {
-      let told: Promise<unknown> | undefined;
+    it(`the client cancels ${name} -> the handler is notified (BRIDGE-I2)`, async () => {
+      let closed: Promise<unknown> | undefined;
       await new Promise<void>((resolve) => {
         const bridge = bridgeTo((request, response) => {
           request.on('error', () => undefined);
-          told = once(response, 'close');
+          closed = once(response, 'close');
           act(response, request);
-          setImmediate(() => asked.user.onCancel());
+          setImmediate(() => pending.user.onCancel());
           resolve();
         });
-        const asked = begin(bridge);
-        asked.user.onData(new Uint8Array(50_000));
+        const pending = startRequest(bridge);
+        pending.user.onData(new Uint8Array(50_000));
       });
-      await told;
+      await closed;
     });
   }
 
-  it(`more than ${BRIDGED_REQUESTS_MAX} at a time -> refused, until one is done`, async () => {
+  it(`over ${BRIDGED_REQUESTS_MAX} in flight -> REFUSED_STREAM until one ends`, async () => {
     const waiting: ServerResponse[] = [];
     const bridge = bridgeTo((_request, response) => void waiting.push(response));
-    const asked = Array.from({ length: BRIDGED_REQUESTS_MAX }, () => ask(bridge));
-    const refused = begin(bridge);
-    refused.user.onData(new Uint8Array(1));
-    refused.user.onEnd();
-    assert.equal(refused.stream.end, 'REFUSED_STREAM');
+    const pending = Array.from({ length: BRIDGED_REQUESTS_MAX }, () => sendRequest(bridge));
+    const rejected = startRequest(bridge);
+    rejected.user.onData(new Uint8Array(1));
+    rejected.user.onEnd();
+    assert.equal(rejected.stream.end, 'REFUSED_STREAM');
     while (waiting.length < BRIDGED_REQUESTS_MAX) await new Promise(setImmediate);
     waiting[0]?.end();
-    asked[1]?.user.onCancel();
-    await asked[0]?.stream.ended();
+    pending[1]?.user.onCancel();
+    await pending[0]?.stream.ended();
     for (let turn = 0; turn < 5; turn++) await new Promise(setImmediate);
-    assert.equal(ask(bridge).stream.end, undefined);
-    assert.equal(ask(bridge).stream.end, undefined);
-    assert.equal(ask(bridge).stream.end, 'REFUSED_STREAM');
+    assert.equal(sendRequest(bridge).stream.end, undefined);
+    assert.equal(sendRequest(bridge).stream.end, undefined);
+    assert.equal(sendRequest(bridge).stream.end, 'REFUSED_STREAM');
     for (const response of waiting) response.end();
-    await Promise.all(asked.slice(2).map(({ stream }) => stream.ended()));
+    await Promise.all(pending.slice(2).map(({ stream }) => stream.ended()));
   });
 });

@@ -7,10 +7,10 @@ import { HTTP_HEADER_BYTES_MAX, httpServer } from '../../../../src/server/net/ht
 import { openListener, portOf } from '../../../support/tls/listeners.ts';
 
 describe('httpServer', () => {
-  it('headers up to HTTP_HEADER_BYTES_MAX are taken, longer ones answered with 431', async () => {
+  it('headers up to HTTP_HEADER_BYTES_MAX are accepted; longer ones get 431', async () => {
     const listener = await openListener({});
-    const http = httpServer((asked, response) => {
-      response.end(String(asked.headers.authorization?.length));
+    const http = httpServer((req, response) => {
+      response.end(String(req.headers.authorization?.length));
     });
     listener.serve({ http, http2: (socket) => socket.destroy() });
     for (const [length, status] of [
@@ -18,26 +18,26 @@ describe('httpServer', () => {
       [HTTP_HEADER_BYTES_MAX + 1000, 431],
     ] as const) {
       const headers = { authorization: 'x'.repeat(length) };
-      const asked = request({ host: '127.0.0.1', port: portOf(listener), headers, agent: false });
+      const req = request({ host: '127.0.0.1', port: portOf(listener), headers, agent: false });
       // The server may close the connection while the client still sends.
-      asked.on('error', () => undefined).end();
-      const [response] = (await once(asked, 'response')) as [IncomingMessage];
+      req.on('error', () => undefined).end();
+      const [response] = (await once(req, 'response')) as [IncomingMessage];
       assert.equal(response.statusCode, status);
       response.destroy();
     }
     await listener.close();
   });
 
-  it('an idle connection has no end, and the system watches over it', async () => {
+  it('an idle keep-alive connection has no timeout', async () => {
     const listener = await openListener({});
     const http = httpServer((_request, response) => response.end());
     listener.serve({ http, http2: (socket) => socket.destroy() });
     const accepted = once(http, 'connection');
     const client = connect(portOf(listener), '127.0.0.1');
     client.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
-    const [answer] = (await once(client, 'data')) as [Buffer];
+    const [rawResponse] = (await once(client, 'data')) as [Buffer];
     const [socket] = (await accepted) as [Socket];
-    assert.doesNotMatch(String(answer), /keep-alive: timeout/i);
+    assert.doesNotMatch(String(rawResponse), /keep-alive: timeout/i);
     assert.equal(socket.timeout ?? 0, 0);
     client.destroy();
     await listener.close();

@@ -26,7 +26,7 @@ import { GrpcEndpoint } from '../../../support/grpc/grpc-endpoint.ts';
 const MIB = 1024 * 1024;
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 const SETTINGS = frame(FrameType.SETTINGS, 0, 0, Buffer.alloc(0));
-/** SETTINGS with the largest windows, so that only the socket holds the server back. */
+/** SETTINGS with the largest windows, so that backpressure comes only from the socket. */
 const WIDE_SETTINGS = frame(FrameType.SETTINGS, 0, 0, Buffer.from('00047fffffff', 'hex'));
 const WIDE_WINDOW = frame(FrameType.WINDOW_UPDATE, 0, 0, Buffer.from('7fff0000', 'hex'));
 
@@ -34,7 +34,7 @@ interface Served {
   readonly endpoint: GrpcEndpoint;
   readonly port: number;
   readonly session: ClientHttp2Session;
-  /** The server's ends of the connections, in the order in which they were made. */
+  /** The server-side sockets, in the order in which they were accepted. */
   readonly sockets: readonly Socket[];
 }
 
@@ -67,13 +67,13 @@ async function withServer(setup: Setup, use: (served: Served) => Promise<void>):
   }
 }
 
-interface Answer {
+interface HttpResponse {
   readonly status: number | undefined;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
 }
 
-async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
+async function readResponse(stream: ClientHttp2Stream): Promise<HttpResponse> {
   let headers: IncomingHttpHeaders & IncomingHttpStatusHeader = {};
   stream.on('response', (received) => {
     headers = received;
@@ -83,28 +83,28 @@ async function answerOf(stream: ClientHttp2Stream): Promise<Answer> {
   return { status: headers[':status'], headers, body: Buffer.concat(chunks) };
 }
 
-function ask(
+function sendRequest(
   session: ClientHttp2Session,
   headers: OutgoingHttpHeaders,
   body?: Uint8Array,
-): Promise<Answer> {
+): Promise<HttpResponse> {
   const stream = session.request(headers, { endStream: body === undefined });
   if (body !== undefined) stream.end(body);
-  return answerOf(stream);
+  return readResponse(stream);
 }
 
-/** Answers with the body of the request. */
-const mirror: RequestListener = (request, response) => {
+/** Responds with the request's body. */
+const echo: RequestListener = (request, response) => {
   response.setHeader('x-path', request.url ?? '');
   request.pipe(response);
 };
 
 describe('Http2Server: HTTP requests', () => {
-  it('pages -> bridged; gRPC beside them on the same connection', async () => {
+  it('plain HTTP requests and gRPC calls share one connection', async () => {
     const table: ServiceTable = new Map([
       ['/t.T/Echo', { kind: 'unary', handler: (call, bytes) => call.reply(bytes) }],
     ]);
-    await withServer({ table, handler: mirror }, async ({ session }) => {
+    await withServer({ table, handler: echo }, async ({ session }) => {
       const grpc = {
         ':method': 'POST',
         ':path': '/t.T/Echo',
@@ -113,8 +113,8 @@ describe('Http2Server: HTTP requests', () => {
       };
       const message = Buffer.from([0, 0, 0, 0, 2, 104, 105]);
       const [page, call] = await Promise.all([
-        ask(session, { ':path': '/page' }),
-        ask(session, grpc, message),
+        sendRequest(session, { ':path': '/page' }),
+        sendRequest(session, grpc, message),
       ]);
       assert.deepEqual([page.status, page.headers['x-path']], [200, '/page']);
       assert.equal(page.headers['connection'], undefined);
@@ -123,35 +123,35 @@ describe('Http2Server: HTTP requests', () => {
     });
   });
 
-  it('large bodies both ways, many at a time -> whole', async () => {
+  it('concurrent large request and response bodies arrive intact', async () => {
     const body = Buffer.alloc(3 * MIB, 'abcdefg');
-    await withServer({ handler: mirror }, async ({ session }) => {
-      const asked = Array.from({ length: 8 }, (_, at) => {
+    await withServer({ handler: echo }, async ({ session }) => {
+      const pending = Array.from({ length: 8 }, (_, at) => {
         const length = at % 2 === 0 ? {} : { 'content-length': body.length };
-        return ask(session, { ':method': 'POST', ':path': `/${at}`, ...length }, body);
+        return sendRequest(session, { ':method': 'POST', ':path': `/${at}`, ...length }, body);
       });
-      for (const [at, answer] of (await Promise.all(asked)).entries()) {
-        assert.equal(answer.headers['x-path'], `/${at}`);
-        assert.ok(answer.body.equals(body));
+      for (const [at, result] of (await Promise.all(pending)).entries()) {
+        assert.equal(result.headers['x-path'], `/${at}`);
+        assert.ok(result.body.equals(body));
       }
     });
   });
 
-  it('500 requests at once -> those beyond the limit of the bridge are refused, none is lost', async () => {
-    await withServer({ handler: mirror }, async ({ session }) => {
-      const asked = Array.from({ length: 500 }, () => ask(session, { ':path': '/' }));
-      const ends = await Promise.allSettled(asked);
+  it('500 concurrent requests -> each is served or gets REFUSED_STREAM', async () => {
+    await withServer({ handler: echo }, async ({ session }) => {
+      const pending = Array.from({ length: 500 }, () => sendRequest(session, { ':path': '/' }));
+      const ends = await Promise.allSettled(pending);
       const served = ends.filter(({ status }) => status === 'fulfilled');
-      const refused = ends.filter(
+      const rejected = ends.filter(
         (end) =>
           end.status === 'rejected' && /NGHTTP2_REFUSED_STREAM/.test((end.reason as Error).message),
       );
       assert.ok(served.length >= 250, `${served.length} were served`);
-      assert.equal(served.length + refused.length, 500);
+      assert.equal(served.length + rejected.length, 500);
     });
   });
 
-  it('a client that cancels -> the handler is told', async () => {
+  it('the client cancels -> the handler is notified', async () => {
     let closed: Promise<unknown> | undefined;
     const handler: RequestListener = (_request, response) => {
       closed = once(response, 'close');
@@ -167,19 +167,19 @@ describe('Http2Server: HTTP requests', () => {
 });
 
 describe('Http2Server: connections', () => {
-  it('a client that does not read -> the handler is held back; it reads -> all comes', async () => {
-    const PIECE = Buffer.alloc(65_536, 'x');
-    const PIECES = 512;
+  it('a client that pauses reading -> backpressure, and no data is lost', async () => {
+    const CHUNK = Buffer.alloc(65_536, 'x');
+    const CHUNKS = 512;
     let written = 0;
     const handler: RequestListener = (_request, response) => {
-      const writeOn = (): void => {
-        while (written < PIECES) {
+      const writeMore = (): void => {
+        while (written < CHUNKS) {
           written += 1;
-          if (!response.write(PIECE)) return void response.once('drain', writeOn);
+          if (!response.write(CHUNK)) return void response.once('drain', writeMore);
         }
         response.end();
       };
-      writeOn();
+      writeMore();
     };
     await withServer({ handler }, async ({ port, sockets }) => {
       const socket = connect(port, '127.0.0.1').pause();
@@ -189,7 +189,7 @@ describe('Http2Server: connections', () => {
         before = written;
         for (let turn = 0; turn < 50; turn++) await new Promise(setImmediate);
       }
-      assert.ok(written < PIECES, `${written} of ${PIECES} pieces were written`);
+      assert.ok(written < CHUNKS, `${written} of ${CHUNKS} chunks were written`);
       const waiting = sockets[1]?.writableLength ?? 0;
       assert.ok(waiting > 0 && waiting <= 2 * FLUSH_BYTES_MAX, `${waiting} bytes wait`);
       let bodyBytes = 0;
@@ -198,43 +198,43 @@ describe('Http2Server: connections', () => {
       });
       for await (const chunk of socket) {
         frames.add(chunk as Buffer);
-        if (bodyBytes >= PIECES * PIECE.length) break;
+        if (bodyBytes >= CHUNKS * CHUNK.length) break;
       }
-      assert.equal(bodyBytes, PIECES * PIECE.length);
+      assert.equal(bodyBytes, CHUNKS * CHUNK.length);
     });
   });
 
-  it('the client goes, by half-close or reset -> its streams are cancelled, the connection is let go', async () => {
+  it('the client half-closes or resets -> streams cancelled, connection released', async () => {
     for (const leave of ['end', 'destroy'] as const) {
-      let told: Promise<unknown> | undefined;
+      let responseClosed: Promise<unknown> | undefined;
       const handler: RequestListener = (_request, response) => {
-        told = once(response, 'close');
+        responseClosed = once(response, 'close');
       };
       await withServer({ handler }, async ({ port, session, endpoint, sockets }) => {
         await once(session, 'connect');
         const socket = connect(port, '127.0.0.1').resume();
         socket.write(Buffer.concat([PREFACE, SETTINGS, get(1)]));
-        while (told === undefined) await new Promise(setImmediate);
+        while (responseClosed === undefined) await new Promise(setImmediate);
         socket[leave]();
-        await told;
+        await responseClosed;
         if (sockets[1]?.closed === false) await once(sockets[1], 'close');
         assert.equal(endpoint.connectionCount, 1);
       });
     }
   });
 
-  it('a peer that does not keep to the rules -> GOAWAY, then closed; others go on', async () => {
-    await withServer({ handler: mirror }, async ({ port, session }) => {
+  it('a protocol violation -> GOAWAY and close; other connections are unaffected', async () => {
+    await withServer({ handler: echo }, async ({ port, session }) => {
       const socket = connect(port, '127.0.0.1');
       socket.end(Buffer.concat([PREFACE, SETTINGS, Buffer.from('no frame at all '.repeat(9))]));
       const { types, closed } = receivedFrames(socket);
       await closed;
       assert.ok(types.includes(FrameType.GOAWAY));
-      assert.equal((await ask(session, { ':path': '/' })).status, 200);
+      assert.equal((await sendRequest(session, { ':path': '/' })).status, 200);
     });
   });
 
-  it('a silent client is pinged, and closed when it does not answer', async () => {
+  it('an idle client is pinged, and disconnected if it sends no ack', async () => {
     let nowMs = 0;
     let tick: () => void = () => undefined;
     const every = (_periodMs: number, task: () => void): Timer => {
@@ -244,18 +244,18 @@ describe('Http2Server: connections', () => {
     const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
     const time = { clock, scheduler: { ...realScheduler, every } };
     const http2 = { keepaliveIntervalMs: 60_000, keepaliveTimeoutMs: 10_000 };
-    await withServer({ handler: mirror, http2, time }, async ({ port, session, endpoint }) => {
+    await withServer({ handler: echo, http2, time }, async ({ port, session, endpoint }) => {
       const socket = connect(port, '127.0.0.1');
       socket.write(Buffer.concat([PREFACE, SETTINGS]));
       const { types, closed } = receivedFrames(socket);
       const isSettings = (type: number): boolean => type === FrameType.SETTINGS;
-      // Waits for the second SETTINGS frame, which acknowledges ours.
+      // Wait for the server's second SETTINGS frame, which is the ack.
       while (types.filter(isSettings).length < 2) await once(socket, 'data');
       tick();
       nowMs = 60_000;
       tick();
-      // Node's client answers the PING of its connection.
-      await ask(session, { ':path': '/' });
+      // Node's client acknowledges its PING, so its connection stays open.
+      await sendRequest(session, { ':path': '/' });
       nowMs = 70_000;
       tick();
       await closed;
@@ -266,7 +266,7 @@ describe('Http2Server: connections', () => {
 });
 
 describe('Http2Server: shutdown', () => {
-  it('running requests end, new ones are refused, then all is closed', async () => {
+  it('sends GOAWAY, lets in-flight requests complete, then closes', async () => {
     let release: () => void = () => undefined;
     const handler: RequestListener = (_request, response) => {
       response.write('begun ');
@@ -274,18 +274,18 @@ describe('Http2Server: shutdown', () => {
     };
     await withServer({ handler }, async ({ session, endpoint }) => {
       const stream = session.request({ ':path': '/' });
-      const answer = answerOf(stream);
+      const result = readResponse(stream);
       await once(stream, 'response');
       const down = endpoint.shutdown(60_000);
       await once(session, 'goaway');
       release();
-      assert.equal((await answer).body.toString(), 'begun done');
+      assert.equal((await result).body.toString(), 'begun done');
       await down;
       assert.equal(endpoint.connectionCount, 0);
     });
   });
 
-  it('a request that does not end -> is cut off after the grace; what connects then is closed', async () => {
+  it('aborts requests after the grace period, and closes later connections', async () => {
     const handler: RequestListener = (_request, response) => void response.write('begun');
     await withServer({ handler }, async ({ session, endpoint, port }) => {
       const stream = session.request({ ':path': '/' });
@@ -321,7 +321,7 @@ function frame(type: number, flags: number, streamId: number, payload: Uint8Arra
   return Buffer.concat([header, payload]);
 }
 
-/** Cuts what a server sends into frames. */
+/** Splits the server's output into frames. */
 class FrameSplitter {
   readonly #onFrame: (type: number, payload: Buffer) => void;
   #rest: Buffer = Buffer.alloc(0);

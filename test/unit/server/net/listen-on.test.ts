@@ -30,7 +30,7 @@ describe('listenOn', () => {
     onConnection: () => undefined,
   } as const;
 
-  it('two on one port -> refused, unless both reuse ports and this Node can', async () => {
+  it('a second listener on a port fails, unless both can use SO_REUSEPORT', async () => {
     for (const reusesPort of [false, true]) {
       const first = await listenOn(parseMemberUrl('http://127.0.0.1:0'), {
         ...acceptor,

@@ -27,18 +27,18 @@ function portOf({ addresses: [address] }: ListeningPort): number {
   return typeof address === 'object' ? address.port : 0;
 }
 
-async function answerTo(session: ClientHttp2Session): Promise<string> {
-  let answer = '';
+async function fetchBody(session: ClientHttp2Session): Promise<string> {
+  let reply = '';
   const stream = session.request({ ':path': '/' });
   stream.on('data', (chunk: Buffer) => {
-    answer += chunk.toString();
+    reply += chunk.toString();
   });
   await once(stream, 'end');
-  return answer;
+  return reply;
 }
 
 describe('ListeningPorts', () => {
-  it('the name in a certificate is that of a user on a client port, not on a peer port', async () => {
+  it('a certificate CN identifies a user on a client port, not on a peer port', async () => {
     const files = new TlsFiles();
     files.writePair(server);
     files.write(files.caFile, authority.certificate);
@@ -58,7 +58,7 @@ describe('ListeningPorts', () => {
       });
       const options = { ca: authority.certificate, ...as(alice) };
       const session = connect(`https://127.0.0.1:${portOf(port)}`, options);
-      names.push(await answerTo(session));
+      names.push(await fetchBody(session));
       session.close();
     }
     await ports.close(1000);
@@ -66,7 +66,7 @@ describe('ListeningPorts', () => {
     assert.deepEqual(names, ['alice', 'undefined']);
   });
 
-  it('an address that is in use -> ListenError; what was opened before goes on until close', async () => {
+  it('an address in use -> ListenError; ports opened earlier keep working', async () => {
     const ports = new ListeningPorts(FLAGS, new RecordingLogger());
     const open = (port: number): Promise<ListeningPort> => {
       const url = parseMemberUrl(`http://127.0.0.1:${port}`);
@@ -75,15 +75,15 @@ describe('ListeningPorts', () => {
     const first = await open(0);
     await assert.rejects(open(portOf(first)), { code: 'LISTEN_ADDRESS_IN_USE' });
     first.serve({ http: createServer((_request, response) => response.end('here')) });
-    const answer = await fetch(`http://127.0.0.1:${portOf(first)}`);
-    assert.equal(await answer.text(), 'here');
+    const reply = await fetch(`http://127.0.0.1:${portOf(first)}`);
+    assert.equal(await reply.text(), 'here');
     await ports.close(0);
     await assert.rejects(fetch(`http://127.0.0.1:${portOf(first)}`));
   });
 });
 
 describe('http2Options', () => {
-  it('flags as they are', () => {
+  it('non-zero flags are passed through', () => {
     assert.deepEqual(http2Options(FLAGS), {
       maxConcurrentStreams: 7,
       pingMinIntervalMs: 1000,
@@ -92,12 +92,12 @@ describe('http2Options', () => {
     });
   });
 
-  it('no least time between pings -> the default of grpc-go', () => {
+  it("grpcKeepaliveMinTimeMs 0 -> grpc-go's default", () => {
     assert.equal(http2Options({ ...FLAGS, grpcKeepaliveMinTimeMs: 0 }).pingMinIntervalMs, 300_000);
   });
 
   for (const zero of ['grpcKeepaliveIntervalMs', 'grpcKeepaliveTimeoutMs'] as const) {
-    it(`${zero} 0 -> interval and timeout both by default`, () => {
+    it(`${zero} 0 -> both interval and timeout use their defaults`, () => {
       const { keepaliveIntervalMs, keepaliveTimeoutMs } = http2Options({ ...FLAGS, [zero]: 0 });
       assert.deepEqual([keepaliveIntervalMs, keepaliveTimeoutMs], [7_200_000, 20_000]);
     });

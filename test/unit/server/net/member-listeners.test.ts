@@ -22,7 +22,7 @@ const PEERS = {
   ],
 } as const;
 
-describe('servesClientsOnPeerPorts: only where that is no way around TLS', () => {
+describe('servesClientsOnPeerPorts: only if that does not bypass client TLS', () => {
   const all = { plain: true, secure: true, both: true, mutual: true };
   const expected: Record<keyof typeof CLIENTS, Record<keyof typeof PEERS, boolean>> = {
     plain: all,

@@ -5,23 +5,23 @@ import type { Http2Stream, StreamUser } from '../../../../src/http2/index.ts';
 import { RequestRouter, type RequestTargets } from '../../../../src/server/net/request-router.ts';
 import { FakeAnswerStream } from '../../../support/server/fake-answer-stream.ts';
 
-const NOBODY: StreamUser = {
+const IGNORE_EVENTS: StreamUser = {
   onData: () => undefined,
   onEnd: () => undefined,
   onCancel: () => undefined,
   onDrain: () => undefined,
 };
 
-/** Says who gets a request of this content type: `grpc`, or HTTP, by the status that it answers. */
-async function takerOf(
+/** Routes a request with this content type. Returns `grpc`, or the HTTP server's status code. */
+async function route(
   offered: readonly ('grpc' | 'http')[],
   contentType: string | undefined,
 ): Promise<string> {
-  let taker = '';
+  let target = '';
   const grpc = {
     accept: () => {
-      taker = 'grpc';
-      return NOBODY;
+      target = 'grpc';
+      return IGNORE_EVENTS;
     },
   };
   const http = createServer((_request, response) => response.writeHead(418).end());
@@ -35,21 +35,21 @@ async function takerOf(
   const fields = contentType === undefined ? [] : [{ name: 'content-type', value: contentType }];
   const head = { method: 'POST', scheme: 'http', authority: 'a', path: '/', fields };
   router.accept(stream as unknown as Http2Stream, head, true).onEnd();
-  if (taker === '') await stream.ended();
-  return taker === '' ? (stream.status ?? '') : taker;
+  if (target === '') await stream.ended();
+  return target === '' ? (stream.status ?? '') : target;
 }
 
 describe('RequestRouter', () => {
-  for (const [contentType, taker] of [
+  for (const [contentType, target] of [
     ['application/grpc', 'grpc'],
     ['application/grpc+proto', 'grpc'],
     ['application/json', '418'],
     [undefined, '418'],
   ] as const) {
-    it(`content-type ${contentType}: ${taker}; alone, gRPC and HTTP get all`, async () => {
-      assert.equal(await takerOf(['grpc', 'http'], contentType), taker);
-      assert.equal(await takerOf(['grpc'], contentType), 'grpc');
-      assert.equal(await takerOf(['http'], contentType), '418');
+    it(`content-type ${contentType} -> ${target}; a sole server gets all requests`, async () => {
+      assert.equal(await route(['grpc', 'http'], contentType), target);
+      assert.equal(await route(['grpc'], contentType), 'grpc');
+      assert.equal(await route(['http'], contentType), '418');
     });
   }
 });

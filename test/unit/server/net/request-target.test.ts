@@ -1,4 +1,4 @@
-/** The expected answers are those of etcd 3.5.30, byte for byte, but for requests with a body. */
+/** The expected responses match etcd 3.5.30 byte for byte, except for requests with a body. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { onCleanPaths, requestTarget } from '../../../../src/server/net/request-target.ts';
@@ -40,20 +40,20 @@ describe('redirects to clean paths', () => {
     });
   }
 
-  it('quotes and brackets in the query -> the page is no place for tags', async () => {
+  it('quotes and angle brackets in the query are HTML-escaped in the body', async () => {
     const { headers, body } = await served.ask(`//a'b?x='<>"`);
     assert.equal(headers.location, `/a%27b?x='<>"`);
     assert.equal(body, '<a href="/a%27b?x=&#39;&lt;&gt;&#34;">Moved Permanently</a>.\n\n');
   });
 
-  it('HEAD -> 301 without a body; POST -> 308, so that it is sent again as it is', async () => {
+  it('HEAD -> 301 without a body; POST -> 308, which preserves method and body', async () => {
     const head = await served.ask('//version', 'HEAD');
     assert.deepEqual([head.status, head.headers.location, head.body], [301, '/version', '']);
     const post = await served.ask('//v3/kv/range', 'POST');
     assert.deepEqual([post.status, post.headers.location, post.body], [308, '/v3/kv/range', '']);
   });
 
-  it('clean paths -> answered, decoded; what is no path has none', async () => {
+  it('canonical paths are decoded and served; malformed targets give undefined', async () => {
     for (const [path, seen] of [
       ['/version/', '/version/'],
       ['/v%65rsion?a=//', '/version'],

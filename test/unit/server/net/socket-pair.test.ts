@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { describe, it } from 'node:test';
 import { SocketEnd, type SocketPair } from '../../../../src/server/net/socket-pair.ts';
 
-function connected(): SocketPair {
+function createPair(): SocketPair {
   return SocketEnd.connect(new SocketEnd(), new SocketEnd());
 }
 
@@ -18,34 +18,34 @@ const turns = async (count: number): Promise<void> => {
 };
 
 describe('SocketEnd', () => {
-  it('written to one end, in both directions -> read from the other, then its end', async () => {
-    const { client, server } = connected();
+  it('each side reads what the other wrote, then EOF', async () => {
+    const { client, server } = createPair();
     client.write('to ');
     client.end('server');
     server.end('to client');
     assert.deepEqual([await textOf(server), await textOf(client)], ['to server', 'to client']);
   });
 
-  it('an end that nobody reads -> takes one high-water mark and waits', async () => {
-    const { client, server } = connected();
-    let taken = 0;
-    for (let at = 0; at < 100; at++) client.write(Buffer.alloc(1000), () => void taken++);
+  it('a side that is not read -> backpressure at its high-water mark', async () => {
+    const { client, server } = createPair();
+    let completed = 0;
+    for (let at = 0; at < 100; at++) client.write(Buffer.alloc(1000), () => void completed++);
     await turns(10);
-    assert.equal(taken, Math.ceil(server.readableHighWaterMark / 1000) - 1);
+    assert.equal(completed, Math.ceil(server.readableHighWaterMark / 1000) - 1);
     server.resume();
     await turns(10);
-    assert.equal(taken, 100);
+    assert.equal(completed, 100);
   });
 
-  it('an end that is destroyed -> the other reads what was written, then the end', async () => {
-    const { client, server } = connected();
+  it('one side is destroyed -> the other reads the remaining data, then EOF', async () => {
+    const { client, server } = createPair();
     server.write('last words');
     server.destroy();
     assert.equal(await textOf(client), 'last words');
   });
 
-  it('an end that is destroyed -> what is written to it is dropped, without an error', async () => {
-    const { client, server } = connected();
+  it('writes to a destroyed side are dropped without an error', async () => {
+    const { client, server } = createPair();
     client.write(Buffer.alloc(100_000));
     client.write(Buffer.alloc(100_000));
     server.destroy();

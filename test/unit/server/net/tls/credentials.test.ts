@@ -34,11 +34,11 @@ describe('readCredentials', () => {
     assert.equal(ca?.length, 1);
   });
 
-  it('no authorities given -> none named', () => {
+  it('no CA file -> the credentials have no ca', () => {
     assert.equal('ca' in read(pair.certificate, pair.key), false);
   });
 
-  it('TLS-I2: what cannot be used -> refused, in the words of Go', () => {
+  it("TLS-I2: unusable credentials -> rejected with Go's error messages", () => {
     const ed25519 = generateKeyPairSync('ed25519').privateKey;
     const otherKind = ed25519.export({ type: 'pkcs8', format: 'pem' }).toString();
     const otherKey = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKey;

@@ -12,7 +12,7 @@ const read = (extension: ReturnType<typeof constraint>): ReturnType<typeof nameC
   nameConstraints(Buffer.from(extension.value));
 
 describe('nameConstraints', () => {
-  it('damaged, or without any constraint -> refused', () => {
+  it('a malformed or empty extension -> TLS_DER', () => {
     const bad = [
       constraint('permitted', 0x87, [10, 0, 0, 0]),
       constraint('permitted', 0x87, [10, 0, 0, 0, 255, 0, 255, 0]),
@@ -21,13 +21,13 @@ describe('nameConstraints', () => {
       constraint('excluded', 0x82),
     ];
     for (const extension of bad) assert.throws(() => read(extension), { code: 'TLS_DER' });
-    const odd = der(0x30, der(0xa2, der(0x30, der(0x82, Buffer.from('a')))));
-    assert.throws(() => nameConstraints(odd), { code: 'TLS_DER' });
+    const unknownTag = der(0x30, der(0xa2, der(0x30, der(0x82, Buffer.from('a')))));
+    assert.throws(() => nameConstraints(unknownTag), { code: 'TLS_DER' });
   });
 });
 
 describe('forbiddenName', () => {
-  it('names that no constraint can be compared with -> forbidden', () => {
+  it('names that cannot be matched against constraints -> forbidden', () => {
     const rules = read(constraint('permitted', 0x82, 'example.com'));
     assert.ok(rules !== undefined);
     const cases = [
@@ -43,16 +43,21 @@ describe('forbiddenName', () => {
     assert.equal(forbiddenName({ ...NO_NAMES, uris: ['https://a.example:1/'] }, rules), undefined);
   });
 
-  it('mailboxes -> the same one, or any of a domain', () => {
+  it('an email constraint matches one exact mailbox or a whole domain', () => {
     const rules = read(constraint('permitted', 0x81, 'root@example.com', 'mail.example.com'));
     assert.ok(rules !== undefined);
     const isAllowed = (mailbox: string): boolean =>
       forbiddenName({ ...NO_NAMES, emails: [mailbox] }, rules) === undefined;
-    const asked = ['root@EXAMPLE.com', 'Root@example.com', 'any@mail.example.com', 'a@example.com'];
-    assert.deepEqual(asked.map(isAllowed), [true, false, true, false]);
+    const mailboxes = [
+      'root@EXAMPLE.com',
+      'Root@example.com',
+      'any@mail.example.com',
+      'a@example.com',
+    ];
+    assert.deepEqual(mailboxes.map(isAllowed), [true, false, true, false]);
   });
 
-  it('more comparisons than are made -> forbidden', () => {
+  it('more than CONSTRAINT_COMPARISONS_MAX comparisons -> forbidden', () => {
     const rule = { kind: 'DNS name', text: 'example.com' } as const;
     const permitted = Array.from({ length: 501 }, () => rule);
     const dnsNames = Array.from({ length: CONSTRAINT_COMPARISONS_MAX / 500 }, () => 'example.com');

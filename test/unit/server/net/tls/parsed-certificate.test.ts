@@ -29,29 +29,29 @@ const made = await make('leaf', {
 const certificate = new X509Certificate(pemOf(made));
 
 describe('parseCertificate', () => {
-  it('damaged in any byte -> read, or refused as damaged, and nothing worse', () => {
+  it('a corrupt or truncated certificate -> parsed or TLS_DER, never another error', () => {
     const { raw, validFrom, validTo } = certificate;
-    let refused = 0;
+    let rejected = 0;
     for (let at = 0; at < raw.length; at++) {
       for (const change of [0x01, 0x80, 0xff]) {
-        const damaged = Buffer.from(raw);
-        damaged[at] = (damaged[at] ?? 0) ^ change;
+        const corrupt = Buffer.from(raw);
+        corrupt[at] = (corrupt[at] ?? 0) ^ change;
         try {
-          parseCertificate({ raw: damaged, validFrom, validTo } as X509Certificate);
+          parseCertificate({ raw: corrupt, validFrom, validTo } as X509Certificate);
         } catch (error) {
           assert.equal((error as { code?: string }).code, 'TLS_DER', `byte ${at}`);
-          refused++;
+          rejected++;
         }
       }
     }
-    assert.ok(refused > 100);
+    assert.ok(rejected > 100);
     for (let end = 0; end < raw.length; end++) {
-      const cut = { raw: raw.subarray(0, end), validFrom, validTo } as X509Certificate;
-      assert.throws(() => parseCertificate(cut), { code: 'TLS_DER' });
+      const truncated = { raw: raw.subarray(0, end), validFrom, validTo } as X509Certificate;
+      assert.throws(() => parseCertificate(truncated), { code: 'TLS_DER' });
     }
   });
 
-  it('the same extension twice, a negative serial number -> refused', async () => {
+  it('a duplicate extension or a negative serial number -> TLS_DER', async () => {
     const twice = await make('leaf', { extensions: [names(dns('a')), names(dns('b'))] });
     const { raw, validFrom, validTo } = certificate;
     const negative = Buffer.from(raw);

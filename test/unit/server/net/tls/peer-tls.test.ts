@@ -17,7 +17,7 @@ const member = (options: Partial<LeafOptions> = {}, by = authority): Promise<Pai
 
 interface Setup {
   readonly config?: (files: TlsFiles) => PeerTlsConfig;
-  /** The certificate that the dialled peer shows. */
+  /** The certificate that the dialled peer presents. */
   readonly peer?: Pair;
   readonly peerOptions?: TlsOptions;
 }
@@ -26,7 +26,7 @@ interface Dialled {
   readonly files: TlsFiles;
   readonly tls: PeerTls;
   readonly log: RecordingLogger;
-  /** The common name that the peer has seen, or why there is no connection. */
+  /** Resolves with the client common name that the peer saw, or the connection's error message. */
   readonly dial: () => Promise<string>;
 }
 
@@ -39,7 +39,7 @@ function configOf(files: TlsFiles, change: Partial<PeerTlsConfig['dialling']> = 
   };
 }
 
-/** Runs a peer that can be dialled; resolves with what it was sent. */
+/** Runs a TLS server as the peer, and resolves with the data that it received. */
 async function withPeer(
   setup: Setup,
   use: (dialled: Dialled) => Promise<void>,
@@ -70,7 +70,7 @@ async function withPeer(
   const tls = await PeerTls.open((setup.config ?? configOf)(files), log);
   const dial = async (): Promise<string> => {
     const socket = tls.connect({ host: '127.0.0.1', port });
-    // Sent at once, as requests are.
+    // Write before the handshake completes, as real requests do.
     socket.write('sent');
     try {
       await once(socket, 'data');
@@ -94,11 +94,11 @@ async function withPeer(
 const UNVERIFIED = 'tls: failed to verify certificate: x509:';
 
 describe('PeerTls: dialling', () => {
-  it('the certificate of the port is shown', async () => {
+  it("presents the peer port's certificate by default", async () => {
     await withPeer({}, async ({ dial }) => assert.equal(await dial(), 'first'));
   });
 
-  it('a certificate for calls is shown in its place', async () => {
+  it('presents the separate client certificate if one is configured', async () => {
     const shown = await member({ commonName: 'shown' });
     const config = (files: TlsFiles): PeerTlsConfig => {
       const certFile = files.path('own.pem');
@@ -110,7 +110,7 @@ describe('PeerTls: dialling', () => {
     await withPeer({ config }, async ({ dial }) => assert.equal(await dial(), 'shown'));
   });
 
-  it('no certificate at all -> none is shown, the peer is verified all the same', async () => {
+  it('without a certificate, presents none but still verifies the peer', async () => {
     const config = (files: TlsFiles): PeerTlsConfig => ({
       ...configOf(files),
       accepting: undefined,
@@ -122,7 +122,7 @@ describe('PeerTls: dialling', () => {
     });
   });
 
-  it('TLS-I5: a peer of another authority, for another host, of no use -> no connection', async () => {
+  it('TLS-I5: unknown CA, expired, wrong usage or wrong host -> nothing is sent', async () => {
     const bad: readonly (readonly [Pair, RegExp])[] = [
       [await member({}, other), /signed by unknown authority/],
       [await member({ validDays: [-2, -1] }), /expired/],
@@ -143,10 +143,10 @@ describe('PeerTls: dialling', () => {
       assert.deepEqual(received, []);
     }
     const received = await withPeer({}, async ({ dial }) => assert.equal(await dial(), 'first'));
-    assert.deepEqual(received, ['sent'], 'a good one gets it');
+    assert.deepEqual(received, ['sent'], 'a valid peer receives the data');
   });
 
-  it('the name of the domain that members were found by -> in place of the host', async () => {
+  it('verifies the discovery domain (serverName) instead of the dialled host', async () => {
     const config = (files: TlsFiles): PeerTlsConfig => configOf(files, { serverName: 'a.example' });
     await withPeer({ config }, async ({ dial }) => {
       const text = 'certificate is not valid for any names, but wanted to match a.example';
@@ -156,15 +156,15 @@ describe('PeerTls: dialling', () => {
     await withPeer({ config, peer }, async ({ dial }) => assert.equal(await dial(), 'first'));
   });
 
-  it('TLS-I5: allowed common names, allowed hosts -> for peers that are dialled, too', async () => {
+  it('TLS-I5: allowed common names and host names also apply to dialled peers', async () => {
     const names = (files: TlsFiles): PeerTlsConfig =>
       configOf(files, { allowedCommonNames: ['x', 'y'] });
     const hosts = (files: TlsFiles): PeerTlsConfig =>
       configOf(files, { allowedHostnames: ['x.example'] });
-    const stranger = 'client certificate authentication failed';
+    const notAllowed = 'client certificate authentication failed';
     for (const config of [names, hosts]) {
       const received = await withPeer({ config }, async ({ dial }) => {
-        assert.equal(await dial(), stranger);
+        assert.equal(await dial(), notAllowed);
       });
       assert.deepEqual(received, []);
     }
@@ -174,7 +174,7 @@ describe('PeerTls: dialling', () => {
     }
   });
 
-  it('versions and cipher suites', async () => {
+  it('enforces the configured TLS versions and cipher suites', async () => {
     const config = (files: TlsFiles): PeerTlsConfig =>
       configOf(files, {
         maxVersion: 'TLSv1.2',
@@ -223,7 +223,7 @@ describe('PeerTls: dialling', () => {
 });
 
 describe('PeerTls: files', () => {
-  it('TLS-I1: a renewed certificate, another authority -> for the next connection', async () => {
+  it('TLS-I1: a renewed certificate or new CA applies to the next connection', async () => {
     await withPeer({}, async ({ files, dial }) => {
       assert.equal(await dial(), 'first');
       files.writePair(await member({ commonName: 'renewed' }));
@@ -233,7 +233,7 @@ describe('PeerTls: files', () => {
     });
   });
 
-  it('TLS-I2: unusable while it runs -> nobody is dialled, one warning for each state', async () => {
+  it('TLS-I2: files become unusable -> dialling fails, one warning per change', async () => {
     await withPeer({}, async ({ files, tls, dial, log }) => {
       const before = log.lines.length;
       rmSync(files.certFile);
@@ -255,7 +255,7 @@ describe('PeerTls: files', () => {
     });
   });
 
-  it('unusable at the start -> no start', async () => {
+  it('missing files at startup -> open rejects', async () => {
     const files = new TlsFiles();
     const log = new RecordingLogger();
     await assert.rejects(PeerTls.open(configOf(files), log), { code: 'TLS_FILE_MISSING' });

@@ -16,7 +16,7 @@ function rejections(endpoint: 'client' | 'peer') {
 }
 
 describe('RejectionLog', () => {
-  it('more than REPEATED_LINES_MAX in a second -> counted, and told at its end', () => {
+  it('over REPEATED_LINES_MAX in a second -> suppressed, then logged as a count', () => {
     const { time, logger, log } = rejections('peer');
     const rejection = { remoteAddress: '127.0.0.1:1', error: 'no' };
     for (let count = 0; count < REPEATED_LINES_MAX + 7; count++) log.add(rejection);
@@ -31,10 +31,10 @@ describe('RejectionLog', () => {
     ]);
   });
 
-  it('clients that gave up -> no warning, and no place taken from one', () => {
+  it('aborted handshakes are logged at debug level, and suppress no warnings', () => {
     const { logger, log } = rejections('client');
     for (let count = 0; count < REPEATED_LINES_MAX; count++) {
-      log.add({ remoteAddress: '', error: 'EOF', isGivenUp: true });
+      log.add({ remoteAddress: '', error: 'EOF', isAborted: true });
     }
     log.add({ remoteAddress: '127.0.0.1:1', error: 'no' });
     const levels = new Set(logger.lines.map(({ level }) => level));

@@ -19,7 +19,7 @@ async function withFiles(use: (files: TlsFiles) => void): Promise<void> {
 const joined = (contents: readonly Buffer[]): { text: string } => ({ text: contents.join() });
 
 describe('ReloadedFiles', () => {
-  it('nothing changes -> the same object', async () => {
+  it('unchanged files -> the cached object', async () => {
     await withFiles((files) => {
       files.write(files.certFile, 'a');
       files.write(files.keyFile, 'b');
@@ -41,7 +41,7 @@ describe('ReloadedFiles', () => {
     });
   });
 
-  it('missing, then there -> etcd says why, then the contents', async () => {
+  it("a missing file -> etcd's error message; loaded once it exists", async () => {
     await withFiles((files) => {
       const reloaded = new ReloadedFiles([files.certFile], joined);
       const missing = {
@@ -57,7 +57,7 @@ describe('ReloadedFiles', () => {
     });
   });
 
-  it('what `build` throws -> thrown until a file changes, and built once only', async () => {
+  it('an error from `build` is cached and rethrown until a file changes', async () => {
     await withFiles((files) => {
       let built = 0;
       const reloaded = new ReloadedFiles([files.certFile], ([contents]) => {
@@ -74,12 +74,12 @@ describe('ReloadedFiles', () => {
     });
   });
 
-  it('a directory, a file beyond TLS_FILE_BYTES_MAX -> refused', async () => {
+  it('a directory, or a file larger than TLS_FILE_BYTES_MAX -> TLS_FILE', async () => {
     await withFiles((files) => {
       mkdirSync(files.certFile);
-      const folder = new ReloadedFiles([files.certFile], joined);
+      const directory = new ReloadedFiles([files.certFile], joined);
       const message = `read ${files.certFile}: is a directory`;
-      assert.throws(() => folder.current(), { code: 'TLS_FILE', message });
+      assert.throws(() => directory.current(), { code: 'TLS_FILE', message });
       files.write(files.keyFile, '');
       truncateSync(files.keyFile, TLS_FILE_BYTES_MAX + 1);
       const large = new ReloadedFiles([files.keyFile], joined);
@@ -87,7 +87,7 @@ describe('ReloadedFiles', () => {
     });
   });
 
-  it('a file that may not be read -> refused', { skip: process.getuid?.() === 0 }, async () => {
+  it('an unreadable file -> TLS_FILE', { skip: process.getuid?.() === 0 }, async () => {
     await withFiles((files) => {
       files.write(files.keyFile, 'secret');
       chmodSync(files.keyFile, 0);

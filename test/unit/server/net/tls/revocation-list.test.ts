@@ -17,7 +17,7 @@ const sequence = (...parts: Uint8Array[]): Buffer => {
 const EMPTY = sequence();
 const TIME = Buffer.from('\u0017\r261120000000Z', 'latin1');
 
-/** Makes a list as RFC 5280 lays it out, without the parts that are optional. */
+/** Builds a minimal DER CRL (RFC 5280), with or without `version` and `nextUpdate`. */
 function listOf(serials: readonly number[], { version = true, nextUpdate = true } = {}): Buffer {
   const entries = serials.map((serial) =>
     sequence(Buffer.from([2, 3, serial >> 16, serial >> 8, serial]), TIME),
@@ -46,7 +46,7 @@ describe('revokedSerials', () => {
     assert.deepEqual([...revokedSerials((await authority.revoke()).der)], []);
   });
 
-  it('a version or a next update that is left out -> read the same', () => {
+  it('the version and nextUpdate fields are optional', () => {
     for (const version of [true, false]) {
       for (const nextUpdate of [true, false]) {
         const options = { version, nextUpdate };
@@ -56,20 +56,20 @@ describe('revokedSerials', () => {
     }
   });
 
-  it('many -> all of them, in no noticeable time', () => {
+  it('parses a CRL with 100,000 entries', () => {
     const serials = Array.from({ length: 100_000 }, (_, at) => at);
     assert.equal(revokedSerials(listOf(serials)).size, serials.length);
   });
 
-  it('cut anywhere, or with a byte changed -> refused or read, never anything else', async () => {
+  it('a truncated or corrupt CRL -> parsed, or TLS_REVOCATION_LIST', async () => {
     const { der } = await authority.revoke('0a', '0b');
     for (let at = 0; at < der.length; at++) {
       assert.throws(() => revokedSerials(der.subarray(0, at)), { code: 'TLS_REVOCATION_LIST' });
       for (const flip of [0x01, 0x80, 0xff]) {
-        const damaged = Buffer.from(der);
-        damaged[at] = (damaged[at] ?? 0) ^ flip;
+        const corrupt = Buffer.from(der);
+        corrupt[at] = (corrupt[at] ?? 0) ^ flip;
         try {
-          revokedSerials(damaged);
+          revokedSerials(corrupt);
         } catch (error) {
           assert.equal((error as { code?: string }).code, 'TLS_REVOCATION_LIST');
         }

@@ -11,7 +11,7 @@ import { RecordingLogger } from '../../../../support/recording-logger.ts';
 const DAY_MS = 24 * 60 * 60 * 1000;
 
 describe('selfSigned', () => {
-  it('an empty folder -> a pair like those of etcd, which is used again', async () => {
+  it("generates a certificate and key like etcd's, and reuses them later", async () => {
     const root = temporaryFolder();
     const folder = join(root, 'data', 'fixtures', 'client');
     const hosts = ['localhost', '127.0.0.1', '::1', '127.0.0.1'];
@@ -50,7 +50,7 @@ describe('selfSigned', () => {
     rmSync(root, { recursive: true });
   });
 
-  it('a folder that cannot be made -> TLS_SELF_SIGNED', async () => {
+  it('the directory cannot be created -> TLS_SELF_SIGNED', async () => {
     const root = temporaryFolder();
     writeFileSync(join(root, 'file'), '');
     const folder = join(root, 'file', 'client');

@@ -6,13 +6,13 @@ import { keyProblem, RSA_BITS_MAX } from '../../../../../src/server/net/tls/sign
 describe('keyProblem', () => {
   const rsa = (modulusLength: number): KeyObject => {
     const { publicKey } = generateKeyPairSync('rsa', { modulusLength: 1024 });
-    // Long keys take seconds to make.
+    // Fake the length, since generating a long key takes seconds.
     Object.defineProperty(publicKey, 'asymmetricKeyDetails', { value: { modulusLength } });
     return publicKey;
   };
   const ec = (namedCurve: string): KeyObject => generateKeyPairSync('ec', { namedCurve }).publicKey;
 
-  it('keys that Go takes, and those that it does not', () => {
+  it('accepts and rejects the same key types and sizes as Go', () => {
     const good = [rsa(1024), rsa(RSA_BITS_MAX), ec('P-256'), ec('P-521')];
     assert.deepEqual(good.map(keyProblem), [undefined, undefined, undefined, undefined]);
     assert.equal(keyProblem(generateKeyPairSync('ed25519').publicKey), undefined);

@@ -9,7 +9,7 @@ import {
 import { Authority } from '../../../../support/tls/certificates.ts';
 
 describe('subjectNames', () => {
-  it('names and addresses of a certificate, the common name not', async () => {
+  it('returns the DNS and IP SANs, but not the common name', async () => {
     const authority = await Authority.make('ca');
     const { certificate } = await authority.sign({
       commonName: 'c.example',

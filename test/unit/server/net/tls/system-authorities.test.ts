@@ -11,11 +11,11 @@ const parsed = (made: Made): ReturnType<typeof parseCertificate> =>
   parseCertificate(new X509Certificate(pemOf(made)));
 
 describe('readSystemAuthorities', () => {
-  it('a file, folders, and a file of Node in addition; what cannot be read is left out', async () => {
+  it('loads SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS; skips bad files', async () => {
     const all = await Promise.all(['a', 'b', 'c', 'd', 'e'].map((name) => authority(name)));
     const [a, b, c, d, e] = all as [Made, Made, Made, Made, Made];
     const files = new TlsFiles();
-    for (const folder of ['one', 'two']) mkdirSync(files.path(folder));
+    for (const directory of ['one', 'two']) mkdirSync(files.path(directory));
     files.write(files.caFile, `# a comment\n${pemOf(a)}`);
     files.write(files.path('one/b.pem'), pemOf(b));
     files.write(files.path('one/odd.pem'), pemOf(e).replace(/\n[A-Za-z]/, '\n!'));
@@ -23,7 +23,7 @@ describe('readSystemAuthorities', () => {
     symlinkSync(files.path('one/b.pem'), files.path('two/b.pem'));
     symlinkSync('gone', files.path('two/gone.pem'));
     files.write(files.path('extra.pem'), pemOf(d));
-    const places = {
+    const paths = {
       SSL_CERT_FILE: files.caFile,
       SSL_CERT_DIR: `${files.path('one')}:${files.path('two')}:${files.path('none')}`,
     };
@@ -31,8 +31,8 @@ describe('readSystemAuthorities', () => {
       const pool = readSystemAuthorities(env);
       return all.map((one) => pool.has(parsed(one)));
     };
-    assert.deepEqual(known(places), [true, true, true, false, false]);
-    const more = { ...places, NODE_EXTRA_CA_CERTS: files.path('extra.pem') };
+    assert.deepEqual(known(paths), [true, true, true, false, false]);
+    const more = { ...paths, NODE_EXTRA_CA_CERTS: files.path('extra.pem') };
     assert.deepEqual(known(more), [true, true, true, true, false]);
     const none = { SSL_CERT_FILE: files.path('none'), SSL_CERT_DIR: files.path('none') };
     assert.deepEqual(known(none), [false, false, false, false, false]);

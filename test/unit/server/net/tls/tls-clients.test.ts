@@ -20,14 +20,14 @@ const LOG_NAME = 'rejected connection on client endpoint';
 describe('ClientListener with TLS: client certificates', () => {
   const mutual = (files: TlsFiles): TlsConfig => files.mutual();
 
-  it('a trusted one -> served, and known by its common name', async () => {
+  it('a trusted certificate -> served, and identified by its common name', async () => {
     await withTls({ tls: mutual }, async ({ dial, taken }) => {
       assert.equal(await speak(dial({ ...H2, ...as(alice) }), 'x'), 'h2 x');
       assert.equal(taken[0]?.clientCommonName, 'alice');
     });
   });
 
-  it('a trusted CA without --client-cert-auth -> required too, but says not who calls', async () => {
+  it('a CA without --client-cert-auth -> certificate required, but no user name', async () => {
     const tls = (files: TlsFiles): TlsConfig => files.mutual({ clientCertAuth: false });
     await withTls({ tls }, async ({ dial, taken }) => {
       assert.equal(await speak(dial({ ...H2, ...as(alice) }), 'x'), 'h2 x');
@@ -37,7 +37,7 @@ describe('ClientListener with TLS: client certificates', () => {
   });
 
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
-    it(`${maxVersion}: none -> refused`, async () => {
+    it(`${maxVersion}: no client certificate -> rejected`, async () => {
       await withTls({ tls: mutual }, async ({ dial, log, taken }) => {
         assert.equal(await speak(dial({ ...H2, maxVersion }), 'x'), undefined);
         assert.deepEqual(log.warnings, ["tls: client didn't provide a certificate"]);
@@ -46,7 +46,7 @@ describe('ClientListener with TLS: client certificates', () => {
     });
   }
 
-  it('of another authority, for servers only, expired, not yet valid -> refused', async () => {
+  it('unknown CA, server-only usage, expired or not yet valid -> rejected', async () => {
     const unknown =
       'tls: failed to verify certificate: x509: certificate signed by unknown authority';
     const bad: [Pair, RegExp][] = [
@@ -73,7 +73,7 @@ describe('ClientListener with TLS: client certificates', () => {
     });
   });
 
-  it('the log says whose certificate was refused', async () => {
+  it("a rejection is logged with the client's address and SANs", async () => {
     const mallory = await other.sign({
       commonName: 'm',
       dnsNames: ['m.example'],
@@ -91,24 +91,24 @@ describe('ClientListener with TLS: client certificates', () => {
     });
   });
 
-  it('TLS-I3: a revoked one, or one below a revoked authority -> refused', async () => {
-    const between = await Authority.make('between', authority);
+  it('TLS-I3: a revoked leaf or intermediate CA -> rejected', async () => {
+    const intermediate = await Authority.make('between', authority);
     const bob = await authority.sign({ commonName: 'bob' });
-    const below = await between.sign({ commonName: 'below' });
-    const chained = { ...below, certificate: below.certificate + between.certificate };
+    const leaf = await intermediate.sign({ commonName: 'below' });
+    const chained = { ...leaf, certificate: leaf.certificate + intermediate.certificate };
     const tls = (files: TlsFiles): TlsConfig => files.mutual({ crlFile: files.crlFile });
     await withTls({ tls }, async ({ dial, log, files, taken }) => {
       const isServed = async (pair: Pair): Promise<boolean> =>
         (await speak(dial({ ...H2, ...as(pair) }), 'x')) !== undefined;
       assert.deepEqual([await isServed(bob), await isServed(chained)], [true, true]);
-      files.write(files.crlFile, (await authority.revoke(bob.serial, between.serial)).der);
+      files.write(files.crlFile, (await authority.revoke(bob.serial, intermediate.serial)).der);
       assert.deepEqual([await isServed(bob), await isServed(chained)], [false, false]);
       assert.deepEqual(log.warnings, [
         `transport: certificate serial ${bob.serial} revoked`,
-        `transport: certificate serial ${between.serial} revoked`,
+        `transport: certificate serial ${intermediate.serial} revoked`,
       ]);
       assert.equal(await isServed(alice), true);
-      // The list has the authority itself, which no list can revoke.
+      // Listing the root CA in the CRL has no effect.
       files.write(files.crlFile, (await authority.revoke(authority.serial)).pem);
       assert.equal(await isServed(alice), true);
       files.write(files.crlFile, 'nonsense');
@@ -129,7 +129,7 @@ describe('ClientListener with TLS: client certificates', () => {
     });
   });
 
-  it('allowed common names -> it must be one of them', async () => {
+  it("allowed common names -> the certificate's CN must be one of them", async () => {
     const bob = await authority.sign({ commonName: 'bob', dnsNames: ['alice'] });
     const tls = (files: TlsFiles): TlsConfig =>
       files.mutual({ allowedCommonNames: ['carol', 'alice'] });
@@ -141,7 +141,7 @@ describe('ClientListener with TLS: client certificates', () => {
   });
 
   for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const) {
-    it(`${maxVersion}: no session is resumed, so each connection is judged by the files of its day`, async () => {
+    it(`${maxVersion}: sessions are not resumed, so the current CA file applies`, async () => {
       await withTls({ tls: mutual }, async ({ dial, files }) => {
         const options = { ...as(alice), ...H2, maxVersion };
         const first = dial(options);
@@ -164,7 +164,7 @@ describe('ClientListener with TLS: addresses of clients', () => {
   const tls = (files: TlsFiles): TlsConfig => files.mutual({ verifiesAddress: true });
   const here = ['10.0.0.1', '127.0.0.1'];
 
-  it('TLS-I4: a certificate for elsewhere -> refused, and the log says of whom', async () => {
+  it('TLS-I4: a certificate for other addresses -> rejected, its SANs logged', async () => {
     const elsewhere = await authority.sign({ commonName: 'e', ips: ['10.0.0.1', '10.0.0.2'] });
     const at = await authority.sign({ commonName: 'here', ips: here });
     await withTls({ tls }, async ({ dial, log, taken }) => {
@@ -180,7 +180,7 @@ describe('ClientListener with TLS: addresses of clients', () => {
     });
   });
 
-  it('no certificates asked for -> no addresses looked at', async () => {
+  it('without mTLS, the client address is not checked', async () => {
     const config = (files: TlsFiles): TlsConfig => files.config({ verifiesAddress: true });
     const bob = await authority.sign({ commonName: 'bob', ips: ['10.0.0.1'] });
     await withTls({ tls: config }, async ({ dial }) => {
@@ -188,7 +188,7 @@ describe('ClientListener with TLS: addresses of clients', () => {
     });
   });
 
-  it('over a unix socket -> served, from this host', async () => {
+  it('over a unix socket, the client address is not checked', async () => {
     const bob = await authority.sign({ commonName: 'bob', ips: ['10.0.0.1'] });
     const files = new TlsFiles();
     const path = files.path('peer.sock');
@@ -199,7 +199,7 @@ describe('ClientListener with TLS: addresses of clients', () => {
     files.remove();
   });
 
-  it('names that nobody resolves in time -> closed; gone meanwhile -> nothing is served', async () => {
+  it('DNS times out, or the client disconnects during the lookup -> not served', async () => {
     const never = new Promise<never>(() => undefined);
     const hosts = { namesOf: () => never, addressesOf: () => never };
     await withTls({ tls, hosts, handshakeTimeoutMs: 500 }, async ({ dial, log, taken }) => {
@@ -214,7 +214,7 @@ describe('ClientListener with TLS: addresses of clients', () => {
 });
 
 describe('ClientListener with TLS: files that change', () => {
-  it('TLS-I1: a new certificate -> for new connections; the old ones go on', async () => {
+  it('TLS-I1: a new certificate applies to new connections; old ones stay open', async () => {
     const renewed = await authority.signServer('renewed');
     await withTls({}, async ({ dial, files }) => {
       const old = dial(H2);
@@ -228,7 +228,7 @@ describe('ClientListener with TLS: files that change', () => {
     });
   });
 
-  it('TLS-I1: another authority -> its clients, and no longer those of the first', async () => {
+  it('TLS-I1: the CA is replaced -> only clients of the new CA are accepted', async () => {
     const olga = await other.sign({ commonName: 'olga' });
     await withTls({ tls: (files) => files.mutual() }, async ({ dial, files, taken }) => {
       assert.equal(await speak(dial({ ...H2, ...as(olga) }), 'x'), undefined);
@@ -242,7 +242,7 @@ describe('ClientListener with TLS: files that change', () => {
     });
   });
 
-  it('TLS-I2: files that cannot be used -> no handshake, warnings, until they are good', async () => {
+  it('TLS-I2: unusable files -> handshakes fail with warnings until fixed', async () => {
     await withTls({ tls: (files) => files.mutual() }, async ({ dial, files, log }) => {
       const isServed = async (): Promise<boolean> =>
         (await speak(dial({ ...H2, ...as(alice) }), 'x')) !== undefined;
@@ -257,10 +257,10 @@ describe('ClientListener with TLS: files that change', () => {
       );
       assert.equal(await isServed(), false);
       const reports = log.lines.filter(({ message }) => message.startsWith('failed to create'));
-      assert.equal(reports.length, 1, 'each state of the files is reported once');
+      assert.equal(reports.length, 1, 'one report per change of the files');
       files.writePair(server);
       assert.equal(await isServed(), true);
-      // An empty list must never mean the authorities that Node comes with.
+      // An empty CA file must never fall back to Node's bundled CAs.
       files.write(files.caFile, '');
       assert.equal(await isServed(), false);
       files.write(files.caFile, authority.certificate);

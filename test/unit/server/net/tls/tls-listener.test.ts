@@ -18,24 +18,24 @@ const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 const LOG_NAME = 'rejected connection on client endpoint';
 
 describe('ClientListener with TLS: protocols', () => {
-  for (const [offered, opening, spoken, answer] of [
+  for (const [offered, opening, negotiated, reply] of [
     [['h2'], 'hello', 'h2', 'h2 hello'],
     [['h2', 'http/1.1'], 'hello', 'h2', 'h2 hello'],
     [['http/1.1'], 'GET /a HTTP/1.1\r\nhost: a\r\n\r\n', 'http/1.1', 'HTTP/1.1 200 OK'],
     [undefined, 'GET /a HTTP/1.1\r\nhost: a\r\n\r\n', false, 'HTTP/1.1 200 OK'],
     [undefined, PREFACE, false, `h2 ${PREFACE}`],
   ] as const) {
-    it(`ALPN ${offered?.join(',')}: ${JSON.stringify(opening)} -> ${answer.slice(0, 12)}`, async () => {
+    it(`ALPN ${offered?.join(',')}: ${JSON.stringify(opening)} -> ${reply.slice(0, 12)}`, async () => {
       await withTls({}, async ({ dial }) => {
         const socket = dial(offered === undefined ? {} : { ALPNProtocols: [...offered] });
         const first = await speak(socket, opening);
-        assert.equal(first?.slice(0, answer.length), answer);
-        assert.equal(socket.alpnProtocol, spoken);
+        assert.equal(first?.slice(0, reply.length), reply);
+        assert.equal(socket.alpnProtocol, negotiated);
       });
     });
   }
 
-  it('ALPN with nothing that is spoken here -> refused in the handshake', async () => {
+  it('ALPN with no supported protocol -> the handshake fails', async () => {
     await withTls({}, async ({ dial, log }) => {
       const [error] = (await once(dial({ ALPNProtocols: ['foo'] }), 'error')) as [Error];
       assert.match(error.message, /no application protocol/);
@@ -43,20 +43,20 @@ describe('ClientListener with TLS: protocols', () => {
     });
   });
 
-  it('a preface in pieces, without ALPN -> recognised, no byte lost', async () => {
+  it('a split HTTP/2 preface without ALPN -> detected, no byte lost', async () => {
     await withTls({}, async ({ dial }) => {
       const socket = dial();
       await once(socket, 'secureConnect');
-      const answer = firstAnswer(socket);
-      for (const piece of [PREFACE.slice(0, 3), PREFACE.slice(3)]) {
-        socket.write(piece);
+      const reply = firstAnswer(socket);
+      for (const chunk of [PREFACE.slice(0, 3), PREFACE.slice(3)]) {
+        socket.write(chunk);
         await new Promise(setImmediate);
       }
-      assert.equal(await answer, `h2 ${PREFACE}`);
+      assert.equal(await reply, `h2 ${PREFACE}`);
     });
   });
 
-  it('HTTP/1 over TLS, twice on a connection', async () => {
+  it('HTTP/1 over TLS serves two requests on one connection', async () => {
     await withTls({}, async ({ port }) => {
       const agent = new Agent({ keepAlive: true, maxSockets: 1 });
       const reused: boolean[] = [];
@@ -71,7 +71,7 @@ describe('ClientListener with TLS: protocols', () => {
     });
   });
 
-  it('gRPC only: HTTP/1 is refused; HTTP only: HTTP/2 is taken, as with TLS in etcd', async () => {
+  it('a gRPC-only port rejects HTTP/1; an HTTP-only TLS port accepts HTTP/2', async () => {
     const setup = { urls: ['https://127.0.0.1:0'], httpUrls: ['https://127.0.0.1:0'] };
     await assert.rejects(
       withTls(setup, async () => undefined),
@@ -123,7 +123,7 @@ describe('ClientListener with TLS: plain text and TLS', () => {
     const files = new TlsFiles();
     const path = files.path('client.sock');
     await withTls({ urls: [`unixs://${path}`] }, async ({ dial, taken }) => {
-      // `path` counts only without a port.
+      // `path` takes effect only without a port.
       const socket = dial({ path, servername: 'localhost', ...H2 });
       assert.equal(await speak(socket, 'x'), 'h2 x');
       assert.deepEqual(taken, [{ peer: '@', clientCommonName: undefined, isTls: true }]);
@@ -131,7 +131,7 @@ describe('ClientListener with TLS: plain text and TLS', () => {
     files.remove();
   });
 
-  it('https on IPv6 -> served, its client named in brackets', async () => {
+  it('https on IPv6 -> served, with the client address in brackets', async () => {
     await withTls({ urls: ['https://[::1]:0'] }, async ({ dial, taken }) => {
       assert.equal(await speak(dial({ host: '::1', ...H2 }), 'x'), 'h2 x');
       assert.match(taken[0]?.peer ?? '', /^\[::1\]:\d+$/);
@@ -140,7 +140,7 @@ describe('ClientListener with TLS: plain text and TLS', () => {
 });
 
 describe('ClientListener with TLS: handshakes that fail', () => {
-  it('TLS 1.1 -> refused', async () => {
+  it('TLS 1.1 -> rejected', async () => {
     await withTls({}, async ({ dial, log }) => {
       const old = {
         minVersion: 'TLSv1',
@@ -152,7 +152,7 @@ describe('ClientListener with TLS: handshakes that fail', () => {
     });
   });
 
-  it('TLS 1.2 where 1.3 is the least -> refused; 1.3 where 1.2 is the most -> 1.2', async () => {
+  it('minVersion 1.3 rejects TLS 1.2; maxVersion 1.2 negotiates TLS 1.2', async () => {
     await withTls({ tls: (files) => files.config({ minVersion: 'TLSv1.3' }) }, async (secured) => {
       await once(secured.dial({ maxVersion: 'TLSv1.2' }), 'error');
       assert.equal(await speak(secured.dial(H2), 'x'), 'h2 x');
@@ -164,7 +164,7 @@ describe('ClientListener with TLS: handshakes that fail', () => {
     });
   });
 
-  it('cipher suites -> no others are taken, but for those of TLS 1.3', async () => {
+  it('the configured cipher suites restrict TLS 1.2, but not TLS 1.3', async () => {
     const cipherSuites = ['TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384'];
     await withTls({ tls: (files) => files.config({ cipherSuites }) }, async ({ dial, log }) => {
       const tls12 = dial({ maxVersion: 'TLSv1.2' });
@@ -182,11 +182,11 @@ describe('ClientListener with TLS: handshakes that fail', () => {
   });
 
   for (const [name, sent, isPlainToo] of [
-    ['nothing', [], false],
-    ['the first bytes of a hello', [0x16, 3, 1], false],
-    ['the first bytes of a hello, on a port for both', [0x16, 3, 1], true],
+    ['no data', [], false],
+    ['a partial ClientHello', [0x16, 3, 1], false],
+    ['a partial ClientHello on a mixed plaintext and TLS port', [0x16, 3, 1], true],
   ] as const) {
-    it(`${name}, and then silence -> closed in time, with a warning`, async () => {
+    it(`${name}, then silence -> handshake timeout, with a warning`, async () => {
       const urls = ['https://127.0.0.1:0', ...(isPlainToo ? ['http://127.0.0.1:0'] : [])];
       await withTls({ urls, handshakeTimeoutMs: 50 }, async ({ port, log }) => {
         const socket = connect(port, '127.0.0.1');
@@ -197,7 +197,7 @@ describe('ClientListener with TLS: handshakes that fail', () => {
     });
   }
 
-  it('a hello that trickles in -> no reason to wait longer', async () => {
+  it('a slowly sent ClientHello does not extend the handshake timeout', async () => {
     await withTls({ handshakeTimeoutMs: 100 }, async ({ port, log }) => {
       const socket = connect(port, '127.0.0.1').on('error', () => undefined);
       const bytes = [0x16, 3, 1, 2, 0, 1, 0, 1, 0xfc, 3, 3];
@@ -208,7 +208,7 @@ describe('ClientListener with TLS: handshakes that fail', () => {
     });
   });
 
-  it('a client that ends in the handshake -> closed, and no warning', async () => {
+  it('the client disconnects during the handshake -> closed without a warning', async () => {
     await withTls({}, async ({ port, log }) => {
       const socket = connect(port, '127.0.0.1');
       socket.end(Buffer.from([0x16, 3, 1]));
@@ -227,7 +227,7 @@ describe('ClientListener with TLS: handshakes that fail', () => {
     });
   });
 
-  it('TLS and then no request -> closed by the time limit of headers', async () => {
+  it('no request after the handshake -> closed by the header timeout', async () => {
     await withTls({ readHeaderTimeoutMs: 100 }, async ({ dial }) => {
       assert.equal(await firstAnswer(dial()), undefined);
     });

@@ -20,22 +20,22 @@ import { type JudgedChain, judgedChains } from '../../../../support/tls/judged-c
 import { recordByRecord } from '../../../../support/tls/record-by-record.ts';
 import { H2, speak, withTls } from '../../../../support/tls/secured-listener.ts';
 
-/** Go's verdict without the times in it; undefined for a certificate that is trusted. */
-function verdict(message: string | undefined): string | undefined {
+/** Strips the prefix and timestamps from a verification error. Undefined means trusted. */
+function normalizeError(message: string | undefined): string | undefined {
   const times = /current time \S+ is (before|after) [^ "\\]+/g;
   return message
     ?.replace('tls: failed to verify certificate: ', '')
     .replace(times, 'current time NOW is $1 LIMIT');
 }
 
-/** Has OpenSSL show certificates that it finds too weak itself. */
+/** Lets OpenSSL present certificates that it considers too weak. */
 const LENIENT = { ciphers: 'DEFAULT@SECLEVEL=0' };
 
-const own = ([first]: readonly Made[]): string => (first === undefined ? '' : keyOf(first));
+const leafKey = ([first]: readonly Made[]): string => (first === undefined ? '' : keyOf(first));
 
-/** Has a server show the chain; resolves with the reason why it is not spoken with. */
-async function dialled({ shown, trusted, host }: JudgedChain): Promise<string | undefined> {
-  const server = createServer({ ...LENIENT, cert: pemOf(...shown), key: own(shown) });
+/** Dials a server that presents the chain. Resolves with the verification error, if any. */
+async function dialServer({ shown, trusted, host }: JudgedChain): Promise<string | undefined> {
+  const server = createServer({ ...LENIENT, cert: pemOf(...shown), key: leafKey(shown) });
   const alerts: string[] = [];
   server.on('tlsClientError', ({ message }) => alerts.push(message));
   server.on('secureConnection', (socket) => socket.on('error', () => undefined).end('seen'));
@@ -58,7 +58,7 @@ async function dialled({ shown, trusted, host }: JudgedChain): Promise<string | 
   server.close();
   await once(server, 'close');
   if (problem === undefined) assert.deepEqual(alerts, []);
-  else assert.match(String(alerts), /alert bad certificate/, 'the server learns why');
+  else assert.match(String(alerts), /alert bad certificate/, 'the server gets an alert');
   return problem;
 }
 
@@ -69,12 +69,12 @@ const KEY_TYPES = [
   ['Ed25519', ED25519, 'x509: Ed25519 verification failure'],
 ] as const;
 
-for (const [type, algorithm, forged] of KEY_TYPES) {
+for (const [type, algorithm, signatureError] of KEY_TYPES) {
   const chains = await judgedChains(algorithm);
-  const goVerdict = (name: string) => goVerdicts[name]?.replace(KEY_TYPES[0][2], forged);
+  const goResult = (name: string) => goVerdicts[name]?.replace(KEY_TYPES[0][2], signatureError);
 
-  describe(`judging certificates with ${type} keys: each chain gets the verdict of Go`, () => {
-    it('there is a verdict for each chain', () => {
+  describe(`chain verification with ${type} keys matches Go`, () => {
+    it('every chain has a recorded result from Go', () => {
       assert.deepEqual(Object.keys(chains), Object.keys(goVerdicts));
       const { trusted = [] } = chains['too many authorities of one name'] ?? {};
       assert.ok(trusted.length > SIGNATURE_CHECKS_MAX);
@@ -82,7 +82,7 @@ for (const [type, algorithm, forged] of KEY_TYPES) {
 
     const versions = type === 'RSA' ? (['TLSv1.2', 'TLSv1.3'] as const) : (['TLSv1.3'] as const);
     for (const maxVersion of versions) {
-      it(`TLS-I3: shown by clients and dialling peers, ${maxVersion}, record by record`, async () => {
+      it(`TLS-I3: client chains over ${maxVersion}, one TLS record at a time`, async () => {
         const found: Record<string, string | undefined> = {};
         const expected: Record<string, string | undefined> = {};
         let seconds = 0;
@@ -92,16 +92,16 @@ for (const [type, algorithm, forged] of KEY_TYPES) {
           async ({ dial, files, log, port }) => {
             for (const [name, { shown, trusted, host }] of Object.entries(chains)) {
               if (host !== undefined) continue;
-              expected[name] = goVerdict(name);
+              expected[name] = goResult(name);
               files.write(files.caFile, pemOf(...trusted));
-              const identity = { cert: pemOf(...shown), key: own(shown) };
+              const identity = { cert: pemOf(...shown), key: leafKey(shown) };
               const socket = recordByRecord(port);
-              const answer = await speak(
+              const response = await speak(
                 dial({ ...H2, ...LENIENT, ...identity, maxVersion, socket }),
                 'x',
               );
               found[name] =
-                answer === 'h2 x' ? undefined : verdict(log.warnings.at(-1) ?? 'silence');
+                response === 'h2 x' ? undefined : normalizeError(log.warnings.at(-1) ?? 'silence');
             }
           },
         );
@@ -109,13 +109,13 @@ for (const [type, algorithm, forged] of KEY_TYPES) {
       });
     }
 
-    it('TLS-I5: shown by peers that are dialled', async () => {
+    it('TLS-I5: server chains of dialled peers', async () => {
       const found: Record<string, string | undefined> = {};
       const expected: Record<string, string | undefined> = {};
       for (const [name, chain] of Object.entries(chains)) {
         if (chain.host === undefined) continue;
-        expected[name] = goVerdict(name);
-        found[name] = verdict(await dialled(chain));
+        expected[name] = goResult(name);
+        found[name] = normalizeError(await dialServer(chain));
       }
       assert.deepEqual(found, expected);
     });
