@@ -1,7 +1,7 @@
 /**
- * Makes the parts of a member and connects them, in the order in which they need one another. If a
- * part needs one that is made later, it asks `member` for it, in callbacks alone: they run when the
- * member is complete. Only its `clock`, `meters` and `conditions` are there from the beginning.
+ * Creates the parts of a member in dependency order. A part reaches a later one through `member`,
+ * and only in callbacks, which run after construction. Until then, only `member.clock`, `meters`
+ * and `conditions` are set.
  */
 
 import { defined } from '../../base/assert.ts';
@@ -45,7 +45,7 @@ import { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
 import { MemberTasks } from './tasks/member-tasks.ts';
 import { Publisher } from './tasks/publisher.ts';
 
-/** The parts that keep the log, and the state that its entries lead to. */
+/** The parts that maintain the raft log and the state machine. */
 interface LogParts {
   readonly ids: RequestIds;
   readonly waiters: Waiters<Outcome>;
@@ -132,8 +132,8 @@ export function assembleMember(
   });
   const { proposals } = requests;
   const leaseCheckpoints = new LeaseCheckpoints({ member, clock, proposals });
-  const asked = { peers, requests, reconfiguration, ...stallParts(member, options, parts, ports) };
-  return { ...parts, ...asked, publisher, tasks, leaseCheckpoints };
+  const rest = { peers, requests, reconfiguration, ...stallParts(member, options, parts, ports) };
+  return { ...parts, ...rest, publisher, tasks, leaseCheckpoints };
 }
 
 function stallParts(
@@ -174,12 +174,12 @@ function logParts(
     raft: engine,
     quota,
     events: applyEvents(member, proposing, options, scheduler),
-    onRoom: wake,
+    resumeApply: wake,
     onCorruption: (error) => member.reportCorruption(error),
     onApplied: (entry) => {
       for (const observer of member.observers) observer.entry?.(entry);
     },
-    isWrong: () => member.conditions.state !== undefined,
+    isDiverged: () => member.conditions.state !== undefined,
     onReplaced: () => member.stateReplaced(),
   });
   const removal = new Removal(times, { scheduler, end: (error) => member.end(error) });
@@ -195,9 +195,9 @@ function logParts(
       states: installer,
       transport,
       ...proposing,
-      onSoftState: (soft, former) => {
+      onSoftState: (soft, previous) => {
         roleChanged(member, soft, ports.logger);
-        if (soft.leader !== former) ports.logger.info(leaderLine(member.raft, former));
+        if (soft.leader !== previous) ports.logger.info(leaderChangeMessage(member.raft, previous));
       },
     },
   );
@@ -206,13 +206,13 @@ function logParts(
   return { ...proposing, quota, state, removal, transport, raft, leadership, unappliedLeases };
 }
 
-/** Starts raft where the log and the state on disk end. */
+/** Restores raft from the WAL, with the backend's consistent index as its applied index. */
 function memberRaft(
   { electionTicks, preVote, replication, memory }: MemberOptions,
   storage: OpenedStorage,
   { random, logger }: Pick<MemberPorts, 'random' | 'logger'>,
 ): Raft {
-  // Names the applied state. When a member is sent it, a moment later, it may be newer still.
+  // Describes the applied state. The snapshot that is sent a moment later may be newer.
   const source: SnapshotSource = {
     newest: () => {
       const { appliedIndex: index, confState } = raft;
@@ -238,10 +238,11 @@ function memberRaft(
 }
 
 /**
- * Requests that the other members may apply a millisecond later. After all others, such as a login or
- * a change of rights, a client may ask another member at once, which has to know of them.
+ * Requests whose commit index may reach the followers a millisecond late. Any other request, such
+ * as a login or a permission change, is broadcast at once: the client may rely on it at another
+ * member right away.
  */
-const MAY_BE_HEARD_OF_LATER: ReadonlySet<RequestKind> = new Set<RequestKind>([
+const DEFERS_COMMIT_BROADCAST: ReadonlySet<RequestKind> = new Set<RequestKind>([
   'put',
   'txn',
   'deleteRange',
@@ -250,7 +251,7 @@ const MAY_BE_HEARD_OF_LATER: ReadonlySet<RequestKind> = new Set<RequestKind>([
   'leaseCheckpoint',
 ]);
 
-/** The effects of applied entries beyond the replicated state, such as the answer to the client. */
+/** The side effects of applied entries outside the state machine, such as client responses. */
 function applyEvents(
   member: Member,
   { confChanges, lost }: Pick<LogParts, 'confChanges' | 'lost'>,
@@ -266,7 +267,7 @@ function applyEvents(
     applied: (request, outcome, sinceMs) => {
       meters.applies.ended(request, outcome, { sinceMs, nowMs: clock.monotonicMs() });
       for (const observer of member.observers) observer.applied?.(request);
-      if (MAY_BE_HEARD_OF_LATER.has(request.kind)) return;
+      if (DEFERS_COMMIT_BROADCAST.has(request.kind)) return;
       member.shared.changed();
       member.raft.broadcastCommit();
     },
@@ -283,7 +284,7 @@ function applyEvents(
       lost.termStarted(term);
       member.raft.retryReadIndex();
       if (!member.raft.isLeader || term !== member.raft.term) return;
-      // Everything of earlier terms is applied: this leader's leases may expire from now on.
+      // All entries of earlier terms are applied, so this leader may now expire leases.
       member.lessor.promote(clock.monotonicMs(), electionTicks * heartbeatIntervalMs);
       continuePromotion();
       member.tasks.versions.run();
@@ -294,17 +295,17 @@ function applyEvents(
       member.raft.broadcastCommit();
       confChanges.settle(id, error);
     },
-    versionSet: (former) => member.tasks.versions.versionSet(former),
+    versionSet: (previous) => member.tasks.versions.versionSet(previous),
     removed: () => member.removal.applied(),
   };
 }
 
-/** The line that etcd's raft logs when a member knows another leader than before. */
-function leaderLine({ id, leader, term }: MemberNode, former: MemberId): string {
-  const [self, next, last] = [id, leader, former].map(hexId);
+/** The message that etcd's raft logs when the leader changes. */
+function leaderChangeMessage({ id, leader, term }: MemberNode, previous: MemberId): string {
+  const [self, next, last] = [id, leader, previous].map(hexId);
   const change =
     (leader === NO_MEMBER && `lost leader ${last}`) ||
-    (former === NO_MEMBER && `elected leader ${next}`) ||
+    (previous === NO_MEMBER && `elected leader ${next}`) ||
     `changed leader from ${last} to ${next}`;
   return `raft.node: ${self} ${change} at term ${term}`;
 }

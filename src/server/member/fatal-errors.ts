@@ -1,4 +1,4 @@
-/** Decides which errors of requests and background tasks end the member (docs/failures.md). */
+/** Decides which errors of requests and background tasks are fatal (docs/failures.md). */
 import { InvariantError } from '../../base/assert.ts';
 import { BackendError } from '../../base/ports/backend.ts';
 

@@ -4,8 +4,8 @@
  */
 
 /**
- * The conditions that fail `/readyz`: `space` (NOSPACE is active), `state` (the state is outvoted
- * or disputed) and `stall` (a disk hangs). With `state`, the member also rejects clients.
+ * The conditions that fail `/readyz`: `space` (NOSPACE is active), `state` (the state has or may
+ * have diverged) and `stall` (a disk hangs). With `state`, the member also rejects clients.
  */
 export const UNREADY_CONDITIONS = ['space', 'state', 'stall'] as const;
 

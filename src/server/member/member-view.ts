@@ -1,4 +1,4 @@
-/** The member as the services see it that run in it (`src/server/api`). */
+/** The interface of a member to the gRPC services (`src/server/api`). */
 
 import type { AuthStore } from '../../auth/index.ts';
 import type { LeaseId, LogIndex, MemberId, Revision, Term } from '../../base/ids.ts';
@@ -23,7 +23,7 @@ import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { StallDetector } from './stall/stall-detector.ts';
 import type { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
 
-/** Where this member stands in the log, and who leads as far as it knows. */
+/** This member's view of the raft term, leader and log indexes. */
 export interface RaftStatus {
   readonly term: Term;
   /** 0 when no leader is known. */
@@ -34,8 +34,8 @@ export interface RaftStatus {
 }
 
 export interface MemberView {
-  // Never keep the next five beyond a turn, ask for them at each use: a snapshot of another member
-  // may take the place of the whole state, and then there are new ones.
+  // Do not keep `store`, `lessor`, `cluster`, `alarms` or `auth` across event loop turns:
+  // installing a snapshot replaces all five.
   readonly store: Store;
   readonly lessor: Lessor;
   readonly cluster: Cluster;
@@ -46,18 +46,18 @@ export interface MemberView {
   readonly clock: Clock;
   readonly meters: MemberMeters;
   readonly reconfiguration: Reconfiguration;
-  /** To be asked before the leader renews a lease. */
+  /** The leader must call `reset` before it renews a lease. */
   readonly leaseCheckpoints: Pick<LeaseCheckpoints, 'reset'>;
   readonly leadership: Pick<Leadership, 'confirm' | 'afterPredecessors'>;
   readonly unappliedLeases: Pick<UnappliedLeases, 'has'>;
   readonly stalls: Pick<StallDetector, 'stall' | 'recentWaitMs'>;
-  /** Asks the leader, which may be this member, for what only a leader can tell. */
+  /** Runs a leader-only request locally, or forwards it to the leader. */
   readonly atLeader: Pick<LeaderRequestHandler, 'ask'>;
-  /** Hands leadership over to a voter, as leader; `done` is called once. */
+  /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
   moveLeader(to: MemberId, done: TransferDone): void;
   /**
-   * Proposes a write to the cluster. `done` is called once, with the outcome when it is applied
-   * here or with why it was not. A client's write that a leader change has lost is proposed again.
+   * Proposes a write. `done` is called once, with the result of applying it locally or with an
+   * error. A client's write that is lost in a leader change is proposed again.
    */
   propose<K extends RequestKind>(
     kind: K,
@@ -65,28 +65,28 @@ export interface MemberView {
     done: (outcome: Outcome<K>) => void,
     requester?: Requester,
   ): void;
-  /** Runs `read` once this member's state is at least as new as now. */
+  /** Runs `read` once every write acknowledged before this call is applied locally (ReadIndex). */
   linearizable(read: WaitingRead): void;
   /** Runs `read` once everything committed by now is applied. */
   whenApplied(read: WaitingRead): void;
-  /** A fresh lease id for a client that leaves the choice to us: positive, never used before. */
+  /** Generates a positive, unused lease ID, for a grant that specifies none. */
   newLeaseId(): LeaseId;
-  /** Size of the state on disk: with, and without what removed rows still take. */
+  /** The backend's size on disk: etcd's `dbSize` and `dbSizeInUse`. */
   readonly size: { readonly totalBytes: number; readonly inUseBytes: number };
-  /** To be asked before a request that takes space is proposed. */
+  /** Must be checked before proposing a request that adds data. */
   readonly quota: SpaceCheck & {
     /** The quota; negative for none. */
     readonly bytes: number;
     /** Raises the NOSPACE alarm; `done` is called when that is applied, or has failed. */
     raiseAlarm(done: () => void): void;
   };
-  /** Gives the space of removed rows back to the disk; resolves when that is done. */
+  /** Reclaims the disk space of removed rows. */
   defragment(): Promise<void>;
   /** A snapshot with everything that is applied by now. The caller must close it. */
   stateSnapshot(): Promise<StateSnapshot>;
-  /** Ends the member, after a bug of ours or a failure of the disk. */
+  /** Halts the member after an internal error or a disk failure. */
   fatal(error: unknown): void;
-  /** Logs an unexpected error of a request, or ends the member if `isFatal` says so. */
+  /** Logs an unexpected error of a request, or halts the member if `isFatal(error)`. */
   requestFailed(error: unknown): void;
 }
 
@@ -101,8 +101,8 @@ export function fullHeader(member: MemberView, revision?: Revision): ResponseHea
 }
 
 /**
- * Completes the header of the response to an applied write. Applying knows the revision alone, and
- * leaves it 0 where the write made none: then it is the current one.
+ * Completes the response header of an applied write. The applier sets only the revision, and leaves
+ * it 0 if the write created none; the current revision is used then.
  */
 export function completeHeader(
   member: MemberView,

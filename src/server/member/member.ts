@@ -1,4 +1,4 @@
-/** One running member: how it starts and ends, and what the rest of the server sees of it. */
+/** One running member: its start, its stop, and its interface to the rest of the server. */
 
 import type { AuthStore, Identity } from '../../auth/index.ts';
 import { BoundedLog } from '../../base/bounded-log.ts';
@@ -40,7 +40,7 @@ import type { StallDetector } from './stall/stall-detector.ts';
 import type { StalledLeader } from './stall/stalled-leader.ts';
 import { CompactionLog } from './state/compaction-report.ts';
 import type { Closing, CurrentState } from './state/current-state.ts';
-import { defragmentStarting } from './state/defragmentation.ts';
+import { defragmentAtStart } from './state/defragmentation.ts';
 import type { Quota } from './state/quota.ts';
 import { SharedState } from './state/shared-state.ts';
 import { stateRestorer, watchHubOf } from './state/state-restorer.ts';
@@ -50,13 +50,13 @@ import type { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
 import type { MemberTasks } from './tasks/member-tasks.ts';
 import { startTimers } from './timers.ts';
 
-/** Sees the state change, and changes nothing of it. */
+/** Is notified of changes to the state machine, and must not modify it. */
 export interface StateObserver {
-  /** A request was applied; its client has no answer yet. */
+  /** Called after a request is applied, before its response is sent. */
   applied?(request: LoggedRequest): void;
   /** An entry of any kind was applied. */
   entry?(entry: Entry): void;
-  /** A snapshot of another member has taken the place of the state. */
+  /** An installed snapshot has replaced the state. */
   replaced?(): void;
 }
 
@@ -92,15 +92,15 @@ export class Member implements MemberView {
   #stopping: Promise<void> | undefined;
 
   /**
-   * Restores the state from `storage` and begins to take part; `published` says when to serve.
-   * Owns the backend and the log from here on, and closes them when it rejects.
+   * Restores the state from `storage` and starts raft. Clients may be served once `published`
+   * resolves. Takes ownership of the backend and the WAL, and closes them if it rejects.
    */
   static async start(
     options: MemberOptions,
     storage: OpenedStorage,
     ports: MemberPorts,
   ): Promise<Member> {
-    // A compaction that goes on from before the last stop can fail before there is a member.
+    // A compaction resumed from the previous run can fail before the `Member` exists.
     let started: Member | undefined;
     const slowApplies = new BoundedLog(ports.logger, ports);
     const onSlowApply = warningOfSlowEntries(slowApplies, options.warningApplyDurationMs);
@@ -122,7 +122,7 @@ export class Member implements MemberView {
         await state.store.close();
         throw error;
       });
-      await defragmentStarting(options.bootstrapDefragThresholdBytes, { ...ports, ...state });
+      await defragmentAtStart(options.bootstrapDefragThresholdBytes, { ...ports, ...state });
       hub.attach(state.store);
       started = new Member(options, { storage, state, hub, meters, slowApplies, restore }, ports);
       started.#run(options, ports);
@@ -160,7 +160,7 @@ export class Member implements MemberView {
     this.leaseCheckpoints = parts.leaseCheckpoints;
   }
 
-  // The state as it is now: a snapshot of another member may replace all of it in any turn.
+  // Getters, because installing a snapshot can replace the whole state in any turn.
   get store(): Store {
     return this.#state.machine.state.store;
   }
@@ -193,7 +193,7 @@ export class Member implements MemberView {
     return this.#state.catchUp;
   }
 
-  /** Gives other members snapshots of this one's state, and saves those that they send. */
+  /** Opens snapshots to send to peers, and saves those received from peers. */
   get snapshots(): SnapshotExchange<Message> {
     return this.#state.snapshots.exchange;
   }
@@ -212,8 +212,8 @@ export class Member implements MemberView {
   }
 
   /**
-   * Hands leadership over before the member stops, so that the others need no election. Does
-   * nothing when it does not lead, or when there is nobody to take over.
+   * Transfers leadership before a stop, so that the peers need not wait for an election timeout.
+   * Does nothing on a follower, or if no other voter is connected.
    */
   handOver(): Promise<void> {
     return this.peers.handOver();
@@ -227,7 +227,7 @@ export class Member implements MemberView {
     return this.#state.snapshot();
   }
 
-  /** Removes what the cluster has taken in from what a real etcd had left in this member's state. */
+  /** Removes v2 keys left by etcd from the pending import, once the cluster has imported them. */
   forgetWaiting(rows: readonly Row[]): void {
     removePendingV2Rows(this.#state.machine.state.buffer, rows);
   }
@@ -262,7 +262,7 @@ export class Member implements MemberView {
     this.requests.whenApplied(read);
   }
 
-  /** To be called when a snapshot of another member has taken the place of this one's state. */
+  /** Must be called when an installed snapshot has replaced the state. */
   stateReplaced(): void {
     this.#parts.lost.entriesSkipped();
     this.shared.replaced();
@@ -272,8 +272,8 @@ export class Member implements MemberView {
   }
 
   /**
-   * Ends the member after a bug of ours or a failing disk, as a crash would: it writes nothing any
-   * more, and {@link stop} only closes its files.
+   * Halts the member after an internal error or a disk failure, as a crash would: nothing more is
+   * written, and {@link stop} only closes the files.
    */
   fatal(error: unknown): void {
     if (this.#isStopped) return;
@@ -283,8 +283,8 @@ export class Member implements MemberView {
   }
 
   /**
-   * Ends the member, as {@link fatal} does, because background work has met corrupt data. The state
-   * in memory is intact, so a leader first transfers leadership, for at most an election timeout.
+   * Calls {@link fatal} because background work found corrupt data. The state in memory is intact,
+   * so a leader first transfers leadership, for at most an election timeout.
    */
   reportCorruption(error: unknown): void {
     if (this.#isStopped || this.#isCorrupt) return;
@@ -299,7 +299,7 @@ export class Member implements MemberView {
     else this.#logger.error('failed to serve a request', { error });
   }
 
-  /** Takes part no more, and tells the owner why. The owner then has to {@link stop} the member. */
+  /** Halts the member and reports `error` to its owner, which must then call {@link stop}. */
   end(error: unknown): void {
     try {
       this.#halt();
@@ -309,9 +309,9 @@ export class Member implements MemberView {
   }
 
   /**
-   * Stops taking part, writes the applied state to disk and closes all files. Rejects when the
-   * state or the end of the log cannot be written. No answered write is lost then: the log has it.
-   * `writeDbAtStopTimeoutMs` is the time to write the state for a real etcd, too; without it none is written.
+   * Stops raft, flushes the applied state and closes all files. Rejects if the backend or the WAL
+   * cannot be written; acknowledged writes are already in the WAL, and are not lost. A positive
+   * `writeDbAtStopTimeoutMs` also writes `member/snap/db` for etcd, within that time.
    */
   stop({
     writeDbAtStopTimeoutMs = 0,
@@ -337,7 +337,7 @@ export class Member implements MemberView {
   #halt(): void {
     this.#isStopped = true;
     this.shared.stop();
-    this.requests.refuse();
+    this.requests.rejectNew();
     this.#tickAdvance?.cancel();
     this.#parts.publisher.stop();
     this.tasks.stop();

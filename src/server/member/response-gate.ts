@@ -1,10 +1,10 @@
 /**
- * Decides whether a long response fits into memory. One that does not is spooled; if that fails, it
- * waits here while the client buffers are full, instead of a stream being reset.
+ * Backpressure for large responses. One that does not fit into memory is spooled to disk. If that
+ * fails, it waits here while the client buffers are full, so that no stream has to be reset.
  *
- * Responses of a moderate length have a headroom of their own, so that they do not wait for a long one
- * that is being read. The transport resets stalled streams within seconds. What is still held after that belongs to clients
- * that read slowly. They are neither reset nor allowed to block the others, so the limit yields.
+ * Smaller responses can use extra headroom, so that they do not wait for a large one that is being
+ * read. The transport resets stalled streams within seconds, so buffers that stay full for longer
+ * belong to slow readers. These must not block other clients, so the limit is raised temporarily.
  */
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
@@ -14,11 +14,11 @@ import type { ResponseRoom, ResponseShares } from '../../mvcc/index.ts';
 
 /** Connection threads free memory without telling the main thread, so the gate polls. */
 export const GATE_POLL_MS = 5;
-/** The limit yields after this time without room. It exceeds the time that a stream may stall. */
+/** The limit is raised once the buffers are full for this long: longer than a stream may stall. */
 export const GATE_WAIT_MS_MAX = 7000;
-/** A slice of a write waits no longer for a spool, since all other writes wait with it. */
+/** The longest that a slice of a write waits for its spool, since it blocks all other writes. */
 export const BACKLOG_WAIT_MS_MAX = 100;
-/** The headroom, and the room that a limit leaves when it yields, as a part of the budget. */
+/** Fraction of `bytesMax` that is the headroom, and that a raised limit leaves free. */
 const HEADROOM_FRACTION = 1 / 4;
 
 /** The bytes that all client connections hold. */
@@ -54,13 +54,13 @@ export class ResponseGate implements ResponseRoom {
   readonly #backlogs = new Set<Promise<void>>();
   #memoryBytesMax: number;
   #limitBytes: number;
-  /** While there is no room: the lowest use since then, plus the headroom. */
+  /** While the buffers are full: their lowest usage since they filled up, plus the headroom. */
   #headroomEndBytes = Infinity;
   #closedSinceMs = 0;
 
   constructor(buffers: ClientBuffers, ports: GatePorts, spooling?: Spooling) {
     const spoolPorts = spooling && {
-      // Twice, for the copy to a connection thread. That also leaves room for shorter responses.
+      // Doubled for the copy to a connection thread, which also leaves space for small responses.
       fitsInMemory: (bytes: number) => buffers.bytes + 2 * bytes <= this.#memoryBytesMax,
       createFile: () => spooling.files.create(),
     };
@@ -125,7 +125,7 @@ export class ResponseGate implements ResponseRoom {
     if (this.#waiting.size > 0) scheduler.after(GATE_POLL_MS, () => this.#poll());
   }
 
-  /** Also lowers a limit that has yielded, as the slow clients make progress. */
+  /** Returns the free bytes. Also lowers a raised limit again, as slow clients read. */
   #measure(): { room: number; headroom: number } {
     const { bytes, bytesMax } = this.#buffers;
     const neededBytes = bytes + HEADROOM_FRACTION * bytesMax;

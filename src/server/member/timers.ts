@@ -23,7 +23,7 @@ const LEASE_CLOCK_TICKS = 3;
 
 /** Interval between checks of whether a starting member is connected to its peers. */
 const CONNECTED_POLL_MS = 50;
-/** After 5 s there is nothing to gain, and the election timeout takes its course. */
+/** Polling stops after 5 s, and the normal election timeout applies. */
 const CONNECTED_POLLS_MAX = 100;
 /** Ticks of the election timeout that remain, so that a leader's heartbeat can still arrive. */
 const TICKS_LEFT = 2;

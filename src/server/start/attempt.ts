@@ -1,6 +1,6 @@
 import { CloseStack } from './close-stack.ts';
 
-/** One start of a member, and its life afterwards: what it has opened, and whether it has failed. */
+/** The open resources and the failure state of one member, from its start until it stops. */
 export class Attempt {
   readonly stack = new CloseStack();
   /** Rejects with the first error that was passed to {@link fail}. */
@@ -27,8 +27,8 @@ export class Attempt {
   }
 
   /**
-   * Awaits something that may never happen, such as a quorum, or else rejects as {@link failed} does.
-   * `waiting` is then abandoned, so it must not open anything.
+   * Awaits something that may never happen, such as a quorum, or else rejects as {@link failed}
+   * does. `waiting` is then abandoned, so it must not open anything.
    */
   unlessFailed<T>(waiting: Promise<T>): Promise<T> {
     return Promise.race([this.failed, waiting]);

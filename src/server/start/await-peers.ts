@@ -1,4 +1,6 @@
-/** Keeps `/livez` and `/metrics` responding while a start waits for other members or an operator. */
+/**
+ * Keeps `/livez` and `/metrics` responding while a start waits for other members or an operator.
+ */
 import type { RequestListener } from 'node:http';
 import { sendText } from '../http/answers.ts';
 import { HttpAccess } from '../http/http-access.ts';
@@ -9,12 +11,12 @@ import { realScheduler } from '../platform/real-ports.ts';
 import type { Listening } from './listen.ts';
 
 /**
- * To find the probes, the main thread reads from all waiting connections, which then cannot move to
- * connection threads. A restart into a healthy cluster ends its wait before this delay.
+ * To recognize probes, the main thread must read from all waiting connections, which then cannot
+ * move to connection threads. A restart into a healthy cluster finishes within this delay.
  */
 const PROBE_DELAY_MS = 500;
 
-/** `attempt.unlessFailed`, with probes served by `monitoring`, or as for a member without data. */
+/** Like `attempt.unlessFailed`, and serves probes meanwhile: by default, as an empty member. */
 export function awaitPeers<T>(
   listening: Listening,
   waiting: Promise<T>,

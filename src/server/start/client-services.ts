@@ -42,7 +42,7 @@ export class ClientServices {
   #audit: AuditFile | undefined;
   #isClosed = false;
 
-  /** Throws the system's error if the audit log cannot be opened; nothing else has been by then. */
+  /** Throws if the audit log cannot be opened. It is opened first, so nothing leaks. */
   constructor(settings: LiveSettings, parts: ServingParts) {
     const { config } = settings;
     const { member } = parts;
@@ -124,7 +124,7 @@ export class ClientServices {
     this.threads.use(config);
   }
 
-  /** Those of the settings as they are at each use. */
+  /** For JWT, looks up the current settings at each use, so that reloaded keys take effect. */
   #signedTokens(): SignedTokens | undefined {
     const now = (): SignedTokens => this.settings.signedTokens ?? NO_LOGINS;
     if (this.#config.tokens.kind !== 'jwt') return this.settings.signedTokens;
@@ -147,7 +147,7 @@ export class ClientServices {
     await Promise.all([this.requestLog.close(), this.#audit?.close(), this.#bcrypt.close()]);
   }
 
-  /** An invariant of ours that broke stops the member; anything else ends the one call only. */
+  /** A broken invariant or corrupt data is fatal. Any other error fails only that call. */
   readonly onHandlerError = (error: unknown, path: string): void => {
     this.#parts.logger.error('a request handler failed', { path, error });
     if (error instanceof InvariantError || isCorruption(error)) this.#parts.member.fatal(error);

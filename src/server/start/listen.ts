@@ -1,4 +1,6 @@
-/** Phase 2: binds the ports, before the disk is touched. Callers wait until a port is served. */
+/**
+ * Phase 2: binds the ports, before any disk access. Connections wait until their port is served.
+ */
 
 import { MemberListeners } from '../net/member-listeners.ts';
 import { MainThreadProfiler } from '../platform/profiler.ts';
@@ -15,7 +17,7 @@ export interface Listening extends Prepared {
 
 export async function listen(prepared: Prepared, attempt: Attempt): Promise<Listening> {
   const { config, peerTls, logger } = prepared;
-  // Started first, because it takes as long to load as everything before the first append.
+  // Started first: the thread takes as long to load as all other work before the first append.
   const walThread = new WalThread({
     logger: logger.named('wal'),
     unsafeNoFsync: config.unsafeNoFsync,

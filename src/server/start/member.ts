@@ -69,7 +69,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
   // Again, so that no response from a peer arrives while the member stops.
   attempt.stack.push(() => peerClients.close());
   stored.corruptionListeners.push((error) => member.reportCorruption(error));
-  // Raft has its own list of the entries, from which it drops the old ones.
+  // Raft has copied the list. This one would keep the entries alive after log compaction.
   storage.entries.length = 0;
   return { ...stored, member, transport, peerClients, provenance };
 }
@@ -99,7 +99,7 @@ function diskPorts({ config, storage, log, logger: serverLogger }: Stored) {
   };
 }
 
-/** The timeout counts from the beginning of the stop. What remains is never 0, which disables. */
+/** The timeout runs from the beginning of the stop. At least 1 ms remains, since 0 disables. */
 function remainingStopTime({ writeDbAtStopTimeoutMs: timeoutMs }: Config, sinceMs: number) {
   const remainingMs = Math.max(timeoutMs - (realClock.monotonicMs() - sinceMs), 1);
   return { writeDbAtStopTimeoutMs: timeoutMs === 0 ? 0 : remainingMs };

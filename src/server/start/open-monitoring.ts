@@ -43,13 +43,13 @@ export function openMonitoring(config: Config, parts: MonitoredParts): Monitorin
         { series: backupSeries(backups) },
         { series: selfHealingSeries(selfHealing) },
         {
-          series: readsFilesAgain(config) ? [limitSeries(limits), ...reloadSeries(autoReload)] : [],
+          series: reloadsFiles(config) ? [limitSeries(limits), ...reloadSeries(autoReload)] : [],
         },
       ],
     }),
   };
 }
 
-function readsFilesAgain({ autoReload, limitsFile }: Config): boolean {
+function reloadsFiles({ autoReload, limitsFile }: Config): boolean {
   return autoReload || limitsFile !== '';
 }

@@ -7,12 +7,12 @@ import { Rejoin } from '../self-healing/rejoin.ts';
 import type { Listening } from './listen.ts';
 import type { Prepared } from './prepare.ts';
 
-/** Without `listening`, the result can plan only a replacement, which takes a bounded time. */
+/** Without `listening`, only `planReplacement` may be used: the other plans can wait forever. */
 export function openRejoin(
   { config, logger, dialTls, bootstrapPorts }: Prepared,
   listening?: Pick<Listening, 'attempt' | 'listeners'>,
 ): Rejoin {
-  // An empty member retries without limit, which has to end with its start.
+  // An empty member retries forever, so its timers must stop once the start has failed.
   const scheduler: Scheduler = {
     ...realScheduler,
     after: (delayMs, task) =>
@@ -27,7 +27,7 @@ export function openRejoin(
   const rejoin: Rejoin = new Rejoin(config, {
     ...bootstrapPorts,
     disks: new DataVolumes(config),
-    // Not the peer port, which accepts a certificate only from the hosts that it names.
+    // Uses the client port: the peer port accepts a certificate only from the hosts in its SANs.
     onBootstrapNeeded: () =>
       listening?.listeners.serveClientsWhileStarting(
         startingMemberHandler('bootstrap', permitBootstrap),

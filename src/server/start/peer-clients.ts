@@ -19,7 +19,7 @@ export interface PeerClients {
   readonly close: () => void;
 }
 
-/** For all requests except raft messages. They connect on first use. */
+/** Creates the clients for all peer requests except raft messages. They connect on first use. */
 export function openPeerClients({ config, storage, dialTls }: Stored): PeerClients {
   const timeouts = { requestMs: requestTimeoutMs(config), dialMs: dialTimeoutMs(config) };
   const clients = {

@@ -1,4 +1,4 @@
-/** Phase 3: decides who a member without data is, and whether it creates or joins a cluster. */
+/** Phase 3: decides the identity of an empty member, and whether it creates or joins a cluster. */
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -25,13 +25,13 @@ export async function plan(listening: Listening, replacement?: BootstrapPlan): P
   const isEmpty = (): boolean =>
     !existsSync(resolve(config.dataDir, 'member')) && !volumes.hasWal();
   const rejoin = config.selfHealing.autoRejoin ? openRejoin(listening, listening) : undefined;
-  // Members that bootstrap together ask each other, and would each wait for the others' timeouts.
-  // A member with data lets them wait: in a moment, it may know that one of them has run before.
+  // Members that bootstrap together query each other, and must respond now to avoid timeouts. A
+  // member with data responds only once it is loaded: it may know that a peer has run before.
   if (rejoin !== undefined || isEmpty())
     listeners.servePeersWhileStarting(startingMemberHandler('report', () => rejoin?.report()));
 
-  // An empty member is planned before it writes anything, so that it leaves nothing behind if it
-  // finds no cluster. If `member/` exists, the storage phase asks once it has found no data there.
+  // An empty member plans before it writes, so that it leaves no files if it finds no cluster. If
+  // `member/` exists, the storage phase calls `bootstrapPlan` once it has found no data there.
   let decided = replacement;
   const bootstrapPlan: Planned['bootstrapPlan'] = async (wal) => {
     const deciding = async (): Promise<BootstrapPlan> =>

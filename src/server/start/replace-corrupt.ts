@@ -7,8 +7,8 @@ import type { Prepared } from './prepare.ts';
 
 /**
  * Handles the `error` of a start that has been undone. If it reports corrupt data, and auto-rejoin
- * is on, this has the cluster replace the member, moves the data aside, and resolves to the plan for
- * a second start. In every other case it rejects with `error`, and the data stays where it is.
+ * is on, this has the cluster replace the member, moves the data aside, and resolves to the plan
+ * for a second start. In every other case it rejects with `error`, and the data stays where it is.
  */
 export async function replaceCorruptMember(
   prepared: Prepared,

@@ -26,7 +26,7 @@ export async function serve(joined: Joined): Promise<Served> {
   attempt.stack.push(() => member.handOver());
 
   const { handlers, selfHealing, backups } = serving;
-  // Emptied, since callbacks keep the results of the phases alive.
+  // `splice` frees the entries, which closures would otherwise keep alive through `joined`.
   backups?.log.remember(joined.walEntries.splice(0));
   listeners.servePeers(handlers);
   listeners.serveMetrics(handlers);

@@ -19,7 +19,7 @@ export interface ServingParts {
   /** Whether the client port is not served yet. */
   readonly isStarting: () => boolean;
   readonly profiler: MainThreadProfiler | undefined;
-  /** Keys of the v2 API that a real etcd has left. */
+  /** v2 keys from etcd's data directory that are still to be imported. */
   readonly pendingV2Rows: readonly Row[];
   readonly logger: NamedLogger;
 }

@@ -56,7 +56,7 @@ export class Serving implements Reloadable {
     return this.services.use(settings);
   }
 
-  /** Serves the console, if a URL asks for one; else nothing of it is even loaded. */
+  /** Serves the web console if it has a listen URL. Otherwise its code is not even loaded. */
   async openConsole(ports: MemberListeners): Promise<void> {
     if (this.#config.console.urls.length === 0) return;
     const { WebConsole } = await import('../console/web-console.ts');
@@ -75,14 +75,14 @@ export class Serving implements Reloadable {
     ports.serveConsole(this.#console.http);
   }
 
-  /** Ends the calls that would go on for ever, so that their clients go elsewhere. */
+  /** Terminates long-lived calls, such as watches, so that their clients fail over. */
   endCalls(): void {
     this.services.leaderWatch.stop();
     this.#v2.stop();
     this.services.calls.endAll();
   }
 
-  /** To be called when the ports are closed; resolves when all records are written. */
+  /** Must be called after the listeners are closed. Resolves when the request logs are written. */
   async close(): Promise<void> {
     this.#console?.close();
     this.selfHealing.stop();

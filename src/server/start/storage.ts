@@ -27,9 +27,9 @@ export interface Stored extends Planned {
   readonly storage: OpenedStorage;
   readonly log: LogWriter;
   readonly disk: DiskMeters;
-  /** The peers of a new member, which its log may not name yet. */
+  /** The peers of a new member, whose conf changes may not be in its log yet. */
   readonly others: readonly ClusterMember[];
-  /** The entries in the WAL at the start, for the backup; empty without one. */
+  /** The entries in the WAL at the start, for continuous backup; empty if that is disabled. */
   readonly walEntries: Entry[];
   /** Called when the backend finds corrupt data in the background. */
   readonly corruptionListeners: ((error: unknown) => void)[];
@@ -44,7 +44,7 @@ export async function openDataDirectory(planned: Planned): Promise<Stored> {
   const corruptionListeners: Stored['corruptionListeners'] = [];
 
   const lock = new WalLock(walDirectory(config), logger.named('storage'));
-  // Released last: an etcd that started earlier would open the database that a stop is replacing.
+  // Released last, so that etcd cannot start and open the database while the stop is replacing it.
   stack.push(() => lock.release());
   lock.acquire();
   const opened = await openFiles(planned, { disk, corruptionListeners });

@@ -1,7 +1,7 @@
 /**
- * Compares the hashes that all members have kept of the same compaction (feature gate
- * CompactHashCheck). Each member hashes its rows once, as it compacts, so a comparison costs
- * little. The leader asks; a hash that a majority of all members has is taken to be right.
+ * Compares the hashes that the members computed during the same compaction (feature gate
+ * CompactHashCheck). It is cheap, since nothing is hashed again. The leader runs it, and treats the
+ * hash of a majority of all members as correct.
  */
 
 import { goDurationText } from '../../../base/go-duration.ts';
@@ -12,7 +12,7 @@ import { hexId } from '../../cluster/member.ts';
 import type { MemberView } from '../member-view.ts';
 import type { AskPeers, PeerReply } from './peer-hashes.ts';
 
-/** The alarm is raised for this id when it is not known which member is wrong, as in etcd. */
+/** The member ID of the alarm when the corrupt member is unknown, as in etcd. */
 export const NO_MEMBER: MemberId = 0n;
 
 export interface CompactionCheckPorts {
@@ -34,7 +34,7 @@ export class CompactionCheck {
     this.#ports = ports;
   }
 
-  /** Compares the newest compaction, then older ones, until every member has the hash of one. */
+  /** Compares compactions, newest first, until one matches on all members or shows a mismatch. */
   async run(): Promise<void> {
     const { member, askPeers, logger } = this.#ports;
     logger.info('starting compact hash check', {
@@ -44,17 +44,17 @@ export class CompactionCheck {
     const unchecked = member.store.compactionHashes
       .filter(({ revision, isComparable }) => isComparable && revision > this.#checked)
       .reverse();
-    let asked = 0;
+    let checkedCount = 0;
     for (const own of unchecked) {
-      asked++;
+      checkedCount++;
       const replies = await askPeers(member.cluster, own.revision);
-      if (replies.length > 0 && this.#isSettled(own, replies)) break;
+      if (replies.length > 0 && this.#compare(own, replies)) break;
     }
-    logger.info('finished compaction hash check', { 'number-of-hashes-checked': asked });
+    logger.info('finished compaction hash check', { 'number-of-hashes-checked': checkedCount });
   }
 
-  /** Compares the replies for one compaction. True when older ones need not be looked at. */
-  #isSettled(own: RevisionHash, replies: readonly PeerReply[]): boolean {
+  /** Compares the replies for one compaction. Returns true if older ones need no check. */
+  #compare(own: RevisionHash, replies: readonly PeerReply[]): boolean {
     const compared = replies.filter((reply) => this.#isComparable(own, reply, replies.length));
     const byHash = new Map([[own.hash, [this.#ports.member.cluster.localId]]]);
     for (const { id, hash } of compared) {
@@ -64,28 +64,28 @@ export class CompactionCheck {
       else same.push(id);
     }
     if (byHash.size > 1) {
-      this.#mismatch(own, byHash, replies.length + 1);
+      this.#reportMismatch(own, byHash, replies.length + 1);
       return true;
     }
     const { logger } = this.#ports;
-    const facts = {
+    const fields = {
       'number-of-peers-checked': compared.length,
       revision: own.revision,
       compactRevision: own.compactRevision,
     };
     if (compared.length === replies.length) {
-      logger.info('successfully checked hash on whole cluster', facts);
+      logger.info('successfully checked hash on whole cluster', fields);
       this.#checked = own.revision;
       return true;
     }
     logger.warn('skipped revision in compaction hash check; was not able to check all peers', {
-      ...facts,
+      ...fields,
       'number-of-peers': replies.length,
     });
     return false;
   }
 
-  /** Whether a peer has the hash of this compaction; logs why not. */
+  /** Whether the peer returned a hash with the same compact revision. If not, logs the reason. */
   #isComparable(own: RevisionHash, { id, hash }: PeerReply, peers: number): boolean {
     if (hash !== undefined && hash.compactRevision === own.compactRevision) return true;
     const reason =
@@ -105,7 +105,7 @@ export class CompactionCheck {
    * Raises the alarm for all members whose hash is not that of a majority. Without a majority it
    * raises the alarm for {@link NO_MEMBER}. `byHash` has the members of each hash.
    */
-  #mismatch(
+  #reportMismatch(
     own: RevisionHash,
     byHash: ReadonlyMap<number, readonly MemberId[]>,
     memberCount: number,

@@ -7,9 +7,9 @@ export type CorruptionErrorCode =
   | 'CORRUPTION_PEER_COMPACTED'
   /** A peer has no hash for the revision, as it has not applied it yet. */
   | 'CORRUPTION_PEER_BEHIND'
-  /** The member that answers belongs to another cluster. */
+  /** The responding peer belongs to another cluster. */
   | 'CORRUPTION_OTHER_CLUSTER'
-  /** The answer of a peer is not a hash. */
+  /** The peer's response contains no valid hash. */
   | 'CORRUPTION_NO_HASH';
 
 /** Thrown when members hold different states, or cannot be compared. */

@@ -1,4 +1,4 @@
-/** Runs the checks for corruption that a leader makes at intervals, and raises their alarms. */
+/** Runs the leader's periodic corruption checks, and raises their alarms. */
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { MemberId } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -11,9 +11,9 @@ import { type AskPeers, askPeersOver, type RemoteHashes } from './peer-hashes.ts
 import { periodicCheck } from './periodic-check.ts';
 
 export interface CorruptionMonitorOptions {
-  /** Time between two comparisons of the whole state; unless positive there are none. */
+  /** Interval of the full KV hash comparison; 0 or less disables it. */
   readonly corruptCheckTimeMs: number;
-  /** Time between two comparisons of compactions; 0: there are none. */
+  /** Interval of the compaction hash comparison; 0 disables it. */
   readonly compactHashCheckTimeMs: number;
   readonly requestTimeoutMs: number;
 }
@@ -83,7 +83,7 @@ export class CorruptionMonitor {
     if (this.#ports.periodic.isStopped || member.alarms.has(memberID, alarm)) return;
     const request = AlarmRequest.create({ action: AlarmAction.ACTIVATE, memberID, alarm });
     member.propose('alarm', request, ({ error }) => {
-      // The next round finds the same difference, and tries again.
+      // The next check finds the same mismatch, and retries.
       if (error !== undefined) this.#ports.logger.warn('failed to raise alarm', { error });
     });
   }

@@ -1,6 +1,6 @@
 /**
- * Compares the state of a starting member with those of the others, before it takes part in
- * anything (feature gate InitialCorruptCheck).
+ * Compares the KV hash of a starting member with its peers' before it joins raft (feature gate
+ * InitialCorruptCheck).
  */
 
 import { goDurationText } from '../../../base/go-duration.ts';
@@ -22,8 +22,8 @@ export interface CheckedState {
 }
 
 /**
- * Rejects with CORRUPTION_FOUND when another member has a different hash of the same revisions.
- * Members that do not answer, or cannot have that hash, are passed over with a line in the log.
+ * Rejects with CORRUPTION_FOUND if a peer has a different hash for the same revisions. Peers that
+ * do not respond, or cannot compute that hash, are logged and skipped.
  */
 export async function initialCheck(
   { store, cluster }: CheckedState,
@@ -38,7 +38,7 @@ export async function initialCheck(
   const own = await ownHash(store);
   let mismatches = 0;
   for (const reply of await askPeers(cluster, own.revision)) {
-    const finding = compared(own, reply);
+    const finding = compareReply(own, reply);
     if (finding === undefined) continue;
     if (finding.isMismatch) mismatches++;
     logger.warn(finding.message, {
@@ -59,18 +59,15 @@ interface Finding {
   readonly isMismatch: boolean;
 }
 
-/** Lines in the log for members whose state could not be compared. */
+/** Log messages for peers whose hash could not be compared. */
 const UNCOMPARED: Partial<Record<CorruptionErrorCode, string>> = {
   CORRUPTION_PEER_BEHIND: 'cannot fetch hash from slow remote peer',
   CORRUPTION_PEER_COMPACTED: 'cannot fetch hash from remote peer; local member is behind',
   CORRUPTION_OTHER_CLUSTER: 'cluster ID mismatch',
 };
 
-/**
- * The line to log for a reply. Undefined for the same hash, and for a request whose failure was
- * logged before.
- */
-function compared(own: StoreHash, { hash: peer, error }: PeerReply): Finding | undefined {
+/** What to log for a reply. Undefined if there is no mismatch, or the failure is already logged. */
+function compareReply(own: StoreHash, { hash: peer, error }: PeerReply): Finding | undefined {
   if (peer === undefined) {
     const message = error instanceof CorruptionError ? UNCOMPARED[error.code] : undefined;
     return message === undefined ? undefined : { message, isMismatch: false };

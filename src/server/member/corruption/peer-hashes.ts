@@ -1,6 +1,6 @@
 /**
- * Hashes of the members' states, for comparing them: this member's own, and those of its peers. All
- * peers are asked at once, each at its URLs one after the other.
+ * Gets the local KV hash and those of the peers. Peers are queried concurrently, and the URLs of
+ * each peer in order.
  */
 import { reasonOf } from '../../../base/error-text.ts';
 import type { ClusterId, MemberId, Revision } from '../../../base/ids.ts';
@@ -9,66 +9,62 @@ import { MvccError, type Store, type StoreHash } from '../../../mvcc/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { type ClusterMember, hexId } from '../../cluster/member.ts';
 
-/** The hash of this member's state as it is now. Rejects with MvccError or BackendError. */
+/** The local KV hash at the current revision. Rejects with MvccError or BackendError. */
 export async function ownHash(store: Store): Promise<StoreHash> {
   const hashed = await store.hashKv(0);
   if (hashed instanceof MvccError) throw hashed;
   return hashed;
 }
 
-/** The answer of a member that was asked for its hash. */
+/** A peer's response to a hash request. */
 export interface PeerHash {
-  /** Newest revision of its store. */
   readonly currentRevision: number;
   readonly hash: number;
-  /** Revision at which its store was compacted last; -1 when it never was. */
+  /** -1 if the peer's store was never compacted. */
   readonly compactRevision: number;
   /** Revision up to which rows were hashed. */
   readonly hashRevision: number;
 }
 
-/** The question for a member's hash. */
 export interface HashRequest {
-  /** Cluster of the member that asks; members of another cluster refuse. */
+  /** The requester's cluster ID. Members of another cluster reject the request. */
   readonly cluster: ClusterId;
   /** Revision up to which rows are to be hashed. */
   readonly revision: Revision;
-  /** Time that the answer may take beyond that of any request. */
+  /** Added to the request timeout. */
   readonly moreMs?: number;
 }
 
-/** Carries the question for a hash to other members. */
+/** The client for the peers' `/members/hashkv`. */
 export interface RemoteHashes {
   /**
-   * Asks the member behind a peer URL. Rejects with {@link CorruptionError} when the member answers
-   * without a hash, with anything else when there is no answer.
+   * Rejects with {@link CorruptionError} if the peer responds without a hash, and with another
+   * error if it does not respond.
    */
-  hashAt(peerURL: string, asked: HashRequest): Promise<PeerHash>;
+  hashAt(peerURL: string, request: HashRequest): Promise<PeerHash>;
 }
 
-/** The outcome of asking one member. */
+/** The result of the hash request to one peer. */
 export interface PeerReply {
   readonly id: MemberId;
   readonly peerURLs: readonly string[];
-  /** Undefined when it gave no hash at any of its URLs. */
+  /** Undefined if none of the peer's URLs returned a hash. */
   readonly hash: PeerHash | undefined;
-  /** The failure at the last of its URLs, when there is no hash. */
+  /** The error from the last URL, if there is no hash. */
   readonly error: unknown;
 }
 
-/**
- * Asks all other members for their hashes. Never rejects; leaves out members without a known URL.
- */
+/** Requests the hashes of all peers that have a URL. A peer's failure is part of its reply. */
 export type AskPeers = (
   cluster: Pick<Cluster, 'id' | 'localId' | 'members'>,
   revision: Revision,
-  patience?: Pick<HashRequest, 'moreMs'>,
+  timeout?: Pick<HashRequest, 'moreMs'>,
 ) => Promise<readonly PeerReply[]>;
 
 export function askPeersOver(remote: RemoteHashes, logger: Logger): AskPeers {
-  return (cluster, revision, patience) => {
-    const asked = { cluster: cluster.id, revision, ...patience };
-    const failed = (peerURL: string, error: unknown): void =>
+  return (cluster, revision, timeout) => {
+    const request = { cluster: cluster.id, revision, ...timeout };
+    const logFailure = (peerURL: string, error: unknown): void =>
       logger.warn('failed hash kv request', {
         'local-member-id': hexId(cluster.localId),
         'requested-revision': revision,
@@ -82,9 +78,9 @@ export function askPeersOver(remote: RemoteHashes, logger: Logger): AskPeers {
       others.map((member) =>
         firstHash(member, async (peerURL) => {
           try {
-            return { hash: await remote.hashAt(peerURL, asked), error: undefined };
+            return { hash: await remote.hashAt(peerURL, request), error: undefined };
           } catch (error) {
-            failed(peerURL, error);
+            logFailure(peerURL, error);
             return { hash: undefined, error };
           }
         }),

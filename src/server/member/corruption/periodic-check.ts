@@ -18,17 +18,15 @@ export interface PeriodicCheckPorts {
 }
 
 /**
- * Raises the alarm for the first member whose state differs. Members that do not answer are passed
- * over. Rejects when this member cannot hash its own state, or cannot learn whether it is up to
- * date.
+ * Raises the alarm for the first member whose state differs. Skips peers that do not respond.
+ * Rejects if the local hash or the linearizable read fails.
  */
 export async function periodicCheck(ports: PeriodicCheckPorts): Promise<void> {
   const { member, askPeers, logger, raise } = ports;
   const { localId } = member.cluster;
   const before = await ownHash(member.store);
   const replies = await askPeers(member.cluster, before.revision);
-  // After this read, the leader has applied everything that the others had applied as they
-  // answered.
+  // After this read, the leader has applied every entry that the peers' replies reflect.
   await new Promise<void>((run, fail) => member.linearizable({ run, fail }));
   const own = { before, after: await ownHash(member.store) };
   const findings = [
@@ -49,7 +47,7 @@ interface Finding {
   readonly fields: LogFields;
 }
 
-/** The leader's hashes before and after the others were asked. */
+/** The leader's hashes before and after the peer requests. */
 interface OwnHashes {
   readonly before: StoreHash;
   readonly after: StoreHash;
@@ -76,7 +74,7 @@ function ownFindings({ before, after }: OwnHashes, localId: MemberId): Finding[]
   ];
 }
 
-/** Everything in the reply of a peer that cannot be if it has the same state. */
+/** The inconsistencies between a peer's reply and the leader's hashes. */
 function peerFindings({ before, after }: OwnHashes, { id, hash: peer }: PeerReply): Finding[] {
   if (peer === undefined) return [];
   const found: Finding[] = [];

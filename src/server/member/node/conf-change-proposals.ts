@@ -24,12 +24,12 @@ export interface ProposedChange {
    * Validates the change again just before it is proposed, since the changes queued ahead of it may
    * have made it unsafe. Returns the error to reject it with, or undefined.
    */
-  readonly refusal: () => Error | undefined;
+  readonly validate: () => Error | undefined;
 }
 
 interface QueuedChange {
   readonly change: ConfChange;
-  readonly refusal: () => Error | undefined;
+  readonly validate: () => Error | undefined;
 }
 
 export interface ConfChangePorts {
@@ -52,7 +52,7 @@ export class ConfChangeProposals {
   }
 
   /** Queues a change. Its request timeout starts now, and includes the time in the queue. */
-  propose({ change, refusal }: ProposedChange, done: ConfChangeDone): void {
+  propose({ change, validate }: ProposedChange, done: ConfChangeDone): void {
     if (this.#queue.length >= CONF_CHANGES_WAITING_MAX) {
       done(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
       return;
@@ -60,7 +60,7 @@ export class ConfChangeProposals {
     const { ids, clock, wake } = this.#ports;
     const id = ids.next();
     this.#waiters.add(id, clock.monotonicMs(), done);
-    this.#queue.push({ change: { ...change, id }, refusal });
+    this.#queue.push({ change: { ...change, id }, validate });
     wake();
   }
 
@@ -96,11 +96,11 @@ export class ConfChangeProposals {
   }
 
   /** Proposes or rejects a change. Returns false if raft dropped it and it must stay queued. */
-  #tryPropose({ change, refusal }: QueuedChange, raft: Pick<Raft, 'proposeConfChange'>): boolean {
+  #tryPropose({ change, validate }: QueuedChange, raft: Pick<Raft, 'proposeConfChange'>): boolean {
     const { id } = change;
     // It timed out in the queue. The caller has its error, so it must not be proposed.
     if (!this.#waiters.has(id)) return true;
-    const error = refusal();
+    const error = validate();
     const outcome = error === undefined ? raft.proposeConfChange(change) : undefined;
     if (error !== undefined) this.#waiters.settle(id, error);
     else if (outcome?.kind !== 'dropped') this.#inFlightId = id;

@@ -10,14 +10,14 @@ import type { Entry } from '../../../pb/index.ts';
 import type { LoggedRequest, Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
 import { Waiter } from './waiters.ts';
 
-/** The client's call behind a write. Only such a write is proposed again, and only while it lasts. */
+/** The client call that made a write. A lost write is retried only while its call is active. */
 export interface WriteCall {
   readonly cancelled: boolean;
   /** The time until its deadline, which can pass before `cancelled` is set. */
   readonly timeoutMs?: number | undefined;
-  /** Forbids a second proposal, but not the first: for example after a lock call is over. */
+  /** Allows the first proposal but no retry, as for the cleanup after a cancelled lock call. */
   readonly isAbandoned?: boolean;
-  /** Whether a connection thread repeats it, since its first proposal was lost. */
+  /** Whether a connection thread is resubmitting the write, because its proposal was lost. */
   readonly isRepeat?: boolean;
 }
 
@@ -40,7 +40,7 @@ export class LocalRequest<Kind extends RequestKind = RequestKind> extends Waiter
   entryIndex: LogIndex = 0;
   entryTerm: Term = 0;
   call: WriteCall | undefined = undefined;
-  /** The only term in which its entry can commit; 0 if that is unknown, or it may be applied. */
+  /** The only term in which the entry can commit; 0 if unknown, or if it may have been applied. */
   boundTerm: Term = 0;
 
   constructor(

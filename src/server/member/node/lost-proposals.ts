@@ -1,6 +1,6 @@
 /**
- * Proposes the writes of clients again, once their first entries can never commit. Decision 0025 has
- * the proof; without it, a write waits for its timeout.
+ * Proposes a client's write again once its first entry can never commit (decision 0025 has the
+ * proof). A write that is not provably lost waits for its timeout.
  */
 import type { Term } from '../../../base/ids.ts';
 import { encodedEntry } from '../../apply/entry-data.ts';

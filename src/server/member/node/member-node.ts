@@ -215,7 +215,7 @@ export class MemberNode {
   /** Reports that the process of member `id` seems to have exited. */
   peerGone(id: MemberId): void {
     if (this.#isStopped || !this.#ports.transport.supportsFailover(id)) return;
-    // Its last messages come first, or they would make it the leader again.
+    // Step the peer's queued messages first; later, they would restore it as the leader.
     this.#turn();
     this.#quickElection.peerGone(id);
     this.wake();
@@ -313,7 +313,7 @@ export class MemberNode {
     if (this.#isStopped) return;
     const { raft, confChanges, clock, transport, lost } = this.#ports;
     for (const message of this.#received.splice(0)) {
-      // Raft would drop it, and if the transfer then failed, no new term would reveal the loss.
+      // Held during a leadership transfer: raft would drop it, unnoticed if the transfer fails.
       const mustWait = message.type === MessageType.MsgProp && raft.transferee !== NO_MEMBER;
       if (mustWait) this.#received.push(message);
       else raft.step(message);

@@ -109,14 +109,14 @@ export class MemberRequests {
    * this member; the requests of other members, and those that have timed out, are ignored.
    */
   settled(request: LoggedRequest, outcome: Outcome): void {
-    const waiter = this.#waiters.answer(request, outcome);
+    const waiter = this.#waiters.settleRequest(request, outcome);
     this.#measure(waiter, true, this.#ports.meters.applies.endedMs);
   }
 
   /** Records the request's duration. As in etcd, it counts as a success if raft accepted it. */
-  #measure(waiter: Waiter<Outcome> | undefined, isTaken: boolean, nowMs: number): void {
+  #measure(waiter: Waiter<Outcome> | undefined, isAccepted: boolean, nowMs: number): void {
     if (!(waiter instanceof LocalRequest)) return;
-    this.#ports.meters.requests.ended(waiter.kind, isTaken, nowMs - waiter.startMs);
+    this.#ports.meters.requests.ended(waiter.kind, isAccepted, nowMs - waiter.startMs);
   }
 
   /** Times out overdue writes, reads and membership changes. To be called periodically. */
@@ -139,7 +139,7 @@ export class MemberRequests {
   }
 
   /** First step of a stop: rejects new requests. Those in flight keep waiting until {@link end}. */
-  refuse(): void {
+  rejectNew(): void {
     this.#isStopped = true;
   }
 

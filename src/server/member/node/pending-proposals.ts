@@ -49,7 +49,8 @@ export class PendingProposals {
   /**
    * Proposes the queued entries in order, until raft drops a batch. A leader appends all as one
    * batch and reports the index and term of each to `local`; a follower forwards them in MsgProps
-   * of at most {@link FORWARD_BYTES_MAX}. If it `canBind`, it binds those of clients to its term.
+   * of at most {@link FORWARD_BYTES_MAX}. With `canBind`, clients' proposals are valid only in the
+   * current term, which makes their loss detectable.
    */
   offerTo(raft: EntryTaker, local: Pick<LocalProposals, 'appended'>, canBind: boolean): void {
     while (this.#entries.length > 0) {

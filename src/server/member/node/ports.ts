@@ -15,8 +15,8 @@ import type { RequestIds } from './request-ids.ts';
 export interface EntrySink {
   /**
    * Applies the next committed entry and calls `raft.applied`. `known` is the request that the
-   * entry encodes, if this member appended the entry as leader; it saves decoding the entry. An entry
-   * that deletes many keys is finished in later turns.
+   * entry encodes, if this member appended the entry as leader; it saves decoding the entry. An
+   * entry that deletes many keys is finished in later turns.
    */
   apply(entry: Entry, nowMs: number, known: LoggedRequest | undefined): void;
   /**

@@ -27,7 +27,7 @@ export const UNAPPLIED_ENTRIES_MAX = 5000;
 export const UNAPPLIED_REVOCATIONS_MAX: number = 2 * UNAPPLIED_ENTRIES_MAX;
 
 /** Limit for this member's proposals in flight; more fail with SERVER_TOO_MANY_REQUESTS. */
-export const REQUESTS_UNDER_WAY_MAX = 200_000;
+export const REQUESTS_IN_FLIGHT_MAX = 200_000;
 
 /**
  * Limit for the bytes in `PendingProposals`, which grow while raft drops proposals; further
@@ -126,7 +126,7 @@ export class Proposals {
     const { target, waiters, ids } = this.#ports;
     const isBusy =
       target.committedIndex > target.appliedIndex + this.#unappliedMax(kind) ||
-      waiters.size >= REQUESTS_UNDER_WAY_MAX ||
+      waiters.size >= REQUESTS_IN_FLIGHT_MAX ||
       target.queuedBytes >= Math.min(QUEUED_BYTES_MAX, this.#options.queuedBytesMax ?? Infinity);
     if (isBusy) return new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
     const id = ids.next();

@@ -8,10 +8,10 @@ import type { Timer } from '../../../base/ports/scheduler.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import type { MemberNodeOptions, MemberNodePorts } from './ports.ts';
 
-/** In heartbeat intervals: the delay of the first voter, and that from one voter to the next. */
+/** In heartbeat intervals: the delay before the first voter campaigns, and between voters. */
 const FIRST_DELAY = 0.1;
 const STAGGER = 0.5;
-/** Election timeouts after which every voter has lost the leader by its own timer. */
+/** After this many election timeouts, every voter's own election timer has fired. */
 const DURATION_TIMEOUTS = 2;
 
 type QuickElectionPorts = Pick<MemberNodePorts, 'raft' | 'scheduler' | 'clock'> & {

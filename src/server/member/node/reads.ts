@@ -4,8 +4,9 @@
  * A linearizable read must see every write that any member acknowledged before the read arrived.
  * The leader confirms its commit index with a quorum (ReadIndex, Raft thesis §6.4), and the read
  * runs once that index is applied locally. As in etcd's `linearizableReadLoop`, reads are batched:
- * a *round* is one ReadIndex request, its retries, and the reads that share them. A read never joins
- * a round that has started, because that round's index may predate a write that the read must see.
+ * a *round* is one ReadIndex request, its retries, and the reads that share them. A read never
+ * joins a round that has started, because that round's index may predate a write that the read must
+ * see.
  */
 import { assert, defined } from '../../../base/assert.ts';
 import { readU32Be, u64BeBytes } from '../../../base/bytes.ts';
@@ -170,8 +171,8 @@ export class LinearizableReads {
   }
 
   /**
-   * Repeats the unconfirmed round's request, since the old leader will not respond. Confirmed rounds
-   * need nothing: their index is committed, whichever member leads.
+   * Repeats the unconfirmed round's request, since the old leader will not respond. Confirmed
+   * rounds need nothing: their index is committed, whichever member leads.
    */
   leaderChanged(nowMs: number): void {
     if (this.#unconfirmed !== undefined) this.failedRounds++;

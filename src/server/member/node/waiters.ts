@@ -81,7 +81,7 @@ export class Waiters<Outcome> {
   /** Completes the request `id` and returns its waiter; undefined if no such request is waiting. */
   settle(id: bigint, outcome: Outcome): Waiter<Outcome> | undefined {
     const waiter = this.find(id);
-    if (waiter !== undefined) this.#end(waiter, outcome);
+    if (waiter !== undefined) this.#complete(waiter, outcome);
     return waiter;
   }
 
@@ -89,10 +89,10 @@ export class Waiters<Outcome> {
    * Like {@link settle}, but skips the lookup if `request` is itself a waiter, as a `LocalRequest`
    * is.
    */
-  answer(request: { readonly id: bigint }, outcome: Outcome): Waiter<Outcome> | undefined {
+  settleRequest(request: { readonly id: bigint }, outcome: Outcome): Waiter<Outcome> | undefined {
     if (!(request instanceof Waiter)) return this.settle(request.id, outcome);
     if (!request.isWaiting) return undefined;
-    this.#end(request, outcome);
+    this.#complete(request, outcome);
     return request;
   }
 
@@ -123,7 +123,7 @@ export class Waiters<Outcome> {
     assert(count === this.#size, 'waiters: the size is that of the list');
   }
 
-  #end(waiter: Waiter<Outcome>, outcome: Outcome): void {
+  #complete(waiter: Waiter<Outcome>, outcome: Outcome): void {
     this.#remove(waiter);
     waiter.settle(outcome);
   }

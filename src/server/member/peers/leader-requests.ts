@@ -1,7 +1,6 @@
 /**
- * Questions that only the leader can answer, such as how long a lease has to live. They are
- * answered here if this member leads, else the leader is asked over the peer port, again and again
- * until there is an answer.
+ * Requests that only the leader can serve, such as a lease's remaining TTL. A leader serves them
+ * locally. A follower forwards them over the peer port, and retries until the request timeout.
  */
 import { CodedError } from '../../../base/coded-error.ts';
 import type { LeaseId, MemberId, Term } from '../../../base/ids.ts';
@@ -16,23 +15,23 @@ import { callCancelled, ServerError } from '../../cluster/server-error.ts';
 import type { WaitingRead } from '../node/reads.ts';
 import type { Leadership } from './leadership.ts';
 
-/** Time between two tries to get an answer: leaders change, and connections fail. */
+/** Delay before a retry, for example after a leader change or a connection failure. */
 const RETRY_MS = 50;
 
 /**
- * Asks the member at `peerURLs`. A question that rejects with one of {@link ANSWERS} was answered
- * by that error; one that rejects with anything else got no answer.
+ * Sends requests to the member at `peerURLs`. A rejection with one of {@link FINAL_ERROR_CODES} is
+ * the leader's response; any other rejection is retried.
  */
 export interface LeaderRequests {
   /** Renews a lease, and resolves with its new TTL in seconds. */
   renew(peerURLs: readonly string[], id: LeaseId): Promise<number>;
-  /** Resolves with what the leader knows of a lease, or with undefined when there is none. */
+  /** Resolves to undefined if the lease does not exist. */
   timeToLive(
     peerURLs: readonly string[],
     id: LeaseId,
     withKeys: boolean,
   ): Promise<LeaseInfo | undefined>;
-  /** Makes a learner a voter, and resolves with all members as they are then. */
+  /** Promotes a learner to a voter, and resolves to the new member list. */
   promote(
     peerURLs: readonly string[],
     id: MemberId,
@@ -42,37 +41,34 @@ export interface LeaderRequests {
   abortLeaseRequests(): void;
 }
 
-/** Codes of errors that are a leader's answer, not a failure to get one. */
-const ANSWERS: ReadonlySet<string> = new Set([
+/** Errors that the leader itself returned, which are not retried. */
+const FINAL_ERROR_CODES: ReadonlySet<string> = new Set([
   'LEASE_NOT_FOUND',
   'MEMBERSHIP_ID_NOT_FOUND',
   'MEMBERSHIP_NOT_LEARNER',
   'SERVER_LEARNER_NOT_READY',
 ]);
 
-export type LeaderAnswer<T> =
+export type LeaderResult<T> =
   | { readonly value: T; readonly error?: undefined }
   | { readonly value?: undefined; readonly error: Error };
 
 export interface LeaderRequest<T> {
-  /** Once it has cancelled, the request is not retried. */
+  /** The request is not retried after the caller has cancelled. */
   readonly caller?: Caller;
   /**
-   * Answers as the leader. Throws LEASE_NOT_PRIMARY when this member has begun to lead, but has not
-   * applied all entries of former terms: the question is then asked again.
+   * Serves the request locally, on the leader. Throws LEASE_NOT_PRIMARY if a new leader has not
+   * applied all entries of earlier terms yet; the request is then retried.
    */
   readonly here?: () => T;
-  /**
-   * The step before `here`, as the leader. It calls `done` once; after an error the question
-   * is asked again.
-   */
+  /** Runs on the leader before `here`, and calls `done` once. An error causes a retry. */
   readonly before?: (done: (error?: Error) => void) => void;
   /**
-   * Whether `here` can answer at once, as it needs no entry that is still to be applied. Without
-   * it, or if it says no, the answer waits until everything committed by now is applied.
+   * Whether `here` depends on no unapplied entry, and can run at once. Otherwise, and by default,
+   * it waits until the current commit index is applied.
    */
   readonly isReady?: () => boolean;
-  /** Asks the leader, which is another member. */
+  /** Forwards the request to the leader. */
   readonly there: (leader: LeaderRequests, peerURLs: readonly string[]) => Promise<T>;
 }
 
@@ -81,11 +77,11 @@ export interface LeaderRequestHandlerPorts {
   readonly member: { readonly cluster: Cluster };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  /** Makes sure that this member still leads before it answers by itself. */
+  /** Confirms that this member still leads before it serves a request locally. */
   readonly leadership: Pick<Leadership, 'confirm'>;
   /** Runs a read when everything committed by now is applied. */
   readonly whenApplied: (read: WaitingRead) => void;
-  /** Carries questions to other members; undefined for a member that is connected to none. */
+  /** Forwards requests to the leader. Undefined only in unit tests. */
   readonly requests: LeaderRequests | undefined;
 }
 
@@ -102,13 +98,13 @@ export class LeaderRequestHandler {
   }
 
   /**
-   * Calls the current leader; `done` is called once, with the response or with an error. When the time is
-   * over, that is SERVER_NO_LEADER if no leader is known and the last try asked nobody, else
+   * Runs `request` on the current leader, and calls `done` once. On a timeout, the error is
+   * SERVER_NO_LEADER if no leader is known and the last attempt was not forwarded, else
    * SERVER_TIMEOUT.
    */
-  ask<T>(question: LeaderRequest<T>, done: (answer: LeaderAnswer<T>) => void): void {
+  ask<T>(request: LeaderRequest<T>, done: (result: LeaderResult<T>) => void): void {
     const deadlineMs = this.#ports.clock.monotonicMs() + this.#timeoutMs;
-    this.#try(question, done, { deadlineMs, wasAsked: false });
+    this.#try(request, done, { deadlineMs, wasForwarded: false });
   }
 
   /**
@@ -122,102 +118,102 @@ export class LeaderRequestHandler {
     this.#ports.requests?.abortLeaseRequests();
   }
 
-  /** Asks nobody any more. Questions without an answer fail when they would be asked again. */
+  /** Makes pending requests fail with SERVER_STOPPED at their next retry. */
   stop(): void {
     this.#isStopped = true;
   }
 
   #try<T>(
-    question: LeaderRequest<T>,
-    done: (answer: LeaderAnswer<T>) => void,
-    { deadlineMs, wasAsked }: Progress,
+    request: LeaderRequest<T>,
+    done: (result: LeaderResult<T>) => void,
+    { deadlineMs, wasForwarded }: Progress,
   ): void {
     const { raft, clock, scheduler, leadership, whenApplied } = this.#ports;
-    const again = (isAsked = false): void => {
-      const progress = { deadlineMs, wasAsked: isAsked };
+    const retry = (isForwarded = false): void => {
+      const progress = { deadlineMs, wasForwarded: isForwarded };
       scheduler.after(RETRY_MS, () => {
-        if (question.caller?.cancelled === true) done({ error: callCancelled() });
-        else this.#try(question, done, progress);
+        if (request.caller?.cancelled === true) done({ error: callCancelled() });
+        else this.#try(request, done, progress);
       });
     };
-    const { here, before, isReady } = question;
+    const { here, before, isReady } = request;
     if (this.#isStopped) {
       done({ error: new ServerError('SERVER_STOPPED', 'server stopped') });
       return;
     }
     if (clock.monotonicMs() >= deadlineMs) {
-      done({ error: this.#nobodyAnswered(wasAsked) });
+      done({ error: this.#timeoutError(wasForwarded) });
     } else if (raft.isLeader && here !== undefined) {
-      // A stalled leader transfers leadership at about the time at which the wait for apply fails.
-      const fail = (error: ServerError): void => (raft.isLeader ? done({ error }) : again());
-      const goOn = (error?: Error): void => {
-        if (error === undefined) answerHere(here, { done, again });
-        else again();
+      // The wait for apply times out about when a stalled leader steps down: retry in that case.
+      const fail = (error: ServerError): void => (raft.isLeader ? done({ error }) : retry());
+      const serveOrRetry = (error?: Error): void => {
+        if (error === undefined) serveLocally(here, { done, retry });
+        else retry();
       };
-      const answer = (): void => (before === undefined ? goOn() : before(goOn));
+      const serve = (): void => (before === undefined ? serveOrRetry() : before(serveOrRetry));
       const run = (): void => {
-        if (isReady?.() === true) answer();
-        else whenApplied({ run: answer, fail });
+        if (isReady?.() === true) serve();
+        else whenApplied({ run: serve, fail });
       };
-      leadership.confirm({ run, fail: () => again() });
+      leadership.confirm({ run, fail: () => retry() });
     } else {
-      this.#askThere(question, { done, again });
+      this.#forward(request, { done, retry });
     }
   }
 
-  #nobodyAnswered(wasAsked: boolean): ServerError {
+  #timeoutError(wasForwarded: boolean): ServerError {
     const { raft, member } = this.#ports;
-    return !wasAsked && member.cluster.member(raft.leader) === undefined
+    return !wasForwarded && member.cluster.member(raft.leader) === undefined
       ? new ServerError('SERVER_NO_LEADER', 'no leader')
       : new ServerError('SERVER_TIMEOUT', 'request timed out');
   }
 
-  #askThere<T>(question: LeaderRequest<T>, { done, again }: Ways<T>): void {
+  #forward<T>(request: LeaderRequest<T>, { done, retry }: AttemptCallbacks<T>): void {
     const { raft, member, requests, scheduler } = this.#ports;
     const { cluster } = member;
     const leader = cluster.member(raft.leader);
     if (leader === undefined || requests === undefined) {
-      again();
+      retry();
       return;
     }
-    // `done` runs in a turn of the member, so that an exception in it ends the member.
-    question.there(requests, leader.peerURLs).then(
+    // `done` runs through the member's scheduler, so that an exception in it is fatal.
+    request.there(requests, leader.peerURLs).then(
       (value) => scheduler.defer(() => done({ value })),
       (error: unknown) => {
-        if (isAnswer(error)) scheduler.defer(() => done({ error }));
-        else again(true);
+        if (isFinalError(error)) scheduler.defer(() => done({ error }));
+        else retry(true);
       },
     );
   }
 }
 
-/** The state of a question that has no answer yet. */
+/** The retry state of a pending request. */
 interface Progress {
   readonly deadlineMs: number;
-  /** Whether the last try asked another member, which did not answer. */
-  readonly wasAsked: boolean;
+  /** Whether the last attempt was forwarded, and got no response. */
+  readonly wasForwarded: boolean;
 }
 
-/** The two ways in which a try can end. */
-interface Ways<T> {
-  readonly done: (answer: LeaderAnswer<T>) => void;
-  /** Tries again later. `isAsked`: another member was asked, and did not answer. */
-  readonly again: (isAsked?: boolean) => void;
+/** Each attempt calls exactly one of these. */
+interface AttemptCallbacks<T> {
+  readonly done: (result: LeaderResult<T>) => void;
+  /** Schedules a retry. `isForwarded`: this attempt was forwarded, and got no response. */
+  readonly retry: (isForwarded?: boolean) => void;
 }
 
-function answerHere<T>(here: () => T, { done, again }: Ways<T>): void {
+function serveLocally<T>(here: () => T, { done, retry }: AttemptCallbacks<T>): void {
   let value: T;
   try {
     value = here();
   } catch (error) {
-    // This member has begun to lead, and has entries of former terms to apply; or it leads no more.
-    if (error instanceof CodedError && error.code === 'LEASE_NOT_PRIMARY') again();
+    // A new leader still has entries of earlier terms to apply, or leadership was lost.
+    if (error instanceof CodedError && error.code === 'LEASE_NOT_PRIMARY') retry();
     else done({ error: error as Error });
     return;
   }
   done({ value });
 }
 
-function isAnswer(error: unknown): error is CodedError<string> {
-  return error instanceof CodedError && ANSWERS.has(String(error.code));
+function isFinalError(error: unknown): error is CodedError<string> {
+  return error instanceof CodedError && FINAL_ERROR_CODES.has(String(error.code));
 }

@@ -1,9 +1,9 @@
-/** Hands leadership over to another member, and waits until that member leads. */
+/** Starts leadership transfers, and tracks them until they succeed or time out. */
 import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 
-/** Called once: with why the target does not lead, or with undefined when it does. */
+/** Called once: with undefined when the target has become leader, or with an error. */
 export type TransferDone = (error: ServerError | undefined) => void;
 
 interface Transfer {
@@ -27,7 +27,7 @@ export class LeaderTransfers {
     this.#ports = ports;
   }
 
-  /** Hands leadership over to the voter `to`; this member must lead. */
+  /** Transfers leadership to the voter `to`. This member must be the leader. */
   begin(to: MemberId, done: TransferDone): void {
     const { raft, clock } = this.#ports;
     if (raft.leader === to) {
@@ -38,35 +38,35 @@ export class LeaderTransfers {
     raft.transferLeadership(to);
   }
 
-  /** To be called when `leader` has begun to lead: ends the transfers to it. */
+  /** Must be called when the leader changes. Completes the transfers to `leader`. */
   leaderIs(leader: MemberId): void {
-    this.#end(
+    this.#complete(
       ({ to }) => to === leader,
       () => undefined,
     );
   }
 
-  /** Fails the transfers whose time is over. */
+  /** Fails the transfers that have timed out. */
   expire(): void {
     const nowMs = this.#ports.clock.monotonicMs();
     const text = 'request timed out, leader transfer took too long';
-    this.#end(
+    this.#complete(
       ({ deadlineMs }) => deadlineMs <= nowMs,
       () => new ServerError('SERVER_TRANSFER_TIMEOUT', text),
     );
   }
 
-  /** Fails all transfers, as the member stops. */
+  /** Fails all transfers, at shutdown. */
   stop(): void {
-    this.#end(
+    this.#complete(
       () => true,
       () => new ServerError('SERVER_STOPPED', 'server stopped'),
     );
   }
 
-  #end(isOver: (transfer: Transfer) => boolean, error: () => ServerError | undefined): void {
+  #complete(matches: (transfer: Transfer) => boolean, error: () => ServerError | undefined): void {
     for (const transfer of this.#waiting) {
-      if (!isOver(transfer)) continue;
+      if (!matches(transfer)) continue;
       this.#waiting.delete(transfer);
       transfer.done(error());
     }

@@ -1,4 +1,6 @@
-/** Lets calls that require a leader wait for an election that has just begun, instead of failing. */
+/**
+ * Lets calls that require a leader wait for an election that has just begun, instead of failing.
+ */
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 

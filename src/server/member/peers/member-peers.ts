@@ -1,6 +1,4 @@
-/**
- * A member among the others: its connections, questions to the leader, and handing over leadership.
- */
+/** A member's peer connections, requests to the leader, and leadership transfers. */
 import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { PeerTransport, SnapshotExchange } from '../../../base/ports/peer-transport.ts';
@@ -37,14 +35,14 @@ export interface PeersOwner {
 export interface MemberPeersPorts {
   readonly transport: PeerTransport<Message>;
   readonly scheduler: Scheduler;
-  /** Carries questions to the leader; undefined for a member that can ask nobody. */
+  /** Forwards requests to the leader. Undefined only in unit tests. */
   readonly requests: LeaderRequests | undefined;
 }
 
 export class MemberPeers {
   readonly atLeader: LeaderRequestHandler;
   readonly leaderWait: LeaderWait;
-  /** Has the leader promote a learner; undefined for a member that can ask nobody. */
+  /** Forwards a learner promotion to the leader. Undefined without `ports.requests`. */
   readonly promoteAtLeader: PromoteAtLeader | undefined;
   readonly #electionTimeoutMs: number;
   readonly #owner: PeersOwner;
@@ -81,20 +79,17 @@ export class MemberPeers {
     this.#transfers = new LeaderTransfers(options, { raft, clock });
   }
 
-  /** Connects to all members, and to `others`, which the log may not name yet. */
+  /** Connects to all members, and to `others`, whose conf changes may not be applied yet. */
   connect(others: readonly ClusterMember[]): void {
     this.#links.begin(others);
   }
 
-  /**
-   * To be called when the members of the cluster have changed: connects to new ones, and ends the
-   * connections to removed ones.
-   */
+  /** Must be called after a membership change, to update the peer connections. */
   changed(): void {
     this.#links.sync();
   }
 
-  /** Hands leadership over to the voter `to`; this member must lead. `done` is called once. */
+  /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
   moveLeader(to: MemberId, done: TransferDone): void {
     if (this.#isStopped) done(new ServerError('SERVER_STOPPED', 'server stopped'));
     else this.#transfers.begin(to, done);
@@ -116,7 +111,7 @@ export class MemberPeers {
     });
   }
 
-  /** The error for a request that began at `startMs` and whose time is over. */
+  /** The error for a request that began at `startMs` and has timed out. */
   timeoutError(startMs: number): ServerError {
     const { raft, cluster } = this.#owner;
     const { leader, leaderSinceMs } = raft;
@@ -125,14 +120,14 @@ export class MemberPeers {
     return timeoutError(startMs, { leader, leaderSinceMs, electionTimeoutMs, cluster, peers });
   }
 
-  /** To be called when `leader` has begun to lead. */
+  /** Must be called when the leader changes; `leader` is 0 if there is none. */
   leaderIs(leader: MemberId): void {
     this.#transfers.leaderIs(leader);
     this.atLeader.leaderIs(leader);
     if (leader !== NO_MEMBER) this.leaderWait.leaderElected();
   }
 
-  /** Fails transfers of leadership whose time is over. */
+  /** Fails the leadership transfers that have timed out. */
   expire(): void {
     this.#transfers.expire();
   }
@@ -144,7 +139,7 @@ export class MemberPeers {
     this.#transfers.stop();
   }
 
-  /** Prefers a voter that follows the log: one that needs a snapshot cannot take over in time. */
+  /** Prefers a voter in state `replicate`: one that needs a snapshot cannot catch up in time. */
   #successor(): MemberId | undefined {
     const { cluster, raft } = this.#owner;
     const voters = cluster.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
@@ -171,9 +166,7 @@ export class MemberPeers {
   }
 }
 
-/**
- * The functions of a member that its transport calls. An exception in one of them ends the member.
- */
+/** The callbacks from the peer transport to a member. An exception in an event handler is fatal. */
 export function peerEnds(
   member: {
     readonly raft: MemberNode;

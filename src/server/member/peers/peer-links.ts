@@ -16,7 +16,7 @@ export class PeerLinks {
     this.#transport = transport;
   }
 
-  /** Connects to all members, and to `others`, which the log may not name yet. */
+  /** Connects to all members, and to `others`, whose conf changes may not be applied yet. */
   begin(others: readonly ClusterMember[]): void {
     for (const other of others) {
       if (!this.#member.cluster.isRemoved(other.id)) this.#link(other);
@@ -24,7 +24,7 @@ export class PeerLinks {
     this.sync();
   }
 
-  /** To be called when the members of the cluster have changed: connects and disconnects them. */
+  /** Adds, updates and removes the transport's peers to match the current membership. */
   sync(): void {
     for (const member of this.#member.cluster.members) this.#link(member);
     for (const id of this.#urls.keys()) {

@@ -1,7 +1,4 @@
-/**
- * Adds, removes and promotes members and changes their URLs, as operators ask: checks a change,
- * then proposes it.
- */
+/** Validates and proposes membership changes: add, remove, promote, and update peer URLs. */
 import { CodedError } from '../../../base/coded-error.ts';
 import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -29,9 +26,7 @@ import type { WaitingRead } from '../node/reads.ts';
 /** Share of the leader's log that a learner must have to become a voter. */
 const READY_PART_MIN = 0.9;
 
-/**
- * Called once: with the members as they are right after the change, or with why it was not made.
- */
+/** Called once: with the member list right after the change, or with an error. */
 export type ReconfigurationDone = (
   outcome:
     | { readonly error: Error }
@@ -48,7 +43,7 @@ export interface ReconfigurationPorts {
   readonly member: { readonly cluster: Cluster };
   readonly raft: {
     readonly isLeader: boolean;
-    /** Index up to which a member's log equals this leader's; undefined if it is no member. */
+    /** Raft's match index of member `id`; undefined if it is not a member. */
     matchOf(id: MemberId): number | undefined;
   };
   readonly peers: PeerActivity;
@@ -60,25 +55,25 @@ export interface ReconfigurationPorts {
   readonly propose: (change: ProposedChange, done: ConfChangeDone) => void;
   readonly promotions: PromotionCounters;
   /**
-   * Asks the leader, which alone knows how much of the log a learner has; without it followers
-   * refuse.
+   * Forwards a promotion to the leader, which alone knows the learner's progress. Without it, a
+   * follower rejects promotions.
    */
   readonly promoteAtLeader?: PromoteAtLeader | undefined;
 }
 
 export class Reconfiguration {
-  /** A further check of the leader before a promotion; resolves to its objection, and never rejects. */
+  /** An extra check on the leader before a promotion. Resolves to its error, and never rejects. */
   checkLearner: ((id: MemberId) => Promise<Error | undefined>) | undefined;
   readonly #isStrict: boolean;
   readonly #ports: ReconfigurationPorts;
 
-  /** `isStrict`: whether to refuse changes that may cost the cluster its majority. */
+  /** `isStrict` is `--strict-reconfig-check`: reject changes that could lose the quorum. */
   constructor(options: { readonly isStrict: boolean }, ports: ReconfigurationPorts) {
     this.#isStrict = options.isStrict;
     this.#ports = ports;
   }
 
-  /** A member with these URLs, for {@link add}. Its id is made of the URLs and the time. */
+  /** Creates a member for {@link add}. Its ID is derived from the URLs and the current time. */
   newMember(peerURLs: readonly string[], isLearner: boolean): ClusterMember {
     const seconds = Math.floor(this.#ports.clock.wallMs() / 1000);
     const id = memberId(peerURLs, String(seconds));
@@ -86,21 +81,21 @@ export class Reconfiguration {
   }
 
   add(member: ClusterMember, done: ReconfigurationDone, caller?: Caller): void {
-    const refusal = (): Error | undefined =>
+    const validate = (): Error | undefined =>
       cancellationOf(caller) ??
-      this.#refusal('add', member.id, (view) => checkMayAdd(member, view));
+      this.#strictCheck('add', member.id, (view) => checkMayAdd(member, view));
     const type = member.isLearner
       ? ConfChangeType.ConfChangeAddLearnerNode
       : ConfChangeType.ConfChangeAddNode;
     const context = utf8Bytes(memberJson(member));
-    this.#propose({ change: { type, nodeId: member.id, context }, refusal }, done);
+    this.#propose({ change: { type, nodeId: member.id, context }, validate }, done);
   }
 
   remove(id: MemberId, done: ReconfigurationDone, caller?: Caller): void {
-    const refusal = (): Error | undefined =>
-      cancellationOf(caller) ?? this.#refusal('remove', id, (view) => checkMayRemove(id, view));
+    const validate = (): Error | undefined =>
+      cancellationOf(caller) ?? this.#strictCheck('remove', id, (view) => checkMayRemove(id, view));
     const type = ConfChangeType.ConfChangeRemoveNode;
-    this.#propose({ change: { type, nodeId: id, context: undefined }, refusal }, done);
+    this.#propose({ change: { type, nodeId: id, context: undefined }, validate }, done);
   }
 
   updatePeerURLs(
@@ -114,7 +109,7 @@ export class Reconfiguration {
     const run = (): void => {
       const context = utf8Bytes(updateJson(id, peerURLs, isLearner()));
       const change = { type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context };
-      this.#propose({ change, refusal: () => cancellationOf(caller) }, done);
+      this.#propose({ change, validate: () => cancellationOf(caller) }, done);
     };
     // The learner's promotion may have been acknowledged by another member already.
     if (isLearner()) linearizable({ run, fail: (error) => done({ error }) });
@@ -135,14 +130,14 @@ export class Reconfiguration {
   #promote(id: MemberId, token: string | undefined, done: ReconfigurationDone): void {
     const { raft, promoteAtLeader } = this.#ports;
     if (!raft.isLeader && promoteAtLeader !== undefined) return promoteAtLeader(id, token, done);
-    const counted = this.#counted(done);
+    const counted = this.#withCounters(done);
     if (this.checkLearner === undefined) return this.#promoteHere(id, counted);
     void this.checkLearner(id).then((error) =>
       error === undefined ? this.#promoteHere(id, counted) : counted({ error }),
     );
   }
 
-  #counted(done: ReconfigurationDone): ReconfigurationDone {
+  #withCounters(done: ReconfigurationDone): ReconfigurationDone {
     const { promotions } = this.#ports;
     return (outcome) => {
       const { error } = outcome;
@@ -157,29 +152,29 @@ export class Reconfiguration {
   }
 
   #promoteHere(id: MemberId, done: ReconfigurationDone): void {
-    const refusal = (): Error | undefined =>
-      this.#readiness(id) ?? this.#refusal('promote', id, checkMayPromote);
+    const validate = (): Error | undefined =>
+      this.#checkReadiness(id) ?? this.#strictCheck('promote', id, checkMayPromote);
     const context = utf8Bytes(promoteJson(id));
     const change = { type: ConfChangeType.ConfChangeAddNode, nodeId: id, context };
-    this.#propose({ change, refusal }, done);
+    this.#propose({ change, validate }, done);
   }
 
   /**
    * Why `id` cannot be promoted yet. Whether it is a learner is checked when the change is applied.
    */
-  #readiness(id: MemberId): Error | undefined {
+  #checkReadiness(id: MemberId): Error | undefined {
     const { raft, member, logger } = this.#ports;
-    const all = raft.matchOf(member.cluster.localId);
-    if (!raft.isLeader || all === undefined) {
+    const leaderMatch = raft.matchOf(member.cluster.localId);
+    if (!raft.isLeader || leaderMatch === undefined) {
       return new ServerError('SERVER_NOT_LEADER', 'not leader');
     }
     const match = raft.matchOf(id);
     if (match === undefined) {
       return new MembershipError('MEMBERSHIP_ID_NOT_FOUND', `member ${hexId(id)} not found`);
     }
-    if (match >= READY_PART_MIN * all) return undefined;
+    if (match >= READY_PART_MIN * leaderMatch) return undefined;
     logger.error('rejecting promote learner: learner is not ready', {
-      'learner-ready-percent': match / all,
+      'learner-ready-percent': match / leaderMatch,
       'ready-percent-threshold': READY_PART_MIN,
     });
     return new ServerError(
@@ -188,7 +183,7 @@ export class Reconfiguration {
     );
   }
 
-  #refusal(
+  #strictCheck(
     change: string,
     id: MemberId,
     check: (view: Parameters<typeof checkMayPromote>[0]) => void,
@@ -207,9 +202,9 @@ export class Reconfiguration {
 
   #propose(proposed: ProposedChange, done: ReconfigurationDone): void {
     const { propose, member, logger } = this.#ports;
-    const { change, refusal } = proposed;
-    const refused = refusal();
-    if (refused !== undefined) return done({ error: refused });
+    const { change, validate } = proposed;
+    const rejection = validate();
+    if (rejection !== undefined) return done({ error: rejection });
     propose(proposed, (error) => {
       if (error !== undefined) return done({ error });
       logger.info('applied a configuration change through raft', {

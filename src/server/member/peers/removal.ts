@@ -1,13 +1,13 @@
-/** Ends a member that was removed from its cluster. */
+/** Stops a member that was removed from its cluster. */
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 
-/** Shortest time between the removal of a member and its end, so that its answers get out. */
+/** Minimum delay between applying the removal and stopping, so that pending responses are sent. */
 const REMOVED_MS_MIN = 1000;
 
 export interface RemovalPorts {
   readonly scheduler: Scheduler;
-  /** Ends the member; called once. */
+  /** Halts the member; called once. */
   readonly end: (error: ServerError) => void;
 }
 
@@ -23,8 +23,8 @@ export class Removal {
   }
 
   /**
-   * To be called when the removal of this member is applied. The member goes on for an election
-   * timeout: if it leads, the others have to learn of its removal from it.
+   * Must be called when this member's removal is applied. It keeps running for an election timeout,
+   * because a removed leader must still send the commit to its followers.
    */
   applied(): void {
     if (this.#isKnown) return;
@@ -33,10 +33,7 @@ export class Removal {
     this.#timer = this.#ports.scheduler.after(ms, () => this.#end());
   }
 
-  /**
-   * To be called when a peer says that this member was removed. Peers take nothing from it: it
-   * ends.
-   */
+  /** Stops at once: a peer has reported the removal, so peers reject this member's messages. */
   toldByPeer(): void {
     if (this.#isKnown) return;
     this.#isKnown = true;

@@ -41,7 +41,7 @@ export interface StallDetectorPorts {
 }
 
 export class StallDetector {
-  /** Of the first stalled stage on the write path. */
+  /** The first stalled stage on the write path, if any. */
   stall: Stall | undefined;
   readonly #options: StallDetectorOptions;
   readonly #ports: StallDetectorPorts;
@@ -61,7 +61,7 @@ export class StallDetector {
 
   /**
    * The response to the peer request `wait-ms`: the longest time for which a stage has recently
-   * made no progress. Infinity while the state is outvoted or disputed.
+   * made no progress. Infinity while the state has or may have diverged.
    */
   get recentWaitMs(): number {
     if (this.#ports.conditions.state !== undefined) return Infinity;

@@ -18,8 +18,8 @@ import { type Stall, type StallDetectorOptions, stallFields } from './stall-dete
 /** A voter is healthier if the stall has lasted this many times its own longest recent wait. */
 const WAIT_RATIO_MIN = 4;
 /**
- * Election timeouts from one attempt to the next. Raft drops proposals during the first of them, so
- * the pause doubles with each failure.
+ * Election timeouts between transfer attempts. Each attempt blocks proposals for one election
+ * timeout, so the delay doubles with each failure.
  */
 const RETRY_TIMEOUTS_MIN = 2;
 const RETRY_TIMEOUTS_MAX = 32;
@@ -113,7 +113,7 @@ export class StalledLeader {
         match(id) >= (this.#lastIndexes[0] ?? 0) &&
         waitMs(id) <= waitMsMax,
     );
-    // This member's own vote needs its WAL, which may be idle on the disk that hangs.
+    // Voting needs a WAL write. An idle WAL may be on the hung disk, so require recent progress.
     const canVote =
       stall.stage !== 'WAL' && member.raft.status.persistedIndex > episode.persistedIndex;
     const votes = healthy.length + Number(canVote);

@@ -5,16 +5,16 @@ import type { WriteBuffer } from '../../../mvcc/index.ts';
 export interface BackendFlusherPorts {
   readonly buffer: WriteBuffer;
   readonly scheduler: Scheduler;
-  /** Called when the buffer has room again, so that applying can go on. */
-  readonly onRoom: () => void;
+  /** Called when a flush has freed buffer space, so that apply can resume. */
+  readonly resumeApply: () => void;
   readonly fatal: (error: unknown) => void;
 }
 
 export class BackendFlusher {
   readonly #ports: BackendFlusherPorts;
   readonly #timer: Timer;
-  /** Whether a flush is under way. What fills up meanwhile is flushed after it. */
-  #isAsked = false;
+  /** Only one flush runs at a time. A batch that fills up meanwhile is flushed next. */
+  #isFlushing = false;
   #isStopped = false;
 
   constructor(intervalMs: number, ports: BackendFlusherPorts) {
@@ -27,7 +27,7 @@ export class BackendFlusher {
     if (this.#ports.buffer.isFull) this.#flush();
   }
 
-  /** Begins no more flushes. */
+  /** Prevents further flushes. */
   halt(): void {
     this.#isStopped = true;
     this.#timer.cancel();
@@ -39,13 +39,13 @@ export class BackendFlusher {
   }
 
   #flush(): void {
-    if (this.#isAsked || this.#isStopped) return;
-    this.#isAsked = true;
+    if (this.#isFlushing || this.#isStopped) return;
+    this.#isFlushing = true;
     this.#ports.buffer.flush().then(
       () => {
-        this.#isAsked = false;
+        this.#isFlushing = false;
         if (this.#isStopped) return;
-        this.#ports.onRoom();
+        this.#ports.resumeApply();
         // The next batch may have filled up while this one was written.
         this.applied();
       },

@@ -6,14 +6,14 @@ import { BackendError, isCorruption } from '../../../base/ports/backend.ts';
 import { SnapshotError } from '../../snapshot/snapshot-error.ts';
 import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
 
-/** Resolves to the snapshot of `opening`. Any error of opening or reading it is still thrown. */
+/** Wraps the snapshot so that corruption is reported to `onCorruption`. Errors are still thrown. */
 export async function checkSnapshot(
   opening: Promise<StateSnapshot>,
   onCorruption: (error: unknown) => void,
 ): Promise<StateSnapshot> {
   const fail = (error: unknown): never => {
     if (isCorruption(error)) onCorruption(error);
-    // Such as EMFILE. As a BackendError it would be fatal, though a snapshot writes nothing.
+    // For example EMFILE. A BackendError would be fatal, but only this snapshot needs to fail.
     else if (error instanceof BackendError && error.code === 'BACKEND_IO')
       throw new SnapshotError(
         'SNAPSHOT_READ_FAILED',

@@ -1,4 +1,4 @@
-/** Measures the compactions of the store, and logs their ends with etcd's line. */
+/** Measures compactions, and logs etcd's "finished scheduled compaction". */
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';

@@ -1,7 +1,6 @@
 /**
- * Holds the replicated state that a member has now. A snapshot of another member may take its place
- * in any turn, as a whole. So nobody keeps a store, lessor or cluster beyond a turn: they ask each
- * time.
+ * Holds the member's current state machine. Installing a snapshot can replace it in any event loop
+ * turn, so callers must not keep its store, lessor or cluster across turns.
  */
 
 import type { LogIndex } from '../../../base/ids.ts';
@@ -21,7 +20,7 @@ import { closeStorage } from '../../storage/open-storage.ts';
 import { isFatal } from '../fatal-errors.ts';
 import type { Beginning, MemberOptions, SnapshotStorage } from '../member-options.ts';
 import { DatabaseCopies, type DatabaseCopiesPorts } from './database-copies.ts';
-import { defragmentServing } from './defragmentation.ts';
+import { defragmentBackend } from './defragmentation.ts';
 import {
   MemberSnapshotInstaller,
   type SnapshotInstallerPorts,
@@ -36,17 +35,15 @@ export interface CurrentStatePorts
   readonly former: EtcdDbFiles | undefined;
   readonly clock: Clock;
   readonly snapshotStorage: SnapshotStorage;
-  /**
-   * Called when a snapshot of another member has taken the place of the state, in the same turn.
-   */
+  /** Called synchronously after an installed snapshot has replaced the state. */
   readonly onReplaced: () => void;
-  /** Whether the state is known to be wrong: then no other member gets it. */
-  readonly isWrong: () => boolean;
+  /** Whether the state has or may have diverged. No snapshot of it is sent to peers then. */
+  readonly isDiverged: () => boolean;
 }
 
-/** Brings the state to other members, and theirs to this one. */
+/** Sends, receives and installs snapshots. */
 export interface StateTransfer {
-  /** Gives snapshots to members that lag behind, and saves those that come. */
+  /** Opens snapshots for lagging peers, and saves received snapshots. */
   readonly exchange: SnapshotExchange<Message>;
   /** Replaces the state with a received snapshot. */
   readonly installer: MemberSnapshotInstaller;
@@ -56,9 +53,9 @@ export interface StateTransfer {
 
 /** How a member's state is closed. */
 export interface Closing {
-  /** Whether all that is applied is written before. */
+  /** Whether to flush all applied entries to the backend first. */
   readonly flushes: boolean;
-  /** Time to write `member/snap/db` for a real etcd; 0 for none. */
+  /** Timeout for writing `member/snap/db` for etcd; 0 skips the file. */
   readonly writeDbAtStopTimeoutMs: number;
 }
 
@@ -85,7 +82,8 @@ export class CurrentState {
     this.snapshots = stateTransfer(ports.snapshotStorage, {
       ...ports,
       meters,
-      stateSnapshot: (format) => (ports.isWrong() ? refuse() : this.#machine.snapshot(format)),
+      stateSnapshot: (format) =>
+        ports.isDiverged() ? rejectSnapshot() : this.#machine.snapshot(format),
       appliedIndex: () => ports.raft.appliedIndex,
       restore: (staged) => restore(staged, this.#machine.state),
       replace: (next, index) => this.#replace(next, index),
@@ -101,7 +99,7 @@ export class CurrentState {
     return this.#machine.snapshot('bbolt');
   }
 
-  /** Gives the space of removed rows back to the disk; resolves when that is done. */
+  /** Reclaims the disk space of removed rows. */
   defragment(): Promise<void> {
     return this.#meters.defragmentations.measured(() => this.#defragmentNewest());
   }
@@ -111,37 +109,43 @@ export class CurrentState {
     for (;;) {
       const { store, size } = this.#machine.state;
       try {
-        return await defragmentServing({ ...this.#ports, store, size });
+        return await defragmentBackend({ ...this.#ports, store, size });
       } catch (error) {
         if (isFatal(error) || this.#machine.state.store === store) throw error;
       }
     }
   }
 
-  /** Keeps `member/snap/db` fresh from now on, if the member is to. */
+  /** Starts rewriting `member/snap/db` periodically, if `writeDbIntervalMs` is set. */
   startCopies(): void {
     this.#copies.start(this.#options.writeDbIntervalMs);
   }
 
-  /** Stops everything that the state does by itself: flushes, and reading history for watchers. */
+  /** Stops the background work: backend flushes and watcher catch-up. */
   halt(): void {
     this.#isHalted = true;
     this.catchUp.stop();
     this.#machine.halt();
   }
 
-  /** Closes the files of the state and of the log; rejects when they could not be written. */
+  /** Closes the backend and the WAL. Rejects if their last writes fail. */
   async close({ flushes, writeDbAtStopTimeoutMs }: Closing): Promise<void> {
     await this.snapshots.stop();
     await this.#copies.halt();
-    // A removal in progress would take the new `member/snap/db` with it.
+    // A removal of etcd's old files that is still running would delete the new `member/snap/db`.
     await this.#ports.former?.settled();
     const [written] = await Promise.allSettled([this.#machine.end({ flushes })]);
-    const isWhole = flushes && written.status === 'fulfilled';
-    const leave = isWhole ? () => this.#copies.leave(writeDbAtStopTimeoutMs) : undefined;
-    const unwritten = await closeStorage(this.#ports.log, this.#machine.state.backend, leave);
+    const isFlushed = flushes && written.status === 'fulfilled';
+    const writeAtStop = isFlushed
+      ? () => this.#copies.writeAtStop(writeDbAtStopTimeoutMs)
+      : undefined;
+    const closeError = await closeStorage(
+      this.#ports.log,
+      this.#machine.state.backend,
+      writeAtStop,
+    );
     if (written.status === 'rejected') throw written.reason;
-    if (unwritten !== undefined && flushes) throw unwritten;
+    if (closeError !== undefined && flushes) throw closeError;
   }
 
   #newMachine(state: MemberState, snapshotIndex: LogIndex): StateMachine {
@@ -157,22 +161,22 @@ export class CurrentState {
   }
 
   /**
-   * Makes `state` the member's, all in one turn, so that nobody sees parts of two states. Returns
-   * the former one, halted.
+   * Swaps in `state` synchronously, so that no reader sees parts of two states. Returns the
+   * previous state machine, halted.
    */
   #replace(state: MemberState, snapshotIndex: LogIndex): StateMachine {
-    const former = this.#machine;
-    former.halt();
+    const previous = this.#machine;
+    previous.halt();
     this.#machine = this.#newMachine(state, snapshotIndex);
-    // Stopped while the state was adopted on disk: it is now the one to export and to close.
+    // The member stopped during the switch on disk. `close` must export and close the new state.
     if (this.#isHalted) {
       this.#machine.halt();
-      return former;
+      return previous;
     }
     this.hub.restored(state.store);
     this.catchUp.kick();
     this.#ports.onReplaced();
-    return former;
+    return previous;
   }
 }
 
@@ -203,7 +207,7 @@ function stateTransfer(snapshotStorage: SnapshotStorage, ports: StateTransferPor
   };
 }
 
-function refuse(): Promise<never> {
+function rejectSnapshot(): Promise<never> {
   return Promise.reject(
     new ServerError('SERVER_UNHEALTHY', 'this member cannot send or receive snapshots'),
   );

@@ -1,6 +1,6 @@
 /**
- * Decides when the state is written to `member/snap/db`: at a stop, so that a real etcd can go on
- * from there, and on a schedule, for those who copy that file from a running member.
+ * Decides when the state is written to `member/snap/db`: at a stop, so that etcd can start from it,
+ * and periodically, for tools that copy the file from a running member.
  */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import { isCorruption } from '../../../base/ports/backend.ts';
@@ -16,7 +16,7 @@ export interface DatabaseCopiesPorts {
   readonly scheduler: Scheduler;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** The state that the member has now. */
+  /** Returns the current state, which a snapshot install can replace. */
   readonly state: () => MemberState;
   /** Called when a scheduled copy meets corrupt data. */
   readonly onCorruption: (error: unknown) => void;
@@ -25,7 +25,7 @@ export interface DatabaseCopiesPorts {
 export class DatabaseCopies {
   readonly #ports: DatabaseCopiesPorts;
   #timer: Timer | undefined;
-  /** The copy that is being written, and what ends it. */
+  /** The periodic copy in progress, which `#stop` aborts. */
   #running: Promise<void> | undefined;
   readonly #stop = new AbortController();
 
@@ -33,14 +33,14 @@ export class DatabaseCopies {
     this.#ports = ports;
   }
 
-  /** Writes a copy now, and another one every so often; none if `intervalMs` is 0. */
+  /** Writes a copy now, and then every `intervalMs`. 0 disables both. */
   start(intervalMs: number): void {
     if (intervalMs <= 0 || this.#stop.signal.aborted) return;
     this.#refresh();
     this.#timer = this.#ports.scheduler.every(intervalMs, () => this.#refresh());
   }
 
-  /** Gives up the copy that is being written, and resolves when nothing of it is left. */
+  /** Aborts the copy in progress, and resolves once it has cleaned up. */
   async halt(): Promise<void> {
     this.#timer?.cancel();
     this.#stop.abort();
@@ -48,11 +48,10 @@ export class DatabaseCopies {
   }
 
   /**
-   * Writes what a stopped member leaves to etcd, and gives up once it is clear that this takes longer
-   * than `msMax`. Never rejects: without the file the member has lost nothing. To be called after
-   * {@link halt}.
+   * Writes the final copy, after {@link halt}. Aborts as soon as it is predicted to take longer
+   * than `msMax`. Never rejects, since only etcd needs the file.
    */
-  async leave(msMax: number): Promise<void> {
+  async writeAtStop(msMax: number): Promise<void> {
     const { databaseFile, scheduler, clock, logger, state } = this.#ports;
     if (msMax <= 0) return;
     const stop = new AbortController();
@@ -62,7 +61,7 @@ export class DatabaseCopies {
     if (isTooLarge(inUseBytes, msMax)) stop.abort();
     const pace = new WritePace(inUseBytes, msMax, clock.monotonicMs());
     const check = scheduler.every(PACE_CHECK_MS, () => {
-      if (pace.isHopeless(databaseFile.writtenBytes, clock.monotonicMs())) stop.abort();
+      if (pace.willMissDeadline(databaseFile.writtenBytes, clock.monotonicMs())) stop.abort();
     });
     try {
       await databaseFile.write(state(), { isUrgent: true, stop: stop.signal });

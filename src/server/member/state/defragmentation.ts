@@ -1,4 +1,4 @@
-/** Defragmentation of a member, with etcd's lines in the log: sizes before and after. */
+/** Defragments the backend, and logs the sizes before and after as etcd does. */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import { isNoSpace } from '../../../base/ports/backend.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -15,10 +15,10 @@ export interface DefragmentationPorts {
 }
 
 /**
- * Defragments the state of a member that starts, if that frees at least `thresholdBytes`; 0 or undefined
- * asks for none. The member serves when this has resolved.
+ * Defragments at startup, before the member serves, if that frees at least `thresholdBytes`. 0 or
+ * undefined disables it.
  */
-export async function defragmentStarting(
+export async function defragmentAtStart(
   thresholdBytes: number | undefined,
   ports: DefragmentationPorts,
 ): Promise<void> {
@@ -26,7 +26,7 @@ export async function defragmentStarting(
   const { totalBytes, inUseBytes } = ports.size;
   if (totalBytes - inUseBytes >= thresholdBytes) {
     // The failure is logged, and the member can serve without the space.
-    return defragmentServing(ports).catch((error: unknown) => {
+    return defragmentBackend(ports).catch((error: unknown) => {
       if (isFatal(error)) throw error;
     });
   }
@@ -37,8 +37,8 @@ export async function defragmentStarting(
   });
 }
 
-/** Gives the space of removed rows back to the disk; resolves when that is done and measured. */
-export async function defragmentServing(ports: DefragmentationPorts): Promise<void> {
+/** Reclaims the disk space of removed rows, then measures the new size. */
+export async function defragmentBackend(ports: DefragmentationPorts): Promise<void> {
   const { store, size, clock, logger } = ports;
   const startMs = clock.monotonicMs();
   const before = size.totalBytes;
@@ -47,7 +47,7 @@ export async function defragmentServing(ports: DefragmentationPorts): Promise<vo
     await store.defragment();
   } catch (error) {
     logger.warn('failed to defragment', { error });
-    // What was freed before the failure counts for the quota.
+    // The quota check must see the space that was freed before the failure.
     if (isNoSpace(error)) await size.measure();
     throw error;
   }

@@ -1,8 +1,7 @@
 /**
- * Log snapshots: places in the log from which a start can go on, so that the log before them can be
- * given up. One is due after every so many applied entries. It is a .snap file and a record in the
- * log; both are written after the backend has synced the state up to that place, or a crash would
- * leave a gap between state and log.
+ * Log snapshots: raft log positions from which a restart can replay, so that earlier entries can be
+ * discarded. Each is a .snap file and a WAL record. Both are written only after the backend has
+ * synced up to that index; otherwise a crash would leave a gap between the backend and the WAL.
  */
 import type { LogIndex, Term } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -14,17 +13,18 @@ import type { LogWriter, WalError } from '../../../wal/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 
-/** Of `logBytesMax`, the most that every member keeps: it may become leader of a slow follower. */
+/** The most that a member keeps, as a fraction of `logBytesMax`, in case it becomes leader. */
 const KEPT_SHARE = 1 / 4;
 /**
- * Of the database's size, what is worth keeping. Kept entries save a snapshot, and that of a small
- * database is cheap. They cost twice their size, since V8 frees them only in a full collection.
+ * Also limits the kept entries to this fraction of the database size. They only avoid sending a
+ * snapshot, which is cheap for a small database, and they cost twice their size, since V8 frees
+ * them only in a full collection.
  */
 const KEPT_DATABASE_SHARE = 1 / 32;
 const KEPT_BYTES_MIN: number = 4 << 20;
-/** Times `logBytesMax`, what a leader keeps for a follower that lags or is being sent a snapshot. */
+/** A leader keeps up to this multiple of `logBytesMax` for a follower that is catching up. */
 const LAGGING_FACTOR = 4;
-/** Of `logBytesMax`, the growth of the log in memory between two attempts to trim it. */
+/** The in-memory log is trimmed each time it has grown by this fraction of `logBytesMax`. */
 const TRIM_SHARE = 1 / 16;
 
 export interface LogSnapshotOptions {
@@ -33,11 +33,11 @@ export interface LogSnapshotOptions {
   /** Entries before a snapshot that stay in memory, for members that lag behind. */
   readonly snapshotCatchupEntries: number;
   /**
-   * After so many bytes of entries a snapshot is due, however few they are: a restart reads them
-   * all. See {@link KEPT_SHARE} and {@link LAGGING_FACTOR} for the bytes that stay in memory.
+   * A snapshot is also due after this many bytes of entries, which bounds what a restart reads. See
+   * {@link KEPT_SHARE} and {@link LAGGING_FACTOR} for the bytes that stay in memory.
    */
   readonly logBytesMax: number;
-  /** Log files to keep on disk, 0 for all. */
+  /** WAL segments to keep on disk, 0 for all. */
   readonly maxWals: number;
   /** .snap files to keep on disk, 0 for all. */
   readonly maxSnapshots: number;
@@ -53,7 +53,7 @@ export interface LogSnapshotPorts {
   readonly fatal: (error: unknown) => void;
 }
 
-/** The place in the log of the last applied entry, and the voters there. */
+/** The index and term of the last applied entry, and the raft configuration at that index. */
 export interface AppliedPoint {
   readonly index: LogIndex;
   readonly term: Term;
@@ -79,15 +79,14 @@ export class LogSnapshots {
   }
 
   /**
-   * Makes a snapshot due with the entry that is being applied, or the next one, and keeps no
-   * entries before it. For a cluster that changes its version: servers of the one that it goes to must
-   * not be sent entries that only another one knows.
+   * Forces a snapshot at the current or next applied entry, and keeps no catch-up entries. Used
+   * when the cluster version changes, so that no server is sent entries that its version cannot
+   * apply.
    */
   force(): void {
     this.#isForced = true;
   }
 
-  /** Whether so much has been applied since the last snapshot that one is due. */
   isDue(applied: LogIndex): boolean {
     if (this.#isRunning) return false;
     if (this.#isForced) return applied !== this.#lastIndex;
@@ -96,7 +95,7 @@ export class LogSnapshots {
     return applied - this.#lastIndex > snapshotCount || grownBytes > logBytesMax;
   }
 
-  /** Makes a snapshot of the state as it is at `point`, which is now. */
+  /** Starts a snapshot at `point`, which must be the last applied entry. */
   make(point: AppliedPoint): void {
     this.#isRunning = true;
     const isForced = this.#isForced;
@@ -117,14 +116,14 @@ export class LogSnapshots {
     const { raft } = this.#ports;
     const before = raft.logBytes;
     const isDue = before > this.#trimmedLogBytes + TRIM_SHARE * this.#options.logBytesMax;
-    // `#make` takes a log that begins after its index for one that a leader's snapshot replaced.
+    // Not during a snapshot: `#make` would mistake the trimmed log for an installed snapshot.
     if (!isDue || this.#isRunning) return;
     raft.compact(Math.min(applied, this.#baseByBytes()));
     this.#lastLogBytes -= before - raft.logBytes;
     this.#trimmedLogBytes = raft.logBytes;
   }
 
-  /** Removes files that are not needed any more. */
+  /** Removes the WAL and .snap files beyond `maxWals` and `maxSnapshots`. */
   purge(): void {
     // Purges would otherwise fill the queue of a WAL that hangs.
     if (this.#isPurging) return;
@@ -144,10 +143,9 @@ export class LogSnapshots {
     const metadata = SnapshotMetadata.create({ confState, index, term });
     logger.info('triggering snapshot', { 'snapshot-index': index, 'snapshot-term': term });
     await buffer.flush();
-    // A later snapshot of another member was installed meanwhile: the log begins there, this one is
-    // void.
+    // A newer snapshot from the leader was installed meanwhile, so this one is obsolete.
     if (index + 1 < raft.firstIndex) return;
-    await settled((done) => log.saveSnapshot(Snapshot.create({ data, metadata }), done));
+    await awaitWal((done) => log.saveSnapshot(Snapshot.create({ data, metadata }), done));
     this.#lastIndex = index;
     const compactTo = this.#compactTo(index, isForced);
     raft.compact(compactTo);
@@ -156,34 +154,31 @@ export class LogSnapshots {
     logger.info('saved snapshot', { 'snapshot-index': index, 'compact-index': compactTo });
   }
 
-  /**
-   * The index up to which the log in memory is given up, now that there is a snapshot at `index`.
-   */
+  /** The index to compact the in-memory log to, after a snapshot at `index`. */
   #compactTo(index: LogIndex, isForced: boolean): LogIndex {
     const { raft } = this.#ports;
     const { snapshotCatchupEntries, logBytesMax } = this.#options;
     const tailBase = Math.max(index - snapshotCatchupEntries, this.#baseByBytes());
-    // A member that is being sent the state needs the entries after it: else it had to be sent
-    // another.
-    const awaited = Math.max(
+    // Keep the entries after a snapshot in flight, or its receiver would need another snapshot.
+    const neededFrom = Math.max(
       raft.pendingSnapshotIndex,
       raft.compactIndexToFit(LAGGING_FACTOR * logBytesMax),
     );
-    return Math.min(index, Math.max(1, Math.min(isForced ? index : tailBase, awaited)));
+    return Math.min(index, Math.max(1, Math.min(isForced ? index : tailBase, neededFrom)));
   }
 
-  /** The index up to which the limits in bytes drop the log from memory. */
+  /** The index to compact the in-memory log to, according to the byte limits alone. */
   #baseByBytes(): LogIndex {
     const { raft, size } = this.#ports;
     const { logBytesMax } = this.#options;
     const worthBytes = Math.max(KEPT_BYTES_MIN, KEPT_DATABASE_SHARE * size.inUseBytes);
     const keptBytes = Math.min(KEPT_SHARE * logBytesMax, worthBytes);
-    const wanted = Math.min(raft.compactIndexToFit(keptBytes), raft.replicatedIndex);
-    return Math.max(wanted, raft.compactIndexToFit(LAGGING_FACTOR * logBytesMax));
+    const preferred = Math.min(raft.compactIndexToFit(keptBytes), raft.replicatedIndex);
+    return Math.max(preferred, raft.compactIndexToFit(LAGGING_FACTOR * logBytesMax));
   }
 }
 
-function settled(start: (done: (error?: WalError) => void) => void): Promise<void> {
+function awaitWal(start: (done: (error?: WalError) => void) => void): Promise<void> {
   return new Promise((resolve, reject) => {
     start((error) => {
       if (error === undefined) resolve();

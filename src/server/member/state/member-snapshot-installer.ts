@@ -1,7 +1,6 @@
 /**
- * Puts a snapshot of another member in the place of this one's state. Meanwhile everything goes on
- * but applying entries. `src/server/snapshot/README.md` has the order of steps that survives any
- * crash.
+ * Replaces this member's state with a received snapshot. Only apply pauses meanwhile.
+ * `src/server/snapshot/README.md` has the crash-safe order of the steps.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
@@ -23,9 +22,9 @@ export interface SnapshotInstallerPorts {
   readonly scheduler: Scheduler;
   readonly logger: Logger;
   readonly meters: Pick<MemberMeters, 'isInstalling'>;
-  /** Reads the state that a snapshot has become on disk into memory. */
+  /** Loads the in-memory state from the snapshot's staged backend. */
   readonly restore: (staged: StagedSnapshot) => Promise<MemberState>;
-  /** Makes `state` the member's, within this turn. Returns the former one, halted. */
+  /** Swaps in `state` synchronously. Returns the previous state machine, halted. */
   readonly replace: (state: MemberState, index: LogIndex) => StateMachine;
   /**
    * Called when a snapshot cannot be installed; never after {@link MemberSnapshotInstaller.stop}.
@@ -35,9 +34,7 @@ export interface SnapshotInstallerPorts {
 
 export class MemberSnapshotInstaller implements SnapshotInstaller {
   readonly #ports: SnapshotInstallerPorts;
-  /**
-   * The installation under way. The next one waits for it, as it still removes the former state.
-   */
+  /** The install in progress. The next one waits until it has removed the previous backend. */
   #running: Promise<void> = Promise.resolve();
   #isStopped = false;
 
@@ -57,7 +54,7 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
       });
   }
 
-  /** Begins no more installations; resolves when the one under way has closed its files. */
+  /** Aborts installing, and resolves when the install in progress has closed its files. */
   stop(): Promise<void> {
     this.#isStopped = true;
     return this.#running;
@@ -71,11 +68,11 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
     meters.isInstalling = true;
     const yieldTurn = (): Promise<void> => this.#yieldTurn();
     const staged = await stageSnapshot(metadata, { received, stage, yieldTurn });
-    const former = await this.#putInPlace(staged, done);
+    const previous = await this.#swapIn(staged, done);
     meters.isInstalling = false;
     logger.info('applied snapshot', fields);
-    await former.end({ flushes: false });
-    await former.state.backend.close();
+    await previous.end({ flushes: false });
+    await previous.state.backend.close();
     try {
       await staged.removeFormer(yieldTurn);
       await received.removeThrough(index);
@@ -85,30 +82,30 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
     }
   }
 
-  async #putInPlace(staged: StagedSnapshot, done: () => void): Promise<StateMachine> {
+  async #swapIn(staged: StagedSnapshot, done: () => void): Promise<StateMachine> {
     const { restore, replace } = this.#ports;
     let state: MemberState | undefined;
     try {
       state = await restore(staged);
-      this.#assertRuns();
+      this.#throwIfStopped();
       await staged.adopt();
     } catch (error) {
       await state?.store.close();
       await staged.backend.close();
       throw error;
     }
-    // Both in one turn: raft hands out entries behind the snapshot only when its state is in place.
-    const former = replace(state, staged.place.index);
+    // Both in one turn: `done` lets raft deliver the entries after the snapshot to the new state.
+    const previous = replace(state, staged.place.index);
     if (!this.#isStopped) done();
-    return former;
+    return previous;
   }
 
   async #yieldTurn(): Promise<void> {
     await new Promise<void>((resolve) => this.#ports.scheduler.defer(resolve));
-    this.#assertRuns();
+    this.#throwIfStopped();
   }
 
-  #assertRuns(): void {
+  #throwIfStopped(): void {
     if (this.#isStopped) throw new ServerError('SERVER_STOPPED', 'server stopped');
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The quota: the size at which the state may not grow any more. A member that reaches it raises the
- * NOSPACE alarm. All members then refuse writes that take space, until it is disarmed.
+ * The backend quota (`--quota-backend-bytes`). A member that reaches it raises the NOSPACE alarm.
+ * All members then reject writes that add data, until the alarm is disarmed.
  */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { MemberId } from '../../../base/ids.ts';
@@ -10,10 +10,10 @@ import type { Outcome } from '../../apply/requests.ts';
 import type { SpaceCheck } from '../../apply/space-cost.ts';
 import type { Alarms } from '../../cluster/alarms.ts';
 
-/** Largest quota without a warning, as in etcd: a start, and a member that lags, read all of it. */
+/** A larger quota logs a warning, as in etcd: restarts and snapshots slow down with the size. */
 const QUOTA_BYTES_RECOMMENDED = 8 * 1024 ** 3;
 
-/** The member, as its quota sees it. */
+/** The part of a member that {@link Quota} needs. */
 export interface QuotaMember {
   readonly cluster: { readonly localId: MemberId };
   readonly size: { readonly totalBytes: number };
@@ -35,7 +35,7 @@ export class Quota implements SpaceCheck {
     logQuota(bytes, logger);
   }
 
-  /** Whether a request may be proposed that takes `cost` bytes. */
+  /** Whether a request that adds `cost` bytes fits within the quota. */
   hasRoomFor(cost: number): boolean {
     return cost === 0 || this.bytes < 0 || this.#member.size.totalBytes + cost < this.bytes;
   }

@@ -1,4 +1,4 @@
-/** Publishes to connection threads what they need of a member to admit calls and to serve reads. */
+/** Shares the member's status and rows with connection threads, for admission checks and reads. */
 import type { ClusterId, MemberId, Term } from '../../../base/ids.ts';
 import { type SharedRowsMemory, SharedRowsWriter } from '../../../mvcc/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
@@ -23,13 +23,15 @@ export interface MemberStatus extends StatusFlags {
   hasSpaceFor(cost: number): boolean;
 }
 
-/** The status at one moment. A decision made on it is valid while `SharedStatus.load` returns it. */
+/**
+ * The status at one moment. A decision made on it is valid while `SharedStatus.load` returns it.
+ */
 export interface StatusSnapshot extends MemberStatus {
   /** See {@link SharedState.epoch}. */
   readonly epoch: number;
 }
 
-/** A decision is cached for a second at most, in which the epoch cannot wrap around. */
+/** Auth decisions are cached for at most a second, too short for the epoch to wrap around. */
 const EPOCHS = 2 ** (31 - FLAGS.length);
 
 export interface SharedMember {
@@ -136,7 +138,7 @@ export class SharedState implements MemberStatus {
     return this.#epoch;
   }
 
-  /** The memory for a thread. The first call allocates the ring of rows, with `ringBytes`. */
+  /** Returns the shared memory for a thread. The first call allocates the ring buffer of rows. */
   open(ringBytes?: number): SharedMember {
     if (this.#rows === undefined) {
       this.#rows = new SharedRowsWriter(ringBytes);

@@ -1,7 +1,6 @@
 /**
- * One replicated state with all that works on it: it applies entries, flushes the state to disk,
- * measures its size and makes snapshots. When a snapshot of another member is installed, a new
- * state machine takes the place of this one.
+ * Applies entries to one `MemberState`, flushes it to the backend, measures its size and takes
+ * snapshots of it. Installing a snapshot replaces the whole state machine.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -38,11 +37,10 @@ export interface StateMachinePorts {
   readonly logger: Logger;
   readonly quota: SpaceCheck;
   readonly events: ApplyEvents;
-  /** Called when there is room again after {@link EntrySink.hasRoom} was false. */
-  readonly onRoom: () => void;
-  /** Called after each applied entry, which may have left watchers behind. */
+  /** Called when apply can resume, after {@link EntrySink.hasRoom} was false. */
+  readonly resumeApply: () => void;
+  /** Called after each applied entry, for example to let unsynced watchers catch up. */
   readonly onApplied: (entry: Entry) => void;
-  /** Makes snapshots in another thread; without it they are made here, a few rows a turn. */
   readonly takeSnapshot: TakeSnapshot;
   /** Called when a snapshot or another copy of the state meets corrupt data. */
   readonly onCorruption: (error: unknown) => void;
@@ -58,14 +56,14 @@ export class StateMachine implements EntrySink {
   readonly #snapshots: LogSnapshots;
   #isHalted = false;
   #isPrefetching = false;
-  /** An entry that is applied in part, and the steps that finish it: one in each turn. */
+  /** A partly applied entry and its remaining steps, of which one runs per turn. */
   #suspended: { readonly entry: Entry; readonly steps: Steps } | undefined;
-  /** The last entry that {@link prefetch} has looked at. */
+  /** The index of the last entry that {@link prefetch} has covered. */
   #prefetchedIndex: LogIndex = 0;
 
   constructor(options: StateMachineOptions, ports: StateMachinePorts) {
     const { buffer, cluster, size } = ports.state;
-    const fatal = (error: unknown): void => this.#failed(error);
+    const fatal = (error: unknown): void => this.#fail(error);
     this.state = ports.state;
     this.#ports = ports;
     this.#applier = new Applier({ ...ports, buffer });
@@ -77,8 +75,7 @@ export class StateMachine implements EntrySink {
       size,
       fatal,
     });
-    // A downgrade is under way: the snapshot that it forces may not have been made before the last
-    // stop.
+    // During a downgrade, the previous run may have stopped before taking its forced snapshot.
     if (ports.state.cluster.downgradeTarget !== undefined) this.#snapshots.force();
   }
 
@@ -87,8 +84,8 @@ export class StateMachine implements EntrySink {
   }
 
   /**
-   * Changes whenever apply makes progress; undefined unless it waits for the disk. A suspended entry
-   * does not: it waits only briefly for a spool.
+   * Changes whenever apply makes progress; undefined unless apply is waiting for the disk. That
+   * excludes a suspended entry, whose wait for a spool is bounded.
    */
   get applyPosition(): number | undefined {
     const { buffer, store } = this.state;
@@ -122,15 +119,15 @@ export class StateMachine implements EntrySink {
     fetching.then(
       () => {
         this.#isPrefetching = false;
-        if (!this.#isHalted) this.#ports.onRoom();
+        if (!this.#isHalted) this.#ports.resumeApply();
       },
-      (error: unknown) => this.#failed(error),
+      (error: unknown) => this.#fail(error),
     );
   }
 
   apply(entry: Entry, nowMs: number, known: LoggedRequest | undefined): void {
     const steps = this.#applier.apply(entry, nowMs, known);
-    if (steps === undefined) return this.#applied(entry);
+    if (steps === undefined) return this.#afterApply(entry);
     this.#suspended = { entry, steps };
     this.#resumeLater();
   }
@@ -146,7 +143,7 @@ export class StateMachine implements EntrySink {
     if (this.#suspended === undefined) return;
     if (this.#suspended.steps.next().done !== true) return this.#resumeLater();
     this.#finishSuspended();
-    this.#ports.onRoom();
+    this.#ports.resumeApply();
   }
 
   #finishSuspended(): void {
@@ -154,12 +151,13 @@ export class StateMachine implements EntrySink {
     const { entry, steps } = this.#suspended;
     this.#suspended = undefined;
     runSteps(steps);
-    this.#applied(entry);
+    this.#afterApply(entry);
   }
 
-  #applied(entry: Entry): void {
+  #afterApply(entry: Entry): void {
     const { raft, onApplied } = this.#ports;
-    // Raft has accepted a snapshot while the entry was suspended: this state is about to be replaced.
+    // Raft has accepted a snapshot while the entry was suspended: this state is about to be
+    // replaced.
     if (raft.isInstalling) return;
     raft.applied(entry.index);
     this.#flusher.applied();
@@ -171,7 +169,7 @@ export class StateMachine implements EntrySink {
     onApplied(entry);
   }
 
-  /** Has a log snapshot made with the entry that is being applied, or with the next one. */
+  /** Forces a log snapshot at the current or next applied entry. */
   forceSnapshot(): void {
     this.#snapshots.force();
   }
@@ -187,12 +185,12 @@ export class StateMachine implements EntrySink {
     });
   }
 
-  /** Measures how much of the disk the state takes, if that may have changed. */
+  /** Measures the backend's size on disk, if it may have changed. */
   measure(): void {
-    this.state.size.refresh().catch((error: unknown) => this.#failed(error));
+    this.state.size.refresh().catch((error: unknown) => this.#fail(error));
   }
 
-  /** Removes log and snapshot files that are not needed any more. */
+  /** Removes obsolete WAL and .snap files. */
   purge(): void {
     this.#snapshots.purge();
   }
@@ -211,8 +209,8 @@ export class StateMachine implements EntrySink {
   }
 
   /**
-   * Gives up all changes that are not being written yet, after an exception: the last entry may
-   * have been applied in part, which must never reach the disk.
+   * Discards all unflushed changes after an exception. The last entry may be partly applied, and
+   * must never reach the disk.
    */
   abandon(): void {
     this.#suspended = undefined;
@@ -220,8 +218,8 @@ export class StateMachine implements EntrySink {
   }
 
   /**
-   * Refuses new reads and resolves when those under way have ended: then the backend may be closed.
-   * With `flushes`, all that is applied is on disk by then.
+   * Rejects new reads, and resolves when those in flight have completed; the backend may then be
+   * closed. With `flushes`, all applied entries are on disk by then.
    */
   async end({ flushes }: { readonly flushes: boolean }): Promise<void> {
     const { store, buffer } = this.state;
@@ -230,7 +228,7 @@ export class StateMachine implements EntrySink {
     else buffer.abandon();
   }
 
-  #failed(error: unknown): void {
+  #fail(error: unknown): void {
     if (!this.#isHalted) this.#ports.fatal(error);
   }
 }

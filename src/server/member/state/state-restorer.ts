@@ -1,6 +1,4 @@
-/**
- * Prepares reading a member's states into memory: the one that it starts with, and later snapshots.
- */
+/** Loads a member's state into memory: at startup, and for each installed snapshot. */
 import { SimpleTokens } from '../../../auth/index.ts';
 import type { ClusterId, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -16,12 +14,10 @@ import {
   restoreMemberState,
 } from './member-state.ts';
 
-/**
- * Room for gRPC that etcd adds to `--max-request-bytes`; it splits larger responses to watchers.
- */
+/** etcd's gRPC overhead. Watch responses above `--max-request-bytes` plus this are fragmented. */
 const REQUEST_OVERHEAD_BYTES = 512 * 1024;
 
-/** The cluster and the member whose state is on disk. */
+/** The IDs that are stored in the data directory. */
 export interface MemberIdentity {
   readonly cluster: ClusterId;
   readonly member: MemberId;
@@ -32,16 +28,16 @@ export interface StateRestorerPorts {
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly compactions: MemberStatePorts['compactions'];
-  /** Hears of every change of a key, in whichever state is the member's. */
+  /** Is notified of every key change, and outlives snapshot installs. */
   readonly hub: WatchHub;
   readonly responses?: MemberStatePorts['responses'];
   readonly fatal: (error: unknown) => void;
 }
 
-/** Reads an opened state into memory; `former` is the state whose place it will take, if any. */
-export type RestoreState = (opened: OpenState, former?: MemberState) => Promise<MemberState>;
+/** Loads an opened backend into memory. `previous` is the state that it will replace, if any. */
+export type RestoreState = (opened: OpenState, previous?: MemberState) => Promise<MemberState>;
 
-/** Gives the function that reads states of this member into memory, as its options say. */
+/** All states that the returned function loads share one set of simple auth tokens. */
 export function stateRestorer(
   options: MemberOptions,
   { cluster, member }: MemberIdentity,
@@ -54,11 +50,11 @@ export function stateRestorer(
     cluster: { cluster, local: member, maxLearners: options.maxLearners },
     leaseTtlSMin: leaseTtlSMin(options),
   };
-  return ({ backend, meta }, former) =>
+  return ({ backend, meta }, previous) =>
     restoreMemberState(stateOptions, meta, {
       ...ports,
       backend,
-      former,
+      former: previous,
       tokens,
       yieldTurn: () => new Promise((resolve) => scheduler.defer(resolve)),
       compactionPause: () =>
@@ -66,7 +62,7 @@ export function stateRestorer(
     });
 }
 
-/** The watch hub of a member. It asks for the `term` with each response. */
+/** Creates the member's watch hub. `term` is called for each response header. */
 export function watchHubOf(
   { maxRequestBytes }: MemberOptions,
   { cluster, member }: MemberIdentity,
@@ -76,7 +72,7 @@ export function watchHubOf(
   }: { readonly term: () => Term } & Pick<WatchHubOptions, 'observer' | 'responses'>,
 ): WatchHub {
   return new WatchHub({
-    // Without a spread: that takes V8 a microsecond, and there is a header for each response.
+    // No object spread: it would cost a microsecond for each response.
     header: () => ({ clusterId: cluster, memberId: member, raftTerm: term() }),
     fragmentBytesMin: maxRequestBytes + REQUEST_OVERHEAD_BYTES,
     ...ports,

@@ -1,7 +1,6 @@
 /**
- * The size of the state on disk. Asking is cheap: the size is measured now and then, and in between
- * what was written since is added. docs/decisions/0005-database-size.md says what it means to
- * users.
+ * The backend's size on disk. Reading it needs no I/O: it is the last periodic measurement plus the
+ * bytes written since. See docs/decisions/0005-database-size.md.
  */
 import { assert } from '../../../base/assert.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
@@ -17,20 +16,18 @@ export interface StateSizePorts {
 export class StateSize {
   readonly #ports: StateSizePorts;
   #measuredBytes = 0;
-  /** Bytes that had been flushed in all when the last measurement began. */
+  /** `buffer.bytesFlushed` when the last measurement began. */
   #flushedBefore = 0;
-  /** Bytes that had been handed to the backend when it ended, and that it may therefore include. */
+  /** Bytes passed to the backend by the end of the last measurement, which may include them. */
   #coveredBytes = 0;
-  /**
-   * Whether the last measurement gave a new size: old files may still be going, so look again.
-   */
-  #isMoving = true;
+  /** Whether the last measurement found a change. If so, old files may still be being deleted. */
+  #isChanging = true;
 
   constructor(ports: StateSizePorts) {
     this.#ports = ports;
   }
 
-  /** Size of the state (`dbSize` of etcd's status): as measured, and what was written since. */
+  /** etcd's `dbSize`: the last measurement plus the bytes written since. */
   get totalBytes(): number {
     return this.#measuredBytes + this.#ports.buffer.bytesWritten - this.#coveredBytes;
   }
@@ -42,21 +39,21 @@ export class StateSize {
 
   /** Measures again, if the size may have changed since the last time. */
   async refresh(): Promise<void> {
-    if (this.#isMoving || this.#ports.buffer.bytesFlushed !== this.#flushedBefore) {
+    if (this.#isChanging || this.#ports.buffer.bytesFlushed !== this.#flushedBefore) {
       await this.measure();
     }
   }
 
   async measure(): Promise<void> {
     const { backend, buffer } = this.#ports;
-    const former = this.#measuredBytes;
+    const previous = this.#measuredBytes;
     const flushed = buffer.bytesFlushed;
     this.#measuredBytes = await backend.sizeBytes();
     // A batch whose commit overlaps the measurement may be in the measured files or not. Counting
     // it twice could raise a false NOSPACE alarm, so assume that it is; `refresh` measures again.
     this.#coveredBytes = buffer.bytesWritten - buffer.bytes;
     this.#flushedBefore = flushed;
-    this.#isMoving = this.#measuredBytes !== former;
+    this.#isChanging = this.#measuredBytes !== previous;
   }
 
   checkInvariants(): void {
@@ -65,7 +62,7 @@ export class StateSize {
   }
 }
 
-/** The size as etcd's log lines have it. */
+/** The sizes as log fields, with etcd's names. */
 export function sizeFields({ totalBytes, inUseBytes }: StateSize): LogFields {
   return {
     'current-db-size-bytes': totalBytes,

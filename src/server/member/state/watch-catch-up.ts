@@ -1,13 +1,10 @@
-/**
- * Lets watchers that have fallen behind catch up. The hub reads history for them in passes; this
- * runs one pass after the other, each in a turn of its own.
- */
+/** Runs the watch hub's catch-up passes for unsynced watchers, each in its own event loop turn. */
 import type { WatchHub } from '../../../mvcc/index.ts';
 
 export class WatchCatchUp {
   readonly #hub: WatchHub;
   readonly #fatal: (error: unknown) => void;
-  #isPlanned = false;
+  #isScheduled = false;
   #isStopped = false;
 
   constructor(hub: WatchHub, fatal: (error: unknown) => void) {
@@ -15,13 +12,10 @@ export class WatchCatchUp {
     this.#fatal = fatal;
   }
 
-  /**
-   * Plans a pass, if watchers wait for one. To be called when an entry was applied, or a watcher
-   * came.
-   */
+  /** Schedules a pass if one is needed. Call it after applying an entry or adding a watcher. */
   kick(): void {
-    if (this.#isPlanned || this.#isStopped || !this.#hub.needsCatchUp) return;
-    this.#isPlanned = true;
+    if (this.#isScheduled || this.#isStopped || !this.#hub.needsCatchUp) return;
+    this.#isScheduled = true;
     this.#runPass().catch((error: unknown) => {
       if (!this.#isStopped) this.#fatal(error);
     });
@@ -29,7 +23,7 @@ export class WatchCatchUp {
 
   async #runPass(): Promise<void> {
     await this.#hub.yieldTurn();
-    this.#isPlanned = false;
+    this.#isScheduled = false;
     if (this.#isStopped) return;
     await this.#hub.catchUp();
     this.kick();

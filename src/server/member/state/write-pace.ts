@@ -5,13 +5,13 @@ export const PACE_CHECK_MS = 50;
 /** 4 GB/s: far more than one thread reads, verifies, writes and syncs. */
 const BYTES_PER_MS_MAX = 4e6;
 
-/** A prediction from the best pace so far. The earlier it decides, the wider is its margin. */
+/** Extrapolates the best throughput so far. Rules that decide earlier have wider margins. */
 interface Rule {
-  /** Checks in one interval. Short intervals have no sync, so they overestimate the pace. */
+  /** Checks per sampling interval. A short interval has no fsync, so overestimates throughput. */
   readonly checks: number;
-  /** Intervals with growth before a decision: the first writes run code that is not compiled yet. */
+  /** Intervals with progress needed for a decision, since the first writes precede JIT warm-up. */
   readonly growthsMin: number;
-  /** How much faster than its best interval the rest may go. */
+  /** The margin: how much faster than the best interval the remaining write is assumed to be. */
   readonly speedup: number;
 }
 
@@ -21,7 +21,7 @@ const RULES: readonly Rule[] = [
   { checks: 4, growthsMin: 3, speedup: 1.25 },
 ];
 
-/** Whether no machine writes `totalBytes` within `msMax`. */
+/** Whether writing `totalBytes` would exceed `msMax` even at {@link BYTES_PER_MS_MAX}. */
 export function isTooLarge(totalBytes: number, msMax: number): boolean {
   return totalBytes > BYTES_PER_MS_MAX * msMax;
 }
@@ -36,8 +36,8 @@ export class WritePace {
     this.#deadlineMs = nowMs + msMax;
   }
 
-  /** To be called every {@link PACE_CHECK_MS}. */
-  isHopeless(writtenBytes: number, nowMs: number): boolean {
+  /** Whether the write will miss its deadline. Must be called every {@link PACE_CHECK_MS}. */
+  willMissDeadline(writtenBytes: number, nowMs: number): boolean {
     if (writtenBytes === 0) return false;
     const paces = this.#estimates.map((estimate) => estimate.update(writtenBytes, nowMs));
     return writtenBytes + Math.min(...paces) * (this.#deadlineMs - nowMs) < this.#totalBytes;

@@ -1,4 +1,4 @@
-/** Promises over the callbacks of a member. Requests avoid a promise each; background tasks need not. */
+/** Promise wrappers of a member's callback API, for background tasks off the hot path. */
 import type { MemberId } from '../../../base/ids.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { AlarmAction, AlarmRequest, type AlarmType } from '../../../pb/index.ts';

@@ -1,7 +1,6 @@
 /**
- * Auto-compaction: the leader removes old history by itself (`--auto-compaction-mode`). A
- * {@link CompactionPolicy} says at which revision, and when. Followers note the revisions of their
- * store as well, so that a new leader can go on where the former one was.
+ * Auto-compaction (`--auto-compaction-mode`): the leader compacts when its {@link CompactionPolicy}
+ * says so. Followers also sample their revisions, so that a new leader continues the schedule.
  */
 import { assert } from '../../../base/assert.ts';
 import { goDurationText } from '../../../base/go-duration.ts';
@@ -18,9 +17,9 @@ export interface CompactionPolicy {
   readonly mode: CompactionRetention['mode'];
   /** Time between two calls of {@link due}, and between two attempts to compact. */
   readonly intervalMs: number;
-  /** The retention, as fields of lines in the log. */
+  /** The retention setting, as log fields. */
   readonly fields: LogFields;
-  /** To be called when an interval begins; `revision` is the store's then. */
+  /** Must be called at the start of each interval, with the store's current revision. */
   began(revision: Revision): void;
   /** To be called when an interval ends. Returns the revision to compact at, undefined for none. */
   due(nowMs: number, revision: Revision): Revision | undefined;
@@ -99,12 +98,9 @@ function policyOf(retention: CompactionRetention, nowMs: number): CompactionPoli
 
 /** Longest time between two compactions: with a longer period, there is one every hour. */
 const COMPACTION_MS_MAX = 3_600_000;
-/**
- * Intervals between two compactions: at each the revision is noted, and a failed compaction
- * retried.
- */
+/** Intervals per compaction. Each samples the revision, and retries a failed compaction. */
 const SAMPLES = 10;
-/** Time by which the timers of ten intervals may be early, taken together. */
+/** Tolerance for timers that fire early, summed over {@link SAMPLES} intervals. */
 const EARLY_MS_MAX = 10;
 
 /** Keeps the history of the last period, an hour for example. */
@@ -114,9 +110,9 @@ class PeriodicCompaction implements CompactionPolicy {
   readonly fields: LogFields;
   readonly #compactionMs: number;
   /**
-   * Revisions at the beginning of each interval, oldest first. The first one is a period old when
-   * the last one is noted. An interval later the store is compacted at it: so history is kept for a
-   * period and an interval, as in etcd.
+   * The revision at the start of each interval, oldest first, spanning one period. The store is
+   * compacted to the oldest at the end of the interval, so history is kept for a period plus an
+   * interval, as in etcd.
    */
   readonly #samples: Revision[] = [];
   readonly #samplesMax: number;
@@ -157,7 +153,7 @@ class PeriodicCompaction implements CompactionPolicy {
   }
 }
 
-/** Time between two compactions by number of revisions, as in etcd. */
+/** The compaction interval in `revision` mode, as in etcd. */
 const REVISION_INTERVAL_MS = 300_000;
 
 /** Keeps the history of the last `retention` revisions. */
@@ -174,7 +170,7 @@ class RevisionCompaction implements CompactionPolicy {
   }
 
   began(): void {
-    // Only the revision at the end of an interval counts.
+    // This policy needs no samples.
   }
 
   due(_nowMs: number, current: Revision): Revision | undefined {

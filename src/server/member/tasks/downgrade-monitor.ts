@@ -1,6 +1,6 @@
 /**
- * Ends a downgrade when the servers of all members are of its target version. The leader does so,
- * as in etcd (`CancelDowngradeIfNeeded` in `server/etcdserver/version/monitor.go`).
+ * Finishes a downgrade once all members run its target version. Acts on the leader, like etcd's
+ * `CancelDowngradeIfNeeded` (`server/etcdserver/version/monitor.go`).
  */
 import type { Logger } from '../../../base/ports/logger.ts';
 import { DowngradeInfoSetRequest } from '../../../pb/index.ts';
@@ -41,8 +41,7 @@ export class DowngradeMonitor {
     const { member, askVersions } = this.#ports;
     const { members, localId, downgradeTarget } = member.cluster;
     if (this.#isChecking || !member.raft.isLeader) return;
-    // This server itself is newer than the target, so the downgrade goes on: nobody has to be
-    // asked.
+    // The downgrade cannot be finished unless this server itself runs the target version.
     if (!isSameMinor(downgradeTarget, ETCD_VERSION)) return;
     this.#isChecking = true;
     const others = members.filter(({ id }) => id !== localId);

@@ -1,19 +1,18 @@
 /**
- * Finds the prefixes of keys that hold most of the data, in one pass over all keys in byte order.
- * For example `/registry/pods/` and `/registry/events/`.
+ * Finds the key prefixes that hold the most data, such as `/registry/pods/`, in one pass over all
+ * keys in byte order.
  *
- * A prefix ends behind a `/`. As keys come in order, all keys of a prefix come one after the other:
- * when the next prefix begins, the sums of the last one are final. Of the prefixes within a prefix
- * only the largest few are kept, so memory is bounded whatever the keys are.
+ * A prefix ends with a `/`. Its keys are contiguous, so its totals are final when the next prefix
+ * begins. Each prefix keeps only its largest children, which bounds the memory.
  */
 
 import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { printableBytes } from '../../../base/printable-bytes.ts';
 
-/** Number of prefixes in the result, at most. */
+/** Maximum number of prefixes in the result. */
 export const PREFIXES_MAX = 10;
-/** Number of `/` in a prefix, at most; a leading one does not count. */
+/** Maximum number of `/` in a prefix, not counting a leading one. */
 export const PREFIX_DEPTH_MAX = 3;
 /** A prefix with more than this share of all bytes is split into the longer prefixes within it. */
 const SPLIT_SHARE = 0.25;
@@ -23,7 +22,7 @@ const SLASH = 0x2f;
 export interface PrefixShare {
   /** Empty for keys without a prefix. */
   readonly prefix: Uint8Array;
-  /** True when the keys of longer prefixes in the result are not counted here. */
+  /** Whether this is the remainder of a prefix whose largest children are listed separately. */
   readonly isRest: boolean;
   readonly keys: number;
   readonly bytes: number;
@@ -33,11 +32,11 @@ export function prefixText({ prefix, isRest }: PrefixShare): string {
   return printableBytes(prefix) + (isRest ? '* (others)' : '');
 }
 
-/** A prefix, with the largest prefixes within it that are one `/` longer. */
+/** A prefix and its largest children, which are one path segment longer. */
 class PrefixNode implements PrefixShare {
   readonly isRest = false;
   readonly prefix: Uint8Array;
-  readonly within: PrefixNode[] = [];
+  readonly children: PrefixNode[] = [];
   keys = 0;
   bytes = 0;
 
@@ -45,14 +44,12 @@ class PrefixNode implements PrefixShare {
     this.prefix = prefix;
   }
 
-  /**
-   * Adds a prefix within this one whose sums are final. Beyond the bound the smallest is dropped.
-   */
+  /** Adds a finished child, and drops the smallest if there are more than {@link PREFIXES_MAX}. */
   keep(node: PrefixNode): void {
-    const { within } = this;
-    const at = within.findIndex(({ bytes }) => bytes < node.bytes);
-    within.splice(at < 0 ? within.length : at, 0, node);
-    if (within.length > PREFIXES_MAX) within.pop();
+    const { children } = this;
+    const at = children.findIndex(({ bytes }) => bytes < node.bytes);
+    children.splice(at < 0 ? children.length : at, 0, node);
+    if (children.length > PREFIXES_MAX) children.pop();
   }
 }
 
@@ -67,8 +64,8 @@ export class LargestPrefixes {
   }
 
   /**
-   * Counts a key that takes `bytes` with its value. Keys have to come in byte order; the beginning
-   * of the key, with its prefixes, is enough. What is kept of it is copied.
+   * Counts a key whose row takes `bytes`. Keys must be added in byte order. `key` may be truncated
+   * after its last prefix, and is not retained.
    */
   add(key: Uint8Array, bytes: number): void {
     const ends = prefixEnds(key);
@@ -83,8 +80,8 @@ export class LargestPrefixes {
   }
 
   /**
-   * The largest prefixes, up to {@link PREFIXES_MAX}, the largest first. No key counts in two of
-   * them. Ends the pass.
+   * Finishes the pass, and returns up to {@link PREFIXES_MAX} prefixes, largest first. No key is
+   * counted twice.
    */
   largest(): PrefixShare[] {
     this.#closeTo(0);
@@ -95,16 +92,16 @@ export class LargestPrefixes {
       if (split < 0) return shares.filter(({ keys }) => keys > 0).slice(0, PREFIXES_MAX);
       const [node] = shares.splice(split, 1);
       assert(node instanceof PrefixNode, 'what is split has parts');
-      shares.push(...node.within, restOf(node));
+      shares.push(...node.children, restOf(node));
     }
   }
 
   #isSplit(share: PrefixShare): boolean {
-    if (!(share instanceof PrefixNode) || share.within.length === 0) return false;
+    if (!(share instanceof PrefixNode) || share.children.length === 0) return false;
     return share === this.#all || share.bytes > SPLIT_SHARE * this.#all.bytes;
   }
 
-  /** Number of open prefixes that the key has, too. */
+  /** The number of open prefixes that also match `key`. */
   #commonWith(key: Uint8Array, ends: readonly number[]): number {
     let depth = 0;
     for (const { prefix } of this.#open) {
@@ -114,7 +111,7 @@ export class LargestPrefixes {
     return depth;
   }
 
-  /** Ends all open prefixes but the first `depth`. */
+  /** Finalizes all open prefixes except the first `depth`. */
   #closeTo(depth: number): void {
     while (this.#open.length > depth) {
       const node = this.#open.pop();
@@ -123,7 +120,7 @@ export class LargestPrefixes {
   }
 }
 
-/** Where the prefixes of a key end, from short to long. */
+/** The end offsets of a key's prefixes, in ascending order. */
 function prefixEnds(key: Uint8Array): number[] {
   const ends: number[] = [];
   for (let from = 1; ends.length < PREFIX_DEPTH_MAX; ) {
@@ -140,10 +137,10 @@ function startsWith(key: Uint8Array, prefix: Uint8Array): boolean {
   return true;
 }
 
-/** The prefix without the keys that count for a longer prefix within it. */
-function restOf({ prefix, keys, bytes, within }: PrefixNode): PrefixShare {
+/** The totals of a prefix minus those of its kept children. */
+function restOf({ prefix, keys, bytes, children }: PrefixNode): PrefixShare {
   const sum = { keys: 0, bytes: 0 };
-  for (const node of within) {
+  for (const node of children) {
     sum.keys += node.keys;
     sum.bytes += node.bytes;
   }

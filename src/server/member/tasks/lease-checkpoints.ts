@@ -1,6 +1,6 @@
 /**
- * Tells the cluster how long its leases have left, so that a new leader goes on from there, and takes
- * that back when a lease is renewed.
+ * Replicates the remaining TTLs of leases, so that a new leader does not restart them from the full
+ * TTL. A renewal clears the lease's checkpoint.
  */
 import type { LeaseId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -8,9 +8,9 @@ import type { Lessor } from '../../../lease/index.ts';
 import type { LeaseCheckpoint } from '../../../pb/index.ts';
 import type { Proposals } from '../node/proposals.ts';
 
-/** Leases in one entry of the log, as in etcd. */
+/** Maximum number of checkpoints in one raft entry, as in etcd. */
 const CHECKPOINTS_PER_ENTRY = 1000;
-/** Entries that one loop makes, as in etcd; more leases wait for the next loop. */
+/** Maximum number of entries that one `loop` call proposes, as in etcd. */
 const ENTRIES_PER_LOOP = 500;
 
 export interface LeaseCheckpointsPorts {
@@ -21,25 +21,25 @@ export interface LeaseCheckpointsPorts {
 
 export class LeaseCheckpoints {
   readonly #ports: LeaseCheckpointsPorts;
-  /** Leases in the entry that is under way. */
-  #underWay: ReadonlySet<LeaseId> = new Set();
+  /** The leases whose checkpoints are proposed, but not applied yet. */
+  #inFlight: ReadonlySet<LeaseId> = new Set();
 
   constructor(ports: LeaseCheckpointsPorts) {
     this.#ports = ports;
   }
 
-  /** To be called with each loop of the leases' expiry; does nothing on a member that does not lead. */
+  /** Proposes the due checkpoints. Called with each lease expiry check; a no-op on followers. */
   loop(): void {
-    if (this.#underWay.size === 0) this.#proposeDue(ENTRIES_PER_LOOP);
+    if (this.#inFlight.size === 0) this.#proposeDue(ENTRIES_PER_LOOP);
   }
 
   /**
-   * To be called before the leader renews a lease: `done` is called when the cluster does not count on
-   * less than its whole time any more, or with the error for which that is not so.
+   * Clears the checkpoint of `lease`, which the leader must do before renewing it. Calls `done`
+   * once no checkpoint is left, or with the proposal's error.
    */
   reset(lease: LeaseId, done: (error?: Error) => void): void {
-    // A checkpoint that is under way was made before the renewal, and would outlive it.
-    if (!this.#ports.member.lessor.isCheckpointed(lease) && !this.#underWay.has(lease)) {
+    // A checkpoint in flight must be cleared too, or it would take effect after the renewal.
+    if (!this.#ports.member.lessor.isCheckpointed(lease) && !this.#inFlight.has(lease)) {
       done();
       return;
     }
@@ -53,9 +53,9 @@ export class LeaseCheckpoints {
     const { member, clock } = this.#ports;
     const due = member.lessor.dueCheckpoints(clock.monotonicMs(), CHECKPOINTS_PER_ENTRY);
     if (due.length === 0) return;
-    this.#underWay = new Set(due.map(({ ID }) => ID));
+    this.#inFlight = new Set(due.map(({ ID }) => ID));
     this.#propose(due, (error) => {
-      this.#underWay = new Set();
+      this.#inFlight = new Set();
       const isMore = due.length === CHECKPOINTS_PER_ENTRY && entriesMax > 1;
       if (error === undefined && isMore) this.#proposeDue(entriesMax - 1);
     });

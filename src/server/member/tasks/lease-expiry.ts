@@ -1,4 +1,4 @@
-/** Ends leases whose time is over: the leader proposes to revoke them, at a bounded rate. */
+/** Revokes expired leases. The leader proposes the revocations, at a bounded rate. */
 import type { AuthStore } from '../../../auth/index.ts';
 import type { LeaseId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -7,13 +7,15 @@ import type { Outcome } from '../../apply/requests.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import type { Proposals } from '../node/proposals.ts';
 
-/** Leases that one loop ends, as in etcd; more wait for the next loop. */
+/** Maximum number of expired leases that one `loop` call picks up, as in etcd. */
 const EXPIRED_PER_LOOP = 500;
-/** Revocations in flight at first, as in etcd, so that the writes of clients get in between. */
+/**
+ * The normal limit of concurrent revocations, as in etcd, so that client writes are not starved.
+ */
 const REVOKES_IN_FLIGHT = 16;
 /**
- * The limit for revocations that are left at the next loop. It allows the full rate up to a commit
- * latency of 2 s, where 16 at a time would expire only 8 leases a second.
+ * The concurrency limit for revocations left over from the previous loop. It allows the full rate
+ * up to a commit latency of 2 s, where 16 at a time would expire only 8 leases a second.
  */
 const OVERDUE_REVOKES_IN_FLIGHT = 2000;
 
@@ -27,9 +29,7 @@ export interface LeaseExpiryPorts {
   revoke(lease: LeaseId, done: () => void): void;
 }
 
-/**
- * Gives the function that proposes revocations, in the name of root, and counts the applied ones.
- */
+/** Returns a function that proposes a revocation as root, and counts it if it succeeds. */
 export function revocation(
   member: {
     readonly auth: Pick<AuthStore, 'root'>;
@@ -50,7 +50,6 @@ export class LeaseExpiry {
   readonly #ports: LeaseExpiryPorts;
   /** Leases of this loop that are still to be revoked. */
   #expired: LeaseId[] = [];
-  /** Number of revocations under way. */
   #inFlight = 0;
 
   constructor(ports: LeaseExpiryPorts) {
@@ -64,7 +63,7 @@ export class LeaseExpiry {
       this.#expired = [];
       return;
     }
-    // The leases of the last loop come first. The lessor names those again that are still there.
+    // Finish the previous batch first. The lessor reports a lease again if its revocation fails.
     this.#revokeNext(OVERDUE_REVOKES_IN_FLIGHT);
     if (this.#expired.length > 0) return;
     this.#expired = member.lessor.expired(clock.monotonicMs(), EXPIRED_PER_LOOP);

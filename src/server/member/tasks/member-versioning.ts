@@ -1,7 +1,6 @@
 /**
- * Keeps a member and the version of its cluster together. As leader the member decides on the
- * version; every member checks a new one against its own, and makes a snapshot when the version
- * changes.
+ * Manages the cluster version. The leader decides it. Every member checks that it supports a new
+ * version, and takes a log snapshot when the version changes.
  */
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
@@ -26,7 +25,7 @@ export interface MemberVersioningPorts {
   readonly askVersions: AskVersions;
   /** Called when the version of the cluster is up to date; see {@link VersionMonitorPorts}. */
   readonly onSettled: () => void;
-  /** Makes a log snapshot, so that no server is sent entries that it does not know. */
+  /** Takes a log snapshot, so that no server is sent entries that its version cannot apply. */
   readonly forceSnapshot: () => void;
 }
 
@@ -65,22 +64,22 @@ export class MemberVersioning {
   }
 
   /**
-   * To be called when the version of the cluster was set; it was `former` before. Throws
-   * SERVER_START_REFUSED when this server is too old for the new one: the member must stop.
+   * Must be called after the cluster version has changed from `previous`. Throws
+   * SERVER_START_REFUSED if this server is too old for the new version; the member must then stop.
    */
-  versionSet(former: string | undefined): void {
+  versionSet(previous: string | undefined): void {
     const { version, isAlone } = this.#owner.cluster;
-    this.#logVersion(former);
+    this.#logVersion(previous);
     this.#checkLimit();
     checkServerVersion(version, isAlone);
     this.#ports.onSettled();
-    // Below a version there may be entries of newer servers. Above it there may be those of 3.5 that
-    // are made as in API v2, on which a server of 3.7 ends when it joins.
-    const isDecided = isLower(versionText(CLUSTER_VERSION_UNSURE), former);
-    if (!isDecided || isSameMinor(version, former)) return;
-    const change = isLower(version, former) ? 'downgrade' : 'upgrade';
+    // After a downgrade, the log may hold entries that only newer servers can apply. After an
+    // upgrade, it may hold 3.5's v2 entries, which crash a joining 3.7 server.
+    const isDecided = isLower(versionText(CLUSTER_VERSION_UNSURE), previous);
+    if (!isDecided || isSameMinor(version, previous)) return;
+    const change = isLower(version, previous) ? 'downgrade' : 'upgrade';
     this.#ports.logger.info(`Cluster version ${change} detected, forcing snapshot`, {
-      'prev-cluster-version': former,
+      'prev-cluster-version': previous,
       'new-cluster-version': version,
     });
     this.#ports.forceSnapshot();
@@ -95,14 +94,14 @@ export class MemberVersioning {
     );
   }
 
-  #logVersion(former: string | undefined): void {
+  #logVersion(previous: string | undefined): void {
     const { id, localId, version = '' } = this.#owner.cluster;
     const ids = { 'cluster-id': hexId(id), 'local-member-id': hexId(localId) };
     const to = minorText(version);
-    if (former === undefined) {
+    if (previous === undefined) {
       this.#ports.logger.info('set initial cluster version', { ...ids, 'cluster-version': to });
     } else {
-      const from = minorText(former);
+      const from = minorText(previous);
       this.#ports.logger.info('updated cluster version', { ...ids, from, to });
     }
   }

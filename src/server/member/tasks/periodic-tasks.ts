@@ -9,7 +9,7 @@ import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import { isFatal } from '../fatal-errors.ts';
 
 export interface PeriodicTask {
-  /** Follows "failed to" in the server log. */
+  /** Completes the log message "failed to <purpose>". */
   readonly purpose: string;
   readonly intervalMs: number;
   /** The member cannot work without this task, so any error of it is fatal. */
@@ -21,8 +21,8 @@ export interface PeriodicTask {
 export interface PeriodicTasksPorts {
   readonly member: { fatal(error: unknown): void };
   /**
-   * Returns the current store, for tasks that expect it to be replaced. Installing a snapshot closes
-   * the previous store under their reads, so the error of such a run is ignored.
+   * Returns the current store, for tasks that expect it to be replaced. Installing a snapshot
+   * closes the previous store under their reads, so the error of such a run is ignored.
    */
   readonly currentStore?: () => unknown;
   readonly scheduler: Scheduler;

@@ -1,6 +1,6 @@
 /**
- * Publishes this member's name and client URLs in the cluster, again and again until that is
- * applied. Only then the member serves clients.
+ * Publishes this member's name and client URLs through raft, and retries until the entry is
+ * applied. The member serves clients only after that.
  */
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
@@ -8,7 +8,7 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { attributesText, hexId } from '../../cluster/member.ts';
 import type { MemberView } from '../member-view.ts';
 
-/** Time until the next try when publishing has failed, for want of a leader for example. */
+/** Delay before a failed proposal is retried, for example if there was no leader. */
 const RETRY_MS = 500;
 
 interface Attributes {
@@ -23,8 +23,8 @@ export interface PublisherPorts {
 
 export class Publisher {
   /**
-   * Resolves when the cluster knows this member's attributes and its version is decided: without
-   * one, clients would be turned away.
+   * Resolves once the attributes are applied and the cluster version is set. Without a version,
+   * client requests would be rejected.
    */
   readonly published: Promise<void>;
   readonly #requestTimeoutMs: number;
@@ -32,7 +32,7 @@ export class Publisher {
   readonly #ports: PublisherPorts;
   #resolve: () => void = () => undefined;
   #isStopped = false;
-  #isKnown = false;
+  #isApplied = false;
   #attributes: Attributes | undefined;
 
   constructor(
@@ -49,7 +49,7 @@ export class Publisher {
   }
 
   publish(attributes: Attributes): void {
-    if (this.#isStopped || this.#isKnown) return;
+    if (this.#isStopped || this.#isApplied) return;
     this.#attributes = attributes;
     const memberAttributes = { name: attributes.name, clientUrls: [...attributes.clientURLs] };
     const memberID = this.#member.cluster.localId;
@@ -62,13 +62,13 @@ export class Publisher {
         scheduler.after(RETRY_MS, () => this.publish(attributes));
         return;
       }
-      this.#known(attributes);
+      this.#markApplied(attributes);
     });
   }
 
   /**
-   * To be called when a snapshot of another member has taken the place of the state. The attributes
-   * may be in it; the proposal then never gets an outcome, as its entry is not applied here.
+   * Must be called after a snapshot install. If the snapshot already contains the attributes, their
+   * entry is never applied locally, so the proposal would not complete.
    */
   stateReplaced(): void {
     const { cluster } = this.#member;
@@ -77,20 +77,20 @@ export class Publisher {
       own !== undefined &&
       own.name === this.#attributes?.name &&
       own.clientURLs.join() === this.#attributes.clientURLs.join();
-    if (isPublished && !this.#isKnown) this.#known(own);
+    if (isPublished && !this.#isApplied) this.#markApplied(own);
   }
 
-  /** To be called when the cluster's version may have been decided: without one, no call is served. */
+  /** Must be called whenever the cluster version may have been set, which `published` waits for. */
   versionSettled(): void {
-    if (this.#isKnown && this.#member.cluster.version !== undefined) this.#resolve();
+    if (this.#isApplied && this.#member.cluster.version !== undefined) this.#resolve();
   }
 
   stop(): void {
     this.#isStopped = true;
   }
 
-  #known(attributes: Attributes): void {
-    this.#isKnown = true;
+  #markApplied(attributes: Attributes): void {
+    this.#isApplied = true;
     const fields = this.#fields(attributes);
     this.#ports.logger.info('published local member to cluster through raft', fields);
     this.versionSettled();

@@ -1,6 +1,6 @@
 /**
- * Warns in the log when the state comes near to the quota, while there is still time to do
- * something. The warning says which keys take the space, and what helps.
+ * Logs a warning when the backend approaches its quota, with the largest key prefixes and a
+ * suggested remedy.
  */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
@@ -8,12 +8,9 @@ import type { MemberView } from '../member-view.ts';
 import { LargestPrefixes, type PrefixShare, prefixText } from './largest-prefixes.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
 
-/** Sizes of the state at which a warning is due, in percent of the quota. */
+/** The warning thresholds, in percent of the quota. */
 export const WARNING_PERCENTS = [80, 95] as const;
-/**
- * How far the size has to fall below a mark before its warning is due again, in percent of the
- * quota.
- */
+/** A warning repeats only after the size has dropped this many points below its threshold. */
 const HYSTERESIS_PERCENT = 5;
 /** Interval between checks of the size, which is measured equally often. */
 const CHECK_INTERVAL_MS = 5000;
@@ -34,7 +31,7 @@ export interface QuotaWatchPorts {
 
 export class QuotaWatch {
   readonly #ports: QuotaWatchPorts;
-  /** Sizes, in percent of the quota, whose warning was given. */
+  /** The thresholds that have already been reported. */
   readonly #warned = new Set<number>();
 
   constructor(ports: QuotaWatchPorts) {
@@ -55,22 +52,22 @@ export class QuotaWatch {
     if (quota.bytes < 0) return;
     const percent = (size.totalBytes / quota.bytes) * 100;
     let crossed: number | undefined;
-    for (const mark of WARNING_PERCENTS) {
-      if (percent < mark - HYSTERESIS_PERCENT) this.#warned.delete(mark);
-      if (percent < mark || this.#warned.has(mark)) continue;
-      this.#warned.add(mark);
-      crossed = mark;
+    for (const threshold of WARNING_PERCENTS) {
+      if (percent < threshold - HYSTERESIS_PERCENT) this.#warned.delete(threshold);
+      if (percent < threshold || this.#warned.has(threshold)) continue;
+      this.#warned.add(threshold);
+      crossed = threshold;
     }
     if (crossed !== undefined) return this.#warn(crossed);
   }
 
-  async #warn(mark: number): Promise<void> {
+  async #warn(threshold: number): Promise<void> {
     const { member, logger } = this.#ports;
     const { store, size, quota } = member;
     const prefixes = new LargestPrefixes();
     await store.walkKeySizes((keyStart, rowBytes) => prefixes.add(keyStart, rowBytes));
     if (this.#ports.periodic.isStopped) return;
-    logger.warn(`database size has reached ${mark} % of the quota`, {
+    logger.warn(`database size has reached ${threshold} % of the quota`, {
       ...sizeFields(size, quota.bytes),
       'largest-prefixes': prefixes.largest().map(prefixFields),
       hint: hint(size, { liveBytes: prefixes.bytes, rowBytes: store.rowBytes }),

@@ -1,6 +1,7 @@
 /**
- * Verifies the backend, pass after pass, and reads its history slowly. A start reads only keys, so a
- * corrupt value could otherwise stay unnoticed until it is needed, perhaps when no intact copy is left.
+ * Periodically verifies all rows of the backend, at a limited rate. A start reads only keys, so a
+ * corrupt value could otherwise stay unnoticed until it is needed, perhaps when no intact copy is
+ * left.
  */
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { BackendError, isCorruption } from '../../../base/ports/backend.ts';

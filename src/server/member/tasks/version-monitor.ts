@@ -15,25 +15,25 @@ const CHECK_INTERVAL_MS = 4000;
 /** The shorter interval while the cluster has no version, and clients are rejected. */
 const RETRY_MS = 500;
 
-/** Asks members for the versions of their servers; the answer has undefined for those that fail. */
+/** Fetches the server version of each member; undefined for a member whose request fails. */
 export type AskVersions = (
   members: readonly ClusterMember[],
   done: (servers: readonly (string | undefined)[]) => void,
 ) => void;
 
-/** Asks over the peer port: all members at once, each at its URLs one after the other. */
+/** Queries all members concurrently over the peer port, and the URLs of each in order. */
 export function askVersionsOf(remote: RemoteCluster, timeoutMs: number): AskVersions {
   return (members, done) => {
     if (members.length === 0) {
       done([]);
       return;
     }
-    const asked = members.map(async ({ peerURLs }) => {
+    const requests = members.map(async ({ peerURLs }) => {
       const versions = await firstResponse(peerURLs, (url) => remote.versions(url, timeoutMs));
       return versions?.server;
     });
     // None of these promises rejects.
-    void Promise.all(asked).then(done);
+    void Promise.all(requests).then(done);
   };
 }
 
@@ -86,7 +86,7 @@ export class VersionMonitor {
     const { version: current, downgradeTarget } = cluster;
     const ver = nextClusterVersion({ current, servers, downgradeTarget });
     if (this.#ports.periodic.isStopped || ver === undefined || !raft.isLeader) {
-      this.#settled();
+      this.#finishCheck();
       return;
     }
     const to = minorText(ver);
@@ -96,11 +96,11 @@ export class VersionMonitor {
     member.propose('clusterVersionSet', { ver }, ({ error }) => {
       if (error === undefined) logger.info('cluster version is updated', { 'cluster-version': to });
       else logger.warn('failed to update cluster version', { error });
-      this.#settled();
+      this.#finishCheck();
     });
   }
 
-  #settled(): void {
+  #finishCheck(): void {
     const { member, scheduler, onSettled } = this.#ports;
     this.#isChecking = false;
     if (

@@ -18,14 +18,14 @@ function failScans({ leader: { backend } }: MemberPair, error: Error): () => voi
 }
 
 describe('member: a snapshot cannot read the backend', () => {
-  // A bbolt file meets the error while it is measured, a row stream while it is sent.
+  // The bbolt format hits the error while its size is computed, a row stream while it is sent.
   for (const format of ['bbolt', 'rows'] as const) {
     for (const [code, message] of [
       ['BACKEND_CORRUPT', 'rows in 1.rows, offset 0 are corrupt: checksum mismatch'],
       ['BACKEND_IO', 'backend: read 1.rows: EIO: i/o error'],
       ['BACKEND_IO', 'IO error: 000005.ldb: Input/output error'],
     ] as const) {
-      it(`MEMBER-I7: ${format}, ${message} -> fatal once, though no voter can take over`, async () => {
+      it(`MEMBER-I7: ${format}, ${message} -> one fatal error, even if leadership cannot be transferred`, async () => {
         const pair = await lagging();
         const error = new BackendError(code, message);
         failScans(pair, error);

@@ -6,15 +6,15 @@ import { SimMember } from '../../../sim/sim-member.ts';
 
 const SEED = process.env['SEED'];
 const SEEDS = SEED === undefined ? 24 : 1;
-const LIVES = 6;
+const CRASHES = 6;
 
 describe('member: crashes', () => {
   for (let i = 0; i < SEEDS; i++) {
     const seed = SEED === undefined ? 1000 + i : Number(SEED);
-    it(`MEMBER-I5: writes and snapshots, killed or without power at any step -> nothing answered is lost (SEED=${seed})`, async () => {
+    it(`MEMBER-I5: a kill or power loss at a random step -> no acknowledged write is lost (SEED=${seed})`, async () => {
       const sim = new SimMember(seed);
       const workload = new MemberWorkload(sim);
-      for (let life = 0; life < LIVES; life++) await liveAndCrash(sim, workload);
+      for (let crash = 0; crash < CRASHES; crash++) await runUntilCrash(sim, workload);
       await sim.start();
       workload.connect();
       await workload.settleAndCheck();
@@ -26,7 +26,7 @@ describe('member: crashes', () => {
   }
 });
 
-async function liveAndCrash(sim: SimMember, workload: MemberWorkload): Promise<void> {
+async function runUntilCrash(sim: SimMember, workload: MemberWorkload): Promise<void> {
   const how = sim.random.below(2) === 0 ? 'kill' : 'power';
   if (how === 'power' && sim.random.below(2) === 0) sim.files.losePowerAfter(sim.random.below(150));
   else sim.losePowerAfterSteps(sim.random.below(1200));

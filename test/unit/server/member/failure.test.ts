@@ -1,4 +1,4 @@
-/** A member whose disk fails, or that has a bug: how it ends, and what the next start finds. */
+/** How a member stops after a disk failure or a bug, and what it recovers at the next start. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvariantError, assert as invariant } from '../../../../src/base/assert.ts';
@@ -18,20 +18,20 @@ import { answered, put, range, written } from '../../../support/server/requests.
 
 describe('member: failing disks', () => {
   for (let nth = 1; nth <= 30; nth++) {
-    it(`MEMBER-I1: disk call ${nth} fails under load -> fatal once, no answer after it, nothing answered is lost`, async () => {
+    it(`MEMBER-I1: disk call ${nth} fails under load -> one fatal error; no further write is acknowledged, and no acknowledged one is lost`, async () => {
       const sim = new SimMember(nth);
       await sim.start();
       const workload = new MemberWorkload(sim);
       workload.connect();
-      await act(sim, workload, 300);
+      await runWorkload(sim, workload, 300);
       sim.failDiskCall(nth, 'FILE_IO');
-      await act(sim, workload, 600);
-      // The log prepares its next file ahead of need: it may fail to without any harm.
+      await runWorkload(sim, workload, 600);
+      // A failure to preallocate the next WAL segment is harmless.
       if (sim.fatals.length === 0) return;
       assert.equal(sim.fatals.length, 1);
       assert.ok(sim.fatals[0] instanceof WalError || sim.fatals[0] instanceof BackendError);
       const { acknowledged } = workload;
-      await act(sim, workload, 200);
+      await runWorkload(sim, workload, 200);
       assert.equal(workload.acknowledged, acknowledged);
       await sim.settled(sim.member.stop());
       sim.crash('power');
@@ -42,15 +42,15 @@ describe('member: failing disks', () => {
     });
   }
 
-  it('MEMBER-I1: a backend commit fails -> fatal once; the log has what was answered', async () => {
+  it('MEMBER-I1: a backend commit fails -> one fatal error; acknowledged writes are replayed from the WAL', async () => {
     const sim = new SimMember(1);
     await sim.start();
     assert.equal(await written(sim, 'a', '1'), 2);
     sim.backend.failCommit(1);
     assert.equal(await written(sim, 'b', '1'), 3);
     await sim.until(() => sim.fatals.length > 0);
-    const refused = put(sim, 'a', '2');
-    assert.equal(refused.failure?.message, 'etcdserver: server stopped');
+    const rejected = put(sim, 'a', '2');
+    assert.equal(rejected.failure?.message, 'etcdserver: server stopped');
     await sim.pass(2000);
     assert.equal(sim.fatals.length, 1);
     assert.equal((sim.fatals[0] as BackendError).code, 'BACKEND_IO');
@@ -59,7 +59,7 @@ describe('member: failing disks', () => {
     assert.equal(sim.member.store.currentRevision, 3);
   });
 
-  it('MEMBER-I2: the disk fails under a read -> the read fails as Internal, the member stops', async () => {
+  it('MEMBER-I2: a disk error during a read -> the read fails with Internal, and the member stops', async () => {
     const sim = new SimMember(1);
     await sim.start();
     await written(sim, 'a', '1');
@@ -76,7 +76,7 @@ describe('member: failing disks', () => {
 });
 
 describe('member: bugs', () => {
-  it('MEMBER-I6: state that cannot be restored -> the start rejects, and lets go of the files', async () => {
+  it('MEMBER-I6: the state cannot be restored -> the start rejects, and closes the backend and the WAL', async () => {
     const sim = new SimMember(1);
     const opened = await sim.open();
     const batch = opened.backend.batch();
@@ -89,22 +89,22 @@ describe('member: bugs', () => {
     assert.throws(() => sim.log.close(() => undefined), /close is the last command/);
   });
 
-  it('MEMBER-I2: an entry that cannot be applied -> fatal, and the process turn goes on', async () => {
+  it('MEMBER-I2: an entry cannot be applied -> a fatal error, not an uncaught exception', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const request = InternalRaftRequest.create({ range: RangeRequest.create({}) });
     const entry = InternalRaftRequest.encode(request);
     sim.member.raft.propose(entry, { id: 1n, startMs: 0 });
-    const behind = put(sim, 'a', '1');
+    const next = put(sim, 'a', '1');
     await sim.until(() => sim.fatals.length > 0);
     await sim.pass(1000);
     assert.match(String(sim.fatals[0]), /cannot apply: range/);
     assert.equal(sim.fatals.length, 1);
-    assert.equal(behind.failure?.message, 'etcdserver: server stopped');
+    assert.equal(next.failure?.message, 'etcdserver: server stopped');
   });
 
-  it('MEMBER-I3: an entry applied in part -> never on disk, applied whole by the next start', async () => {
-    // Each entry asks for a flush. It begins after the turn, and so after the entry that fails.
+  it('MEMBER-I3: a partly applied entry -> is not flushed, and is applied in full after a restart', async () => {
+    // Each entry triggers a flush, which starts in a later turn: after the failing entry.
     const sim = new SimMember(1, { backendBatchLimit: 1 });
     await sim.start();
     const grant = LeaseGrantRequest.create({ ID: 7n, TTL: 60 });
@@ -125,26 +125,26 @@ describe('member: bugs', () => {
 });
 
 describe('member: stop', () => {
-  it('MEMBER-I4: the log cannot be written any more -> the stop rejects, the files are let go', async () => {
+  it('MEMBER-I4: a WAL write fails during the stop -> the stop rejects, but unlocks the backend', async () => {
     const sim = new SimMember(1);
     await sim.start();
     assert.equal(await written(sim, 'a', '1'), 2);
     await sim.pass(500);
-    const unanswered = put(sim, 'a', '2');
+    const inFlight = put(sim, 'a', '2');
     await sim.until(() => sim.log.pending > 0);
     sim.failDiskCall(1, 'FILE_NO_SPACE');
     await assert.rejects(sim.stop(), { code: 'WAL_IO' });
-    assert.equal(unanswered.failure?.message, 'etcdserver: server stopped');
+    assert.equal(inFlight.failure?.message, 'etcdserver: server stopped');
     assert.equal(sim.disks.backend.lockedBy, undefined);
   });
 
   for (let seed = 1; seed <= 20; seed++) {
-    it(`MEMBER-I4: stopped amid writes, reads, compactions and snapshots -> every call ends, the next start has all (seed ${seed})`, async () => {
+    it(`MEMBER-I4: a stop under load -> every call completes, and all applied entries are flushed (seed ${seed})`, async () => {
       const sim = new SimMember(seed);
       await sim.start();
       const workload = new MemberWorkload(sim);
       workload.connect();
-      await act(sim, workload, 100 + sim.random.below(800));
+      await runWorkload(sim, workload, 100 + sim.random.below(800));
       const pending = [put(sim, 'a', 'x'), range(sim, 'a')];
       const physical = CompactionRequest.create({
         revision: sim.member.store.currentRevision,
@@ -168,8 +168,8 @@ describe('member: stop', () => {
   }
 });
 
-/** Lets the clients of the workload act for so many steps of the simulation. */
-async function act(sim: SimMember, workload: MemberWorkload, steps: number): Promise<void> {
+/** Runs the workload for `steps` simulation steps. */
+async function runWorkload(sim: SimMember, workload: MemberWorkload, steps: number): Promise<void> {
   for (let step = 0; step < steps; step++) {
     if (sim.random.below(3) === 0) workload.act();
     await sim.step();

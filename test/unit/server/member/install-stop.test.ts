@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { assertEqual, lagging } from '../../../support/server/installs.ts';
 
-it('INSTALL-I9: stopped while the pointer is switched -> it stops with the new state', async (t) => {
+it('INSTALL-I9: a stop while kv/current is being switched -> the member stops with the new state', async (t) => {
   const pair = await lagging();
   const { follower } = pair;
   const { member, disks } = follower;

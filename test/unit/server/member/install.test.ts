@@ -1,4 +1,4 @@
-/** A running member that installs a snapshot of another member in the place of its state. */
+/** A running member replaces its state with a snapshot from the leader. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
@@ -39,7 +39,7 @@ import { FakeSink } from '../../../support/watch/fake-sink.ts';
 const SNAP = '/data/member/snap';
 const KV = '/data/member/kv';
 
-/** A promise that a test keeps something waiting for, until it opens the gate. */
+/** `passed` stays pending until the test calls `open`. */
 function gate(): { readonly passed: Promise<void>; open(): void } {
   let open = (): void => undefined;
   const passed = new Promise<void>((resolve) => {
@@ -48,9 +48,9 @@ function gate(): { readonly passed: Promise<void>; open(): void } {
   return { passed, open: () => open() };
 }
 
-describe('install: the state of the leader', () => {
+describe('install: a snapshot from the leader', () => {
   for (const format of ['bbolt', 'rows'] as const) {
-    it(`INSTALL-I1: the log after the follower's is gone -> it installs the state (${format}), and continues`, async () => {
+    it(`INSTALL-I1: the entries that a follower needs are compacted -> it installs a snapshot (${format}), and catches up`, async () => {
       const pair = await lagging();
       const { follower } = pair;
       const staging = gate();
@@ -80,7 +80,7 @@ describe('install: the state of the leader', () => {
     });
   }
 
-  it('again and again, with own snapshots in between -> the same', async () => {
+  it('repeated installs, with local snapshots in between -> the follower matches the leader', async () => {
     const pair = await MemberPair.start(3);
     for (let round = 1; round <= 4; round++) {
       pair.isCut = true;
@@ -94,7 +94,7 @@ describe('install: the state of the leader', () => {
     await assertEqual(pair);
   });
 
-  it('INSTALL-I2: read all the while -> each answer is of one state, and none is older than the one before', async () => {
+  it('INSTALL-I2: reads during an install -> each response is complete, and revisions never decrease', async () => {
     const pair = await MemberPair.start(5);
     const keys = Array.from({ length: 1500 }, (_, n) => `wide/${n}`);
     await writeTxn(pair, keys, 'old');
@@ -129,7 +129,7 @@ describe('install: the state of the leader', () => {
       assert.equal(kvs.length, 1500);
       return header?.revision ?? 0;
     });
-    assert.ok(new Set(seen).size >= 2, 'of both states');
+    assert.ok(new Set(seen).size >= 2, 'reads saw the old and the new state');
     assert.deepEqual(
       seen,
       seen.toSorted((a, b) => a - b),
@@ -137,7 +137,7 @@ describe('install: the state of the leader', () => {
     await assertEqual(pair);
   });
 
-  it('INSTALL-I2: a range is being streamed -> goes on in the new state, at its revision', async () => {
+  it('INSTALL-I2: an install during a RangeStream -> the stream continues at its original revision', async () => {
     const pair = await MemberPair.start();
     const { follower } = pair;
     const keys = Array.from({ length: 300 }, (_, n) => `wide/${n}`);
@@ -152,7 +152,7 @@ describe('install: the state of the leader', () => {
     });
     const expected = await store.range(request);
     assert.ok(!(expected instanceof MvccError));
-    // The handler is called directly: the follower is a learner, which refuses streams of clients.
+    // Calls the handler directly, since a learner rejects client streams.
     const callers = new Callers({ trustsCommonNames: false }, follower.member);
     const [, method] = rangeStreamMethod(SERVICE_OPTIONS, follower.member, callers);
     const stream = new FakeBidiCall();
@@ -173,17 +173,17 @@ describe('install: the state of the leader', () => {
     assert.deepEqual(merged(chunks).kvs, expected.kvs);
   });
 
-  it('INSTALL-I3: what came with it: leases, alarms, members, their URLs, the configuration', async () => {
+  it('INSTALL-I3: a snapshot restores leases, alarms, membership, peer URLs and the cluster version', async () => {
     const pair = await MemberPair.start(2);
     const { leader, follower } = pair;
-    const granted = (ID: bigint): Promise<void> =>
+    const grant = (ID: bigint): Promise<void> =>
       call(pair, '/etcdserverpb.Lease/LeaseGrant', LeaseGrantRequest, { ID, TTL: 60 });
-    await granted(7n);
+    await grant(7n);
     await writeMany(pair, 3, { lease: 7n });
     await pair.caughtUp();
     pair.isCut = true;
     await call(pair, '/etcdserverpb.Lease/LeaseRevoke', LeaseRevokeRequest, { ID: 7n });
-    await granted(8n);
+    await grant(8n);
     await writeMany(pair, 40, { lease: 8n });
     const alarm = { action: 1, memberID: 1n, alarm: AlarmType.CORRUPT };
     await call(pair, '/etcdserverpb.Maintenance/Alarm', AlarmRequest, alarm);
@@ -197,10 +197,10 @@ describe('install: the state of the leader', () => {
     ];
     for (const change of changes) await pair.settled(new Promise<void>(change));
     await pair.pass(500);
-    const formerLessor = follower.member.lessor;
+    const oldLessor = follower.member.lessor;
     pair.isCut = false;
     await assertEqual(pair);
-    assert.notEqual(follower.member.lessor, formerLessor);
+    assert.notEqual(follower.member.lessor, oldLessor);
     assert.deepEqual(follower.member.lessor.keys(8n), leader.member.lessor.keys(8n));
     assert.ok(follower.member.alarms.has(1n, AlarmType.CORRUPT));
     assert.deepEqual(
@@ -215,7 +215,7 @@ describe('install: the state of the leader', () => {
     assert.equal(follower.member.cluster.version, leader.member.cluster.version);
   });
 
-  it('INSTALL-I4: counters go on, gauges are those of the new state', async () => {
+  it('INSTALL-I4: counters are not reset, and gauges report the new state', async () => {
     const pair = await MemberPair.start(4);
     const { member } = pair.follower;
     await writeMany(pair, 5);
@@ -244,7 +244,7 @@ describe('install: the state of the leader', () => {
     assert.ok(value('etcd_mvcc_put_total') > puts);
   });
 
-  it('INSTALL-I5: a client that downloads the former state -> told so; the next download is whole', async () => {
+  it('INSTALL-I5: an install during a snapshot download -> it fails with Unavailable, and a retry succeeds', async () => {
     const pair = await MemberPair.start();
     const { follower } = pair;
     const keys = Array.from({ length: 500 }, (_, n) => `large/${n}`);
@@ -275,7 +275,7 @@ describe('install: the state of the leader', () => {
     await assertEqual(pair);
   });
 
-  it('INSTALL-I6: an own snapshot is being made -> it is given up; none is older than one before it', async () => {
+  it('INSTALL-I6: an install during a local snapshot -> the older, local snapshot is abandoned', async () => {
     const pair = await MemberPair.start(6);
     const { follower } = pair;
     await pair.pass(500);
@@ -304,7 +304,7 @@ describe('install: the state of the leader', () => {
     await assertEqual(pair);
   });
 
-  it('INSTALL-I7: a snapshot without its state -> dropped, as if it had been lost', async () => {
+  it('INSTALL-I7: a MsgSnap without its database -> is dropped', async () => {
     const pair = await MemberPair.start();
     const { follower } = pair;
     const metadata = SnapshotMetadata.create({
@@ -327,7 +327,7 @@ describe('install: the state of the leader', () => {
     assert.ok(follower.member.raft.lastIndex < 1000);
   });
 
-  it('INSTALL-I12: while a state is on its way -> what comes behind it is kept, for as long as there is room', async () => {
+  it('INSTALL-I12: while a snapshot is in flight -> the leader keeps the later entries, up to a size limit', async () => {
     for (const isLarge of [false, true]) {
       const pair = await lagging();
       const sending = gate();
@@ -343,7 +343,7 @@ describe('install: the state of the leader', () => {
     }
   });
 
-  it('nothing is applied while it is being put in place; all else goes on', async () => {
+  it('during an install -> apply pauses, and replication continues', async () => {
     const pair = await lagging();
     const { follower, leader } = pair;
     const staging = gate();
@@ -367,9 +367,9 @@ describe('install: the state of the leader', () => {
 const OTHER = { isLearner: true, name: '', clientURLs: [] };
 
 describe('install: watchers', () => {
-  /** A stream of the follower that watches all keys from `startRevision` on. */
-  function watching(pair: MemberPair, startRevision: number, room?: number) {
-    const sink = new FakeSink(room);
+  /** Watches all keys on the follower, from `startRevision`. */
+  function watchAll(pair: MemberPair, startRevision: number, capacity?: number) {
+    const sink = new FakeSink(capacity);
     const stream = pair.follower.member.hub.openStream(sink);
     const key = Uint8Array.of(0);
     const create = WatchCreateRequest.create({ key, rangeEnd: key, startRevision });
@@ -391,21 +391,21 @@ describe('install: watchers', () => {
   const upTo = (first: number, last: number): number[] =>
     Array.from({ length: last - first + 1 }, (_, at) => first + at);
 
-  it('INSTALL-I8: in sync, behind, or with a slow client -> every event once and in order', async () => {
+  it('INSTALL-I8: synced, unsynced, slow and future watchers -> get every event once, in order', async () => {
     for (let seed = 1; seed <= 4; seed++) {
       const pair = await MemberPair.start(seed);
       await writeMany(pair, 12);
       await pair.caughtUp();
-      const inSync = watching(pair, 0);
+      const inSync = watchAll(pair, 0);
       const since = pair.follower.member.store.currentRevision + 1;
-      const slow = watching(pair, since, 1);
-      const ahead = watching(pair, since + 30);
+      const slow = watchAll(pair, since, 1);
+      const ahead = watchAll(pair, since + 30);
       await writeMany(pair, 5);
       await pair.caughtUp();
       pair.isCut = true;
       await writeMany(pair, 60);
       await pair.pass(500);
-      const behind = watching(pair, 2);
+      const behind = watchAll(pair, 2);
       pair.isCut = false;
       const installed = pair.follower.member.store;
       await pair.until(() => {
@@ -427,16 +427,16 @@ describe('install: watchers', () => {
     }
   });
 
-  it('INSTALL-I8: what they miss is compacted in the new state -> cancelled; who misses nothing goes on', async () => {
+  it('INSTALL-I8: the snapshot is compacted -> only watchers below its compact revision are cancelled', async () => {
     const pair = await MemberPair.start(7);
     await writeMany(pair, 12);
     await pair.caughtUp();
-    const inSync = watching(pair, 0);
+    const inSync = watchAll(pair, 0);
     pair.isCut = true;
     await writeMany(pair, 60);
-    const floor = pair.leader.member.store.currentRevision - 20;
-    const ahead = watching(pair, floor);
-    const revision = floor;
+    const compactAt = pair.leader.member.store.currentRevision - 20;
+    const ahead = watchAll(pair, compactAt);
+    const revision = compactAt;
     await call(pair, '/etcdserverpb.KV/Compact', CompactionRequest, { revision, physical: true });
     await pair.pass(500);
     pair.isCut = false;
@@ -447,13 +447,13 @@ describe('install: watchers', () => {
       ahead.take();
       return inSync.compacted() > 0 && ahead.revisions.at(-1) === last;
     });
-    assert.deepEqual([inSync.revisions, inSync.compacted()], [[], floor]);
-    assert.deepEqual(ahead.revisions, upTo(floor, last));
+    assert.deepEqual([inSync.revisions, inSync.compacted()], [[], compactAt]);
+    assert.deepEqual(ahead.revisions, upTo(compactAt, last));
   });
 });
 
-describe('install: ends of a member', () => {
-  it('INSTALL-I9: stopped at any step -> it lets go of its files, and the next start goes on', async () => {
+describe('install: stops and failures', () => {
+  it('INSTALL-I9: a stop at any step of an install -> the member restarts and catches up', async () => {
     const pair = await lagging();
     const { follower } = pair;
     for (let steps = 0; steps < 400; steps += 13) {
@@ -469,7 +469,7 @@ describe('install: ends of a member', () => {
     await assertEqual(pair);
   });
 
-  it('INSTALL-I10: a row that cannot be read -> fatal, with the former state in place; a start says the same', async () => {
+  it('INSTALL-I10: a corrupt row in the snapshot -> fatal before the store is replaced; restarts fail too', async () => {
     const pair = await lagging();
     const { leader, follower } = pair;
     const batch = leader.backend.batch();
@@ -481,10 +481,13 @@ describe('install: ends of a member', () => {
     assert.equal(follower.member.store, store);
     await follower.stop();
     assert.deepEqual(follower.fatals.length, 1);
-    const damage = { code: 'BACKEND_CORRUPT', message: /a row of bucket lease cannot be decoded/ };
-    await assert.rejects(Promise.reject(follower.fatals[0]), damage);
+    const corruption = {
+      code: 'BACKEND_CORRUPT',
+      message: /a row of bucket lease cannot be decoded/,
+    };
+    await assert.rejects(Promise.reject(follower.fatals[0]), corruption);
     follower.fatals.length = 0;
-    for (let tries = 0; tries < 2; tries++) await assert.rejects(follower.start(), damage);
+    for (let tries = 0; tries < 2; tries++) await assert.rejects(follower.start(), corruption);
     assert.deepEqual(follower.fatals, []);
   });
 });

@@ -1,4 +1,4 @@
-/** Entries that delete more keys than one turn may: what happens to a member between the slices. */
+/** A large delete is applied in slices, over several turns. These tests act between the slices. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
@@ -19,7 +19,7 @@ import { FakeSink } from '../../../support/watch/fake-sink.ts';
 const KEYS = Array.from({ length: 3500 }, (_, at) => `big/${String(at).padStart(4, '0')}`);
 const SPAN = { key: utf8Bytes('big/'), rangeEnd: utf8Bytes('big0') };
 
-async function filled(): Promise<MemberPair> {
+async function startWithKeys(): Promise<MemberPair> {
   const pair = await MemberPair.start();
   await writeTxn(pair, KEYS, 'v');
   await pair.caughtUp();
@@ -44,8 +44,8 @@ function watch({ hub }: Member, fields: Partial<WatchCreateRequest>): FakeSink {
 }
 
 describe('member: an entry that deletes many keys', () => {
-  it('NODE-I25: watchers from before and from between its slices -> all events in one response', async () => {
-    const pair = await filled();
+  it('NODE-I25: watchers created before or during the delete -> get all its events in one response', async () => {
+    const pair = await startWithKeys();
     const { member } = pair.follower;
     const revision = member.store.currentRevision + 1;
     const watchers = () => [false, true].map((prevKv) => watch(member, { prevKv }));
@@ -66,8 +66,8 @@ describe('member: an entry that deletes many keys', () => {
     assert.deepEqual(future.take(), []);
   });
 
-  it('NODE-I25: a stop between its slices -> it is finished first', async () => {
-    const pair = await filled();
+  it('NODE-I25: a stop during the delete -> the delete completes first', async () => {
+    const pair = await startWithKeys();
     await beginDelete(pair);
     const { store } = pair.follower.member;
     await pair.follower.stop();
@@ -76,9 +76,9 @@ describe('member: an entry that deletes many keys', () => {
     await assertEqual(pair);
   });
 
-  it('NODE-I25: a failure or a power loss between its slices -> applied whole after the restart', async () => {
+  it('NODE-I25: a fatal error or power loss during the delete -> applied in full after the restart', async () => {
     for (const fails of [true, false]) {
-      const pair = await filled();
+      const pair = await startWithKeys();
       const { follower } = pair;
       await beginDelete(pair);
       if (fails) {
@@ -91,12 +91,12 @@ describe('member: an entry that deletes many keys', () => {
     }
   });
 
-  it('NODE-I25: a resync to the entry before it -> does not lose it', async () => {
-    const pair = await filled();
+  it('NODE-I25: a resync snapshot from just before the delete in progress -> is not installed', async () => {
+    const pair = await startWithKeys();
     const { leader, follower } = pair;
     const { id: from, term } = leader.member.raft;
-    const asked = { type: MessageType.MsgSnap, from, to: follower.identity.id, term };
-    const message = Message.create({ ...asked, snapshot: Snapshot.create() });
+    const fields = { type: MessageType.MsgSnap, from, to: follower.identity.id, term };
+    const message = Message.create({ ...fields, snapshot: Snapshot.create() });
     const outgoing = await pair.settled(leader.member.snapshots.open(message, 'rows'));
     await pair.settled(follower.member.snapshots.save(outgoing.message, outgoing.body, 'rows'));
     await outgoing.close();

@@ -20,7 +20,7 @@ function pairOf(): Promise<MemberPair> {
 }
 
 describe('NODE-I24 the raft log in memory', () => {
-  it('nobody lags -> about a quarter of logBytesMax stays, on both members', async () => {
+  it('no follower lags -> both members keep about a quarter of logBytesMax', async () => {
     const pair = await pairOf();
     for (let round = 0; round < 30; round++) {
       await writeMany(pair, 5, { value });
@@ -45,7 +45,7 @@ describe('NODE-I24 the raft log in memory', () => {
     assert.ok(pair.leader.member.raft.logBytes < 0.4 * LOG_BYTES);
   });
 
-  it('it lags by more -> the leader stops keeping entries for it', async () => {
+  it('a follower lags by more than four times logBytesMax -> it gets a snapshot', async () => {
     const pair = await pairOf();
     pair.isCut = true;
     await writeMany(pair, 300, { value });
@@ -79,7 +79,7 @@ describe('member: values on the disk', () => {
     assert.equal(mock.callCount(), 3);
   });
 
-  it('the scrub meets a corrupt row -> it logs that and counts it, and the member keeps serving', async (t) => {
+  it('the scrub finds a corrupt row -> logged and counted, and the member keeps serving', async (t) => {
     const sim = new SimMember(1, { scrubIntervalMs: 1000 });
     await sim.start();
     await written(sim, 'a', '1');
@@ -108,7 +108,7 @@ describe('member: values on the disk', () => {
 });
 
 describe('member: the key index and the budget', () => {
-  it('too large for a hard limit -> the start fails with advice, and the data stays', async () => {
+  it('the index exceeds indexBytesMax -> the start fails with advice, and no data is lost', async () => {
     const first = new SimMember(1);
     await first.start();
     await written(first, 'a', '1');
@@ -122,7 +122,7 @@ describe('member: the key index and the budget', () => {
     assert.equal(first.member.store.keyCount, 1);
   });
 
-  it('it takes much of the budget -> one warning', async () => {
+  it('the index uses much of the memory budget -> one warning', async () => {
     const sim = new SimMember(1, {
       memory: { ...MEMORY_PLAN_DEFAULT, source: 'cgroup', budgetBytes: 500_000 },
     });

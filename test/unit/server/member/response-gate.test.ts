@@ -33,7 +33,7 @@ function setUp() {
 }
 
 describe('FLOW-I1: the response gate', () => {
-  it('lets responses pass in order, as many as there is room for', async () => {
+  it('admits responses in order while the buffers have capacity', async () => {
     const { time, buffers, gate, wait, pass } = setUp();
     for (const name of ['a', 'b', 'c']) wait(name, 30);
     assert.deepEqual(await pass(100), []);
@@ -45,7 +45,7 @@ describe('FLOW-I1: the response gate', () => {
     assert.deepEqual([gate.hasRoomFor(30), time.timers], [true, 0]);
   });
 
-  it('lets responses within the headroom pass a long one, as long as their clients read', async () => {
+  it('small responses overtake a large one while they fit into the headroom', async () => {
     const { buffers, gate, wait, pass } = setUp();
     buffers.bytes = 500;
     assert.equal(gate.hasRoomFor(10), true);
@@ -57,14 +57,14 @@ describe('FLOW-I1: the response gate', () => {
     assert.deepEqual(await pass(100), ['c']);
   });
 
-  it('releases an abandoned response without room', async () => {
+  it('releases an abandoned response even if the buffers are full', async () => {
     const { wait, pass } = setUp();
     wait('a', 30);
     wait('gone', 30, () => true);
     assert.deepEqual(await pass(100), ['gone']);
   });
 
-  it('yields to slow readers after GATE_WAIT_MS_MAX, and recovers with them', async () => {
+  it('raises the limit after GATE_WAIT_MS_MAX, and lowers it as slow clients read', async () => {
     const { buffers, gate, wait, pass } = setUp();
     buffers.bytes = 500;
     for (const name of ['a', 'b']) wait(name, 30);
@@ -89,7 +89,7 @@ describe('FLOW-I7: the spools of the response gate', () => {
     return { time, buffers, file, gate };
   }
 
-  it('keep a response in memory if it takes at most half of what is free', () => {
+  it('a response stays in memory if it needs at most half of the free memory', () => {
     const { gate, buffers } = withSpools();
     const kept = () => [10, 20, 21].map((bytes) => gate.spool?.().keepsInMemory(bytes));
     assert.deepEqual(kept(), [true, true, false]);
@@ -97,7 +97,7 @@ describe('FLOW-I7: the spools of the response gate', () => {
     assert.deepEqual([kept(), buffers.bytesMax], [[true, false, false], 480]);
   });
 
-  it('make a write wait for their backlog, but not for a disk that hangs', async () => {
+  it('a write waits for the spool backlog, for at most BACKLOG_WAIT_MS_MAX', async () => {
     const { time, file, gate } = withSpools();
     const fill = () => {
       gate.spool?.(true).add([new Uint8Array(BACKLOG_BYTES + 1)]);

@@ -12,9 +12,9 @@ const SNAPSHOTS = {
   maxWals: 2,
   maxSnapshots: 2,
 };
-const FOLDER = '/data/member/snap';
+const SNAP_DIR = '/data/member/snap';
 
-async function started() {
+async function startMember() {
   const sim = new SimMember(1, { snapshots: SNAPSHOTS });
   await sim.start();
   return sim;
@@ -22,13 +22,13 @@ async function started() {
 
 const snapshotsOf = (sim: SimMember) =>
   sim.files
-    .list(FOLDER)
+    .list(SNAP_DIR)
     .filter((name) => name.endsWith('.snap'))
-    .map((name) => decodeSnapshotFile(sim.files.readFile(`${FOLDER}/${name}`)));
+    .map((name) => decodeSnapshotFile(sim.files.readFile(`${SNAP_DIR}/${name}`)));
 
 describe('member: raft snapshots', () => {
-  it('every so many entries -> a .snap with the membership and the configuration of its index', async () => {
-    const sim = await started();
+  it('after snapshotCount entries -> a .snap file with the membership and the ConfState', async () => {
+    const sim = await startMember();
     for (let i = 0; i < 12; i++) await written(sim, 'a', String(i));
     await sim.until(() => snapshotsOf(sim).length === 1);
     const [snapshot] = snapshotsOf(sim);
@@ -40,8 +40,8 @@ describe('member: raft snapshots', () => {
     assert.match(document, /"Value":"3\.7\.0"/);
   });
 
-  it('NODE-I4: the backend has not synced up to its index -> no .snap until it has', async () => {
-    const sim = await started();
+  it('NODE-I4: no .snap file is written until the backend has synced up to its index', async () => {
+    const sim = await startMember();
     await sim.pass(500);
     sim.holdsCommits = true;
     for (let i = 0; i < 12; i++) await written(sim, 'a', String(i));
@@ -51,8 +51,8 @@ describe('member: raft snapshots', () => {
     await sim.until(() => snapshotsOf(sim).length === 1);
   });
 
-  it('one is being made -> no second one; the next is due from there', async () => {
-    const sim = await started();
+  it('a snapshot is in progress -> the next one does not start until it has finished', async () => {
+    const sim = await startMember();
     await sim.pass(500);
     sim.holdsCommits = true;
     for (let i = 0; i < 40; i++) put(sim, 'a', String(i));
@@ -65,7 +65,7 @@ describe('member: raft snapshots', () => {
     assert.equal(snapshotsOf(sim).length, 2);
   });
 
-  it('few entries but logBytesMax of them -> one is made, and the log in memory is cut', async () => {
+  it('the log reaches logBytesMax before snapshotCount -> a snapshot, and the log is compacted', async () => {
     const logBytesMax = 100_000;
     const options = { ...SNAPSHOTS, snapshotCount: 1000, snapshotCatchupEntries: 500, logBytesMax };
     const sim = new SimMember(1, { snapshots: options });
@@ -83,8 +83,8 @@ describe('member: raft snapshots', () => {
     await sim.stop();
   });
 
-  it('more files than wanted -> purged, and what is left is enough to start from', async () => {
-    const sim = await started();
+  it('files beyond maxSnapshots and maxWals -> are purged, and the member can still restart', async () => {
+    const sim = await startMember();
     for (let i = 0; i < 400; i++) {
       await written(sim, `a${i % 7}`, 'x'.repeat(100));
       if (i % 40 === 0) await sim.pass(31_000);
@@ -99,21 +99,21 @@ describe('member: raft snapshots', () => {
     await sim.stop();
   });
 
-  it('NODE-I4: a .snap that is damaged -> set aside, the one before it serves', async () => {
-    const sim = await started();
+  it('NODE-I4: a corrupt .snap file -> is renamed to .broken, and the previous one is used', async () => {
+    const sim = await startMember();
     for (let i = 0; i < 60; i++) await written(sim, 'a', String(i));
     await sim.pass(2000);
     await sim.stop();
     const newest =
       sim.files
-        .list(FOLDER)
+        .list(SNAP_DIR)
         .filter((name) => name.endsWith('.snap'))
         .at(-1) ?? '';
-    const file = sim.files.open(`${FOLDER}/${newest}`, 'write');
+    const file = sim.files.open(`${SNAP_DIR}/${newest}`, 'write');
     file.write(Uint8Array.of(0xff), file.sizeBytes() - 1);
     file.dataSync();
     await sim.start();
     assert.equal(sim.member.store.currentRevision, 61);
-    assert.ok(sim.files.list(FOLDER).includes(`${newest}.broken`));
+    assert.ok(sim.files.list(SNAP_DIR).includes(`${newest}.broken`));
   });
 });

@@ -5,14 +5,14 @@ import { SimMember } from '../../../sim/sim-member.ts';
 import { put, range, written } from '../../../support/server/requests.ts';
 
 /** Starts a member, stops it and starts it again; returns before it leads. */
-async function restarted(sim: SimMember): Promise<void> {
+async function restart(sim: SimMember): Promise<void> {
   await sim.start();
   await sim.stop();
   await sim.run(await sim.open());
 }
 
 describe('member: start', () => {
-  it('a new data directory -> leads in term 2, named, with the cluster version decided', async () => {
+  it('a new data directory -> leader in term 2, with its name published and a cluster version', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const { cluster, raft } = sim.member;
@@ -25,7 +25,7 @@ describe('member: start', () => {
     assert.equal(await written(sim, 'a', '1'), 2);
   });
 
-  it('a restart -> leads the next term with all that was written, the version as it was', async () => {
+  it('a restart -> leader in the next term, with the same data and cluster version', async () => {
     const sim = new SimMember(1);
     await sim.start();
     for (let i = 0; i < 10; i++) await written(sim, 'a', String(i));
@@ -36,7 +36,7 @@ describe('member: start', () => {
     sim.checkInvariants();
   });
 
-  it('NODE-I7: entries in the log behind consistent_index, and before it -> each is applied once', async () => {
+  it('NODE-I7: WAL entries before and after consistent_index -> each is applied exactly once', async () => {
     const sim = new SimMember(1);
     await sim.start();
     for (let i = 0; i < 5; i++) await written(sim, 'a', String(i));
@@ -54,7 +54,7 @@ describe('member: start', () => {
     assert.equal(member.store.currentRevision, 11);
   });
 
-  it('the disk is slow at the start -> published when it can be', async () => {
+  it('the WAL stalls during the start -> the member is published once it recovers', async () => {
     const sim = new SimMember(1);
     const opened = await sim.open();
     const member = await sim.run(opened);
@@ -70,7 +70,7 @@ describe('member: start', () => {
     assert.deepEqual(sim.fatals, []);
   });
 
-  it('calls before the cluster version is decided -> not capable; it is when the member may serve', async () => {
+  it('a call before the cluster version is set -> "not capable"; after publishing -> succeeds', async () => {
     const sim = new SimMember(1);
     const member = await sim.run(await sim.open());
     const message = 'etcdserver: not capable';
@@ -79,9 +79,9 @@ describe('member: start', () => {
     assert.equal(await written(sim, 'a', '1'), 2);
   });
 
-  it('writes before there is a leader -> wait for it', async () => {
+  it('a write before there is a leader -> succeeds after the election', async () => {
     const sim = new SimMember(1);
-    await restarted(sim);
+    await restart(sim);
     const early = put(sim, 'a', '1');
     await sim.until(() => early.isOver);
     assert.notEqual(early.response, undefined);
@@ -89,7 +89,7 @@ describe('member: start', () => {
 
   it('NODE-I2: a read before there is a leader -> served after the election', async () => {
     const sim = new SimMember(1);
-    await restarted(sim);
+    await restart(sim);
     const early = range(sim, 'a');
     await sim.until(() => early.isOver);
     assert.notEqual(early.response, undefined);

@@ -25,7 +25,7 @@ describe('tick advance', () => {
     assert.equal(await ticksWhen(1000), 8);
   });
 
-  it('not within 5 s -> nothing', async () => {
+  it('two peers are not active within 5 s -> no ticks are advanced', async () => {
     assert.equal(await ticksWhen(8000), 0);
   });
 });

@@ -24,12 +24,12 @@ const OWN: StoreHash = {
 };
 const COMPACTION = { hash: 7, revision: 5, compactRevision: 2, isComparable: true };
 
-/** Member 1 of three, which leads. Its peers answer every question with `hash`. */
+/** Member 1, the leader of three. Its peers respond to every hash request with `hash`. */
 function setUp(hash: number, intervals: { state?: number; compactions?: number }) {
   const scheduler = new SimScheduler(new SeededRandom(1));
   const logger = new RecordingLogger();
   const alarms = new Alarms({ put: () => undefined, remove: () => undefined });
-  const trial = {
+  const fixture = {
     isLeader: true,
     fails: false,
     asked: 0,
@@ -40,23 +40,23 @@ function setUp(hash: number, intervals: { state?: number; compactions?: number }
   const member = {
     alarms,
     cluster: clusterOf(3),
-    store: { hashKv: () => trial.own(), compactionHashes: [COMPACTION] },
+    store: { hashKv: () => fixture.own(), compactionHashes: [COMPACTION] },
     raft: {
       get isLeader() {
-        return trial.isLeader;
+        return fixture.isLeader;
       },
     },
     linearizable: ({ run }: { run: () => void }) => run(),
     propose: (kind: string, request: AlarmRequest, done: (outcome: object) => void) => {
       assert.equal(kind, 'alarm');
-      trial.proposed.push(request);
-      if (!trial.fails) alarms.activate(request.memberID, request.alarm);
-      done(trial.fails ? { error: new ServerError('SERVER_TIMEOUT', 'late') } : {});
+      fixture.proposed.push(request);
+      if (!fixture.fails) alarms.activate(request.memberID, request.alarm);
+      done(fixture.fails ? { error: new ServerError('SERVER_TIMEOUT', 'late') } : {});
     },
   };
-  const { revision, ...floor } = COMPACTION;
-  const said = { ...floor, hash, currentRevision: revision, hashRevision: revision };
-  const periodic = periodicTasks(scheduler, logger, (error) => trial.fatal.push(error));
+  const { revision, ...compaction } = COMPACTION;
+  const peerHash = { ...compaction, hash, currentRevision: revision, hashRevision: revision };
+  const periodic = periodicTasks(scheduler, logger, (error) => fixture.fatal.push(error));
   const monitor = new CorruptionMonitor(
     {
       corruptCheckTimeMs: intervals.state ?? 0,
@@ -69,9 +69,11 @@ function setUp(hash: number, intervals: { state?: number; compactions?: number }
       logger,
       remoteHashes: {
         hashAt: (_url, asked) => {
-          trial.asked++;
+          fixture.asked++;
           const { revision: at } = asked;
-          return Promise.resolve(at === OWN.revision ? { ...OWN, hash, hashRevision: at } : said);
+          return Promise.resolve(
+            at === OWN.revision ? { ...OWN, hash, hashRevision: at } : peerHash,
+          );
         },
       },
     },
@@ -85,7 +87,7 @@ function setUp(hash: number, intervals: { state?: number; compactions?: number }
       await new Promise((resolve) => setImmediate(resolve));
     }
   };
-  return { trial, periodic, pass, logger, alarms };
+  return { fixture, periodic, pass, logger, alarms };
 }
 
 const alarm = (memberID: bigint): AlarmRequest => ({
@@ -95,18 +97,18 @@ const alarm = (memberID: bigint): AlarmRequest => ({
 });
 
 describe('corruption monitor', () => {
-  it('CORRUPT-I5: as leader, every interval; an alarm that is active is not raised again', async () => {
-    const { trial, pass, periodic, logger } = setUp(8, { state: 1000 });
+  it('CORRUPT-I5: the leader checks at every interval, and does not raise an active alarm again', async () => {
+    const { fixture, pass, periodic, logger } = setUp(8, { state: 1000 });
     assert.deepEqual(logger.lines[0], {
       level: 'info',
       message: 'enabled corruption checking',
       fields: { 'local-member-id': '1', interval: '1s' },
     });
     await pass(3500);
-    assert.deepEqual([trial.asked, trial.proposed], [6, [alarm(2n)]]);
+    assert.deepEqual([fixture.asked, fixture.proposed], [6, [alarm(2n)]]);
     periodic.stop();
     await pass(3500);
-    assert.equal(trial.asked, 6);
+    assert.equal(fixture.asked, 6);
   });
 
   it('an interval of hours -> logged as Go prints durations', () => {
@@ -114,58 +116,58 @@ describe('corruption monitor', () => {
     assert.equal(logger.lines[0]?.fields?.['interval'], '6h0m0s');
   });
 
-  it('CORRUPT-I5: by compactions -> the alarm of the one outside the majority', async () => {
-    const { trial, pass } = setUp(8, { compactions: 1000 });
+  it('CORRUPT-I5: compaction hashes differ -> an alarm for the member that disagrees with the majority', async () => {
+    const { fixture, pass } = setUp(8, { compactions: 1000 });
     await pass(2500);
-    assert.deepEqual(trial.proposed, [alarm(1n)]);
+    assert.deepEqual(fixture.proposed, [alarm(1n)]);
   });
 
-  it('CORRUPT-I5: no leader, or no interval -> asks nobody', async () => {
+  it('CORRUPT-I5: on a follower, or with the checks disabled -> no hash requests', async () => {
     const follower = setUp(8, { state: 1000, compactions: 1000 });
-    follower.trial.isLeader = false;
-    for (const { trial, pass } of [follower, setUp(8, {}), setUp(8, { state: -1 })]) {
+    follower.fixture.isLeader = false;
+    for (const { fixture, pass } of [follower, setUp(8, {}), setUp(8, { state: -1 })]) {
       await pass(5000);
-      assert.deepEqual([trial.asked, trial.proposed], [0, []]);
+      assert.deepEqual([fixture.asked, fixture.proposed], [0, []]);
     }
   });
 
-  it('an alarm that cannot be raised -> raised at the next round', async () => {
-    const { trial, pass, alarms } = setUp(8, { state: 1000 });
-    trial.fails = true;
+  it('the alarm proposal fails -> the next check raises the alarm', async () => {
+    const { fixture, pass, alarms } = setUp(8, { state: 1000 });
+    fixture.fails = true;
     await pass(1500);
-    trial.fails = false;
+    fixture.fails = false;
     await pass(1000);
-    assert.equal(trial.proposed.length, 2);
+    assert.equal(fixture.proposed.length, 2);
     assert.ok(alarms.has(2n, AlarmType.CORRUPT));
   });
 
-  it('one round at a time; stopped while it goes on -> no alarm', async () => {
-    const { trial, pass, periodic } = setUp(8, { state: 1000 });
-    let tell: (hash: StoreHash) => void = () => undefined;
+  it('checks do not overlap; a stop during a check -> no alarm', async () => {
+    const { fixture, pass, periodic } = setUp(8, { state: 1000 });
+    let resolveHash: (hash: StoreHash) => void = () => undefined;
     let asked = 0;
-    trial.own = () => {
+    fixture.own = () => {
       asked++;
       return new Promise((resolve) => {
-        tell = resolve;
+        resolveHash = resolve;
       });
     };
     await pass(5500);
     assert.equal(asked, 1);
-    trial.own = () => Promise.resolve(OWN);
+    fixture.own = () => Promise.resolve(OWN);
     periodic.stop();
-    tell(OWN);
+    resolveHash(OWN);
     await pass(100);
-    assert.deepEqual([trial.asked, trial.proposed, trial.fatal], [2, [], []]);
+    assert.deepEqual([fixture.asked, fixture.proposed, fixture.fatal], [2, [], []]);
   });
 
-  it('a state that cannot be read -> the end of the member; anything else -> the next round', async () => {
-    const { trial, pass, logger } = setUp(7, { state: 1000 });
-    trial.own = () => Promise.reject(new ServerError('SERVER_TIMEOUT', 'late'));
+  it('a corrupt backend -> fatal; any other error -> logged, and the checks continue', async () => {
+    const { fixture, pass, logger } = setUp(7, { state: 1000 });
+    fixture.own = () => Promise.reject(new ServerError('SERVER_TIMEOUT', 'late'));
     await pass(1500);
     assert.deepEqual(logger.warnings, ['ServerError: late']);
-    const damaged = new BackendError('BACKEND_CORRUPT', 'damaged');
-    trial.own = () => Promise.reject(damaged);
+    const corrupt = new BackendError('BACKEND_CORRUPT', 'damaged');
+    fixture.own = () => Promise.reject(corrupt);
     await pass(1000);
-    assert.deepEqual(trial.fatal, [damaged]);
+    assert.deepEqual(fixture.fatal, [corrupt]);
   });
 });

@@ -9,15 +9,19 @@ const PASSED = 'initial corruption checking passed; no corruption';
 describe('initial check', () => {
   const passing: readonly (readonly [string, Said[], string[]])[] = [
     ['equal hashes', [7, 7], []],
-    ['alone', [], []],
+    ['no peers', [], []],
     [
-      'another hash, of another floor',
+      'a different hash at another compact revision',
       [{ hash: 8, compactRevision: 9 }],
       ['found different compact revision values from remote peer'],
     ],
-    ['the same hash, of another floor', [{ compactRevision: 9 }], []],
-    ['nobody can be reached', [new TypeError('refused'), new TypeError('refused')], []],
-    ['nonsense', [new CorruptionError('CORRUPTION_NO_HASH', 'unknown error: no JSON')], []],
+    ['the same hash at another compact revision', [{ compactRevision: 9 }], []],
+    ['no peer is reachable', [new TypeError('refused'), new TypeError('refused')], []],
+    [
+      'an invalid response',
+      [new CorruptionError('CORRUPTION_NO_HASH', 'unknown error: no JSON')],
+      [],
+    ],
     [
       'a peer that is behind',
       [new CorruptionError('CORRUPTION_PEER_BEHIND', 'future')],
@@ -34,9 +38,9 @@ describe('initial check', () => {
       ['cluster ID mismatch'],
     ],
   ];
-  for (const [name, said, warnings] of passing) {
+  for (const [name, replies, warnings] of passing) {
     it(`CORRUPT-I4: ${name} -> passes`, async () => {
-      const trial = new HashComparison(said);
+      const trial = new HashComparison(replies);
       await initialCheck(trial, 7000, trial);
       assert.deepEqual(trial.said('warn'), warnings);
       assert.equal(trial.logger.lines.at(-1)?.message, PASSED);
@@ -44,14 +48,14 @@ describe('initial check', () => {
     });
   }
 
-  it('CORRUPT-I4: nothing alive, so that hashes tell what is left to remove -> passes', async () => {
+  it('CORRUPT-I4: hashes differ, but are not comparable since no key is live -> passes', async () => {
     const trial = new HashComparison([8]);
     trial.own = trial.own.map((own) => ({ ...own, isComparable: false }));
     await initialCheck(trial, 7000, trial);
     assert.deepEqual(trial.said('warn'), []);
   });
 
-  it('CORRUPT-I4: another hash of the same rows -> refused, in the words of etcd', async () => {
+  it("CORRUPT-I4: a different hash at the same revisions -> fails with etcd's error and log messages", async () => {
     const trial = new HashComparison([new TypeError('refused'), 8]);
     await assert.rejects(initialCheck(trial, 7000, trial), {
       code: 'CORRUPTION_FOUND',

@@ -11,12 +11,12 @@ import { clusterOf } from '../../../../support/server/hash-comparison.ts';
 const HASH = { hash: 7, currentRevision: 10, compactRevision: 5, hashRevision: 10 };
 
 describe('peer hashes', () => {
-  it('each other member at its URLs in turn -> a hash, or what the last one failed with', async () => {
-    const asked: string[] = [];
+  it("tries each peer's URLs in order -> its hash, or the error from the last URL", async () => {
+    const requestedUrls: string[] = [];
     const remote: RemoteHashes = {
-      hashAt: (peerURL, question) => {
-        assert.deepEqual(question, { cluster: 9n, revision: 10 });
-        asked.push(peerURL);
+      hashAt: (peerURL, request) => {
+        assert.deepEqual(request, { cluster: 9n, revision: 10 });
+        requestedUrls.push(peerURL);
         return peerURL === 'http://m2:2'
           ? Promise.resolve(HASH)
           : Promise.reject(new TypeError(`no ${peerURL}`));
@@ -29,7 +29,12 @@ describe('peer hashes', () => {
     assert.deepEqual([two?.id, two?.hash, two?.error, more], [2n, HASH, undefined, []]);
     assert.equal(three?.hash, undefined);
     assert.match(String(three?.error), /no http:\/\/m3:2/);
-    assert.deepEqual(asked.sort(), ['http://m2:1', 'http://m2:2', 'http://m3:1', 'http://m3:2']);
+    assert.deepEqual(requestedUrls.sort(), [
+      'http://m2:1',
+      'http://m2:2',
+      'http://m3:1',
+      'http://m3:2',
+    ]);
     assert.deepEqual(logger.lines[0], {
       level: 'warn',
       message: 'failed hash kv request',
@@ -43,7 +48,7 @@ describe('peer hashes', () => {
     assert.equal(logger.lines.length, 3);
   });
 
-  it('a bug of ours -> is none of the peers', async () => {
+  it('an InvariantError -> is rethrown, not reported as a peer failure', async () => {
     const remote = { hashAt: () => Promise.reject(new InvariantError('broken')) };
     const replies = askPeersOver(remote, new RecordingLogger())(clusterOf(2), 10);
     await assert.rejects(replies, InvariantError);

@@ -15,24 +15,24 @@ const HASH = {
 };
 const OTHER_HASH = 'same compact revision then hashes must match';
 const NEWER = "revision from follower must be less than or equal to leader's";
-const NEWER_FLOOR = "compact revision from follower must be less than or equal to leader's";
-const silent = new TypeError('refused');
+const NEWER_COMPACTION = "compact revision from follower must be less than or equal to leader's";
+const unreachable = new TypeError('refused');
 
 describe('periodic check', () => {
   const cases: readonly (readonly [string, Said[], bigint[], string[], number])[] = [
     ['equal hashes', [7, 7], [], [], 2],
-    ['another hash', [7, 8], [3n], [OTHER_HASH], 2],
-    ['two others: the first is blamed, both are logged', [8, 9], [2n], [OTHER_HASH, OTHER_HASH], 2],
-    ['nobody answers', [silent, silent], [], [], 0],
-    ['one answers, and differs', [silent, 8], [3n], [OTHER_HASH], 1],
-    ['another hash, of another floor', [{ hash: 8, compactRevision: 4 }, 7], [], [], 2],
-    ['a floor above the own', [{ compactRevision: 6 }, 7], [2n], [NEWER_FLOOR], 2],
-    ['a revision above the own', [7, { currentRevision: 13 }], [3n], [NEWER], 2],
-    ['a revision below the own', [7, { currentRevision: 9 }], [], [], 2],
+    ['one peer differs', [7, 8], [3n], [OTHER_HASH], 2],
+    ['two peers differ, and both are logged', [8, 9], [2n], [OTHER_HASH, OTHER_HASH], 2],
+    ['no peer responds', [unreachable, unreachable], [], [], 0],
+    ['one peer responds, and differs', [unreachable, 8], [3n], [OTHER_HASH], 1],
+    ['a hash at another compact revision', [{ hash: 8, compactRevision: 4 }, 7], [], [], 2],
+    ['a higher compact revision', [{ compactRevision: 6 }, 7], [2n], [NEWER_COMPACTION], 2],
+    ['a higher revision', [7, { currentRevision: 13 }], [3n], [NEWER], 2],
+    ['a lower revision', [7, { currentRevision: 9 }], [], [], 2],
   ];
-  for (const [name, said, raised, warnings, checked] of cases) {
-    it(`CORRUPT-I1: ${name} -> alarms ${raised.join()}`, async () => {
-      const trial = new HashComparison(said);
+  for (const [name, replies, raised, warnings, checked] of cases) {
+    it(`CORRUPT-I1: ${name} -> alarms for members [${raised.join()}]`, async () => {
+      const trial = new HashComparison(replies);
       await periodicCheck(trial);
       assert.deepEqual(trial.raised, raised);
       assert.deepEqual(trial.said('warn'), warnings);
@@ -45,7 +45,7 @@ describe('periodic check', () => {
     });
   }
 
-  it('CORRUPT-I2: written and compacted while the others are asked -> compared with what was', async () => {
+  it('CORRUPT-I2: writes and a compaction during the peer requests -> no false alarm', async () => {
     const trial = new HashComparison([{ currentRevision: 12 }, { compactRevision: 11, hash: 1 }]);
     const written = { hash: 99, revision: 12, currentRevision: 12, compactRevision: 11 };
     trial.own = [HASH, { ...HASH, ...written }];
@@ -53,10 +53,10 @@ describe('periodic check', () => {
     assert.deepEqual([trial.raised, trial.said('warn')], [[], []]);
   });
 
-  it('CORRUPT-I2: it looks again only when it has caught up with what the others had', async () => {
+  it('CORRUPT-I2: the second local hash is taken after a linearizable read', async () => {
     const trial = new HashComparison([{ currentRevision: 12 }]);
     const linearizable = (read: WaitingRead): void => {
-      assert.equal(trial.asked.length, 1, 'after they have answered');
+      assert.equal(trial.asked.length, 1, 'the peers have responded');
       trial.own = [{ ...HASH, currentRevision: 12 }];
       read.run();
     };
@@ -67,7 +67,7 @@ describe('periodic check', () => {
     assert.deepEqual(trial.raised, []);
   });
 
-  it('CORRUPT-I2: nothing alive, so that hashes tell what is left to remove -> no alarm', async () => {
+  it('CORRUPT-I2: no live key -> hashes are not compared, but revisions still are', async () => {
     const trial = new HashComparison([8, { currentRevision: 13 }]);
     trial.own = [
       { ...HASH, isComparable: false },
@@ -77,7 +77,7 @@ describe('periodic check', () => {
     assert.deepEqual([trial.raised, trial.said('warn')], [[3n], [NEWER]]);
   });
 
-  it('two hashes of its own for the same rows -> its own alarm, though others differ too', async () => {
+  it('two local hashes of one revision differ -> only the local member gets an alarm', async () => {
     const trial = new HashComparison([8]);
     trial.own = [HASH, { ...HASH, hash: 6 }];
     await periodicCheck(trial);
@@ -92,7 +92,7 @@ describe('periodic check', () => {
     });
   });
 
-  it('no hash of its own, or not up to date -> rejects, no alarm', async () => {
+  it('the local hash or the linearizable read fails -> rejects without an alarm', async () => {
     const trial = new HashComparison([8]);
     const closed = new MvccError('MVCC_CLOSED', 'the store is closing');
     const store = { hashKv: () => Promise.resolve(closed) } as Partial<Store> as Store;

@@ -29,17 +29,18 @@ function setUp() {
     { requestTimeoutMs: 7000 },
     { ids: new RequestIds(1n, 0), clock, wake },
   );
-  const ends: string[] = [];
-  const refused = new Set<bigint>();
-  const refusal = (nodeId: bigint) => () =>
-    refused.has(nodeId) ? new ServerError('SERVER_UNHEALTHY', 'not any more') : undefined;
+  const outcomes: string[] = [];
+  const invalid = new Set<bigint>();
+  const validate = (nodeId: bigint) => () =>
+    invalid.has(nodeId) ? new ServerError('SERVER_UNHEALTHY', 'not any more') : undefined;
   const propose = (nodeId: bigint): void =>
     proposals.propose(
       {
         change: { type: ConfChangeType.ConfChangeRemoveNode, nodeId, context: undefined },
-        refusal: refusal(nodeId),
+        validate: validate(nodeId),
       },
-      (error) => ends.push(`${nodeId} ${(error as { code?: string } | undefined)?.code ?? 'done'}`),
+      (error) =>
+        outcomes.push(`${nodeId} ${(error as { code?: string } | undefined)?.code ?? 'done'}`),
     );
   const offer = (): void => {
     proposals.offerTo(raft);
@@ -49,12 +50,12 @@ function setUp() {
     nowMs = ms;
     proposals.expire(() => new ServerError('SERVER_TIMEOUT', 'late'));
   };
-  return { proposals, propose, refused, offer, at, raft, offered, ends, wakes: () => wakes };
+  return { proposals, propose, invalid, offer, at, raft, offered, outcomes, wakes: () => wakes };
 }
 
 describe('conf change proposals', () => {
-  it('NODE-I10: several at once -> each is offered when the one before is applied', () => {
-    const { proposals, propose, offer, offered, ends, wakes } = setUp();
+  it('NODE-I10: concurrent changes -> each is proposed after the previous one is applied', () => {
+    const { proposals, propose, offer, offered, outcomes, wakes } = setUp();
     for (const id of [1n, 2n, 3n]) propose(id);
     offer();
     offer();
@@ -72,11 +73,11 @@ describe('conf change proposals', () => {
       offered.map(({ nodeId }) => nodeId),
       [1n, 2n, 3n],
     );
-    assert.deepEqual(ends, ['1 done', '2 done']);
+    assert.deepEqual(outcomes, ['1 done', '2 done']);
   });
 
-  it('NODE-I10: raft drops it for now -> offered again, until its time is over', () => {
-    const { propose, offer, at, raft, offered, ends } = setUp();
+  it('NODE-I10: raft drops a change because another is pending -> retried until it times out', () => {
+    const { propose, offer, at, raft, offered, outcomes } = setUp();
     raft.outcome = PENDING;
     propose(1n);
     offer();
@@ -87,7 +88,7 @@ describe('conf change proposals', () => {
     at(7000);
     raft.outcome = APPENDED;
     offer();
-    assert.deepEqual(ends, ['1 SERVER_NEVER_TAKEN']);
+    assert.deepEqual(outcomes, ['1 SERVER_NEVER_TAKEN']);
     assert.equal(offered.at(-1)?.nodeId, 2n);
   });
 
@@ -106,35 +107,35 @@ describe('conf change proposals', () => {
     );
   });
 
-  it('NODE-I10: not good any more after the one before -> refused, the next is offered', () => {
-    const { proposals, propose, refused, offer, offered, ends } = setUp();
+  it('NODE-I10: the previous change makes a queued one invalid -> it is rejected, and the next is proposed', () => {
+    const { proposals, propose, invalid, offer, offered, outcomes } = setUp();
     for (const id of [1n, 2n, 3n]) propose(id);
     offer();
-    refused.add(2n);
+    invalid.add(2n);
     proposals.settle(offered[0]?.id ?? 0n, undefined);
     offer();
-    assert.deepEqual(ends, ['1 done', '2 SERVER_UNHEALTHY']);
+    assert.deepEqual(outcomes, ['1 done', '2 SERVER_UNHEALTHY']);
     assert.deepEqual(
       offered.map(({ nodeId }) => nodeId),
       [1n, 3n],
     );
   });
 
-  it('the last voter -> refused', () => {
-    const { propose, offer, raft, ends } = setUp();
+  it('removing the last voter -> rejected', () => {
+    const { propose, offer, raft, outcomes } = setUp();
     raft.outcome = { kind: 'dropped', reason: 'last-voter' };
     propose(1n);
     offer();
-    assert.deepEqual(ends, ['1 SERVER_NOT_ENOUGH_STARTED']);
+    assert.deepEqual(outcomes, ['1 SERVER_NOT_ENOUGH_STARTED']);
   });
 
-  it('CONF_CHANGES_WAITING_MAX -> more are turned away; stop -> all end', () => {
-    const { proposals, propose, ends } = setUp();
+  it('more than CONF_CHANGES_WAITING_MAX changes -> rejected; a stop -> all pending ones fail', () => {
+    const { proposals, propose, outcomes } = setUp();
     for (let at = 0; at < CONF_CHANGES_WAITING_MAX; at++) propose(BigInt(at));
     propose(5n);
-    assert.deepEqual(ends, ['5 SERVER_TOO_MANY_REQUESTS']);
+    assert.deepEqual(outcomes, ['5 SERVER_TOO_MANY_REQUESTS']);
     proposals.stop();
-    assert.equal(ends.length, CONF_CHANGES_WAITING_MAX + 1);
-    assert.equal(ends.at(-1), `${CONF_CHANGES_WAITING_MAX - 1} SERVER_STOPPED`);
+    assert.equal(outcomes.length, CONF_CHANGES_WAITING_MAX + 1);
+    assert.equal(outcomes.at(-1), `${CONF_CHANGES_WAITING_MAX - 1} SERVER_STOPPED`);
   });
 });

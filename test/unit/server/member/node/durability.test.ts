@@ -1,4 +1,4 @@
-/** Writes that have to be on disk before anybody hears of them. */
+/** Writes must be durable before they are acknowledged. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MemberAddRequest } from '../../../../../src/pb/index.ts';
@@ -8,18 +8,18 @@ import type { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 import { put, range } from '../../../../support/server/requests.ts';
 
 describe('member node: durability', () => {
-  it('NODE-I1: a read while a write waits for its sync -> the write is not answered before it', async () => {
+  it('NODE-I1: reads while a write waits for fsync -> the write is not acknowledged early', async () => {
     const sim = new SimMember(1);
     await sim.start();
     sim.log.isStalled = true;
     const write = put(sim, 'a', '1');
-    // A read makes a Ready with nothing to write, after the one that is on its way to the disk.
+    // Each read produces a Ready with nothing to persist, after the Ready that is being written.
     const reads: FakeUnaryCall[] = [];
     for (let i = 0; i < 5; i++) {
       reads.push(range(sim, 'a'));
       await sim.pass(50);
     }
-    assert.equal(write.isOver, false, 'not synced, not answered');
+    assert.equal(write.isOver, false, 'not acknowledged before the fsync');
     assert.equal(sim.member.raft.appliedIndex, sim.member.raft.committedIndex);
     sim.log.isStalled = false;
     await sim.until(() => write.isOver);
@@ -27,7 +27,7 @@ describe('member node: durability', () => {
     assert.ok(reads.every((read) => read.response !== undefined));
   });
 
-  it('NODE-I21: what is committed -> written with the next entries, or with a tick; once', async () => {
+  it('NODE-I21: the commit index -> is written once: with the next entries, on a tick, or at the stop', async () => {
     const sim = new SimMember(1);
     await sim.start();
     await sim.pass(500);
@@ -65,7 +65,7 @@ describe('member node: durability', () => {
     }
   });
 
-  it('NODE-I21: a member that fails -> nothing more is written, no commit index either', async () => {
+  it('NODE-I21: after a fatal error -> nothing is written, not even the commit index', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const write = put(sim, 'a', '1');
@@ -87,7 +87,7 @@ describe('member node: durability', () => {
     assert.deepEqual([pending > 0, sim.log.pending], [true, pending]);
   });
 
-  it('so much waits for the disk that no more is given to it -> nothing spins, and reads are still confirmed', async () => {
+  it('the WAL queue is full -> no busy loop, and linearizable reads still succeed', async () => {
     const sim = new SimMember(1);
     await sim.start();
     sim.log.isStalled = true;

@@ -17,51 +17,51 @@ function request(): LocalRequest {
   return new LocalRequest(put, { id: ++id, identity: NOBODY }, 0, () => undefined) as LocalRequest;
 }
 
-function taken(own: LocalProposals, index: number, term: number): LocalRequest | undefined {
-  own.checkInvariants();
-  return own.take(Entry.create({ index, term }));
+function take(proposals: LocalProposals, index: number, term: number): LocalRequest | undefined {
+  proposals.checkInvariants();
+  return proposals.take(Entry.create({ index, term }));
 }
 
-describe('own entries', () => {
-  it('entries of this member and of others -> each with its request, or none', () => {
-    const own = new LocalProposals();
+describe('local proposals', () => {
+  it('take returns the request of a local entry, and undefined for other entries', () => {
+    const proposals = new LocalProposals();
     const [a, b] = [request(), request()];
-    own.appended(a, 5, 2);
-    own.appended(b, 7, 2);
+    proposals.appended(a, 5, 2);
+    proposals.appended(b, 7, 2);
     assert.deepEqual(
-      [4, 5, 6, 7, 8].map((index) => taken(own, index, 2)),
+      [4, 5, 6, 7, 8].map((index) => take(proposals, index, 2)),
       [undefined, a, undefined, b, undefined],
     );
   });
 
-  it('a request was taken while others wait -> it is not kept alive', async () => {
-    const own = new LocalProposals();
-    for (const index of [5, 6]) own.appended(request(), index, 2);
-    const applied = new WeakRef(taken(own, 5, 2) ?? assert.fail('it is there'));
+  it('a taken request can be garbage-collected while others are pending', async () => {
+    const proposals = new LocalProposals();
+    for (const index of [5, 6]) proposals.appended(request(), index, 2);
+    const applied = new WeakRef(take(proposals, 5, 2) ?? assert.fail('the request is missing'));
     await setImmediate();
     setFlagsFromString('--expose-gc');
     (runInNewContext('gc') as () => void)();
     assert.equal(applied.deref(), undefined);
-    assert.notEqual(taken(own, 6, 2), undefined);
+    assert.notEqual(take(proposals, 6, 2), undefined);
   });
 
-  it('another leader has replaced them -> none, though the index is the same', () => {
-    const own = new LocalProposals();
-    own.appended(request(), 5, 2);
-    own.appended(request(), 6, 2);
-    assert.equal(taken(own, 5, 3), undefined);
+  it('an entry with the same index but another term -> matches no request', () => {
+    const proposals = new LocalProposals();
+    proposals.appended(request(), 5, 2);
+    proposals.appended(request(), 6, 2);
+    assert.equal(take(proposals, 5, 3), undefined);
     const again = request();
-    own.appended(again, 6, 4);
-    assert.equal(taken(own, 6, 4), again);
+    proposals.appended(again, 6, 4);
+    assert.equal(take(proposals, 6, 4), again);
   });
 
-  it('a long time without a pause -> what is applied is let go', () => {
-    const own = new LocalProposals();
-    own.appended(request(), 1, 1);
+  it('the queue never empties during 20,000 proposals -> its invariants hold', () => {
+    const proposals = new LocalProposals();
+    proposals.appended(request(), 1, 1);
     for (let index = 1; index < 20_000; index++) {
-      own.appended(request(), index + 1, 1);
-      assert.notEqual(own.take(Entry.create({ index, term: 1 })), undefined);
+      proposals.appended(request(), index + 1, 1);
+      assert.notEqual(proposals.take(Entry.create({ index, term: 1 })), undefined);
     }
-    own.checkInvariants();
+    proposals.checkInvariants();
   });
 });

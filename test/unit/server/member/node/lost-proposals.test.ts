@@ -53,7 +53,7 @@ function setUp({ canBind = true, hasCall = true } = {}) {
 }
 
 describe('lost proposals', () => {
-  it('NODE-I34: proposed again once for each term that loses it, as the same request', () => {
+  it('NODE-I34: a lost write is proposed again once per new term, with the same ID and identity', () => {
     const { sent, start } = setUp();
     assert.deepEqual([1, 2, 3, 3, 5].map(start), [1, 1, 2, 2, 3]);
     const again = decodeEntry(sent[1] as Uint8Array);
@@ -61,18 +61,18 @@ describe('lost proposals', () => {
     assert.deepEqual([again.id, again.identity, again.request.lease], [9n, identity, 5n]);
   });
 
-  it('NODE-I34: two terms start before it is sent -> it is queued once', () => {
+  it('NODE-I34: two terms start before the retry is sent -> it is queued once', () => {
     const { lost, start } = setUp();
     lost.termStarted(3);
     assert.equal(start(4), 2);
   });
 
-  it("NODE-I34: never if it was unbound, or the member's own", () => {
+  it('NODE-I34: no retry of a proposal that is not bound to a term, or has no client call', () => {
     assert.equal(setUp({ canBind: false }).start(3), 1);
     assert.equal(setUp({ hasCall: false }).start(3), 1);
   });
 
-  it('NODE-I34: never if it was applied, or a snapshot may include it', () => {
+  it('NODE-I34: no retry of a proposal that was applied, or that a snapshot may include', () => {
     const [applied, skipped] = [setUp(), setUp()];
     applied.lost.applied(9n);
     skipped.lost.entriesSkipped();
@@ -80,7 +80,7 @@ describe('lost proposals', () => {
   });
 
   for (const how of [{ cancelled: true }, { timeoutMs: 0 }, { isAbandoned: true }]) {
-    it(`NODE-I34: never if its call is over (${JSON.stringify(how)}), even after it was queued`, () => {
+    it(`NODE-I34: no retry once the call has ended (${JSON.stringify(how)}), even if the retry is queued`, () => {
       const { lost, call, errors, start } = setUp();
       lost.termStarted(3);
       Object.assign(call, how);
@@ -88,14 +88,14 @@ describe('lost proposals', () => {
     });
   }
 
-  it('NODE-I34: the cleanup that follows a cancelled lock call counts as over', () => {
+  it('NODE-I34: isCallOver is true for the cleanup call of a cancelled lock call', () => {
     const outer = new FakeUnaryCall();
     assert.equal(isCallOver(new LocalUnaryCall(outer, () => undefined)), false);
     outer.abort({ code: 'Canceled', message: '' });
     assert.equal(isCallOver(new LocalUnaryCall(outer, () => undefined)), true);
   });
 
-  it('NODE-I34: never after its timeout', () => {
+  it('NODE-I34: no retry after the request timeout', () => {
     const { lost, waiters, errors, start } = setUp();
     lost.termStarted(3);
     waiters.expire(7000, () => ({ error: new ServerError('SERVER_TIMEOUT', '') }));

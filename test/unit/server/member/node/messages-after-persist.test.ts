@@ -3,46 +3,46 @@ import { describe, it } from 'node:test';
 import { Message } from '../../../../../src/pb/index.ts';
 import { MessagesAfterPersist } from '../../../../../src/server/member/node/messages-after-persist.ts';
 
-function observed() {
+function setUp() {
   const sent: number[] = [];
-  const late = new MessagesAfterPersist({
+  const queue = new MessagesAfterPersist({
     send: (messages) => sent.push(...messages.map(({ index }) => index)),
   });
   const add = (number: number, isWritten: boolean, ...indexes: number[]): void => {
     const messagesAfterPersist = indexes.map((index) => Message.create({ index }));
-    late.add({ number, messagesAfterPersist }, isWritten);
+    queue.add({ number, messagesAfterPersist }, isWritten);
   };
-  return { sent, late, add };
+  return { sent, queue, add };
 }
 
-describe('late messages', () => {
-  it('NODE-I12: of a Ready that is written -> sent when it is on disk, in order', () => {
-    const { sent, late, add } = observed();
+describe('messages after persist', () => {
+  it('NODE-I12: a Ready with a WAL write -> its messages are sent in order once it is persisted', () => {
+    const { sent, queue, add } = setUp();
     add(1, true, 1, 2);
     add(2, true, 3);
     assert.deepEqual(sent, []);
-    late.persisted(1);
+    queue.persisted(1);
     assert.deepEqual(sent, [1, 2]);
-    late.persisted(2);
+    queue.persisted(2);
     assert.deepEqual(sent, [1, 2, 3]);
   });
 
-  it('NODE-I12: of a Ready with nothing to write -> sent when all before it is on disk', () => {
-    const { sent, late, add } = observed();
+  it('NODE-I12: a Ready without a WAL write -> its messages wait for all earlier writes', () => {
+    const { sent, queue, add } = setUp();
     add(1, false, 1);
-    assert.deepEqual(sent, [1], 'nothing is on its way to the disk');
+    assert.deepEqual(sent, [1], 'no write is in flight');
     add(2, true);
     add(3, false, 2);
     assert.deepEqual(sent, [1]);
-    late.persisted(2);
+    queue.persisted(2);
     assert.deepEqual(sent, [1, 2]);
   });
 
   it('a write hangs -> only the last of the repeated responses is held', () => {
-    const { sent, late, add } = observed();
+    const { sent, queue, add } = setUp();
     add(1, true, 1);
     for (let number = 2; number <= 1000; number++) add(number, false, number);
-    late.persisted(1);
+    queue.persisted(1);
     assert.deepEqual(sent, [1000]);
   });
 });

@@ -7,7 +7,7 @@ import {
   PendingProposals,
 } from '../../../../../src/server/member/node/pending-proposals.ts';
 
-/** A fake of raft that notes the sizes of the batches it is given. */
+/** A fake raft that records the payload sizes of each proposed batch. */
 function raftAs(role: string, kind: ProposeOutcome['kind']) {
   const batches: number[][] = [];
   const propose = (payloads: readonly Uint8Array[]): ProposeOutcome => {
@@ -23,8 +23,8 @@ function entries(...sizes: number[]): PendingProposals {
   return waiting;
 }
 
-describe('waiting entries', () => {
-  it('a leader -> takes all in one batch', () => {
+describe('pending proposals', () => {
+  it('on a leader -> all are proposed in one batch', () => {
     const raft = raftAs('leader', 'appended');
     const waiting = entries(FORWARD_BYTES_MAX, 5, FORWARD_BYTES_MAX);
     waiting.offerTo(raft, new LocalProposals(), false);
@@ -32,7 +32,7 @@ describe('waiting entries', () => {
     assert.equal(waiting.bytes, 0);
   });
 
-  it('FORWARD_BYTES_MAX reached on a follower -> the rest in further messages, a larger one alone', () => {
+  it('on a follower -> batches of at most FORWARD_BYTES_MAX; a larger proposal is sent alone', () => {
     const raft = raftAs('follower', 'forwarded');
     const waiting = entries(FORWARD_BYTES_MAX - 5, 5, 1, 2, FORWARD_BYTES_MAX + 1, 3);
     waiting.offerTo(raft, new LocalProposals(), false);
@@ -45,7 +45,7 @@ describe('waiting entries', () => {
     assert.equal(waiting.bytes, 0);
   });
 
-  it('nobody takes them -> they wait', () => {
+  it('raft drops the proposals -> they stay queued', () => {
     const raft = raftAs('follower', 'dropped');
     const waiting = entries(1, 2);
     waiting.offerTo(raft, new LocalProposals(), false);

@@ -13,7 +13,7 @@ import { MemberNode } from '../../../../../src/server/member/node/member-node.ts
 import {
   Proposals,
   QUEUED_BYTES_MAX,
-  REQUESTS_UNDER_WAY_MAX,
+  REQUESTS_IN_FLIGHT_MAX,
   UNAPPLIED_ENTRIES_MAX,
   UNAPPLIED_REVOCATIONS_MAX,
 } from '../../../../../src/server/member/node/proposals.ts';
@@ -55,7 +55,7 @@ const codes = (outcomes: readonly Outcome[]): unknown[] =>
   outcomes.map((outcome) => outcome.error?.code);
 
 describe('proposals', () => {
-  it('a request -> an entry with an id of its own; the outcome under that id ends it', () => {
+  it('each request gets a unique ID, and is settled once by that ID', () => {
     const { proposed, waiters, outcomes, put } = setUp();
     put(PUT);
     put(PUT);
@@ -71,7 +71,7 @@ describe('proposals', () => {
     assert.equal(waiters.size, 1);
   });
 
-  it('NODE-I6: only as leader -> appended at once, or fails: never handed on', () => {
+  it('NODE-I6: proposeAsLeader -> appends on a leader, and fails on a follower without forwarding', () => {
     const { proposed, proposals, target, waiters, outcomes } = setUp();
     const revoke = (): void =>
       proposals.proposeAsLeader('leaseRevoke', { ID: 7n }, (outcome) => outcomes.push(outcome));
@@ -90,7 +90,7 @@ describe('proposals', () => {
     assert.equal(proposed.length, 0);
   });
 
-  it('UNAPPLIED_ENTRIES_MAX entries behind -> accepted; one more -> SERVER_TOO_MANY_REQUESTS', () => {
+  it('apply lags by UNAPPLIED_ENTRIES_MAX -> accepted; by more -> SERVER_TOO_MANY_REQUESTS', () => {
     const { target, outcomes, put } = setUp();
     target.committedIndex = UNAPPLIED_ENTRIES_MAX;
     put(PUT);
@@ -100,7 +100,7 @@ describe('proposals', () => {
     assert.deepEqual(codes(outcomes), ['SERVER_TOO_MANY_REQUESTS']);
   });
 
-  it('PriorityRequest -> leases are revoked up to twice as many entries behind, but nothing else', () => {
+  it('PriorityRequest -> doubles the apply lag limit for lease revocations only', () => {
     const revocationAt = (committedIndex: number, priorityRequest: boolean): unknown[] => {
       const { proposals, target, outcomes, put } = setUp({ priorityRequest });
       target.committedIndex = committedIndex;
@@ -122,15 +122,15 @@ describe('proposals', () => {
     assert.deepEqual(codes(outcomes), ['SERVER_TOO_MANY_REQUESTS']);
   });
 
-  it('REQUESTS_UNDER_WAY_MAX requests wait -> SERVER_TOO_MANY_REQUESTS', () => {
+  it('REQUESTS_IN_FLIGHT_MAX requests wait -> SERVER_TOO_MANY_REQUESTS', () => {
     const { waiters, outcomes, put } = setUp();
-    for (let id = 0; id < REQUESTS_UNDER_WAY_MAX; id++) waiters.add(BigInt(id), 0, () => undefined);
+    for (let id = 0; id < REQUESTS_IN_FLIGHT_MAX; id++) waiters.add(BigInt(id), 0, () => undefined);
     put(PUT);
     assert.deepEqual(codes(outcomes), ['SERVER_TOO_MANY_REQUESTS']);
   });
 });
 
-describe('member node: proposals that raft does not take', () => {
+describe('member node: proposals that raft does not accept', () => {
   it('NODE-I5: no leader -> each proposal is dropped after its own timeout, not that of the oldest', () => {
     const random = new SeededRandom(1);
     const scheduler = new SimScheduler(random);
@@ -180,7 +180,7 @@ describe('member node: proposals that raft does not take', () => {
 });
 
 describe('waiters', () => {
-  it('NODE-I5: expire -> those whose time is over, oldest first; settleAll -> all of them', () => {
+  it('NODE-I5: expire settles the timed-out waiters, oldest first; settleAll settles the rest', () => {
     const waiters = new Waiters<string>(100);
     const seen: string[] = [];
     waiters.add(1n, 0, (outcome) => seen.push(`1 ${outcome}`));
@@ -195,21 +195,21 @@ describe('waiters', () => {
     assert.deepEqual(seen, ['1 late', '2 late', '3 stopped']);
   });
 
-  it('random adds, answers and sweeps -> as a Map would have it', () => {
+  it('random add, settle and expire calls -> match a Map as the reference model', () => {
     const random = new SeededRandom(7);
     const waiters = new Waiters<string>(50);
     const model = new Map<bigint, number>();
-    const told: string[] = [];
+    const settled: string[] = [];
     const expected: string[] = [];
-    // Ids of two members, with gaps, so that several ids share a chain.
+    // IDs of two members, with gaps, so that some collide in the hash table.
     const ids = Array.from({ length: 6000 }, (_, at) => BigInt(at * 3) << BigInt(16 * (at % 2)));
     for (const [nowMs, id] of ids.entries()) {
-      waiters.add(id, nowMs, (outcome) => told.push(`${id} ${outcome}`));
+      waiters.add(id, nowMs, (outcome) => settled.push(`${id} ${outcome}`));
       model.set(id, nowMs);
-      const asked = ids[nowMs - random.below(60)] ?? 1n;
-      assert.equal(waiters.has(asked), model.has(asked));
-      if (model.delete(asked)) expected.push(`${asked} done`);
-      waiters.settle(asked, 'done');
+      const picked = ids[nowMs - random.below(60)] ?? 1n;
+      assert.equal(waiters.has(picked), model.has(picked));
+      if (model.delete(picked)) expected.push(`${picked} done`);
+      waiters.settle(picked, 'done');
       if (random.below(10) > 0) continue;
       for (const [old, startMs] of model) {
         if (startMs + 50 <= nowMs && model.delete(old)) expected.push(`${old} late ${startMs}`);
@@ -218,23 +218,23 @@ describe('waiters', () => {
       waiters.checkInvariants();
       assert.equal(waiters.size, model.size);
     }
-    assert.deepEqual(told, expected);
+    assert.deepEqual(settled, expected);
   });
 
-  it('a burst -> all are found, and told in order at the end', () => {
+  it('10,000 waiters -> settleAll settles them in insertion order', () => {
     const waiters = new Waiters<string>(100);
-    const told: number[] = [];
-    for (let at = 0; at < 10_000; at++) waiters.add(BigInt(at), at, () => told.push(at));
+    const settled: number[] = [];
+    for (let at = 0; at < 10_000; at++) waiters.add(BigInt(at), at, () => settled.push(at));
     waiters.checkInvariants();
     waiters.settleAll(() => 'stopped');
     waiters.checkInvariants();
     assert.deepEqual(
-      told,
+      settled,
       Array.from({ length: 10_000 }, (_, at) => at),
     );
   });
 
-  it('an id that waits already -> a bug', () => {
+  it('a duplicate ID -> an assertion fails', () => {
     const waiters = new Waiters<string>(100);
     waiters.add(1n, 0, () => undefined);
     assert.throws(() => waiters.add(1n, 0, () => undefined), /unique/);
@@ -242,7 +242,7 @@ describe('waiters', () => {
 });
 
 describe('request ids', () => {
-  it('low bits of the member, then a count that starts at the time of the start', () => {
+  it('an ID is the low 16 bits of the member ID, then a counter seeded with the start time', () => {
     const ids = new RequestIds(0x8e9e_05c5_2164_694dn, 0x0102_0304_05);
     assert.equal(ids.next(), 0x694d_0102_0304_0501n);
     assert.equal(ids.next(), 0x694d_0102_0304_0502n);

@@ -8,8 +8,8 @@ import {
 } from '../../../../../src/server/member/node/reads.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
-/** Makes reads that note when they run, and why they fail. */
-class Noted {
+/** Creates reads that record their runs and failures in `seen`. */
+class ReadRecorder {
   readonly seen: string[] = [];
 
   read(name: string, then: () => void = () => undefined): WaitingRead {
@@ -24,13 +24,13 @@ class Noted {
 }
 
 describe('linearizable reads', () => {
-  it('NODE-I2: reads of one turn -> one round; those that come while it runs -> the next one', () => {
+  it('NODE-I2: queued reads share a ReadIndex round; later reads wait for the next round', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('a'));
     reads.add(read('b'));
     reads.startRound(0);
     reads.add(read('c'));
-    assert.equal(reads.canStartRound, false, 'one round is asked for at a time');
+    assert.equal(reads.canStartRound, false, 'one round is in flight at a time');
     reads.confirmed(1n, 5);
     assert.equal(reads.canStartRound, true);
     reads.applied(4);
@@ -39,7 +39,7 @@ describe('linearizable reads', () => {
     assert.deepEqual(seen, ['a', 'b']);
   });
 
-  it('no answer of the leader -> what etcd logs: at each new try, at the end, and when it comes too late', () => {
+  it("a retry, a timeout and a late ReadIndex response -> etcd's log messages", () => {
     const { logger, reads, read } = withReads();
     reads.add(read('a'));
     reads.startRound(0);
@@ -67,7 +67,7 @@ describe('linearizable reads', () => {
     );
   });
 
-  it('reads that take too long -> the rest in turns to come, each run or failed once', () => {
+  it('the time slice runs out -> the other reads are deferred, and each completes once', () => {
     const { seen, reads, read } = withReads();
     for (let at = 0; at < 10; at++) reads.add(read(String(at)));
     reads.startRound(0);
@@ -89,7 +89,7 @@ describe('linearizable reads', () => {
     assert.deepEqual(seen.slice(7), ['7', '8: SERVER_TIMEOUT', '9: SERVER_TIMEOUT']);
   });
 
-  it('NODE-I2: an answer that comes twice, or to an unknown round -> the first counts', () => {
+  it('NODE-I2: a duplicate response, or one with an unknown ID -> is ignored', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('a'));
     reads.startRound(0);
@@ -109,7 +109,7 @@ describe('linearizable reads', () => {
     assert.deepEqual(seen, []);
     reads.expire(1000);
     assert.deepEqual(seen, ['asked: SERVER_TIMEOUT']);
-    assert.equal(reads.canStartRound, true, 'the next round has all its time');
+    assert.equal(reads.canStartRound, true, 'the next round gets a full timeout');
     reads.startRound(1000);
     reads.expire(1999);
     assert.equal(seen.length, 1);
@@ -117,7 +117,7 @@ describe('linearizable reads', () => {
     assert.deepEqual(seen, ['asked: SERVER_TIMEOUT', 'forming: SERVER_TIMEOUT']);
     reads.confirmed(1n, 1);
     reads.applied(1);
-    assert.equal(seen.length, 2, 'a late answer finds nobody');
+    assert.equal(seen.length, 2, 'a late response is ignored');
     assert.deepEqual([reads.slowRounds, reads.failedRounds], [2, 0], 'counted by round');
   });
 
@@ -173,53 +173,53 @@ describe('linearizable reads', () => {
 });
 
 describe('applied reads', () => {
-  it('NODE-I3: everything is applied -> at once; else when it is, in the order of coming', () => {
-    const noted = new Noted();
+  it('NODE-I3: a read runs as soon as its index is applied, in arrival order', () => {
+    const recorder = new ReadRecorder();
     const reads = new AppliedReads();
-    reads.add(noted.read('now'), { index: 3, applied: 3, nowMs: 0 });
-    reads.add(noted.read('at 5'), { index: 5, applied: 3, nowMs: 0 });
-    reads.add(noted.read('at 6'), { index: 6, applied: 3, nowMs: 0 });
-    assert.deepEqual(noted.seen, ['now']);
+    reads.add(recorder.read('now'), { index: 3, applied: 3, nowMs: 0 });
+    reads.add(recorder.read('at 5'), { index: 5, applied: 3, nowMs: 0 });
+    reads.add(recorder.read('at 6'), { index: 6, applied: 3, nowMs: 0 });
+    assert.deepEqual(recorder.seen, ['now']);
     reads.applied(5);
     reads.applied(6);
-    assert.deepEqual(noted.seen, ['now', 'at 5', 'at 6']);
+    assert.deepEqual(recorder.seen, ['now', 'at 5', 'at 6']);
   });
 
-  it('NODE-I3: a read that comes from within another one -> does not overtake those that wait', () => {
-    const noted = new Noted();
+  it('NODE-I3: a read added by a running read -> does not overtake the waiting reads', () => {
+    const recorder = new ReadRecorder();
     const reads = new AppliedReads();
     const at = { index: 5, applied: 3, nowMs: 0 };
-    const third = (): void => reads.add(noted.read('third'), { ...at, applied: 5 });
-    reads.add(noted.read('first', third), at);
-    reads.add(noted.read('second'), at);
+    const third = (): void => reads.add(recorder.read('third'), { ...at, applied: 5 });
+    reads.add(recorder.read('first', third), at);
+    reads.add(recorder.read('second'), at);
     reads.applied(5);
-    assert.deepEqual(noted.seen, ['first', 'second', 'third']);
+    assert.deepEqual(recorder.seen, ['first', 'second', 'third']);
   });
 
-  it('not applied within a second -> SERVER_TIMEOUT_WAIT_APPLIED; stopped -> the error given', () => {
-    const noted = new Noted();
+  it('not applied within a second -> SERVER_TIMEOUT_WAIT_APPLIED', () => {
+    const recorder = new ReadRecorder();
     const reads = new AppliedReads();
-    reads.add(noted.read('a'), { index: 5, applied: 3, nowMs: 0 });
-    reads.add(noted.read('b'), { index: 5, applied: 3, nowMs: 1 });
+    reads.add(recorder.read('a'), { index: 5, applied: 3, nowMs: 0 });
+    reads.add(recorder.read('b'), { index: 5, applied: 3, nowMs: 1 });
     reads.expire(999);
-    assert.deepEqual(noted.seen, []);
+    assert.deepEqual(recorder.seen, []);
     reads.expire(1000);
-    assert.deepEqual(noted.seen, ['a: SERVER_TIMEOUT_WAIT_APPLIED']);
+    assert.deepEqual(recorder.seen, ['a: SERVER_TIMEOUT_WAIT_APPLIED']);
   });
 
   it('READS_WAITING_MAX reads wait -> SERVER_TOO_MANY_REQUESTS', () => {
-    const noted = new Noted();
+    const recorder = new ReadRecorder();
     const reads = new AppliedReads();
     const waiting: WaitingRead = { run: () => undefined, fail: () => undefined };
     const at = { index: 5, applied: 3, nowMs: 0 };
     for (let i = 0; i < READS_WAITING_MAX; i++) reads.add(waiting, at);
-    reads.add(noted.read('one more'), at);
-    assert.deepEqual(noted.seen, ['one more: SERVER_TOO_MANY_REQUESTS']);
+    reads.add(recorder.read('one more'), at);
+    assert.deepEqual(recorder.seen, ['one more: SERVER_TOO_MANY_REQUESTS']);
   });
 });
 
 function withReads() {
-  const noted = new Noted();
+  const recorder = new ReadRecorder();
   const logger = new RecordingLogger();
   const sent: bigint[] = [];
   const requestReadIndex = (): bigint => {
@@ -228,10 +228,10 @@ function withReads() {
     return id;
   };
   return {
-    seen: noted.seen,
+    seen: recorder.seen,
     logger,
     sent,
     reads: new LinearizableReads(1000, { logger, requestReadIndex }),
-    read: (name: string) => noted.read(name),
+    read: (name: string) => recorder.read(name),
   };
 }

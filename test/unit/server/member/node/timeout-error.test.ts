@@ -9,8 +9,8 @@ import {
 const members = [1n, 2n, 3n].map((id) => ({ id }) as ClusterMember);
 
 /**
- * The view of member 1 of three, of which member 2 has long been the leader. `active` has the times
- * at which the others were connected.
+ * The view of member 1 of three; member 2 has led since time 0. `active` maps each connected peer
+ * to the time at which it connected.
  */
 function view(active: Record<string, number>, more: Partial<TimeoutView> = {}): TimeoutView {
   return {
@@ -23,24 +23,24 @@ function view(active: Record<string, number>, more: Partial<TimeoutView> = {}): 
   };
 }
 
-describe('a request that has run out of time', () => {
-  it('a leader was elected shortly after it began -> that may be why', () => {
+describe('the error of a request that timed out', () => {
+  it('a leader was elected shortly after the request began -> SERVER_TIMEOUT_LEADER_FAILED', () => {
     const all = { 2: 0, 3: 0 };
-    const ends = [7999, 8001, 9999, 10_000].map(
+    const codes = [7999, 8001, 9999, 10_000].map(
       (startMs) => timeoutError(startMs, view(all, { leaderSinceMs: 10_000 })).code,
     );
     const failed = 'SERVER_TIMEOUT_LEADER_FAILED';
-    assert.deepEqual(ends, ['SERVER_TIMEOUT', failed, failed, 'SERVER_TIMEOUT']);
+    assert.deepEqual(codes, ['SERVER_TIMEOUT', failed, failed, 'SERVER_TIMEOUT']);
   });
 
-  it('the leader was not connected all the time -> that may be why', () => {
+  it('the connection to the leader was interrupted -> SERVER_TIMEOUT_CONNECTION_LOST', () => {
     assert.equal(timeoutError(5000, view({ 2: 4999 })).code, 'SERVER_TIMEOUT');
     const lost = 'SERVER_TIMEOUT_CONNECTION_LOST';
     assert.equal(timeoutError(5000, view({ 2: 5001, 3: 1 })).code, lost);
     assert.equal(timeoutError(5000, view({ 3: 1 })).code, lost);
   });
 
-  it('leads, without a connected majority -> that may be why; nobody leads -> nothing is known', () => {
+  it('a leader without a connected quorum -> connection lost; no leader -> a plain timeout', () => {
     const leads = { leader: 1n };
     assert.equal(timeoutError(5000, view({ 3: 1 }, leads)).code, 'SERVER_TIMEOUT');
     assert.equal(timeoutError(5000, view({}, leads)).code, 'SERVER_TIMEOUT_CONNECTION_LOST');

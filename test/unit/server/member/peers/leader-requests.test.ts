@@ -5,10 +5,10 @@ import { LeaseError } from '../../../../../src/lease/index.ts';
 import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
 import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import {
-  type LeaderAnswer,
   type LeaderRequest,
   LeaderRequestHandler,
   type LeaderRequests,
+  type LeaderResult,
 } from '../../../../../src/server/member/peers/leader-requests.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
@@ -30,7 +30,7 @@ function follower() {
   const abortLeaseRequests = (): void => {
     for (const abort of pending.splice(0)) abort();
   };
-  const desk = new LeaderRequestHandler(
+  const handler = new LeaderRequestHandler(
     { requestTimeoutMs: 1000 },
     {
       raft,
@@ -45,12 +45,12 @@ function follower() {
       requests: { abortLeaseRequests } as LeaderRequests,
     },
   );
-  const answers: string[] = [];
-  const done = ({ value, error }: LeaderAnswer<string>): void => {
-    answers.push(error instanceof CodedError ? String(error.code) : String(value));
+  const results: string[] = [];
+  const done = ({ value, error }: LeaderResult<string>): void => {
+    results.push(error instanceof CodedError ? String(error.code) : String(value));
   };
-  const ask = (question: LeaderRequest<string>): void => desk.ask(question, done);
-  /** Lets time pass. Every 10 ms Node gets a turn, in which promises of answers settle. */
+  const ask = (request: LeaderRequest<string>): void => handler.ask(request, done);
+  /** Advances simulated time, and yields to the event loop every 10 ms so that promises settle. */
   const pass = async (ms: number): Promise<void> => {
     const endMs = scheduler.monotonicMs() + ms;
     while (scheduler.monotonicMs() < endMs) {
@@ -62,145 +62,145 @@ function follower() {
       await new Promise(setImmediate);
     }
   };
-  return { raft, leads, pending, desk, answers, ask, pass };
+  return { raft, leads, pending, handler, results, ask, pass };
 }
 
 const notPrimary = (): never => {
   throw new LeaseError('LEASE_NOT_PRIMARY', 'not yet');
 };
 
-describe('what only a leader can answer', () => {
-  it('another member leads -> it is asked, at its URLs; what it says is the answer', async () => {
-    const { answers, ask, pass } = follower();
+describe('requests that only the leader can serve', () => {
+  it("on a follower -> forwarded to the leader's peer URLs; its result or error is returned", async () => {
+    const { results, ask, pass } = follower();
     ask({ there: (_, urls) => Promise.resolve(urls.join()) });
     const lost = new LeaseError('LEASE_NOT_FOUND', 'gone');
     ask({ there: () => Promise.reject(lost) });
     await pass(20);
-    assert.deepEqual(answers, ['http://2:2380', 'LEASE_NOT_FOUND']);
+    assert.deepEqual(results, ['http://2:2380', 'LEASE_NOT_FOUND']);
   });
 
   it('API-I22: no response, and the caller has cancelled -> not retried', async () => {
-    const { answers, ask, pass } = follower();
+    const { results, ask, pass } = follower();
     ask({ caller: { cancelled: true }, there: () => Promise.reject(new TypeError('refused')) });
     await pass(100);
-    assert.deepEqual(answers, ['SERVER_CANCELLED']);
+    assert.deepEqual(results, ['SERVER_CANCELLED']);
   });
 
   it('no response -> retried every 50 ms until the request timeout', async () => {
-    const { answers, ask, pass } = follower();
-    let asked = 0;
+    const { results, ask, pass } = follower();
+    let attempts = 0;
     ask({
       there: () => {
-        asked++;
+        attempts++;
         return Promise.reject(new TypeError('connection refused'));
       },
     });
     await pass(900);
-    assert.deepEqual([answers, asked >= 10], [[], true]);
+    assert.deepEqual([results, attempts >= 10], [[], true]);
     await pass(200);
-    assert.deepEqual(answers, ['SERVER_TIMEOUT']);
+    assert.deepEqual(results, ['SERVER_TIMEOUT']);
   });
 
-  it('leads, but its leases are not its own yet -> answers when they are', async () => {
-    const { raft, answers, ask, pass } = follower();
+  it('on a leader whose lessor is not primary yet -> retried until it is', async () => {
+    const { raft, results, ask, pass } = follower();
     raft.isLeader = true;
     raft.leader = 1n;
     let tries = 0;
     ask({ here: () => (++tries < 3 ? notPrimary() : 'here'), there: () => assert.fail() });
-    assert.deepEqual(answers, []);
+    assert.deepEqual(results, []);
     await pass(200);
-    assert.deepEqual([answers, tries], [['here'], 3]);
+    assert.deepEqual([results, tries], [['here'], 3]);
   });
 
-  it('nobody leads until the end -> SERVER_NO_LEADER; a leader that is no member -> the same', async () => {
-    const { raft, answers, ask, pass } = follower();
+  it('no leader, or one that is not a known member, until the timeout -> SERVER_NO_LEADER', async () => {
+    const { raft, results, ask, pass } = follower();
     raft.leader = 0n;
-    ask({ there: () => assert.fail('there is nobody') });
+    ask({ there: () => assert.fail('there is no leader') });
     await pass(900);
-    assert.deepEqual(answers, []);
+    assert.deepEqual(results, []);
     raft.leader = 7n;
     await pass(200);
-    assert.deepEqual(answers, ['SERVER_NO_LEADER']);
+    assert.deepEqual(results, ['SERVER_NO_LEADER']);
   });
 
-  it('a leader is asked until the end, though none is known by then -> SERVER_TIMEOUT', async () => {
-    const { raft, answers, ask, pass } = follower();
-    let lose = (): void => assert.fail('it was asked');
+  it('a forwarded request lasts until the timeout -> SERVER_TIMEOUT, even without a leader', async () => {
+    const { raft, results, ask, pass } = follower();
+    let timeOut = (): void => assert.fail('no request was sent');
     ask({
       there: () =>
         new Promise((_resolve, reject) => {
-          lose = () => reject(new TypeError('timed out'));
+          timeOut = () => reject(new TypeError('timed out'));
         }),
     });
     raft.leader = 0n;
     await pass(990);
-    assert.deepEqual(answers, []);
-    lose();
+    assert.deepEqual(results, []);
+    timeOut();
     await pass(100);
-    assert.deepEqual(answers, ['SERVER_TIMEOUT']);
+    assert.deepEqual(results, ['SERVER_TIMEOUT']);
   });
 
-  it('a leader was asked in vain, then none is known until the end -> SERVER_NO_LEADER', async () => {
-    const { raft, answers, ask, pass } = follower();
-    let asked = 0;
+  it('forwarding fails, then there is no leader until the timeout -> SERVER_NO_LEADER', async () => {
+    const { raft, results, ask, pass } = follower();
+    let attempts = 0;
     ask({
       there: () => {
-        asked++;
+        attempts++;
         raft.leader = 0n;
         return Promise.reject(new TypeError('connection refused'));
       },
     });
     await pass(1100);
-    assert.deepEqual([answers, asked], [['SERVER_NO_LEADER'], 1]);
+    assert.deepEqual([results, attempts], [['SERVER_NO_LEADER'], 1]);
   });
 
   it('NODE-I13: the member turns out to have lost leadership -> the request goes to the new leader', async () => {
-    const { raft, leads, answers, ask, pass } = follower();
+    const { raft, leads, results, ask, pass } = follower();
     Object.assign(raft, { isLeader: true, leader: 1n });
     leads.confirmed = false;
     ask({ here: () => 'here', there: () => Promise.resolve('there') });
-    assert.deepEqual(answers, []);
+    assert.deepEqual(results, []);
     Object.assign(raft, { isLeader: false, leader: 2n });
     await pass(100);
-    assert.deepEqual(answers, ['there']);
+    assert.deepEqual(results, ['there']);
   });
 
   it('NODE-I27: another member becomes leader -> pending requests are retried there', async () => {
-    const { raft, pending, desk, answers, ask, pass } = follower();
-    desk.leaderIs(2n);
+    const { raft, pending, handler, results, ask, pass } = follower();
+    handler.leaderIs(2n);
     ask({
       here: () => 'here',
       there: () => new Promise((_, reject) => pending.push(() => reject(new TypeError('aborted')))),
     });
-    desk.leaderIs(0n);
-    desk.leaderIs(2n);
+    handler.leaderIs(0n);
+    handler.leaderIs(2n);
     assert.equal(pending.length, 1, 'the same leader may still respond');
     Object.assign(raft, { isLeader: true, leader: 1n, term: 3 });
-    desk.leaderIs(1n);
+    handler.leaderIs(1n);
     await pass(100);
-    assert.deepEqual(answers, ['here']);
+    assert.deepEqual(results, ['here']);
   });
 
-  it('leads meanwhile, and has no answer of its own -> asks itself, as the others do', async () => {
-    const { raft, answers, ask, pass } = follower();
+  it('on a leader, a request without a local handler -> is sent to its own peer URL', async () => {
+    const { raft, results, ask, pass } = follower();
     Object.assign(raft, { isLeader: true, leader: 1n });
     ask({ there: (_, urls) => Promise.resolve(urls.join()) });
     await pass(20);
-    assert.deepEqual(answers, ['http://1:2380']);
+    assert.deepEqual(results, ['http://1:2380']);
   });
 
-  it('nobody leads, then somebody does -> asked then; stopped -> server stopped', async () => {
-    const { raft, desk, answers, ask, pass } = follower();
+  it('no leader -> forwarded after the election; a stop -> SERVER_STOPPED', async () => {
+    const { raft, handler, results, ask, pass } = follower();
     raft.leader = 0n;
     ask({ there: () => Promise.resolve('there') });
     await pass(300);
-    assert.deepEqual(answers, []);
+    assert.deepEqual(results, []);
     raft.leader = 2n;
     await pass(100);
     raft.leader = 0n;
     ask({ there: () => Promise.resolve('never') });
-    desk.stop();
+    handler.stop();
     await pass(100);
-    assert.deepEqual(answers, ['there', 'SERVER_STOPPED']);
+    assert.deepEqual(results, ['there', 'SERVER_STOPPED']);
   });
 });

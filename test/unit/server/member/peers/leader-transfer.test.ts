@@ -2,50 +2,50 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { LeaderTransfers } from '../../../../../src/server/member/peers/leader-transfer.ts';
 
-function observed() {
-  const asked: bigint[] = [];
-  const ends: string[] = [];
+function setUp() {
+  const targets: bigint[] = [];
+  const outcomes: string[] = [];
   const time = { nowMs: 0 };
   const transfers = new LeaderTransfers(
     { requestTimeoutMs: 7000 },
     {
-      raft: { leader: 1n, transferLeadership: (to) => asked.push(to) },
+      raft: { leader: 1n, transferLeadership: (to) => targets.push(to) },
       clock: { monotonicMs: () => time.nowMs, wallMs: () => 0 },
     },
   );
   const begin = (to: bigint): void =>
-    transfers.begin(to, (error) => ends.push(`${to} ${error?.code ?? 'leads'}`));
-  return { asked, ends, time, transfers, begin };
+    transfers.begin(to, (error) => outcomes.push(`${to} ${error?.code ?? 'leads'}`));
+  return { targets, outcomes, time, transfers, begin };
 }
 
 describe('leader transfers', () => {
-  it('the target leads -> done; another one does -> still waiting', () => {
-    const { asked, ends, transfers, begin } = observed();
+  it('a transfer completes when its target becomes leader, not when another member does', () => {
+    const { targets, outcomes, transfers, begin } = setUp();
     begin(2n);
     transfers.leaderIs(0n);
     transfers.leaderIs(3n);
-    assert.deepEqual([asked, ends], [[2n], []]);
+    assert.deepEqual([targets, outcomes], [[2n], []]);
     transfers.leaderIs(2n);
     transfers.leaderIs(2n);
-    assert.deepEqual(ends, ['2 leads']);
+    assert.deepEqual(outcomes, ['2 leads']);
   });
 
-  it('to the leader itself -> done at once, and raft is not asked', () => {
-    const { asked, ends, begin } = observed();
+  it('a transfer to the current leader -> completes at once, without calling raft', () => {
+    const { targets, outcomes, begin } = setUp();
     begin(1n);
-    assert.deepEqual([asked, ends], [[], ['1 leads']]);
+    assert.deepEqual([targets, outcomes], [[], ['1 leads']]);
   });
 
   it('the target does not become leader -> SERVER_TRANSFER_TIMEOUT; a shutdown -> SERVER_STOPPED', () => {
-    const { ends, time, transfers, begin } = observed();
+    const { outcomes, time, transfers, begin } = setUp();
     begin(2n);
     time.nowMs = 6999;
     begin(3n);
     transfers.expire();
-    assert.deepEqual(ends, []);
+    assert.deepEqual(outcomes, []);
     time.nowMs = 7000;
     transfers.expire();
     transfers.stop();
-    assert.deepEqual(ends, ['2 SERVER_TRANSFER_TIMEOUT', '3 SERVER_STOPPED']);
+    assert.deepEqual(outcomes, ['2 SERVER_TRANSFER_TIMEOUT', '3 SERVER_STOPPED']);
   });
 });

@@ -38,7 +38,7 @@ function setUp() {
 }
 
 describe('leadership', () => {
-  it('NODE-I13: a confirmation holds for half an election timeout from its heartbeats', () => {
+  it('NODE-I13: leadership stays confirmed for half an election timeout after the heartbeats were sent', () => {
     const { time, seen, confirm } = setUp();
     time.nowMs = 499;
     confirm();
@@ -79,7 +79,7 @@ describe('leadership', () => {
     assert.deepEqual(seen, ['leads', 'SERVER_NOT_LEADER']);
   });
 
-  it('NODE-I30: just after an election, a revocation outwaits the previous leader', () => {
+  it("NODE-I30: after an election, a revocation waits until the old leader's confirmation has expired", () => {
     const { leadership, time, seen } = setUp();
     leadership.afterPredecessors(() => seen.push('now'));
     time.nowMs = 551;

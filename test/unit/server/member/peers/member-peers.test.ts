@@ -1,4 +1,4 @@
-/** A member among the others, with a transport that the test answers for. */
+/** `MemberPeers` and `peerEnds`, with a fake transport. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Message, MessageType } from '../../../../../src/pb/index.ts';
@@ -23,7 +23,7 @@ const member = (id: bigint, isLearner = false) => ({
   clientURLs: [],
 });
 
-/** Member 1, the leader of itself, 2 and 3, with a learner 4. */
+/** Member 1 leads a cluster with voters 1 to 3 and learner 4. */
 function setUp(requests?: LeaderRequests) {
   const scheduler = new SimScheduler(new SeededRandom(1));
   const cluster = new Cluster(
@@ -93,8 +93,8 @@ function setUp(requests?: LeaderRequests) {
   };
 }
 
-describe('member peers: handing over before a stop', () => {
-  it('to the voter that is connected for longest; done when that one leads', async () => {
+describe('member peers: leadership transfer before a stop', () => {
+  it('picks the longest-connected voter, and resolves when that voter leads', async () => {
     const { peers, active, transfers, handOver, handedOver, pass } = setUp();
     active.set(2n, 50).set(3n, 20).set(4n, 10);
     handOver();
@@ -128,11 +128,11 @@ describe('member peers: handing over before a stop', () => {
 
   for (const [name, change] of [
     ['no voter is connected', ({ active }) => active.delete(2n)],
-    ['does not lead', ({ raft }) => Object.assign(raft, { isLeader: false })],
+    ['not the leader', ({ raft }) => Object.assign(raft, { isLeader: false })],
     ['the other voters are removed', ({ cluster }) => [2n, 3n].map((id) => cluster.remove(id))],
     ['stopped already', ({ peers }) => peers.stop()],
   ] as [string, (on: ReturnType<typeof setUp>) => unknown][]) {
-    it(`${name} -> nothing to wait for`, async () => {
+    it(`${name} -> resolves at once, without a transfer`, async () => {
       const on = setUp();
       on.active.set(2n, 1).set(4n, 1);
       change(on);
@@ -144,7 +144,7 @@ describe('member peers: handing over before a stop', () => {
 });
 
 describe('member peers', () => {
-  it('moving leadership -> ends with the new leader, in time, or when the member stops', async () => {
+  it('moveLeader completes when the target leads, on a timeout, or on a stop', async () => {
     const { peers, transfers, pass } = setUp();
     const ends: string[] = [];
     const done =
@@ -176,7 +176,7 @@ describe('member peers', () => {
     ]);
   });
 
-  it('members come and go -> connected to and let go, never to itself', () => {
+  it('connects to every other member, and disconnects from removed members', () => {
     const { peers, cluster, connected } = setUp();
     peers.connect([member(7n)]);
     cluster.remove(3n);
@@ -193,7 +193,7 @@ describe('member peers', () => {
     assert.equal(peers.timeoutError(5).code, 'SERVER_TIMEOUT_LEADER_FAILED');
   });
 
-  it('a promotion on a follower -> asked of the leader; its members, or its refusal', async () => {
+  it('a promotion on a follower -> is forwarded, and returns the member list or times out', async () => {
     const requests = {
       promote: (urls: readonly string[], id: bigint) =>
         id === 4n ? Promise.resolve([member(4n)]) : Promise.reject(new TypeError(urls.join())),
@@ -217,7 +217,7 @@ describe('member peers', () => {
   });
 });
 
-describe('what the transport tells a member', () => {
+describe('transport events', () => {
   it('NODE-I35: appends are dropped while apply is stalled and the raft log is full', () => {
     const types = [MessageType.MsgApp, MessageType.MsgHeartbeat];
     const delivered = (stall: object | undefined, isLogFull: boolean) => {
@@ -235,21 +235,21 @@ describe('what the transport tells a member', () => {
     );
   });
 
-  it('each event reaches it; what it throws ends it', () => {
-    const told: string[] = [];
+  it('events are passed to the member; an exception in a handler is fatal', () => {
+    const calls: string[] = [];
     const fatals: unknown[] = [];
     const snapshots = { open: () => Promise.reject(), save: () => Promise.resolve() };
     const member = {
       raft: {
-        received: (messages: readonly unknown[]) => told.push(`received ${messages.length}`),
-        unreachable: (id: bigint) => told.push(`unreachable ${id}`),
+        received: (messages: readonly unknown[]) => calls.push(`received ${messages.length}`),
+        unreachable: (id: bigint) => calls.push(`unreachable ${id}`),
         snapshotSent: () => {
           throw new TypeError('a bug');
         },
       },
       cluster: { isRemoved: (id: bigint) => id === 3n },
       stalls: {},
-      removal: { toldByPeer: () => told.push('removed') },
+      removal: { toldByPeer: () => calls.push('removed') },
       fatal: (error: unknown) => fatals.push(error),
     } as unknown as Parameters<typeof peerEnds>[0];
     const ends = peerEnds(member, snapshots);
@@ -259,7 +259,7 @@ describe('what the transport tells a member', () => {
     ends.events.removed();
     ends.events.becameActive(2n);
     ends.events.snapshotSent(2n, true);
-    assert.deepEqual(told, ['received 0', 'unreachable 2', 'removed']);
+    assert.deepEqual(calls, ['received 0', 'unreachable 2', 'removed']);
     assert.match(String(fatals), /a bug/);
     assert.deepEqual([ends.isRemoved(3n), ends.isRemoved(2n)], [true, false]);
   });

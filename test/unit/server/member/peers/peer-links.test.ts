@@ -13,8 +13,8 @@ const member = (id: bigint, ...peerURLs: string[]): ClusterMember => ({
   clientURLs: [],
 });
 
-function observed() {
-  const told: string[] = [];
+function setUp() {
+  const calls: string[] = [];
   const cluster = new Cluster(
     { cluster: 9n, local: 1n },
     { put: () => undefined, remove: () => undefined },
@@ -23,26 +23,26 @@ function observed() {
     { cluster },
     {
       ...NO_TRANSPORT,
-      addPeer: (id, urls) => told.push(`add ${id} ${urls.join()}`),
-      updatePeer: (id, urls) => told.push(`update ${id} ${urls.join()}`),
-      removePeer: (id) => told.push(`remove ${id}`),
+      addPeer: (id, urls) => calls.push(`add ${id} ${urls.join()}`),
+      updatePeer: (id, urls) => calls.push(`update ${id} ${urls.join()}`),
+      removePeer: (id) => calls.push(`remove ${id}`),
     },
   );
-  return { told, cluster, links };
+  return { calls, cluster, links };
 }
 
 describe('peer links', () => {
-  it('founders that the log does not name yet -> connected to, and not again when it does', () => {
-    const { told, cluster, links } = observed();
+  it('initial members -> are connected before their conf changes are applied, and only once', () => {
+    const { calls, cluster, links } = setUp();
     links.begin([member(2n, 'http://b:1'), member(3n, 'http://c:1')]);
     cluster.add(member(1n, 'http://a:1'));
     cluster.add(member(2n, 'http://b:1'));
     links.sync();
-    assert.deepEqual(told, ['add 2 http://b:1', 'add 3 http://c:1']);
+    assert.deepEqual(calls, ['add 2 http://b:1', 'add 3 http://c:1']);
   });
 
-  it('members come, change and go -> the transport hears of each once, of the own one never', () => {
-    const { told, cluster, links } = observed();
+  it('a peer is added, updated or removed -> one transport call each; none for the local member', () => {
+    const { calls, cluster, links } = setUp();
     cluster.add(member(1n, 'http://a:1'));
     links.begin([]);
     cluster.add(member(2n, 'http://b:1'));
@@ -53,14 +53,14 @@ describe('peer links', () => {
     cluster.remove(2n);
     links.sync();
     links.sync();
-    assert.deepEqual(told, ['add 2 http://b:1', 'update 2 http://b:2', 'remove 2']);
+    assert.deepEqual(calls, ['add 2 http://b:1', 'update 2 http://b:2', 'remove 2']);
   });
 
-  it('a founder that was removed since -> not connected to', () => {
-    const { told, cluster, links } = observed();
+  it('an initial member that has been removed -> is not connected', () => {
+    const { calls, cluster, links } = setUp();
     cluster.add(member(2n, 'http://b:1'));
     cluster.remove(2n);
     links.begin([member(2n, 'http://b:1')]);
-    assert.deepEqual(told, []);
+    assert.deepEqual(calls, []);
   });
 });

@@ -6,9 +6,9 @@ import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 
 function setUp(electionTimeoutMs: number) {
   const scheduler = new SimScheduler(new SeededRandom(1));
-  const ends: string[] = [];
+  const exits: string[] = [];
   const end = (error: Error): void => {
-    ends.push(`${error.message} at ${scheduler.monotonicMs()}`);
+    exits.push(`${error.message} at ${scheduler.monotonicMs()}`);
   };
   const removal = new Removal({ electionTimeoutMs }, { scheduler, end });
   const pass = async (ms: number): Promise<void> => {
@@ -18,7 +18,7 @@ function setUp(electionTimeoutMs: number) {
     });
     while (!isOver) await scheduler.step();
   };
-  return { removal, ends, pass };
+  return { removal, exits, pass };
 }
 
 const REMOVED = 'the member has been permanently removed from the cluster';
@@ -29,30 +29,30 @@ describe('a member that was removed', () => {
     [3000, 3000],
   ] as const) {
     it(`election timeout ${electionTimeoutMs} ms -> the member stops after ${ms} ms, once`, async () => {
-      const { removal, ends, pass } = setUp(electionTimeoutMs);
+      const { removal, exits, pass } = setUp(electionTimeoutMs);
       removal.applied();
       removal.applied();
       removal.toldByPeer();
       await pass(5000);
-      assert.deepEqual(ends, [`${REMOVED} at ${ms}`]);
+      assert.deepEqual(exits, [`${REMOVED} at ${ms}`]);
     });
   }
 
-  it('a peer says so -> ends at once, once', async () => {
-    const { removal, ends, pass } = setUp(1000);
+  it('a peer reports the removal -> the member stops immediately, once', async () => {
+    const { removal, exits, pass } = setUp(1000);
     removal.toldByPeer();
     removal.toldByPeer();
     removal.applied();
     await pass(5000);
-    assert.deepEqual(ends, [`${REMOVED} at 0`]);
+    assert.deepEqual(exits, [`${REMOVED} at 0`]);
   });
 
-  it('stopped meanwhile -> says nothing any more', async () => {
-    const { removal, ends, pass } = setUp(1000);
+  it('the member is stopped first -> the removal is not reported', async () => {
+    const { removal, exits, pass } = setUp(1000);
     removal.applied();
     removal.stop();
     removal.toldByPeer();
     await pass(5000);
-    assert.deepEqual(ends, []);
+    assert.deepEqual(exits, []);
   });
 });

@@ -52,7 +52,7 @@ describe('stall detector', () => {
     );
   });
 
-  it('reports a wait to peers for two election timeouts, and a disputed state as Infinity', () => {
+  it('recentWaitMs keeps a wait for two election timeouts; Infinity if the state may have diverged', () => {
     const { detector, conditions, tick } = setUp();
     tick(8, { backend: 1 });
     tick(19);

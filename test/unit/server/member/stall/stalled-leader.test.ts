@@ -13,7 +13,7 @@ interface Peer {
   isLearner?: boolean;
 }
 
-/** The transfers that leader 1 attempts, all in vain, during a stall of 10 s. `peers` are 2, 3… */
+/** The transfers that leader 1 attempts in a 10 s stall; all fail. `peers` have IDs from 2. */
 async function attempts(peers: Peer[], stage: Stage = 'WAL', isIdle = false): Promise<string[]> {
   const peer = (id: bigint) => peers[Number(id) - 2] ?? {};
   const members = [{}, ...peers].map(({ isLearner = false }: Peer, at) => {
@@ -53,7 +53,7 @@ async function attempts(peers: Peer[], stage: Stage = 'WAL', isIdle = false): Pr
 }
 
 describe('stalled leader', () => {
-  it('NODE-I33: transfers to the quickest voter, then tries them in turn, with growing pauses', async () => {
+  it('NODE-I33: transfers to the fastest voter first, then round robin with backoff', async () => {
     assert.deepEqual(await attempts([{ waitMs: 100 }, {}]), [
       '3 at 1100',
       '2 at 3100',
@@ -61,20 +61,20 @@ describe('stalled leader', () => {
     ]);
   });
 
-  it('NODE-I33: slow voters qualify only once the stall is four times as long as their waits', async () => {
+  it('NODE-I33: a slow voter is a transfer target only once the stall is four times its own disk wait', async () => {
     assert.equal((await attempts([{ waitMs: 700 }, { waitMs: 600 }]))[0], '3 at 2800');
   });
 
-  it('NODE-I33: etcd members qualify an election timeout later', async () => {
+  it('NODE-I33: etcd members become transfer targets one election timeout later', async () => {
     assert.equal((await attempts([{ isEtcd: true }, { isEtcd: true }]))[0], '2 at 2000');
   });
 
-  for (const sick of [{ waitMs: 1000 }, { match: 99 }, { isDown: true }, { isLearner: true }]) {
-    it(`NODE-I33: with the peer ${JSON.stringify(sick)}, the quorum needs the leader's WAL`, async () => {
-      assert.deepEqual(await attempts([sick, {}]), []);
-      assert.deepEqual(await attempts([sick, {}], 'backend', true), []);
-      assert.deepEqual(await attempts([sick, sick], 'apply'), []);
-      assert.deepEqual(await attempts([sick, {}], 'apply'), [
+  for (const unfit of [{ waitMs: 1000 }, { match: 99 }, { isDown: true }, { isLearner: true }]) {
+    it(`NODE-I33: one of two peers is ${JSON.stringify(unfit)} -> a transfer only if the leader's WAL makes progress`, async () => {
+      assert.deepEqual(await attempts([unfit, {}]), []);
+      assert.deepEqual(await attempts([unfit, {}], 'backend', true), []);
+      assert.deepEqual(await attempts([unfit, unfit], 'apply'), []);
+      assert.deepEqual(await attempts([unfit, {}], 'apply'), [
         '3 at 1100',
         '3 at 3100',
         '3 at 7100',

@@ -48,7 +48,7 @@ async function hangWal(sim: SimCluster, leader: SimMachine): Promise<void> {
   await sim.run(() => member.raft.committedIndex > member.raft.appliedIndex, WAIT_MS, 'a commit');
 }
 
-/** Renews the lease through `machine`, and gives the new TTL or the failure. */
+/** Renews the lease through `machine`, and returns the new TTL or the failure. */
 async function renew(sim: SimCluster, machine: SimMachine) {
   const method = machine.process.services.get('/etcdserverpb.Lease/LeaseKeepAlive');
   assert.ok(method?.kind === 'bidi');

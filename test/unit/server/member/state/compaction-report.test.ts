@@ -6,25 +6,25 @@ import type { StateSize } from '../../../../../src/server/member/state/state-siz
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
-describe('report of compactions', () => {
-  it('the meters hear of begin and end; the log has the line of etcd', () => {
+describe('compaction log', () => {
+  it("a compaction -> is reported to the meters, and logged with etcd's message", () => {
     const clock = new ManualTime();
     const logger = new RecordingLogger();
-    const heard: (FinishedCompaction | string)[] = [];
+    const calls: (FinishedCompaction | string)[] = [];
     const meters = {
-      began: () => heard.push('began'),
+      began: () => calls.push('began'),
       slice: (part: string, work: () => void) => {
-        heard.push(part);
+        calls.push(part);
         work();
       },
-      ended: (compaction: FinishedCompaction) => heard.push(compaction),
+      ended: (compaction: FinishedCompaction) => calls.push(compaction),
     };
     const report = new CompactionLog({ meters, clock, logger });
     report.began();
     report.slice('rows', () => clock.advance(1500));
     const compaction = { revision: 4, removedRows: 3, hash: 0xd6353c8d };
     report.ended(compaction, { totalBytes: 20_480, inUseBytes: 16_384 } as StateSize);
-    assert.deepEqual(heard, ['began', 'rows', compaction]);
+    assert.deepEqual(calls, ['began', 'rows', compaction]);
     assert.deepEqual(logger.lines, [
       {
         level: 'info',

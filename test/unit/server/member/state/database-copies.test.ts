@@ -8,7 +8,7 @@ import { DatabaseFile } from '../../../../../src/server/storage/database-file.ts
 import { SimMember } from '../../../../sim/sim-member.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
-it('a stop with a state too large for any machine -> member/snap/db is not begun', async (t) => {
+it('a stop with a database too large to write in time -> member/snap/db is skipped', async (t) => {
   const sim = new SimMember(1);
   await sim.start();
   const warn = t.mock.fn();
@@ -23,7 +23,7 @@ it('a stop with a state too large for any machine -> member/snap/db is not begun
   const state = { buffer, size: { inUseBytes: 30e9 } } as MemberState;
   const { scheduler } = sim;
   const ports = { databaseFile, scheduler, clock: scheduler, logger, state: () => state };
-  await new DatabaseCopies({ ...ports, onCorruption: warn }).leave(7000);
+  await new DatabaseCopies({ ...ports, onCorruption: warn }).writeAtStop(7000);
   assert.equal(writeState.mock.callCount(), 0);
   assert.match(JSON.stringify(warn.mock.calls[0]?.arguments), /migrate.*30 GB.*raise --write-db/);
 });

@@ -43,7 +43,7 @@ describe('a defragmentation', () => {
     [new BackendError('BACKEND_NO_SPACE', 'a full disk'), 'Unknown'],
     [new Error('an unexpected error'), 'Internal'],
   ] as const) {
-    it(`meets ${error.message} -> only that call fails`, async (t) => {
+    it(`${error.message} -> only the Defragment call fails`, async (t) => {
       const sim = new SimMember(1);
       await sim.start();
       t.mock.method(sim.backend, 'compact', () => Promise.reject(error), { times: 1 });

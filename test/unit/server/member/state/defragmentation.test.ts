@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import {
   type DefragmentationPorts,
-  defragmentStarting,
+  defragmentAtStart,
 } from '../../../../../src/server/member/state/defragmentation.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
-/** A state of 5000 bytes, 2000 of them removed rows. */
+/** A backend of 5000 bytes, of which 2000 are reclaimable. */
 function setup() {
   const logger = new RecordingLogger();
   const size = { totalBytes: 5000, inUseBytes: 3000, measure: () => Promise.resolve() };
@@ -20,17 +20,17 @@ function setup() {
 }
 
 describe('defragmentation at the start', () => {
-  it('it frees as much as asked for -> done before the member serves', async () => {
+  it('the reclaimable space reaches the threshold -> defragments', async () => {
     const { size, logger, ports } = setup();
-    await defragmentStarting(2000, ports);
+    await defragmentAtStart(2000, ports);
     assert.equal(size.totalBytes, 3000);
     const messages = logger.lines.map(({ message }) => message);
     assert.deepEqual(messages, ['defragmenting', 'finished defragmenting']);
   });
 
-  it('it frees less -> skipped, and the log says why', async () => {
+  it('the reclaimable space is below the threshold -> skipped, and the sizes are logged', async () => {
     const { size, logger, ports } = setup();
-    await defragmentStarting(2001, ports);
+    await defragmentAtStart(2001, ports);
     assert.equal(size.totalBytes, 5000);
     assert.deepEqual(logger.lines, [
       {
@@ -48,9 +48,9 @@ describe('defragmentation at the start', () => {
     ]);
   });
 
-  it('not asked for -> nothing', async () => {
+  it('a threshold of 0 -> disabled', async () => {
     const { size, logger, ports } = setup();
-    await defragmentStarting(0, ports);
+    await defragmentAtStart(0, ports);
     assert.deepEqual([size.totalBytes, logger.lines], [5000, []]);
   });
 });

@@ -15,7 +15,7 @@ const OPTIONS = {
   maxSnapshots: 0,
 };
 
-/** Log snapshots after every 100 entries, with the indexes to which the log was cut. */
+/** Takes a snapshot every 100 entries. `compacted` records the raft log compactions. */
 function setUp(options = OPTIONS) {
   const compacted: number[] = [];
   const raft = {
@@ -58,14 +58,14 @@ describe('snapshots', () => {
     assert.deepEqual([0, 100, 256, 8000].map(keptMib), [4, 4, 8, 16]);
   });
 
-  it('due by entries -> some are kept for who lags', async () => {
+  it('a snapshot after snapshotCount entries -> keeps snapshotCatchupEntries for slow followers', async () => {
     const { snapshots, compacted, make } = setUp();
     assert.deepEqual([snapshots.isDue(200), snapshots.isDue(201)], [false, true]);
     await make(201);
     assert.deepEqual(compacted, [151]);
   });
 
-  it('NODE-I15: forced -> due with the next entry, once, and none is kept', async () => {
+  it('NODE-I15: a forced snapshot -> is due once, at the next entry, and keeps no catch-up entries', async () => {
     const { snapshots, compacted, make } = setUp();
     snapshots.force();
     assert.deepEqual([snapshots.isDue(100), snapshots.isDue(101)], [false, true]);
@@ -74,7 +74,7 @@ describe('snapshots', () => {
     assert.equal(snapshots.isDue(102), false);
   });
 
-  it('NODE-I15: forced while one is made -> another one behind it', async () => {
+  it('NODE-I15: forced during a snapshot -> a second snapshot follows', async () => {
     const { snapshots, compacted, make } = setUp();
     const making = make(201);
     snapshots.force();

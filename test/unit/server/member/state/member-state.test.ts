@@ -6,11 +6,11 @@ import { Lease } from '../../../../../src/pb/index.ts';
 import { MemoryBackend } from '../../../../sim/memory-backend.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
 
-describe('member state: lease rows that are not those of their key', () => {
+describe('member state: invalid lease rows', () => {
   const cases: [string, Uint8Array, bigint][] = [
-    ['of another lease', u64BeBytes(7n), 8n],
-    ['of no lease', u64BeBytes(0n), 0n],
-    ['under a key that is no id', Uint8Array.of(7), 7n],
+    ['the ID differs from the key', u64BeBytes(7n), 8n],
+    ['the ID is 0', u64BeBytes(0n), 0n],
+    ['the key is not 8 bytes long', Uint8Array.of(7), 7n],
   ];
   for (const [name, key, ID] of cases) {
     it(`${name} -> BACKEND_CORRUPT`, async () => {

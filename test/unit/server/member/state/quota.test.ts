@@ -30,14 +30,14 @@ const NO_SPACE = {
 };
 const LARGE = 'x'.repeat(10_000);
 
-async function started(quotaBackendBytes = QUOTA): Promise<SimMember> {
+async function startMember(quotaBackendBytes = QUOTA): Promise<SimMember> {
   const sim = new SimMember(1, { quotaBackendBytes });
   await sim.start();
   return sim;
 }
 
-/** Writes until a put is refused; returns the number of puts before it. */
-async function filled(sim: SimMember): Promise<number> {
+/** Writes until a put is rejected, and returns the number of successful puts. */
+async function fillQuota(sim: SimMember): Promise<number> {
   for (let count = 0; ; count++) {
     const call = put(sim, 'k', LARGE);
     await sim.until(() => call.isOver);
@@ -64,9 +64,9 @@ const alarm = (sim: SimMember, action: number, memberID: bigint): Promise<AlarmR
   );
 
 describe('quota: before a request is proposed', () => {
-  it('NODE-I8: no room -> NoSpace once the alarm is raised, and nothing is written', async () => {
-    const sim = await started();
-    assert.ok((await filled(sim)) >= 8);
+  it('NODE-I8: a put would exceed the quota -> raises NOSPACE, fails, and writes nothing', async () => {
+    const sim = await startMember();
+    assert.ok((await fillQuota(sim)) >= 8);
     assert.deepEqual(alarms(sim), ownAlarm(sim));
     const { currentRevision } = sim.member.store;
     const lastIndex = sim.member.raft.appliedIndex;
@@ -77,8 +77,8 @@ describe('quota: before a request is proposed', () => {
     await sim.stop();
   });
 
-  it('txn with a put, lease grant, and what would fail otherwise -> NoSpace; the rest passes', async () => {
-    const sim = await started(1);
+  it('over quota -> puts, txns with a put and lease grants fail; ranges and deletes succeed', async () => {
+    const sim = await startMember(1);
     const unary = sim.unary.bind(sim);
     const requestPut = PutRequest.create({ key: utf8Bytes('k') });
     const txn = TxnRequest.create({ failure: [RequestOp.create({ requestPut })] });
@@ -95,17 +95,17 @@ describe('quota: before a request is proposed', () => {
     await sim.stop();
   });
 
-  it('negative -> no quota', async () => {
-    const sim = await started(-1);
+  it('a negative quota -> no limit', async () => {
+    const sim = await startMember(-1);
     for (let i = 0; i < 20; i++) await written(sim, 'k', LARGE);
     assert.deepEqual(alarms(sim), []);
     await sim.stop();
   });
 
-  it('delete, compact, defragment, disarm -> there is room again', async () => {
-    const sim = await started();
-    await filled(sim);
-    // Until the size has been measured once.
+  it('after compaction, defragmentation and disarming the alarm -> writes succeed again', async () => {
+    const sim = await startMember();
+    await fillQuota(sim);
+    // Waits for the next size measurement.
     await sim.pass(6000);
     const { currentRevision: revision } = sim.member.store;
     const compaction = CompactionRequest.create({ revision, physical: true });
@@ -129,8 +129,8 @@ describe('quota: before a request is proposed', () => {
 describe('quota: when an entry is applied', () => {
   const large = PutRequest.create({ key: utf8Bytes('k'), value: utf8Bytes(LARGE) });
 
-  it('APPLY-I7: no room -> applied all the same; the answer is NoSpace, after the alarm', async () => {
-    const sim = await started(5000);
+  it('APPLY-I7: over quota -> the put is applied, but fails with NoSpace once the alarm is raised', async () => {
+    const sim = await startMember(5000);
     let outcome: Outcome<'put'> | undefined;
     let alarmsThen: unknown[] = [];
     sim.member.propose('put', large, (found) => {
@@ -145,8 +145,8 @@ describe('quota: when an entry is applied', () => {
     await sim.stop();
   });
 
-  it('APPLY-I7: another member proposed it -> this one raises its alarm, too', async () => {
-    const sim = await started(5000);
+  it("APPLY-I7: another member's proposal exceeds the local quota -> this member raises its alarm", async () => {
+    const sim = await startMember(5000);
     const header = RequestHeader.create({ ID: 1n });
     const entry = InternalRaftRequest.create({ header, put: large });
     sim.member.raft.propose(InternalRaftRequest.encode(entry), { id: 1n, startMs: 0 });
@@ -157,7 +157,7 @@ describe('quota: when an entry is applied', () => {
   });
 
   it('APPLY-I7: a request that fails anyway -> its own error, and no alarm', async () => {
-    const sim = await started(5000);
+    const sim = await startMember(5000);
     let outcome: Outcome<'put'> | undefined;
     sim.member.propose('put', { ...large, lease: 9n }, (found) => {
       outcome = found;
@@ -170,7 +170,7 @@ describe('quota: when an entry is applied', () => {
   });
 });
 
-describe('quota: in the log at start', () => {
+describe('quota: log messages at the start', () => {
   const TABLE: [number, string[]][] = [
     [-1, ['disabled backend quota']],
     [2 * 1024 ** 3, ['enabled backend quota']],
@@ -178,7 +178,7 @@ describe('quota: in the log at start', () => {
   ];
   for (const [bytes, expected] of TABLE) {
     it(`${bytes} -> ${expected.join(', ')}`, async () => {
-      const sim = await started(bytes);
+      const sim = await startMember(bytes);
       const messages = sim.logLines.map(({ message }) => message);
       assert.deepEqual(
         messages.filter((message) => message.includes('quota')),

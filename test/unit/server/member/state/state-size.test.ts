@@ -4,106 +4,106 @@ import { StateSize } from '../../../../../src/server/member/state/state-size.ts'
 
 /** A fake of a member's state, with its size on disk and in the buffer. */
 function state() {
-  const found = {
+  const fake = {
     diskBytes: 0,
     measured: 0,
     buffer: { bytes: 0, bytesWritten: 0, bytesFlushed: 0 },
     backend: {
       garbageBytes: 0,
       sizeBytes: async (): Promise<number> => {
-        found.measured++;
-        return found.diskBytes;
+        fake.measured++;
+        return fake.diskBytes;
       },
     },
-    /** Writes rows of so many bytes, and flushes them. */
+    /** Writes and flushes `bytes` of rows. */
     write: (bytes: number) => {
-      found.buffer.bytesWritten += bytes;
-      found.buffer.bytesFlushed += bytes;
-      found.diskBytes += bytes;
+      fake.buffer.bytesWritten += bytes;
+      fake.buffer.bytesFlushed += bytes;
+      fake.diskBytes += bytes;
     },
   };
-  const size = new StateSize(found);
-  const shown = (): number[] => {
+  const size = new StateSize(fake);
+  const sizes = (): number[] => {
     size.checkInvariants();
     return [size.totalBytes, size.inUseBytes];
   };
-  return { found, size, shown };
+  return { fake, size, sizes };
 }
 
 describe('state size', () => {
-  it('NODE-I9: what is measured, and what was written since', async () => {
-    const { found, size, shown } = state();
-    found.diskBytes = 10_000;
+  it('NODE-I9: the size is the last measurement plus the bytes written since', async () => {
+    const { fake, size, sizes } = state();
+    fake.diskBytes = 10_000;
     await size.measure();
-    assert.deepEqual(shown(), [10_000, 10_000]);
-    found.buffer.bytesWritten += 500;
-    assert.deepEqual(shown(), [10_500, 10_500]);
-    found.buffer.bytesFlushed += 500;
-    found.diskBytes += 300;
-    assert.deepEqual(shown(), [10_500, 10_500]);
+    assert.deepEqual(sizes(), [10_000, 10_000]);
+    fake.buffer.bytesWritten += 500;
+    assert.deepEqual(sizes(), [10_500, 10_500]);
+    fake.buffer.bytesFlushed += 500;
+    fake.diskBytes += 300;
+    assert.deepEqual(sizes(), [10_500, 10_500]);
     await size.measure();
-    assert.deepEqual(shown(), [10_300, 10_300]);
+    assert.deepEqual(sizes(), [10_300, 10_300]);
   });
 
   it('a batch that is committed during a measurement counts once', async () => {
-    const { found, size, shown } = state();
-    found.backend.sizeBytes = async () => {
-      found.write(1000);
-      return found.diskBytes;
+    const { fake, size, sizes } = state();
+    fake.backend.sizeBytes = async () => {
+      fake.write(1000);
+      return fake.diskBytes;
     };
     await size.measure();
-    assert.deepEqual(shown(), [1000, 1000]);
+    assert.deepEqual(sizes(), [1000, 1000]);
   });
 
-  it('a batch that is in the files before its commit ends counts once, as does the next', async () => {
-    const { found, size, shown } = state();
-    Object.assign(found.buffer, { bytesWritten: 1030, bytes: 30 });
-    found.diskBytes = 1000;
+  it('a batch is on disk before its commit completes -> no bytes are counted twice', async () => {
+    const { fake, size, sizes } = state();
+    Object.assign(fake.buffer, { bytesWritten: 1030, bytes: 30 });
+    fake.diskBytes = 1000;
     await size.measure();
-    assert.deepEqual(shown(), [1030, 1030]);
+    assert.deepEqual(sizes(), [1030, 1030]);
   });
 
   it('a batch that a measurement missed is found by the next refresh', async () => {
-    const { found, size, shown } = state();
+    const { fake, size, sizes } = state();
     const measuring = size.measure();
-    found.write(1000);
+    fake.write(1000);
     await measuring;
     await size.refresh();
-    assert.deepEqual(shown(), [1000, 1000]);
+    assert.deepEqual(sizes(), [1000, 1000]);
   });
 
-  it('refresh: measures while something is written or still moves, then rests', async () => {
-    const { found, size } = state();
-    found.write(1000);
+  it('refresh measures only after a write, or while the size is still changing', async () => {
+    const { fake, size } = state();
+    fake.write(1000);
     await size.refresh();
-    assert.equal(found.measured, 1);
-    // It measures once more, as old files may still be going. The size is the same: then it rests.
+    assert.equal(fake.measured, 1);
+    // One more measurement, since old files may still be deleted. It finds no change, so is last.
     await size.refresh();
     await size.refresh();
     await size.refresh();
-    assert.equal(found.measured, 2);
-    found.write(1);
+    assert.equal(fake.measured, 2);
+    fake.write(1);
     await size.refresh();
-    assert.equal(found.measured, 3);
+    assert.equal(fake.measured, 3);
   });
 
-  it('rows removed -> in use falls at once; dbSize when the disk has the space back', async () => {
-    const { found, size, shown } = state();
-    found.write(1_000_000);
+  it('rows are removed -> inUseBytes drops at once, totalBytes when the space is reclaimed', async () => {
+    const { fake, size, sizes } = state();
+    fake.write(1_000_000);
     await size.measure();
-    found.backend.garbageBytes = 900_000;
-    assert.deepEqual(shown(), [1_000_000, 100_000]);
-    // The disk has the space back, so it must not be subtracted a second time.
-    found.diskBytes = 100_000;
-    found.backend.garbageBytes = 0;
+    fake.backend.garbageBytes = 900_000;
+    assert.deepEqual(sizes(), [1_000_000, 100_000]);
+    // The space is reclaimed, so it must not be subtracted a second time.
+    fake.diskBytes = 100_000;
+    fake.backend.garbageBytes = 0;
     await size.measure();
-    assert.deepEqual(shown(), [100_000, 100_000]);
+    assert.deepEqual(sizes(), [100_000, 100_000]);
   });
 
-  it('more garbage than was measured -> nothing in use, not less', async () => {
-    const { found, size, shown } = state();
+  it('garbage exceeds the measured size -> inUseBytes is 0, not negative', async () => {
+    const { fake, size, sizes } = state();
     await size.measure();
-    found.backend.garbageBytes = 10;
-    assert.deepEqual(shown(), [0, 0]);
+    fake.backend.garbageBytes = 10;
+    assert.deepEqual(sizes(), [0, 0]);
   });
 });

@@ -16,13 +16,13 @@ import { periodicTasks } from '../../../../support/server/periodic.ts';
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
-/** A member whose store takes one revision a minute; compactions take `tookMs`. */
+/** A member whose revision grows by one a minute. Each compaction takes `tookMs`. */
 function setUp(retention: CompactionRetention, { startRevision = 1, tookMs = 0 } = {}) {
   const scheduler = new SimScheduler(new SeededRandom(1));
   const logger = new RecordingLogger();
   const startMs = scheduler.monotonicMs();
   const minutes = (): number => (scheduler.monotonicMs() - startMs) / MINUTE_MS;
-  const trial = {
+  const fixture = {
     isLeader: true,
     isIdle: false,
     error: undefined as MvccError | ServerError | undefined,
@@ -33,18 +33,18 @@ function setUp(retention: CompactionRetention, { startRevision = 1, tookMs = 0 }
   const member = {
     store: {
       get currentRevision() {
-        return startRevision + (trial.isIdle ? 0 : Math.floor(minutes()));
+        return startRevision + (fixture.isIdle ? 0 : Math.floor(minutes()));
       },
     },
     raft: {
       get isLeader() {
-        return trial.isLeader;
+        return fixture.isLeader;
       },
     },
     propose: (kind: string, { revision }: { revision: number }, done: (out: object) => void) => {
       assert.equal(kind, 'compaction');
-      trial.compactions.push([Math.round(minutes() * 10) / 10, revision]);
-      const { error } = trial;
+      fixture.compactions.push([Math.round(minutes() * 10) / 10, revision]);
+      const { error } = fixture;
       scheduler.after(tookMs, () => done(error === undefined ? { response: {} } : { error }));
     },
   } as unknown as AutoCompactionPorts['member'];
@@ -65,19 +65,19 @@ function setUp(retention: CompactionRetention, { startRevision = 1, tookMs = 0 }
     }
   };
   compaction.start();
-  return { trial, tasks, passTo };
+  return { fixture, tasks, passTo };
 }
 
 const periodic = (periodMs: number): CompactionRetention => ({ mode: 'periodic', periodMs });
 const hours = (count: number): CompactionRetention => periodic(count * HOUR_MS);
 
 describe('auto-compaction: periodic', () => {
-  it('NODE-I20: an hour -> each hour, to where the store was an hour and a tenth before (as etcd)', async () => {
-    const { trial, tasks, passTo } = setUp(hours(1));
+  it('NODE-I20: 1h retention -> compacts hourly, to the revision of 66 minutes ago, as etcd does', async () => {
+    const { fixture, tasks, passTo } = setUp(hours(1));
     await passTo(59.9);
-    assert.deepEqual(trial.compactions, []);
+    assert.deepEqual(fixture.compactions, []);
     await passTo(190);
-    assert.deepEqual(trial.compactions, [
+    assert.deepEqual(fixture.compactions, [
       [60, 1],
       [120, 55],
       [180, 115],
@@ -85,12 +85,12 @@ describe('auto-compaction: periodic', () => {
     tasks.stop();
   });
 
-  it('a day -> first after a day, then each hour to where it was then', async () => {
-    const { trial, tasks, passTo } = setUp(hours(24));
+  it('24h retention -> compacts first after a day, then hourly', async () => {
+    const { fixture, tasks, passTo } = setUp(hours(24));
     await passTo(24 * 60 - 1);
-    assert.deepEqual(trial.compactions, []);
+    assert.deepEqual(fixture.compactions, []);
     await passTo(26.5 * 60);
-    assert.deepEqual(trial.compactions, [
+    assert.deepEqual(fixture.compactions, [
       [24 * 60, 1],
       [25 * 60, 55],
       [26 * 60, 115],
@@ -98,20 +98,20 @@ describe('auto-compaction: periodic', () => {
     tasks.stop();
   });
 
-  it('61 minutes -> at samples each six minutes', async () => {
-    const { trial, tasks, passTo } = setUp(periodic(61 * MINUTE_MS));
+  it('61m retention -> the first compaction is at the next six-minute sample', async () => {
+    const { fixture, tasks, passTo } = setUp(periodic(61 * MINUTE_MS));
     await passTo(130);
-    assert.deepEqual(trial.compactions, [
+    assert.deepEqual(fixture.compactions, [
       [66, 1],
       [126, 61],
     ]);
     tasks.stop();
   });
 
-  it('ten minutes -> each ten minutes', async () => {
-    const { trial, tasks, passTo } = setUp(periodic(10 * MINUTE_MS));
+  it('10m retention -> compacts every ten minutes', async () => {
+    const { fixture, tasks, passTo } = setUp(periodic(10 * MINUTE_MS));
     await passTo(31);
-    assert.deepEqual(trial.compactions, [
+    assert.deepEqual(fixture.compactions, [
       [10, 1],
       [20, 10],
       [30, 20],
@@ -119,32 +119,32 @@ describe('auto-compaction: periodic', () => {
     tasks.stop();
   });
 
-  it('nothing written -> one compaction, and none until there is something', async () => {
-    const { trial, tasks, passTo } = setUp(hours(1), { startRevision: 50 });
-    trial.isIdle = true;
+  it('no writes -> one compaction, and no more until the revision advances', async () => {
+    const { fixture, tasks, passTo } = setUp(hours(1), { startRevision: 50 });
+    fixture.isIdle = true;
     await passTo(400);
-    assert.deepEqual(trial.compactions, [[60, 50]]);
-    trial.isIdle = false;
+    assert.deepEqual(fixture.compactions, [[60, 50]]);
+    fixture.isIdle = false;
     await passTo(480);
-    assert.deepEqual(trial.compactions.slice(1), [[468, 452]]);
+    assert.deepEqual(fixture.compactions.slice(1), [[468, 452]]);
     tasks.stop();
   });
 
-  it('it fails -> again after a tenth of the period', async () => {
-    const { trial, tasks, passTo } = setUp(hours(1));
-    trial.error = new ServerError('SERVER_TIMEOUT', 'request timed out');
+  it('a compaction fails -> retried after a tenth of the period', async () => {
+    const { fixture, tasks, passTo } = setUp(hours(1));
+    fixture.error = new ServerError('SERVER_TIMEOUT', 'request timed out');
     await passTo(67);
-    assert.deepEqual(trial.compactions, [
+    assert.deepEqual(fixture.compactions, [
       [60, 1],
       [66, 1],
     ]);
-    trial.error = undefined;
+    fixture.error = undefined;
     await passTo(140);
-    assert.deepEqual(trial.compactions.slice(2), [
+    assert.deepEqual(fixture.compactions.slice(2), [
       [72, 7],
       [132, 67],
     ]);
-    assert.deepEqual(trial.logger.lines.slice(0, 2), [
+    assert.deepEqual(fixture.logger.lines.slice(0, 2), [
       {
         level: 'info',
         message: 'starting auto periodic compaction',
@@ -164,12 +164,12 @@ describe('auto-compaction: periodic', () => {
     tasks.stop();
   });
 
-  it('a client has compacted further -> as if done', async () => {
-    const { trial, tasks, passTo } = setUp(hours(1), { tookMs: 1500 });
-    trial.error = new MvccError('MVCC_COMPACTED', 'compacted');
+  it('the revision is already compacted -> treated as success', async () => {
+    const { fixture, tasks, passTo } = setUp(hours(1), { tookMs: 1500 });
+    fixture.error = new MvccError('MVCC_COMPACTED', 'compacted');
     await passTo(70);
-    assert.deepEqual(trial.compactions, [[60, 1]]);
-    assert.deepEqual(trial.logger.lines.at(-1), {
+    assert.deepEqual(fixture.compactions, [[60, 1]]);
+    assert.deepEqual(fixture.logger.lines.at(-1), {
       level: 'info',
       message: 'completed auto periodic compaction',
       fields: { revision: 1, 'compact-period': '1h0m0s', took: '1.5s' },
@@ -177,53 +177,53 @@ describe('auto-compaction: periodic', () => {
     tasks.stop();
   });
 
-  it('a follower -> keeps time only, and as leader compacts with its next sample', async () => {
-    const { trial, tasks, passTo } = setUp(hours(1));
-    trial.isLeader = false;
+  it('a follower only samples revisions; once elected, it compacts at the next sample', async () => {
+    const { fixture, tasks, passTo } = setUp(hours(1));
+    fixture.isLeader = false;
     await passTo(200);
-    assert.deepEqual(trial.compactions, []);
-    trial.isLeader = true;
+    assert.deepEqual(fixture.compactions, []);
+    fixture.isLeader = true;
     await passTo(265);
-    assert.deepEqual(trial.compactions, [
+    assert.deepEqual(fixture.compactions, [
       [204, 139],
       [264, 199],
     ]);
     tasks.stop();
   });
 
-  it('a leader no more, then again -> goes on with what it has seen meanwhile', async () => {
-    const { trial, tasks, passTo } = setUp(hours(1));
+  it('a re-elected leader -> uses the samples that it took as a follower', async () => {
+    const { fixture, tasks, passTo } = setUp(hours(1));
     await passTo(61);
-    trial.isLeader = false;
+    fixture.isLeader = false;
     await passTo(121);
-    trial.isLeader = true;
+    fixture.isLeader = true;
     await passTo(127);
-    assert.deepEqual(trial.compactions, [
+    assert.deepEqual(fixture.compactions, [
       [60, 1],
       [126, 61],
     ]);
     tasks.stop();
   });
 
-  it('stopped -> no more, not even what is under way', async () => {
-    const { trial, tasks, passTo } = setUp(hours(1), { tookMs: MINUTE_MS });
+  it('a stop -> no further compaction, and the one in flight is not logged as completed', async () => {
+    const { fixture, tasks, passTo } = setUp(hours(1), { tookMs: MINUTE_MS });
     await passTo(60.5);
     tasks.stop();
     await passTo(300);
-    assert.deepEqual(trial.compactions, [[60, 1]]);
-    assert.equal(trial.logger.lines.length, 1);
+    assert.deepEqual(fixture.compactions, [[60, 1]]);
+    assert.equal(fixture.logger.lines.length, 1);
   });
 });
 
 describe('auto-compaction: revision', () => {
-  it('keeps so many -> looked at each five minutes', async () => {
-    const { trial, tasks, passTo } = setUp({ mode: 'revision', revisions: 7 });
+  it('compacts every five minutes, and keeps the configured number of revisions', async () => {
+    const { fixture, tasks, passTo } = setUp({ mode: 'revision', revisions: 7 });
     await passTo(16);
-    assert.deepEqual(trial.compactions, [
+    assert.deepEqual(fixture.compactions, [
       [10, 4],
       [15, 9],
     ]);
-    assert.deepEqual(trial.logger.lines.slice(0, 2), [
+    assert.deepEqual(fixture.logger.lines.slice(0, 2), [
       {
         level: 'info',
         message: 'starting auto revision compaction',
@@ -238,32 +238,32 @@ describe('auto-compaction: revision', () => {
     tasks.stop();
   });
 
-  it('nothing written, or a follower -> nothing to do', async () => {
-    const { trial, tasks, passTo } = setUp(
+  it('no new revisions, or on a follower -> no compaction', async () => {
+    const { fixture, tasks, passTo } = setUp(
       { mode: 'revision', revisions: 10 },
       { startRevision: 30 },
     );
-    trial.isIdle = true;
+    fixture.isIdle = true;
     await passTo(31);
-    assert.deepEqual(trial.compactions, [[5, 20]]);
-    trial.isIdle = false;
-    trial.isLeader = false;
+    assert.deepEqual(fixture.compactions, [[5, 20]]);
+    fixture.isIdle = false;
+    fixture.isLeader = false;
     await passTo(60);
-    assert.equal(trial.compactions.length, 1);
+    assert.equal(fixture.compactions.length, 1);
     tasks.stop();
   });
 
-  it('it fails -> again after five minutes', async () => {
-    const { trial, tasks, passTo } = setUp({ mode: 'revision', revisions: 7 });
-    trial.error = new ServerError('SERVER_TIMEOUT', 'request timed out');
-    trial.isIdle = false;
+  it('a compaction fails -> retried after five minutes', async () => {
+    const { fixture, tasks, passTo } = setUp({ mode: 'revision', revisions: 7 });
+    fixture.error = new ServerError('SERVER_TIMEOUT', 'request timed out');
+    fixture.isIdle = false;
     await passTo(16);
-    assert.deepEqual(trial.compactions, [
+    assert.deepEqual(fixture.compactions, [
       [10, 4],
       [15, 9],
     ]);
-    assert.equal(trial.logger.lines.at(-1)?.message, 'failed auto revision compaction');
-    assert.equal(trial.logger.lines.at(-1)?.fields['retry-interval'], '5m0s');
+    assert.equal(fixture.logger.lines.at(-1)?.message, 'failed auto revision compaction');
+    assert.equal(fixture.logger.lines.at(-1)?.fields['retry-interval'], '5m0s');
     tasks.stop();
   });
 });

@@ -19,7 +19,7 @@ const silent = {
   fatal: () => undefined,
 };
 
-/** Member 1 of three, a server of 3.7, in a cluster of 3.8 that goes to `target`. */
+/** Member 1 of three, running 3.7, in a cluster that is being downgraded to `target`. */
 function setUp(target: string | undefined, intervalMs = 5000) {
   const scheduler = new SimScheduler(new SeededRandom(1));
   const cluster = new Cluster(
@@ -30,12 +30,12 @@ function setUp(target: string | undefined, intervalMs = 5000) {
     cluster.add({ id, peerURLs: [`http://m${id}`], isLearner: false, name: 'm', clientURLs: [] });
   }
   cluster.setDowngrade(target);
-  const trial = {
+  const fixture = {
     isLeader: true,
     fails: false,
     servers: [] as (string | undefined)[],
-    asked: 0,
-    ended: 0,
+    requests: 0,
+    proposals: 0,
     cluster,
     pass: async (ms: number): Promise<void> => {
       const endMs = scheduler.monotonicMs() + ms;
@@ -45,13 +45,13 @@ function setUp(target: string | undefined, intervalMs = 5000) {
   };
   const propose = ((kind: string, request: object, done: (outcome: object) => void) => {
     assert.deepEqual([kind, request], ['downgradeInfoSet', { enabled: false, ver: '' }]);
-    trial.ended++;
-    if (!trial.fails) cluster.setDowngrade(undefined);
-    done(trial.fails ? { error: new ServerError('SERVER_TIMEOUT', 'late') } : {});
+    fixture.proposals++;
+    if (!fixture.fails) cluster.setDowngrade(undefined);
+    done(fixture.fails ? { error: new ServerError('SERVER_TIMEOUT', 'late') } : {});
   }) as DowngradeMonitorPorts['member']['propose'];
   const raft = {
     get isLeader() {
-      return trial.isLeader;
+      return fixture.isLeader;
     },
   } as DowngradeMonitorPorts['member']['raft'];
   const askVersions: AskVersions = (members, done) => {
@@ -59,8 +59,8 @@ function setUp(target: string | undefined, intervalMs = 5000) {
       members.map(({ id }) => id),
       [2n, 3n],
     );
-    trial.asked++;
-    done(trial.servers);
+    fixture.requests++;
+    done(fixture.servers);
   };
   const periodic = periodicTasks(scheduler, silent);
   const monitor = new DowngradeMonitor(intervalMs, {
@@ -70,53 +70,53 @@ function setUp(target: string | undefined, intervalMs = 5000) {
     askVersions,
   });
   monitor.start();
-  return { trial, pass: trial.pass, periodic };
+  return { fixture, pass: fixture.pass, periodic };
 }
 
 describe('downgrade monitor', () => {
-  it('NODE-I14: all servers are at the target -> ended, once; one that is not, or is silent -> not', async () => {
-    const { trial, pass, periodic } = setUp('3.7.0');
+  it('NODE-I14: the downgrade is finished, once, only when all servers report the target version', async () => {
+    const { fixture, pass, periodic } = setUp('3.7.0');
     for (const servers of [
       ['3.8.0', '3.7.1'],
       ['3.7.1', undefined],
       ['3.7.1', 'what'],
     ]) {
-      trial.servers = servers;
+      fixture.servers = servers;
       await pass(5100);
     }
-    assert.deepEqual([trial.asked, trial.ended], [3, 0]);
-    trial.servers = ['3.7.0', '3.7.1'];
+    assert.deepEqual([fixture.requests, fixture.proposals], [3, 0]);
+    fixture.servers = ['3.7.0', '3.7.1'];
     await pass(20_000);
-    assert.deepEqual([trial.asked, trial.ended], [4, 1]);
+    assert.deepEqual([fixture.requests, fixture.proposals], [4, 1]);
     periodic.stop();
   });
 
-  it('NODE-I14: its own server is not at the target -> nobody is asked', async () => {
-    const { trial, pass } = setUp('3.5.0');
-    trial.servers = ['3.5.30', '3.5.30'];
+  it('NODE-I14: the local server is not at the target version -> no version requests', async () => {
+    const { fixture, pass } = setUp('3.5.0');
+    fixture.servers = ['3.5.30', '3.5.30'];
     await pass(20_000);
-    assert.deepEqual([trial.asked, trial.ended], [0, 0]);
+    assert.deepEqual([fixture.requests, fixture.proposals], [0, 0]);
   });
 
-  it('no leader, no downgrade, no interval, or stopped -> nothing', async () => {
+  it('on a follower, without a downgrade, disabled or stopped -> no requests or proposals', async () => {
     const follower = setUp('3.7.0');
-    follower.trial.isLeader = false;
+    follower.fixture.isLeader = false;
     const stopped = setUp('3.7.0');
     stopped.periodic.stop();
-    for (const { trial, pass } of [follower, stopped, setUp(undefined), setUp('3.7.0', 0)]) {
-      trial.servers = ['3.7.0', '3.7.0'];
+    for (const { fixture, pass } of [follower, stopped, setUp(undefined), setUp('3.7.0', 0)]) {
+      fixture.servers = ['3.7.0', '3.7.0'];
       await pass(20_000);
-      assert.deepEqual([trial.asked, trial.ended], [0, 0]);
+      assert.deepEqual([fixture.requests, fixture.proposals], [0, 0]);
     }
   });
 
-  it('the proposal fails -> tried again at the next look', async () => {
-    const { trial, pass } = setUp('3.7.0');
-    trial.servers = ['3.7.0', '3.7.0'];
-    trial.fails = true;
+  it('the proposal fails -> retried at the next check', async () => {
+    const { fixture, pass } = setUp('3.7.0');
+    fixture.servers = ['3.7.0', '3.7.0'];
+    fixture.fails = true;
     await pass(5100);
-    trial.fails = false;
+    fixture.fails = false;
     await pass(5100);
-    assert.deepEqual([trial.ended, trial.cluster.downgradeTarget], [2, undefined]);
+    assert.deepEqual([fixture.proposals, fixture.cluster.downgradeTarget], [2, undefined]);
   });
 });

@@ -8,8 +8,8 @@ import {
 } from '../../../../../src/server/member/tasks/largest-prefixes.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 
-/** The result for these keys: prefix, number of keys, size. A rest is marked with an asterisk. */
-function named(entries: readonly (readonly [string, number])[]): [string, number, number][] {
+/** The largest prefixes as [prefix, key count, bytes]. `*` marks the remaining keys of a prefix. */
+function largestOf(entries: readonly (readonly [string, number])[]): [string, number, number][] {
   const prefixes = new LargestPrefixes();
   const sorted = entries
     .map(([key, bytes]) => [Buffer.from(key, 'latin1'), bytes] as const)
@@ -25,11 +25,11 @@ function named(entries: readonly (readonly [string, number])[]): [string, number
 }
 
 describe('largest-prefixes', () => {
-  it('no keys -> none', () => assert.deepEqual(named([]), []));
+  it('no keys -> no prefixes', () => assert.deepEqual(largestOf([]), []));
 
-  it('keys without a slash -> one line for all', () =>
+  it('keys without a directory part -> grouped under the empty prefix', () =>
     assert.deepEqual(
-      named([
+      largestOf([
         ['a', 1],
         ['b', 2],
         ['/', 3],
@@ -38,9 +38,9 @@ describe('largest-prefixes', () => {
       [['', 4, 10]],
     ));
 
-  it('a large prefix -> split into those within it, a small one not', () =>
+  it('a large prefix is split into its sub-prefixes, and a small one is not', () =>
     assert.deepEqual(
-      named([
+      largestOf([
         ['/registry/pods/default/a', 500],
         ['/registry/pods/default/b', 300],
         ['/registry/pods/kube-system/c', 100],
@@ -57,14 +57,14 @@ describe('largest-prefixes', () => {
       ],
     ));
 
-  it('deeper than PREFIX_DEPTH_MAX -> cut there', () => {
+  it('a prefix deeper than PREFIX_DEPTH_MAX -> is truncated', () => {
     const key = `${'a/'.repeat(PREFIX_DEPTH_MAX + 2)}z`;
-    assert.deepEqual(named([[key, 7]]), [['a/'.repeat(PREFIX_DEPTH_MAX), 1, 7]]);
+    assert.deepEqual(largestOf([[key, 7]]), [['a/'.repeat(PREFIX_DEPTH_MAX), 1, 7]]);
   });
 
-  it('binary keys -> prefixes by their bytes', () =>
+  it('binary keys -> grouped by byte prefix', () =>
     assert.deepEqual(
-      named([
+      largestOf([
         ['\xff\x00/\x80', 9],
         ['\xff\x01/\x80', 8],
       ]),
@@ -74,7 +74,7 @@ describe('largest-prefixes', () => {
       ],
     ));
 
-  it('more than PREFIXES_MAX -> the largest, whatever comes first', () => {
+  it('more than PREFIXES_MAX prefixes -> the largest are kept, regardless of key order', () => {
     const random = new SeededRandom(5);
     const entries = Array.from({ length: 5000 }, (_, i): [string, number] => [
       `${i % 700}/key-${i}`,
@@ -86,7 +86,7 @@ describe('largest-prefixes', () => {
       sums.set(prefix, (sums.get(prefix) ?? 0) + bytes);
     }
     const largest = [...sums.values()].sort((a, b) => b - a).slice(0, PREFIXES_MAX - 1);
-    const found = named(entries);
+    const found = largestOf(entries);
     assert.equal(found.length, PREFIXES_MAX);
     assert.equal(found[0]?.[0], '*');
     assert.deepEqual(

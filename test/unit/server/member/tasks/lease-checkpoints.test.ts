@@ -38,7 +38,7 @@ function setUp(leases: number) {
       },
     },
   });
-  /** Applies the oldest entry, and gives the number of its leases. */
+  /** Applies the oldest proposal, and returns its number of checkpoints. */
   const apply = (): number => {
     const { checkpoints: applied, settle } = defined(waiting.shift(), 'something was proposed');
     for (const { ID, remainingTTL } of applied) lessor.checkpoint(ID, remainingTTL, false);
@@ -49,7 +49,7 @@ function setUp(leases: number) {
 }
 
 describe('lease checkpoints', () => {
-  it('many are due -> 1000 in an entry, one entry after the other', () => {
+  it('many checkpoints are due -> 1000 per entry, one entry at a time', () => {
     const { checkpoints, waiting, apply } = setUp(2500);
     checkpoints.loop();
     checkpoints.loop();
@@ -66,7 +66,7 @@ describe('lease checkpoints', () => {
     assert.equal(waiting[0]?.checkpoints.length, 500);
   });
 
-  it('before a renewal -> the remainder is taken back, one that is under way too', () => {
+  it('reset clears the checkpointed TTL, even if the checkpoint is still in flight', () => {
     const { checkpoints, waiting, apply, lessor } = setUp(1);
     const outcomes: (Error | undefined)[] = [];
     const reset = (): void => checkpoints.reset(1n, (error) => outcomes.push(error));

@@ -37,7 +37,7 @@ function setUp(leases: number) {
 }
 
 describe('lease expiry', () => {
-  it('NODE-I6: many expired -> 16 revocations at once, 500 a loop', () => {
+  it('NODE-I6: many leases expire -> 16 concurrent revocations, and 500 per loop', () => {
     const { waiting, expiry, finish, lessor } = setUp(1200);
     expiry.loop();
     assert.equal(waiting.length, 16);
@@ -48,7 +48,7 @@ describe('lease expiry', () => {
     assert.deepEqual([finish(), lessor.size], [200, 0]);
   });
 
-  it('NODE-I31: the process is paused -> only the time for which the clock was to run counts', () => {
+  it('NODE-I31: the process is paused -> leases age only by the duration passed to clock.run', () => {
     const { waiting, expiry, lessor, pass } = setUp(0);
     lessor.grant(1n, 1, 60_000);
     lessor.clock.run(60_000, 300);
@@ -93,7 +93,7 @@ describe('lease expiry', () => {
     assert.equal(waiting.length, 2000);
   });
 
-  it('NODE-I6: leads again -> what it found expired in its earlier term is not revoked', () => {
+  it('NODE-I6: re-elected -> leases found expired in the previous term are not revoked', () => {
     const { waiting, expiry, lessor } = setUp(100);
     expiry.loop();
     lessor.demote();
@@ -115,7 +115,7 @@ describe('lease expiry', () => {
     assert.equal(waiting.length, 1);
   });
 
-  it('NODE-I6: the member stops leading -> what it found expired is forgotten', () => {
+  it('NODE-I6: leadership is lost -> queued revocations are discarded', () => {
     const { waiting, expiry, lessor } = setUp(100);
     expiry.loop();
     lessor.demote();

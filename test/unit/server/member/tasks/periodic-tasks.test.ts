@@ -77,7 +77,7 @@ describe('periodic tasks', () => {
     assert.deepEqual([logged(), fatal], [[], errors]);
   });
 
-  it('an error after the store was replaced under the run is ignored', async () => {
+  it('an error is ignored if the store was replaced during the run', async () => {
     const { periodic, member, fatal, logged } = setUp();
     const firstRun = periodic.withFixedDelay(failing(new InvariantError('closed')));
     member.store = {};

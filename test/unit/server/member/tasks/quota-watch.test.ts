@@ -11,20 +11,20 @@ import { periodicTasks } from '../../../../support/server/periodic.ts';
 
 const QUOTA = 1_000_000;
 
-interface Trial {
+interface Fixture {
   totalBytes: number;
   inUseBytes: number;
   rowBytes: number;
   keys: [string, number][];
   walks: number;
-  /** Resolves when a walk may end. */
+  /** `walkKeySizes` blocks until this resolves. */
   walkEnd: Promise<void>;
 }
 
-function setUp(start: Partial<Trial> = {}, quotaBackendBytes = QUOTA) {
+function setUp(start: Partial<Fixture> = {}, quotaBackendBytes = QUOTA) {
   const scheduler = new SimScheduler(new SeededRandom(1));
   const logger = new RecordingLogger();
-  const trial: Trial = {
+  const fixture: Fixture = {
     totalBytes: 0,
     inUseBytes: 0,
     rowBytes: 0,
@@ -34,16 +34,16 @@ function setUp(start: Partial<Trial> = {}, quotaBackendBytes = QUOTA) {
     ...start,
   };
   const member = {
-    size: trial,
+    size: fixture,
     quota: { bytes: quotaBackendBytes },
     store: {
       get rowBytes() {
-        return trial.rowBytes;
+        return fixture.rowBytes;
       },
       async walkKeySizes(visit: (key: Uint8Array, bytes: number) => void): Promise<boolean> {
-        trial.walks++;
-        await trial.walkEnd;
-        for (const [key, bytes] of trial.keys) visit(Buffer.from(key), bytes);
+        fixture.walks++;
+        await fixture.walkEnd;
+        for (const [key, bytes] of fixture.keys) visit(Buffer.from(key), bytes);
         return true;
       },
     },
@@ -56,53 +56,53 @@ function setUp(start: Partial<Trial> = {}, quotaBackendBytes = QUOTA) {
     while (scheduler.monotonicMs() < endMs) await scheduler.step();
     await scheduler.step();
   };
-  /** The warnings, as `80 %`, while the size goes through `percents` of the quota. */
-  const warnedOf = async (...percents: number[]): Promise<(string | undefined)[]> => {
+  /** Moves the size through `percents` of the quota, and returns the warnings, such as `80 %`. */
+  const warningsAt = async (...percents: number[]): Promise<(string | undefined)[]> => {
     const from = logger.lines.length;
     for (const percent of percents) {
-      trial.totalBytes = (percent / 100) * QUOTA;
-      trial.inUseBytes = trial.totalBytes;
+      fixture.totalBytes = (percent / 100) * QUOTA;
+      fixture.inUseBytes = fixture.totalBytes;
       await pass(6000);
     }
     return logger.lines.slice(from).map(({ message }) => /\d+ %/.exec(message)?.[0]);
   };
-  return { trial, periodic, watch, logger, pass, warnedOf };
+  return { fixture, periodic, watch, logger, pass, warningsAt };
 }
 
-describe('quota-watch: when', () => {
-  it('below 80 % -> silence, and no walk', async () => {
-    const { watch, periodic, trial, warnedOf } = setUp();
+describe('quota watch: thresholds', () => {
+  it('below 80 % -> no warning and no key scan', async () => {
+    const { watch, periodic, fixture, warningsAt } = setUp();
     watch.start();
-    assert.deepEqual(await warnedOf(0, 50, 79.9), []);
-    assert.equal(trial.walks, 0);
+    assert.deepEqual(await warningsAt(0, 50, 79.9), []);
+    assert.equal(fixture.walks, 0);
     periodic.stop();
   });
 
-  it('grows -> once at 80 %, once at 95 %, however long it stays', async () => {
-    const { watch, periodic, trial, warnedOf } = setUp();
+  it('the size grows -> one warning at 80 %, and one at 95 %', async () => {
+    const { watch, periodic, fixture, warningsAt } = setUp();
     watch.start();
-    assert.deepEqual(await warnedOf(79, 80, 85, 94, 95, 99, 120, 120), ['80 %', '95 %']);
-    assert.equal(trial.walks, 2);
+    assert.deepEqual(await warningsAt(79, 80, 85, 94, 95, 99, 120, 120), ['80 %', '95 %']);
+    assert.equal(fixture.walks, 2);
     periodic.stop();
   });
 
   it('from below 80 % to above 95 % at once -> one warning', async () => {
-    const { watch, periodic, warnedOf } = setUp();
+    const { watch, periodic, warningsAt } = setUp();
     watch.start();
-    assert.deepEqual(await warnedOf(10, 97, 97), ['95 %']);
+    assert.deepEqual(await warningsAt(10, 97, 97), ['95 %']);
     periodic.stop();
   });
 
-  it('up and down around a mark -> again only after it was 5 % below', async () => {
-    const { watch, periodic, warnedOf } = setUp();
+  it('a warning repeats only after the size has dropped 5 % below its threshold', async () => {
+    const { watch, periodic, warningsAt } = setUp();
     watch.start();
-    assert.deepEqual(await warnedOf(81, 79, 81, 76, 82), ['80 %']);
-    assert.deepEqual(await warnedOf(74, 81), ['80 %']);
-    assert.deepEqual(await warnedOf(96, 89, 96), ['95 %', '95 %']);
+    assert.deepEqual(await warningsAt(81, 79, 81, 76, 82), ['80 %']);
+    assert.deepEqual(await warningsAt(74, 81), ['80 %']);
+    assert.deepEqual(await warningsAt(96, 89, 96), ['95 %', '95 %']);
     periodic.stop();
   });
 
-  it('above already at the start -> at once', async () => {
+  it('above a threshold at the start -> warns immediately', async () => {
     const { watch, periodic, logger, pass } = setUp({ totalBytes: 0.9 * QUOTA });
     watch.start();
     await pass(1);
@@ -110,45 +110,45 @@ describe('quota-watch: when', () => {
     periodic.stop();
   });
 
-  it('no quota -> never', async () => {
-    const { watch, periodic, warnedOf } = setUp({}, -1);
+  it('no quota -> no warning', async () => {
+    const { watch, periodic, warningsAt } = setUp({}, -1);
     watch.start();
-    assert.deepEqual(await warnedOf(500), []);
+    assert.deepEqual(await warningsAt(500), []);
     periodic.stop();
   });
 
-  it('the next mark is passed while the keys are walked -> its turn comes behind that', async () => {
-    const { watch, periodic, trial, logger, warnedOf } = setUp();
+  it('the next threshold is crossed during the key scan -> its warning follows the first', async () => {
+    const { watch, periodic, fixture, logger, warningsAt } = setUp();
     let end = (): void => {};
-    trial.walkEnd = new Promise((resolve) => {
+    fixture.walkEnd = new Promise((resolve) => {
       end = resolve;
     });
     watch.start();
-    assert.deepEqual(await warnedOf(81, 96), []);
-    assert.equal(trial.walks, 1);
+    assert.deepEqual(await warningsAt(81, 96), []);
+    assert.equal(fixture.walks, 1);
     end();
-    assert.deepEqual(await warnedOf(96), ['80 %', '95 %']);
+    assert.deepEqual(await warningsAt(96), ['80 %', '95 %']);
     assert.equal(logger.lines.length, 2);
     periodic.stop();
   });
 
-  it('stopped while the keys are walked -> silence', async () => {
-    const { watch, periodic, trial, warnedOf } = setUp();
+  it('a stop during the key scan -> no warning', async () => {
+    const { watch, periodic, fixture, warningsAt } = setUp();
     let end = (): void => {};
-    trial.walkEnd = new Promise((resolve) => {
+    fixture.walkEnd = new Promise((resolve) => {
       end = resolve;
     });
     watch.start();
-    await warnedOf(81);
+    await warningsAt(81);
     periodic.stop();
     end();
-    assert.deepEqual(await warnedOf(99), []);
+    assert.deepEqual(await warningsAt(99), []);
   });
 });
 
-describe('quota-watch: what', () => {
+describe('quota watch: content of the warning', () => {
   const large = { totalBytes: 850_000, inUseBytes: 850_000 };
-  const hintOf = async (start: Partial<Trial>): Promise<unknown> => {
+  const hintOf = async (start: Partial<Fixture>): Promise<unknown> => {
     const { watch, periodic, logger, pass } = setUp(start);
     watch.start();
     await pass(1);
@@ -156,7 +156,7 @@ describe('quota-watch: what', () => {
     return logger.lines.at(-1)?.fields['hint'];
   };
 
-  it('sizes, quota and the largest prefixes, safe to print', async () => {
+  it('has the sizes, the quota and the largest prefixes, with control characters escaped', async () => {
     const { watch, periodic, logger, pass } = setUp({
       ...large,
       inUseBytes: 840_000,
@@ -192,14 +192,14 @@ describe('quota-watch: what', () => {
     ]);
   });
 
-  it('much of the files is of removed rows -> defragment', async () => {
+  it('much space is reclaimable -> advises defragmentation', async () => {
     assert.equal(
       await hintOf({ ...large, inUseBytes: 300_000 }),
       'defragment this member: that frees about 550 kB',
     );
   });
 
-  it('much of the data is history -> compact', async () => {
+  it('much of the data is history -> advises compaction', async () => {
     assert.equal(
       await hintOf({ ...large, rowBytes: 800_000, keys: [['a', 200_000]] }),
       'compact, then defragment: 75 % of the data is history (see --auto-compaction-retention)',

@@ -32,17 +32,19 @@ function setUp(count: number, askVersions: AskVersions) {
     const peerURLs = [`http://m${id}:1`, `http://m${id}:2`];
     cluster.add({ id, peerURLs, isLearner: false, name: 'm', clientURLs: [] });
   }
-  const trial = { isLeader: true, fails: false, settled: 0, proposed: [] as string[] };
+  const fixture = { isLeader: true, fails: false, settled: 0, proposed: [] as string[] };
   const propose = ((_kind: string, { ver }: { ver: string }, done: (outcome: object) => void) => {
-    trial.proposed.push(ver);
-    if (!trial.fails) cluster.setVersion(ver);
+    fixture.proposed.push(ver);
+    if (!fixture.fails) cluster.setVersion(ver);
     done(
-      trial.fails ? { error: new ServerError('SERVER_TIMEOUT', 'late') } : { response: undefined },
+      fixture.fails
+        ? { error: new ServerError('SERVER_TIMEOUT', 'late') }
+        : { response: undefined },
     );
   }) as VersionMonitorPorts['member']['propose'];
   const raft = {
     get isLeader() {
-      return trial.isLeader;
+      return fixture.isLeader;
     },
   } as VersionMonitorPorts['member']['raft'];
   const periodic = periodicTasks(scheduler, silent);
@@ -52,86 +54,86 @@ function setUp(count: number, askVersions: AskVersions) {
     periodic,
     logger: silent,
     askVersions,
-    onSettled: () => void trial.settled++,
+    onSettled: () => void fixture.settled++,
   });
   const pass = async (ms: number): Promise<void> => {
     const endMs = scheduler.monotonicMs() + ms;
     scheduler.after(ms, () => undefined);
     while (scheduler.monotonicMs() < endMs) await scheduler.step();
   };
-  return { trial, cluster, monitor, periodic, pass };
+  return { fixture, cluster, monitor, periodic, pass };
 }
 
 describe('version monitor', () => {
-  it('NODE-I11: alone -> its own version, at once and once', async () => {
-    const { trial, monitor, periodic, pass } = setUp(1, NO_VERSIONS);
+  it('NODE-I11: a sole member -> proposes its own version immediately, and only once', async () => {
+    const { fixture, monitor, periodic, pass } = setUp(1, NO_VERSIONS);
     monitor.start();
     monitor.run();
-    assert.deepEqual([trial.proposed, trial.settled], [['3.7.0'], 1]);
+    assert.deepEqual([fixture.proposed, fixture.settled], [['3.7.0'], 1]);
     await pass(10_000);
-    assert.deepEqual(trial.proposed, ['3.7.0']);
+    assert.deepEqual(fixture.proposed, ['3.7.0']);
     periodic.stop();
   });
 
-  it('NODE-I11: not all can be asked -> 3.0.0, raised when all have told', async () => {
-    let told: (string | undefined)[] = ['3.7.0', undefined];
+  it("NODE-I11: a peer's version is unknown -> 3.0.0, raised once all peers have responded", async () => {
+    let reported: (string | undefined)[] = ['3.7.0', undefined];
     const asked: bigint[][] = [];
-    const { trial, monitor, periodic, pass } = setUp(
+    const { fixture, monitor, periodic, pass } = setUp(
       3,
       (members: readonly ClusterMember[], done) => {
         asked.push(members.map(({ id }) => id));
-        done(told);
+        done(reported);
       },
     );
     monitor.start();
     monitor.run();
     await pass(5000);
-    assert.deepEqual(trial.proposed, ['3.0.0']);
-    told = ['3.7.0', '3.5.30'];
+    assert.deepEqual(fixture.proposed, ['3.0.0']);
+    reported = ['3.7.0', '3.5.30'];
     await pass(4000);
-    told = ['3.7.0', '3.6.14'];
+    reported = ['3.7.0', '3.6.14'];
     await pass(4000);
-    told = ['3.7.0', '3.7.1'];
+    reported = ['3.7.0', '3.7.1'];
     await pass(4000);
-    assert.deepEqual(trial.proposed, ['3.0.0', '3.5.0', '3.6.0', '3.7.0']);
+    assert.deepEqual(fixture.proposed, ['3.0.0', '3.5.0', '3.6.0', '3.7.0']);
     assert.deepEqual(asked[0], [2n, 3n]);
     periodic.stop();
   });
 
-  it('no leader any more while it asks, or ever -> proposes nothing', async () => {
+  it('a member that lost leadership or stopped during the check -> proposes nothing', async () => {
     const waiting: (() => void)[] = [];
-    const { trial, monitor, periodic, pass } = setUp(2, (_, done) =>
+    const { fixture, monitor, periodic, pass } = setUp(2, (_, done) =>
       waiting.push(() => done(['3.7.0'])),
     );
     monitor.run();
     monitor.run();
-    assert.equal(waiting.length, 1, 'one look at a time');
-    trial.isLeader = false;
+    assert.equal(waiting.length, 1, 'one check at a time');
+    fixture.isLeader = false;
     waiting[0]?.();
     monitor.run();
-    assert.deepEqual([trial.proposed, trial.settled, waiting.length], [[], 2, 1]);
-    trial.isLeader = true;
+    assert.deepEqual([fixture.proposed, fixture.settled, waiting.length], [[], 2, 1]);
+    fixture.isLeader = true;
     monitor.run();
     periodic.stop();
     waiting[1]?.();
     await pass(10_000);
-    assert.deepEqual(trial.proposed, []);
+    assert.deepEqual(fixture.proposed, []);
   });
 
-  it('the proposal fails while there is no version -> tried again soon', async () => {
-    const { trial, cluster, monitor, pass } = setUp(1, NO_VERSIONS);
-    trial.fails = true;
+  it('the proposal of the first cluster version fails -> retried within 600 ms', async () => {
+    const { fixture, cluster, monitor, pass } = setUp(1, NO_VERSIONS);
+    fixture.fails = true;
     monitor.run();
     await pass(400);
-    assert.equal(trial.proposed.length, 1);
-    trial.fails = false;
+    assert.equal(fixture.proposed.length, 1);
+    fixture.fails = false;
     await pass(200);
-    assert.deepEqual([trial.proposed.length, cluster.version], [2, '3.7.0']);
+    assert.deepEqual([fixture.proposed.length, cluster.version], [2, '3.7.0']);
   });
 });
 
-describe('ask versions', () => {
-  it('each member at its URLs in turn, none that answers -> undefined', async () => {
+describe('askVersionsOf', () => {
+  it("tries each member's URLs in order; undefined if none responds", async () => {
     const versions = (url: string): Promise<{ server: string; cluster: string }> =>
       url === 'http://m2:2'
         ? Promise.resolve({ server: '3.5.30', cluster: '3.5.0' })
@@ -144,6 +146,6 @@ describe('ask versions', () => {
     ask([], () => {
       isSync = true;
     });
-    assert.equal(isSync, true, 'a member that is alone waits for nothing');
+    assert.equal(isSync, true, 'without peers, the callback is synchronous');
   });
 });
