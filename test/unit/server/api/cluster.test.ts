@@ -186,11 +186,11 @@ describe('member changes', () => {
     assert.notEqual(promotion.failure, undefined);
   });
 
-  it('MemberPromote after the member has lost leadership -> "not leader"', async () => {
+  it('MemberPromote after the member has lost leadership -> "no leader"', async () => {
     const sim = await started();
     await answered(sim, add(sim, false, 'http://b:1'), MemberAddResponse);
     await sim.until(() => !sim.member.raft.isLeader);
-    await assertRejected(sim, promote(sim, FOUNDER.id), 'not leader');
+    await assertRejected(sim, promote(sim, FOUNDER.id), 'no leader');
   });
 
   it('a change on a stopped member -> SERVER_STOPPED', async () => {
