@@ -20,7 +20,6 @@ export type { RangeResult } from './range/range-reader.ts';
 export { type EncodedRangeResponse, encodeGetResponse } from './range/range-response.ts';
 export type { RangePart } from './range/range-scan.ts';
 export { RowPages } from './range/row-pages.ts';
-export type { RestoreProgress } from './restore.ts';
 export { type SharedRowsMemory, SharedRowsReader, SharedRowsWriter } from './shared-rows.ts';
 export { Store } from './store.ts';
 export type { StoreCounters } from './store-counters.ts';

@@ -151,7 +151,7 @@ export class KeyIndex {
 
   /**
    * Speeds up the {@link restore} of many keys into a new index. Until {@link finishLoading} is done,
-   * only `reserve`, `prefetch`, the `restore` methods and the methods that take a slot may be used.
+   * only `reserve`, `prefetch`, `restore` and the methods that take a slot may be used.
    */
   startLoading(): void {
     assert(this.#columns.end === 0, 'index: only a new index is loaded');
@@ -176,21 +176,11 @@ export class KeyIndex {
 
   /** Adds a revision read back from disk; called in ascending (main, sub) order. */
   restore(key: Uint8Array, revision: StoredRevision): Slot {
-    return this.restoreAt(this.find(key), key, revision);
-  }
-
-  /** As {@link restore}, without a lookup, for a key that is known not to be in the index. */
-  restoreNew(key: Uint8Array, revision: StoredRevision): Slot {
-    this.#lastHash = hashOf(key);
-    return this.restoreAt(NO_SLOT, key, revision);
-  }
-
-  /** As {@link restore}, without a lookup, for the key that has `slot`. */
-  restoreAt(slot: Slot, key: Uint8Array, revision: StoredRevision): Slot {
     const { main, tombstone } = revision;
     const tag = checkedTag(revision.sub, tombstone);
     const createMain = tombstone ? 0 : revision.createMain;
     const version = tombstone ? 0 : revision.version;
+    const slot = this.find(key);
     if (slot === NO_SLOT) return this.#insert(key, { main, tag, createMain, version });
     const page = this.#columns.page(slot);
     const row = rowOf(slot);
@@ -264,32 +254,6 @@ export class KeyIndex {
     if (this.modMain(slot) <= revision) return this.modMain(slot);
     const node = this.#history.find(this.#columns.page(slot).older(rowOf(slot)), revision);
     return node === NO_NODE ? undefined : this.#history.main(node);
-  }
-
-  /**
-   * Visits the key's revisions with a main revision <= `upTo`, from new to old. After `limit` of them,
-   * it stops at the next main revision, and returns that.
-   */
-  walkRevisions(
-    slot: Slot,
-    { upTo, limit }: { upTo: Revision; limit: number },
-    visit: (main: Revision, tag: RevisionTag) => void,
-  ): Revision | undefined {
-    const history = this.#history;
-    const page = this.#columns.page(slot);
-    const row = rowOf(slot);
-    let [last, left] = [page.modMain(row), limit];
-    if (last <= upTo) {
-      visit(last, page.modTag(row));
-      left--;
-    }
-    for (let node = history.find(page.older(row), upTo); node !== NO_NODE; left--) {
-      if (left <= 0 && history.main(node) < last) return history.main(node);
-      last = history.main(node);
-      visit(last, history.tag(node));
-      node = history.next(node);
-    }
-    return undefined;
   }
 
   /** Live keys in the span, in O(log n). */

@@ -13,8 +13,6 @@ export interface LeaseAttacher {
   attach(lease: LeaseId, slot: number, key: Uint8Array): void;
   /** Does nothing for a key without a lease. */
   detach(slot: number): void;
-  /** 0 for a key without a lease. */
-  leaseOf(slot: number): LeaseId;
 }
 
 /** The client of a read. The read stops if it cancels, and is subject to {@link ResponseRoom}. */

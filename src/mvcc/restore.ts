@@ -1,13 +1,11 @@
-/** Rebuilds the key index and the attachments of leases from a checkpoint and bucket `key`. */
+/** Rebuilds the key index and the attachments of leases from bucket `key`. */
 import type { Revision } from '../base/ids.ts';
 import { BackendError, type BackendRow, type KeyRow } from '../base/ports/backend.ts';
 import { runInTurns, type Steps } from '../base/steps.ts';
 import { KeyValue, WireError } from '../pb/index.ts';
 import type { BackendMeta } from './backend/meta.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
-import { type RevisionKey, readRevisionKey, revisionKey } from './backend/revision-key.ts';
-import type { CheckpointHeader } from './checkpoint/format.ts';
-import { loadCheckpoint } from './checkpoint/load-checkpoint.ts';
+import { type RevisionKey, readRevisionKey } from './backend/revision-key.ts';
 import { SUBS_MAX } from './index/revision-tag.ts';
 import { PREFETCHED_KEYS } from './key-index.ts';
 import { COMPACT_NONE, REVISION_EMPTY, type RevisionState } from './revision-state.ts';
@@ -20,23 +18,18 @@ export interface RestoreProgress {
   readonly revision: Revision;
   /** Total size, keys and values, of the rows so far. */
   readonly rowBytes: number;
-  /** The revision of the checkpoint that is loaded first; 0 without one. */
-  readonly checkpointRevision: Revision;
 }
 
 export interface RestoredState extends RevisionState {
   /** Total size, keys and values, of all rows in the bucket. */
   readonly rowBytes: number;
-  /** The checkpoint that was loaded in place of the rows up to its revision. */
-  readonly checkpoint: CheckpointHeader | undefined;
 }
 
 /** The last scheduled and the last finished compaction, from `loadMeta`. */
 export type CompactionMeta = Pick<BackendMeta, 'scheduledCompactRev' | 'finishedCompactRev'>;
 
 /**
- * Loads the checkpoint, if there is a valid one, and the rows after it into an empty index and an
- * empty cache, in slices. Keys are attached only to
+ * Scans the bucket in slices into an empty index and an empty cache. Keys are attached only to
  * leases that exist, so the lessor must be restored first. Rejects with BACKEND_CORRUPT if a row
  * cannot be decoded, or a revision above the compact revision is missing.
  */
@@ -47,14 +40,10 @@ export async function restoreState(
 ): Promise<RestoredState> {
   const { scheduledCompactRev: scheduled, finishedCompactRev: finished } = meta;
   const compact = Math.max(scheduled ?? COMPACT_NONE, finished ?? COMPACT_NONE);
+  const restorer = new RowRestorer(ports, new RevisionGaps(compact));
   const run = (steps: Steps): Promise<void> => runInTurns(steps, () => ports.yieldTurn());
   ports.index.startLoading();
-  const checkpoint = await loadCheckpoint(ports, compact, ({ revision }) => {
-    onProgress({ rows: 0, revision, rowBytes: 0, checkpointRevision: revision });
-  });
-  const after = checkpoint?.revision ?? 0;
-  const restorer = new RowRestorer(ports, after, new RevisionGaps(Math.max(compact, after)));
-  const cursor = ports.backend.scanKeys(checkpoint && revisionKey(after + 1, 0));
+  const cursor = ports.backend.scanKeys();
   try {
     for (;;) {
       const rows = await cursor.next(PREFETCHED_KEYS);
@@ -68,34 +57,24 @@ export async function restoreState(
   }
   await run(ports.index.finishLoading());
   // The last revisions may have no rows, if they were deletes and have been compacted.
-  const { revision, rowBytes: scannedBytes } = restorer.progress;
-  const current = Math.max(REVISION_EMPTY, revision, compact);
-  const storedBytes = checkpoint && ports.backend.rowBytes?.(ports.index.heldRevisions);
-  return { current, compact, rowBytes: storedBytes ?? scannedBytes, checkpoint };
+  const { revision, rowBytes } = restorer.progress;
+  return { current: Math.max(REVISION_EMPTY, revision, compact), compact, rowBytes };
 }
 
 class RowRestorer {
   readonly #ports: StorePorts;
   readonly #gaps: RevisionGaps;
-  readonly #checkpointRevision: Revision;
   #rows = 0;
-  #revision: Revision;
+  #revision: Revision = 0;
   #rowBytes = 0;
 
-  constructor(ports: StorePorts, checkpointRevision: Revision, gaps: RevisionGaps) {
+  constructor(ports: StorePorts, gaps: RevisionGaps) {
     this.#ports = ports;
-    this.#checkpointRevision = checkpointRevision;
-    this.#revision = checkpointRevision;
     this.#gaps = gaps;
   }
 
   get progress(): RestoreProgress {
-    return {
-      rows: this.#rows,
-      revision: this.#revision,
-      rowBytes: this.#rowBytes,
-      checkpointRevision: this.#checkpointRevision,
-    };
+    return { rows: this.#rows, revision: this.#revision, rowBytes: this.#rowBytes };
   }
 
   /** Call for all rows, in order. */
@@ -107,7 +86,6 @@ class RowRestorer {
 
   #add(row: KeyRow, kv: KeyValue): void {
     const at = readRevisionKey(row.key);
-    if (this.#checkpointRevision > 0 && at.main <= this.#checkpointRevision) return;
     if (at.sub >= SUBS_MAX) {
       const message = `invalid revision ${at.main}/${at.sub} in the backend: the sub-revision is too large`;
       throw new BackendError('BACKEND_CORRUPT', message);

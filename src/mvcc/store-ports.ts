@@ -61,15 +61,12 @@ export interface StoreOptions {
   readonly rangeBytesMax: number;
   /** Keys that one slice of a range or a compaction visits before it yields. */
   readonly sliceKeysMax: number;
-  /** With fewer uncached keys, there is no checkpoint of the index: it would save under a second. */
-  readonly checkpointKeysMin: number;
 }
 
 export const STORE_OPTIONS_DEFAULT: StoreOptions = {
   compactionBatchLimit: 1000,
   rangeBytesMax: RANGE_BYTES_MAX,
   sliceKeysMax: SLICE_KEYS_MAX,
-  checkpointKeysMin: 500_000,
 };
 
 /** A background task and its progress. */

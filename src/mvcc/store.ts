@@ -26,7 +26,6 @@ import {
 } from '../pb/index.ts';
 import { MetaKey } from './backend/meta.ts';
 import { revisionKey } from './backend/revision-key.ts';
-import { type CheckpointAttempt, Checkpointer } from './checkpoint/checkpointer.ts';
 import { Compactor } from './compactor.ts';
 import { Defragmenter } from './defragmenter.ts';
 import { MvccError, type OrMvccError } from './errors.ts';
@@ -84,7 +83,6 @@ export class Store implements History {
   readonly #hashes: Hashes;
   readonly #compactor: Compactor;
   readonly #defragmenter: Defragmenter;
-  readonly #checkpointer: Checkpointer;
   readonly #pauses: Pauses;
   readonly #walkOptions: KeySizesOptions;
   /** Background reads in progress, other than ranges, hashes and history. */
@@ -97,7 +95,7 @@ export class Store implements History {
     const slices = new SliceRunner(() => given.yieldTurn());
     this.#pauses = new Pauses(() => given.compactionPause());
     const ports = { ...given, yieldTurn: slices.yieldTurn, compactionPause: this.#pauses.take };
-    const { rowBytes, checkpoint: loaded, ...revisions } = restored;
+    const { rowBytes, ...revisions } = restored;
     this.#ports = ports;
     this.browser = new KeyBrowser(ports);
     this.counters = ports.counters ?? new StoreCounters();
@@ -126,8 +124,6 @@ export class Store implements History {
     this.#history = new HistoryReader(ports, this.#values, revisions);
     this.#hashes = new Hashes(ports, revisions);
     this.#defragmenter = new Defragmenter(ports, revisions);
-    const checkpoints = { ...options, ...this.#walkOptions, loaded };
-    this.#checkpointer = new Checkpointer(checkpoints, ports, revisions);
     this.#compactor = new Compactor(
       {
         batchLimit: options.compactionBatchLimit,
@@ -417,11 +413,6 @@ export class Store implements History {
     return this.#track(verifyRows(this.#ports.backend, from, last));
   }
 
-  /** See `Checkpointer.update`. */
-  updateCheckpoint(): Promise<CheckpointAttempt | undefined> {
-    return this.#track(this.#checkpointer.update());
-  }
-
   /** Makes {@link close} wait for `read`. */
   async #track<T>(read: Promise<T>): Promise<T> {
     this.#reads.add(read);
@@ -456,7 +447,10 @@ export class Store implements History {
     return this.#history.changes({ main: from, sub }, to, bytesMax);
   }
 
-  valuesAt(lookups: readonly ValueLookup[], bytesMax: number = Infinity): ReturnType<History['valuesAt']> {
+  valuesAt(
+    lookups: readonly ValueLookup[],
+    bytesMax: number = Infinity,
+  ): ReturnType<History['valuesAt']> {
     return this.#history.valuesAt(lookups, bytesMax);
   }
 

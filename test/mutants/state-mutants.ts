@@ -31,13 +31,6 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     breaks: 'a lease that ends leaves a key behind',
   },
   {
-    name: 'checkpoint-loses-history',
-    file: 'src/mvcc/checkpoint/load-checkpoint.ts',
-    text: 'this.#isCut = main <= this.#compactRev;',
-    replacement: 'this.#isCut = true;',
-    breaks: 'a restart from a checkpoint forgets the older revisions of keys',
-  },
-  {
     name: 'restart-detaches-keys',
     file: 'src/mvcc/restore.ts',
     text: 'leases.attach(kv.lease, slot, kv.key);',

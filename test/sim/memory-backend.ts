@@ -4,7 +4,6 @@
  */
 import { assert, defined } from '../../src/base/assert.ts';
 import { copyBytes, fromLatin1, latin1 } from '../../src/base/bytes.ts';
-import { crc32c } from '../../src/base/crc32c.ts';
 import {
   type Backend,
   type BackendBatch,
@@ -15,7 +14,6 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
-  type CheckpointFile,
   type ScanOptions,
 } from '../../src/base/ports/backend.ts';
 
@@ -32,14 +30,11 @@ type Rows = Map<string, Uint8Array>;
 export class MemoryBackendDisk {
   readonly batches: (readonly Operation[])[] = [];
   lockedBy: MemoryBackend | undefined;
-  /** The blocks of the key index's checkpoint. Like the real file, it is not part of any batch. */
-  checkpoint: readonly Uint8Array[] | undefined;
 
   /** The same batches on a disk of its own, which nobody has open. */
   copy(): MemoryBackendDisk {
     const copy = new MemoryBackendDisk();
     copy.batches.push(...this.batches);
-    copy.checkpoint = this.checkpoint;
     return copy;
   }
 
@@ -61,10 +56,6 @@ export class MemoryBackendDisk {
     assert(index >= 0 && index < this.batches.length, 'there is such a batch');
     this.batches.splice(index, 1);
   }
-}
-
-function checksumOf(blocks: readonly Uint8Array[]): number {
-  return blocks.reduce((crc, block) => crc32c(block, crc), 0);
 }
 
 /** A commit under way, when `holdCommits` is set: first it becomes visible, then it is answered. */
@@ -182,34 +173,9 @@ export class MemoryBackend implements Backend {
     return new MemoryCursor(selectRows(rows, options), () => this.#assertOpen());
   }
 
-  scanKeys(from?: Uint8Array): BackendCursor {
-    return this.scan({ bucket: Bucket.key, ...(from && { from }) });
+  scanKeys(): BackendCursor {
+    return this.scan({ bucket: Bucket.key });
   }
-
-  rowBytes(): number {
-    const rows = selectRows(this.#rows, { bucket: Bucket.key });
-    return rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
-  }
-
-  readonly checkpointFile: CheckpointFile = {
-    write: async (blocks, isComplete) => {
-      const written: Uint8Array[] = [];
-      for await (const block of blocks) written.push(block.slice());
-      if (!isComplete() || this.#isClosed) return undefined;
-      this.#disk.checkpoint = written;
-      return checksumOf(written);
-    },
-    read: async (checksum) => {
-      const blocks = this.#disk.checkpoint;
-      if (blocks === undefined || checksumOf(blocks) !== checksum) return undefined;
-      return (async function* () {
-        yield* blocks;
-      })();
-    },
-    remove: async () => {
-      if (!this.#isClosed) this.#disk.checkpoint = undefined;
-    },
-  };
 
   async compact({ from, to }: BackendSpan): Promise<void> {
     this.#assertOpen();

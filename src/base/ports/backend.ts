@@ -138,20 +138,6 @@ export interface BackendCursor<Row = BackendRow> {
   close(): Promise<void>;
 }
 
-/** The file with a checkpoint of the key index, in blocks. It may be lost at any time. */
-export interface CheckpointFile {
-  /**
-   * Replaces the file, if `isComplete` after the last block, and returns its checksum. Undefined if
-   * it was not written, as when disk space is short. A block must stay unchanged until the next one
-   * is requested. Rejects with FileError.
-   */
-  write(blocks: AsyncIterable<Uint8Array>, isComplete: () => boolean): Promise<number | undefined>;
-  /** The blocks, after all of them were verified; undefined unless the file has this checksum. */
-  read(checksum: number): Promise<AsyncIterable<Uint8Array> | undefined>;
-  /** Never rejects. */
-  remove(): Promise<void>;
-}
-
 export interface Backend {
   /** Reads one row and blocks until it is there: for the apply path, on a cache miss. */
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
@@ -172,20 +158,15 @@ export interface Backend {
   /** Verifies all that is stored except the rows of bucket `key`. Rejects with BackendError. */
   verify?(): Promise<void>;
   /**
-   * Scans bucket `key` for a start, which needs no values: those that are left out are not verified
-   * either. With `from`, it may begin a few rows before that key. Nothing may be committed until the
-   * cursor is closed.
+   * Scans all of bucket `key` for a start, which needs no values: those that are left out are not
+   * verified either. Nothing may be committed until the cursor is closed.
    */
-  scanKeys(from?: Uint8Array): BackendCursor<KeyRow>;
+  scanKeys(): BackendCursor<KeyRow>;
   /**
    * For filling a new backend that a crash discards: commits resolve before they are durable, until
    * the returned function is called. That resolves when they all are, or rejects with BackendError.
    */
   deferSyncs?(): () => Promise<void>;
-  /** Only a member's backend has one. */
-  readonly checkpointFile?: CheckpointFile | undefined;
-  /** With a checkpoint: the size of the keys and values in bucket `key`, which has so many rows. */
-  rowBytes?(rows: number): number;
   /**
    * Gives the space of removed rows in the span back to the disk. Resolves when it has ended;
    * everything else goes on meanwhile. What an open view or cursor still shows may stay.

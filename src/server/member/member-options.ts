@@ -70,8 +70,6 @@ export interface MemberOptions extends ConfiguredOptions, StateSettings {
   /** Bounds of replication that replace raft's own; simulations use tight ones. */
   readonly replication?: ReplicationBounds;
   readonly snapshots: LogSnapshotOptions;
-  /** How often to check whether the key index needs a checkpoint; set only by simulations. */
-  readonly checkpointIntervalMs?: number;
 }
 
 /** All are required, so that a forgotten one is a compile error, not a disabled feature. */

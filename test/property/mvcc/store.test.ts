@@ -140,7 +140,6 @@ type Command =
   | { readonly readTxn: TxnRequest }
   | { readonly changesBack: number; readonly bytesMax: number }
   | { readonly valuesBack: readonly number[] }
-  | { readonly checkpointSteps: number }
   | { readonly event: 'flush' | 'hold' | 'show' | 'answer' | 'step' | 'settle' | 'restart' };
 
 const command: fc.Arbitrary<Command> = fc.oneof(
@@ -196,7 +195,6 @@ class Run {
   readonly #model = new StoreModel();
   /** Reads in flight, each with a check of its response. */
   #reads: Promise<void>[] = [];
-  readonly #checkpointing = new Set<unknown>();
   /** The paths that the run has taken, to show that the property exercises them. */
   readonly seen: Set<string>;
 
@@ -223,28 +221,9 @@ class Run {
     } else if ('readTxn' in step) this.#readTxn(this.#resolved(step.readTxn));
     else if ('changesBack' in step) await this.#changes(step.changesBack, step.bytesMax);
     else if ('valuesBack' in step) await this.#values(step.valuesBack);
-    else if ('checkpointSteps' in step) await this.#checkpoint(step.checkpointSteps);
     else await this.#event(step.event);
     assert.equal(this.#harness.store.currentRevision, this.#model.current);
     assert.equal(this.#harness.store.compactRevision, this.#model.compactRev);
-  }
-
-  /** Starts a checkpoint unless one is being written, and lets it advance. */
-  async #checkpoint(steps: number): Promise<void> {
-    const { store, turns, buffer } = this.#harness.now;
-    if (!this.#checkpointing.has(store)) {
-      this.#checkpointing.add(store);
-      const startRevision = store.currentRevision;
-      void store.updateCheckpoint().then((attempt) => {
-        this.#checkpointing.delete(store);
-        if (attempt === undefined) return;
-        buffer.flush().catch(() => undefined);
-        if (attempt.revision === undefined) this.seen.add('checkpoint aborted');
-        else if (store.currentRevision > startRevision) this.seen.add('writes during a checkpoint');
-      });
-      await turn();
-    }
-    for (let step = 0; step < steps && turns.waiting > 0; step++) await turns.step();
   }
 
   #compact(back: number): void {
@@ -332,13 +311,10 @@ class Run {
     if (event === 'step') await turns.step();
     if (event === 'settle') await this.#settle();
     if (event === 'restart') {
-      // A read of the crashed store may still fail.
-      for (const read of this.#reads.splice(0)) read.catch(() => undefined);
+      this.#reads = [];
       await this.#harness.restart();
       this.#harness.now.turns.hold();
       this.#checkLeases();
-      const [first] = this.#harness.now.progress;
-      if ((first?.checkpointRevision ?? 0) > 0) this.seen.add('restart from a checkpoint');
     }
     await turn();
   }
@@ -413,9 +389,8 @@ class Run {
     const expected = changes
       .filter((change) => {
         if (change.main > compactRev) return true;
-        // A watcher from the compact revision gets a delete, also if its txn put the key again.
-        if (change.kv === undefined) return change.main === compactRev;
-        return newest.get(change.key) === change;
+        const isTombstone = change.kv === undefined;
+        return newest.get(change.key) === change && !(isTombstone && change.main < compactRev);
       })
       .map(({ main, sub, kv }) => revisionKey(main, sub, kv === undefined));
     const rows = await backend.scan({ bucket: Bucket.key }).next(10_000);
@@ -474,38 +449,4 @@ it('store: random entries, reads, compactions and crashes -> the model agrees (M
     { seed: SEED, numRuns: 150 },
   );
   assert.deepEqual([...seen].sort(), ['changes from disk', 'read from disk', 'values from disk']);
-});
-
-it('store: restarts from checkpoints that were written during writes and compactions -> the model agrees (MVCC-I15)', async () => {
-  const seen = new Set<string>();
-  const step: fc.Arbitrary<Command> = fc.oneof(
-    { weight: 12, arbitrary: command },
-    { weight: 1, arbitrary: fc.record({ deleteRange }) },
-    { weight: 2, arbitrary: fc.record({ compactBack: fc.constantFrom(0, 0, 2, 5, 10) }) },
-    { weight: 4, arbitrary: fc.record({ checkpointSteps: fc.constantFrom(1, 2, 5, 50) }) },
-    { weight: 1, arbitrary: fc.constant({ event: 'restart' as const }) },
-  );
-  await fc.assert(
-    fc.asyncProperty(
-      fc.array(step, { minLength: 30, maxLength: 120, size: 'max' }),
-      fc.constantFrom(1, 2, 5),
-      async (commands, sliceKeysMax) => {
-        const harness = await StoreHarness.open({
-          valueBytesMax: VALUE_BYTES_TINY,
-          store: { compactionBatchLimit: 2, sliceKeysMax, checkpointKeysMin: 0 },
-        });
-        const run = new Run(harness, seen);
-        for (const one of commands) await run.do(one);
-        await run.do({ event: 'settle' });
-        await run.do({ event: 'restart' });
-        await run.finish();
-      },
-    ),
-    { seed: SEED, numRuns: 400 },
-  );
-  const paths = ['checkpoint aborted', 'restart from a checkpoint', 'writes during a checkpoint'];
-  assert.deepEqual(
-    paths.filter((path) => !seen.has(path)),
-    [],
-  );
 });

@@ -64,8 +64,6 @@ const CRAMPED = {
  * selects them, since a draw would change the runs of all other seeds.
  */
 const SLICED = { sliceKeysMax: 1 };
-/** A quarter of the seeds: members restart from checkpoints of their key index. */
-const CHECKPOINTED = { checkpointKeysMin: 0, checkpointIntervalMs: 400 };
 
 /** Runs the simulation of a seed. Rejects with SimulationError, which says what is wrong. */
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
@@ -100,7 +98,6 @@ class Simulation {
         replication: replicationOf(random),
         strictReconfigCheck: random.chance(500),
         ...(isCramped && CRAMPED),
-        ...(seed % 4 === 1 && CHECKPOINTED),
         ...(seed % 5 === 2 && SLICED),
         snapshots: {
           snapshotCount: 5 + random.below(60),

@@ -65,10 +65,6 @@ export class FakeLessor implements LeaseAttacher {
   detach(slot: number): void {
     this.attached.delete(latin1(this.#index.key(slot)));
   }
-
-  leaseOf(slot: number): bigint {
-    return this.attached.get(latin1(this.#index.key(slot))) ?? 0n;
-  }
 }
 
 export class RecordingSink implements ChangeSink {

@@ -53,12 +53,10 @@ export class KeyCursor implements BackendCursor<KeyRow> {
   /** What is left of the last part that was split. */
   #rest: KeyRow[] = [];
 
-  /** Begins with the chunk that has the key `from`, or else with the first one. */
-  constructor(ports: KeyCursorPorts, from: Uint8Array | undefined) {
-    const { directory } = ports;
+  constructor(ports: KeyCursorPorts) {
     this.#ports = ports;
-    this.#mark = directory.mark;
-    this.#next = Math.max(directory.next(-1), from === undefined ? 0 : directory.floor(from));
+    this.#mark = ports.directory.mark;
+    this.#next = ports.directory.next(-1);
   }
 
   /** Creates only the rows that it returns: those of a whole read would outlive a scavenge. */

@@ -17,6 +17,8 @@ import { encodeKeyFile, type KeyRecord, recordOf } from './key-file.ts';
 import type { RowFiles } from './row-files.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.keys$/;
+/** The checkpoint of the key index that 0.4.0 wrote. That release also starts without it. */
+const OBSOLETE_NAMES = ['index.keys', 'index.tmp.keys'];
 /** Bytes of chunks that are read and converted in one turn. */
 const STEP_BYTES = 512 * 1024;
 const STEP_PAUSE_MS = 1;
@@ -72,6 +74,7 @@ export class KeyFiles {
       const number = Number(NAME.exec(name)?.[1] ?? 0);
       if (closed.has(number)) this.#present.add(number);
       else if (number > 0) await this.discard(number);
+      else if (OBSOLETE_NAMES.includes(name)) await this.#remove(`${this.folder}/${name}`);
     }
   }
 
@@ -91,12 +94,14 @@ export class KeyFiles {
   }
 
   /** Removes a key file that is of no use, so that it is written again. Never rejects. */
-  async discard(number: number): Promise<void> {
+  discard(number: number): Promise<void> {
     this.#present.delete(number);
+    return this.#remove(keyFilePath(this.folder, number));
+  }
+
+  async #remove(path: string): Promise<void> {
     if (this.#ports.onKeyFileError === undefined) return;
-    await this.#removals
-      .run(() => fs.unlink(keyFilePath(this.folder, number)))
-      .catch(() => undefined);
+    await this.#removals.run(() => fs.unlink(path)).catch(() => undefined);
   }
 
   /** Starts to write the missing key files, unless that is in progress. Never rejects. */

@@ -12,7 +12,6 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
-  type CheckpointFile,
   type KeyRow,
   type ScanOptions,
 } from '../../../base/ports/backend.ts';
@@ -20,8 +19,6 @@ import { BackendMeters } from '../../meters/disk-meters.ts';
 import type { SharedStore, StoreReader } from '../backend-reader-thread.ts';
 import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
-import { NodeCheckpointFile, removeCheckpointFile } from './checkpoint-file.ts';
-import { ROW_HEAD_BYTES } from './chunk.ts';
 import { ChunkDirectory, type ChunkSpan } from './chunk-directory.ts';
 import { KeyCursor } from './key-cursor.ts';
 import { KeyFiles, removeKeyFile } from './key-files.ts';
@@ -45,7 +42,6 @@ export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceO
 }
 
 export class PackedBackend implements Backend, SharedStore {
-  readonly checkpointFile: CheckpointFile | undefined;
   /** LevelDB, with all other buckets, and in bucket `key` the place of each chunk. */
   readonly #entries: LevelBackend;
   readonly #files: RowFiles;
@@ -66,23 +62,18 @@ export class PackedBackend implements Backend, SharedStore {
     options: PackedBackendOptions,
   ) {
     const { unsafeNoFsync = false, meters = new BackendMeters(), onKeyFileError } = options;
-    const isMember = onKeyFileError !== undefined;
     const directory = this.#directory;
     const space = new BackendSpace(folder, options);
     const files = new RowFiles(folder, {
       unsafeNoFsync,
       fileBytes: options.rowFileBytes,
       onRemove: (number) => this.#keyFiles.discard(number),
-      // Without these files, the next start reads the corrupt row file and fails as it should.
+      // Without its key file, the next start reads the corrupt row file and fails as it should.
       onCorrupt: (number) => {
         void this.#keyFiles.discard(number);
-        if (!isShared && !isMember) return;
-        removeKeyFile(folder, number);
-        removeCheckpointFile(folder);
+        if (isShared || onKeyFileError !== undefined) removeKeyFile(folder, number);
       },
     });
-    const hasCorruptRows = (): boolean => files.hasCorruptRows;
-    if (isMember) this.checkpointFile = new NodeCheckpointFile(folder, { space, hasCorruptRows });
     this.#entries = entries;
     this.#files = files;
     this.#keyFiles = new KeyFiles(folder, { directory, files, space, onKeyFileError });
@@ -175,18 +166,14 @@ export class PackedBackend implements Backend, SharedStore {
     return new PackedCursor(ports, scan, async () => own?.close());
   }
 
-  scanKeys(from?: Uint8Array): BackendCursor<KeyRow> {
+  scanKeys(): BackendCursor<KeyRow> {
     this.#assertUsable();
     const [directory, files, keyFiles] = [this.#directory, this.#files, this.#keyFiles];
-    return new KeyCursor({ directory, files, keyFiles }, from);
+    return new KeyCursor({ directory, files, keyFiles });
   }
 
   deferSyncs(): () => Promise<void> {
     return this.#files.deferSyncs();
-  }
-
-  rowBytes(rows: number): number {
-    return this.#files.liveBytes - rows * ROW_HEAD_BYTES;
   }
 
   verify(): Promise<void> {

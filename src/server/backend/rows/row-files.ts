@@ -146,10 +146,6 @@ export class RowFiles {
     return this.#corrupt.has(number);
   }
 
-  get hasCorruptRows(): boolean {
-    return this.#corrupt.size > 0;
-  }
-
   hasChunks(number: number): boolean {
     return (this.#files.get(number)?.liveBytes ?? 0) > 0;
   }
@@ -192,13 +188,6 @@ export class RowFiles {
     this.#syncing = file.sync();
     if (this.#defersSyncs) this.#syncing.catch(() => undefined);
     else await this.#syncing;
-  }
-
-  /** The size of all chunks that count. */
-  get liveBytes(): number {
-    let bytes = 0;
-    for (const { liveBytes } of this.#files.values()) bytes += liveBytes;
-    return bytes;
   }
 
   /** How many bytes of all files are garbage: they belong to no chunk that counts. */

@@ -10,7 +10,6 @@ import {
   type ChangeSink,
   KeyIndex,
   type ResponseRoom,
-  type RestoreProgress,
   STORE_OPTIONS_DEFAULT,
   Store,
   type StoreOptions,
@@ -31,13 +30,11 @@ import { StateSize } from './state-size.ts';
 const NO_LEASE = 0n;
 
 /** The settings that flags give to the state. They reach its modules under the names of `Config`. */
-export interface StateSettings extends Pick<StoreOptions, 'compactionBatchLimit'> {
+export interface StateSettings extends Omit<StoreOptions, 'rangeBytesMax' | 'sliceKeysMax'> {
   readonly leaseCheckpoints?: CheckpointMode | undefined;
   readonly backendBatchLimit: number;
   /** Set only by simulations, which have too few keys to fill the store's slices. */
   readonly sliceKeysMax?: number;
-  /** Set only by simulations, like `sliceKeysMax`. */
-  readonly checkpointKeysMin?: number;
 }
 
 export interface MemberStateOptions extends StateSettings {
@@ -214,13 +211,9 @@ function checkIndexSize(index: KeyIndex, bytesMax: number): void {
 /** Rows between two lines of progress in the log. */
 const ROWS_PER_REPORT = 500_000;
 
-function restoreReporter(logger: Logger): (progress: RestoreProgress) => void {
-  let [reported, isFirst] = [0, true];
-  return ({ rows, revision, checkpointRevision }) => {
-    if (isFirst && checkpointRevision > 0) {
-      logger.info('loading the key index from a checkpoint', { revision: checkpointRevision });
-    }
-    isFirst = false;
+function restoreReporter(logger: Logger): (progress: { rows: number; revision: number }) => void {
+  let reported = 0;
+  return ({ rows, revision }) => {
     if (rows - reported < ROWS_PER_REPORT) return;
     reported = rows;
     logger.info('restoring the key index', { rows, revision });

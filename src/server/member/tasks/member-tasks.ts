@@ -10,7 +10,6 @@ import {
 import type { MemberOptions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import { AutoCompaction } from './auto-compaction.ts';
-import { IndexCheckpoints } from './index-checkpoints.ts';
 import { IndexSizeWatch } from './index-size-watch.ts';
 import { MemberVersioning, type MemberVersioningPorts } from './member-versioning.ts';
 import { PeriodicTasks } from './periodic-tasks.ts';
@@ -45,7 +44,6 @@ export class MemberTasks {
       ),
       new QuotaWatch(ports),
       new IndexSizeWatch(options.memory, ports),
-      new IndexCheckpoints(options.checkpointIntervalMs, ports),
       this.scrub,
       this.#cleanup,
     ];

@@ -213,13 +213,14 @@ describe('key files', () => {
     await again.close();
   });
 
-  it('an orphan -> a member removes it, a tool changes nothing', async (t) => {
+  it('an orphan, or the index checkpoint of 0.4.0 -> a member removes it, a tool changes nothing', async (t) => {
     const folder = await stored(t);
-    fs.writeFileSync(join(folder, '99.keys'), '');
+    const useless = ['99.keys', 'index.keys', 'index.tmp.keys'];
+    for (const name of useless) fs.writeFileSync(join(folder, name), '');
     const tool = await open(folder);
     await tool.writeKeyFiles();
     await tool.close();
-    assert.deepEqual(keyFiles(folder), ['99.keys']);
+    assert.deepEqual(keyFiles(folder), useless);
     await (await open(folder, MEMBER)).close();
     assert.deepEqual(keyFiles(folder), []);
   });
