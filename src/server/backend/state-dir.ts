@@ -8,7 +8,7 @@
  * thing a member opens, and nothing is removed before the lock is held.
  */
 import { dirname } from 'node:path';
-import { defined } from '../../base/assert.ts';
+import { assert, defined } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/ids.ts';
 import { type Backend, BackendError } from '../../base/ports/backend.ts';
 import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
@@ -46,9 +46,8 @@ export async function openStateDir<B extends Backend>(
     if (readPointer(files, path) !== pointed) {
       throw new BackendError('BACKEND_LOCKED', `${path} is in use by another process`);
     }
+    await syncNames(files, path);
     if (pointed === undefined) {
-      // LevelDB does not sync the name of its last file, without which the folder is no store.
-      await files.background.syncDirectory(folder);
       await files.background.syncDirectory(dirname(path));
       await writePointer(files, path, number);
     }
@@ -59,6 +58,17 @@ export async function openStateDir<B extends Backend>(
     throw error;
   }
   return backend;
+}
+
+/**
+ * A killed process may have left a row file, a marker or the pointer with an unsynced name, which
+ * this process is about to rely on. Nor does LevelDB sync the name of its last file.
+ */
+async function syncNames(files: FileSystem, path: string): Promise<void> {
+  for (const number of numberedFolders(files, path)) {
+    await files.background.syncDirectory(`${path}/${number}`);
+  }
+  await files.background.syncDirectory(path);
 }
 
 /**
@@ -76,10 +86,19 @@ export async function stageState<B extends Backend>(
     await files.background.remove(folder);
     throw error;
   });
+  const ready = readyState(files, { path, number }, backend);
+  let phase: 'filling' | 'closed' | 'adopted' = 'filling';
   return {
-    ...readyState(files, { path, number }, backend),
+    ...ready,
+    adopt: () => {
+      assert(phase === 'filling', 'a state is adopted once, while its backend is open');
+      phase = 'adopted';
+      return ready.adopt();
+    },
     directory: folder,
     keep: async (index) => {
+      assert(phase === 'filling', 'only a state that was being filled is kept');
+      phase = 'closed';
       await backend.close();
       // The names of all files first: a crash must not keep the marker without them.
       await files.background.syncDirectory(folder);
@@ -88,6 +107,8 @@ export async function stageState<B extends Backend>(
       await files.background.syncDirectory(path);
     },
     discard: async () => {
+      assert(phase !== 'adopted', 'a state that the pointer may name is not discarded');
+      phase = 'closed';
       await backend.close();
       await removeState(files, folder);
     },
@@ -157,6 +178,7 @@ function readyState(
 ): ReadyState {
   const folder = `${path}/${number}`;
   let former: number | undefined;
+  let isAdopted = false;
   return {
     backend,
     adopt: async () => {
@@ -164,18 +186,19 @@ function readyState(
       // LevelDB does not sync the names of its files.
       await files.background.syncDirectory(folder);
       await writePointer(files, path, number);
+      isAdopted = true;
       await removeMarker(files, folder);
     },
     // Only that one: another folder may be receiving the next snapshot.
     removeFormer: async (yieldTurn) => {
       if (former === undefined || former === number) return;
+      assert(isAdopted, 'the previous state stays until the new pointer is durable');
       // File by file, so that `yieldTurn` can abort the removal of a large state.
       for (const name of files.list(`${path}/${former}`)) {
         await files.background.remove(`${path}/${former}/${name}`);
         await yieldTurn();
       }
       await files.background.remove(`${path}/${former}`);
-      await files.background.syncDirectory(path);
     },
   };
 }
@@ -236,12 +259,12 @@ function checkFolders(path: string, pointed: number | undefined, numbers: number
   }
 }
 
+/** Needs no sync, nor does `removeFormer`: the next start removes what a power loss brings back. */
 async function removeOthers(files: FileSystem, path: string, number: number): Promise<void> {
   const others = othersThan(files, path, number).filter(
     (other) => markedIndex(files, `${path}/${other}`) === undefined,
   );
   for (const other of others) await files.background.remove(`${path}/${other}`);
-  if (others.length > 0) await files.background.syncDirectory(path);
 }
 
 function othersThan(files: FileSystem, path: string, number: number | undefined): number[] {
