@@ -39,6 +39,35 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
     await assert.rejects(background.syncDirectory(inner), { code: 'FILE_NOT_FOUND' });
   });
 
+  test(`file system (${name}): a file in the background -> written, truncated, read, removed`, async () => {
+    const { files, directory } = make();
+    const { background } = files;
+    const path = `${directory}/a`;
+    await assert.rejects(background.open(path, 'write'), { code: 'FILE_NOT_FOUND' });
+    const created = await background.open(path, 'create');
+    await assert.rejects(background.open(path, 'create'), { code: 'FILE_EXISTS' });
+    // More parts than one system call takes.
+    const bytes = Uint8Array.from({ length: 2500 }, (_, at) => at % 251);
+    await created.write(
+      Array.from(bytes, (byte) => Uint8Array.of(byte)),
+      2,
+    );
+    await created.truncate(2402);
+    await created.dataSync();
+    await created.close();
+    const file = await background.open(path, 'read');
+    assert.equal(file.initialBytes, 2402);
+    for (const method of ['read', 'readSync'] as const) {
+      const target = new Uint8Array(3000);
+      assert.deepEqual(target.subarray(0, await file[method](target, 2)), bytes.subarray(0, 2400));
+    }
+    await file.close();
+    await assert.rejects(background.removeFile(directory), FileError);
+    assert.deepEqual(await background.list(directory), ['a']);
+    await background.removeFile(path);
+    await assert.rejects(background.removeFile(path), { code: 'FILE_NOT_FOUND' });
+  });
+
   check('create, write, read back -> the same bytes', (files, directory) => {
     const file = files.open(`${directory}/a`, 'create');
     file.write(Uint8Array.of(1, 2, 3), 0);

@@ -4,7 +4,7 @@
  * placed by counting writing calls: everything that changes a file or a name, and the syncs. Calls
  * that only read are counted apart.
  */
-import { compareBytes } from '../../src/base/bytes.ts';
+import { compareBytes, concatBytes } from '../../src/base/bytes.ts';
 import {
   type BackgroundFiles,
   FileError,
@@ -45,12 +45,28 @@ export class MemoryFileSystem implements FileSystem {
   #trouble: { fromCall: number; kind: DiskTrouble } | undefined;
   /** Writing calls that were refused, as in `trace`. */
   readonly refused: string[] = [];
+  /** The path at which {@link failRead} has struck. */
+  failedRead: string | undefined;
   #powerLossAtCall = Infinity;
   #losesPowerInWrite = false;
   #reads = 0;
   #readFailure: { read: number; code: FileErrorCode } | undefined;
 
   readonly background: BackgroundFiles = {
+    open: async (path, mode) => {
+      const file = this.open(path, mode);
+      return {
+        initialBytes: file.sizeBytes(),
+        read: async (target, position) => file.read(target, position),
+        readSync: (target, position) => file.read(target, position),
+        write: async (pages, position) => file.write(concatBytes(pages), position),
+        truncate: async (sizeBytes) => file.truncate(sizeBytes),
+        dataSync: () => file.dataSyncAsync(),
+        close: async () => file.close(),
+      };
+    },
+    list: async (path) => this.list(path),
+    removeFile: async (path) => this.remove(path),
     createFile: async (path, content) => {
       const file = this.open(path, 'create');
       if (content === undefined) return;
@@ -63,7 +79,11 @@ export class MemoryFileSystem implements FileSystem {
     },
     rename: async (from, to) => this.rename(from, to),
     remove: async (path) => {
-      if (this.#find(path) !== undefined) this.removeTree(path);
+      const node = this.#find(path);
+      // File by file, like the real one: a crash may leave a part of a directory.
+      const names = node instanceof MemoryDirectory ? [...node.names.keys()] : [];
+      for (const name of names) await this.background.remove(`${path}/${name}`);
+      if (node !== undefined) this.removeTree(path);
     },
     syncDirectory: async (path) => this.syncDirectory(path),
   };
@@ -257,7 +277,9 @@ export class MemoryFileSystem implements FileSystem {
   countRead(operation: string, path: string): void {
     this.#reads++;
     const failure = this.#readFailure;
-    if (this.#reads === failure?.read) throw fileError(failure.code, operation, path);
+    if (this.#reads !== failure?.read) return;
+    this.failedRead = path;
+    throw fileError(failure.code, operation, path);
   }
 
   #find(path: string): MemoryNode | undefined {

@@ -1,6 +1,6 @@
 /**
- * Files as the WAL and .snap code sees them. Synchronous on purpose: at start nothing else runs,
- * and afterwards the WAL lives on a thread of its own, where a blocking call is the fastest one.
+ * The files of a data directory. The synchronous calls are for the start, when nothing else runs,
+ * and for the WAL thread, where a blocking call is the fastest one.
  *
  * Durability model, which the fake enforces and the contract suite checks:
  * - written bytes survive a crash only after `dataSync` (content and length) of that file;
@@ -59,11 +59,32 @@ export interface FileStat {
 /** `create` fails when the file exists; `write` opens an existing file for reading and writing. */
 export type OpenMode = 'read' | 'write' | 'create';
 
+/** A {@link FileHandle} whose calls, except `readSync`, do not block the calling thread. */
+export interface BackgroundFile {
+  /** The size when the file was opened. */
+  readonly initialBytes: number;
+  /** Fills `target`, unless the file ends first. Returns the number of bytes read. */
+  read(target: Uint8Array, position: number): Promise<number>;
+  readSync(target: Uint8Array, position: number): number;
+  /** Writes all `parts` in sequence. After a failure, any prefix of them may be in the file. */
+  write(parts: readonly Uint8Array[], position: number): Promise<void>;
+  truncate(sizeBytes: number): Promise<void>;
+  /** Syncs the writes that completed before the call. */
+  dataSync(): Promise<void>;
+  /** No other call may be in progress. Windows cannot remove the file before this resolves. */
+  close(): Promise<void>;
+}
+
 /**
  * The changes that a serving main thread may make, since they do not block it when the disk hangs.
  * Concurrent calls take effect in any order. They reject with {@link FileError}.
  */
 export interface BackgroundFiles {
+  open(path: string, mode: OpenMode): Promise<BackgroundFile>;
+  /** The names in a directory, in any order. */
+  list(path: string): Promise<string[]>;
+  /** Removes a file, which must exist; never a directory. */
+  removeFile(path: string): Promise<void>;
   /** Creates a file that must not exist, and syncs its content, if there is any. */
   createFile(path: string, content?: Uint8Array): Promise<void>;
   /** Creates one directory, which must not exist. */

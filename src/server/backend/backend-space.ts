@@ -1,7 +1,8 @@
 /** Decides how much a backend may write to reclaim space, without starving the writes it must make. */
-import { readdirSync, statSync } from 'node:fs';
+
 import { join } from 'node:path';
 import { BackendError } from '../../base/ports/backend.ts';
+import type { FileSystem } from '../../base/ports/file-system.ts';
 import { freeBytes, noSpaceText } from '../platform/disk-space.ts';
 import { SpaceReserve } from './space-reserve.ts';
 
@@ -23,10 +24,16 @@ export interface BackendSpaceOptions {
 
 export class BackendSpace {
   readonly #directory: string;
+  readonly #files: Pick<FileSystem, 'list' | 'stat'>;
   readonly #freeBytes: () => number;
   #reserve: SpaceReserve | undefined;
 
-  constructor(directory: string, options: BackendSpaceOptions) {
+  constructor(
+    directory: string,
+    files: Pick<FileSystem, 'list' | 'stat'>,
+    options: BackendSpaceOptions,
+  ) {
+    this.#files = files;
     this.#directory = directory;
     this.#freeBytes = options.freeBytes ?? (() => freeBytes(directory));
     this.#reserve = options.keepsReserve === true ? new SpaceReserve(directory) : undefined;
@@ -71,8 +78,8 @@ export class BackendSpace {
   #headroomBytes(): number {
     let levelBytes = 0;
     try {
-      for (const name of readdirSync(this.#directory).filter((one) => LEVEL_FILE.test(one))) {
-        levelBytes += statSync(join(this.#directory, name), { throwIfNoEntry: false })?.size ?? 0;
+      for (const name of this.#files.list(this.#directory).filter((one) => LEVEL_FILE.test(one))) {
+        levelBytes += this.#files.stat(join(this.#directory, name))?.sizeBytes ?? 0;
       }
     } catch {
       levelBytes = MERGE_BYTES;

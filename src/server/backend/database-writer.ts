@@ -1,5 +1,7 @@
 /** Writes a backend to a database file, in the calling thread. */
+
 import type { Backend } from '../../base/ports/backend.ts';
+import type { FileSystem } from '../../base/ports/file-system.ts';
 import { checkSpace } from '../platform/disk-space.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { backendSource } from '../snapshot/backend-source.ts';
@@ -11,16 +13,22 @@ export interface DatabaseTarget {
   readonly unsafeNoFsync: boolean;
 }
 
+export interface DatabaseDisk {
+  readonly files: FileSystem;
+  readonly checkSpace: typeof checkSpace;
+}
+
 /** Rejects before the disk is full, and when `stop` aborts. The caller then removes the file. */
 export async function writeBackend(
   backend: Backend,
   { path, unsafeNoFsync }: DatabaseTarget,
   stop?: AbortSignal,
+  disk: DatabaseDisk = { files: new NodeFileSystem({ unsafeNoFsync }), checkSpace },
 ): Promise<void> {
-  const file = new NodeFileSystem({ unsafeNoFsync }).open(path, 'create');
+  const file = disk.files.open(path, 'create');
   const write = (bytes: Uint8Array, position: number): void => {
     stop?.throwIfAborted();
-    checkSpace(path, bytes.length);
+    disk.checkSpace(path, bytes.length);
     file.write(bytes, position);
   };
   try {

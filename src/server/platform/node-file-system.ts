@@ -4,6 +4,7 @@ import { constants } from 'node:os';
 import { dirname } from 'node:path';
 import { getSystemErrorMap, promisify } from 'node:util';
 import {
+  type BackgroundFile,
   type BackgroundFiles,
   FileError,
   type FileErrorCode,
@@ -34,6 +35,15 @@ const ERROR_CODES: Readonly<Record<string, FileErrorCode>> = {
 
 /** Zeros to fill new files with; one mebibyte at a time keeps the number of system calls small. */
 const ZEROS = new Uint8Array(1024 * 1024);
+
+/** Buffers in one `writev`; the system takes 1,024 at most. */
+const PARTS_PER_WRITE = 1000;
+
+const openAsync = promisify(fs.open);
+const closeAsync = promisify(fs.close);
+const readAsync = promisify(fs.read);
+const writeAsync = promisify(fs.writev);
+const truncateAsync = promisify(fs.ftruncate);
 
 export interface NodeFileSystemOptions {
   /** Leaves out all syncs: a crash of the machine may then undo writes. */
@@ -115,8 +125,17 @@ export class NodeFileSystem implements FileSystem {
 
 /** Makes its calls in libuv's thread pool. */
 function backgroundFiles(syncs: boolean): BackgroundFiles {
-  const { open, mkdir, rename } = fs.promises;
+  const { open, mkdir, readdir, rename, unlink } = fs.promises;
   return {
+    open: (path, mode) =>
+      attemptAsync(
+        'open',
+        path,
+        async () =>
+          new NodeBackgroundFile(path, await openAsync(path, OPEN_FLAGS[mode], FILE_MODE), syncs),
+      ),
+    list: (path) => attemptAsync('list', path, () => readdir(path)),
+    removeFile: (path) => attemptAsync('remove', path, () => unlink(path)),
     createFile: async (path, content) => {
       const file = await attemptAsync('open', path, () => open(path, 'wx', FILE_MODE));
       try {
@@ -190,7 +209,7 @@ class NodeFileHandle implements FileHandle {
   }
 
   read(target: Uint8Array, position: number): number {
-    return attempt('read', this.path, () => {
+    try {
       let read = 0;
       while (read < target.length) {
         const length = target.length - read;
@@ -199,7 +218,9 @@ class NodeFileHandle implements FileHandle {
         read += got;
       }
       return read;
-    });
+    } catch (cause) {
+      throw asFileError('read', this.path, cause);
+    }
   }
 
   write(bytes: Uint8Array, position: number): void {
@@ -257,6 +278,71 @@ class NodeFileHandle implements FileHandle {
       written += fs.writeSync(this.#descriptor, bytes, written, length, position + written);
     }
   }
+}
+
+class NodeBackgroundFile implements BackgroundFile {
+  readonly initialBytes: number;
+  readonly #handle: NodeFileHandle;
+  readonly #descriptor: number;
+
+  constructor(path: string, descriptor: number, syncs: boolean) {
+    this.#handle = new NodeFileHandle(path, descriptor, syncs);
+    this.#descriptor = descriptor;
+    this.initialBytes = this.#handle.sizeBytes();
+  }
+
+  async read(target: Uint8Array, position: number): Promise<number> {
+    try {
+      let at = 0;
+      while (at < target.length) {
+        const length = target.length - at;
+        const { bytesRead } = await readAsync(this.#descriptor, target, at, length, position + at);
+        if (bytesRead === 0) break;
+        at += bytesRead;
+      }
+      return at;
+    } catch (cause) {
+      throw asFileError('read', this.#handle.path, cause);
+    }
+  }
+
+  readSync(target: Uint8Array, position: number): number {
+    return this.#handle.read(target, position);
+  }
+
+  write(parts: readonly Uint8Array[], position: number): Promise<void> {
+    return attemptAsync('write', this.#handle.path, async () => {
+      for (let [left, at] = [parts, position]; left.length > 0; ) {
+        const some = left.slice(0, PARTS_PER_WRITE);
+        const { bytesWritten } = await writeAsync(this.#descriptor, some, at);
+        at += bytesWritten;
+        left = withoutFirstBytes(left, bytesWritten);
+      }
+    });
+  }
+
+  truncate(sizeBytes: number): Promise<void> {
+    return attemptAsync('truncate', this.#handle.path, () =>
+      truncateAsync(this.#descriptor, sizeBytes),
+    );
+  }
+
+  dataSync(): Promise<void> {
+    return this.#handle.dataSyncAsync();
+  }
+
+  close(): Promise<void> {
+    return attemptAsync('close', this.#handle.path, () => closeAsync(this.#descriptor));
+  }
+}
+
+function withoutFirstBytes(parts: readonly Uint8Array[], count: number): Uint8Array[] {
+  let left = count;
+  for (const [at, part] of parts.entries()) {
+    if (part.length > left) return [part.subarray(left), ...parts.slice(at + 1)];
+    left -= part.length;
+  }
+  return [];
 }
 
 /** Runs one operation and turns what Node throws into a {@link FileError}. */

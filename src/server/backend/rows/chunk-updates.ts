@@ -1,6 +1,5 @@
 /** Collects what one commit does to the chunks: adds, replaces, splits, moves and removes them. */
 
-import { setImmediate } from 'node:timers/promises';
 import { assert } from '../../../base/assert.ts';
 import { compareBytes, concatBytes, copyBytes } from '../../../base/bytes.ts';
 import type { BackendRow } from '../../../base/ports/backend.ts';
@@ -9,6 +8,7 @@ import { rowBytes, rowsOf } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { CHUNK_BYTES, ChunkBuilder, type Page, type PagePool } from './chunk-builder.ts';
 import type { ChunkDirectory, PlacedChunk } from './chunk-directory.ts';
+import { nextTurn } from './machine.ts';
 import { changedRows, type RowChange } from './row-changes.ts';
 import type { RowFiles } from './row-files.ts';
 
@@ -82,10 +82,13 @@ export class ChunkUpdates {
   /** Copies the chunks, whose numbers ascend, to the last file. Joins small neighbours. */
   async move(numbers: readonly number[]): Promise<void> {
     const directory = this.#directory;
+    const { mark } = directory;
     const chunks = await this.#files.readEach(numbers.map((number) => directory.addressAt(number)));
+    assert(directory.hasOnlyGrown(mark), 'chunks keep their numbers while they move');
     const groups: { key: Uint8Array; parts: Uint8Array[]; bytes: number; next: number }[] = [];
     for (const [at, number] of numbers.entries()) {
       const [key, chunk] = [directory.keyAt(number), chunks[at] as Uint8Array];
+      assert(number > (numbers[at - 1] ?? -1), 'chunks move in key order, each once');
       let group = groups.at(-1);
       if (group?.next === number && group.bytes + chunk.length <= CHUNK_BYTES) {
         this.updates.push({ key, page: undefined, start: 0, end: 0 });
@@ -182,12 +185,12 @@ export class ChunkUpdates {
     let at = 0;
     // A compaction has just scanned these chunks. From the page cache, a synchronous read costs far
     // less than one in the thread pool.
-    for (; at < targets.length && files.pace.mayBlock(performance.now()); at++) {
+    for (; at < targets.length && files.pace.mayBlock(files.machine.clock.monotonicMs()); at++) {
       const target = targets[at] as ChangedChunk;
       const address = this.#addressOf(target);
       this.#changeChunk(target, address && files.readSync(address), builder, splits);
     }
-    if (at === targets.length) return setImmediate();
+    if (at === targets.length) return nextTurn(files.machine);
     const rest = targets.slice(at);
     const buffer = files.buffers.take();
     const addresses = rest.map((target) => this.#addressOf(target));
@@ -219,6 +222,7 @@ export class ChunkUpdates {
     for (const { key, value } of kept) {
       const end = value.byteOffset + value.length - chunk.byteOffset;
       const start = end - rowBytes(key, value);
+      assert(start >= 0 && end <= chunk.length, 'a split keeps only rows of its own chunk');
       const last = extents.at(-1);
       if (last?.end === start) last.end = end;
       else extents.push({ key, start, end });

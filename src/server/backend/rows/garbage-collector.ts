@@ -2,10 +2,11 @@
  * Reclaims the space of garbage in row files. It drains one file at a time from its end: the last
  * chunks move to the newest file, and the file is truncated. So the extra space is one step's.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { assert } from '../../../base/assert.ts';
 import type { BackendSpace } from '../backend-space.ts';
 import type { ChunkDirectory, ChunkSpan } from './chunk-directory.ts';
 import type { ChunkUpdates } from './chunk-updates.ts';
+import { sleep } from './machine.ts';
 import type { RowFiles } from './row-files.ts';
 
 /** Bytes of chunks that one step moves, unless a single chunk is larger. */
@@ -22,6 +23,7 @@ export interface GarbageCollectorPorts {
   readonly directory: ChunkDirectory;
   readonly files: RowFiles;
   readonly space: BackendSpace;
+  readonly stepBytes: number | undefined;
   /** Runs `work` between two commits. */
   readonly inLine: <T>(work: () => Promise<T>) => Promise<T>;
   /** Writes what `fill` adds to the updates as a commit of its own; must be called in line. */
@@ -80,7 +82,7 @@ export class GarbageCollector {
         if (waitedMs > 0 && !files.isFreeing) return false;
         // The same reads would be in the way of every other file.
         if (waitedMs >= READS_WAIT_MS) throw this.#noSpaceError(file);
-        await sleep(POLL_MS);
+        await sleep(files.machine, POLL_MS);
         waitedMs += POLL_MS;
       }
     }
@@ -98,15 +100,15 @@ export class GarbageCollector {
 
   /** The last chunks of the file, as many as fit on the disk beside `otherBytes`. */
   async #nextStep(file: number, otherBytes: number): Promise<number[]> {
-    const { directory, space } = this.#ports;
-    let available = (await space.availableBytes(otherBytes + STEP_BYTES)) - otherBytes;
+    const { directory, space, stepBytes = STEP_BYTES } = this.#ports;
+    let available = (await space.availableBytes(otherBytes + stepBytes)) - otherBytes;
     const numbers: number[] = [];
     let bytes = 0;
     for (const number of directory.lastChunksOf(file)) {
-      if (bytes >= STEP_BYTES) break;
+      if (bytes >= stepBytes) break;
       bytes += directory.addressAt(number).length;
       // One chunk may be larger than a step.
-      if (numbers.length === 0 && bytes > STEP_BYTES)
+      if (numbers.length === 0 && bytes > stepBytes)
         available = (await space.availableBytes(otherBytes + bytes)) - otherBytes;
       if (bytes > available) break;
       numbers.push(number);
@@ -121,6 +123,7 @@ export class GarbageCollector {
   }
 
   async #move(file: number, numbers: readonly number[], updates: ChunkUpdates): Promise<void> {
+    assert(updates.drainedFile === undefined, 'a commit drains one file');
     await updates.move(numbers);
     updates.drainedFile = file;
   }

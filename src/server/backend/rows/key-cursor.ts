@@ -8,8 +8,8 @@ import type { ChunkAddress } from './chunk-address.ts';
 import type { ChunkDirectory, DirectoryMark } from './chunk-directory.ts';
 import { readScattered } from './extent-reader.ts';
 import { addKeyRows, HEADER_BYTES, KeyTable, tableBytes } from './key-file.ts';
-import { type KeyFiles, keyFilePath } from './key-files.ts';
-import { RowFile } from './row-file.ts';
+import type { KeyFiles } from './key-files.ts';
+import type { RowFile } from './row-file.ts';
 import type { RowFiles } from './row-files.ts';
 
 /** One read ends at either limit. Bytes are those of the records and chunks that it reads. */
@@ -80,7 +80,7 @@ export class KeyCursor implements BackendCursor<KeyRow> {
 
   async close(): Promise<void> {
     await Promise.allSettled([this.#ahead]);
-    for (const opened of this.#opened.values()) await opened?.file.close();
+    await this.#ports.keyFiles.endScan();
   }
 
   async #nextSources(): Promise<Source[]> {
@@ -137,11 +137,9 @@ export class KeyCursor implements BackendCursor<KeyRow> {
   async #open(number: number): Promise<OpenKeyFile | undefined> {
     const { keyFiles } = this.#ports;
     if (!keyFiles.has(number)) return undefined;
-    const path = keyFilePath(keyFiles.folder, number);
-    const file = await RowFile.open(path, 'read').catch(() => undefined);
+    const file = await keyFiles.openForScan(number).catch(() => undefined);
     const table = file && (await readTable(file).catch(() => undefined));
     if (file !== undefined && table !== undefined) return { file, table };
-    await file?.close();
     await keyFiles.discard(number);
     return undefined;
   }

@@ -4,16 +4,15 @@
  * synced, and any of them may be missing.
  */
 
-import { rmSync } from 'node:fs';
-import fs from 'node:fs/promises';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { assert } from '../../../base/assert.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
-import { FILE_MODE } from '../../platform/node-file-system.ts';
 import type { BackendSpace } from '../backend-space.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import type { ChunkDirectory } from './chunk-directory.ts';
 import { encodeKeyFile, type KeyRecord, recordOf } from './key-file.ts';
+import { type Machine, sleep } from './machine.ts';
+import { RowFile } from './row-file.ts';
 import type { RowFiles } from './row-files.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.keys$/;
@@ -25,19 +24,6 @@ const STEP_PAUSE_MS = 1;
 /** How long no key file is written after a failure, or for lack of space. */
 const RETRY_MS = 60_000;
 
-export function keyFilePath(folder: string, number: number): string {
-  return join(folder, `${number}.keys`);
-}
-
-/** For a reader of a corrupt row, whose process may be about to exit. Never throws. */
-export function removeKeyFile(folder: string, number: number): void {
-  try {
-    rmSync(keyFilePath(folder, number), { force: true });
-  } catch {
-    // A key file that stays is matched to the chunks by checksum, like any other.
-  }
-}
-
 export interface KeyFilesPorts {
   readonly directory: ChunkDirectory;
   readonly files: RowFiles;
@@ -47,7 +33,8 @@ export interface KeyFilesPorts {
 }
 
 export class KeyFiles {
-  readonly folder: string;
+  readonly #folder: string;
+  readonly #machine: Machine;
   readonly #ports: KeyFilesPorts;
   /** The row files that have a key file. */
   readonly #present = new Set<number>();
@@ -56,6 +43,8 @@ export class KeyFiles {
    * last one, and the one before it until its key file is written. Other row files are read again.
    */
   readonly #collected = new Map<number, KeyRecord[]>();
+  /** The key files that a scan has open. Windows cannot remove them until it ends. */
+  readonly #scanned = new Map<number, RowFile>();
   readonly #removals = new SerialQueue();
   #writing: Promise<void> | undefined;
   #retryAtMs = -Infinity;
@@ -63,23 +52,41 @@ export class KeyFiles {
   #isClosed = false;
 
   constructor(folder: string, ports: KeyFilesPorts) {
-    this.folder = folder;
+    this.#folder = folder;
     this.#ports = ports;
+    this.#machine = ports.files.machine;
   }
 
   /** Finds the key files, and removes those whose row file is gone. Call after `RowFiles.open`. */
   async open(): Promise<void> {
     const closed = new Set(this.#ports.files.closedFiles);
-    for (const name of await fs.readdir(this.folder)) {
+    for (const name of await this.#machine.disk.background.list(this.#folder)) {
       const number = Number(NAME.exec(name)?.[1] ?? 0);
       if (closed.has(number)) this.#present.add(number);
       else if (number > 0) await this.discard(number);
-      else if (OBSOLETE_NAMES.includes(name)) await this.#remove(`${this.folder}/${name}`);
+      else if (OBSOLETE_NAMES.includes(name)) await this.#remove(`${this.#folder}/${name}`);
     }
   }
 
   has(number: number): boolean {
     return this.#present.has(number);
+  }
+
+  /** Opens a key file until {@link endScan}. Rejects with BackendError. */
+  async openForScan(number: number): Promise<RowFile> {
+    const file = await RowFile.open(this.#machine, this.#pathOf(number), 'read');
+    assert(!this.#scanned.has(number), 'scans of keys do not overlap');
+    this.#scanned.set(number, file);
+    return file;
+  }
+
+  /** Closes the files of a scan, and removes those that were discarded meanwhile. */
+  async endScan(): Promise<void> {
+    for (const [number, file] of this.#scanned) {
+      await file.close();
+      this.#scanned.delete(number);
+      if (!this.has(number)) await this.discard(number);
+    }
   }
 
   /** To be called with each chunk that is appended to a row file. */
@@ -88,30 +95,47 @@ export class KeyFiles {
     const { file, offset } = address;
     if (offset === 0 && !this.#collected.has(file)) this.#collected.set(file, []);
     this.#collected.delete(file - 2);
+    assert(!this.has(file), 'a row file that has a key file gets no more chunks');
     const records = this.#collected.get(file);
     const bytes = records && recordOf(chunk);
     if (bytes !== undefined) records?.push({ address, bytes });
   }
 
   /** Removes a key file that is of no use, so that it is written again. Never rejects. */
-  discard(number: number): Promise<void> {
+  async discard(number: number): Promise<void> {
     this.#present.delete(number);
-    return this.#remove(keyFilePath(this.folder, number));
+    if (!this.#scanned.has(number)) await this.#remove(this.#pathOf(number));
+  }
+
+  /** For a reader of a corrupt row, whose process may be about to exit. Never throws. */
+  discardSync(number: number): void {
+    this.#present.delete(number);
+    try {
+      if (!this.#scanned.has(number)) this.#machine.disk.remove(this.#pathOf(number));
+    } catch {
+      // A key file that stays is matched to the chunks by checksum, like any other.
+    }
+  }
+
+  #pathOf(number: number): string {
+    return join(this.#folder, `${number}.keys`);
   }
 
   async #remove(path: string): Promise<void> {
     if (this.#ports.onKeyFileError === undefined) return;
-    await this.#removals.run(() => fs.unlink(path)).catch(() => undefined);
+    await this.#removals
+      .run(() => this.#machine.disk.background.removeFile(path))
+      .catch(() => undefined);
   }
 
   /** Starts to write the missing key files, unless that is in progress. Never rejects. */
   update(): Promise<void> {
     const { onKeyFileError } = this.#ports;
-    if (onKeyFileError === undefined || performance.now() < this.#retryAtMs)
+    if (onKeyFileError === undefined || this.#machine.clock.monotonicMs() < this.#retryAtMs)
       return Promise.resolve();
     this.#writing ??= this.#writeMissing()
       .catch((error: unknown) => {
-        this.#retryAtMs = performance.now() + RETRY_MS;
+        this.#retryAtMs = this.#machine.clock.monotonicMs() + RETRY_MS;
         if (!this.#isClosed) onKeyFileError(error);
       })
       .finally(() => {
@@ -148,7 +172,7 @@ export class KeyFiles {
       const number = files.closedFiles.find((one) => !this.has(one) && !files.isCorrupt(one));
       if (number === undefined) return;
       if (!space.hasPlenty(0)) {
-        this.#retryAtMs = performance.now() + RETRY_MS;
+        this.#retryAtMs = this.#machine.clock.monotonicMs() + RETRY_MS;
         return;
       }
       // Keeps the chunks on disk, and the row file from being removed before its key file is there.
@@ -167,9 +191,9 @@ export class KeyFiles {
     if (records === undefined) return;
     await this.#removals.settled();
     try {
-      await fs.writeFile(keyFilePath(this.folder, number), encodeKeyFile(records), {
-        mode: FILE_MODE,
-      });
+      const parts = [encodeKeyFile(records)];
+      const file = await this.#machine.disk.background.open(this.#pathOf(number), 'create');
+      await file.write(parts, 0).finally(() => file.close());
     } catch (error) {
       await this.discard(number);
       throw error;
@@ -188,7 +212,7 @@ export class KeyFiles {
         const bytes = recordOf(chunk);
         if (bytes !== undefined) records.push({ address: step[at] as ChunkAddress, bytes });
       }
-      await sleep(STEP_PAUSE_MS);
+      await sleep(this.#machine, STEP_PAUSE_MS);
       if (!this.#mayWrite) return undefined;
     }
     return records;

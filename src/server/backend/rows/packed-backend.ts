@@ -21,10 +21,11 @@ import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
 import { ChunkDirectory, type ChunkSpan } from './chunk-directory.ts';
 import { KeyCursor } from './key-cursor.ts';
-import { KeyFiles, removeKeyFile } from './key-files.ts';
+import { KeyFiles } from './key-files.ts';
+import { type Machine, realMachine } from './machine.ts';
 import type { OpenRead } from './open-reads.ts';
 import { PackedCursor } from './packed-cursor.ts';
-import { PackedRows, type PackedView, type RowsMark } from './packed-rows.ts';
+import { type EntryStore, PackedRows, type PackedView, type RowsMark } from './packed-rows.ts';
 import type { RowChanges } from './row-changes.ts';
 import { RowFiles } from './row-files.ts';
 
@@ -37,13 +38,21 @@ export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceO
   readonly meters?: BackendMeters;
   /** The size from which a row file gets no more rows; tests use a small one. */
   readonly rowFileBytes?: number;
+  /** The bytes that one step of garbage collection moves; tests use few. */
+  readonly drainStepBytes?: number;
   /** Given by a member, which writes key files: called when that fails. Tools only read them. */
   readonly onKeyFileError?: (error: unknown) => void;
 }
 
+export interface PackedBackendPorts {
+  /** Already open; the backend closes it. */
+  readonly entries: EntryStore;
+  readonly machine: Machine;
+}
+
 export class PackedBackend implements Backend, SharedStore {
   /** LevelDB, with all other buckets, and in bucket `key` the place of each chunk. */
-  readonly #entries: LevelBackend;
+  readonly #entries: EntryStore;
   readonly #files: RowFiles;
   readonly #directory = new ChunkDirectory();
   readonly #rows: PackedRows;
@@ -56,22 +65,22 @@ export class PackedBackend implements Backend, SharedStore {
   #isClosed = false;
 
   private constructor(
-    entries: LevelBackend,
+    { entries, machine }: PackedBackendPorts,
     folder: string,
     isShared: boolean,
     options: PackedBackendOptions,
   ) {
-    const { unsafeNoFsync = false, meters = new BackendMeters(), onKeyFileError } = options;
+    const { meters = new BackendMeters(), onKeyFileError } = options;
     const directory = this.#directory;
-    const space = new BackendSpace(folder, options);
+    const space = new BackendSpace(folder, machine.disk, options);
     const files = new RowFiles(folder, {
-      unsafeNoFsync,
+      machine,
       fileBytes: options.rowFileBytes,
       onRemove: (number) => this.#keyFiles.discard(number),
       // Without its key file, the next start reads the corrupt row file and fails as it should.
       onCorrupt: (number) => {
-        void this.#keyFiles.discard(number);
-        if (isShared || onKeyFileError !== undefined) removeKeyFile(folder, number);
+        if (isShared || onKeyFileError !== undefined) this.#keyFiles.discardSync(number);
+        else void this.#keyFiles.discard(number);
       },
     });
     this.#entries = entries;
@@ -84,6 +93,7 @@ export class PackedBackend implements Backend, SharedStore {
       directory,
       meters,
       space,
+      stepBytes: options.drainStepBytes,
       onAppended: (address, chunk) => this.#keyFiles.appended(address, chunk),
     });
     this.#space = space;
@@ -101,8 +111,18 @@ export class PackedBackend implements Backend, SharedStore {
     options: PackedBackendOptions = {},
   ): Promise<PackedBackend> {
     const entries = await LevelBackend.open(folder, mode, options);
-    const backend = new PackedBackend(entries, folder, mode === 'shared', options);
-    if (mode === 'shared') return backend;
+    const ports = { entries, machine: realMachine(options) };
+    if (mode === 'shared') return new PackedBackend(ports, folder, true, options);
+    return PackedBackend.load(folder, ports, options);
+  }
+
+  /** The part of {@link open} that follows the opening of LevelDB. */
+  static async load(
+    folder: string,
+    ports: PackedBackendPorts,
+    options: PackedBackendOptions,
+  ): Promise<PackedBackend> {
+    const backend = new PackedBackend(ports, folder, false, options);
     try {
       await backend.#space.prepareWrite(0);
       await backend.#rows.load();
@@ -141,10 +161,11 @@ export class PackedBackend implements Backend, SharedStore {
   }
 
   get isCold(): boolean {
-    return this.#files.pace.isCold(performance.now());
+    return this.#files.pace.isCold(this.#files.machine.clock.monotonicMs());
   }
 
   batch(): BackendBatch {
+    assert(!this.#isShared, 'only the thread that owns a backend writes to it');
     return new PackedBatch(this.#rows, this.#entries.batch(), this.#keyFiles);
   }
 

@@ -7,6 +7,7 @@
 import { assert, defined } from '../../../base/assert.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
 import {
+  type Backend,
   type BackendBatch,
   BackendError,
   type BackendView,
@@ -14,6 +15,7 @@ import {
 } from '../../../base/ports/backend.ts';
 import type { BackendMeters } from '../../meters/disk-meters.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
+import type { SharedStore } from '../backend-reader-thread.ts';
 import type { BackendSpace } from '../backend-space.ts';
 import type { LevelBackend } from '../level-backend.ts';
 import type { RowVisitor } from '../level-files/table-rows.ts';
@@ -32,13 +34,18 @@ import type { RowFiles } from './row-files.ts';
 /** How many of LevelDB's entries are read at once, when the store is opened. */
 const ENTRIES_PER_READ = 1000;
 
+/** LevelDB, or the simulator's model of it. */
+export type EntryStore = Backend & SharedStore & Pick<LevelBackend, 'tryVisitAll' | 'verify'>;
+
 export interface PackedRowsPorts {
   readonly bucket: Bucket;
   /** LevelDB, which has the entries of chunks in the same bucket. */
-  readonly entries: LevelBackend;
+  readonly entries: EntryStore;
   readonly files: RowFiles;
   readonly directory: ChunkDirectory;
   readonly space: BackendSpace;
+  /** Replaces the garbage collector's default. */
+  readonly stepBytes: number | undefined;
   /** Called with each chunk that was appended to a row file, as a view valid during the call. */
   readonly onAppended: (address: ChunkAddress, chunk: Uint8Array) => void;
   /** Measures commits. */
@@ -138,23 +145,24 @@ export class PackedRows {
   commit(changes: RowChanges, batch: BackendBatch): Promise<void> {
     return this.#inLine(async () => {
       const { files, meters, space } = this.#ports;
+      const { clock } = files.machine;
       const updates = new ChunkUpdates(this.#directory, files, this.#pool);
       const { added, others } = changes;
-      const startMs = performance.now();
+      const startMs = clock.monotonicMs();
       const mayCopy = (bytes: number): boolean => space.hasPlenty(bytes);
       const rows = others.length > 0 ? await updates.change(others, added, mayCopy) : added;
-      const mergedMs = performance.now();
+      const mergedMs = clock.monotonicMs();
       updates.add(rows);
-      const laidOutMs = performance.now();
+      const laidOutMs = clock.monotonicMs();
       if (others.length === 0) await this.#collector.addStep(updates);
       await space.prepareWrite(updates.bytes);
-      const movedMs = performance.now();
+      const movedMs = clock.monotonicMs();
       // Counted before and after: a view that is made during the write may be of either state.
       const isRewrite = others.some(({ value }) => value !== undefined);
       if (isRewrite) this.#rewrites++;
       await this.#write(updates, batch);
       if (isRewrite) this.#rewrites++;
-      const endMs = performance.now();
+      const endMs = clock.monotonicMs();
       meters.rebalanceSeconds.observe((mergedMs - startMs + movedMs - laidOutMs) / 1000);
       meters.spillSeconds.observe((laidOutMs - mergedMs) / 1000);
       meters.writeSeconds.observe((endMs - movedMs) / 1000);
@@ -221,8 +229,18 @@ export class PackedRows {
   }
 
   checkInvariants(): void {
-    this.#directory.checkInvariants();
-    this.#ports.files.checkInvariants();
+    const { directory, files } = this.#ports;
+    directory.checkInvariants();
+    const chunks: ChunkAddress[] = [];
+    for (
+      let number = directory.next(-1);
+      number < directory.size;
+      number = directory.next(number)
+    ) {
+      assert(!this.#isAboveAll(directory.keyAt(number)), 'no chunk begins after the last key');
+      chunks.push(directory.addressAt(number));
+    }
+    files.checkInvariants(chunks);
   }
 
   /**
@@ -303,6 +321,7 @@ export class PackedRows {
     const { bucket, files, entries } = this.#ports;
     this.#assertSettled();
     this.#isUnsettled = true;
+    const { mark } = this.#directory;
     const optional = applied === undefined;
     const addresses = await this.#append(updates, optional).catch((error: unknown) => {
       if (optional && isReclaimError(error)) this.#isUnsettled = false;
@@ -318,12 +337,17 @@ export class PackedRows {
     const { drainedFile } = updates;
     this.#isMoving = drainedFile !== undefined;
     await batch.commit();
+    assert(
+      this.#directory.hasOnlyGrown(mark) && this.#directory.size === mark.size,
+      'commits do not overlap',
+    );
     this.#isMoving = false;
     this.#isUnsettled = false;
     for (const [at, { key }] of updates.updates.entries()) {
       const address = addresses[at];
       if (address !== undefined) files.count(address);
       const former = this.#directory.set(key, address);
+      assert((former ?? address) !== undefined, 'a chunk that is removed was in the directory');
       if (former !== undefined) files.discount(former);
     }
     for (const { key, address } of updates.fragments) {
@@ -355,6 +379,7 @@ export class PackedRows {
       if (page === undefined) return address;
       const pageOffset = offsets.get(page);
       assert(pageOffset !== undefined, 'each chunk is in a page that is written');
+      assert(start < end && end <= page.used, 'a chunk has rows, all of which are written');
       const chunk = page.bytes.subarray(start, end);
       const written = { file, offset: pageOffset + start, length: end - start, crc: crc32(chunk) };
       this.#ports.onAppended(written, chunk);

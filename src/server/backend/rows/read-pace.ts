@@ -4,6 +4,7 @@
  * and only afterwards can the two be told apart: the read was slow, and not just because the thread
  * was preempted.
  */
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
 
 /** A read that takes longer than this, plus the time per byte, may have waited for the disk. */
 const CACHED_MS = 0.05;
@@ -17,6 +18,7 @@ const PAUSE_MS_MAX = 10_000;
 const TURN_MS_MAX = 2;
 
 export class ReadPace {
+  readonly #scheduler: Scheduler;
   readonly #readDeviceBlocks: () => number;
   /** The count of {@link #readDeviceBlocks} after the last slow read. */
   #deviceBlocks: number;
@@ -26,7 +28,11 @@ export class ReadPace {
   #turnStartMs: number | undefined;
 
   /** `readDeviceBlocks` returns how many blocks the process has read from storage devices. */
-  constructor(readDeviceBlocks: () => number = () => process.resourceUsage().fsRead) {
+  constructor(
+    scheduler: Scheduler,
+    readDeviceBlocks: () => number = () => process.resourceUsage().fsRead,
+  ) {
+    this.#scheduler = scheduler;
     this.#readDeviceBlocks = readDeviceBlocks;
     this.#deviceBlocks = readDeviceBlocks();
   }
@@ -45,7 +51,7 @@ export class ReadPace {
   hasTime(nowMs: number): boolean {
     if (this.#turnStartMs === undefined) {
       this.#turnStartMs = nowMs;
-      setImmediate(() => {
+      this.#scheduler.defer(() => {
         this.#turnStartMs = undefined;
       });
     }

@@ -1,9 +1,10 @@
 /** Reads the values of many rows: on this thread from the page cache, else in the thread pool. */
-import { setImmediate as nextTurn } from 'node:timers/promises';
+
 import { briefBytes } from '../../../base/byte-arena.ts';
 import { valueIn } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { PARALLEL_READS } from './extent-reader.ts';
+import { nextTurn } from './machine.ts';
 import type { RowFiles } from './row-files.ts';
 
 /**
@@ -26,8 +27,8 @@ export async function readValues(
     .sort((a, b) => a.address.file - b.address.file || a.address.offset - b.address.offset);
   for (let next = 0; next < wanted.length; next += PARALLEL_READS) {
     // A cached chunk costs this thread less than handing it to the pool, so the pool is no relief.
-    if (!files.pace.hasTime(performance.now())) await nextTurn();
-    const nowMs = performance.now();
+    if (!files.pace.hasTime(files.machine.clock.monotonicMs())) await nextTurn(files.machine);
+    const nowMs = files.machine.clock.monotonicMs();
     const cold: typeof wanted = [];
     for (const one of wanted.slice(next, next + PARALLEL_READS)) {
       if (files.pace.isCold(nowMs)) cold.push(one);

@@ -1,4 +1,5 @@
 /** Errors of a defragmentation that has left the backend intact, and so must not end the member. */
+import { InvariantError } from '../../../base/assert.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import { BackendError, isNoSpace } from '../../../base/ports/backend.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
@@ -6,6 +7,7 @@ import { asFileError } from '../../platform/node-file-system.ts';
 
 /** BACKEND_NO_SPACE for a full disk or an exceeded disk quota, else the FileError behind `error`. */
 export function reclaimError(error: unknown): BackendError | FileError {
+  if (error instanceof InvariantError) throw error;
   const cause = error instanceof BackendError ? error.cause : error;
   const failed = cause instanceof FileError ? cause : asFileError('write', 'a row file', cause);
   if (failed.code !== 'FILE_NO_SPACE') return failed;

@@ -1,104 +1,62 @@
-/** One row file: chunks are appended to it, and read from anywhere in it, by Node's thread pool. */
-import fs from 'node:fs';
-import { promisify } from 'node:util';
+/** An open row file or key file. Its errors are BackendErrors, and closing waits for its calls. */
+import { assert } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
-import { asFileError, FILE_MODE } from '../../platform/node-file-system.ts';
-import type { ReadPace } from './read-pace.ts';
-
-const openFile = promisify(fs.open);
-const closeFile = promisify(fs.close);
-const readFile = promisify(fs.read);
-const writeFile = promisify(fs.writev);
-const truncateFile = promisify(fs.ftruncate);
-const syncFile = promisify(fs.fdatasync);
-
-export type RowFileMode = 'create' | 'append' | 'read';
-const FLAGS: Record<RowFileMode, string> = { create: 'wx+', append: 'r+', read: 'r' };
-
-/** How many pages one call writes; the system takes 1024 at most. */
-const PAGES_PER_WRITE = 1000;
+import { type BackgroundFile, FileError, type OpenMode } from '../../../base/ports/file-system.ts';
+import type { Machine } from './machine.ts';
 
 export class RowFile {
   readonly path: string;
-  readonly #descriptor: number;
+  readonly #file: BackgroundFile;
   #sizeBytes: number;
-  /** How many operations use the descriptor now. */
+  #isResizing = false;
+  /** The number of calls in progress. */
   #busy = 0;
-  /** Set by {@link close}; called when nothing uses the descriptor any more. */
+  /** Set by {@link close}; called when the last call has completed. */
   #onIdle: (() => void) | undefined;
 
-  private constructor(path: string, descriptor: number, sizeBytes: number) {
+  private constructor(path: string, file: BackgroundFile) {
     this.path = path;
-    this.#descriptor = descriptor;
-    this.#sizeBytes = sizeBytes;
+    this.#file = file;
+    this.#sizeBytes = file.initialBytes;
   }
 
-  static async open(path: string, mode: RowFileMode): Promise<RowFile> {
-    return attempt('open', path, async () => {
-      const descriptor = await openFile(path, FLAGS[mode], FILE_MODE);
-      return new RowFile(path, descriptor, fs.fstatSync(descriptor).size);
-    });
+  static async open({ disk }: Machine, path: string, mode: OpenMode): Promise<RowFile> {
+    return new RowFile(path, await disk.background.open(path, mode).catch(throwBackendError));
   }
 
+  /** Without what a failed append has left. */
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
 
-  /** Writes the pages to the end of the file. Only one call may be going on at a time. */
   append(pages: readonly Uint8Array[]): Promise<void> {
-    return this.#use('write', async () => {
-      let left = pages;
-      while (left.length > 0) {
-        const some = left.slice(0, PAGES_PER_WRITE);
-        const { bytesWritten } = await writeFile(this.#descriptor, some, this.#sizeBytes);
-        this.#sizeBytes += bytesWritten;
-        left = behind(left, bytesWritten);
-      }
-    });
+    const end = pages.reduce((sum, { length }) => sum + length, this.#sizeBytes);
+    return this.#resize(end, () => this.#file.write(pages, this.#sizeBytes));
   }
 
-  /** Cuts the file off at `sizeBytes`. Must not overlap with an append. */
   truncate(sizeBytes: number): Promise<void> {
-    return this.#use('truncate', async () => {
-      await truncateFile(this.#descriptor, sizeBytes);
-      this.#sizeBytes = sizeBytes;
-    });
+    assert(sizeBytes <= this.#sizeBytes, 'a truncation does not extend a row file');
+    return this.#resize(sizeBytes, () => this.#file.truncate(sizeBytes));
   }
 
   sync(): Promise<void> {
-    return this.#use('sync', () => syncFile(this.#descriptor));
+    assert(!this.#isResizing, 'a sync begins after the write that it covers');
+    return this.#use(() => this.#file.dataSync());
   }
 
   /** Fills `bytes` from `offset` on, and returns them; fewer where the file ends. */
-  read(offset: number, bytes: Uint8Array): Promise<Uint8Array> {
-    return this.#use('read', async () => {
-      const { length } = bytes;
-      let at = 0;
-      while (at < length) {
-        const { bytesRead } = await readFile(this.#descriptor, bytes, at, length - at, offset + at);
-        if (bytesRead === 0) break;
-        at += bytesRead;
-      }
-      return at === length ? bytes : bytes.subarray(0, at);
-    });
+  async read(offset: number, bytes: Uint8Array): Promise<Uint8Array> {
+    const count = await this.#use(() => this.#file.read(bytes, offset));
+    return count === bytes.length ? bytes : bytes.subarray(0, count);
   }
 
-  /** As {@link read}, but synchronously. Tells `pace` how long that took. */
-  readSync(offset: number, bytes: Uint8Array, pace: ReadPace): Uint8Array {
+  readSync(offset: number, bytes: Uint8Array): Uint8Array {
     this.#assertOpen();
     try {
-      const { length } = bytes;
-      const startMs = performance.now();
-      let at = 0;
-      while (at < length) {
-        const bytesRead = fs.readSync(this.#descriptor, bytes, at, length - at, offset + at);
-        if (bytesRead === 0) break;
-        at += bytesRead;
-      }
-      pace.observe(length, startMs, performance.now());
-      return bytes.subarray(0, at);
-    } catch (cause) {
-      throw fileError('read', this.path, cause);
+      const count = this.#file.readSync(bytes, offset);
+      return count === bytes.length ? bytes : bytes.subarray(0, count);
+    } catch (error) {
+      return throwBackendError(error);
     }
   }
 
@@ -109,14 +67,27 @@ export class RowFile {
       this.#onIdle = resolve;
       if (this.#busy === 0) resolve();
     });
-    await attempt('close', this.path, () => closeFile(this.#descriptor));
+    await this.#file.close().catch(throwBackendError);
   }
 
-  async #use<T>(operation: string, run: () => Promise<T>): Promise<T> {
+  async #resize(sizeBytes: number, change: () => Promise<void>): Promise<void> {
+    assert(!this.#isResizing, 'appends and truncations of a row file do not overlap');
+    this.#isResizing = true;
+    try {
+      await this.#use(change);
+      this.#sizeBytes = sizeBytes;
+    } finally {
+      this.#isResizing = false;
+    }
+  }
+
+  async #use<T>(run: () => Promise<T>): Promise<T> {
     this.#assertOpen();
     this.#busy++;
     try {
-      return await attempt(operation, this.path, run);
+      return await run();
+    } catch (error) {
+      return throwBackendError(error);
     } finally {
       this.#leave();
     }
@@ -132,27 +103,7 @@ export class RowFile {
   }
 }
 
-/** The bytes of `pages` behind the first `count` of them. */
-function behind(pages: readonly Uint8Array[], count: number): Uint8Array[] {
-  let left = count;
-  const at = pages.findIndex((page) => {
-    if (page.length > left) return true;
-    left -= page.length;
-    return false;
-  });
-  const [first, ...rest] = at < 0 ? [] : pages.slice(at);
-  return first === undefined ? [] : [first.subarray(left), ...rest];
-}
-
-async function attempt<T>(operation: string, path: string, run: () => Promise<T>): Promise<T> {
-  try {
-    return await run();
-  } catch (cause) {
-    throw fileError(operation, path, cause);
-  }
-}
-
-function fileError(operation: string, path: string, cause: unknown): BackendError {
-  const error = asFileError(operation, path, cause);
-  return new BackendError('BACKEND_IO', `backend: ${error.message}`, error);
+export function throwBackendError(error: unknown): never {
+  if (!(error instanceof FileError)) throw error;
+  throw new BackendError('BACKEND_IO', `backend: ${error.message}`, error);
 }

@@ -4,19 +4,19 @@
  * without a chunk that counts is removed, and one that is being drained is truncated as it empties.
  */
 
-import fs from 'node:fs/promises';
 import { join } from 'node:path';
-import { assert, defined } from '../../../base/assert.ts';
+import { assert, defined, InvariantError } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
+import type { OpenMode } from '../../../base/ports/file-system.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
-import { NodeFileSystem } from '../../platform/node-file-system.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { readExtents } from './extent-reader.ts';
+import type { Machine } from './machine.ts';
 import { OpenReads } from './open-reads.ts';
 import { ReadBuffers } from './read-buffers.ts';
 import { ReadPace } from './read-pace.ts';
 import { reclaimError } from './reclaim-error.ts';
-import { RowFile, type RowFileMode } from './row-file.ts';
+import { RowFile, throwBackendError } from './row-file.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
 /** The size from which a file gets no more chunks; the last batch may take it beyond that. */
@@ -25,8 +25,7 @@ const FILE_BYTES = 64 * 1024 * 1024;
 const SCRATCH_BYTES = 2 * 1024 * 1024;
 
 export interface RowFilesOptions {
-  /** Leaves out all syncs: a crash of the machine may then undo writes. */
-  readonly unsafeNoFsync: boolean;
+  readonly machine: Machine;
   /** The size from which a file gets no more chunks, if it is not the usual one. */
   readonly fileBytes?: number | undefined;
   /** Called with the number of a file that is being removed. */
@@ -51,7 +50,8 @@ interface CountedFile {
 
 export class RowFiles {
   readonly reads: OpenReads = new OpenReads(() => this.#free());
-  readonly pace: ReadPace = new ReadPace();
+  readonly machine: Machine;
+  readonly pace: ReadPace;
   readonly buffers: ReadBuffers = new ReadBuffers();
   readonly #folder: string;
   readonly #options: RowFilesOptions;
@@ -70,14 +70,17 @@ export class RowFiles {
   constructor(folder: string, options: RowFilesOptions) {
     this.#folder = folder;
     this.#options = options;
+    this.machine = options.machine;
+    this.pace = new ReadPace(options.machine.scheduler);
   }
 
   /** Opens all files, to write to them. A thread that only reads opens files as it needs them. */
   async open(): Promise<void> {
-    for (const name of await fs.readdir(this.#folder)) {
+    assert(this.#files.size === 0, 'the row files are opened once');
+    for (const name of await this.machine.disk.background.list(this.#folder)) {
       const number = Number(NAME.exec(name)?.[1] ?? 0);
       if (number === 0) continue;
-      await this.#add(number, 'append');
+      await this.#add(number, 'write');
       this.#last = Math.max(this.#last, number);
     }
   }
@@ -86,6 +89,11 @@ export class RowFiles {
   count({ file, offset, length }: ChunkAddress): void {
     const found = this.#files.get(file);
     if (found === undefined || offset + length > found.file.sizeBytes) throw this.#missing(file);
+    assert(found.retiredAt === undefined, 'no chunk is added to a file that is being removed');
+    assert(
+      offset + length <= (found.cuts.at(-1) ?? found.file).sizeBytes,
+      'no chunk is added to bytes that are being cut off',
+    );
     found.liveBytes += length;
   }
 
@@ -166,16 +174,18 @@ export class RowFiles {
     };
     const { number, file } = await this.#lastWithRoom().catch(fail);
     const offset = file.sizeBytes;
+    assert(offset < 2 ** 32, 'an offset fits into a chunk address');
     await file.append(pages).catch(async (error: unknown) => {
       if (optional) await file.truncate(offset);
       fail(error);
     });
-    if (!this.#options.unsafeNoFsync) await this.#sync(file);
+    await this.#sync(file);
     return { file: number, offset };
   }
 
   /** See `Backend.deferSyncs`. Each sync then overlaps the next append, which reports its failure. */
   deferSyncs(): () => Promise<void> {
+    assert(this.#last === 0, 'only a new backend, which a crash discards, defers its syncs');
     this.#defersSyncs = true;
     return () => {
       this.#defersSyncs = false;
@@ -271,7 +281,11 @@ export class RowFiles {
     const target =
       length > SCRATCH_BYTES ? new Uint8Array(length) : this.#scratch.subarray(0, length);
     this.#lastRead = undefined;
-    const chunk = this.#checked(address, file.readSync(offset, target, this.pace));
+    const { clock } = this.machine;
+    const startMs = clock.monotonicMs();
+    const bytes = file.readSync(offset, target);
+    this.pace.observe(length, startMs, clock.monotonicMs());
+    const chunk = this.#checked(address, bytes);
     this.#lastRead = { address, chunk };
     return chunk;
   }
@@ -281,9 +295,22 @@ export class RowFiles {
     await Promise.all([...this.#files.values()].map(({ file }) => file.close()));
   }
 
-  checkInvariants(): void {
-    for (const { file, liveBytes } of this.#files.values()) {
-      assert(liveBytes >= 0 && liveBytes <= file.sizeBytes, 'row files: chunks are counted');
+  /** `chunks` are the addresses of all chunks in the directory. */
+  checkInvariants(chunks: readonly ChunkAddress[]): void {
+    assert(
+      chunks.every(({ file }) => this.#files.has(file)),
+      'row files: each chunk is in a file',
+    );
+    for (const { number, file, liveBytes, retiredAt, cuts } of this.#files.values()) {
+      const own = chunks.filter((chunk) => chunk.file === number);
+      let [end, bytes] = [0, 0];
+      for (const { offset, length } of own.sort((a, b) => a.offset - b.offset)) {
+        assert(offset >= end, 'row files: chunks do not overlap');
+        [end, bytes] = [offset + length, bytes + length];
+      }
+      assert(bytes === liveBytes, 'row files: chunks are counted');
+      assert(end <= (cuts.at(-1) ?? file).sizeBytes, 'row files: no chunk is cut off');
+      assert(retiredAt === undefined || bytes === 0, 'row files: a retired file has no chunk');
     }
   }
 
@@ -291,12 +318,12 @@ export class RowFiles {
   async #beginFile(): Promise<void> {
     const { number, file } = await this.#add(this.#last + 1, 'create');
     try {
-      if (!this.#options.unsafeNoFsync) await syncFolder(this.#folder);
+      await this.machine.disk.background.syncDirectory(this.#folder);
     } catch (error) {
       // A failed sync is never repeated: the next attempt creates the name again.
       this.#remove(number, file);
       await this.#freeing;
-      throw error;
+      throwBackendError(error);
     }
     this.#last++;
   }
@@ -309,8 +336,8 @@ export class RowFiles {
     return defined(this.#files.get(this.#last), 'it was made just now');
   }
 
-  async #add(number: number, mode: RowFileMode): Promise<CountedFile> {
-    const file = await RowFile.open(join(this.#folder, `${number}.rows`), mode);
+  async #add(number: number, mode: OpenMode): Promise<CountedFile> {
+    const file = await RowFile.open(this.machine, join(this.#folder, `${number}.rows`), mode);
     const added = { number, file, liveBytes: 0, retiredAt: undefined, cuts: [], isDraining: false };
     this.#files.set(number, added);
     return added;
@@ -332,16 +359,20 @@ export class RowFiles {
   }
 
   #remove(number: number, file: RowFile): void {
+    assert(!this.hasChunks(number), 'a file with chunks is not removed');
+    assert(number !== this.#last, 'the last file stays, so that its number is not used again');
     this.#files.delete(number);
     const removing = this.#options.onRemove?.(number);
     if (removing !== undefined) this.#queue(() => removing);
-    this.#queue(() => fs.unlink(file.path));
     this.#queue(() => file.close());
+    this.#queue(() => this.machine.disk.background.removeFile(file.path));
   }
 
   /** If `free` fails, the bytes stay as garbage, which the next start finds again. */
   #queue(free: () => Promise<void>): void {
-    this.#freeing = this.#freeing.then(free).catch(() => undefined);
+    this.#freeing = this.#freeing.then(free).catch((error: unknown) => {
+      if (error instanceof InvariantError) throw error;
+    });
   }
 
   #checked(address: ChunkAddress, bytes: Uint8Array): Uint8Array {
@@ -373,8 +404,4 @@ function placeOf({ file, offset }: ChunkAddress): number {
 
 function isSame(address: ChunkAddress, other: ChunkAddress | undefined): boolean {
   return other !== undefined && placeOf(other) === placeOf(address);
-}
-
-async function syncFolder(folder: string): Promise<void> {
-  await new NodeFileSystem().background.syncDirectory(folder);
 }

@@ -240,7 +240,7 @@ describe('key files', () => {
       await batch.commit();
       await backend.writeKeyFiles();
     }
-    assert.match(errors.join('\n'), /^[^\n]*EISDIR[^\n]*$/);
+    assert.match(errors.join('\n'), /^[^\n]*EEXIST[^\n]*$/);
     await backend.close();
   });
 });

@@ -2,10 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ReadPace } from '../../../../../src/server/backend/rows/read-pace.ts';
+import { realScheduler } from '../../../../../src/server/platform/real-ports.ts';
 
 describe('read pace', () => {
   it('reads from the page cache, long ones too, and one short delay -> not cold', () => {
-    const pace = new ReadPace();
+    const pace = new ReadPace(realScheduler);
     for (let ms = 0; ms < 1000; ms++) pace.observe(8192, ms, ms + 0.01);
     pace.observe(1_000_000, 1000, 1001);
     pace.observe(8192, 1001, 1001.5);
@@ -15,7 +16,7 @@ describe('read pace', () => {
   it('every read waits for the disk -> the main thread waits for 1 % of the time', () => {
     for (const readMs of [0.1, 1, 20]) {
       // As on a file system that counts no blocks.
-      const pace = new ReadPace(() => 0);
+      const pace = new ReadPace(realScheduler, () => 0);
       let waitedMs = 0;
       for (let ms = 0; ms < 100_000; ms += 1) {
         if (pace.isCold(ms)) continue;
@@ -28,7 +29,7 @@ describe('read pace', () => {
 
   it('single slow reads -> cold only if the process has read from a device', () => {
     let blocks = 500;
-    const pace = new ReadPace(() => blocks);
+    const pace = new ReadPace(realScheduler, () => blocks);
     for (let ms = 0; ms < 1000; ms += 10) {
       pace.observe(8192, ms, ms + 8);
       pace.observe(8192, ms + 8, ms + 8.01);
@@ -40,7 +41,7 @@ describe('read pace', () => {
   });
 
   it('a long turn -> further reads go to the pool until the next one', async () => {
-    const pace = new ReadPace();
+    const pace = new ReadPace(realScheduler);
     assert.deepEqual(
       [10, 11, 13].map((ms) => pace.mayBlock(ms)),
       [true, true, false],

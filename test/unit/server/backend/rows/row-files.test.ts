@@ -6,6 +6,7 @@ import { describe, type TestContext, test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import { BackendError, type BackendErrorCode } from '../../../../../src/base/ports/backend.ts';
 import type { ChunkAddress } from '../../../../../src/server/backend/rows/chunk-address.ts';
+import { realMachine } from '../../../../../src/server/backend/rows/machine.ts';
 import { RowFiles } from '../../../../../src/server/backend/rows/row-files.ts';
 
 function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
@@ -18,7 +19,7 @@ async function opened(
 ): Promise<{ folder: string; files: RowFiles }> {
   const folder = await mkdtemp(join(tmpdir(), 'etcd-ts-rows-'));
   t.after(() => rm(folder, { recursive: true, force: true }));
-  const files = new RowFiles(folder, { unsafeNoFsync: true, fileBytes });
+  const files = new RowFiles(folder, { machine: realMachine({ unsafeNoFsync: true }), fileBytes });
   t.after(() => files.close());
   await files.open();
   return { folder, files };
@@ -66,7 +67,7 @@ describe('row files', () => {
         [3, 60],
       ],
     );
-    files.checkInvariants();
+    files.checkInvariants(chunks);
   });
 
   test('readEach: any order, twice the same, and none', async (t) => {
@@ -142,7 +143,7 @@ describe('row files', () => {
     assert.throws(() => files.readSync(a), hasCode('BACKEND_CORRUPT'));
     await writeFile(path, bytes.subarray(0, 59));
     await assert.rejects(files.read([a]), hasCode('BACKEND_CORRUPT'));
-    const again = new RowFiles(folder, { unsafeNoFsync: true });
+    const again = new RowFiles(folder, { machine: realMachine({ unsafeNoFsync: true }) });
     await again.open();
     assert.throws(() => again.count(a), hasCode('BACKEND_CORRUPT'));
     assert.throws(() => again.count({ ...a, file: 9 }), hasCode('BACKEND_CORRUPT'));

@@ -1,0 +1,24 @@
+/** What the row and key files need of the machine. The simulator supplies its own. */
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { FileSystem } from '../../../base/ports/file-system.ts';
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { NodeFileSystem, type NodeFileSystemOptions } from '../../platform/node-file-system.ts';
+import { realClock, realScheduler } from '../../platform/real-ports.ts';
+
+export interface Machine {
+  readonly disk: Pick<FileSystem, 'background' | 'list' | 'stat' | 'remove'>;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+}
+
+export function realMachine(options: NodeFileSystemOptions): Machine {
+  return { disk: new NodeFileSystem(options), clock: realClock, scheduler: realScheduler };
+}
+
+export function nextTurn({ scheduler }: Machine): Promise<void> {
+  return new Promise((resume) => scheduler.defer(resume));
+}
+
+export function sleep({ scheduler }: Machine, ms: number): Promise<void> {
+  return new Promise((resume) => scheduler.after(ms, resume));
+}
