@@ -1,6 +1,8 @@
 /** What the backend holds on disk, read without the member's code. */
+
 import type { MemoryBackendDisk } from '../sim/memory-backend.ts';
 import type { SimDisks } from '../sim/sim-disks.ts';
+import { STATE_DIR } from './disk-paths.ts';
 import { rowName } from './log-model.ts';
 
 const BUCKET_KEY = '\x15';
@@ -17,13 +19,32 @@ export function finishedCompaction(disks: SimDisks): number | undefined {
 }
 
 /** Names of the rows in bucket `key`, in order. */
-export function keyRows(backend: MemoryBackendDisk): string[] {
-  const keys = [...backend.rows().keys()].filter((key) => key.startsWith(BUCKET_KEY)).sort();
-  return keys.map((key) => {
-    const bytes = Uint8Array.from(key.slice(1), (char) => char.charCodeAt(0));
+export function keyRows({ backend, files, rowFiles }: SimDisks): string[] {
+  const stored = [...backend.rows()]
+    .filter(([key]) => key.startsWith(BUCKET_KEY))
+    .sort(([a], [b]) => (a < b ? -1 : 1));
+  const keys = stored.flatMap(([key, value]) =>
+    rowFiles === undefined
+      ? [Buffer.from(key.slice(1), 'latin1')]
+      : keysInChunk(files, Buffer.from(value)),
+  );
+  return keys.map((bytes) => {
     const [revision, sub] = [numberAt(bytes, 0), numberAt(bytes, 9)];
     return rowName({ revision, sub, isDelete: bytes.length === 18 });
   });
+}
+
+/** A row is the length of its key (1 byte) and of its value (4 bytes), then both. */
+function keysInChunk(files: SimDisks['files'], address: Buffer): Buffer[] {
+  const file = Buffer.from(files.readFile(`${STATE_DIR}/1/${address.readUInt32LE(0)}.rows`));
+  const start = address.readUInt32LE(4);
+  const keys: Buffer[] = [];
+  for (let at = start; at < start + address.readUInt32LE(8); ) {
+    const keyEnd = at + 5 + file.readUInt8(at);
+    keys.push(file.subarray(at + 5, keyEnd));
+    at = keyEnd + file.readUInt32LE(at + 1);
+  }
+  return keys;
 }
 
 function metaNumber(backend: MemoryBackendDisk, name: string): number | undefined {

@@ -2,12 +2,14 @@
  * A follower that loses power, or whose disk fails, at any call of taking in its leader's state: the
  * next start has the former state or the new one, whole, and goes on.
  */
+
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import type { SnapshotFormat } from '../../src/base/ports/peer-transport.ts';
 import { PowerLossError } from '../sim/memory-file-system.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import type { SimDisks } from '../sim/sim-disks.ts';
+import { AMPLE_SPACE } from '../sim/sim-row-files.ts';
 import { assertEqual, lagging, writeMany } from '../support/server/installs.ts';
 import { MemberPair } from '../support/server/member-pair.ts';
 
@@ -55,7 +57,7 @@ function arrivalCalls(format: SnapshotFormat): number[] {
 
 function installTests(format: SnapshotFormat): void {
   before(async () => {
-    const pair = await lagging();
+    const pair = await lagging(1, AMPLE_SPACE);
     await pair.follower.stop();
     await pair.leader.stop();
     left = { leader: pair.leader.disks, follower: pair.follower.disks };

@@ -33,8 +33,6 @@ export interface Remains {
   readonly lives: number;
 }
 
-export const NOTHING: Remains = { disks: new SimDisks(), knowledge: new Knowledge(), lives: 0 };
-
 /** A machine with these disks; they stay as they are. */
 export function bootedOn(remains: Remains, options: Operation['options'] = {}): ScriptedClient {
   const sim = new SimMember(SEED, options, remains.disks.afterProcessDeath());
@@ -56,15 +54,20 @@ export function ended(remains: Remains, ending: Ending): Remains {
 
 /** The disks that an operation finds. */
 export async function prepared(
-  operation: Pick<Operation, 'options' | 'before' | 'beforeEnds'>,
+  operation: Pick<Operation, 'options' | 'before' | 'beforeEnds' | 'rowFiles'>,
 ): Promise<Remains> {
-  const { options, before, beforeEnds } = operation;
-  if (before === undefined) return NOTHING;
-  const client = bootedOn(NOTHING, options);
+  const { options, before, beforeEnds, rowFiles } = operation;
+  const nothing = {
+    disks: new SimDisks(undefined, rowFiles),
+    knowledge: new Knowledge(),
+    lives: 0,
+  };
+  if (before === undefined) return nothing;
+  const client = bootedOn(nothing, options);
   await before(client);
   if (beforeEnds === 'kill') client.sim.crash('kill');
   else await client.sim.stop();
-  return remainsOf(client, NOTHING);
+  return remainsOf(client, nothing);
 }
 
 /** One life, and what it asked of its disks. */

@@ -7,6 +7,8 @@ import assert from 'node:assert/strict';
 import { runSteps } from '../../src/base/steps.ts';
 import type { MemberOptions } from '../../src/server/member/member-options.ts';
 import { PowerLossError } from '../sim/memory-file-system.ts';
+import type { SimDisks } from '../sim/sim-disks.ts';
+import type { RowFileSettings } from '../sim/sim-row-files.ts';
 import { finishedCompaction } from './backend-rows.ts';
 import { segmentPaths, snapshotPaths } from './disk-paths.ts';
 import type { ScriptedClient } from './scripted-client.ts';
@@ -14,6 +16,7 @@ import type { ScriptedClient } from './scripted-client.ts';
 export interface Operation {
   readonly name: string;
   readonly options?: Partial<MemberOptions>;
+  readonly rowFiles?: RowFileSettings;
   /** A life before: brings the disks to where the operation finds them. */
   readonly before?: (client: ScriptedClient) => Promise<void>;
   /** How that life ends; a stop unless given. */
@@ -24,6 +27,8 @@ export interface Operation {
   readonly run: (client: ScriptedClient) => Promise<void>;
   /** Shows that an undisturbed run did what the row is about. */
   readonly didHappen: (client: ScriptedClient) => boolean;
+  /** Checks files that a restart does not need, after the life of `client`. */
+  readonly checkRemains?: (disks: SimDisks, client: ScriptedClient) => void;
 }
 
 /** No snapshot is due, and nothing is purged; rows change some of it. */
@@ -37,7 +42,7 @@ export const NO_SNAPSHOTS: MemberOptions['snapshots'] = {
 /** A value that makes a record longer than a disk sector. */
 const LONG = 700;
 /** Longer than it takes until everything applied is in the backend. */
-const FLUSH_MS = 300;
+export const FLUSH_MS = 300;
 
 export const OPERATIONS: readonly Operation[] = [
   {
@@ -169,7 +174,7 @@ export const OPERATIONS: readonly Operation[] = [
 ];
 
 /** Starts the member, then does `next`. */
-function started(
+export function started(
   next: (client: ScriptedClient) => Promise<void> = () => Promise.resolve(),
 ): (client: ScriptedClient) => Promise<void> {
   return async (client) => {
@@ -178,7 +183,7 @@ function started(
   };
 }
 
-async function startAndWrite(client: ScriptedClient): Promise<void> {
+export async function startAndWrite(client: ScriptedClient): Promise<void> {
   await client.sim.start();
   client.put('first', 'of this life');
   await client.settle();
@@ -202,7 +207,7 @@ async function writeSome(client: ScriptedClient): Promise<void> {
   }
 }
 
-async function writeOneByOne(client: ScriptedClient, first: number): Promise<void> {
+export async function writeOneByOne(client: ScriptedClient, first: number): Promise<void> {
   for (let i = first; i < first + 12 && !client.hasFailed; i++) {
     client.put(`k${i % 3}`, `v${i}`);
     await client.settle();
@@ -249,6 +254,6 @@ async function leaveCompactionUnfinished(client: ScriptedClient): Promise<void> 
   await client.pass(500);
 }
 
-function logged(sim: ScriptedClient['sim'], message: string): boolean {
+export function logged(sim: ScriptedClient['sim'], message: string): boolean {
   return sim.logLines.some((line) => line.message === message);
 }

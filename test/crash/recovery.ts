@@ -48,7 +48,7 @@ export async function assertRecovers(remains: Remains, ending: Ending): Promise<
   assert.deepEqual(sim.fatals, []);
   await sim.stop();
   const rows = [...model.keptRows(), `${revision}/0`];
-  assert.deepEqual(keyRows(sim.disks.backend), rows, 'rows left in the backend');
+  assert.deepEqual(keyRows(sim.disks), rows, 'rows left in the backend');
 }
 
 /** The content with one write more. */

@@ -20,7 +20,7 @@ export async function attempt(t: TestContext, at: Case, run: () => Promise<void>
   } catch (error) {
     const place = Object.entries(at).map(([name, value]) => `${name} ${String(value)}`);
     const variables = `CRASH_POINT=${at.point} CRASH_SEEDS=${POWER_SEEDS}`;
-    const again = `${variables} node --test --test-name-pattern='${t.name}' dist/test/crash/*.test.js`;
+    const again = `${variables} node --test --test-name-pattern='${t.name}' ${process.argv[1]}`;
     const reason = error instanceof Error ? error.message : String(error);
     throw new Error(`${place.join(', ')}: ${reason}\nagain: ${again}`, { cause: error });
   }

@@ -2,12 +2,14 @@
  * Injects a power loss or a disk failure at every call of an in-place migration. The next start
  * must find either etcd's files, intact, or the imported backend, and lose nothing.
  */
+
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { PowerLossError } from '../sim/memory-file-system.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
-import type { SimDisks } from '../sim/sim-disks.ts';
+import { SimDisks } from '../sim/sim-disks.ts';
 import { SimMember } from '../sim/sim-member.ts';
+import { AMPLE_SPACE } from '../sim/sim-row-files.ts';
 import {
   asOf34,
   DATABASE,
@@ -67,6 +69,7 @@ describe('crash: in-place migration of an etcd data directory', () => {
 
   before(async () => {
     left = await etcdLeft({ database: asOf34 });
+    left = { ...left, disks: new SimDisks(left.disks.files, AMPLE_SPACE) };
     // Left over from a snapshot install that was interrupted.
     writeFile(left.disks, `${SNAP}/0000000000000003.snap.db`, new Uint8Array(9));
     const probe = left.disks.afterProcessDeath();
@@ -104,29 +107,31 @@ describe('crash: in-place migration of an etcd data directory', () => {
   it('STORAGE-I14: any call fails -> the start fails, or the member exits or continues; nothing is lost', async (t) => {
     let ends = 0;
     for (let nth = 1; nth <= calls.length; nth++) {
-      const disks = left.disks.afterProcessDeath();
-      disks.files.failCall(nth, 'FILE_IO');
-      const sim = new SimMember(SEED, {}, disks);
-      let acknowledged = false;
-      try {
-        await sim.start();
-        await written(sim, 'acknowledged', 'v');
-        acknowledged = true;
-        await sim.pass(1000);
-      } catch {
-        ends++;
+      for (const code of ['FILE_NO_SPACE', 'FILE_IO'] as const) {
+        const disks = left.disks.afterProcessDeath();
+        disks.files.failCall(nth, code);
+        const sim = new SimMember(SEED, {}, disks);
+        let acknowledged = false;
+        try {
+          await sim.start();
+          await written(sim, 'acknowledged', 'v');
+          acknowledged = true;
+          await sim.pass(1000);
+        } catch {
+          ends++;
+        }
+        // After a failed sync, unsynced data must be assumed lost.
+        await assertNothingLost(disks.afterPowerLoss(new SeededRandom(nth)), left, acknowledged);
       }
-      // After a failed sync, unsynced data must be assumed lost.
-      await assertNothingLost(disks.afterPowerLoss(new SeededRandom(nth)), left, acknowledged);
     }
-    t.diagnostic(`${calls.length} calls, ${ends} of which end the start`);
-    assert.ok(ends > 10, String(ends));
+    t.diagnostic(`${calls.length} calls, each failed twice: ${ends} failures end the start`);
+    assert.ok(ends > 20, String(ends));
   });
 
   it('STORAGE-I14: any read fails -> the start fails, and the next one succeeds', async () => {
     const probe = left.disks.afterProcessDeath();
-    const opened = await new SimMember(SEED, {}, probe).open();
-    await opened.backend.close();
+    const prober = new SimMember(SEED, {}, probe);
+    await prober.settled((await prober.open()).backend.close());
     const { reads } = probe.files;
     assert.ok(reads > 20);
     for (let nth = 1; nth <= reads; nth++) {

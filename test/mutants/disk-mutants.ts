@@ -45,13 +45,6 @@ export const DISK_MUTANTS: readonly Mutant[] = [
     breaks: 'raft hears of a snapshot whose snapshot a power loss takes',
   },
   {
-    name: 'rows-directory-unsynced',
-    file: 'src/server/backend/state-dir.ts',
-    text: '      await files.background.syncDirectory(folder);\n      await files.background.syncDirectory(path);\n',
-    replacement: '      await files.background.syncDirectory(folder);\n',
-    breaks: 'acknowledges a row stream whose directory a power loss can remove',
-  },
-  {
     name: 'rows-removed-at-start',
     file: 'src/server/backend/state-dir.ts',
     text: '  for (const other of others) await files.background.remove(',

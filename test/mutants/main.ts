@@ -4,11 +4,11 @@
  * fails without it, too.
  */
 import { parseArgs } from 'node:util';
-import type { Mutant } from './mutant.ts';
+import type { Mutant, MutantTest } from './mutant.ts';
 import { MutantBuild } from './mutant-build.ts';
 import { MUTANTS } from './mutants.ts';
 import { PROJECT_FOLDER } from './project.ts';
-import { type Failure, firstFailure, type Seeds } from './search.ts';
+import { type Failure, firstFailure, type Seeds, testFailure } from './search.ts';
 
 /** Enough to tell what failed; `npm run sim` tells all. */
 const WHY_CHARACTERS_MAX = 160;
@@ -29,6 +29,9 @@ if (unknown.length > 0) {
   process.exit(1);
 }
 
+/** Whether each test passes without a mutant. Many mutants share one. */
+const passing = new Map<MutantTest, boolean>();
+
 console.log('mutant | first failing seed | seeds run | what failed');
 console.log('--- | --- | --- | ---');
 for (const mutant of MUTANTS) {
@@ -42,13 +45,21 @@ for (const mutant of MUTANTS) {
 async function search(mutant: Mutant): Promise<Failure | undefined> {
   const build = new MutantBuild(mutant);
   try {
-    return await firstFailure(build.folder, seedsOf(mutant, from, to));
+    if (mutant.test === undefined)
+      return await firstFailure(build.folder, seedsOf(mutant, from, to));
+    const why = testFailure(build.folder, mutant.test);
+    return why === undefined ? undefined : { seed: from, why };
   } finally {
     build.remove();
   }
 }
 
 async function passesWithoutMutant(mutant: Mutant, { seed }: Failure): Promise<boolean> {
+  const { test } = mutant;
+  if (test !== undefined) {
+    if (!passing.has(test)) passing.set(test, testFailure(PROJECT_FOLDER, test) === undefined);
+    return passing.get(test) === true;
+  }
   const seeds = seedsOf(mutant, seed, seed + 1);
   return (await firstFailure(PROJECT_FOLDER, seeds)) === undefined;
 }
@@ -64,10 +75,11 @@ function seedsOf(
   return { from: first, to: end, kind: needsOperator === true ? 'operator' : kind };
 }
 
-function row({ name }: Mutant, failure: Failure | undefined, isFound: boolean): string {
-  if (failure === undefined) return `${name} | SURVIVES | ${to - from} |`;
+function row({ name, test }: Mutant, failure: Failure | undefined, isFound: boolean): string {
+  if (failure === undefined) return `${name} | SURVIVES | ${test?.file ?? to - from} |`;
   const { seed } = failure;
   const why = failure.why.slice(0, WHY_CHARACTERS_MAX);
   const what = isFound ? why : `FAILS WITHOUT IT, TOO: ${why}`;
+  if (test !== undefined) return `${name} | - | ${test.file} | ${what}`;
   return `${name} | ${seed} | ${seed - from + 1} | ${what}`;
 }

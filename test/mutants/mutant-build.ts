@@ -17,8 +17,15 @@ import { dirname, join } from 'node:path';
 import { type Mutant, mutated } from './mutant.ts';
 import { PROJECT_FOLDER } from './project.ts';
 
-/** What the simulator is made of. */
-const COMPILED = ['src', 'test/sim', 'test/support', 'test/mutants'];
+/** What the simulator and the tests of mutants are made of. */
+const COMPILED = [
+  'src',
+  'test/sim',
+  'test/support',
+  'test/mutants',
+  'test/crash',
+  'test/unit/server/backend',
+];
 
 export class MutantBuild {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'etcd-ts-mutant-'));

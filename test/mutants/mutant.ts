@@ -7,6 +7,13 @@ export interface Edit {
   readonly replacement: string;
 }
 
+export interface MutantTest {
+  /** Below `test/`, without `.test.ts`. */
+  readonly file: string;
+  /** Selects tests by their names. */
+  readonly pattern?: string;
+}
+
 /** An edit of the source that disables a safeguard. */
 export interface Mutant extends Edit {
   /** Short, in kebab case; unique. */
@@ -23,6 +30,8 @@ export interface Mutant extends Edit {
   readonly isAboutLiveness?: boolean;
   /** It shows in runs in which leaders fail with writes in flight. */
   readonly isAboutFailover?: boolean;
+  /** It shows in this test instead of a simulation. */
+  readonly test?: MutantTest;
 }
 
 /** Thrown when the source has changed, so that a mutant does not fit any more. */

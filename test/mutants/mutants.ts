@@ -6,12 +6,14 @@ import type { Mutant } from './mutant.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
 import { REPAIR_MUTANTS } from './repair-mutants.ts';
 import { STATE_MUTANTS } from './state-mutants.ts';
+import { SYNC_MUTANTS } from './sync-mutants.ts';
 import { UNDO_MUTANTS } from './undo-mutants.ts';
 
 /** The safety lines that the simulator has to miss when they are gone. */
 export const MUTANTS: readonly Mutant[] = [
   ...RAFT_MUTANTS,
   ...DISK_MUTANTS,
+  ...SYNC_MUTANTS,
   ...STATE_MUTANTS,
   ...REPAIR_MUTANTS,
   ...UNDO_MUTANTS,

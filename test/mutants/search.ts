@@ -1,6 +1,8 @@
 /** Looks for the first seed whose simulation fails on a build. */
-import { type ChildProcess, fork } from 'node:child_process';
+
+import { type ChildProcess, fork, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import { MutantError, type MutantTest } from './mutant.ts';
 import type { SeekReport } from './seek.ts';
 
 /** A simulation that takes so much longer than all others never ends. */
@@ -33,6 +35,24 @@ export function firstFailure(
     child.on('error', reject);
     child.on('exit', (code) => resolve(watch.ended(code)));
   });
+}
+
+/** Why the test fails on the build in `folder`; undefined if it passes. */
+export function testFailure(
+  folder: string,
+  { file, pattern = '.' }: MutantTest,
+): string | undefined {
+  const script = join(folder, 'dist', 'test', `${file}.test.js`);
+  const args = ['--test-reporter=tap', `--test-name-pattern=${pattern}`, script];
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+    encoding: 'utf8',
+    timeout: SEED_MS_MAX,
+  });
+  if (status === 0) return undefined;
+  const why = /^ +error: (?:\|-\s+)?(.*)/m.exec(stdout)?.[1];
+  // A build that does not load must not count as a mutant that was found.
+  if (why === undefined) throw new MutantError(`failed to run ${script}: ${stderr}`);
+  return why;
 }
 
 /** Keeps an eye on the process that simulates. */

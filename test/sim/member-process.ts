@@ -5,13 +5,17 @@
  */
 
 import { defined } from '../../src/base/assert.ts';
+import type { Backend } from '../../src/base/ports/backend.ts';
 import type { Logger } from '../../src/base/ports/logger.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
 import { OpenCalls } from '../../src/server/api/open-calls.ts';
+import { writeBackend } from '../../src/server/backend/database-writer.ts';
+import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
 import { Member } from '../../src/server/member/member.ts';
 import type { MemberOptions, MemberPorts } from '../../src/server/member/member-options.ts';
 import type { ReadyState } from '../../src/server/snapshot/ports.ts';
+import { DatabaseFile } from '../../src/server/storage/database-file.ts';
 import {
   type OpenedStorage,
   openStorage,
@@ -26,6 +30,7 @@ import type { MemoryBackend } from './memory-backend.ts';
 import { LifeTime, type ProcessTime } from './process-time.ts';
 import type { SimDisks } from './sim-disks.ts';
 import { SimLogWriter } from './sim-log-writer.ts';
+import { memoryPartOf } from './sim-row-files.ts';
 import { SimThreads } from './sim-threads.ts';
 
 const DATA_DIR = '/data';
@@ -77,6 +82,7 @@ export class MemberProcess {
   readonly #calls = new OpenCalls();
   /** Of each backend that there has been, the member's last: a replaced one still has to end. */
   readonly #commits: HeldCommits[] = [];
+  #current: Backend | undefined;
   #holdsCommits = false;
   #drawSyncMs: (() => number) | undefined;
   #log: SimLogWriter | undefined;
@@ -137,16 +143,17 @@ export class MemberProcess {
   /** Opens the storage, as a start does first. */
   open(): Promise<OpenedStorage> {
     const { disks, logger, identity } = this.#ports;
+    const states = disks.statesOf({ ...this.#ports, time: this.#time });
     return openStorage(
       { dataDir: DATA_DIR, walDir: undefined, segmentBytes: SEGMENT_BYTES, identity },
       {
         ...START_PORTS,
         files: disks.files,
         logger,
-        openBackend: async (folder) => this.#held(await disks.openBackend(folder)),
-        stageBackend: async (folder) => this.#heldOnceAdopted(await disks.stageBackend(folder)),
+        openBackend: async (folder) => this.#held(await states.openBackend(folder)),
+        stageBackend: async (folder) => this.#heldOnceAdopted(await states.stageBackend(folder)),
         keptStates: (folder) => {
-          const kept = disks.keptStates(folder);
+          const kept = states.keptStates(folder);
           return { ...kept, open: async (index) => this.#heldOnceAdopted(await kept.open(index)) };
         },
       },
@@ -174,6 +181,7 @@ export class MemberProcess {
       ...common,
       ...stubMemberPorts(opened, time),
       ...cluster,
+      ...(this.#options.writeDbIntervalMs > 0 && { databaseFile: this.#databaseFile(opened) }),
       former: opened.former,
       log,
       fatal,
@@ -188,21 +196,33 @@ export class MemberProcess {
     return member;
   }
 
+  #databaseFile({ snapshotDirectory }: OpenedStorage): DatabaseFile {
+    const { disks, logger } = this.#ports;
+    const disk = { files: disks.files, checkSpace: () => undefined };
+    return new DatabaseFile(snapshotDirectory, {
+      files: disks.files,
+      logger,
+      writeState: (backend, { path, stop }) =>
+        writeBackend(backend, { path, unsafeNoFsync: false }, stop, disk),
+    });
+  }
+
   /** A state beside the one that is open; its commits take time once it is the member's. */
   #heldOnceAdopted<State extends ReadyState>(staged: State): State {
     const adopt = async (): Promise<void> => {
       await staged.adopt();
-      this.#held(staged.backend as MemoryBackend);
+      this.#held(staged.backend);
     };
     return { ...staged, adopt };
   }
 
-  #held(backend: MemoryBackend): MemoryBackend {
+  #held(backend: Backend): Backend {
+    this.#current = backend;
     const { disks, random, onPowerLoss } = this.#ports;
     const scheduler = this.#time;
     const { files } = disks;
     const ports = { files, folder: BACKEND_DIR, scheduler, random, onPowerLoss };
-    const commits = new HeldCommits(backend, ports);
+    const commits = new HeldCommits(memoryPartOf(backend), ports);
     commits.isPaused = this.#holdsCommits;
     commits.drawSyncMs = this.#drawSyncMs;
     this.#commits.push(commits);
@@ -210,6 +230,7 @@ export class MemberProcess {
   }
 
   checkInvariants(): void {
+    if (this.#current instanceof PackedBackend) this.#current.checkInvariants();
     this.member.raft.checkInvariants();
     this.member.store.checkInvariants();
     this.member.lessor.checkInvariants();

@@ -3,7 +3,7 @@
  * the backends, whose content is held apart from the files but is lost with its folder.
  */
 import { defined } from '../../src/base/assert.ts';
-import { BackendError } from '../../src/base/ports/backend.ts';
+import { type Backend, BackendError } from '../../src/base/ports/backend.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import {
   keptStates,
@@ -14,13 +14,22 @@ import {
 import type { KeptStates, StagedState } from '../../src/server/snapshot/ports.ts';
 import { MemoryBackend, MemoryBackendDisk } from './memory-backend.ts';
 import { MemoryFileSystem } from './memory-file-system.ts';
+import { type BackendHost, openRowFiles, type RowFileSettings } from './sim-row-files.ts';
+
+/** The state directory, as one process uses it. */
+export interface SimStates extends Pick<SimDisks, 'stageBackend' | 'keptStates'> {
+  openBackend(path: string): Promise<Backend>;
+}
 
 export class SimDisks {
   readonly files: MemoryFileSystem;
+  /** If set, history is stored in row files, and backends must be opened through {@link statesOf}. */
+  readonly rowFiles: RowFileSettings | undefined;
   /** By folder. */
   readonly #backends = new Map<string, MemoryBackendDisk>();
 
-  constructor(files = new MemoryFileSystem()) {
+  constructor(files = new MemoryFileSystem(), rowFiles?: RowFileSettings) {
+    this.rowFiles = rowFiles;
     this.files = files;
   }
 
@@ -51,6 +60,30 @@ export class SimDisks {
     return keptStates(path, this.files, this.openFolder);
   }
 
+  statesOf(host: BackendHost): SimStates {
+    const { files, rowFiles } = this;
+    if (rowFiles === undefined) return this;
+    const open: OpenBackend<Backend> = async (folder, mode) => {
+      // Stands for LevelDB's files: its name is not synced, and the batches are lost with it.
+      const path = `${folder}/CURRENT`;
+      if (files.stat(path) === undefined) {
+        this.#backends.delete(folder);
+        if (mode === 'create') await files.background.createFile(path);
+      }
+      return openRowFiles(
+        folder,
+        rowFiles,
+        { files, level: await this.openFolder(folder, mode) },
+        host,
+      );
+    };
+    return {
+      openBackend: (path) => openStateDir(path, files, open),
+      stageBackend: (path) => stageState(path, files, open),
+      keptStates: (path) => keptStates(path, files, open),
+    };
+  }
+
   /** Opens the backend in a numbered folder of the state directory. */
   readonly openFolder: OpenBackend<MemoryBackend> = (folder, mode) => {
     let backend = this.#backends.get(folder);
@@ -76,7 +109,7 @@ export class SimDisks {
   }
 
   #with(files: MemoryFileSystem): SimDisks {
-    const disks = new SimDisks(files);
+    const disks = new SimDisks(files, this.rowFiles);
     for (const [folder, backend] of this.#backends) {
       if (files.stat(folder) !== undefined) disks.#backends.set(folder, backend.copy());
     }

@@ -146,7 +146,9 @@ export class SimMember {
 
   /** Opens the storage, as a start does first. */
   open(): Promise<OpenedStorage> {
-    return this.#process.open();
+    const opening = this.#process.open();
+    // Only calls on row files take time.
+    return this.disks.rowFiles === undefined ? opening : this.settled(opening);
   }
 
   /** Runs a member on opened storage, whose log `begin` begins; it may not serve yet. */

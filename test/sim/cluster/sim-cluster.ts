@@ -12,7 +12,9 @@ import { load } from '../../support/config-sources.ts';
 import { type Host, SimNetwork } from '../network/sim-network.ts';
 import { type ClockSkew, ProcessTime } from '../process-time.ts';
 import type { SeededRandom } from '../seeded-random.ts';
+import { SimDisks } from '../sim-disks.ts';
 import { OPTIONS_DEFAULT } from '../sim-member.ts';
+import type { RowFileSettings } from '../sim-row-files.ts';
 import { promisesSettled, SimTime } from '../sim-time.ts';
 import { type PrintLine, SimTrace } from '../sim-trace.ts';
 import { PromiseMonitor } from './promise-monitor.ts';
@@ -34,6 +36,8 @@ type DrawnOptions = Pick<
 
 export interface SimClusterOptions {
   readonly founders: number;
+  /** If set, members run the real backend. */
+  readonly rowFiles?: RowFileSettings | undefined;
   /** Connection threads of each member. */
   readonly threads?: number | undefined;
   readonly members: DrawnOptions;
@@ -241,6 +245,7 @@ export class SimCluster {
         failed: (text, error) => this.fail(text, error),
       },
     });
+    machine.disks = new SimDisks(undefined, this.#options.rowFiles);
     this.machines.push(machine);
     return machine;
   }

@@ -381,8 +381,9 @@ export class SimMachine {
       // A graceful stop aborts the row streams that are arriving.
       const isAborted = error instanceof ServerError && error.code === 'SERVER_STOPPED';
       if (isAborted && this.isStopping) return;
+      const isInjected = error instanceof CodedError && error.cause instanceof FileError;
       if (error instanceof PowerLossError) this.#ends(process, error);
-      else if (!(error instanceof FileError || error instanceof RepairError))
+      else if (!(error instanceof FileError || error instanceof RepairError || isInjected))
         this.#ports.events.failed('a bad snapshot came', error);
     };
     const transport = new SimPeerTransport(

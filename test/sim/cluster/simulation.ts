@@ -2,6 +2,7 @@
  * One run: a cluster, its clients and what goes wrong, all drawn from one seed; then everything is
  * whole again, the cluster must recover in time, and what was seen is checked.
  */
+
 import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
 import type { ReplicationBounds } from '../../../src/server/member/member-options.ts';
 import { HistoryRecorder } from '../check/history-recorder.ts';
@@ -15,6 +16,7 @@ import { WorkloadState } from '../clients/workload-state.ts';
 import type { Host } from '../network/sim-network.ts';
 import { type ClockSkew, ProcessTime } from '../process-time.ts';
 import { SeededRandom } from '../seeded-random.ts';
+import { AMPLE_SPACE, LITTLE_SPACE } from '../sim-row-files.ts';
 import type { PrintLine } from '../sim-trace.ts';
 import { checkRun, type LeaseRecord } from './check-run.ts';
 import { converge, EXPIRE_MS } from './convergence.ts';
@@ -64,6 +66,11 @@ const CRAMPED = {
  * selects them, since a draw would change the runs of all other seeds.
  */
 const SLICED = { sliceKeysMax: 1 };
+/** A quarter of the seeds, by their remainder of 8: members run the real backend. */
+const ROW_FILES = new Map([
+  [1, AMPLE_SPACE],
+  [5, LITTLE_SPACE],
+]);
 
 /** Runs the simulation of a seed. Rejects with SimulationError, which says what is wrong. */
 export async function simulate(options: SimulationOptions): Promise<SimulationReport> {
@@ -90,6 +97,7 @@ class Simulation {
     const clusterOptions = {
       founders: members ?? drawn,
       threads,
+      rowFiles: ROW_FILES.get(seed % 8),
       legacyPermille: legacyPermilleOf(seed),
       members: {
         ...(comparesStates === true && COMPARING),

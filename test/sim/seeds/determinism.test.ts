@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { simulate } from '../cluster/simulation.ts';
 
 describe('simulated clusters: one seed', () => {
-  for (const seed of [1001, 1002, 1003]) {
+  for (const seed of [1001, 1002, 1003, 1005]) {
     it(`seed ${seed}, run twice -> the same trace`, async () => {
       const lines: string[] = [];
       const first = await simulate({ seed, print: (line) => lines.push(line) });

@@ -12,6 +12,7 @@ import {
   TxnRequest,
 } from '../../../src/pb/index.ts';
 import type { Member } from '../../../src/server/member/member.ts';
+import type { RowFileSettings } from '../../sim/sim-row-files.ts';
 import { MemberPair } from './member-pair.ts';
 
 /** Operations of a txn, as many as a member takes. */
@@ -57,8 +58,8 @@ export async function writeTxn(
 }
 
 /** A pair, cut apart, whose follower lacks what the leader's log does not hold any more. */
-export async function lagging(seed = 1): Promise<MemberPair> {
-  const pair = await MemberPair.start(seed);
+export async function lagging(seed = 1, rowFiles?: RowFileSettings): Promise<MemberPair> {
+  const pair = await MemberPair.start(seed, {}, rowFiles);
   pair.isCut = true;
   await writeMany(pair, 60);
   await pair.pass(500);

@@ -7,6 +7,7 @@
 import assert from 'node:assert/strict';
 import { defined } from '../../../src/base/assert.ts';
 import type { MemberId } from '../../../src/base/ids.ts';
+import type { Backend } from '../../../src/base/ports/backend.ts';
 import type { Clock } from '../../../src/base/ports/clock.ts';
 import { FileError } from '../../../src/base/ports/file-system.ts';
 import type { PeerTransport, SnapshotFormat } from '../../../src/base/ports/peer-transport.ts';
@@ -26,6 +27,7 @@ import { PowerLossError } from '../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { SimDisks } from '../../sim/sim-disks.ts';
 import { SimLogWriter } from '../../sim/sim-log-writer.ts';
+import { memoryPartOf, type RowFileSettings } from '../../sim/sim-row-files.ts';
 import { SimScheduler } from '../../sim/sim-scheduler.ts';
 import { RecordingLogger } from '../recording-logger.ts';
 import { FakeBidiCall, FakeUnaryCall } from './fake-calls.ts';
@@ -155,6 +157,9 @@ export class PairMember {
     const { disks, logger } = this;
     const life = new LifeTime(this.#pair.time);
     this.#life = life;
+    const { random } = this.#pair;
+    const onPowerLoss = (): void => this.#pair.powerLost(this);
+    const states = disks.statesOf({ time: life, random, onPowerLoss });
     const identity = { member: this.identity.id, cluster: clusterId([LEADER.id]) };
     const opened = await this.#pair.settled(
       openStorage(
@@ -168,19 +173,19 @@ export class PairMember {
           ...START_PORTS,
           files: disks.files,
           logger,
-          openBackend: async (folder) => this.#held(await disks.openBackend(folder)),
+          openBackend: async (folder) => this.#held(await states.openBackend(folder)),
           stageBackend: async (folder) => {
             if (this.#pair.format === 'bbolt') await this.beforeStage();
-            const staged = await disks.stageBackend(folder);
-            this.#held(staged.backend as MemoryBackend);
+            const staged = await states.stageBackend(folder);
+            this.#held(staged.backend);
             return staged;
           },
           keptStates: (folder) => {
-            const kept = disks.keptStates(folder);
+            const kept = states.keptStates(folder);
             const open = async (index: number) => {
               await this.beforeStage();
               const state = await kept.open(index);
-              this.#held(state.backend as MemoryBackend);
+              this.#held(state.backend);
               return state;
             };
             return { ...kept, open };
@@ -188,7 +193,6 @@ export class PairMember {
         },
       ),
     );
-    const { random } = this.#pair;
     const { position, snapshotDirectory } = opened;
     const session = new LogSession({
       files: disks.files,
@@ -197,12 +201,7 @@ export class PairMember {
       snapshotDirectory,
       segmentBytes: 8192,
     });
-    const log = new SimLogWriter({
-      session,
-      scheduler: life,
-      random,
-      onPowerLoss: () => this.#pair.powerLost(this),
-    });
+    const log = new SimLogWriter({ session, scheduler: life, random, onPowerLoss });
     const initialMembers = this.identity === LEADER ? [LEADER] : undefined;
     const begun = opened.isNew ? bootstrap(opened, { ...identity, initialMembers }, log) : opened;
     const storage = await this.#pair.settled(Promise.resolve(begun));
@@ -282,9 +281,10 @@ export class PairMember {
     else this.fatals.push(error);
   }
 
-  #held(backend: MemoryBackend): MemoryBackend {
-    backend.holdCommits = true;
-    this.#backends.push(backend);
+  #held(backend: Backend): Backend {
+    const part = memoryPartOf(backend);
+    part.holdCommits = true;
+    this.#backends.push(part);
     return backend;
   }
 
@@ -345,10 +345,15 @@ export class MemberPair {
     this.follower = new PairMember(this, FOLLOWER);
   }
 
-  /** A leader that serves, and a follower that has all that it has. */
-  static async start(seed = 1, options: Partial<MemberOptions> = {}): Promise<MemberPair> {
+  /** A leader that serves, and a follower that has all that it has; `rowFiles` is for the follower. */
+  static async start(
+    seed = 1,
+    options: Partial<MemberOptions> = {},
+    rowFiles?: RowFileSettings,
+  ): Promise<MemberPair> {
     const pair = new MemberPair(seed, options);
     const { leader, follower } = pair;
+    follower.disks = new SimDisks(undefined, rowFiles);
     await leader.start();
     await pair.settled(leader.member.published);
     const isAdded = new Promise<void>((resolve) => {

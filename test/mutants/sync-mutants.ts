@@ -1,0 +1,163 @@
+/** One mutant for each sync of the backend. Most show at a single crash point, which seeds rarely hit. */
+import type { Mutant, MutantTest } from './mutant.ts';
+
+const ROW_FILES = 'src/server/backend/rows/row-files.ts';
+const STATE_DIR = 'src/server/backend/state-dir.ts';
+const POINTER = 'src/server/backend/state-dir-pointer.ts';
+
+const SWITCH: MutantTest = { file: 'crash/backend-switch' };
+const EXPORT: MutantTest = { file: 'crash/long/row-files', pattern: '^export.*durable prefix' };
+
+export const SYNC_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'row-file-unsynced',
+    file: ROW_FILES,
+    text: 'await this.#sync(file);',
+    replacement: '',
+    breaks: 'LevelDB references chunks that are not on disk',
+  },
+  {
+    name: 'row-sync-not-awaited',
+    file: ROW_FILES,
+    text: 'else await this.#syncing;',
+    replacement: 'else this.#syncing.catch(() => undefined);',
+    breaks: 'a commit completes before the sync of its chunks',
+    test: SWITCH,
+  },
+  {
+    name: 'row-file-name-unsynced',
+    file: ROW_FILES,
+    text: 'await this.machine.disk.background.syncDirectory(this.#folder);',
+    replacement: '',
+    breaks: 'a power loss removes a row file that has chunks',
+    test: SWITCH,
+  },
+  {
+    name: 'import-skips-earlier-sync',
+    file: ROW_FILES,
+    text: 'await this.#syncing;\n    this.#syncing =',
+    replacement: '\n    this.#syncing =',
+    breaks: 'an import overlooks that a deferred sync has failed',
+    test: SWITCH,
+  },
+  {
+    name: 'import-skips-last-sync',
+    file: 'src/server/snapshot/import-snapshot.ts',
+    text: 'await this.#completeSyncs?.();',
+    replacement: 'void this.#completeSyncs?.();',
+    breaks: 'an import completes before its last deferred sync',
+    test: SWITCH,
+  },
+  {
+    name: 'start-backends-unsynced',
+    file: STATE_DIR,
+    text: 'await files.background.syncDirectory(`${path}/${number}`);',
+    replacement: '',
+    breaks: 'a start relies on files whose names a power loss removes',
+    test: SWITCH,
+  },
+  {
+    name: 'start-pointer-unsynced',
+    file: STATE_DIR,
+    text: '  }\n  await files.background.syncDirectory(path);',
+    replacement: '  }\n  ',
+    breaks: 'a start relies on a pointer that a killed process has not synced',
+    test: SWITCH,
+  },
+  {
+    name: 'kv-directory-unsynced',
+    file: STATE_DIR,
+    text: 'await files.background.syncDirectory(dirname(path));',
+    replacement: '',
+    breaks: 'a power loss removes member/kv',
+    test: SWITCH,
+  },
+  {
+    name: 'marker-before-files',
+    file: STATE_DIR,
+    text: 'without them.\n      await files.background.syncDirectory(folder);',
+    replacement: 'without them.\n      ',
+    breaks: 'a snapshot is marked as complete without its files',
+    test: SWITCH,
+  },
+  {
+    name: 'marker-unsynced',
+    file: STATE_DIR,
+    text: 'await files.background.syncDirectory(folder);\n      await files.background.syncDirectory(path);',
+    replacement: '\n      await files.background.syncDirectory(path);',
+    breaks: 'a power loss removes the marker of an acknowledged snapshot',
+    test: SWITCH,
+  },
+  {
+    name: 'rows-directory-unsynced',
+    file: STATE_DIR,
+    text: 'await files.background.syncDirectory(folder);\n      await files.background.syncDirectory(path);',
+    replacement: 'await files.background.syncDirectory(folder);\n      ',
+    breaks: 'a power loss removes the directory of an acknowledged snapshot',
+    test: SWITCH,
+  },
+  {
+    name: 'marker-removal-unsynced',
+    file: STATE_DIR,
+    text: 'await files.background.syncDirectory(folder);\n}',
+    replacement: '\n}',
+    breaks: 'a partly removed backend is taken for a complete snapshot',
+    test: SWITCH,
+  },
+  {
+    name: 'adopted-files-unsynced',
+    file: STATE_DIR,
+    text: 'of its files.\n      await files.background.syncDirectory(folder);',
+    replacement: 'of its files.\n      ',
+    breaks: 'the pointer names a backend that has lost its files',
+    test: SWITCH,
+  },
+  {
+    name: 'pointer-content-unsynced',
+    file: POINTER,
+    text: 'await files.background.createFile(path, utf8Bytes(`${number}\\n`));',
+    replacement: "files.open(path, 'create').write(utf8Bytes(`${number}\\n`), 0);",
+    breaks: 'a power loss leaves an empty pointer',
+    test: SWITCH,
+  },
+  {
+    name: 'pointer-before-directory',
+    file: POINTER,
+    text: 'without it.\n  await files.background.syncDirectory(folder);',
+    replacement: 'without it.\n  ',
+    breaks: 'the pointer names a directory that is lost',
+    test: SWITCH,
+  },
+  {
+    name: 'pointer-rename-unsynced',
+    file: POINTER,
+    text: 'await files.background.syncDirectory(folder);\n}',
+    replacement: '\n}',
+    breaks: 'a power loss undoes the switch',
+    test: SWITCH,
+  },
+  {
+    name: 'level-batch-unsynced',
+    file: 'src/server/backend/bucket-digests.ts',
+    text: '.write({ sync });',
+    replacement: '.write({ sync: false });',
+    breaks: 'a power loss undoes a commit',
+    test: { file: 'unit/server/backend/level-backend', pattern: 'syncs' },
+  },
+  {
+    name: 'export-unsynced',
+    file: 'src/server/backend/database-writer.ts',
+    text: '() => file.dataSyncAsync()',
+    replacement: 'async () => undefined',
+    breaks: 'a power loss leaves a torn member/snap/db',
+    test: EXPORT,
+  },
+  {
+    name: 'export-rename-unsynced',
+    file: 'src/server/storage/database-file.ts',
+    text: 'await files.background.syncDirectory(this.#directory);',
+    replacement: '',
+    breaks: 'a power loss brings back an outdated member/snap/db',
+    test: EXPORT,
+  },
+];
