@@ -193,7 +193,11 @@ export class KeyFiles {
     try {
       const parts = [encodeKeyFile(records)];
       const file = await this.#machine.disk.background.open(this.#pathOf(number), 'create');
-      await file.write(parts, 0).finally(() => file.close());
+      try {
+        await file.write(parts, 0);
+      } finally {
+        await file.close();
+      }
     } catch (error) {
       await this.discard(number);
       throw error;
