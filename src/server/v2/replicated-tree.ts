@@ -7,7 +7,7 @@ import { defined } from '../../base/assert.ts';
 import type { CodedError } from '../../base/coded-error.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import type { WatchHub } from '../../mvcc/index.ts';
+import type { Store, WatchHub } from '../../mvcc/index.ts';
 import type { TxnRequest } from '../../pb/index.ts';
 import {
   actionOf,
@@ -59,8 +59,10 @@ export class ReplicatedTree {
   readonly #follower: TreeFollower;
   readonly #turns: Turns;
   #writes: WaitingWrite[] = [];
-  /** Reads that wait for the replica to load. */
+  /** Requests that wait for the replica to load. */
   readonly #pendingReads: (() => void)[] = [];
+  /** The MVCC stores that the replica has caught up with. Weak, so that replaced ones are freed. */
+  readonly #followedStores = new WeakSet<Store>();
   #pendingImport: TreeImport | undefined;
   /** False until the import of etcd's v2 data has finished. */
   #isOpen: boolean;
@@ -88,6 +90,7 @@ export class ReplicatedTree {
   }
 
   start(): void {
+    this.#followedStores.add(this.#ports.member.store);
     this.#follower.start();
     this.#timer = this.#ports.scheduler.every(EXPIRY_INTERVAL_MS, () => {
       this.#isExpiryDue = this.replica.hasEnded(this.#expiryNs);
@@ -110,10 +113,20 @@ export class ReplicatedTree {
     return BigInt(Math.floor(this.#ports.clock.wallMs())) * NS_PER_MS;
   }
 
-  /** Calls `run` once the replica is loaded. Its data may be stale. */
+  /**
+   * Calls `run` once the replica is loaded, and includes the last installed snapshot: until then, a
+   * new member's replica is empty, and has auth disabled. Its data may still be stale.
+   */
   whenReady(run: () => void): void {
-    if (this.#isOpen && this.#follower.isReady) run();
-    else this.#pendingReads.push(run);
+    const { store } = this.#ports.member;
+    if (!this.#isOpen || !this.#follower.isReady) this.#pendingReads.push(run);
+    else if (this.#followedStores.has(store)) run();
+    else {
+      this.#follower.whenCaughtUp(() => {
+        this.#followedStores.add(store);
+        this.whenReady(run);
+      });
+    }
   }
 
   /** Linearizable read: calls `run` once the replica has every write acknowledged before now. */

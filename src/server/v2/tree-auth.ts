@@ -60,6 +60,13 @@ export class TreeAuth {
     return value === undefined ? undefined : parseRecord<Role>(value);
   }
 
+  /** Resolves once the replica has loaded. Before that, auth appears to be disabled. */
+  loaded(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#ports.tree.whenReady(resolve);
+    });
+  }
+
   /** Resolves once the local replica has every change committed before this call. */
   current(): Promise<void> {
     return new Promise((resolve, reject) => {

@@ -9,7 +9,7 @@ const NS_PER_MS = 1_000_000n;
 const EXPIRY_MS = 500;
 
 export class LocalTree implements SharedTree {
-  readonly replica = new Replica([KEYS_DIRECTORY]);
+  replica = new Replica([KEYS_DIRECTORY]);
   readonly #store = new RowStore();
   nowNs = 1_800_000_000_123_456_789n;
 

@@ -59,8 +59,10 @@ export class AuthHandler {
   async #execute({ request, kind, item, body }: AuthRequest): Promise<AuthResponse> {
     const { auth, callers } = this.#ports;
     const { method } = request;
-    if (kind === 'enable' && method === 'GET')
+    if (kind === 'enable' && method === 'GET') {
+      await auth.loaded();
       return { status: 200, json: `{"enabled":${auth.isEnabled}}` };
+    }
     if (!(await callers.isRoot(request))) return rejectWith(401, 'Insufficient credentials');
     await auth.current();
     if (kind === 'enable') {

@@ -23,7 +23,7 @@ export class V2Callers {
     this.#trustsCommonNames = options.trustsCommonNames;
   }
 
-  /** Whether the caller may access a key. Always true while auth is disabled. */
+  /** Whether the caller may access a key. The replica must have loaded. */
   async mayUse(request: IncomingMessage, { key, isWrite, isRecursive }: Access): Promise<boolean> {
     if (!this.#auth.isEnabled) return true;
     const roles = await this.#rolesOf(request);
@@ -35,6 +35,7 @@ export class V2Callers {
 
   /** Whether the caller may manage members, users and roles. */
   async isRoot(request: IncomingMessage): Promise<boolean> {
+    await this.#auth.loaded();
     if (!this.#auth.isEnabled) return true;
     return (await this.#rolesOf(request))?.includes(ROOT_NAME) ?? false;
   }

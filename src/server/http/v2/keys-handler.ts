@@ -55,10 +55,13 @@ export class KeysHandler {
       return;
     }
     response.setHeader('X-Etcd-Cluster-Id', hexId(this.#ports.member.cluster.id));
-    if (!hasForm(request)) return this.#parseAndAuthorize(exchange, undefined);
+    // Until the replica has loaded, auth would appear to be disabled.
+    const proceed = (body?: string): void =>
+      this.#ports.tree.whenReady(() => this.#parseAndAuthorize(exchange, body));
+    if (!hasForm(request)) return proceed();
     readBody(request, (body) => {
       if (body === undefined) sendKeysError(response, keysError(210, 'http: POST too large'));
-      else this.#parseAndAuthorize(exchange, body);
+      else proceed(body);
     });
   }
 

@@ -98,4 +98,31 @@ describe('the replicated tree', () => {
     await write(near, setting('/b'));
     assert.deepEqual([ends, near.replica.index, [...near.replica.namesIn('/')]], [1, 4, ['b']]);
   });
+
+  it('V2-I5 after a snapshot, requests wait until the replica includes it', async () => {
+    const { sim, near, write } = await setUp();
+    await write(near, setting('/a', { value: '1' }));
+    const joining = new SimMember(2);
+    await joining.start();
+    const {
+      scheduler,
+      member: { store, hub, cluster, raft },
+    } = joining;
+    const member = { store, hub, cluster, raft, fatal: assert.ifError };
+    const tree = new ReplicatedTree({
+      member: member as unknown as Member,
+      clock: scheduler,
+      scheduler,
+      empty: () => new Replica(),
+    });
+    tree.start();
+    await joining.pass(10);
+    member.store = sim.member.store;
+    hub.restored(member.store);
+    const seen = new Promise((resolve) =>
+      tree.whenReady(() => resolve(tree.replica.find('/a')?.value)),
+    );
+    while (hub.needsCatchUp) await joining.settled(Promise.resolve(hub.catchUp()));
+    assert.equal(await joining.settled(seen), '1');
+  });
 });
