@@ -34,7 +34,7 @@ export interface CacheBounds {
 export class CachedRange {
   readonly id: string;
   readonly keys: CachedKeys;
-  /** The requested revision; 0 for the current one. Writes do not invalidate historical reads. */
+  /** As requested; 0 or less is the current one. Writes do not invalidate historical reads. */
   readonly revision: number;
   readonly requestedMs: number;
   response: Uint8Array | undefined = undefined;
@@ -88,7 +88,7 @@ export class RangeCache {
   /** Registers an in-flight range. The caller must follow with {@link keep} or {@link abandon}. */
   expect(id: string, keys: CachedKeys, revision: number): CachedRange {
     const range = new CachedRange(id, keys, revision, this.#clock.monotonicMs());
-    if (revision !== 0) return range;
+    if (revision > 0) return range;
     if (keys.end !== '') {
       this.#multiKey.add(range);
     } else {
@@ -133,7 +133,7 @@ export class RangeCache {
   /** Drops entries for revisions before `revision`, which the cluster now rejects as compacted. */
   compact(revision: number): void {
     for (const range of this.#entries.values()) {
-      if (range.revision !== 0 && range.revision < revision) this.#remove(range);
+      if (range.revision > 0 && range.revision < revision) this.#remove(range);
     }
   }
 

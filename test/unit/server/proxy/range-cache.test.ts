@@ -45,4 +45,13 @@ describe('RangeCache', () => {
     assert.equal(cache.size, 0);
     assert.equal(cache.get('a'), undefined);
   });
+
+  it('a negative revision reads the current one, so a write invalidates it', () => {
+    const cache = new RangeCache(clock);
+    const keys = { key: 'a', end: '' };
+    cache.keep(cache.expect('a', keys, -1), some);
+    assert.equal(cache.get('a'), some);
+    cache.invalidate(keys);
+    assert.equal(cache.get('a'), undefined);
+  });
 });
