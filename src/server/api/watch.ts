@@ -47,6 +47,8 @@ class WatchCall {
   readonly #progress: Timer;
   /** A request whose response is blocked by backpressure. No further request is read meanwhile. */
   #blocked: WatchRequest | undefined;
+  /** A create request waits for its caller's identity. No further request is read meanwhile. */
+  #isAuthenticating = false;
   #isClosed = false;
   /** Created for the first spooled response. */
   #sender: SpooledSender | undefined;
@@ -118,15 +120,15 @@ class WatchCall {
   #dispatch(request: WatchRequest): void {
     const { createRequest } = request;
     if (createRequest === undefined) return this.#handle(request, undefined);
-    let isIdentified = false;
+    this.#isAuthenticating = true;
     let isPaused = false;
     this.#ports.callers.find(this.#call, (identity) => {
-      isIdentified = true;
+      this.#isAuthenticating = false;
       if (this.#isClosed) return;
       this.#handle(request, authorizeWatch(createRequest, identity, this.#ports.auth()));
       if (isPaused && this.#blocked === undefined) this.#call.resume();
     });
-    if (isIdentified) return;
+    if (!this.#isAuthenticating) return;
     isPaused = true;
     this.#call.pause();
   }
@@ -156,7 +158,7 @@ class WatchCall {
     const blocked = this.#blocked;
     this.#blocked = undefined;
     if (blocked !== undefined) this.#dispatch(blocked);
-    if (this.#blocked === undefined) this.#call.resume();
+    if (this.#blocked === undefined && !this.#isAuthenticating) this.#call.resume();
     this.#ports.catchUp();
   }
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { NOBODY } from '../../../../src/auth/index.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import {
   CompactionRequest,
@@ -10,6 +11,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from '../../../../src/pb/index.ts';
+import { Callers } from '../../../../src/server/api/callers.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import type { FakeBidiCall } from '../../../support/server/fake-calls.ts';
 import { answered, written } from '../../../support/server/requests.ts';
@@ -139,5 +141,24 @@ describe('watch service', () => {
     const [progress] = responses(call);
     assert.deepEqual([progress?.watchId, progress?.header?.revision], [0n, 2]);
     assert.deepEqual(progress?.events, []);
+  });
+
+  it('a drain during an asynchronous authentication -> requests stay in order', async (t) => {
+    const { call, create } = await started();
+    call.sendMax = 1;
+    create({ ...CREATE_ALL, watchId: 1n });
+    const find = t.mock.method(Callers.prototype, 'find', () => undefined);
+    create({ ...CREATE_ALL, watchId: 2n });
+    call.receive(WatchRequest.encode(WatchRequest.create({ cancelRequest: { watchId: 2n } })));
+    call.sendMax = Infinity;
+    call.take();
+    find.mock.calls[0]?.arguments[1]?.(NOBODY);
+    assert.deepEqual(
+      responses(call).map(({ watchId, canceled }) => [watchId, canceled]),
+      [
+        [2n, false],
+        [2n, true],
+      ],
+    );
   });
 });
