@@ -6,8 +6,15 @@ import { type Membership, membershipOf } from '../cluster/stored-membership.ts';
 
 /** Throws MembershipError for malformed rows. */
 export function membershipIn(file: BboltFile): Membership {
-  const rows = (name: string): BboltRow[] =>
-    file.bucket(utf8Bytes(name))?.rows().next(Number.MAX_SAFE_INTEGER) ?? [];
+  const rows = (name: string): BboltRow[] => {
+    const cursor = file.bucket(utf8Bytes(name))?.rows();
+    const batches: BboltRow[][] = [];
+    for (;;) {
+      const batch = cursor?.next(Number.MAX_SAFE_INTEGER) ?? [];
+      if (batch.length === 0) return batches.flat();
+      batches.push(batch);
+    }
+  };
   const [members, removed] = [rows('members'), rows('members_removed')];
   return membershipOf({ members, removed, facts: rows('cluster') });
 }
