@@ -77,10 +77,11 @@ export class AuditFile {
       this.#onIdle?.();
       return;
     }
-    const bytes = Buffer.from(this.#takePrefix() + lines);
+    const prefix = this.#takePrefix();
+    const bytes = Buffer.from(prefix + lines);
     void this.#file
       .descriptorForAsync(bytes.length)
-      .then((descriptor) => this.#writeAll(descriptor, bytes));
+      .then((descriptor) => this.#writeAll(descriptor, bytes, prefix.length));
   }
 
   /** The prefix of the next write: a newline after a partial line, and any `lost` marker. */
@@ -91,21 +92,21 @@ export class AuditFile {
     return this.#markerCount === 0 ? end : `${end}{"lost":${this.#markerCount}}\n`;
   }
 
-  #writeAll(descriptor: number, bytes: Uint8Array): void {
+  /** `prefixBytes`: how many of `bytes` belong to the prefix; 0 or less once it is written. */
+  #writeAll(descriptor: number, bytes: Uint8Array, prefixBytes: number): void {
     write(descriptor, bytes, (error, written) => {
       if (error === null && written < bytes.length) {
-        this.#hasPartialLine = true;
-        this.#markerCount = 0;
-        this.#writeAll(descriptor, bytes.subarray(written));
+        if (written > 0) this.#hasPartialLine = bytes[written - 1] !== LINE_FEED;
+        this.#writeAll(descriptor, bytes.subarray(written), prefixBytes - written);
         return;
       }
       if (error === null) {
         this.#hasPartialLine = false;
         this.#isLosing = this.#lostLines > 0;
       } else {
-        // The marker was dropped too: carry its count over, but do not count it as a line.
-        if (this.#markerCount > 0) this.#lostLines += this.#markerCount - 1;
-        this.#recordLoss(bytes, error.message);
+        // A marker or line that lacks only its newline is not lost: the next prefix completes it.
+        if (prefixBytes > 1) this.#lostLines += this.#markerCount;
+        this.#recordLoss(bytes.subarray(Math.max(prefixBytes, 1)), error.message);
       }
       this.#writeNext();
     });

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
-import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import fs, { mkdtempSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { setTimeout } from 'node:timers/promises';
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { logRotation } from '../../../../../src/server/config/log-rotation.ts';
 import {
   AUDIT_WAITING_BYTES_MAX,
@@ -75,5 +76,45 @@ describe('AuditFile', () => {
     await file.close();
     assert.equal(logger.lines.length, 1);
     assert.match(String(logger.lines[0]?.fields['error']), /^ENOSPC/);
+  });
+
+  it('RECORDS-I3: wherever writes break off, each line is either intact or counted', async (t) => {
+    let [text, freeBytes, isIdle] = ['', 0, false];
+    type Done = (error: Error | null, written: number) => void;
+    const write = t.mock.method(fs, 'write', (_fd: number, bytes: Buffer, done: Done) => {
+      const written = Math.min(freeBytes, bytes.length);
+      text += bytes.toString('utf8', 0, written);
+      freeBytes -= written;
+      done(written === 0 ? new Error('ENOSPC') : null, written);
+      isIdle = true;
+    });
+    syncBuiltinESMExports();
+    t.after(() => {
+      write.mock.restore();
+      syncBuiltinESMExports();
+    });
+    const file = new AuditFile(join(directory, 'partial.log'), ROTATION, new RecordingLogger());
+    const writeTwoLines = async (bytes: number): Promise<void> => {
+      [freeBytes, isIdle] = [bytes, false];
+      file.write('{}\n{}\n');
+      for (;;) {
+        await setImmediate();
+        if (isIdle) return;
+      }
+    };
+    for (let first = 0; first <= 6; first++) {
+      for (let second = 0; second <= 18; second++) {
+        text = '';
+        for (const bytes of [first, second, Infinity]) await writeTwoLines(bytes);
+        const lines = [...text.matchAll(/^\{(?:"lost":(\d+))?\}$/gm)];
+        assert.equal(
+          lines.reduce((sum, [, lost]) => sum + Number(lost ?? 1), 0),
+          6,
+          text,
+        );
+        assert.doesNotMatch(text, /\n\n/);
+      }
+    }
+    await file.close();
   });
 });
