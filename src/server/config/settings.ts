@@ -68,8 +68,8 @@ function checkOldNames(assignments: readonly Assignment[]): void {
 
 /** Warnings for deprecated flags, and for flags that no longer have an effect. */
 function noticesOf(assignments: readonly Assignment[]): Notice[] {
-  const flags = new Map(assignments.map(({ flag }) => [flag.name, flag]));
-  return [...flags.values()].flatMap(({ name, target }) => {
+  const flags = new Map(assignments.map(({ flag, value }) => [flag.name, { ...flag, value }]));
+  return [...flags.values()].flatMap(({ name, target, value }) => {
     if (target.to === 'nothing') {
       return [warning('flag is no longer supported - ignoring', { 'flag-name': name })];
     }
@@ -78,7 +78,11 @@ function noticesOf(assignments: readonly Assignment[]): Notice[] {
     }
     if (name === 'v2-deprecation') {
       const fate = 'is deprecated and scheduled for removal in v3.8';
-      return [warning(`--${name} ${fate}. The default value is enforced, ignoring user input.`)];
+      const effect =
+        value === 'write-only-skip-check'
+          ? `Without --enable-v2, ${value} discards the v2 keys of an etcd data directory.`
+          : 'The default value is enforced, ignoring user input.';
+      return [warning(`--${name} ${fate}. ${effect}`)];
     }
     if (target.to === 'former' || !name.startsWith('experimental-')) return [];
     const instead = target.to === 'gate' ? `--feature-gates=${target.gate}=…` : `--${target.flag}`;

@@ -49,6 +49,11 @@ describe('settings', () => {
     assert.equal(notices.filter(({ message }) => message.includes('3.8.')).length, 2);
   });
 
+  it('--v2-deprecation=write-only-skip-check warns that it discards keys', () => {
+    const { notices } = settled('--v2-deprecation=write-only-skip-check');
+    assert.match(notices[0]?.message ?? '', /discards the v2 keys/);
+  });
+
   const conflicts: readonly (readonly [string[], string])[] = [
     [
       ['--compaction-batch-limit=1', '--experimental-compaction-batch-limit=1'],
