@@ -197,9 +197,9 @@ describe('a leader that has lost its quorum, but has not stepped down yet', () =
 
   it('LeaseTimeToLive with unconfirmed leadership -> "no leader", not a stale TTL', async () => {
     const sim = await startWithoutQuorum({ leads: true });
-    const { member } = sim;
-    // As after a pause of the process that was long enough for the others to elect a leader.
-    Object.defineProperty(member.leadership, 'isSure', { get: () => false });
+    // A quorum's last confirmation is valid for half an election timeout.
+    await sim.pass(500);
+    assert.ok(sim.member.raft.isLeader);
     assert.equal((await timeCall(sim, TIME_TO_LIVE)).status, NO_LEADER);
     await sim.stop();
   });

@@ -267,25 +267,20 @@ describe('HttpBridge: flow control', () => {
 
   it('a handler that does not read -> backpressure on the client (BRIDGE-I2)', async () => {
     let pending: IncomingMessage | undefined;
-    const arrived = new Promise<void>((resolve) => {
-      const bridge = bridgeTo((request, response) => {
-        pending = request;
-        request.on('end', () => response.end());
-        request.pause();
-        resolve();
-      });
-      const { stream, user } = startRequest(bridge);
-      void (async () => {
-        for (let at = 0; at < 64; at++) user.onData(new Uint8Array(16_384));
-        user.onEnd();
-        for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate);
-        assert.ok(stream.credited <= 128 * 1024, `${stream.credited} bytes were credited`);
-        pending?.resume();
-        await stream.ended();
-        assert.equal(stream.credited, MIB);
-      })();
+    const bridge = bridgeTo((request, response) => {
+      pending = request;
+      request.on('end', () => response.end());
+      request.pause();
     });
-    await arrived;
+    const { stream, user } = startRequest(bridge);
+    for (let at = 0; at < 64; at++) user.onData(new Uint8Array(16_384));
+    user.onEnd();
+    for (let turn = 0; turn < 100; turn++) await new Promise(setImmediate);
+    assert.ok(stream.credited <= 128 * 1024, `${stream.credited} bytes were credited`);
+    assert.ok(pending);
+    pending.resume();
+    await stream.ended();
+    assert.equal(stream.credited, MIB);
   });
 
   it('a client that does not read -> backpressure on the handler (BRIDGE-I2)', async () => {

@@ -19,7 +19,8 @@ function open(t: TestContext) {
   };
   const files = new SpoolFiles(directory, {
     scheduler: { every },
-    openFilesLimit: 400,
+    // High enough that the descriptors of other tests in this process do not matter.
+    openFilesLimit: 4000,
     logger: new RecordingLogger(),
     freeBytes: () => Promise.resolve(disk.freeBytes),
   });
@@ -60,7 +61,7 @@ describe('spool files', () => {
 
   it('take at most a quarter of the file descriptors', async (t) => {
     const { files } = open(t);
-    const kept = Array.from({ length: 100 }, () => files.create());
+    const kept = Array.from({ length: 1000 }, () => files.create());
     for (const file of kept) await file.write(0, [BYTES]);
     await assert.rejects(files.create().write(0, [BYTES]), /too many open files/);
     for (const file of kept) assert.deepEqual(await file.read(0, 4), BYTES);
