@@ -5,7 +5,7 @@ import type { RevisionPair } from '../key-index.ts';
 import { type History, type HistoryRow, LONG_REVISION_ROWS } from '../ports.ts';
 import type { PassPlan } from './catch-up-queue.ts';
 import { type Match, PassEvents, RESPONSE_REVISIONS_MAX } from './pass-events.ts';
-import type { Watcher } from './watcher.ts';
+import { type Watcher, watchedKeys } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
 
 /**
@@ -21,6 +21,13 @@ export const SMALL_PASS_BYTES_MAX: number = 256 * 1024;
 export const TURN_WATCHERS_MAX = 4096;
 /** Bytes of values per read of rows, or of their `prev_kv`. */
 const READ_BYTES_MAX = 2 * 1024 * 1024;
+/**
+ * A pass with at most this many readers asks the key index which revisions it can skip. etcd's Go
+ * client resumes its watches one at a time, so each may get a pass of its own.
+ */
+const SKIPPING_READERS_MAX = 16;
+/** Fewer revisions than this are cheaper to scan than to skip with another read. */
+const SKIPPED_REVISIONS_MIN = 64;
 
 /** The result of one read of history. */
 interface Page {
@@ -117,14 +124,32 @@ export class CatchUpPass {
     const isCompacted = from.main < history.compactRevision;
     if (isCompacted || (!isInRevision && (from.main > last || this.#events.isFull)))
       return { name: 'delivering', end: from.main };
+    const first = isInRevision ? from.main : this.#firstNeeded(from.main);
+    if (first > last) return { name: 'delivering', end: first };
+    const isSingle = isInRevision || this.#firstNeeded(first + 1) > first + SKIPPED_REVISIONS_MIN;
     // A watcher of all keys can take no more revisions than this, so a longer read could be wasted.
-    const to = isInRevision ? from.main : Math.min(last, from.main + RESPONSE_REVISIONS_MAX - 1);
+    const to = isSingle ? first : Math.min(last, first + RESPONSE_REVISIONS_MAX - 1);
     const bytesMax = this.#readBytesMax;
-    return whenReady(history.changes(from.main, to, bytesMax, from.sub), (rows) => ({
+    return whenReady(history.changes(first, to, bytesMax, from.sub), (rows) => ({
       name: 'collecting',
       page: pageOf(rows, { isInRevision, to, bytesMax }),
       at: 0,
     }));
+  }
+
+  /** The first revision from `from` on in which a reader's keys may have changed. */
+  #firstNeeded(from: Revision): Revision {
+    const { readers } = this.#plan;
+    if (readers.length > SKIPPING_READERS_MAX) return from;
+    let first = this.#groups.revision + 1;
+    for (const { options, next } of readers) {
+      if (first === from) break;
+      first = Math.min(
+        first,
+        this.#history().unchangedUntil(watchedKeys(options), Math.max(from, next)),
+      );
+    }
+    return first;
   }
 
   #collect(page: Page, at: number): State | Promise<State> {

@@ -1,5 +1,5 @@
 import { assert } from '../../base/assert.ts';
-import { fromLatin1, latin1 } from '../../base/bytes.ts';
+import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { SpoolableMessage } from '../../base/spool.ts';
 import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../pb/index.ts';
@@ -9,7 +9,13 @@ import type { CommitDelivery } from './commit-delivery.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
 import type { FramedResponses, ResponseEncoder } from './response-encoder.ts';
-import { type StreamPort, Watcher, type WatcherOptions, type WatchId } from './watcher.ts';
+import {
+  type StreamPort,
+  Watcher,
+  type WatcherOptions,
+  type WatchId,
+  watchedKeys,
+} from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
 
 /** The destination of a stream's responses. */
@@ -199,16 +205,12 @@ export class WatchStream implements StreamPort {
    * Clients resume a watch after its last event, which for a quiet key is long ago. The key index
    * can often show that most of that history need not be read.
    */
-  #firstNeeded({ key, range, startRevision }: WatcherOptions): Revision {
+  #firstNeeded(options: WatcherOptions): Revision {
+    const { startRevision } = options;
     const { revision } = this.#groups;
     if (startRevision === 0) return revision + 1;
     if (startRevision > revision) return startRevision;
-    const start = fromLatin1(key);
-    const end = typeof range === 'object' ? fromLatin1(range.end) : undefined;
-    return this.#history().unchangedUntil(
-      range === 'single' ? start : { start, end },
-      startRevision,
-    );
+    return this.#history().unchangedUntil(watchedKeys(options), startRevision);
   }
 
   #freeId(): WatchId {

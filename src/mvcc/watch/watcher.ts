@@ -1,4 +1,6 @@
+import { fromLatin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { KeySpan } from '../key-index.ts';
 import type { CoalescedEvents } from './coalesced-events.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
@@ -33,6 +35,13 @@ export interface WatcherOptions {
   readonly withPrevKv: boolean;
   readonly isFragmented: boolean;
   readonly notifiesProgress: boolean;
+}
+
+/** A watcher's key or range, in the form that the key index takes. */
+export function watchedKeys({ key, range }: WatcherOptions): Uint8Array | KeySpan {
+  const start = fromLatin1(key);
+  if (range === 'single') return start;
+  return { start, end: range === 'open' ? undefined : fromLatin1(range.end) };
 }
 
 /** A watcher's stream, as seen by the code that delivers events. */

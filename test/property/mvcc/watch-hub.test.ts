@@ -119,7 +119,8 @@ class Run {
     return this.#bench.store.currentRevision;
   }
 
-  async play(steps: readonly Step[]): Promise<void> {
+  async play(steps: readonly Step[], skips: boolean): Promise<void> {
+    this.#bench.store.skips = skips;
     for (const one of steps) {
       await this.#perform(one);
       this.#bench.hub.checkInvariants();
@@ -315,7 +316,7 @@ describe('watch hub', () => {
   it('WATCH-I10 every watcher gets exactly its events, in order, each once', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 120, size: 'max' }), async (steps) => {
-        await new Run().play(steps);
+        for (const skips of [false, true]) await new Run().play(steps, skips);
       }),
       { seed: SEED, numRuns: 300 },
     );

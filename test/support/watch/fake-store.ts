@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import type { Revision } from '../../../src/base/ids.ts';
+import type { KeySpan } from '../../../src/mvcc/key-index.ts';
 import {
   type Change,
   type ChangeSink,
@@ -34,6 +35,8 @@ export class FakeStore implements History {
   failure: Error | undefined;
   /** Rows that `changes` has returned. */
   rowsRead = 0;
+  /** Whether `unchangedUntil` is exact. Otherwise it gives up, as for a range of many keys. */
+  skips = false;
   #rows: Row[] = [];
   readonly #waiting: (() => void)[] = [];
 
@@ -43,6 +46,7 @@ export class FakeStore implements History {
     copy.currentRevision = this.currentRevision;
     copy.compactRevision = this.compactRevision;
     copy.memoryFrom = this.currentRevision + 1;
+    copy.skips = this.skips;
     copy.#rows = [...this.#rows];
     return copy;
   }
@@ -131,8 +135,14 @@ export class FakeStore implements History {
     });
   }
 
-  unchangedUntil(_keys: unknown, from: Revision): Revision {
-    return from;
+  unchangedUntil(keys: Uint8Array | KeySpan, from: Revision): Revision {
+    if (!this.skips || from < this.compactRevision) return from;
+    const has = (key: string): boolean =>
+      keys instanceof Uint8Array
+        ? key === latin1(keys)
+        : key >= latin1(keys.start) && (keys.end === undefined || key < latin1(keys.end));
+    const row = this.#rows.find(({ main, key }) => main >= from && has(key));
+    return row?.main ?? this.currentRevision + 1;
   }
 
   yieldTurn(): Promise<void> {

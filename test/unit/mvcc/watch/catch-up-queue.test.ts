@@ -48,6 +48,30 @@ describe('watch catch-up: planning', () => {
     assert.ok(bench.store.rowsRead < 2 * REVISIONS, `${bench.store.rowsRead} rows`);
   });
 
+  for (const together of [1, 3]) {
+    it(`watchers that resume ${together} at a time read only their own changes`, async () => {
+      const bench = new WatchBench();
+      bench.store.skips = true;
+      const keys = ['a', 'b', 'c'];
+      const expected = [...keys, ...keys].map((key) => {
+        bench.put(key, 'v');
+        const event = `put ${key}=v @${bench.store.currentRevision}`;
+        for (let at = 0; at < 100; at++) bench.put('other', 'v');
+        return event;
+      });
+      const client = bench.client();
+      for (const [at, key] of keys.entries()) {
+        client.create({ key, rangeEnd: key === 'b' ? 'c' : '', startRevision: 2 });
+        if ((at + 1) % together === 0) await bench.catchUp();
+      }
+      assert.deepEqual(
+        client.take().flatMap(({ events }) => events ?? []),
+        expected.toSorted(),
+      );
+      assert.deepEqual([bench.store.rowsRead, client.stream.unsynced.size], [6, 0]);
+    });
+  }
+
   it('WATCH-I7 nothing is read for a stalled stream', async () => {
     const bench = longHistory();
     const [stalled, other] = [bench.client(1), bench.client()];
