@@ -26,7 +26,7 @@ function openPaths(): string[] {
 }
 
 const hasOpenFiles = (path: string) =>
-  openPaths().some((open) => open.startsWith(`${resolve(path)}/`));
+  openPaths().some((open) => open.startsWith(`${resolve(String(path))}/`));
 
 const RULES = {
   rename(from: string, to: string): void {
@@ -34,7 +34,7 @@ const RULES = {
     if (openPaths().includes(resolve(to))) violate(`replaces the open file ${to}`);
   },
   remove(path: string): void {
-    if (openPaths().includes(resolve(path)) || hasOpenFiles(path))
+    if (openPaths().includes(resolve(String(path))) || hasOpenFiles(path))
       violate(`removes ${path}, which is in use`);
   },
   sync(this: { fd: number }, descriptor = this.fd): void {
