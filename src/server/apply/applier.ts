@@ -38,7 +38,7 @@ export interface ApplyEvents {
    * Called instead of `settled` when the request was applied but exceeds this member's backend
    * quota. The member raises the NOSPACE alarm, then returns a NoSpace error to a waiting caller.
    */
-  outgrown(request: LoggedRequest): void;
+  quotaExceeded(request: LoggedRequest): void;
   /** A new leader's empty entry has been applied, and thus every entry of earlier terms. */
   termStarted(term: Term): void;
   /** The membership change `id` was applied, or rejected with `error`. */
@@ -126,7 +126,7 @@ export class Applier {
     events.applied(request, outcome, nowMs);
     if (request.kind === 'clusterVersionSet') events.versionSet(version);
     if (fitsQuota || outcome.error !== undefined) events.settled(request, outcome);
-    else events.outgrown(request);
+    else events.quotaExceeded(request);
     buffer.setApplied(entry.index, entry.term);
   }
 

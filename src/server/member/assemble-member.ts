@@ -272,7 +272,7 @@ function applyEvents(
       member.raft.broadcastCommit();
     },
     settled: (request, outcome) => member.requests.settled(request, outcome),
-    outgrown: (request) => {
+    quotaExceeded: (request) => {
       lost.applied(request.id);
       member.quota.raiseAlarmAfterApply(() => {
         const error = new ServerError('SERVER_NO_SPACE', 'database space exceeded');

@@ -41,7 +41,7 @@ const IGNORED_EVENTS: ApplyEvents = {
   isAwaited: () => false,
   applied: noop,
   settled: noop,
-  outgrown: noop,
+  quotaExceeded: noop,
   termStarted: noop,
   reconfigured: noop,
   versionSet: noop,
