@@ -79,7 +79,8 @@ export class Server {
   crash(reason: Error): void {
     const { listeners, transport, serving, member } = this.#served;
     listeners.dropConnections();
-    transport.stop();
+    // A member that has crashed has nobody to report a failed close to.
+    transport.stop().catch(() => undefined);
     serving.backups?.skipLastUpload();
     member.fatal(reason);
   }

@@ -46,7 +46,11 @@ async function using<T extends Library.Etcd>(
   use: (etcd: T) => Promise<unknown>,
 ) {
   const etcd = await starting;
-  await use(etcd).finally(() => etcd.stop());
+  try {
+    await use(etcd);
+  } finally {
+    await etcd.stop();
+  }
 }
 
 function inDirectory(test: (directory: string) => Promise<void>): () => Promise<void> {

@@ -3,7 +3,7 @@
  * that Windows would reject, or delay. Wine enforces few of these rules.
  */
 const fs = process.getBuiltinModule('node:fs');
-const { resolve } = process.getBuiltinModule('node:path');
+const resolve = (path: string) => process.getBuiltinModule('node:path').resolve(path);
 
 // The addons are chosen by the real platform.
 for (const name of ['level', '@node-rs/crc32']) require(name);
