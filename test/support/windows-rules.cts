@@ -35,7 +35,7 @@ const RULES = {
   },
   remove(path: string): void {
     if (openPaths().includes(resolve(String(path))) || hasOpenFiles(path))
-      violate(`removes ${path}, which is in use`);
+      violate(`removes ${path}, which is in use; open files: ${openPaths().join()}`);
   },
   sync(this: { fd: number }, descriptor = this.fd): void {
     const info = fs.readFileSync(`/proc/self/fdinfo/${descriptor}`, 'utf8');
