@@ -1,7 +1,7 @@
 /** The command `etcd-ts`, after the checks of `etcd-ts.ts`. */
 
 import { existsSync } from 'node:fs';
-import { endProcess, processHost } from '../src/server/cli/command-host.ts';
+import { exitProcess, processHost } from '../src/server/cli/command-host.ts';
 import type { StartServer } from '../src/server/cli/member-or-proxy.ts';
 import { DRY_RUN, runEtcd } from '../src/server/cli/run-etcd.ts';
 import { dryRun } from '../src/server/dry-run/dry-run.ts';
@@ -45,7 +45,7 @@ const startMember: StartServer = async (config, logger) => {
 const host = processHost();
 const [command, ...argv] = host.argv;
 void (command === DRY_RUN.name ? dryRun({ ...host, argv }) : runEtcd(host, startMember)).then(
-  endProcess,
+  exitProcess,
 );
 
 function firstThreadOnline(): Promise<void> {

@@ -288,7 +288,7 @@ export class AuthStore {
   }
 
   /** Returns an error unless the user has the root role or auth is disabled. */
-  adminRefusal({ username }: Identity): AuthError | undefined {
+  adminDenial({ username }: Identity): AuthError | undefined {
     if (!this.#isEnabled) return undefined;
     if (username === '') return new AuthError('AUTH_USER_EMPTY', 'user name is empty');
     const user = this.#users.get(username);

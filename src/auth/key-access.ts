@@ -8,19 +8,19 @@ import { type KeyRange, KeyRanges } from './key-ranges.ts';
  * It is immutable: a change of permissions creates new functions.
  */
 export interface KeyAccess {
-  readonly refusalToRead: (range: KeyRange) => AuthError | undefined;
-  readonly refusalToWrite: (range: KeyRange) => AuthError | undefined;
+  readonly readDenial: (range: KeyRange) => AuthError | undefined;
+  readonly writeDenial: (range: KeyRange) => AuthError | undefined;
 }
 
 /** The access of root, and of everyone while auth is disabled. */
 export const FULL_ACCESS: KeyAccess = {
-  refusalToRead: () => undefined,
-  refusalToWrite: () => undefined,
+  readDenial: () => undefined,
+  writeDenial: () => undefined,
 };
 
 /** Denies every read and write with `denial`. */
 export function noAccess(denial: AuthError): KeyAccess {
-  return { refusalToRead: () => denial, refusalToWrite: () => denial };
+  return { readDenial: () => denial, writeDenial: () => denial };
 }
 
 /** The combined access of these roles. `deny` creates the error for keys that they do not cover. */
@@ -29,8 +29,8 @@ export function accessOfRoles(roles: readonly Role[], deny: () => AuthError): Ke
   const readable = readableBy(permissions);
   const writable = writableBy(permissions);
   return {
-    refusalToRead: (range) => (readable.covers(range) ? undefined : deny()),
-    refusalToWrite: (range) => (writable.covers(range) ? undefined : deny()),
+    readDenial: (range) => (readable.covers(range) ? undefined : deny()),
+    writeDenial: (range) => (writable.covers(range) ? undefined : deny()),
   };
 }
 

@@ -1,6 +1,6 @@
 /** The members of one `startEtcd` or `startCluster`, with the ports and directories they were given. */
 import { ConfigError } from '../server/config/errors.ts';
-import { writeLastLines } from '../server/platform/logging/last-lines.ts';
+import { flushLogs } from '../server/platform/logging/last-lines.ts';
 import { CloseStack } from '../server/start/close-stack.ts';
 import type { Etcd, EtcdOptions } from './api.ts';
 import { EmbeddedMember } from './embedded-member.ts';
@@ -65,7 +65,7 @@ export class MemberGroup {
     for (const members of [followers, this.members])
       await Promise.all(members.map((member) => member.close().catch(note)));
     // Summaries of repeated lines are due later, and test runners reject output after a test.
-    writeLastLines();
+    flushLogs();
     await this.resources.close().catch(note);
     if (this.#errors.length > 0) throw this.#errors[0];
   }

@@ -55,7 +55,7 @@ export interface StoreDocument {
   };
 }
 
-export class FormerStore {
+export class EtcdV2Store {
   readonly #replica = new Replica([KEYS_DIRECTORY]);
   readonly #rows = new Map<string, Uint8Array>();
   #index = 0;

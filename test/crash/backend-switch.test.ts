@@ -143,7 +143,7 @@ class BackendUser {
   async #switch(previous: Backend, next: ReadyState): Promise<Backend> {
     await this.#change(await contentOf(next.backend), () => next.adopt());
     await previous.close();
-    await next.removeFormer(async () => undefined);
+    await next.removePrevious(async () => undefined);
     return next.backend;
   }
 }

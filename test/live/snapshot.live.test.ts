@@ -111,7 +111,7 @@ async function inAndOut(from: string, to: string, folder: string): Promise<void>
   const staged = await stageSnapshot(place, { received, stage, yieldTurn });
   await staged.adopt();
   await current.close();
-  await staged.removeFormer(yieldTurn);
+  await staged.removePrevious(yieldTurn);
   await staged.backend.close();
   const backend = await openStateDir(kv, files, PackedBackend.open);
   const snapshot = await BackendSnapshot.open({ backend, yieldTurn });

@@ -97,7 +97,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'rights-unchecked-at-apply',
     file: 'src/server/apply/dispatch.ts',
-    text: ' ?? keyRefusal(logged, identity, state)',
+    text: ' ?? keyDenial(logged, identity, state)',
     replacement: '',
     breaks: 'a write is done that its user has lost the right to while it was on its way',
     isAboutAuth: true,

@@ -3,7 +3,7 @@
  * the member does is named by STUB: `run`, `hang` (it never stops) or `crash`.
  */
 import { assert } from '../../src/base/assert.ts';
-import { endProcess, processHost } from '../../src/server/cli/command-host.ts';
+import { exitProcess, processHost } from '../../src/server/cli/command-host.ts';
 import { runEtcd } from '../../src/server/cli/run-etcd.ts';
 
 const KEEP_ALIVE_MS = 60_000;
@@ -18,4 +18,4 @@ const ending = await runEtcd(processHost(), (_, logger) => {
     behaviour === 'hang' ? new Promise(() => logger.info('stopping')) : Promise.resolve();
   return Promise.resolve({ failed: new Promise<never>(() => {}), stop });
 });
-endProcess(ending);
+exitProcess(ending);

@@ -196,8 +196,8 @@ class AuthService {
     ];
   }
 
-  readonly #checkAdmin = (identity: Identity): ReturnType<MemberView['auth']['adminRefusal']> =>
-    this.#member.auth.adminRefusal(identity);
+  readonly #checkAdmin = (identity: Identity): ReturnType<MemberView['auth']['adminDenial']> =>
+    this.#member.auth.adminDenial(identity);
 
   /** Calls `next` with a copy of the request in which the password is replaced by its hash. */
   #hashPassword<Request extends { readonly password: string }>(

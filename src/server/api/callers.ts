@@ -78,7 +78,7 @@ export class Callers {
 
   /** Calls `next` if the caller has the root role; fails the call otherwise. */
   admitRoot(call: Call, next: (identity: Identity) => void): void {
-    this.#admit(call, (identity) => this.#member.auth.adminRefusal(identity), next);
+    this.#admit(call, (identity) => this.#member.auth.adminDenial(identity), next);
   }
 
   /**

@@ -34,7 +34,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from '../../pb/index.ts';
-import { type KeyRequest, keyRefusal } from '../apply/key-permissions.ts';
+import { type KeyRequest, keyDenial } from '../apply/key-permissions.ts';
 import type { Outcome } from '../apply/requests.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
@@ -163,7 +163,7 @@ class KvService {
     propose: (identity: Identity) => void,
   ): void {
     const authorize = (identity: Identity): AuthError | undefined =>
-      keyRefusal(request, identity, this.#member);
+      keyDenial(request, identity, this.#member);
     this.#callers.admit(call, authorize, propose);
   }
 
@@ -179,7 +179,7 @@ class KvService {
 
   /** Fails the call if the caller lacks a permission for `request`. */
   #rejectIfDenied(call: UnaryCall, request: KeyRequest, identity: Identity): boolean {
-    const denial = keyRefusal(request, identity, this.#member);
+    const denial = keyDenial(request, identity, this.#member);
     if (denial !== undefined) call.fail(rpcFailure(denial));
     return denial !== undefined;
   }

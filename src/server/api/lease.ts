@@ -20,7 +20,7 @@ import {
   LeaseStatus,
   LeaseTimeToLiveRequest,
 } from '../../pb/index.ts';
-import { keyRefusal, leaseRefusal } from '../apply/key-permissions.ts';
+import { keyDenial, leaseDenial } from '../apply/key-permissions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { LeaderRequest } from '../member/peers/leader-requests.ts';
 import { type Callers, checkAuthenticated } from './callers.ts';
@@ -111,7 +111,7 @@ function authorizeLease(
 ): void {
   const authorize = (identity: Identity): AuthError | undefined =>
     checkAuthenticated(identity, member.auth) ??
-    keyRefusal({ kind: 'leaseRevoke', request: { ID } }, identity, member);
+    keyDenial({ kind: 'leaseRevoke', request: { ID } }, identity, member);
   callers.admit(call, authorize, next);
 }
 
@@ -120,8 +120,7 @@ function timeToLive(call: UnaryCall, request: LeaseTimeToLiveRequest, service: S
   callers.admitUser(call, (identity) => {
     const checkAccess = (): boolean => {
       if (!request.keys) return true;
-      const denial =
-        leaseRefusal([request.ID], identity, member) ?? member.auth.staleness(identity);
+      const denial = leaseDenial([request.ID], identity, member) ?? member.auth.staleness(identity);
       if (denial !== undefined) call.fail(rpcFailure(denial));
       return denial === undefined;
     };
@@ -155,7 +154,7 @@ function fetchTimeToLive(
     let denial: AuthError | undefined;
     const visitKeys: Store['visitKeys'] = (all, visit) =>
       member.store.visitKeys(all, (key) => {
-        denial ??= access.refusalToRead({ key, rangeEnd: EMPTY_BYTES });
+        denial ??= access.readDenial({ key, rangeEnd: EMPTY_BYTES });
         visit(key);
       });
     encodeTimeToLive({ header: fullHeader(member), ID }, lease, { visitKeys })
@@ -187,7 +186,7 @@ function* encodeLeases(identity: Identity, member: MemberView): Steps<MaybeChunk
     if (at > 0) yield;
     // A lease that was revoked meanwhile has no keys left to check.
     const slice = ids.slice(at, at + SLICE_LEASES).filter((id) => member.lessor.exists(id));
-    const denial = leaseRefusal(slice, identity, member);
+    const denial = leaseDenial(slice, identity, member);
     if (denial !== undefined) return denial;
     const leases = slice.map((ID) => LeaseStatus.create({ ID }));
     chunks.push(LeaseLeasesResponse.encode({ header: undefined, leases }));

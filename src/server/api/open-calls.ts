@@ -37,10 +37,10 @@ export class OpenCalls {
 
   /** Aborts all calls, at shutdown. */
   endAll(): void {
-    this.endThose(() => true, failureOf('SERVER_STOPPED'));
+    this.abortWhere(() => true, failureOf('SERVER_STOPPED'));
   }
 
-  endThose(matches: (call: Call) => boolean, failure: RpcFailure): void {
+  abortWhere(matches: (call: Call) => boolean, failure: RpcFailure): void {
     for (const call of this.#all) if (matches(call)) call.abort(failure);
   }
 

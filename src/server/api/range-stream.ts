@@ -24,7 +24,7 @@ import {
   RangeStreamResponse,
   SortTarget,
 } from '../../pb/index.ts';
-import { keyRefusal } from '../apply/key-permissions.ts';
+import { keyDenial } from '../apply/key-permissions.ts';
 import { fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
@@ -155,7 +155,7 @@ class RangeChunks {
 
   #checkAccess(): void {
     const { member, identity } = this.#source;
-    const denial = keyRefusal({ kind: 'range', request: this.#request }, identity, member);
+    const denial = keyDenial({ kind: 'range', request: this.#request }, identity, member);
     if (denial !== undefined) throw denial;
   }
 }

@@ -139,7 +139,7 @@ class WatchCall {
     // Only create and cancel are timed as control responses. A requested progress notification is
     // treated like a periodic one.
     const isControl = request.progressRequest === undefined;
-    if (!(isControl ? meters.measured(meters.answersS, handle) : handle())) {
+    if (!(isControl ? meters.measured(meters.controlResponsesS, handle) : handle())) {
       this.#blocked = request;
       this.#call.pause();
       return;
@@ -173,7 +173,7 @@ function authorizeWatch(
 ): string | undefined {
   const range = { key: key.length === 0 ? FIRST_KEY : key, rangeEnd };
   const error =
-    identity instanceof CodedError ? identity : auth.keyAccess(identity).refusalToRead(range);
+    identity instanceof CodedError ? identity : auth.keyAccess(identity).readDenial(range);
   if (error === undefined) return undefined;
   const { code, message } = rpcFailure(error);
   return `rpc error: code = ${code} desc = ${message}`;

@@ -18,7 +18,7 @@ import { applyConfChange, type ConfChangeTarget, memberChangeOf } from './conf-c
 import { confStateJson } from './conf-state-json.ts';
 import { applyRequest } from './dispatch.ts';
 import { decodeEntry } from './entry-data.ts';
-import { decodedFrom } from './entry-errors.ts';
+import { decodeEntryWith } from './entry-errors.ts';
 import type { ReplicatedState } from './replicated-state.ts';
 import type { LoggedRequest, Outcome } from './requests.ts';
 import { type SpaceCheck, spaceCost } from './space-cost.ts';
@@ -93,7 +93,7 @@ export class Applier {
     else if (entry.data === undefined || entry.data.length === 0) {
       this.#ports.events.termStarted(entry.term);
     } else {
-      const request = localRequest ?? decodedFrom(entry, requestOf);
+      const request = localRequest ?? decodeEntryWith(entry, requestOf);
       if (request !== undefined) return this.#applyNormal(request, entry, nowMs);
     }
     buffer.setApplied(entry.index, entry.term);
@@ -132,7 +132,7 @@ export class Applier {
 
   #applyConfChangeEntry(entry: Entry): void {
     const { state, buffer, raft, logger, events } = this.#ports;
-    const decoded = decodedFrom(entry, confChangeOf);
+    const decoded = decodeEntryWith(entry, confChangeOf);
     const change = memberChangeOf(decoded);
     if (change === undefined) {
       buffer.setConfState(confStateJson(raft.applyConfChange(decoded)));

@@ -111,7 +111,7 @@ function runCommand<Kind extends AuthKind>(
 }
 
 function checkRoot(auth: AuthStore, identity: Identity): void {
-  const denial = auth.adminRefusal(identity);
+  const denial = auth.adminDenial(identity);
   if (denial !== undefined) throw denial;
 }
 

@@ -21,7 +21,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { isLower } from '../cluster/versions.ts';
 import { applyAuth } from './auth-requests.ts';
-import { keyRefusal } from './key-permissions.ts';
+import { keyDenial } from './key-permissions.ts';
 import type { ReplicatedState } from './replicated-state.ts';
 import type { AnyRequest, LoggedRequest, Outcome, RequestKind, ResponseOf } from './requests.ts';
 import { spaceCost } from './space-cost.ts';
@@ -45,8 +45,8 @@ export function applyRequest(
   { index, nowMs, isAwaited }: EntryContext,
 ): Outcome | Steps<Outcome> {
   const { identity } = logged;
-  const refusal = alarmRefusal(logged, state.alarms) ?? keyRefusal(logged, identity, state);
-  if (refusal !== undefined) return { error: refusal };
+  const rejection = alarmRejection(logged, state.alarms) ?? keyDenial(logged, identity, state);
+  if (rejection !== undefined) return { error: rejection };
   const { store } = state;
   switch (logged.kind) {
     case 'put':
@@ -90,7 +90,7 @@ const REJECTED_WHEN_CORRUPT: ReadonlySet<RequestKind> = new Set<RequestKind>([
  * Returns the error with which an active alarm rejects the request, if any. Alarms are replicated,
  * so every member decides the same way.
  */
-export function alarmRefusal(request: AnyRequest, alarms: Alarms): ServerError | undefined {
+export function alarmRejection(request: AnyRequest, alarms: Alarms): ServerError | undefined {
   if (alarms.isActive(AlarmType.CORRUPT) && REJECTED_WHEN_CORRUPT.has(request.kind)) {
     return new ServerError('SERVER_CORRUPT', 'corrupt cluster');
   }

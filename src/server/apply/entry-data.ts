@@ -49,7 +49,7 @@ const writer = new Writer();
  * Encodes an InternalRaftRequest with this header and request, without allocating the message
  * object, which has a field for every kind of request. The result is valid until the next call.
  */
-export function encodedEntry<K extends RequestKind>(
+export function encodeEntryData<K extends RequestKind>(
   header: RequestHeader,
   kind: K,
   request: RequestOf[K],

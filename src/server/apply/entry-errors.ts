@@ -17,7 +17,7 @@ export class UnreadableEntryError extends CodedError<'APPLY_UNREADABLE_ENTRY'> {
 }
 
 /** Returns `decode(entry)`, rethrowing a WireError as an UnreadableEntryError. */
-export function decodedFrom<T>(entry: Entry, decode: (entry: Entry) => T): T {
+export function decodeEntryWith<T>(entry: Entry, decode: (entry: Entry) => T): T {
   try {
     return decode(entry);
   } catch (error) {

@@ -21,11 +21,7 @@ export type KeyRequest = AnyRequest | { readonly kind: 'range'; readonly request
 type State = Pick<ReplicatedState, 'auth' | 'lessor'>;
 
 /** Returns the error that denies the user this request, or undefined if it is allowed. */
-export function keyRefusal(
-  { kind, request }: KeyRequest,
-  identity: Identity,
-  state: State,
-): Denial {
+export function keyDenial({ kind, request }: KeyRequest, identity: Identity, state: State): Denial {
   if (!state.auth.isEnabled) return undefined;
   const checks = new KeyPermissions(identity, state);
   switch (kind) {
@@ -45,8 +41,8 @@ export function keyRefusal(
 }
 
 /** Returns an error unless the user may read every key attached to these leases. */
-export function leaseRefusal(ids: readonly LeaseId[], identity: Identity, state: State): Denial {
-  if (state.auth.adminRefusal(identity) === undefined) return undefined;
+export function leaseDenial(ids: readonly LeaseId[], identity: Identity, state: State): Denial {
+  if (state.auth.adminDenial(identity) === undefined) return undefined;
   const checks = new KeyPermissions(identity, state);
   return firstDenial(ids, (id) => checks.readsLease(id));
 }
@@ -63,36 +59,36 @@ class KeyPermissions {
   }
 
   range(request: RangeRequest): Denial {
-    return this.#access.refusalToRead(request);
+    return this.#access.readDenial(request);
   }
 
   put({ key, lease, prevKv }: PutRequest): Denial {
     const range = { key, rangeEnd: EMPTY_BYTES };
     return (
-      this.#access.refusalToWrite(range) ??
+      this.#access.writeDenial(range) ??
       // Attaching a key to a lease needs the same permission as revoking it: write on all its keys.
       this.writesLease(lease) ??
-      (prevKv ? this.#access.refusalToRead(range) : undefined)
+      (prevKv ? this.#access.readDenial(range) : undefined)
     );
   }
 
   deleteRange(request: DeleteRangeRequest): Denial {
     return (
-      this.#access.refusalToWrite(request) ??
-      (request.prevKv ? this.#access.refusalToRead(request) : undefined)
+      this.#access.writeDenial(request) ??
+      (request.prevKv ? this.#access.readDenial(request) : undefined)
     );
   }
 
   txn({ compare, success, failure }: TxnRequest): Denial {
     return (
-      firstDenial(compare, (one: KeyRange) => this.#access.refusalToRead(one)) ??
+      firstDenial(compare, (one: KeyRange) => this.#access.readDenial(one)) ??
       firstDenial(success, (op) => this.#op(op)) ??
       firstDenial(failure, (op) => this.#op(op))
     );
   }
 
   #op({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp): Denial {
-    if (requestRange !== undefined) return this.#access.refusalToRead(requestRange);
+    if (requestRange !== undefined) return this.#access.readDenial(requestRange);
     if (requestPut !== undefined) return this.put(requestPut);
     if (requestDeleteRange !== undefined) return this.deleteRange(requestDeleteRange);
     return requestTxn === undefined ? undefined : this.txn(requestTxn);
@@ -101,7 +97,7 @@ class KeyPermissions {
   /** Requires read permission on all keys of the lease. An unknown lease passes. */
   readsLease(id: LeaseId): Denial {
     if (!this.#state.lessor.exists(id)) return undefined;
-    return this.#state.lessor.keysDenial(id, this.#access.refusalToRead);
+    return this.#state.lessor.keysDenial(id, this.#access.readDenial);
   }
 
   /**
@@ -110,8 +106,8 @@ class KeyPermissions {
    */
   writesLease(id: LeaseId): Denial {
     const { auth, lessor } = this.#state;
-    if (!lessor.exists(id) || auth.adminRefusal(this.#identity) === undefined) return undefined;
-    return lessor.keysDenial(id, this.#access.refusalToWrite);
+    if (!lessor.exists(id) || auth.adminDenial(this.#identity) === undefined) return undefined;
+    return lessor.keysDenial(id, this.#access.writeDenial);
   }
 }
 

@@ -190,7 +190,7 @@ function readyState(
       await removeMarker(files, folder);
     },
     // Only that one: another folder may be receiving the next snapshot.
-    removeFormer: async (yieldTurn) => {
+    removePrevious: async (yieldTurn) => {
       if (former === undefined || former === number) return;
       assert(isAdopted, 'the previous state stays until the new pointer is durable');
       // File by file, so that `yieldTurn` can abort the removal of a large state.
@@ -259,7 +259,7 @@ function checkFolders(path: string, pointed: number | undefined, numbers: number
   }
 }
 
-/** Needs no sync, nor does `removeFormer`: the next start removes what a power loss brings back. */
+/** Needs no sync, nor does `removePrevious`: the next start removes what a power loss brings back. */
 async function removeOthers(files: FileSystem, path: string, number: number): Promise<void> {
   const others = othersThan(files, path, number).filter(
     (other) => markedIndex(files, `${path}/${other}`) === undefined,

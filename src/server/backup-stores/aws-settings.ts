@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { loadSharedConfigFiles } from '@smithy/core/config';
-import type { BucketPlace } from '../config/backup-url.ts';
+import type { BucketLocation } from '../config/backup-url.ts';
 
 export interface AwsSettings {
   /** Undefined for Amazon S3. */
@@ -20,7 +20,7 @@ export interface AwsSettings {
 type Section = Readonly<Record<string, string | undefined>>;
 
 /** Reads the config files again on each call. Rejects if the CA bundle cannot be read. */
-export async function loadAwsSettings(location: BucketPlace): Promise<AwsSettings> {
+export async function loadAwsSettings(location: BucketLocation): Promise<AwsSettings> {
   ensureHome();
   const { configFile, credentialsFile } = await loadSharedConfigFiles({ ignoreCache: true });
   const name = variable('AWS_PROFILE') ?? 'default';

@@ -9,7 +9,7 @@ import {
 import { Upload } from '@aws-sdk/lib-storage';
 import { BackupError } from '../backup/backup-error.ts';
 import type { BackupStore, Chunks } from '../backup/store.ts';
-import type { BucketPlace } from '../config/backup-url.ts';
+import type { BucketLocation } from '../config/backup-url.ts';
 import { type AwsSettings, loadAwsSettings } from './aws-settings.ts';
 import { addContentMd5 } from './content-md5.ts';
 import { ProxyAwareAgent } from './proxy-aware-agent.ts';
@@ -27,16 +27,16 @@ const SILENCE_MS = 30_000;
  */
 export class BucketStore implements BackupStore {
   readonly #client: S3Client;
-  readonly #location: BucketPlace;
+  readonly #location: BucketLocation;
   #isClosed = false;
 
   /** Sends no request, so a wrong bucket or wrong credentials show only at the first call. */
-  static async open(location: BucketPlace): Promise<BucketStore> {
+  static async open(location: BucketLocation): Promise<BucketStore> {
     return new BucketStore(location, await loadAwsSettings(location));
   }
 
   private constructor(
-    location: BucketPlace,
+    location: BucketLocation,
     { endpoint, region, forcePathStyle, ca }: AwsSettings,
   ) {
     // Otherwise the SDK prints a plain-text warning into the structured server log.

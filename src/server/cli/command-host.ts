@@ -1,12 +1,12 @@
 /** A command's interface to its process: arguments, output and signals. Tests inject a fake. */
 import { readFileSync } from 'node:fs';
 import { findDefaultHost } from '../platform/default-host.ts';
-import { writeLastLines } from '../platform/logging/last-lines.ts';
+import { flushLogs } from '../platform/logging/last-lines.ts';
 import {
-  keepWatchdog,
   type Notified,
   notifySystemd,
   type ServiceState,
+  startWatchdogPings,
 } from '../platform/systemd-notify.ts';
 
 export type StopSignal = 'SIGINT' | 'SIGTERM';
@@ -44,7 +44,7 @@ const NOTIFY_MS: Readonly<Record<ServiceState, number>> = { 'READY=1': 10_000, '
 /** The host of a real process. */
 export function processHost(): CommandHost {
   const socket = process.env['NOTIFY_SOCKET'] ?? '';
-  keepWatchdog(process.env);
+  startWatchdogPings(process.env);
   setExitOnSignals(true);
   // Child processes must not notify systemd on this process's behalf.
   delete process.env['NOTIFY_SOCKET'];
@@ -108,13 +108,13 @@ function stopSignal(): Promise<StopSignal> {
  * Exits the process. Like etcd, it re-raises a stop signal, so that the parent sees the cause. PID
  * 1 cannot be killed that way, and exits with 0.
  */
-export function endProcess(ending: Ending): void {
+export function exitProcess(ending: Ending): void {
   if ('code' in ending) {
     process.exit(ending.code);
   } else if (process.pid === 1) {
     process.exit(0);
   } else {
-    writeLastLines();
+    flushLogs();
     process.kill(process.pid, ending.signal);
   }
 }

@@ -6,7 +6,7 @@ import { ConfigError } from '../config/errors.ts';
 import { DiscoveryError } from '../discovery/errors.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
-import { formerRole } from '../proxy/http/role.ts';
+import { previousRole } from '../proxy/http/role.ts';
 import { V2ProxyServer } from '../proxy/http/v2-proxy-server.ts';
 import type { RunningServer } from './daemon.ts';
 import { shellQuote } from './shell-quote.ts';
@@ -28,7 +28,7 @@ export async function startMemberOrProxy(
   const directories = { dataDir: resolve(dataDir), walDir: walDir === '' ? '' : resolve(walDir) };
   const files = new NodeFileSystem();
   checkDataDir(dataDir, files);
-  const role = formerRole(directories, files, logger);
+  const role = previousRole(directories, files, logger);
   if (role === 'proxy' || (role === undefined && v2Proxy.mode !== 'off')) {
     return V2ProxyServer.start(config, logger);
   }

@@ -11,7 +11,7 @@ import { ClientError } from './errors.ts';
 import type { PeerAgents } from './peer-agents.ts';
 
 /** The default of {@link PeerRequest.responseBytesMax}. */
-export const REMOTE_ANSWER_BYTES_MAX: number = 1024 * 1024;
+export const PEER_RESPONSE_BYTES_MAX: number = 1024 * 1024;
 
 export interface PeerRequest {
   readonly peerURL: string;
@@ -43,7 +43,7 @@ export function requestPeer(options: PeerRequest, agents: PeerAgents): Promise<P
     request.on('error', reject);
     request.on('response', (response) => {
       const { statusCode: status = 0, headers } = response;
-      readBody(response, options.responseBytesMax ?? REMOTE_ANSWER_BYTES_MAX).then(
+      readBody(response, options.responseBytesMax ?? PEER_RESPONSE_BYTES_MAX).then(
         (body) => resolve({ status, headers, body }),
         reject,
       );

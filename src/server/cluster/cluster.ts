@@ -18,11 +18,11 @@ import {
   rowText,
   storedMembership,
 } from './stored-membership.ts';
-import { CLUSTER_VERSION_UNSURE, isLower, versionText } from './versions.ts';
+import { CLUSTER_VERSION_UNDECIDED, isLower, versionText } from './versions.ts';
 
 const STORAGE_VERSION = utf8Bytes('storageVersion');
 const LEARNERS_MAX_DEFAULT = 1;
-const VERSION_UNDECIDED = versionText(CLUSTER_VERSION_UNSURE);
+const VERSION_UNDECIDED = versionText(CLUSTER_VERSION_UNDECIDED);
 const STORAGE_VERSION_STORED_SINCE = '3.6.0';
 /** The storage version of a backend without a `storageVersion` row. */
 const STORAGE_VERSION_DEFAULT = '3.5.0';

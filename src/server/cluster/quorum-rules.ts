@@ -55,7 +55,7 @@ export function checkMayPromote(view: QuorumView): void {
 }
 
 /** Returns the reason why the member cannot be replaced, or undefined if it can. */
-export function replacementRefusal({ id }: ClusterMember, view: QuorumView): string | undefined {
+export function replacementBlocker({ id }: ClusterMember, view: QuorumView): string | undefined {
   if (id === view.cluster.localId || view.peers.activeSince(id) !== undefined)
     return 'it is still running';
   const voters = votersOf(view);

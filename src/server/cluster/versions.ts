@@ -52,7 +52,7 @@ export function minorText(version: string): string {
 }
 
 /** The placeholder cluster version until all members have reported their server versions. */
-export const CLUSTER_VERSION_UNSURE: Version = { major: 3, minor: 0 };
+export const CLUSTER_VERSION_UNDECIDED: Version = { major: 3, minor: 0 };
 
 /** The inputs for deciding the next cluster version. */
 export interface VersionFacts {
@@ -72,7 +72,7 @@ export interface VersionFacts {
 export function nextClusterVersion(facts: VersionFacts): string | undefined {
   const lowest = lowestOf(facts.servers);
   const current = parseVersion(facts.current ?? '');
-  if (current === undefined) return versionText(lowest ?? CLUSTER_VERSION_UNSURE);
+  if (current === undefined) return versionText(lowest ?? CLUSTER_VERSION_UNDECIDED);
   if (lowest === undefined) return undefined;
   if (facts.downgradeTarget !== undefined) {
     const target = parseVersion(facts.downgradeTarget);

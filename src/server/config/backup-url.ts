@@ -2,7 +2,7 @@
 import { unescape as unescaped } from 'node:querystring';
 import { ConfigError } from './errors.ts';
 
-export interface BucketPlace {
+export interface BucketLocation {
   readonly bucket: string;
   /** Empty, or with a trailing slash. */
   readonly prefix: string;
@@ -12,7 +12,7 @@ export interface BucketPlace {
   readonly addressingStyle?: 'path' | 'virtual';
 }
 
-export type BackupLocation = { readonly folder: string } | BucketPlace;
+export type BackupLocation = { readonly folder: string } | BucketLocation;
 
 /** Throws CONFIG_INVALID. The message omits the URL, which may contain a secret. */
 export function backupLocation(given: string): BackupLocation {
@@ -27,7 +27,7 @@ export function backupLocation(given: string): BackupLocation {
   );
 }
 
-function bucketPlace({ username, host, pathname, searchParams }: URL): BucketPlace {
+function bucketPlace({ username, host, pathname, searchParams }: URL): BucketLocation {
   const { endpoint, region, addressing_style: style, ...others } = Object.fromEntries(searchParams);
   const [unknown] = Object.keys(others);
   if (username !== '' || endpoint?.includes('@') === true) {

@@ -146,7 +146,7 @@ export class KeyMethods {
     const versions: KeyVersion[] = [];
     for (let bytes = 0, upTo = newest > 0 ? newest : Infinity; ; ) {
       const { store, auth, cluster } = this.#readableMember;
-      const denial = auth.keyAccess(identity).refusalToRead({ key, rangeEnd: EMPTY_BYTES });
+      const denial = auth.keyAccess(identity).readDenial({ key, rangeEnd: EMPTY_BYTES });
       if (denial !== undefined) throw denial;
       const floor = store.compactRevision;
       const revision = upTo < floor ? undefined : store.browser.changeAt(key, upTo);

@@ -20,7 +20,7 @@ import type { Callers } from '../api/callers.ts';
 import { type ServiceEntry, unary } from '../api/decoded-request.ts';
 import { unaryHandler } from '../api/relayed/main-thread-methods.ts';
 import { rpcFailure, unexpectedFailure } from '../api/rpc-errors.ts';
-import { type KeyRequest, keyRefusal } from '../apply/key-permissions.ts';
+import { type KeyRequest, keyDenial } from '../apply/key-permissions.ts';
 import type { MemberView } from '../member/member-view.ts';
 import { currentValues, holdsKubernetes, summarize } from './key-summary.ts';
 
@@ -55,7 +55,7 @@ export function guardKubernetes({ table, member, callers }: KubernetesGuardPorts
     const handler = unaryHandler(table, path);
     const check = async (call: UnaryCall, request: Request, identity: Identity): Promise<void> => {
       // Permissions come first: the error below names a key, and the scan is expensive.
-      const denial = keyRefusal(describe(request), identity, member);
+      const denial = keyDenial(describe(request), identity, member);
       if (denial !== undefined) return call.fail(rpcFailure(denial));
       const key = await find(request, pauseFor(call));
       if (call.cancelled) return;

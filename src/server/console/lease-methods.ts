@@ -6,7 +6,7 @@ import type { Steps } from '../../base/steps.ts';
 import { ConsoleService } from '../../pb/generated/console.ts';
 import type { ServiceEntry } from '../api/decoded-request.ts';
 import { SLICE_LEASES } from '../api/lease.ts';
-import { leaseRefusal } from '../apply/key-permissions.ts';
+import { leaseDenial } from '../apply/key-permissions.ts';
 import type { LoggedRequest } from '../apply/requests.ts';
 import type { Member } from '../member/member.ts';
 import type { MemberView } from '../member/member-view.ts';
@@ -33,7 +33,7 @@ function* readableLeases(identity: Identity, member: MemberView): Steps<LeaseId[
   for (const [at, id] of (yield* member.lessor.list()).entries()) {
     if (at > 0 && at % SLICE_LEASES === 0) yield;
     if (!member.lessor.exists(id)) continue;
-    if (leaseRefusal([id], identity, member) === undefined) readable.push(id);
+    if (leaseDenial([id], identity, member) === undefined) readable.push(id);
   }
   return yield* sortInSlices(readable, { of: (id) => id, compare: (a, b) => (a < b ? 1 : -1) });
 }

@@ -74,7 +74,7 @@ function factsFor(
     isIn: true,
     user: identity.username,
     roles: auth.isEnabled ? [...auth.rolesOf(identity.username)] : [],
-    isRoot: auth.adminRefusal(identity) === undefined,
+    isRoot: auth.adminDenial(identity) === undefined,
     readable: stretches(readableBy(permissions)),
     writable: stretches(writableBy(permissions)),
     cluster: cluster.id,

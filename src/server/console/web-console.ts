@@ -170,7 +170,7 @@ export class WebConsole {
     const untrusted = this.#untrustedCalls;
     if (untrusted === undefined || this.#ports.member.auth.isEnabled) return;
     this.#untrustedCalls = undefined;
-    this.#ports.calls.endThose((call) => untrusted.has(call), CLOSED);
+    this.#ports.calls.abortWhere((call) => untrusted.has(call), CLOSED);
   }
 
   #record(): void {

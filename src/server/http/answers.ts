@@ -42,7 +42,7 @@ export interface VersionView {
 }
 
 /** Handles `GET /version` on both the client port and the peer port. */
-export function answerVersion(response: ServerResponse, view: VersionView): void {
+export function serveVersion(response: ServerResponse, view: VersionView): void {
   const versions = {
     etcdserver: view.serverVersion ?? ETCD_VERSION,
     etcdcluster: view.clusterVersion ?? 'not_decided',

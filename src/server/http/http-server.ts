@@ -2,8 +2,8 @@
 import type { Server as HttpServer, IncomingMessage, RequestListener } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { httpServer } from '../net/http-server.ts';
-import { redirectsToClean } from '../net/request-target.ts';
-import { answerVersion, sendText, type VersionView } from './answers.ts';
+import { redirectToCleanPath } from '../net/request-target.ts';
+import { sendText, serveVersion, type VersionView } from './answers.ts';
 import { type DebugPorts, debugRoutes } from './debug/debug-routes.ts';
 import type { HttpAccess } from './http-access.ts';
 import { currentPath, isApiPath } from './json/api-paths.ts';
@@ -65,7 +65,7 @@ export function httpHandler(ports: HttpPorts): RequestListener {
   const routes: ReadonlyMap<string, PageHandler> = new Map([
     ...monitoringRoutes(ports),
     ...debugRoutes(ports.debug),
-    ['/version', onGet(({ response }) => answerVersion(response, ports.version))],
+    ['/version', onGet(({ response }) => serveVersion(response, ports.version))],
   ]);
   return handlerOf(ports, routes);
 }
@@ -84,7 +84,7 @@ function handlerOf(
     access.allowOrigin(request, response);
     if (request.method === 'OPTIONS') response.end();
     else if (v2 !== undefined && isV2Path(path)) v2.answer(request, response);
-    else if (redirectsToClean(request, response)) return;
+    else if (redirectToCleanPath(request, response)) return;
     else if (gateway !== undefined && isApiPath(path)) gateway.answer(request, response, path);
     else dispatchByPath(routes, request, response);
   };

@@ -25,7 +25,7 @@ import { electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import { withLastRemovalCommitted } from '../storage/last-voter.ts';
 import type { OpenedStorage } from '../storage/open-storage.ts';
 import type { Member } from './member.ts';
-import { type Beginning, type MemberOptions, type MemberPorts } from './member-options.ts';
+import { type MemberOptions, type MemberPorts, type RestoredParts } from './member-options.ts';
 import { ConfChangeProposals } from './node/conf-change-proposals.ts';
 import { LostProposals } from './node/lost-proposals.ts';
 import { MemberNode } from './node/member-node.ts';
@@ -34,7 +34,7 @@ import { RequestIds } from './node/request-ids.ts';
 import { UnappliedLeases } from './node/unapplied-leases.ts';
 import { Waiters } from './node/waiters.ts';
 import { Leadership } from './peers/leadership.ts';
-import { MemberPeers, peerEnds } from './peers/member-peers.ts';
+import { MemberPeers, peerCallbacks } from './peers/member-peers.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
 import { StallDetector } from './stall/stall-detector.ts';
@@ -80,16 +80,16 @@ interface Times {
 export function assembleMember(
   member: Member,
   options: MemberOptions,
-  beginning: Beginning,
+  restoredParts: RestoredParts,
   ports: MemberPorts,
 ): MemberParts {
-  const { meters } = beginning;
+  const { meters } = restoredParts;
   const { clock, scheduler } = ports;
   const times: Times = {
     requestTimeoutMs: requestTimeoutMs(options),
     electionTimeoutMs: electionTimeoutMs(options),
   };
-  const parts = logParts(member, options, { ...beginning, times }, ports);
+  const parts = logParts(member, options, { ...restoredParts, times }, ports);
   const { raft, transport, state, leadership } = parts;
   const peers = new MemberPeers(
     times,
@@ -156,11 +156,11 @@ function stallParts(
 function logParts(
   member: Member,
   options: MemberOptions,
-  { times, ...beginning }: Beginning & { readonly times: Times },
+  { times, ...restoredParts }: RestoredParts & { readonly times: Times },
   ports: MemberPorts,
 ): LogParts {
   const { clock, scheduler } = ports;
-  const { storage } = beginning;
+  const { storage } = restoredParts;
   const wake = (): void => member.raft.wake();
   const quota = new Quota(options.quotaBackendBytes, member, ports.logger);
   const engine = memberRaft(options, storage, ports);
@@ -169,7 +169,7 @@ function logParts(
   const waiters = new Waiters<Outcome>(times.requestTimeoutMs);
   const lost = new LostProposals(waiters);
   const proposing = { ids, confChanges, waiters, lost };
-  const state = new CurrentState(options, beginning, {
+  const state = new CurrentState(options, restoredParts, {
     ...ports,
     raft: engine,
     quota,
@@ -184,7 +184,7 @@ function logParts(
   });
   const removal = new Removal(times, { scheduler, end: (error) => member.end(error) });
   const { exchange, installer } = state.snapshots;
-  const transport = ports.connect(peerEnds(member, exchange));
+  const transport = ports.connect(peerCallbacks(member, exchange));
   const raft = new MemberNode(
     { ...times, heartbeatIntervalMs: options.heartbeatIntervalMs },
     {

@@ -81,7 +81,7 @@ export interface MemberPorts {
   /** The WAL. New entries are appended after those that `storage` has read. */
   readonly log: LogWriter;
   /** Creates the transport for raft messages and snapshots. */
-  readonly connect: (ends: PeerEnds) => PeerTransport<Message>;
+  readonly connect: (ends: PeerCallbacks) => PeerTransport<Message>;
   /** Members to connect to at the start, when the log may not name them yet. */
   readonly others: readonly ClusterMember[];
   /** Forwards a follower's lease and promotion requests to the leader. */
@@ -118,7 +118,7 @@ export interface SnapshotStorage {
 }
 
 /** The parts that {@link Member.start} makes before the member itself. */
-export interface Beginning {
+export interface RestoredParts {
   /** The log of entries that took long to apply. */
   readonly slowApplies: BoundedLog;
   readonly storage: OpenedStorage;
@@ -129,7 +129,7 @@ export interface Beginning {
 }
 
 /** The member as its transport knows it: events to report, questions to ask. */
-export interface PeerEnds {
+export interface PeerCallbacks {
   readonly events: PeerEvents<Message>;
   /** Whether a member with that id was removed from the cluster. */
   readonly isRemoved: (id: MemberId) => boolean;

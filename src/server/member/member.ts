@@ -21,7 +21,7 @@ import { removePendingV2Rows } from '../storage/pending-v2-import.ts';
 import { assembleMember, type MemberParts } from './assemble-member.ts';
 import { isFatal } from './fatal-errors.ts';
 import type { HealthConditions } from './health-conditions.ts';
-import type { Beginning, MemberOptions, MemberPorts } from './member-options.ts';
+import type { MemberOptions, MemberPorts, RestoredParts } from './member-options.ts';
 import type { MemberView } from './member-view.ts';
 import { guardedScheduler } from './node/guarded.ts';
 import type { Requester } from './node/local-proposals.ts';
@@ -133,17 +133,17 @@ export class Member implements MemberView {
     }
   }
 
-  private constructor(options: MemberOptions, beginning: Beginning, ports: MemberPorts) {
+  private constructor(options: MemberOptions, restoredParts: RestoredParts, ports: MemberPorts) {
     this.clock = ports.clock;
-    this.meters = beginning.meters;
+    this.meters = restoredParts.meters;
     this.memory = options.memory;
     this.spooling = ports.spooling;
     this.#fatal = ports.fatal;
     this.#logger = ports.logger;
-    this.#slowApplies = beginning.slowApplies;
+    this.#slowApplies = restoredParts.slowApplies;
     const fatal = (error: unknown): void => this.fatal(error);
     const scheduler = guardedScheduler(ports.scheduler, fatal);
-    const parts = assembleMember(this, options, beginning, { ...ports, scheduler, fatal });
+    const parts = assembleMember(this, options, restoredParts, { ...ports, scheduler, fatal });
     this.#parts = parts;
     this.#state = parts.state;
     this.raft = parts.raft;
@@ -228,7 +228,7 @@ export class Member implements MemberView {
   }
 
   /** Removes v2 keys left by etcd from the pending import, once the cluster has imported them. */
-  forgetWaiting(rows: readonly Row[]): void {
+  removeImportedV2Rows(rows: readonly Row[]): void {
     removePendingV2Rows(this.#state.machine.state.buffer, rows);
   }
 
@@ -245,13 +245,13 @@ export class Member implements MemberView {
     this.requests.propose(kind, request, done, requester);
   }
 
-  proposeOwn<K extends RequestKind>(
+  proposeInternal<K extends RequestKind>(
     kind: K,
     request: RequestOf[K],
     done: (outcome: Outcome<K>) => void,
     identity?: Identity,
   ): void {
-    this.requests.proposeOwn(kind, request, done, identity);
+    this.requests.proposeInternal(kind, request, done, identity);
   }
 
   linearizable(read: WaitingRead): void {

@@ -49,7 +49,7 @@ export function measuredSyncs(createFile: CreateFile, syncs: OperationMeters): C
 }
 
 /** Wraps `stage` to time the final sync of a snapshot that is received as a row stream. */
-export function measuredKeeps(stage: StageState, syncs: OperationMeters): StageState {
+export function measuredStaging(stage: StageState, syncs: OperationMeters): StageState {
   return async () => {
     const staged = await stage();
     return { ...staged, keep: (index) => syncs.measured(() => staged.keep(index)) };

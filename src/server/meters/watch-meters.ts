@@ -13,7 +13,7 @@ export class WatchMeters implements DeliveryObserver {
   /** Send time per event, excluding backpressure. */
   readonly eventsS = new Histogram(LATENCY_BOUNDS_S);
   /** Time to respond to a watch create or cancel request. */
-  readonly answersS = new Histogram(LATENCY_BOUNDS_S);
+  readonly controlResponsesS = new Histogram(LATENCY_BOUNDS_S);
   /** Time to send progress notifications to a stream's watchers. */
   readonly progressS = new Histogram(LATENCY_BOUNDS_S);
   readonly #clock: Clock;

@@ -276,7 +276,7 @@ function sendLoopSeries(watches: WatchMeters): HistogramSeries[] {
     histogram(
       `${name}_control_stream_duration_seconds`,
       'The total duration in seconds of running through the send loop control stream response.',
-      watches.answersS,
+      watches.controlResponsesS,
     ),
     histogram(
       `${name}_progress_duration_seconds`,

@@ -29,7 +29,7 @@ export function requestTarget({ url = '/' }: IncomingMessage): RequestTarget | u
  * Redirects a path that contains `//`, `.` or `..`, as happens when a client's endpoint has a
  * trailing slash. Returns whether it redirected.
  */
-export function redirectsToClean(request: IncomingMessage, response: ServerResponse): boolean {
+export function redirectToCleanPath(request: IncomingMessage, response: ServerResponse): boolean {
   const target = requestTarget(request);
   if (target === undefined || request.method === 'CONNECT') return false;
   const path = posix.normalize(target.path);
@@ -41,7 +41,7 @@ export function redirectsToClean(request: IncomingMessage, response: ServerRespo
 /** Wraps `onRequest` so that non-canonical paths are redirected instead of handled. */
 export function onCleanPaths(onRequest: RequestListener): RequestListener {
   return (request, response) => {
-    if (!redirectsToClean(request, response)) onRequest(request, response);
+    if (!redirectToCleanPath(request, response)) onRequest(request, response);
   };
 }
 

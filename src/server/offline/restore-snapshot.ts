@@ -18,7 +18,12 @@ import { type BucketEdit, type DatabaseEdits, writeDatabase } from '../snapshot/
 import { appliedIndexRows, membershipEdits } from './database-edits.ts';
 import { fileSource } from './database-source.ts';
 import { OfflineError } from './errors.ts';
-import { checkFree, type DataDirPlan, type DataDirPorts, writeDataDir } from './write-data-dir.ts';
+import {
+  checkDestinationEmpty,
+  type DataDirPlan,
+  type DataDirPorts,
+  writeDataDir,
+} from './write-data-dir.ts';
 
 /**
  * A snapshot file ends with its SHA-256. A database's size is a multiple of the sector size, so the
@@ -53,7 +58,7 @@ export interface RestoreOptions {
  */
 export async function restoreSnapshot(options: RestoreOptions, ports: DataDirPorts): Promise<void> {
   const { files, logger } = ports;
-  checkFree(options, files);
+  checkDestinationEmpty(options, files);
   logger.info('restoring snapshot', options.logFields);
   if (files.stat(options.path)?.isDirectory === true) {
     throw offlineError(`read ${options.path}: is a directory`);
@@ -92,7 +97,7 @@ function checkDigest(file: FileHandle): void {
 }
 
 function planOf(options: RestoreOptions, file: BboltFile, logger: Logger): DataDirPlan {
-  const members = foundersOf(options);
+  const members = initialMembersOf(options);
   const { entries, hardState } = bootstrapLog(
     members.map((member) => ({ id: member.id, context: utf8Bytes(memberJson(member)) })),
   );
@@ -121,7 +126,7 @@ function planOf(options: RestoreOptions, file: BboltFile, logger: Logger): DataD
 }
 
 /** The members of the new cluster, by ascending ids. */
-export function foundersOf({ cluster, token }: RestoreOptions): ClusterMember[] {
+export function initialMembersOf({ cluster, token }: RestoreOptions): ClusterMember[] {
   const members = cluster.members.map(({ name, peerUrls }): ClusterMember => {
     const peerURLs = urlTexts(peerUrls);
     const id: MemberId = memberId(peerURLs, token);

@@ -62,7 +62,7 @@ export interface DataDirPorts {
  * Throws OFFLINE_REFUSED if the data directory is not empty or the WAL directory exists. If an
  * earlier run crashed, the message says what to remove.
  */
-export function checkFree(
+export function checkDestinationEmpty(
   { dataDir, walDir }: Pick<DataDirPlan, 'dataDir' | 'walDir'>,
   files: FileSystem,
 ): void {
@@ -84,11 +84,11 @@ export function checkFree(
 
 /**
  * Creates the directory, and resolves once it is durable. Rejects with OFFLINE_REFUSED
- * (`checkFree`), FileError, WalError or the error of `database`, after removing what it wrote.
+ * (`checkDestinationEmpty`), FileError, WalError or the error of `database`, after removing what it wrote.
  */
 export async function writeDataDir(plan: DataDirPlan, ports: DataDirPorts): Promise<void> {
   const { files } = ports;
-  checkFree(plan, files);
+  checkDestinationEmpty(plan, files);
   const directories = directoriesOf(plan);
   const existed = files.stat(directories.dataDir) !== undefined;
   try {
@@ -186,7 +186,7 @@ function renameIntoPlace({ dataDir, member, wal, walDir }: Directories, files: F
   files.syncDirectory(dirname(walDir));
 }
 
-/** Removes what was written. `checkFree` found these paths empty, so no other data is lost. */
+/** Removes what was written. `checkDestinationEmpty` found these paths empty, so no other data is lost. */
 function discard(
   { dataDir, member, wal, walDir = wal }: Directories,
   existed: boolean,

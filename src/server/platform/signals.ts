@@ -22,7 +22,7 @@ const IGNORED: readonly NodeJS.Signals[] = [
 const QUIT_CODE = 2;
 
 /** Installs the signal handlers. Call it first: Node's defaults apply until then. */
-export function takeSignals(): void {
+export function installSignalHandlers(): void {
   for (const signal of IGNORED) process.on(signal, ignore);
   if (isHangupIgnored()) process.on('SIGHUP', ignore);
   process.on('SIGQUIT', () => {

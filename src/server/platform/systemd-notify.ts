@@ -118,7 +118,9 @@ const RELAY_SCRIPT = 'while read -r state; do systemd-notify "--pid=$1" "$state"
  * One relay process, spawned while this process is still small, forwards all pings. Forking for
  * each ping would stall requests, by 250 ms once this process uses 2 GB.
  */
-export function keepWatchdog(environment: Readonly<Record<string, string | undefined>>): void {
+export function startWatchdogPings(
+  environment: Readonly<Record<string, string | undefined>>,
+): void {
   const timeoutUs = Number(environment['WATCHDOG_USEC']);
   const watched = environment['WATCHDOG_PID'] ?? String(process.pid);
   if (!(timeoutUs > 0) || watched !== String(process.pid)) return;

@@ -58,14 +58,14 @@ export class ClusterLink {
     endpoints: readonly string[],
     { tls, logger }: { readonly tls: DialTls | undefined; readonly logger: NamedLogger },
   ) {
-    const { keepAlive, answerBytesMax, syncIntervalMs } = config;
+    const { keepAlive, responseBytesMax, syncIntervalMs } = config;
     this.client = new ClusterClient(
       {
         endpoints,
         tls,
         keepAlive,
         dialTimeoutMs: DIAL_TIMEOUT_MS,
-        messageBytesMax: answerBytesMax,
+        messageBytesMax: responseBytesMax,
       },
       { clock: realClock, scheduler: realScheduler },
     );

@@ -36,5 +36,5 @@ export interface ClusterConfig {
   /** Largest message to a member. */
   readonly maxRequestBytes: number;
   /** Largest message from a member. */
-  readonly answerBytesMax: number;
+  readonly responseBytesMax: number;
 }

@@ -32,7 +32,7 @@ const STATUS_ERROR = 2;
 const [VARINT, FIXED64, DELIMITED] = [0, 1, 2];
 
 /** Encodes an export request. All spans belong to one resource: this member. */
-export function encodedSpans(resource: Attributes, spans: readonly Span[]): Uint8Array {
+export function encodeSpans(resource: Attributes, spans: readonly Span[]): Uint8Array {
   const writer = new SpanWriter();
   writer.message(1, () => {
     writer.message(2, () => {

@@ -13,7 +13,7 @@ import {
   type StatusCodeName,
 } from '../../grpc/index.ts';
 import type { TracingConfig } from '../config/tracing-config.ts';
-import { type Attributes, encodedSpans, type Span } from './otlp.ts';
+import { type Attributes, encodeSpans, type Span } from './otlp.ts';
 
 /** Limit for queued spans; further spans are dropped. */
 export const SPANS_WAITING_MAX = 2048;
@@ -114,7 +114,7 @@ export class Tracing {
 
   #send(): void {
     if (this.#sending !== undefined || this.#waiting.length === 0) return;
-    const request = encodedSpans(this.#resource, this.#waiting.splice(0, SPANS_SENT_MAX));
+    const request = encodeSpans(this.#resource, this.#waiting.splice(0, SPANS_SENT_MAX));
     this.#sending = this.#ports
       .send(request)
       .then(

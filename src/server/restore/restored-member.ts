@@ -10,7 +10,11 @@ import { clusterId } from '../cluster/ids.ts';
 import { hexId } from '../cluster/member.ts';
 import type { MemberState } from '../member/state/member-state.ts';
 import { writeSnapshotFile } from '../offline/export/save-snapshot.ts';
-import { foundersOf, type RestoreOptions, restoreSnapshot } from '../offline/restore-snapshot.ts';
+import {
+  initialMembersOf,
+  type RestoreOptions,
+  restoreSnapshot,
+} from '../offline/restore-snapshot.ts';
 import type { DataDirPorts } from '../offline/write-data-dir.ts';
 import type { RestorePlan } from './restore-plan.ts';
 import { chooseBump } from './revision-bump.ts';
@@ -42,7 +46,7 @@ export async function writeRestoredMember(
   const { revision } = point;
   const hasPeers = options.cluster.members.length > 1;
   const stateIdWith = (bump: number): string => [source.name, point.index, bump].join();
-  const ids = foundersOf(options).map(({ id }) => id);
+  const ids = initialMembersOf(options).map(({ id }) => id);
   const clusterWith = (bump: number): string => hexId(clusterId(ids, stateIdWith(bump)));
   const request = { revision, given: options.bumpsRevision, ...(hasPeers && { clusterWith }) };
   const bumpsRevision = chooseBump(request, plan.all, ports.logger);

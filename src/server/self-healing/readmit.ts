@@ -8,7 +8,7 @@
  */
 import { retry } from '../../base/retry.ts';
 import { hexId } from '../cluster/member.ts';
-import { replacementRefusal } from '../cluster/quorum-rules.ts';
+import { replacementBlocker } from '../cluster/quorum-rules.ts';
 import { awaitReadIndex, reconfigure, sleep } from '../member/tasks/async-calls.ts';
 import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import { type Provenance, parseLike } from './provenance.ts';
@@ -68,7 +68,7 @@ export async function readmit(
   // A delayed request must not remove the member that an earlier one added.
   if (request !== undefined && request.id !== hexId(old.id))
     throw new RepairError(`member ${request.id} has already been replaced`);
-  const refusal = replacementRefusal(old, {
+  const refusal = replacementBlocker(old, {
     cluster: member.cluster,
     peers,
     nowMs: clock.monotonicMs(),

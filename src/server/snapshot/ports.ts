@@ -33,7 +33,7 @@ export interface StagedState {
    */
   adopt(): Promise<void>;
   /** Deletes the previous backend, which must be closed. If interrupted, the next start does it. */
-  removeFormer(yieldTurn: () => Promise<void>): Promise<void>;
+  removePrevious(yieldTurn: () => Promise<void>): Promise<void>;
   /** Closes the backend and removes its files; must not be called after `adopt`. */
   discard(): Promise<void>;
 }
@@ -42,7 +42,7 @@ export interface StagedState {
 export type StageState = () => Promise<StagedState>;
 
 /** A state that is ready to be adopted. */
-export type ReadyState = Pick<StagedState, 'backend' | 'adopt' | 'removeFormer'>;
+export type ReadyState = Pick<StagedState, 'backend' | 'adopt' | 'removePrevious'>;
 
 /** Fully received backends that are waiting to be installed. They survive a restart. */
 export interface KeptStates {

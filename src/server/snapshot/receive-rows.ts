@@ -6,7 +6,7 @@ import { SnapshotImporter } from './import-snapshot.ts';
 import type { StageState } from './ports.ts';
 import type { ReceivedSnapshots } from './received-snapshots.ts';
 import { RowStreamDecoder } from './row-stream.ts';
-import { FACT_KEYS, placeOfReceived, readFacts } from './snapshot-facts.ts';
+import { FACT_KEYS, readFacts, receivedMetadata } from './snapshot-facts.ts';
 
 export interface ReceiveRowsPorts {
   readonly received: ReceivedSnapshots;
@@ -60,5 +60,5 @@ async function importRows(
     await ports.yieldTurn();
   }
   decoder.end();
-  await importer.finish(placeOfReceived(readFacts(facts), claimed));
+  await importer.finish(receivedMetadata(readFacts(facts), claimed));
 }

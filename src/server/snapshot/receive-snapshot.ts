@@ -3,7 +3,7 @@ import { BboltCheck } from '../../bbolt/index.ts';
 import type { SnapshotMetadata } from '../../pb/index.ts';
 import type { CreateFile } from './ports.ts';
 import type { ReceivedSnapshots } from './received-snapshots.ts';
-import { placeOfReceived } from './snapshot-facts.ts';
+import { receivedMetadata } from './snapshot-facts.ts';
 
 /** Rows that are checked in one turn, however large they are. */
 const CHECKED_ROWS = 32;
@@ -61,7 +61,7 @@ async function check(
 ): Promise<void> {
   const snapshot = received.openFile(path);
   try {
-    placeOfReceived(snapshot.facts, claimed);
+    receivedMetadata(snapshot.facts, claimed);
     const check = new BboltCheck(snapshot.file);
     while (check.step(CHECKED_ROWS) === undefined) await yieldTurn();
     // Once raft has accepted the snapshot, the member cannot continue without importing it.

@@ -62,7 +62,10 @@ export function placeOf({ index, term, confState }: SnapshotFacts): SnapshotMeta
  * database, and a database restored by etcdutl keeps the old cluster's until the next membership
  * change.
  */
-export function placeOfReceived(facts: SnapshotFacts, claimed: SnapshotMetadata): SnapshotMetadata {
+export function receivedMetadata(
+  facts: SnapshotFacts,
+  claimed: SnapshotMetadata,
+): SnapshotMetadata {
   const { index, term = claimed.term } = facts;
   if (index === claimed.index) return { index, term, confState: claimed.confState };
   const message = `the received database has consistent index ${index}, but its raft snapshot has index ${claimed.index}`;

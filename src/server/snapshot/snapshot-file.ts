@@ -22,12 +22,12 @@ export function openSnapshot(files: FileSystem, path: string): OpenedSnapshot {
     return { file, facts: readAnyFacts(FACT_KEYS.map((key) => meta?.get(key))), close };
   } catch (error) {
     close();
-    throw namingFile(error, path);
+    throw withFilePath(error, path);
   }
 }
 
 /** Prefixes a BboltError or SnapshotError with `path`. Returns other errors unchanged. */
-export function namingFile(error: unknown, path: string): unknown {
+export function withFilePath(error: unknown, path: string): unknown {
   if (error instanceof BboltError) return new BboltError(error.code, `${path}: ${error.message}`);
   if (error instanceof SnapshotError)
     return new SnapshotError(error.code, `${path}: ${error.message}`);

@@ -8,7 +8,7 @@ import type { SnapshotMetadata } from '../../pb/index.ts';
 import { importSnapshot } from './import-snapshot.ts';
 import type { ReadyState, StageState } from './ports.ts';
 import type { ReceivedSnapshots } from './received-snapshots.ts';
-import { FACT_KEYS, placeOfReceived, readFacts } from './snapshot-facts.ts';
+import { FACT_KEYS, readFacts, receivedMetadata } from './snapshot-facts.ts';
 import { correctedMembership, membershipIn } from './snapshot-membership.ts';
 
 export interface StageSnapshotPorts {
@@ -35,7 +35,7 @@ export async function stageSnapshot(
   if (received.states.has(claimed.index)) return openKept(claimed, received);
   const snapshot = received.open(claimed.index);
   try {
-    const place = placeOfReceived(snapshot.facts, claimed);
+    const place = receivedMetadata(snapshot.facts, claimed);
     const membership = correctedMembership(membershipIn(snapshot.file), place.confState);
     const staged = await stage();
     try {
@@ -61,7 +61,7 @@ async function openKept(
   const kept = await states.open(claimed.index);
   try {
     const facts = readFacts(await kept.backend.getMany(Bucket.meta, FACT_KEYS));
-    return { ...kept, place: placeOfReceived(facts, claimed), meta: await loadMeta(kept.backend) };
+    return { ...kept, place: receivedMetadata(facts, claimed), meta: await loadMeta(kept.backend) };
   } catch (error) {
     await kept.backend.close();
     throw error;

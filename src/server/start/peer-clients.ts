@@ -1,7 +1,7 @@
 /** The connections from a member to its peers. */
 import { dialTimeoutMs, electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import { urlTexts } from '../config/member-url.ts';
-import type { PeerEnds } from '../member/member-options.ts';
+import type { PeerCallbacks } from '../member/member-options.ts';
 import { HttpPeerTransport } from '../peer/http-peer-transport.ts';
 import { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
 import { HttpLeaderRequests } from '../peer/rpc/http-leader-requests.ts';
@@ -37,7 +37,7 @@ export function openPeerClients({ config, storage, dialTls }: Stored): PeerClien
 /** For raft messages and snapshots. */
 export function openTransport(
   { config, storage, dialTls, logger }: Stored,
-  ends: PeerEnds,
+  ends: PeerCallbacks,
 ): HttpPeerTransport {
   return new HttpPeerTransport(
     {

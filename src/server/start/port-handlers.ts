@@ -6,7 +6,7 @@ import { HttpAccess } from '../http/http-access.ts';
 import { clientHttpServer } from '../http/http-server.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
 import { monitoringHandler } from '../http/monitoring-routes.ts';
-import { V2Refusal } from '../http/v2/v2-refusal.ts';
+import { V2DisabledHandler } from '../http/v2/v2-refusal.ts';
 import type { Member } from '../member/member.ts';
 import type { PortHandlers } from '../net/member-listeners.ts';
 import { peerHttpHandler } from '../peer/serve/peer-http-handler.ts';
@@ -33,7 +33,7 @@ export function portHandlers(
     http: (grpc) =>
       clientHttpServer({
         access: new HttpAccess(config, () => member.auth),
-        v2: config.enableV2 ? v2 : new V2Refusal(logger.named('http')),
+        v2: config.enableV2 ? v2 : new V2DisabledHandler(logger.named('http')),
         gateway: config.enableGrpcGateway ? new JsonGateway(config, grpc) : undefined,
         ...monitoring,
         version,

@@ -33,7 +33,7 @@ export class Serving implements Reloadable {
     this.services = new ClientServices(settings, parts);
     this.#v2 = new V2Service(config, parts, this.services.passwords);
     this.selfHealing = openSelfHealing(config, parts, (serves) => {
-      this.services.calls.endThose(() => !serves, failureOf('API_REPAIRING'));
+      this.services.calls.abortWhere(() => !serves, failureOf('API_REPAIRING'));
       this.#v2.setServing(serves);
     });
     this.backups = openBackups(config, parts, this.selfHealing);

@@ -9,7 +9,7 @@ import type { LogIndex, MemberId } from '../../base/ids.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { ConfChange, ConfChangeType, type Entry, EntryType } from '../../pb/index.ts';
 import { encodeBatch, type LogWriter } from '../../wal/index.ts';
-import { decodedFrom } from '../apply/entry-errors.ts';
+import { decodeEntryWith } from '../apply/entry-errors.ts';
 import { memberJson, promoteJson } from '../cluster/member.ts';
 import type { OpenedStorage } from './open-storage.ts';
 
@@ -81,7 +81,7 @@ function configurationOf(
 function changesOf(entries: readonly Entry[], applied: LogIndex): ConfChange[] {
   return entries
     .filter(({ index, type }) => index > applied && type === EntryType.EntryConfChange)
-    .map((entry) => decodedFrom(entry, ({ data }) => ConfChange.decode(data ?? EMPTY_BYTES)));
+    .map((entry) => decodeEntryWith(entry, ({ data }) => ConfChange.decode(data ?? EMPTY_BYTES)));
 }
 
 /**

@@ -8,7 +8,7 @@ import { type ClusterMember, hexId } from '../cluster/member.ts';
 import { CLUSTER_VERSION } from '../cluster/release.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import {
-  CLUSTER_VERSION_UNSURE,
+  CLUSTER_VERSION_UNDECIDED,
   isLower,
   isSameMinor,
   type MemberVersions,
@@ -98,7 +98,7 @@ export async function checkVersions(
  * their versions, and may be waiting for this very member. The server version is used in that case.
  */
 function reportedVersion(response: MemberVersions | undefined): string | undefined {
-  const isUnsure = isSameMinor(response?.cluster, versionText(CLUSTER_VERSION_UNSURE));
+  const isUnsure = isSameMinor(response?.cluster, versionText(CLUSTER_VERSION_UNDECIDED));
   const version = isUnsure ? response?.server : response?.cluster;
   return parseVersion(version ?? '') === undefined ? undefined : version;
 }

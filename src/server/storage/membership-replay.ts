@@ -28,11 +28,11 @@ import {
   confStateOf,
   withChange,
 } from '../../raft/index.ts';
-import type { FormerStore } from '../../v2/index.ts';
+import type { EtcdV2Store } from '../../v2/index.ts';
 import { applyConfChange, type ConfChangeTarget, memberChangeOf } from '../apply/conf-changes.ts';
 import { changeCluster } from '../apply/dispatch.ts';
 import { decodeRequest, fromV2, isMembershipV2, loggedRequest } from '../apply/entry-data.ts';
-import { decodedFrom } from '../apply/entry-errors.ts';
+import { decodeEntryWith } from '../apply/entry-errors.ts';
 import { Cluster, type ClusterOptions } from '../cluster/cluster.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Membership } from '../cluster/stored-membership.ts';
@@ -49,7 +49,7 @@ const NO_VOTERS = { voters: [], learners: [], votersOutgoing: [], learnersNext: 
 export interface ReplayOptions extends ClusterOptions {
   readonly dropsV2Content?: boolean;
   /** Collects the clients' v2 data. If it is set, such data does not prevent the start. */
-  readonly tree?: FormerStore | undefined;
+  readonly tree?: EtcdV2Store | undefined;
   /** The membership in the database at entry `index`. Needed if the snapshot has no .snap file. */
   readonly stored?: { readonly index: LogIndex; readonly membership: Membership } | undefined;
 }
@@ -61,7 +61,7 @@ export class MembershipReplay {
   /** The learners that entries have promoted. */
   readonly promoted: MemberId[] = [];
   readonly #voters: Voters;
-  readonly #tree: FormerStore | undefined;
+  readonly #tree: EtcdV2Store | undefined;
   /** Entries up to this index are already reflected in the membership that the replay began with. */
   readonly #membershipIndex: LogIndex;
   #index = 0;
@@ -119,7 +119,7 @@ export class MembershipReplay {
   }
 
   #normal(entry: Entry): void {
-    const request = decodedFrom(entry, requestOf);
+    const request = decodeEntryWith(entry, requestOf);
     if (!('path' in request)) {
       const { clusterVersionSet, clusterMemberAttrSet } = request;
       // etcd also writes these to the v2 store, which increments the v2 index.
@@ -143,7 +143,7 @@ export class MembershipReplay {
 
   #confChange(entry: Entry): void {
     if (entry.index <= this.#membershipIndex) return;
-    const found = decodedFrom(entry, confChangeOf);
+    const found = decodeEntryWith(entry, confChangeOf);
     const change = memberChangeOf(found);
     this.#tree?.skipIndex();
     if (change === undefined) this.#voters.applyConfChange(found);

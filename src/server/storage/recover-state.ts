@@ -53,7 +53,7 @@ export async function replaceBackend(
   try {
     await staged.adopt();
     await current.backend.close();
-    await staged.removeFormer(yieldTurn);
+    await staged.removePrevious(yieldTurn);
   } catch (error) {
     await staged.backend.close();
     throw error;

@@ -12,7 +12,7 @@ import type { Logger } from '../../base/ports/logger.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { loadMeta, WriteBuffer } from '../../mvcc/index.ts';
 import type { Entry, Snapshot } from '../../pb/index.ts';
-import { FormerStore } from '../../v2/index.ts';
+import { EtcdV2Store } from '../../v2/index.ts';
 import { readWal } from '../../wal/index.ts';
 import { checkServerVersion, checkStorageVersion, isTooOld } from '../cluster/check-version.ts';
 import { hexId } from '../cluster/member.ts';
@@ -20,7 +20,7 @@ import { ServerError } from '../cluster/server-error.ts';
 import { CLUSTER_VERSION_KEY, type Membership, rowText } from '../cluster/stored-membership.ts';
 import { type ImportProgress, importSnapshot } from '../snapshot/import-snapshot.ts';
 import type { StageState } from '../snapshot/ports.ts';
-import { namingFile, type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts';
+import { type OpenedSnapshot, openSnapshot, withFilePath } from '../snapshot/snapshot-file.ts';
 import { membershipIn } from '../snapshot/snapshot-membership.ts';
 import type { StagedSnapshot } from '../snapshot/stage-snapshot.ts';
 import { type DbFingerprint, storeFingerprints } from './db-fingerprint.ts';
@@ -148,7 +148,7 @@ function openReceivedSnapshot(
 /** The voters and members at some entry. */
 interface Replayed extends Pick<MembershipReplay, 'place' | 'membership'> {
   /** The keys of clients in the v2 store, if they are to be kept. */
-  readonly tree?: FormerStore | undefined;
+  readonly tree?: EtcdV2Store | undefined;
 }
 
 /**
@@ -166,7 +166,7 @@ function replayWalTo(
   const log = readWal({ files, directory: walDirectory, start: { index: begins, term } });
   checkWalCoversBackend(index, { begins, last: begins + log.entries.length });
   const { nodeID: local, clusterID: cluster } = walIdentity(log.metadata);
-  const tree = wanted.enableV2 === true ? new FormerStore() : undefined;
+  const tree = wanted.enableV2 === true ? new EtcdV2Store() : undefined;
   const hasNoFile = snapshot !== undefined && snapshot.data === undefined;
   const stored = hasNoFile ? { index, membership: storedMembers(state) } : undefined;
   if (hasNoFile) logger.info('found no .snap file; taking the membership from the database');
@@ -251,14 +251,14 @@ async function importDatabase(
     return { ...staged, place, meta: await loadMeta(backend) };
   } catch (error) {
     await staged.discard();
-    throw namingFile(error, path);
+    throw withFilePath(error, path);
   }
 }
 
 /** Stores the source database's fingerprint and the pending v2 keys in the new backend. */
 async function storeMigrationRows(
   fingerprint: DbFingerprint,
-  tree: FormerStore | undefined,
+  tree: EtcdV2Store | undefined,
   backend: Backend,
 ): Promise<void> {
   const buffer = new WriteBuffer(await loadMeta(backend), backend);

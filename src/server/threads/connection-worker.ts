@@ -24,7 +24,7 @@ import { FileReserve } from '../net/file-reserve.ts';
 import { ListeningPorts } from '../net/listening-ports.ts';
 import { ServerTls } from '../net/tls/server-tls.ts';
 import { collectNearLimit } from '../platform/limit-collector.ts';
-import { writeLastLines } from '../platform/logging/last-lines.ts';
+import { flushLogs } from '../platform/logging/last-lines.ts';
 import { collectGarbagePeriodically } from '../platform/memory-release.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
@@ -138,7 +138,7 @@ async function close(graceMs: number): Promise<void> {
   // Wait for the end of the turn, when the last calls are written to the request log.
   await new Promise<void>((resolve) => scheduler.defer(resolve));
   await records.close();
-  writeLastLines();
+  flushLogs();
   send({ kind: 'closed' });
 }
 

@@ -45,7 +45,7 @@ interface WaitingWrite {
 }
 
 export interface ReplicatedTreePorts {
-  readonly member: MemberView & Pick<Member, 'proposeOwn'> & { readonly hub: WatchHub };
+  readonly member: MemberView & Pick<Member, 'proposeInternal'> & { readonly hub: WatchHub };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   /** Creates an empty replica. */

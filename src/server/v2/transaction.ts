@@ -15,7 +15,7 @@ import type { Outcome } from '../apply/requests.ts';
 import type { Member } from '../member/member.ts';
 import type { MemberView } from '../member/member-view.ts';
 
-export type Proposer = Pick<MemberView, 'auth'> & Pick<Member, 'proposeOwn'>;
+export type Proposer = Pick<MemberView, 'auth'> & Pick<Member, 'proposeInternal'>;
 
 /** Proposes as the v3 root user. The v2 API has separate users, and has already checked them. */
 export function proposeAsRoot(
@@ -24,7 +24,12 @@ export function proposeAsRoot(
   done: (outcome: Outcome<'txn'>) => void,
 ): void {
   const { isEnabled, revision } = member.auth;
-  member.proposeOwn('txn', request, done, isEnabled ? { username: 'root', revision } : undefined);
+  member.proposeInternal(
+    'txn',
+    request,
+    done,
+    isEnabled ? { username: 'root', revision } : undefined,
+  );
 }
 
 /**

@@ -115,8 +115,8 @@ class Run {
     const access = this.#auth.keyAccess({ username: name, revision: this.#auth.revision });
     for (const queried of KEYS) {
       const range = bytesOf({ key: queried, rangeEnd: '' });
-      const mayRead = access.refusalToRead(range) === undefined;
-      const mayWrite = access.refusalToWrite(range) === undefined;
+      const mayRead = access.readDenial(range) === undefined;
+      const mayWrite = access.writeDenial(range) === undefined;
       assert.equal(
         mayRead,
         this.#model.may(name, queried, PermissionType.READ),
@@ -125,7 +125,7 @@ class Run {
       assert.equal(mayWrite, this.#model.may(name, queried, PermissionType.WRITE));
       if (this.#auth.isEnabled && mayRead) this.allowed += 1;
     }
-    const isRoot = this.#auth.adminRefusal({ username: name, revision: 1 }) === undefined;
+    const isRoot = this.#auth.adminDenial({ username: name, revision: 1 }) === undefined;
     assert.equal(isRoot, !this.#model.isEnabled || this.#model.holds(name, 'root'));
   }
 }

@@ -17,7 +17,10 @@ import { type Config, requestTimeoutMs } from '../../../src/server/config/config
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
 import type { Member } from '../../../src/server/member/member.ts';
-import { type MemberOptions, type PeerEnds } from '../../../src/server/member/member-options.ts';
+import {
+  type MemberOptions,
+  type PeerCallbacks,
+} from '../../../src/server/member/member-options.ts';
 import { askVersionsOf } from '../../../src/server/member/tasks/version-monitor.ts';
 import { memberServices } from '../../../src/server/peer/serve/peer-services.ts';
 import { Provenance } from '../../../src/server/self-healing/provenance.ts';
@@ -341,7 +344,7 @@ export class SimMachine {
         { ...origin, askPeers, comparesHashes, logger, scheduler: time },
       );
     };
-    const guard = (ends: PeerEnds): PeerEnds => ({
+    const guard = (ends: PeerCallbacks): PeerCallbacks => ({
       ...ends,
       snapshots: origin.provenance.guard(ends.snapshots),
     });
@@ -374,7 +377,7 @@ export class SimMachine {
     host.backups = new Backups(selfHealing.backup, ports, host.selfHealing.repair);
   }
 
-  #connect(process: MemberProcess, opened: OpenedStorage, ends: PeerEnds): SimPeerTransport {
+  #connect(process: MemberProcess, opened: OpenedStorage, ends: PeerCallbacks): SimPeerTransport {
     const { network, host } = this.#ports;
     const { member, cluster } = opened;
     const onSaveError = (error: unknown): void => {

@@ -18,7 +18,7 @@ import { Message, type MessageCodec, MessageType } from '../../../src/pb/index.t
 import { clusterId } from '../../../src/server/cluster/ids.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
 import { Member } from '../../../src/server/member/member.ts';
-import type { MemberOptions, PeerEnds } from '../../../src/server/member/member-options.ts';
+import type { MemberOptions, PeerCallbacks } from '../../../src/server/member/member-options.ts';
 import { bootstrap } from '../../../src/server/storage/bootstrap.ts';
 import { openStorage } from '../../../src/server/storage/open-storage.ts';
 import { LogSession } from '../../../src/wal/index.ts';
@@ -127,7 +127,7 @@ export class PairMember {
   beforeStage: () => Promise<void> = () => Promise.resolve();
   /** While true the backend that it was started on writes nothing. */
   isBackendStalled = false;
-  ends: PeerEnds | undefined;
+  ends: PeerCallbacks | undefined;
   /** Rejects when this life of the member is over, as a transfer to it would. */
   connectionLost: Promise<never> = new Promise(() => undefined);
   readonly #pair: MemberPair;
@@ -288,7 +288,7 @@ export class PairMember {
     return backend;
   }
 
-  #connect(ends: PeerEnds): PeerTransport<Message> {
+  #connect(ends: PeerCallbacks): PeerTransport<Message> {
     this.ends = ends;
     this.connectionLost = new Promise((_resolve, reject) => {
       this.#loseConnection = () => reject(new TypeError('connection lost'));

@@ -39,7 +39,7 @@ export async function servedV2(): Promise<ServedV2> {
   const api = new V2Api({
     keys: new KeysHandler({ tree, member, failureText: String, auth, callers }),
     auth: new AuthHandler({ auth, callers, clusterId: CLUSTER }),
-    members: { answer: unasked, answerMachines: unasked },
+    members: { answer: unasked, serveMachines: unasked },
     stats: { answer: unasked },
   });
   const http = await ServedHttp.open((request, response) => api.answer(request, response));

@@ -282,31 +282,31 @@ describe('auth store: permission checks', () => {
 
   it('with auth disabled, everything is allowed', () => {
     const auth = new FakeAuthBuckets().store();
-    assert.equal(auth.adminRefusal(NOBODY), undefined);
+    assert.equal(auth.adminDenial(NOBODY), undefined);
     const access = auth.keyAccess(NOBODY);
-    assert.equal(access.refusalToRead(range('a')), undefined);
-    assert.equal(access.refusalToWrite(range('a', '\0')), undefined);
+    assert.equal(access.readDenial(range('a')), undefined);
+    assert.equal(access.writeDenial(range('a', '\0')), undefined);
   });
 
   it('root is allowed everything; anonymous and unknown users are denied', () => {
     const { auth, as } = withReader();
-    assert.equal(auth.adminRefusal(as('root')), undefined);
-    assert.equal(auth.keyAccess(as('root')).refusalToWrite(range('\0', '\0')), undefined);
+    assert.equal(auth.adminDenial(as('root')), undefined);
+    assert.equal(auth.keyAccess(as('root')).writeDenial(range('\0', '\0')), undefined);
     assert.deepEqual(auth.root, as('root'));
-    assert.equal(auth.adminRefusal(NOBODY)?.code, 'AUTH_USER_EMPTY');
-    assert.equal(auth.keyAccess(NOBODY).refusalToRead(range('a'))?.code, 'AUTH_USER_EMPTY');
-    assert.equal(auth.adminRefusal(as('x'))?.code, 'AUTH_USER_NOT_FOUND');
-    assert.equal(auth.keyAccess(as('x')).refusalToRead(range('a'))?.code, 'AUTH_PERMISSION_DENIED');
-    assert.equal(auth.adminRefusal(as('u'))?.code, 'AUTH_PERMISSION_DENIED');
+    assert.equal(auth.adminDenial(NOBODY)?.code, 'AUTH_USER_EMPTY');
+    assert.equal(auth.keyAccess(NOBODY).readDenial(range('a'))?.code, 'AUTH_USER_EMPTY');
+    assert.equal(auth.adminDenial(as('x'))?.code, 'AUTH_USER_NOT_FOUND');
+    assert.equal(auth.keyAccess(as('x')).readDenial(range('a'))?.code, 'AUTH_PERMISSION_DENIED');
+    assert.equal(auth.adminDenial(as('u'))?.code, 'AUTH_PERMISSION_DENIED');
   });
 
   it('AUTH-I3: read and write permissions are independent', () => {
     const { auth, as } = withReader();
     const access = auth.keyAccess(as('u'));
-    assert.equal(access.refusalToRead(range('a', 'c')), undefined);
-    assert.equal(access.refusalToRead(range('c'))?.code, 'AUTH_PERMISSION_DENIED');
-    assert.equal(access.refusalToWrite(range('b', 'd')), undefined);
-    assert.equal(access.refusalToWrite(range('a'))?.code, 'AUTH_PERMISSION_DENIED');
+    assert.equal(access.readDenial(range('a', 'c')), undefined);
+    assert.equal(access.readDenial(range('c'))?.code, 'AUTH_PERMISSION_DENIED');
+    assert.equal(access.writeDenial(range('b', 'd')), undefined);
+    assert.equal(access.writeDenial(range('a'))?.code, 'AUTH_PERMISSION_DENIED');
   });
 
   it('AUTH-I4: after any change, an identity from an older auth revision is rejected', () => {
@@ -314,21 +314,21 @@ describe('auth store: permission checks', () => {
     const [before, root] = [as('u'), as('root')];
     auth.addRole('other');
     for (const old of [before, root]) {
-      assert.equal(auth.keyAccess(old).refusalToRead(range('a'))?.code, 'AUTH_OLD_REVISION');
+      assert.equal(auth.keyAccess(old).readDenial(range('a'))?.code, 'AUTH_OLD_REVISION');
     }
     // The check for root-only commands ignores the auth revision.
-    assert.equal(auth.adminRefusal(root), undefined);
-    assert.equal(auth.keyAccess(as('u')).refusalToRead(range('a')), undefined);
+    assert.equal(auth.adminDenial(root), undefined);
+    assert.equal(auth.keyAccess(as('u')).readDenial(range('a')), undefined);
     auth.revokeRole({ name: 'u', role: 'r' });
     const access = auth.keyAccess(as('u'));
-    assert.equal(access.refusalToRead(range('a'))?.code, 'AUTH_PERMISSION_DENIED');
+    assert.equal(access.readDenial(range('a'))?.code, 'AUTH_PERMISSION_DENIED');
   });
 
   it('AUTH-I2: permissions survive a restart', () => {
     const { buckets, as } = withReader();
     const restarted = buckets.store();
     assert.equal(restarted.isEnabled, true);
-    assert.equal(restarted.keyAccess(as('u')).refusalToRead(range('a', 'c')), undefined);
+    assert.equal(restarted.keyAccess(as('u')).readDenial(range('a', 'c')), undefined);
     assert.equal(restarted.hasRole('u', 'r'), true);
     assert.equal(restarted.hasRole('x', 'r'), false);
   });

@@ -7,7 +7,7 @@ import { basename } from 'node:path';
 import { getAsset } from 'node:sea';
 import { compileFunction } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
-import { takeSignals } from '../../../src/server/platform/signals.ts';
+import { installSignalHandlers } from '../../../src/server/platform/signals.ts';
 
 /** Where stack traces say that the bundles are. */
 const DIRECTORY = '/etcd-ts';
@@ -35,7 +35,7 @@ function load(id: string): unknown {
 }
 
 if (isMainThread) {
-  takeSignals();
+  installSignalHandlers();
   // As when Node runs a script, this is the name by which the program was called.
   process.argv[1] = process.argv0;
   const isEtcdutl = basename(process.argv0).startsWith('etcdutl');

@@ -9,7 +9,7 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import type { Call } from '../../../grpc/index.ts';
 import { type KeySpan, prefixSpan } from '../../../mvcc/index.ts';
-import { keyRefusal } from '../../apply/key-permissions.ts';
+import { keyDenial } from '../../apply/key-permissions.ts';
 import type { LimitRule } from '../../config/limits-file.ts';
 import type { Member } from '../../member/member.ts';
 import type { PendingCall } from '../admission-checks.ts';
@@ -95,7 +95,7 @@ export class RateLimiter {
     const operation = operationOf(method, request);
     // A caller without permission for the keys must not drain the bucket of their prefix.
     const keys =
-      operation === undefined || keyRefusal(operation, identity, member) !== undefined
+      operation === undefined || keyDenial(operation, identity, member) !== undefined
         ? []
         : keysOf(operation);
     const ranges = keys.filter(isRange);

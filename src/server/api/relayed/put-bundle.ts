@@ -15,7 +15,7 @@ import type { Revision, Term } from '../../../base/ids.ts';
 import { fromJsonBytes, jsonBytes } from '../../../base/json-bytes.ts';
 import type { RpcFailure, UnaryCall } from '../../../grpc/index.ts';
 import { PutRequest, Reader, Writer } from '../../../pb/index.ts';
-import { keyRefusal } from '../../apply/key-permissions.ts';
+import { keyDenial } from '../../apply/key-permissions.ts';
 import type { Outcome } from '../../apply/requests.ts';
 import type { Member } from '../../member/member.ts';
 import type { Admission } from '../admission.ts';
@@ -99,7 +99,7 @@ function admitAll(
     const encoded = reader.bytes();
     if (!admission.admits(call, encoded, member.shared)) return undefined;
     const request = PutRequest.decode(encoded);
-    if (keyRefusal({ kind: 'put', request }, identity, member) !== undefined) return undefined;
+    if (keyDenial({ kind: 'put', request }, identity, member) !== undefined) return undefined;
     requests.push(request);
   }
   return requests;

@@ -10,7 +10,7 @@ import { backupLocation } from '../../config/backup-url.ts';
 import { ownHash } from '../../member/corruption/peer-hashes.ts';
 import type { MemberState } from '../../member/state/member-state.ts';
 import type { RestoreOptions } from '../../offline/restore-snapshot.ts';
-import { checkFree } from '../../offline/write-data-dir.ts';
+import { checkDestinationEmpty } from '../../offline/write-data-dir.ts';
 import { keysUnder } from '../../restore/differences.ts';
 import { PointInTimeState } from '../../restore/point-in-time-state.ts';
 import {
@@ -213,7 +213,7 @@ async function prepareDestination(
   if (!flags.isGiven('data-dir')) return undefined;
   const given = await restoreOptions(call, `${workDir}/moment.db`);
   const options = flags.isSet('if-missing') ? withNewIds(given) : given;
-  checkFree(options, files);
+  checkDestinationEmpty(options, files);
   if (workDir.startsWith(`${resolve(options.dataDir)}/`)) {
     throw new CommandError('--work-dir must be outside --data-dir', ExitCode.badArguments);
   }

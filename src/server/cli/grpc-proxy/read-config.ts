@@ -158,7 +158,7 @@ function clusterConfig(flags: CommandFlagValues): ClusterConfig {
             withoutCalls: flags.isSet('permit-without-stream'),
           },
     maxRequestBytes: flags.number('max-send-bytes'),
-    answerBytesMax: flags.number('max-recv-bytes'),
+    responseBytesMax: flags.number('max-recv-bytes'),
   };
 }
 

@@ -64,7 +64,7 @@ export class MembersHandler {
   }
 
   /** Client URLs of all members. */
-  answerMachines({ method }: IncomingMessage, response: ServerResponse): void {
+  serveMachines({ method }: IncomingMessage, response: ServerResponse): void {
     if (method !== 'GET' && method !== 'HEAD') return rejectMethod(response, 'GET,HEAD');
     const urls = this.#member.cluster.members.flatMap(({ clientURLs }) => clientURLs);
     response.setHeader('Content-Type', 'text/plain; charset=utf-8');

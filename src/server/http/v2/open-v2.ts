@@ -21,10 +21,10 @@ import { V2Api } from './v2-api.ts';
 
 export interface V2Options {
   readonly member: MemberView &
-    Pick<Member, 'proposeOwn'> &
+    Pick<Member, 'proposeInternal'> &
     StatsPorts['member'] & {
       readonly hub: WatchHub;
-      forgetWaiting(rows: readonly Row[]): void;
+      removeImportedV2Rows(rows: readonly Row[]): void;
     };
   readonly logger: Logger;
   /** v2 data that etcd left in this data directory. It is imported before requests are served. */
@@ -46,7 +46,7 @@ export interface OpenedV2 {
 export function openV2(options: V2Options): OpenedV2 {
   const { member, clock, scheduler, logger, peers, passwords, pendingV2Rows } = options;
   const empty = (): Replica => new Replica([KEYS_DIRECTORY]);
-  const settled = (): void => member.forgetWaiting(pendingV2Rows);
+  const settled = (): void => member.removeImportedV2Rows(pendingV2Rows);
   const pendingImport =
     pendingV2Rows.length === 0
       ? undefined

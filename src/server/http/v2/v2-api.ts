@@ -14,7 +14,7 @@ const AUTH_PATH = '/v2/auth/';
 
 export interface V2Ports {
   readonly keys: Pick<KeysHandler, 'answer'>;
-  readonly members: Pick<MembersHandler, 'answer' | 'answerMachines'>;
+  readonly members: Pick<MembersHandler, 'answer' | 'serveMachines'>;
   readonly stats: Pick<StatsHandler, 'answer'>;
   readonly auth: Pick<AuthHandler, 'answer'>;
 }
@@ -42,7 +42,7 @@ export class V2Api {
     if (below !== undefined) {
       const sentKey = path.slice(KEYS_PATH.length) || '/';
       keys.answer({ request, response, key: `/${below}`, sentKey, search });
-    } else if (path === '/v2/machines') members.answerMachines(request, response);
+    } else if (path === '/v2/machines') members.serveMachines(request, response);
     else if (path.startsWith(AUTH_PATH))
       auth.answer(request, response, path.slice(AUTH_PATH.length));
     else if (path.startsWith(STATS_PATH))

@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { sendText } from '../answers.ts';
 
-export class V2Refusal {
+export class V2DisabledHandler {
   readonly #logger: Logger;
   #hasWarned = false;
 

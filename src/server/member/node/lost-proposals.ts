@@ -3,7 +3,7 @@
  * proof). A write that is not provably lost waits for its timeout.
  */
 import type { Term } from '../../../base/ids.ts';
-import { encodedEntry } from '../../apply/entry-data.ts';
+import { encodeEntryData } from '../../apply/entry-data.ts';
 import type { Outcome } from '../../apply/requests.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { isCallOver, type LocalProposals, LocalRequest } from './local-proposals.ts';
@@ -31,7 +31,7 @@ export class LostProposals {
       write.boundTerm = 0;
       const { id: ID, identity, kind, request } = write.logged;
       const header = { ID, username: identity.username, authRevision: identity.revision };
-      this.add(new Uint8Array(encodedEntry(header, kind, request)), write);
+      this.add(new Uint8Array(encodeEntryData(header, kind, request)), write);
     }
   }
 

@@ -74,7 +74,7 @@ export class MemberRequests {
   }
 
   /** Like {@link propose}, without the size limit: for requests that the server builds itself. */
-  proposeOwn<K extends RequestKind>(
+  proposeInternal<K extends RequestKind>(
     kind: K,
     request: RequestOf[K],
     done: (outcome: Outcome<K>) => void,

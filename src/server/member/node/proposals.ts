@@ -6,7 +6,7 @@
 import { type Identity, NOBODY } from '../../../auth/index.ts';
 import { ByteArena } from '../../../base/byte-arena.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
-import { encodedEntry } from '../../apply/entry-data.ts';
+import { encodeEntryData } from '../../apply/entry-data.ts';
 import type { Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { LocalRequest, type Requester } from './local-proposals.ts';
@@ -130,7 +130,7 @@ export class Proposals {
       target.queuedBytes >= Math.min(QUEUED_BYTES_MAX, this.#options.queuedBytesMax ?? Infinity);
     if (isBusy) return new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
     const id = ids.next();
-    const data = encodedEntry({ ID: id, username, authRevision }, kind, request);
+    const data = encodeEntryData({ ID: id, username, authRevision }, kind, request);
     if (data.length <= this.#options.maxRequestBytes) return { id, data: this.#entries.copy(data) };
     return new ServerError('SERVER_REQUEST_TOO_LARGE', 'request is too large');
   }

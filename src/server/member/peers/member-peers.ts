@@ -8,7 +8,7 @@ import { NO_MEMBER } from '../../../raft/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import type { PeerEnds } from '../member-options.ts';
+import type { PeerCallbacks } from '../member-options.ts';
 import { guarded } from '../node/guarded.ts';
 import type { MemberNode } from '../node/member-node.ts';
 import type { WaitingRead } from '../node/reads.ts';
@@ -167,7 +167,7 @@ export class MemberPeers {
 }
 
 /** The callbacks from the peer transport to a member. An exception in an event handler is fatal. */
-export function peerEnds(
+export function peerCallbacks(
   member: {
     readonly raft: MemberNode;
     readonly cluster: Cluster;
@@ -176,7 +176,7 @@ export function peerEnds(
     fatal(error: unknown): void;
   },
   snapshots: SnapshotExchange<Message>,
-): PeerEnds {
+): PeerCallbacks {
   const guard = (event: () => void): void => guarded(event, (error) => member.fatal(error));
   // A follower with a working WAL and a hung backend would keep all further entries in memory.
   const acceptable = (messages: readonly Message[]): readonly Message[] =>
@@ -191,7 +191,7 @@ export function peerEnds(
       unreachable: (id) => guard(() => member.raft.unreachable(id)),
       gone: (id) => guard(() => member.raft.peerGone(id)),
       snapshotSent: (id, isSaved) => guard(() => member.raft.snapshotSent(id, isSaved)),
-      removed: () => guard(() => member.removal.toldByPeer()),
+      removed: () => guard(() => member.removal.reportedByPeer()),
       becameActive: () => undefined,
     },
   };

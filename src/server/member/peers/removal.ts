@@ -34,7 +34,7 @@ export class Removal {
   }
 
   /** Stops at once: a peer has reported the removal, so peers reject this member's messages. */
-  toldByPeer(): void {
+  reportedByPeer(): void {
     if (this.#isKnown) return;
     this.#isKnown = true;
     this.#end();

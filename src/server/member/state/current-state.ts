@@ -11,14 +11,18 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
 import type { Entry, Message } from '../../../pb/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import { measuredExchange, measuredKeeps, measuredSyncs } from '../../meters/measured-snapshots.ts';
+import {
+  measuredExchange,
+  measuredStaging,
+  measuredSyncs,
+} from '../../meters/measured-snapshots.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import { MemberSnapshotExchange } from '../../snapshot/member-snapshots.ts';
 import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
 import type { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
 import { closeStorage } from '../../storage/open-storage.ts';
 import { isFatal } from '../fatal-errors.ts';
-import type { Beginning, MemberOptions, SnapshotStorage } from '../member-options.ts';
+import type { MemberOptions, RestoredParts, SnapshotStorage } from '../member-options.ts';
 import { DatabaseCopies, type DatabaseCopiesPorts } from './database-copies.ts';
 import { defragmentBackend } from './defragmentation.ts';
 import {
@@ -70,8 +74,8 @@ export class CurrentState {
   #machine: StateMachine;
   #isHalted = false;
 
-  constructor(options: MemberOptions, beginning: Beginning, ports: CurrentStatePorts) {
-    const { state, storage, hub, meters, restore } = beginning;
+  constructor(options: MemberOptions, restoredParts: RestoredParts, ports: CurrentStatePorts) {
+    const { state, storage, hub, meters, restore } = restoredParts;
     this.hub = hub;
     this.#options = options;
     this.#ports = ports;
@@ -196,7 +200,7 @@ function stateTransfer(snapshotStorage: SnapshotStorage, ports: StateTransferPor
     ...ports,
     ...snapshotStorage,
     createFile,
-    stage: measuredKeeps(snapshotStorage.stage, meters.receivedSnapshotSyncs),
+    stage: measuredStaging(snapshotStorage.stage, meters.receivedSnapshotSyncs),
     yieldTurn,
   });
   const installer = new MemberSnapshotInstaller({ ...ports, ...snapshotStorage });

@@ -74,7 +74,7 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
     await previous.end({ flushes: false });
     await previous.state.backend.close();
     try {
-      await staged.removeFormer(yieldTurn);
+      await staged.removePrevious(yieldTurn);
       await received.removeThrough(index);
     } catch (error) {
       if (!(error instanceof FileError)) throw error;

@@ -7,7 +7,7 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { checkServerVersion } from '../../cluster/check-version.ts';
 import { hexId } from '../../cluster/member.ts';
 import {
-  CLUSTER_VERSION_UNSURE,
+  CLUSTER_VERSION_UNDECIDED,
   isLower,
   isSameMinor,
   minorText,
@@ -75,7 +75,7 @@ export class MemberVersioning {
     this.#ports.onSettled();
     // After a downgrade, the log may hold entries that only newer servers can apply. After an
     // upgrade, it may hold 3.5's v2 entries, which crash a joining 3.7 server.
-    const isDecided = isLower(versionText(CLUSTER_VERSION_UNSURE), previous);
+    const isDecided = isLower(versionText(CLUSTER_VERSION_UNDECIDED), previous);
     if (!isDecided || isSameMinor(version, previous)) return;
     const change = isLower(version, previous) ? 'downgrade' : 'upgrade';
     this.#ports.logger.info(`Cluster version ${change} detected, forcing snapshot`, {

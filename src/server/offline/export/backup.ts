@@ -17,7 +17,7 @@ import { appliedIndexRows, membershipEdits } from '../database-edits.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState } from '../open-data-dir.ts';
 import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';
-import { checkFree, writeDataDir } from '../write-data-dir.ts';
+import { checkDestinationEmpty, writeDataDir } from '../write-data-dir.ts';
 import { checkHasWal } from './check-migration.ts';
 import type { MigratePorts } from './migrate-own.ts';
 
@@ -38,7 +38,7 @@ export interface BackupOptions {
 /** Rejects with OFFLINE_REFUSED, or with any error from reading the source or writing the copy. */
 export async function backup(options: BackupOptions, ports: MigratePorts): Promise<void> {
   const { paths, withV3, backupDir: dataDir, backupWalDir: walDir, segmentBytes } = options;
-  checkFree({ dataDir, walDir }, ports.files);
+  checkDestinationEmpty({ dataDir, walDir }, ports.files);
   checkHasWal(paths, ports.files);
   const state = await openStoppedState(paths, ports);
   try {

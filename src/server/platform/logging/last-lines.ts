@@ -13,7 +13,7 @@ const waiting = new Set<() => void>();
  * Runs all deferred tasks now. This happens automatically on `exit`, but not on termination by a
  * signal, so call it before the process kills itself.
  */
-export function writeLastLines(): void {
+export function flushLogs(): void {
   // Iterating over a Set also visits tasks that are added meanwhile.
   for (const run of waiting) run();
 }
@@ -24,7 +24,7 @@ export const logTimers: { after(delayMs: number, task: Task): Timer } = {
     const cancel = (): void => {
       clearTimeout(timer);
       waiting.delete(atExit);
-      if (waiting.size === 0) process.off('exit', writeLastLines);
+      if (waiting.size === 0) process.off('exit', flushLogs);
     };
     const run = (isExiting: boolean): void => {
       cancel();
@@ -32,7 +32,7 @@ export const logTimers: { after(delayMs: number, task: Task): Timer } = {
     };
     const atExit = (): void => run(true);
     const timer = setTimeout(() => run(false), Math.ceil(delayMs)).unref();
-    if (waiting.size === 0) process.on('exit', writeLastLines);
+    if (waiting.size === 0) process.on('exit', flushLogs);
     waiting.add(atExit);
     return { cancel };
   },

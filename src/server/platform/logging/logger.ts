@@ -10,7 +10,7 @@ import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import { JOURNAL, type LogLevel, type LogOptions } from '../../config/log-options.ts';
 import { realClock } from '../real-ports.ts';
 import { openJournal } from './journal-output.ts';
-import { logTimers, writeLastLines } from './last-lines.ts';
+import { flushLogs, logTimers } from './last-lines.ts';
 import { LogThread } from './log-thread.ts';
 import { isFileOutput, openLogOutputs } from './logger-outputs.ts';
 import { zapTime } from './zap-time.ts';
@@ -106,9 +106,9 @@ class ProcessLogger extends BoundedLog implements NamedLogger {
 
   /** Flushes the log synchronously, since the process may exit right after this line. */
   override fatal(message: string, fields?: LogFields): void {
-    writeLastLines();
+    flushLogs();
     super.fatal(message, fields);
-    writeLastLines();
+    flushLogs();
   }
 }
 

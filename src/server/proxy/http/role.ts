@@ -18,7 +18,7 @@ export function proxyDirectory(dataDir: string): string {
  * The role of the previous run; undefined on the first start. Throws V2_PROXY_DATA_DIR if the data
  * directory has both member and proxy data.
  */
-export function formerRole(
+export function previousRole(
   { dataDir, walDir }: DataDirectories,
   files: Pick<FileSystem, 'stat' | 'list'>,
   logger: Logger,

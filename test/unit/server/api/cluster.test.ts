@@ -210,7 +210,7 @@ describe('a removed member', () => {
     const sim = await started();
     sim.member.removal.applied();
     sim.member.removal.applied();
-    sim.member.removal.toldByPeer();
+    sim.member.removal.reportedByPeer();
     await sim.pass(500);
     assert.equal(await written(sim, 'a', '1'), 2);
     assert.deepEqual(sim.fatals, []);
@@ -230,7 +230,7 @@ describe('a removed member', () => {
     sim.member.propose('put', PutRequest.create({ key: utf8Bytes('a') }), ({ error }) =>
       errorCodes.push(error?.code),
     );
-    sim.member.removal.toldByPeer();
+    sim.member.removal.reportedByPeer();
     assert.deepEqual(errorCodes, ['SERVER_STOPPED']);
     assert.deepEqual(
       sim.fatals.map((error) => (error as { code?: string }).code),

@@ -139,7 +139,7 @@ describe('auth entries', () => {
     assert.deepEqual([sim.member.auth.isEnabled, sim.member.auth.revision], [true, revision]);
     assert.deepEqual(sim.member.auth.rolesOf('u'), ['r']);
     assert.equal(
-      sim.member.auth.keyAccess(user()).refusalToWrite({
+      sim.member.auth.keyAccess(user()).writeDenial({
         key: utf8Bytes('w'),
         rangeEnd: utf8Bytes(''),
       }),

@@ -17,7 +17,7 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import { alarmRefusal, applyRequest } from '../../../../src/server/apply/dispatch.ts';
+import { alarmRejection, applyRequest } from '../../../../src/server/apply/dispatch.ts';
 import type { ReplicatedState } from '../../../../src/server/apply/replicated-state.ts';
 import type { AnyRequest } from '../../../../src/server/apply/requests.ts';
 import { Alarms } from '../../../../src/server/cluster/alarms.ts';
@@ -58,7 +58,7 @@ describe('alarm gate', () => {
       const errorCode = (type: AlarmType): string | undefined => {
         const alarms = new Alarms({ put: () => undefined, remove: () => undefined });
         alarms.activate(5n, type);
-        return alarmRefusal(request, alarms)?.code;
+        return alarmRejection(request, alarms)?.code;
       };
       assert.equal(errorCode(AlarmType.NOSPACE), noSpace ? 'SERVER_NO_SPACE' : undefined);
       assert.equal(errorCode(AlarmType.CORRUPT), corrupt ? 'SERVER_CORRUPT' : undefined);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { InternalRaftRequest, PutRequest, RequestHeader } from '../../../../src/pb/index.ts';
-import { encodedEntry } from '../../../../src/server/apply/entry-data.ts';
+import { encodeEntryData } from '../../../../src/server/apply/entry-data.ts';
 
 const HEADER = RequestHeader.create({ ID: 2n ** 63n, username: 'u', authRevision: 3 });
 
@@ -17,7 +17,7 @@ it('a request of any kind -> the canonical bytes of an InternalRaftRequest', () 
     const request = message?.().create() as PutRequest;
     const whole = InternalRaftRequest.create({ header: HEADER, [name]: request });
     assert.deepEqual(
-      new Uint8Array(encodedEntry(HEADER, name as 'put', request)),
+      new Uint8Array(encodeEntryData(HEADER, name as 'put', request)),
       InternalRaftRequest.encode(whole),
       name,
     );
@@ -29,7 +29,7 @@ it('puts are encoded correctly, also when the buffer is reused after a large one
     const put = PutRequest.create({ key: utf8Bytes('k'), value: new Uint8Array(bytes).fill(7) });
     const whole = InternalRaftRequest.create({ header: HEADER, put });
     assert.deepEqual(
-      new Uint8Array(encodedEntry(HEADER, 'put', put)),
+      new Uint8Array(encodeEntryData(HEADER, 'put', put)),
       InternalRaftRequest.encode(whole),
     );
   }

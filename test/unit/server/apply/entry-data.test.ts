@@ -8,7 +8,7 @@ import {
   RequestHeader,
   V2Request,
 } from '../../../../src/pb/index.ts';
-import { decodeEntry, encodedEntry } from '../../../../src/server/apply/entry-data.ts';
+import { decodeEntry, encodeEntryData } from '../../../../src/server/apply/entry-data.ts';
 
 /** Entries from a WAL of etcd 3.5.30. */
 const ETCD_ATTRIBUTES =
@@ -46,7 +46,7 @@ describe('entry data', () => {
     assert.deepEqual(found.request.key, Uint8Array.of(0x6b, 0x31));
     assert.equal(found.id, 7587899034325160195n);
     const header = RequestHeader.create({ ID: found.id });
-    const encoded = encodedEntry(header, found.kind, found.request);
+    const encoded = encodeEntryData(header, found.kind, found.request);
     assert.equal(Buffer.from(encoded).toString('hex'), ETCD_PUT);
   });
 
@@ -59,7 +59,7 @@ describe('entry data', () => {
     assert.ok(requests.length > 25);
     for (const { name, message } of requests) {
       const request = message?.().create() as PutRequest;
-      const data = Uint8Array.from(encodedEntry(header, name as 'put', request));
+      const data = Uint8Array.from(encodeEntryData(header, name as 'put', request));
       const expected = { kind: name, request, id: header.ID, identity };
       assert.deepEqual(decodeEntry(data), expected);
       // The extra `ID` field bypasses the fast path, so the generated codec decodes this entry.

@@ -17,7 +17,7 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import { type KeyRequest, keyRefusal } from '../../../../src/server/apply/key-permissions.ts';
+import { type KeyRequest, keyDenial } from '../../../../src/server/apply/key-permissions.ts';
 import { FakeAuthBuckets } from '../../../support/auth/fake-auth-buckets.ts';
 import { FakeBucket } from '../../../support/fake-bucket.ts';
 import { attach, keyOfSlot, slotOf } from '../../../support/lease/key-slots.ts';
@@ -181,7 +181,7 @@ describe('key permissions', () => {
     it(`APPLY-I9: ${name} -> ${isAllowed ? 'allowed' : 'denied unless root or auth off'}`, () => {
       const { auth, lessor, user } = setUp();
       const code = (identity: Identity): string | undefined =>
-        keyRefusal(request, identity, { auth, lessor })?.code;
+        keyDenial(request, identity, { auth, lessor })?.code;
       assert.equal(code(user), isAllowed ? undefined : 'AUTH_PERMISSION_DENIED');
       assert.equal(code(auth.root), undefined);
       auth.disable();
@@ -194,7 +194,7 @@ describe('key permissions', () => {
     const ID = 9n;
     lessor.grant(ID, 100, 0);
     const code = () =>
-      keyRefusal({ kind: 'leaseRevoke', request: { ID } }, user, { auth, lessor })?.code;
+      keyDenial({ kind: 'leaseRevoke', request: { ID } }, user, { auth, lessor })?.code;
     const scans = t.mock.method(lessor, 'unsortedKeys').mock;
     for (const name of ['w5', 'w', 'w}']) attach(lessor, ID, name);
     assert.deepEqual([code(), scans.callCount()], [undefined, 0]);
@@ -205,9 +205,9 @@ describe('key permissions', () => {
       const request = { kind: 'leaseRevoke', request: { ID: lease } } as const;
       lessor.grant(lease, 100, 0);
       for (const one of [key('w1'), outside, key('w2')]) attach(lessor, lease, latin1(one));
-      assert.equal(keyRefusal(request, user, { auth, lessor })?.code, 'AUTH_PERMISSION_DENIED');
+      assert.equal(keyDenial(request, user, { auth, lessor })?.code, 'AUTH_PERMISSION_DENIED');
       lessor.detach(slotOf(latin1(outside)));
-      assert.equal(keyRefusal(request, user, { auth, lessor }), undefined);
+      assert.equal(keyDenial(request, user, { auth, lessor }), undefined);
     }
   });
 
@@ -215,7 +215,7 @@ describe('key permissions', () => {
     const { auth, lessor, user } = setUp();
     lessor.grant(9n, 100, 0);
     const code = (request: KeyRequest, identity: Identity): string | undefined =>
-      keyRefusal(request, identity, { auth, lessor })?.code;
+      keyDenial(request, identity, { auth, lessor })?.code;
     assert.equal(code({ kind: 'put', request: put('w') }, NOBODY), 'AUTH_USER_EMPTY');
     assert.equal(code({ kind: 'leaseRevoke', request: { ID: 9n } }, NOBODY), undefined);
     auth.addRole('another');

@@ -17,7 +17,7 @@ import { loadAwsSettings } from '../../../../src/server/backup-stores/aws-settin
 import { DirectoryStore } from '../../../../src/server/backup-stores/directory-store.ts';
 import { openStore } from '../../../../src/server/backup-stores/open-store.ts';
 import { download } from '../../../../src/server/backup-stores/resumed-download.ts';
-import { type BucketPlace, backupLocation } from '../../../../src/server/config/backup-url.ts';
+import { type BucketLocation, backupLocation } from '../../../../src/server/config/backup-url.ts';
 import { authority } from '../../../support/tls/chain-maker.ts';
 
 const SERIES = 'ab-0001-20260101T000000.000Z';
@@ -209,7 +209,7 @@ describe('the bucket store', () => {
       `[profile x]\nregion = r1\nca_bundle = ${ca}\nendpoint_url = http://e\ns3 =\n  addressing_style = virtual\n`,
     );
     const load = (query: string) =>
-      loadAwsSettings(backupLocation(`s3://b?${query}`) as BucketPlace);
+      loadAwsSettings(backupLocation(`s3://b?${query}`) as BucketLocation);
     assert.deepEqual(await load(''), {
       endpoint: undefined,
       region: 'us-east-1',

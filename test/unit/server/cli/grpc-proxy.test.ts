@@ -46,7 +46,7 @@ describe('etcd-ts grpc-proxy', () => {
     assert.equal(tls, undefined);
     assert.deepEqual(cluster.endpoints, ['127.0.0.1:2379']);
     assert.deepEqual([cluster.tls, cluster.keepAlive, cluster.discovery], Array(3).fill(undefined));
-    assert.deepEqual([cluster.maxRequestBytes, cluster.answerBytesMax], [1_572_864, 2 ** 31 - 1]);
+    assert.deepEqual([cluster.maxRequestBytes, cluster.responseBytesMax], [1_572_864, 2 ** 31 - 1]);
     assert.equal(maxConcurrentStreams, 2 ** 32 - 1);
     assert.deepEqual(proxy, {
       namespace: '',

@@ -9,7 +9,7 @@ import type { StartServer } from '../../../../src/server/cli/member-or-proxy.ts'
 import { runEtcd } from '../../../../src/server/cli/run-etcd.ts';
 import { ServerError } from '../../../../src/server/cluster/server-error.ts';
 import { FLAG_NAMES } from '../../../../src/server/config/flag-table.ts';
-import { writeLastLines } from '../../../../src/server/platform/logging/last-lines.ts';
+import { flushLogs } from '../../../../src/server/platform/logging/last-lines.ts';
 import { load } from '../../../support/config-sources.ts';
 import { recordingHost } from '../../../support/run-command.ts';
 
@@ -34,7 +34,7 @@ function fixture(argv: readonly string[], signal: Promise<StopSignal> = NEVER): 
   );
   const log = (): ReturnType<Fixture['log']> => {
     // Flush the log, as process exit would.
-    writeLastLines();
+    flushLogs();
     return readFileSync(path, 'utf8')
       .trimEnd()
       .split('\n')

@@ -5,7 +5,7 @@ import type { CommandHost } from '../../../../src/server/cli/command-host.ts';
 import { runEtcd } from '../../../../src/server/cli/run-etcd.ts';
 import { wantsWelcome, welcomeText } from '../../../../src/server/cli/welcome.ts';
 import { listenPoints } from '../../../../src/server/config/listen-points.ts';
-import { writeLastLines } from '../../../../src/server/platform/logging/last-lines.ts';
+import { flushLogs } from '../../../../src/server/platform/logging/last-lines.ts';
 import { Server } from '../../../../src/server/server.ts';
 import { load } from '../../../support/config-sources.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
@@ -83,7 +83,7 @@ describe('welcome: a member that starts', () => {
     ]);
     try {
       await runEtcd({ ...host, ...given }, (config, logger) => Server.start(config, logger));
-      writeLastLines();
+      flushLogs();
       return { printed: out() + err(), log: readFileSync(`${directory}/log`, 'utf8') };
     } finally {
       rmSync(directory, { recursive: true });

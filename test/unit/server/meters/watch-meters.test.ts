@@ -40,8 +40,8 @@ describe('WatchMeters', () => {
         time.advance(10);
         return isDone;
       };
-      assert.equal(meters.measured(meters.answersS, respond), isDone);
+      assert.equal(meters.measured(meters.controlResponsesS, respond), isDone);
     }
-    assert.deepEqual(countAndSum(meters.answersS), [1, 0.01]);
+    assert.deepEqual(countAndSum(meters.controlResponsesS), [1, 0.01]);
   });
 });

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:net';
 import { describe, it } from 'node:test';
 import { sendTraces } from '../../../../src/server/platform/trace-collector.ts';
-import { encodedSpans } from '../../../../src/server/request-log/otlp.ts';
+import { encodeSpans } from '../../../../src/server/request-log/otlp.ts';
 import { freePort } from '../../../support/processes.ts';
 import { TraceCollector } from '../../../support/trace-collector.ts';
 
-const REQUEST = encodedSpans({ 'service.name': 'a' }, [
+const REQUEST = encodeSpans({ 'service.name': 'a' }, [
   {
     traceId: new Uint8Array(16).fill(1),
     spanId: new Uint8Array(8).fill(2),

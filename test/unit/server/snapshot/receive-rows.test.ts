@@ -203,7 +203,7 @@ describe('a snapshot as a row stream', () => {
     await receiver.disks.stageBackend(KV);
     await staged.adopt();
     await receiver.current.close();
-    await staged.removeFormer(noPause);
+    await staged.removePrevious(noPause);
     await receiver.received.removeThrough(Infinity);
     assert.deepEqual(receiver.list(), ['2', '3', 'current']);
   });

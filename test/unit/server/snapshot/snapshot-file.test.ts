@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { BboltError } from '../../../../src/bbolt/index.ts';
 import { SnapshotError } from '../../../../src/server/snapshot/snapshot-error.ts';
-import { namingFile, openSnapshot } from '../../../../src/server/snapshot/snapshot-file.ts';
+import { openSnapshot, withFilePath } from '../../../../src/server/snapshot/snapshot-file.ts';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
 
 describe('openSnapshot errors', () => {
@@ -17,13 +17,13 @@ describe('openSnapshot errors', () => {
   });
 
   it('BboltError and SnapshotError get the path as a prefix; other errors do not', () => {
-    const bbolt = namingFile(new BboltError('BBOLT_DEPTH', 'a cycle'), '/db');
+    const bbolt = withFilePath(new BboltError('BBOLT_DEPTH', 'a cycle'), '/db');
     assert.ok(bbolt instanceof BboltError);
     assert.equal(bbolt.message, '/db: a cycle');
-    const snapshot = namingFile(new SnapshotError('SNAPSHOT_BAD_ROW', 'a row'), '/db');
+    const snapshot = withFilePath(new SnapshotError('SNAPSHOT_BAD_ROW', 'a row'), '/db');
     assert.ok(snapshot instanceof SnapshotError);
     assert.equal(snapshot.message, '/db: a row');
     const other = new RangeError('a bug');
-    assert.equal(namingFile(other, '/db'), other);
+    assert.equal(withFilePath(other, '/db'), other);
   });
 });

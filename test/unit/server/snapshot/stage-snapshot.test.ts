@@ -79,7 +79,7 @@ class Machine {
     const staged = await this.stage();
     await staged.adopt();
     await current.close();
-    await staged.removeFormer(noPause);
+    await staged.removePrevious(noPause);
     await this.received.removeThrough(PLACE.index);
     await staged.backend.close();
   }

@@ -1,4 +1,4 @@
-/** `MemberPeers` and `peerEnds`, with a fake transport. */
+/** `MemberPeers` and `peerCallbacks`, with a fake transport. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Message, MessageType } from '../../../../../src/pb/index.ts';
@@ -8,7 +8,7 @@ import type { LeaderRequests } from '../../../../../src/server/member/peers/lead
 import {
   MemberPeers,
   type PeersOwner,
-  peerEnds,
+  peerCallbacks,
 } from '../../../../../src/server/member/peers/member-peers.ts';
 import type { ReconfigurationDone } from '../../../../../src/server/member/peers/reconfiguration.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
@@ -223,7 +223,7 @@ describe('transport events', () => {
     const delivered = (stall: object | undefined, isLogFull: boolean) => {
       let seen: Message[] = [];
       const raft = { status: { isLogFull }, received: (messages: Message[]) => (seen = messages) };
-      peerEnds({ raft, stalls: { stall } } as never, {} as never).events.received(
+      peerCallbacks({ raft, stalls: { stall } } as never, {} as never).events.received(
         types.map((type) => Message.create({ type })),
       );
       return seen.map(({ type }) => type);
@@ -249,10 +249,10 @@ describe('transport events', () => {
       },
       cluster: { isRemoved: (id: bigint) => id === 3n },
       stalls: {},
-      removal: { toldByPeer: () => calls.push('removed') },
+      removal: { reportedByPeer: () => calls.push('removed') },
       fatal: (error: unknown) => fatals.push(error),
-    } as unknown as Parameters<typeof peerEnds>[0];
-    const ends = peerEnds(member, snapshots);
+    } as unknown as Parameters<typeof peerCallbacks>[0];
+    const ends = peerCallbacks(member, snapshots);
     assert.equal(ends.snapshots, snapshots);
     ends.events.received([]);
     ends.events.unreachable(2n);

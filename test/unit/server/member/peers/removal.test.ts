@@ -32,7 +32,7 @@ describe('a member that was removed', () => {
       const { removal, exits, pass } = setUp(electionTimeoutMs);
       removal.applied();
       removal.applied();
-      removal.toldByPeer();
+      removal.reportedByPeer();
       await pass(5000);
       assert.deepEqual(exits, [`${REMOVED} at ${ms}`]);
     });
@@ -40,8 +40,8 @@ describe('a member that was removed', () => {
 
   it('a peer reports the removal -> the member stops immediately, once', async () => {
     const { removal, exits, pass } = setUp(1000);
-    removal.toldByPeer();
-    removal.toldByPeer();
+    removal.reportedByPeer();
+    removal.reportedByPeer();
     removal.applied();
     await pass(5000);
     assert.deepEqual(exits, [`${REMOVED} at 0`]);
@@ -51,7 +51,7 @@ describe('a member that was removed', () => {
     const { removal, exits, pass } = setUp(1000);
     removal.applied();
     removal.stop();
-    removal.toldByPeer();
+    removal.reportedByPeer();
     await pass(5000);
     assert.deepEqual(exits, []);
   });

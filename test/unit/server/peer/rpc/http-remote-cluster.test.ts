@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
-import { REMOTE_ANSWER_BYTES_MAX } from '../../../../../src/server/client/peer-request.ts';
+import { PEER_RESPONSE_BYTES_MAX } from '../../../../../src/server/client/peer-request.ts';
 import { HttpRemoteCluster } from '../../../../../src/server/peer/rpc/http-remote-cluster.ts';
 
 /** Starts a server with `listener`, runs `send` against it, and stops it. */
@@ -68,8 +68,8 @@ describe('http remote cluster', () => {
     ['status 503', responding(MEMBERS, ID, 503)],
     ['a redirect', responding(MEMBERS, { ...ID, location: 'http://127.0.0.1:1/' }, 302)],
     [
-      'a body larger than REMOTE_ANSWER_BYTES_MAX',
-      responding(MEMBERS + ' '.repeat(REMOTE_ANSWER_BYTES_MAX), ID),
+      'a body larger than PEER_RESPONSE_BYTES_MAX',
+      responding(MEMBERS + ' '.repeat(PEER_RESPONSE_BYTES_MAX), ID),
     ],
     ['no response', () => undefined],
     ['a truncated response', (_, response) => void response.write('[')],

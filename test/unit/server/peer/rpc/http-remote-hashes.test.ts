@@ -5,7 +5,7 @@ import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
 import { MvccError } from '../../../../../src/mvcc/index.ts';
-import { REMOTE_ANSWER_BYTES_MAX } from '../../../../../src/server/client/peer-request.ts';
+import { PEER_RESPONSE_BYTES_MAX } from '../../../../../src/server/client/peer-request.ts';
 import type { PeerHash } from '../../../../../src/server/member/corruption/peer-hashes.ts';
 import { HttpRemoteHashes } from '../../../../../src/server/peer/rpc/http-remote-hashes.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
@@ -112,8 +112,8 @@ describe('http remote hashes', () => {
     ['status 503', responding('{}', 503)],
     ['a redirect', responding('{}', 302, { location: 'http://127.0.0.1:1/' })],
     [
-      'a body larger than REMOTE_ANSWER_BYTES_MAX',
-      responding(`{}${' '.repeat(REMOTE_ANSWER_BYTES_MAX)}`),
+      'a body larger than PEER_RESPONSE_BYTES_MAX',
+      responding(`{}${' '.repeat(PEER_RESPONSE_BYTES_MAX)}`),
     ],
     ['no response', () => undefined],
     ['a truncated response', (_request, response) => void response.write('{')],

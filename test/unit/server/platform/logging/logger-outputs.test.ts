@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { writeLastLines } from '../../../../../src/server/platform/logging/last-lines.ts';
+import { flushLogs } from '../../../../../src/server/platform/logging/last-lines.ts';
 import { openLogger } from '../../../../../src/server/platform/logging/logger.ts';
 import {
   openLogOutputs,
@@ -101,11 +101,11 @@ describe('logger-outputs: pipes', () => {
     const { state, write } = pipe(0);
     write('one\n');
     state.calls = 0;
-    writeLastLines();
+    flushLogs();
     assert.equal(state.calls, PIPE_WAITS_MAX);
     write('two\n');
     state.room = Infinity;
-    writeLastLines();
+    flushLogs();
     assert.equal(state.text, 'two\n');
   });
 
@@ -115,7 +115,7 @@ describe('logger-outputs: pipes', () => {
     write(long);
     write('dropped');
     state.room = Infinity;
-    writeLastLines();
+    flushLogs();
     assert.equal(state.text.length, long.length);
   });
 

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import type { DiscoveryConfig } from '../../../../../src/server/config/discovery-config.ts';
 import { ClusterFile } from '../../../../../src/server/proxy/http/cluster-file.ts';
 import { firstPeers } from '../../../../../src/server/proxy/http/first-peers.ts';
-import { formerRole } from '../../../../../src/server/proxy/http/role.ts';
+import { previousRole } from '../../../../../src/server/proxy/http/role.ts';
 import { MemoryFileSystem } from '../../../../sim/memory-file-system.ts';
 import { load } from '../../../../support/config-sources.ts';
 import { FakeNames } from '../../../../support/fake-names.ts';
@@ -39,7 +39,7 @@ describe('role detection from the data directory', () => {
     it(`${what} -> ${role}`, () => {
       const files = withFiles(Object.fromEntries(paths.map((path) => [path, ''])));
       const directories = { dataDir: '/data', walDir: '' };
-      assert.equal(formerRole(directories, files, new RecordingLogger()), role);
+      assert.equal(previousRole(directories, files, new RecordingLogger()), role);
     });
   }
 
@@ -53,10 +53,13 @@ describe('role detection from the data directory', () => {
         '/data/member/kv/x': '',
         '/data/proxy/cluster': '',
       });
-      assert.throws(() => formerRole({ dataDir: '/data', walDir }, files, new RecordingLogger()), {
-        code: 'V2_PROXY_DATA_DIR',
-        message: 'invalid datadir; both member and proxy directories exist',
-      });
+      assert.throws(
+        () => previousRole({ dataDir: '/data', walDir }, files, new RecordingLogger()),
+        {
+          code: 'V2_PROXY_DATA_DIR',
+          message: 'invalid datadir; both member and proxy directories exist',
+        },
+      );
     }
   });
 });
