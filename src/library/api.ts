@@ -45,7 +45,8 @@ export interface EtcdMember {
   stop(): Promise<void>;
   /**
    * Stops the member as a crash would: its connections break, and it neither transfers leadership
-   * nor flushes its backend. Keeps its data. Does nothing if it is stopped.
+   * nor flushes its backend. Keeps its data. Does nothing if it is stopped. During a start or a stop,
+   * it acts as {@link stop}.
    */
   kill(): Promise<void>;
   /**

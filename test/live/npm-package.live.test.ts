@@ -100,7 +100,7 @@ describe('the npm package', () => {
   before(async () => {
     // The `prepare` script would rebuild `dist` while other tests use it.
     const args = ['pack', ROOT, '--json', '--ignore-scripts', '--pack-destination', folder];
-    const { stdout, stderr } = await run('npm', args);
+    const { stdout, stderr } = await run('npm', args, { timeoutMs: 120_000 });
     const [first] = JSON.parse(stdout) as Packed[];
     packed = first ?? assert.fail(stderr);
   });

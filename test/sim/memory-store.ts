@@ -16,7 +16,7 @@ export function memoryStore(
         ...new Set([...files.keys()].flatMap((name) => name.split('/').slice(0, -1).slice(0, 1))),
       ]),
     remove: (name) => step().then(() => void files.delete(name)),
-    close: () => undefined,
+    close: async () => undefined,
     async write(name, content) {
       const chunks = [];
       await step();

@@ -108,7 +108,7 @@ export class BucketStore implements BackupStore {
     await this.#client.send(new DeleteObjectCommand(this.#object(name)));
   }
 
-  close(): void {
+  async close(): Promise<void> {
     this.#isClosed = true;
     this.#client.destroy();
   }

@@ -82,11 +82,15 @@ export class DirectoryStore implements BackupStore {
 
   async *read(name: string): AsyncIterable<Uint8Array> {
     const path = join(this.#directory, name);
+    const stream = createReadStream(path);
+    const closed = new Promise<void>((resolve) => stream.once('close', resolve));
     try {
-      yield* createReadStream(path);
+      yield* stream;
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
       throw new BackupError('BACKUP_MISSING', `${path} does not exist`, error);
+    } finally {
+      await closed;
     }
   }
 
@@ -97,7 +101,7 @@ export class DirectoryStore implements BackupStore {
     await rmdir(dirname(path)).catch(() => undefined);
   }
 
-  close(): void {
+  async close(): Promise<void> {
     // Nothing stays open between calls.
   }
 

@@ -9,7 +9,8 @@ import { DirectoryStore } from './directory-store.ts';
 /**
  * Returns a store that is set up on first use, so an unusable location cannot keep a member from
  * starting. If the setup fails, that call rejects and the next one tries again. Errors without a
- * code become BACKUP_STORE, prefixed with the location.
+ * code become BACKUP_STORE, prefixed with the location. Once it is closed, calls reject, and reads
+ * fail at their next chunk.
  */
 export function openStore(location: BackupLocation): BackupStore {
   const createStore = storeFactory(location);
@@ -26,19 +27,47 @@ export function openStore(location: BackupLocation): BackupStore {
       ? error
       : new BackupError('BACKUP_STORE', `${name}: ${reasonOf(error)}`, error);
   };
-  const call = <T>(use: (store: BackupStore) => Promise<T>): Promise<T> =>
-    open().then(use).catch(rethrow);
+  let isClosed = false;
+  const checkOpen = (): void => {
+    if (isClosed) rethrow('closed');
+  };
+  const inFlight = new Set<Promise<void>>();
+  /** Returns the function that ends the call. */
+  const beginCall = (): (() => void) => {
+    checkOpen();
+    let end = (): void => undefined;
+    const ended = new Promise<void>((resolve) => {
+      end = resolve;
+    });
+    inFlight.add(ended);
+    void ended.then(() => inFlight.delete(ended));
+    return end;
+  };
+  const call = async <T>(use: (store: BackupStore) => Promise<T>): Promise<T> => {
+    const end = beginCall();
+    return open().then(use).catch(rethrow).finally(end);
+  };
   return {
     list: (prefix) => call((store) => store.list(prefix)),
     directories: () => call((store) => store.directories()),
     write: (name, content) => call((store) => store.write(name, content)),
     remove: (name) => call((store) => store.remove(name)),
-    close: () => void opening?.then((store) => store.close()).catch(() => undefined),
+    async close() {
+      isClosed = true;
+      await opening?.then((store) => store.close()).catch(() => undefined);
+      await Promise.all(inFlight);
+    },
     async *read(name) {
+      const end = beginCall();
       try {
-        yield* (await open()).read(name);
+        for await (const chunk of (await open()).read(name)) {
+          checkOpen();
+          yield chunk;
+        }
       } catch (error) {
         rethrow(error);
+      } finally {
+        end();
       }
     },
   };

@@ -3,6 +3,7 @@
  * a failure, and reports it as the health condition `backup`.
  */
 import { messageOf } from '../../base/error-text.ts';
+import type { Timer } from '../../base/ports/scheduler.ts';
 import type { BackupConfig } from '../config/backup-config.ts';
 import type { BackupLocation } from '../config/backup-url.ts';
 import { type PeriodicTask, PeriodicTasks } from '../member/tasks/periodic-tasks.ts';
@@ -16,7 +17,7 @@ import type { BackupStore } from './store.ts';
 const CHECK_INTERVAL_MS = 100;
 /** Upper bounds of the backoff. Retention waits longest, since each attempt reads a whole snapshot. */
 const RETRY_MS = { log: 5000, snapshot: 60_000, retention: 3_600_000 };
-/** How long a stopping member waits for the upload of its last segment. */
+/** How long a stopping member waits for the upload of its last segment, and for files to close. */
 const CLOSING_MS = 3000;
 
 type Part = keyof typeof RETRY_MS;
@@ -36,12 +37,12 @@ export class Backups {
   readonly #ports: TaskPorts;
   readonly #periodic: PeriodicTasks;
   readonly #errors = new Map<Part, string>();
+  #skipsLastUpload = false;
 
   /**
    * Must be created before the member applies its first entry. `witness` is given when auto-repair
    * is on.
-   */ #skipsLastUpload = false;
-
+   */
   constructor(config: BackupConfig, ports: BackupPorts, witness?: StateWitness) {
     const store = ports.openStore(config.place);
     const log = new LogArchive(config.backupLogIntervalMs, {
@@ -76,26 +77,30 @@ export class Backups {
     return rpc === ('archived' satisfies ExtensionRpc) ? this.log.describe(text) : undefined;
   }
 
-  /** Resolves when the last writes are in the backup, or after a timeout. */
+  /** Resolves when the last writes are in the backup and no file of it is open, or after a timeout. */
   async close(): Promise<void> {
     const { scheduler, logger } = this.#ports;
     this.#periodic.stop();
     this.#snapshots.close();
     this.#pruning.close();
-    if (this.#skipsLastUpload) return this.#store.close();
-    await new Promise<void>((resolve, reject) => {
-      const timer = scheduler.after(CLOSING_MS, () => {
-        logger.warn('timed out uploading the last writes to the backup; stopping without them', {
-          'waited-ms': CLOSING_MS,
-        });
-        resolve();
+    let timer: Timer | undefined;
+    const timeout = new Promise<'timeout'>((resolve) => {
+      timer = scheduler.after(CLOSING_MS, () => resolve('timeout'));
+    });
+    if ((await Promise.race([this.#uploadLastWrites(), timeout])) === 'timeout') {
+      logger.warn('timed out uploading the last writes to the backup; stopping without them', {
+        'waited-ms': CLOSING_MS,
       });
-      this.log
-        .close()
-        .finally(() => timer.cancel())
-        .then(resolve, reject);
-    }).catch((error: unknown) => logger.warn('failed to back up the raft log', { error }));
-    this.#store.close();
+    }
+    await Promise.race([this.#store.close(), timeout]);
+    timer?.cancel();
+  }
+
+  async #uploadLastWrites(): Promise<void> {
+    if (this.#skipsLastUpload) return;
+    await this.log.close().catch((error: unknown) => {
+      this.#ports.logger.warn('failed to back up the raft log', { error });
+    });
   }
 
   /** For a simulated crash. */

@@ -27,7 +27,8 @@ export interface BackupStore {
   read(name: string): AsyncIterable<Uint8Array>;
   /** Succeeds if the file does not exist. */
   remove(name: string): Promise<void>;
-  close(): void;
+  /** Resolves when the calls in flight have completed or failed. Never rejects. */
+  close(): Promise<void>;
 }
 
 export const CHECKSUM_BYTES = 32;

@@ -147,7 +147,8 @@ async function run(call: CommandCall): Promise<void> {
       await writeState?.(state, plan, point);
     });
   } finally {
-    backup.close();
+    // Not awaited: a failed decryption may have abandoned its read.
+    void backup.close();
   }
 }
 

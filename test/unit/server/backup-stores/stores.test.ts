@@ -242,9 +242,9 @@ describe('the bucket store', () => {
       t,
       `endpoint=${await serve(t, (_, response) => response.end('<R></R>'))}`,
     );
-    const listing = store.list();
-    store.close();
-    await assert.rejects(listing, { code: 'BACKUP_STORE' });
+    const closed = bucketAt(t, 'endpoint=http://127.0.0.1:1');
+    await Promise.all([assert.rejects(closed.list(), { code: 'BACKUP_STORE' }), closed.close()]);
+    await assert.rejects(store.list(), { code: 'BACKUP_STORE' });
     writeFileSync(ca, 'pem');
     assert.deepEqual(await store.list(), []);
   });
@@ -296,5 +296,27 @@ describe('the directory store', () => {
     nowMs = 86_400_001;
     await store.write(`${SERIES}/2`, []);
     assert.deepEqual([existsSync(left), existsSync(growing)], [false, true]);
+  });
+});
+
+describe('closing a backup store', () => {
+  const name = `${SERIES}/a.log`;
+
+  it('waits for a write in flight, and rejects later calls', async (t) => {
+    const folder = isolate(t);
+    const store = openStore({ folder });
+    const writing = store.write(name, [randomBytes(1000)]);
+    await store.close();
+    assert.ok(existsSync(join(folder, name)));
+    await writing;
+    await assert.rejects(store.remove(name), { code: 'BACKUP_STORE' });
+  });
+
+  it('fails a read in flight', async (t) => {
+    const store = openStore({ folder: isolate(t) });
+    await store.write(name, [randomBytes(1_000_000)]);
+    const reading = assert.rejects(buffer(store.read(name)), { code: 'BACKUP_STORE' });
+    await store.close();
+    await reading;
   });
 });
