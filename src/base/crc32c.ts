@@ -64,6 +64,38 @@ export function crc32c(bytes: Uint8Array, crc = 0, start = 0, end: number = byte
   return ~c >>> 0;
 }
 
+/** The CRC of a sequence of parts. Short parts are collected, so that they are accelerated too. */
+export class RunningCrc32c {
+  #crc: number;
+  readonly #pending = new Uint8Array(16 * 1024);
+  #pendingBytes = 0;
+
+  constructor(crc = 0) {
+    this.#crc = crc;
+  }
+
+  add(bytes: Uint8Array): void {
+    if (this.#pendingBytes + bytes.length > this.#pending.length) {
+      this.#crc = crc32c(bytes, this.digest());
+      return;
+    }
+    this.#pending.set(bytes, this.#pendingBytes);
+    this.#pendingBytes += bytes.length;
+  }
+
+  /** Adds a part of which only the CRC and the length are known. */
+  combine(crc: number, length: number): void {
+    this.#crc = combineCrc32c(this.digest(), crc, length);
+  }
+
+  /** The CRC so far. More parts may follow. */
+  digest(): number {
+    this.#crc = crc32c(this.#pending, this.#crc, 0, this.#pendingBytes);
+    this.#pendingBytes = 0;
+    return this.#crc;
+  }
+}
+
 /** The CRC of `a ‖ b`, from the CRCs of `a` and `b`, and the length of `b` in bytes. */
 export function combineCrc32c(first: number, second: number, secondBytes: number): number {
   // Each byte after `a` multiplies its CRC by x^8. `power` is that factor for 1, 2, 4, … bytes.

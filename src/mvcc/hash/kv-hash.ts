@@ -7,7 +7,7 @@
  * exactly the compact revision is never included, because etcd before 3.5.16 removes it.
  */
 import { assert } from '../../base/assert.ts';
-import { combineCrc32c, crc32c } from '../../base/crc32c.ts';
+import { crc32c, RunningCrc32c } from '../../base/crc32c.ts';
 import type { Revision } from '../../base/ids.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { RevisionKey } from '../backend/revision-key.ts';
@@ -38,7 +38,7 @@ const SEED = crc32c(utf8Bytes('key'));
 
 export class KvHash {
   readonly #span: HashSpan;
-  #crc = SEED;
+  readonly #crc = new RunningCrc32c(SEED);
   /**
    * The CRC that includes every row below the compact revision. It is the hash if no row is kept,
    * and becomes undefined at the first kept row.
@@ -63,13 +63,16 @@ export class KvHash {
     if (kept) this.#crcOfAll = undefined;
     if (row.tombstone && row.main === compactRevision) return;
     if (this.#crcOfAll !== undefined) this.#crcOfAll = withRow(this.#crcOfAll, row);
-    if (kept || !isAtOrBelowCompactRev) this.#crc = withRow(this.#crc, row);
+    if (kept || !isAtOrBelowCompactRev) {
+      this.#crc.add(row.rowKey);
+      this.#crc.add(row.value);
+    }
   }
 
   /** The same as {@link add} for each of these rows, of which all are kept and none is a tombstone. */
   addLive({ crc, bytes }: RowsSum): void {
     this.#crcOfAll = undefined;
-    this.#crc = combineCrc32c(this.#crc, crc, bytes);
+    this.#crc.combine(crc, bytes);
   }
 
   /**
@@ -82,7 +85,7 @@ export class KvHash {
 
   /** The hash of the rows so far: 32 bits, unsigned. */
   get value(): number {
-    return this.#crcOfAll ?? this.#crc;
+    return this.#crcOfAll ?? this.#crc.digest();
   }
 }
 

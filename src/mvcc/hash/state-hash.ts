@@ -1,6 +1,6 @@
 /** Hash of all of the replicated state, bucket by bucket (Maintenance.Hash): a tool for tests. */
 import { equalBytes } from '../../base/bytes.ts';
-import { crc32c } from '../../base/crc32c.ts';
+import { RunningCrc32c } from '../../base/crc32c.ts';
 import { type BackendView, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { MetaKey } from '../backend/meta.ts';
@@ -16,9 +16,9 @@ export async function hashState(
   view: BackendView,
   shouldContinue: () => boolean,
 ): Promise<number | undefined> {
-  let crc = 0;
+  const crc = new RunningCrc32c();
   for (const [name, bucket] of NAMED_BUCKETS) {
-    crc = crc32c(utf8Bytes(name), crc);
+    crc.add(utf8Bytes(name));
     const cursor = backend.scan({ bucket, view, isTransient: true });
     try {
       for (;;) {
@@ -27,14 +27,16 @@ export async function hashState(
         await yieldTurn();
         if (!shouldContinue()) return undefined;
         for (const { key, value } of rows) {
-          if (!isSkipped(bucket, key)) crc = crc32c(value, crc32c(key, crc));
+          if (isSkipped(bucket, key)) continue;
+          crc.add(key);
+          crc.add(value);
         }
       }
     } finally {
       await cursor.close();
     }
   }
-  return crc;
+  return crc.digest();
 }
 
 function isSkipped(bucket: Bucket, key: Uint8Array): boolean {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { combineCrc32c, crc32c } from '../../../src/base/crc32c.ts';
+import { combineCrc32c, crc32c, RunningCrc32c } from '../../../src/base/crc32c.ts';
 
 const ascii = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text, 'latin1'));
 
@@ -43,5 +43,20 @@ describe('crc32c', () => {
     const bytes = ascii('write-ahead log record');
     assert.equal(crc32c(bytes.subarray(9), crc32c(bytes.subarray(0, 9))), crc32c(bytes));
     assert.equal(crc32c(new Uint8Array(0), 12345), 12345);
+  });
+});
+
+describe('RunningCrc32c', () => {
+  it('equals the CRC of all parts, whether they fit its buffer, fill it or exceed it', () => {
+    const running = new RunningCrc32c(7);
+    let expected = 7;
+    for (const length of [0, 17, 16_367, 1, 300, 40_000, 16_384, 0, 99, 5]) {
+      const part = Uint8Array.from({ length }, (_, at) => at * 31 + length);
+      if (length === 99) running.combine(crc32c(part), length);
+      else running.add(part);
+      expected = bitwise(part, expected);
+      part.fill(0);
+    }
+    assert.deepEqual([running.digest(), running.digest()], [expected, expected]);
   });
 });

@@ -31,10 +31,15 @@ export function writeRow(target: Uint8Array, at: number, { key, value }: Backend
 /** The rows of a chunk, as views of it. The chunk's checksum must have been checked before. */
 export function rowsOf(chunk: Uint8Array): BackendRow[] {
   const rows: BackendRow[] = [];
+  const { buffer, byteOffset } = chunk;
   for (let at = 0; at < chunk.length; ) {
-    const row = rowAt(chunk, at);
-    rows.push(row);
-    at += rowBytes(row.key, row.value);
+    const keyAt = at + ROW_HEAD_BYTES;
+    const valueAt = keyAt + (chunk[at] as number);
+    at = rowEnd(chunk, at);
+    rows.push({
+      key: new Uint8Array(buffer, byteOffset + keyAt, valueAt - keyAt),
+      value: new Uint8Array(buffer, byteOffset + valueAt, at - valueAt),
+    });
   }
   return rows;
 }
