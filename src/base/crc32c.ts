@@ -6,7 +6,7 @@ const POLYNOMIAL = 0x82f63b78;
 const SLICES = 8;
 const TABLE: Int32Array = buildTable();
 
-/** From this length on, a call of native code takes less time than the loop below. */
+/** From this length on, the native implementation is faster than the loop below. */
 const ACCELERATED_BYTES_MIN = 512;
 
 export type Crc32c = (bytes: Uint8Array, crc: number) => number;

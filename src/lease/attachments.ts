@@ -16,18 +16,18 @@ const ROW_MASK = PAGE_SLOTS - 1;
 /** Returns an owned copy of the key that has this slot in the key index. */
 export type KeyOfSlot = (slot: number) => Uint8Array;
 
-/** The part of a lease that says which keys it holds; changed by {@link Attachments} alone. */
+/** A lease's list of attached keys. Only {@link Attachments} may modify it. */
 export interface KeyHolder {
   /** The slot of the key that was attached last, or NO_KEY. */
   head: number;
   keyCount: number;
-  /** How many times a key has been attached. The newest keys are first in the list. */
+  /** Total number of attachments so far; never decreases. The newest keys are first in the list. */
   attachCount: number;
-  /** The lowest and the highest key since the lease got its second one. */
+  /** Bounds of the attached keys, tracked from the second key on. A detach does not narrow them. */
   extremes: { lowest: Uint8Array; highest: Uint8Array } | undefined;
 }
 
-/** Keys from `key` on and below `rangeEnd`. */
+/** The key range `[key, rangeEnd)`. */
 export interface KeyBounds {
   readonly key: Uint8Array;
   readonly rangeEnd: Uint8Array;
@@ -92,7 +92,7 @@ export class Attachments<Holder extends KeyHolder> {
     while (holder.head !== NO_KEY) this.detach(holder.head);
   }
 
-  /** Owned copies of the holder's keys, made one by one, from the last one attached. */
+  /** Lazily yields copies of the holder's keys, most recently attached first. */
   *unsortedKeys(holder: Holder): Iterable<Uint8Array> {
     for (let slot = holder.head; slot !== NO_KEY; slot = this.#next(slot)) yield this.#keyOf(slot);
   }
@@ -104,7 +104,7 @@ export class Attachments<Holder extends KeyHolder> {
     return slots;
   }
 
-  /** Owned copies of the keys in `slots`, made one by one. */
+  /** Lazily yields copies of the keys in `slots`. */
   *keysIn(slots: Int32Array): Iterable<Uint8Array> {
     for (const slot of slots) yield this.#keyOf(slot);
   }
@@ -115,7 +115,7 @@ export class Attachments<Holder extends KeyHolder> {
     return { key: extremes.lowest, rangeEnd: keySuccessor(extremes.highest) };
   }
 
-  /** Checks that both directions agree; `holders` are all leases that exist. */
+  /** Checks that the key-to-lease and lease-to-key mappings agree. `holders` must be all leases. */
   checkInvariants(holders: Iterable<Holder>): void {
     let held = 0;
     for (const holder of holders) {

@@ -1,11 +1,10 @@
 /**
- * Owner of leases: grants and revokes them as the log says, and on the leader knows when they
- * expire.
+ * The lessor: applies lease grants and revocations and, on the leader, tracks when leases expire.
  *
- * Two kinds of state live here. Replicated: which leases there are, their TTLs, checkpointed
- * remainders and keys; changed by applied entries only, the same on every member. Local to a
- * leader ("primary"): when each expires; made at promotion, forgotten at demotion, never
- * persisted. Time comes in as milliseconds on one monotonic clock of the caller's.
+ * It has two kinds of state. The leases, their TTLs, checkpoints and keys are replicated: only
+ * applied entries change them. Expiry times exist only on the leader (the "primary"): they are
+ * computed at promotion, dropped at demotion, and never persisted. The caller passes the time in
+ * milliseconds, always from the same monotonic clock.
  */
 import { assert, defined } from '../base/assert.ts';
 import { compareBytes, EMPTY_BYTES, u64BeBytes } from '../base/bytes.ts';
@@ -24,44 +23,44 @@ import { Lease } from './lease.ts';
 import { LeaseClock } from './lease-clock.ts';
 import { promoteExpiries } from './promotion.ts';
 
-/** Longest TTL a client may ask for, in seconds; a longer one is refused. */
+/** Maximum TTL in seconds. A grant with a longer one is rejected. */
 export const LEASE_TTL_S_MAX = 9_000_000_000;
-/** Longer lists of a lease's keys are unsorted, as all of etcd's are: sorting costs more than the rest. */
+/**
+ * Longer key lists are returned unsorted, as etcd's always are: sorting would dominate the cost.
+ */
 export const SORTED_KEYS_MAX = 1000;
-/** How long a lease reported as expired has to be revoked before it is reported again. */
+/** An expired lease is reported again if it has not been revoked within this time. */
 const REVOKE_RETRY_MS = 3000;
 
 /**
- * `scheduled`: the primary has the time that is left of long leases checkpointed. `persisted`: it does,
- * and this member keeps all checkpoints on disk, even if the cluster's version does not ask for it.
+ * `scheduled`: the primary checkpoints the remaining TTLs of long leases. `persisted`: in addition,
+ * this member stores checkpoints on disk even if the cluster version does not require it.
  */
 export type CheckpointMode = 'scheduled' | 'persisted';
 
 export interface LessorOptions {
   /** Shortest TTL in seconds; shorter ones are raised to it. */
   readonly ttlSMin: number;
-  /** Undefined: this member, as primary, has no leases checkpointed. */
+  /** If undefined, this member schedules no checkpoints while it is primary. */
   readonly checkpoints?: CheckpointMode | undefined;
 }
 
-/** The facts about one lease. */
+/** The result of {@link Lessor.timeToLive}. */
 export interface LeaseInfo {
   readonly grantedTtlS: number;
-  /** Whole seconds left, rounded towards zero; negative when it should be revoked by now. */
+  /** Whole seconds left, rounded towards zero; negative if the revocation is overdue. */
   readonly remainingTtlS: number;
-  /** As {@link Lessor.keys} returns them; empty when not asked for. */
+  /** See {@link Lessor.keys}. Empty unless requested. */
   readonly keys: Iterable<Uint8Array>;
 }
 
 /**
- * Rejects a range, or a single key if `rangeEnd` is empty. Its result for a key never changes, and it
- * accepts a range only if it accepts each key in it.
+ * A permission check for a range, or for a single key if `rangeEnd` is empty. Its result for a key
+ * must never change, and it may accept a range only if it accepts each key in it.
  */
 export type KeyCheck<Denial> = (range: KeyBounds) => Denial | undefined;
 
-/**
- * Counts for the metrics. A lessor that takes the place of another one counts on from its numbers.
- */
+/** Metric counters. A lessor that replaces another one inherits them. */
 export interface LeaseCounters {
   granted: number;
   renewed: number;
@@ -72,28 +71,27 @@ export interface LeaseCounters {
 
 export class Lessor {
   readonly counters: LeaseCounters;
-  /** The owner lets it run only while renewals can be served. */
+  /** The caller pauses this clock while renewals cannot be served. */
   readonly clock: LeaseClock = new LeaseClock();
   readonly #options: LessorOptions;
   readonly #rows: BucketWriter;
   readonly #leases = new Map<LeaseId, Lease>();
   readonly #attachments: Attachments<Lease>;
   /**
-   * On the primary every lease that is not pending, due when it expires, or, once reported, when it is to be
-   * reported again. Undefined on other members.
+   * On the primary, all leases that are not pending, ordered by expiry time or, once reported as
+   * expired, by the time of the next report. Undefined on other members.
    */
   #expiries: ExpiryHeap<Lease> | undefined;
-  /** There on the primary, if it schedules checkpoints. */
+  /** Set only on the primary, and only if checkpoints are enabled. */
   #checkpoints: CheckpointSchedule<Lease> | undefined;
-  /** The rest of a promotion. The leases that it has not reached are _pending_: they cannot expire. */
+  /**
+   * The remaining steps of a promotion. Leases not yet reached are _pending_, and cannot expire.
+   */
   #promotion: Steps | undefined;
-  /** The time on {@link clock} from which the last promotion counts the TTLs. */
+  /** The time on {@link clock} at which the last promotion restarted the TTLs. */
   #promotedMs = 0;
 
-  /**
-   * `rows` takes the writes to bucket `lease`; `counters` are those of the lessor whose place this
-   * takes.
-   */
+  /** `rows` receives the writes to bucket `lease`. Pass `counters` when replacing a lessor. */
   constructor(
     options: LessorOptions,
     rows: BucketWriter,
@@ -116,8 +114,8 @@ export class Lessor {
   }
 
   /**
-   * Adds the lease in a row of bucket `lease`, and returns its ID; not on the primary. The code that
-   * restores the keys attaches them. Throws WireError for a row that is no lease.
+   * Loads a lease from a row of bucket `lease`, and returns its ID. Must not be called on the
+   * primary. The store attaches the keys as it restores them. Throws WireError for a malformed row.
    */
   restore(row: Uint8Array): LeaseId {
     assert(!this.isPrimary, 'lessor: restored while primary');
@@ -130,7 +128,7 @@ export class Lessor {
    * Throws LEASE_NOT_FOUND for id 0, LEASE_TTL_TOO_LARGE, LEASE_EXISTS.
    */
   grant(id: LeaseId, ttlS: number, nowMs: number): number {
-    // Id 0 means "no lease"; the proposer picks an id, so only a foreign entry holds it.
+    // ID 0 means "no lease". The proposer assigns an ID, so etcd-ts never writes such an entry.
     if (id === 0n) throw notFound(id);
     if (ttlS > LEASE_TTL_S_MAX) {
       throw new LeaseError('LEASE_TTL_TOO_LARGE', `lease TTL of ${ttlS} s is too large`);
@@ -155,24 +153,24 @@ export class Lessor {
    * see `Store.visitKeys`. Throws LEASE_NOT_FOUND.
    */
   keys(id: LeaseId): Iterable<Uint8Array> {
-    const slots = this.#attachments.slots(this.#found(id));
+    const slots = this.#attachments.slots(this.#getOrThrow(id));
     const keys = this.#attachments.keysIn(slots);
     return slots.length > SORTED_KEYS_MAX ? keys : [...keys].sort(compareBytes);
   }
 
   /** The keys in any order, in constant time. They must not change during the iteration. */
   unsortedKeys(id: LeaseId): Iterable<Uint8Array> {
-    return this.#attachments.unsortedKeys(this.#found(id));
+    return this.#attachments.unsortedKeys(this.#getOrThrow(id));
   }
 
   /**
-   * Why `check` rejects one of the lease's keys; undefined if it accepts all. Usually it accepts
-   * their bounds as a whole. Otherwise it sees each key, but not those that the same function has
-   * accepted before. Neither shortcut changes the result, so all members get the same one. Throws
-   * LEASE_NOT_FOUND.
+   * The denial if `check` rejects any key of the lease, else undefined. Usually one check of the
+   * range that spans all keys is enough. Otherwise each key is checked, except those that the same
+   * function has already accepted. Neither shortcut changes the result, so it is the same on all
+   * members. Throws LEASE_NOT_FOUND.
    */
   keysDenial<Denial>(id: LeaseId, check: KeyCheck<Denial>): Denial | undefined {
-    const lease = this.#found(id);
+    const lease = this.#getOrThrow(id);
     const bounds = this.#attachments.keyBounds(lease);
     if (bounds !== undefined && check(bounds) === undefined) return undefined;
     let unchecked = lease.attachCount - (lease.accepted?.get(check) ?? 0);
@@ -185,9 +183,9 @@ export class Lessor {
     return undefined;
   }
 
-  /** Removes the lease, whose keys are deleted by now. Throws LEASE_NOT_FOUND. */
+  /** Removes the lease. Its keys must already be deleted. Throws LEASE_NOT_FOUND. */
   revoke(id: LeaseId): void {
-    const lease = this.#found(id);
+    const lease = this.#getOrThrow(id);
     this.#leases.delete(id);
     this.#attachments.detachAll(lease);
     if (!this.#isPending(lease)) this.#expiries?.remove(lease);
@@ -197,14 +195,13 @@ export class Lessor {
   }
 
   /**
-   * Notes what the leader says is left of the lease, 0 for "all of it"; the next promotion
-   * honours it. Does nothing for an unknown lease. `persist`: whether the cluster's version has all
-   * members keep it on disk.
+   * Applies a checkpoint: the remaining TTL that the next promotion uses, or 0 for the full TTL.
+   * Ignores an unknown lease. `persist`: whether the cluster version requires storing it on disk.
    */
   checkpoint(id: LeaseId, remainingTtlS: number, persist: boolean): void {
     const lease = this.#leases.get(id);
     if (lease === undefined) return;
-    // The promotion has sorted the lease by its previous time.
+    // Schedule it first: the promotion in progress has sorted it by its previous remaining TTL.
     if (this.#isPending(lease)) this.#schedule(lease, this.#expiryMs(lease), this.#promotedMs);
     lease.remainingTtlS = remainingTtlS;
     if (persist || this.#options.checkpoints === 'persisted') this.#persist(lease);
@@ -233,8 +230,8 @@ export class Lessor {
   }
 
   /**
-   * Like {@link renew}, but is not counted, and returns 0 unless primary. For a renewal that has
-   * arrived and may have to wait: its lease must not expire meanwhile.
+   * Like {@link renew}, but does not update the metrics, and returns 0 unless primary. Keeps a
+   * lease from expiring while a renewal that has already arrived waits to be served.
    */
   extend(id: LeaseId, nowMs: number): number {
     const expiries = this.#expiries;
@@ -248,14 +245,14 @@ export class Lessor {
     return lease.ttlS;
   }
 
-  /** Whether the lease exists, and its time is over. Only the primary can tell: elsewhere false. */
+  /** Whether the lease exists and has expired. Always false unless primary. */
   isExpired(id: LeaseId, nowMs: number): boolean {
     const lease = this.#leases.get(id);
     if (lease === undefined || this.#expiries?.has(lease) !== true) return false;
     return lease.expiryMs <= this.clock.at(nowMs);
   }
 
-  /** Whether the lease has a checkpointed remainder, which is to be reset before a renewal. */
+  /** Whether the lease has a checkpointed remaining TTL, which must be reset before a renewal. */
   isCheckpointed(id: LeaseId): boolean {
     return (this.#leases.get(id)?.remainingTtlS ?? 0) > 0;
   }
@@ -278,19 +275,19 @@ export class Lessor {
     const leftMs = this.#expiryMs(lease) - this.clock.at(nowMs);
     return {
       grantedTtlS: lease.ttlS,
-      // Adding 0 turns a negative zero into a plain one.
+      // Adding 0 turns -0 into 0.
       remainingTtlS:
         Math.trunc((this.#isPending(lease) ? Math.max(leftMs, 1000) : leftMs) / 1000) + 0,
       keys: withKeys ? this.keys(id) : [],
     };
   }
 
-  /** All leases: on the primary those that expire first come first, elsewhere as granted. */
+  /** All lease IDs: ordered by expiry on the primary, and in insertion order elsewhere. */
   *list(): Steps<LeaseId[]> {
     let leases = [...this.#leases.values()];
     if (this.isPrimary) {
       leases = yield* sortInSlices(leases, {
-        of: (one) => this.#expiryMs(one),
+        of: (lease) => this.#expiryMs(lease),
         compare: (a, b) => a - b,
       });
     }
@@ -298,9 +295,9 @@ export class Lessor {
   }
 
   /**
-   * This member leads now: every lease expires again, after its full (or checkpointed) time
-   * plus `extensionMs` during which clients may have had nobody to renew at. Only the first slice of
-   * that work is done here: see {@link continuePromotion}.
+   * Call when this member becomes leader. Restarts each lease with its full (or checkpointed) TTL
+   * plus `extensionMs`, since clients could not renew while there was no leader. Runs only the
+   * first slice of that work: see {@link continuePromotion}.
    */
   promote(nowMs: number, extensionMs: number): void {
     const leaseMs = this.clock.at(nowMs);
@@ -320,7 +317,7 @@ export class Lessor {
     return this.#promotion !== undefined;
   }
 
-  /** This member does not lead any more: its leases do not expire. */
+  /** Call when this member loses leadership. It stops tracking expiry. */
   demote(): void {
     this.#promotion = undefined;
     this.#expiries = undefined;
@@ -328,8 +325,8 @@ export class Lessor {
   }
 
   /**
-   * Up to `leasesMax` leases that have expired, for the leader to propose their revocation. One
-   * that is reported is reported again only when it still exists 3 s later. Empty on other members.
+   * Up to `leasesMax` expired leases, for the leader to revoke. A lease is returned again only if
+   * it still exists after {@link REVOKE_RETRY_MS}. Empty on other members.
    */
   expired(nowMs: number, leasesMax: number): LeaseId[] {
     const expired: LeaseId[] = [];
@@ -371,7 +368,7 @@ export class Lessor {
     this.#rows.put(Bucket.lease, u64BeBytes(lease.id), LeaseRow.encode(row));
   }
 
-  #found(id: LeaseId): Lease {
+  #getOrThrow(id: LeaseId): Lease {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw notFound(id);
     return lease;

@@ -216,7 +216,7 @@ export class Compactor {
   }
 
   readonly #report = {
-    // Only decides what is read: `RemovalPass` determines by itself which rows to delete.
+    // Only limits which rows are scanned: `RemovalPass` decides on its own which to delete.
     removed: ({ main }: RevisionPair): void => this.#stretches?.markRemoved(main),
     freed: (slot: Slot): void => {
       assert(this.#ports.values.view(slot) === undefined, 'a deleted key has no value in memory');

@@ -9,7 +9,7 @@ import { type KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';
 import type { StorePorts } from './store-ports.ts';
 import type { ValueCache } from './value-cache.ts';
 
-/** Bytes of keys after which a step ends. */
+/** A call returns early once its keys total this many bytes. */
 const STEP_BYTES = 1024 * 1024;
 
 export interface ListedKey {
@@ -51,7 +51,7 @@ export class KeyBrowser {
     return spans.reduce((sum, span) => sum + this.#index.countLive(span), 0);
   }
 
-  /** Up to `limit` live keys from the one at `position` on; fewer if they are very long. */
+  /** Up to `limit` live keys, starting at `position`; fewer if they are very long. */
   keys(spans: readonly KeySpan[], position: number, limit: number): Uint8Array[] {
     const keys: Uint8Array[] = [];
     let [skip, bytes] = [position, 0];

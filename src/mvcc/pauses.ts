@@ -1,4 +1,6 @@
-/** The pauses of background jobs, which a flag can make longer than a stop may take. */
+/**
+ * Interruptible pauses for background jobs, so that a long configured pause cannot delay a stop.
+ */
 export class Pauses {
   readonly #pause: () => Promise<void>;
   readonly #running = new Set<() => void>();
@@ -17,7 +19,7 @@ export class Pauses {
       this.#pause().then(end, reject);
     });
 
-  /** Ends the pauses in progress. Later ones have their full length. */
+  /** Interrupts the current pauses. Later pauses are not affected. */
   endAll(): void {
     for (const end of this.#running) end();
   }

@@ -30,7 +30,7 @@ export interface ResponseRoom {
   wait(bytes: number, isAbandoned: () => boolean): Promise<void>;
   /** A new spool, for a response that may become long. Without it, responses stay in memory. */
   readonly spool?: ((isForWrite?: boolean) => Spool) | undefined;
-  /** What a long write awaits before its next slice, if the disk lags behind the spool of a write. */
+  /** Backpressure: a long write awaits this between slices while its spool has a disk backlog. */
   spoolBacklog?(): Promise<void> | undefined;
   resize?(shares: ResponseShares): void;
 }

@@ -3,7 +3,7 @@ import { assert } from '../base/assert.ts';
 import type { Revision } from '../base/ids.ts';
 import { MvccError } from './errors.ts';
 
-/** Revision of a store that nothing was ever written to; its first write makes the next one. */
+/** The revision of an empty store. The first write gets the next one. */
 export const REVISION_EMPTY: Revision = 1;
 /** The compact revision of a store that was never compacted. */
 export const COMPACT_NONE: Revision = -1;

@@ -11,7 +11,7 @@ export class StoreCounters {
   putBytes = 0;
   #before = 0;
 
-  /** Operations of the current request. */
+  /** The number of operations in the current request so far. */
   get ofRequest(): number {
     return this.ranges + this.puts + this.deletes - this.#before;
   }

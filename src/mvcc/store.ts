@@ -351,7 +351,7 @@ export class Store implements History {
     return this.#hashes.byScan(revision);
   }
 
-  /** The hashes of the last compactions that were done, by ascending revision. */
+  /** The hashes of the most recent finished compactions, by ascending revision. */
   get compactionHashes(): readonly LocalHash[] {
     return this.#hashes.compactionHashes;
   }
@@ -423,7 +423,7 @@ export class Store implements History {
     }
   }
 
-  /** The memory that the parts of the store hold. */
+  /** Memory usage by component. */
   get memoryBytes(): Readonly<Record<'index' | 'valueCache' | 'writeBuffer' | 'ranges', number>> {
     const { index, values, buffer } = this.#ports;
     return {

@@ -9,7 +9,7 @@ import type { KeyIndex, RevisionPair, Slot } from './key-index.ts';
 import type { StorePorts } from './store-ports.ts';
 import type { PinnedState } from './write-buffer.ts';
 
-/** Where unflushed rows are looked up: the write buffer as it is, or a pinned state of it. */
+/** The source of unflushed rows: the live write buffer, or a pinned view of it. */
 export type RowSource = Pick<PinnedState, 'row'>;
 
 /** A put whose value has to be read from the backend. */
@@ -19,7 +19,9 @@ export interface Miss extends RevisionPair {
 
 /** Values that a prefetch reads at once. */
 const PREFETCH_ROWS = 16;
-/** The part of the cache that one prefetch may fill, so that it does not evict its own values. */
+/**
+ * The fraction of the cache that one prefetch may fill, so that it does not evict its own values.
+ */
 const PREFETCH_SHARE = 1 / 4;
 
 export class StoredValues {
@@ -49,7 +51,9 @@ export class StoredValues {
     return backend.valueBytesMax(revisionKey(at.main, at.sub));
   }
 
-  /** Newest value of a live slot, if the cache has it. A view, as that of `inMemory`. */
+  /**
+   * The cached newest value of a live slot, if any. A view, valid as long as that of `inMemory`.
+   */
   cached(slot: Slot): Uint8Array | undefined {
     return this.#ports.values.view(slot);
   }

@@ -35,7 +35,7 @@ const BYTES_MAX = 2 ** 33;
 /** Slabs whose referenced values get a second chance in one eviction. The next slab is emptied. */
 export const SPARED_SLABS_MAX = 8;
 
-/** The part of the cache that long offered values may fill, so that a small store is all in memory. */
+/** The fraction of the cache that `offer` may fill with long values, so that a small store fits. */
 const OFFERED_SHARE = 1 / 4;
 /** A miss reads a whole chunk, so values up to this length benefit most per cached byte. */
 export const SHORT_BYTES_MAX = 2048;

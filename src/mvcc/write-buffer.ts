@@ -72,7 +72,7 @@ interface Generation {
   readonly batch: BackendBatch;
   readonly operations: number;
   readonly index: LogIndex;
-  /** `bytesWritten` at its end. */
+  /** The value of `bytesWritten` when the batch was cut. */
   readonly bytesEnd: number;
 }
 
@@ -85,7 +85,7 @@ export class WriteBuffer implements BucketWriter {
   /** The batch being filled. */
   #batch: BackendBatch;
   #bytesWritten = 0;
-  /** `bytesWritten` where the batch being filled begins. */
+  /** The value of `bytesWritten` when the current batch started. */
   #bytesCut = 0;
   #bytesFlushed = 0;
   #rowBytesWritten = 0;
@@ -94,7 +94,7 @@ export class WriteBuffer implements BucketWriter {
   #appliedTerm: Term;
   #durableIndex: LogIndex;
 
-  /** The commit that is running; stays once one has failed, so that all later ones fail, too. */
+  /** The commit in flight. Stays set after a failure, so that all later commits fail too. */
   #inFlight: Promise<void> | undefined;
   /** The commit that follows the one in flight; its batch is not cut yet. */
   #following: Promise<void> | undefined;
@@ -168,7 +168,7 @@ export class WriteBuffer implements BucketWriter {
     return this.#rows.between(from, to, part);
   }
 
-  /** Renews the retention of flushed rows, which ends after `keptBytesMax` without a call. */
+  /** Keeps flushed rows in memory for watchers, until `keptBytesMax` are written without a call. */
   noteHistoryRead(): void {
     this.#rows.noteHistoryRead();
   }

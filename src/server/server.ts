@@ -79,7 +79,7 @@ export class Server {
   crash(reason: Error): void {
     const { listeners, transport, serving, member } = this.#served;
     listeners.dropConnections();
-    // A member that has crashed has nobody to report a failed close to.
+    // After a crash, a failure to close is irrelevant.
     transport.stop().catch(() => undefined);
     serving.backups?.skipLastUpload();
     member.fatal(reason);

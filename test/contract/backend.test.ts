@@ -109,7 +109,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.deepEqual(await drain(backend.scan({ bucket: Bucket.cluster })), []);
     });
 
-    test('keys: empty, 0x00 and 0xff are keys like any other', async (t) => {
+    test('keys: empty, 0x00 and 0xff are valid', async (t) => {
       const { backend } = await opened(t);
       const keys = [
         new Uint8Array(0),
@@ -174,7 +174,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.deepEqual(await backend.getMany(Bucket.key, []), []);
     });
 
-    test('scan: [from, to), both ways', async (t) => {
+    test('scan: [from, to), forward and in reverse', async (t) => {
       const { backend } = await opened(t);
       await write(backend, { a: '1', b: '2', c: '3', d: '4' });
       const bucket = Bucket.key;
@@ -196,7 +196,7 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.equal((await drain(backend.scan({ bucket: Bucket.key }), 100)).length, 6);
     });
 
-    test('scan: transient scans side by side -> each row is intact until its cursor is used again', async (t) => {
+    test('scan: concurrent transient scans do not invalidate each other’s rows', async (t) => {
       const { backend } = await opened(t);
       const batch = backend.batch();
       const sizes = Array.from({ length: 250 }, (_, at) => (at === 100 ? 1_500_000 : at * 100));

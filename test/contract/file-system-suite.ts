@@ -22,7 +22,7 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
     });
   };
 
-  test(`file system (${name}): changes in the background -> visible once they resolve`, async () => {
+  test(`file system (${name}): background operations -> visible once they resolve`, async () => {
     const { files, directory } = make();
     const { background } = files;
     const inner = `${directory}/d`;
@@ -39,7 +39,7 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
     await assert.rejects(background.syncDirectory(inner), { code: 'FILE_NOT_FOUND' });
   });
 
-  test(`file system (${name}): a file in the background -> written, truncated, read, removed`, async () => {
+  test(`file system (${name}): background write, truncate, read and remove`, async () => {
     const { files, directory } = make();
     const { background } = files;
     const path = `${directory}/a`;
@@ -133,22 +133,22 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
 
   check('create over an existing name -> FILE_EXISTS', (files, directory) => {
     writeFile(files, `${directory}/a`, [1]);
-    refuses('FILE_EXISTS', `${directory}/a`, () => files.open(`${directory}/a`, 'create'));
+    assertFails('FILE_EXISTS', `${directory}/a`, () => files.open(`${directory}/a`, 'create'));
   });
 
   check('missing names -> FILE_NOT_FOUND', (files, directory) => {
     const missing = `${directory}/missing`;
-    refuses('FILE_NOT_FOUND', missing, () => files.open(missing, 'read'));
-    refuses('FILE_NOT_FOUND', missing, () => files.open(missing, 'write'));
-    refuses('FILE_NOT_FOUND', missing, () => files.readFile(missing));
-    refuses('FILE_NOT_FOUND', missing, () => files.list(missing));
-    refuses('FILE_NOT_FOUND', missing, () => {
+    assertFails('FILE_NOT_FOUND', missing, () => files.open(missing, 'read'));
+    assertFails('FILE_NOT_FOUND', missing, () => files.open(missing, 'write'));
+    assertFails('FILE_NOT_FOUND', missing, () => files.readFile(missing));
+    assertFails('FILE_NOT_FOUND', missing, () => files.list(missing));
+    assertFails('FILE_NOT_FOUND', missing, () => {
       files.remove(missing);
     });
-    refuses('FILE_NOT_FOUND', missing, () => {
+    assertFails('FILE_NOT_FOUND', missing, () => {
       files.rename(missing, `${directory}/b`);
     });
-    refuses('FILE_NOT_FOUND', missing, () => {
+    assertFails('FILE_NOT_FOUND', missing, () => {
       files.syncDirectory(missing);
     });
     assert.equal(files.stat(missing), undefined);
@@ -171,17 +171,17 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
     assert.deepEqual(files.list(directory), expected);
   });
 
-  check('make directory -> parents too, and again without an error', (files, directory) => {
+  check('make directory -> creates parents, and is idempotent', (files, directory) => {
     files.makeDirectory(`${directory}/x/y/z`);
     files.makeDirectory(`${directory}/x/y/z`);
     assert.deepEqual(files.list(`${directory}/x/y`), ['z']);
     writeFile(files, `${directory}/file`, [1]);
-    refuses('FILE_EXISTS', `${directory}/file`, () => {
+    assertFails('FILE_EXISTS', `${directory}/file`, () => {
       files.makeDirectory(`${directory}/file`);
     });
   });
 
-  check('rename -> replaces a file, moves a folder with its content', (files, directory) => {
+  check('rename -> replaces a file, moves a directory and its files', (files, directory) => {
     writeFile(files, `${directory}/a`, [1]);
     writeFile(files, `${directory}/b`, [2]);
     files.rename(`${directory}/a`, `${directory}/b`);
@@ -194,10 +194,10 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
     files.syncDirectory(directory);
   });
 
-  check('rename over a folder that is not empty -> FILE_EXISTS', (files, directory) => {
+  check('rename over a non-empty directory -> FILE_EXISTS', (files, directory) => {
     files.makeDirectory(`${directory}/from`);
     files.makeDirectory(`${directory}/to/full`);
-    refuses('FILE_EXISTS', undefined, () => {
+    assertFails('FILE_EXISTS', undefined, () => {
       files.rename(`${directory}/from`, `${directory}/to`);
     });
   });
@@ -222,7 +222,7 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
   });
 
   check(
-    'remove and remove tree of large files -> the names are gone, handles go on',
+    'remove and remove tree of large files -> the names are gone, handles stay usable',
     (files, directory) => {
       const large = new Uint8Array(2 << 20).fill(7);
       const names = ['a', 'x/b', 'x/y/c', 'x/y/d'].map((name) => `${directory}/${name}`);
@@ -246,7 +246,7 @@ function writeFile(files: FileSystem, path: string, bytes: readonly number[]): v
   file.close();
 }
 
-function refuses(code: FileErrorCode, path: string | undefined, run: () => unknown): void {
+function assertFails(code: FileErrorCode, path: string | undefined, run: () => unknown): void {
   assert.throws(run, (error) => {
     assert.ok(error instanceof FileError);
     assert.equal(error.code, code);

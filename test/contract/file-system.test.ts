@@ -29,7 +29,7 @@ fileSystemSuite('node, without syncs', () => ({
   directory: fs.mkdtempSync(path.join(scratch, 'test-')),
 }));
 
-test('file system (node): synced unless told otherwise', (t) => {
+test('file system (node): calls fsync unless unsafeNoFsync is set', (t) => {
   const calls = [t.mock.method(fs, 'fsyncSync'), t.mock.method(fs, 'fdatasyncSync')];
   const syncs = (files: NodeFileSystem, name: string): number[] => {
     const before = calls.map(({ mock }) => mock.callCount());
@@ -43,7 +43,7 @@ test('file system (node): synced unless told otherwise', (t) => {
   assert.deepEqual(syncs(new NodeFileSystem({ unsafeNoFsync: true }), 'unsynced'), [0, 0]);
 });
 
-test('file system (node): new files and folders -> private to the user', () => {
+test('file system (node): new files and directories -> private to the user', () => {
   const files = new NodeFileSystem();
   files.makeDirectory(`${scratch}/modes/below`);
   files.open(`${scratch}/modes/file`, 'create').close();
@@ -51,7 +51,7 @@ test('file system (node): new files and folders -> private to the user', () => {
   assert.equal(fs.statSync(`${scratch}/modes/file`).mode & 0o777, 0o600);
 });
 
-test('file system (node): preallocate -> the disk blocks are really taken', () => {
+test('file system (node): preallocate -> disk blocks are allocated', () => {
   const file = new NodeFileSystem().open(`${scratch}/blocks`, 'create');
   file.preallocate(1_500_000);
   file.dataSync();
@@ -59,7 +59,7 @@ test('file system (node): preallocate -> the disk blocks are really taken', () =
   assert.ok(fs.statSync(`${scratch}/blocks`).blocks * 512 >= 1_500_000);
 });
 
-test('file system (node): a write the device refuses -> a FileError that names it', () => {
+test('file system (node): a failed write -> a FileError that names it', () => {
   const file = new NodeFileSystem().open('/dev/full', 'write');
   assert.throws(
     () => {
@@ -73,7 +73,7 @@ test('file system (node): a write the device refuses -> a FileError that names i
   file.close();
 });
 
-test('file system (node): a quota that is used up, for which Node has no name -> FILE_NO_SPACE', () => {
+test('file system (node): EDQUOT, which Node has no name for -> FILE_NO_SPACE', () => {
   const cause = Object.assign(new TypeError('Unknown system error -122'), {
     code: 'Unknown system error -122',
     errno: -122,

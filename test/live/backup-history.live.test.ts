@@ -50,8 +50,8 @@ async function checkedArchive(t: TestContext, archive: string) {
   return { folder, url, restore };
 }
 
-describe('the histories of a backup', { skip }, () => {
-  it('BACKUP-I11: all members stop at once, twice -> every write is there, in one history', async (t) => {
+describe('backup histories', { skip }, () => {
+  it('BACKUP-I11: all members stop at once, twice -> one history with every write', async (t) => {
     const { url, restore } = location(t);
     const cluster = await clusterWith(t, 3, url, STABLE_LEADER, '--backup-log-interval=1h');
     for (const round of [1, 2]) {

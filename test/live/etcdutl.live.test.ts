@@ -393,7 +393,7 @@ describe('etcdutl-ts compared with etcdutl', { skip: SKIP }, () => {
     }
   });
 
-  it('restored for three members -> they make a cluster with the same state', async () => {
+  it('restored for three members -> they form a cluster with the same state', async () => {
     const ports = [await freePort(), await freePort(), await freePort()];
     const peers = ports.map((port, at) => [`m${at}`, `http://127.0.0.1:${port}`] as const);
     const initialCluster = peers.map((pair) => pair.join('=')).join(',');

@@ -173,7 +173,7 @@ describe('START-I1 a start that fails leaves nothing open', () => {
     await assertFailsCleanly(starting, /aborted by the test/);
   });
 
-  it('serve: aborted while a connection thread starts, whose one descriptor is never closed', async () => {
+  it('serve: aborted while a connection thread starts -> leaks only one descriptor', async () => {
     const starting = start(
       newDirectory(),
       ['--connection-threads=1'],

@@ -76,7 +76,7 @@ const FAULTS = {
 
 describe('failover', () => {
   for (const [name, { times, begin }] of Object.entries(FAULTS)) {
-    it(`NODE-I34: the leader is ${name} ${times} times -> no request fails, and each put counts once`, async (t) => {
+    it(`NODE-I34: leader ${name} ${times} times -> no failures or duplicate puts`, async (t) => {
       const cluster = await LiveCluster.start(3);
       t.after(() => cluster.dispose());
       const load = new CountingClients();
@@ -126,7 +126,7 @@ describe('failover', () => {
     assert.deepEqual([await versionOf(client, kept), await versionOf(client, cancelled)], [1, 0]);
   });
 
-  it('NODE-I34: leadership moves to an etcd member -> each put counts once', {
+  it('NODE-I34: leadership moves to an etcd member -> each put is applied once', {
     skip: liveSkipReason('etcd'),
   }, async (t) => {
     const cluster = await LiveCluster.start(3, { kind: ['etcd-ts', 'etcd-ts', 'etcd'] });

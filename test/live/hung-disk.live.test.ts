@@ -89,7 +89,7 @@ it('the main thread of a serving member changes no file', { skip }, async (t) =>
   }
 });
 
-it('a frozen file system with the data and the log, and no free pool thread -> reads and probes respond', {
+it('data and log on a frozen file system, thread pool exhausted -> reads and probes respond', {
   skip: freezableDiskSkipReason(),
 }, async (t) => {
   const disk = new FreezableDisk();

@@ -119,7 +119,7 @@ const without = (
   Object.fromEntries(Object.entries(shapes).filter(([name]) => !names.includes(name)));
 
 describe('metrics: etcd-ts', () => {
-  it('METRICS-I1: exactly the series of the list, with their types and labels', async () => {
+  it('METRICS-I1: exports exactly the listed series, with their types and labels', async () => {
     await withMember('etcd-ts', async (member, client) => {
       await scrape(member);
       const end = await someCalls(client);

@@ -204,7 +204,7 @@ describe('process: start', () => {
     });
   });
 
-  it('--wal-dir with other files in it -> they stay', async () => {
+  it('--wal-dir with unrelated files -> they are preserved', async () => {
     const walDir = temporaryFolder();
     writeFileSync(join(walDir, 'notes'), 'mine');
     await withMember({ flags: [`--wal-dir=${walDir}`] }, async (member) => {

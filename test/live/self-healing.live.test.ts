@@ -54,7 +54,7 @@ async function flip(member: MemberProcess, to = 'as-rotten!'): Promise<void> {
 }
 
 describe('self-healing', { skip: liveSkipReason('etcdctl') }, () => {
-  it('NOSPACE from history is cleared; from live keys it stays, and they are named', async (t) => {
+  it('NOSPACE due to history is cleared; due to live keys, it stays and names them', async (t) => {
     const cluster = await clusterWith(
       t,
       3,

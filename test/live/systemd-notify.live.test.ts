@@ -96,7 +96,7 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
     for (const [i, sender] of SENDERS.entries()) {
       const title = `sender ${i + 1}, ${sender.command}, to an address of kind ${kind}`;
       const isPrivileged = isRoot && sender.command !== 'perl';
-      it(`${title} -> one message${isPrivileged ? ' in the name of this process' : ''}`, {
+      it(`${title} -> one message${isPrivileged ? ' with the PID of this process' : ''}`, {
         skip: lacks(sender.command),
       }, async () => {
         await withListener(kind, async (listener, socket) => {

@@ -160,7 +160,7 @@ describe('connection threads', () => {
     assert.ok(served > load.reads / 2);
   });
 
-  it('RELAY-I3: short and long values of many writers -> quick and stalled watchers get each, in order', {
+  it('RELAY-I3: concurrent writes of mixed sizes -> fast and stalled watchers get all, in order', {
     timeout: 120_000,
   }, async (t) => {
     const member = await startWith(t, '', THREE);

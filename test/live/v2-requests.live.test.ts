@@ -90,7 +90,7 @@ describe("the v2 API, compared with etcd's recorded responses", () => {
     }
   });
 
-  it('16 requests to a follower of three', { timeout: 240_000 }, async () => {
+  it('16 requests to a follower in a three-member cluster', { timeout: 240_000 }, async () => {
     const cluster = await LiveCluster.start(3, { flags: [...FLAGS, STABLE_LEADER] });
     try {
       const leading = await cluster.leader();

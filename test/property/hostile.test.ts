@@ -124,7 +124,7 @@ async function assertServes(sim: SimMember): Promise<void> {
 }
 
 describe(`hostile requests (SEED=${SEED})`, () => {
-  it(`${REQUESTS} to all methods -> answered or refused; the member lives`, async (t) => {
+  it(`${REQUESTS} requests to all methods -> each gets a response; no crash`, async (t) => {
     const sim = new SimMember(SEED);
     await sim.start();
     const random = new SeededRandom(SEED);

@@ -113,7 +113,7 @@ class Run {
 }
 
 describe(`range streams under writes (SEED=${SEED})`, () => {
-  it('API-I19: the chunks together -> what a Range said as the stream began', async (t) => {
+  it('API-I19: the merged chunks equal a Range at the start of the stream', async (t) => {
     const ends = { whole: 0, compacted: 0 };
     let chunks = 0;
     for (let seed = SEED; seed < SEED + RUNS; seed++) {

@@ -68,7 +68,7 @@ class Held {
   readonly rows: StoredKey[] = [];
   #bytes = 0;
 
-  /** Adds `rows` and returns their size in bytes. `coming` is their count plus the rows to come. */
+  /** Adds `rows` and returns their size in bytes. `coming` counts these and all remaining rows. */
   add(rows: readonly StoredKey[], coming = rows.length): number {
     const bytes = rows.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
     this.#bytes += bytes;

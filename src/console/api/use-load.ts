@@ -9,7 +9,7 @@ export interface Load<T> {
   readonly reload: () => void;
 }
 
-/** Data that is polled less often than this does not count for the age in the header. */
+/** Data that is polled less often than this does not affect the data age shown in the header. */
 const FREQUENT_MS = 5000;
 
 /** `about` identifies the data: when it changes, the result is dropped. Escape stops a first load. */

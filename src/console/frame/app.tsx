@@ -1,4 +1,4 @@
-/** The frame around all pages. */
+/** The app shell that surrounds all pages. */
 import { useEffect, useErrorBoundary } from 'preact/hooks';
 import { contactError, isStale } from '../api/freshness.ts';
 import { isLoginNeeded } from '../api/login.ts';

@@ -16,12 +16,12 @@ export const PAGE_LETTERS: Readonly<Record<PageName, string>> = {
   charts: 'h',
 };
 
-let former = '';
+let previousKey = '';
 
 export function onShortcut(event: KeyboardEvent): void {
   const { key, ctrlKey, metaKey, altKey } = event;
-  const before = former;
-  former = '';
+  const before = previousKey;
+  previousKey = '';
   if (document.querySelector('dialog[open], :popover-open') !== null) return;
   if ((ctrlKey || metaKey) && key.toLowerCase() === 'k') return press('Ctrl+K', event);
   const isTyping = (event.target as Element).matches(
@@ -29,7 +29,7 @@ export function onShortcut(event: KeyboardEvent): void {
   );
   // AltGr, which some keyboards need for brackets, comes as Ctrl and Alt together.
   if (isTyping || metaKey || ctrlKey !== altKey || settings.value.letters === 'off') return;
-  former = key;
+  previousKey = key;
   const page = PAGES.find((one) => before === 'g' && PAGE_LETTERS[one] === key);
   if (page === undefined) press(key, event);
   else go(page);

@@ -5,7 +5,7 @@ import { useLayoutEffect, useRef } from 'preact/hooks';
 export interface Action {
   readonly label: string;
   readonly icon: IconNode;
-  /** If it fails, a notice says why. */
+  /** A failure is shown as a notification. */
   readonly run: () => unknown;
   readonly isDanger?: boolean;
   readonly isMain?: boolean;

@@ -6,7 +6,7 @@ import { Icon } from './icon.tsx';
 import { attempt } from './notice.tsx';
 
 interface ButtonProps {
-  /** If it fails, a notice says why. */
+  /** A failure is shown as a notification. */
   act: () => unknown;
   letter?: string | undefined;
   icon?: IconNode;

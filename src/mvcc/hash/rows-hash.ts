@@ -18,7 +18,7 @@ import { type HashSpan, KvHash } from './kv-hash.ts';
 export interface HashedRows {
   /** The rows of bucket `key` in order, slice by slice; the same at each call. */
   readonly rows: () => AsyncIterable<readonly BackendRow[]>;
-  /** The higher of scheduledCompactRev and finishedCompactRev; undefined without both. */
+  /** The higher of scheduledCompactRev and finishedCompactRev; undefined if neither is set. */
   readonly compactRevision: Revision | undefined;
 }
 

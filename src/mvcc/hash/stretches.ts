@@ -33,7 +33,7 @@ export interface StretchOptions {
   /** The size of bucket `key`. */
   readonly rowBytes: number;
   readonly rows: number;
-  /** So many rows make a stretch, even if they are short. */
+  /** The minimum row count at which a stretch is complete even if it has few bytes. */
   readonly stretchRowsMin: number;
 }
 
@@ -64,7 +64,7 @@ export class Stretches {
     if (row.tombstone) open.hasGarbage = true;
   }
 
-  /** Takes over a stretch without garbage. Short neighbours are merged. */
+  /** Reuses a stretch without garbage from the previous compaction. Merges short neighbours. */
   addStretch(stretch: Stretch): void {
     const open = this.#stretches.at(-1);
     if (open === undefined || this.#isFull(open.bytes + stretch.bytes, open.rows + stretch.rows)) {

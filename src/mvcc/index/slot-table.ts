@@ -59,7 +59,7 @@ export class SlotTable {
     return NO_SLOT;
   }
 
-  /** Adds a slot. Its key is stored by now, and no other slot has it. */
+  /** Adds a slot. Its key must already be stored, and be unique. */
   add(slot: Slot, hash: number): void {
     this.#size++;
     if (this.#size > this.#buckets) this.#split();

@@ -1,4 +1,4 @@
-/** The keys that `key` and `range_end` of a request name. */
+/** Interprets the `key` and `range_end` of a request. */
 import type { KeySpan } from '../key-index.ts';
 
 /** One key, or the keys of a span. */

@@ -1,4 +1,4 @@
-/** Bounds what ranges hold in memory while they wait for the disk. */
+/** Limits the memory that range requests hold while they wait for the disk. */
 import { assert } from '../../base/assert.ts';
 
 /**
@@ -26,7 +26,7 @@ export class RangeBudget {
   /** The unfinished ranges, oldest first. */
   readonly #tickets = new Set<RangeTicket>();
   #bytes = 0;
-  /** The reservations that wait, in the order of their arrival. */
+  /** Blocked reservations, in FIFO order. */
   readonly #waiting = new Map<RangeTicket, Reservation>();
 
   constructor(bytesMax: number) {
@@ -52,7 +52,7 @@ export class RangeBudget {
   /** Sets the bytes that the range holds or is about to fetch. */
   hold(ticket: RangeTicket, bytes: number): void {
     this.#set(ticket, bytes);
-    // Only as many as fit are resumed: waking all for each slice would take quadratic time.
+    // Resume only the waiters that fit: waking all for each slice would take quadratic time.
     for (const waiting of this.#waiting.keys()) {
       if (!this.hasRoom) return;
       this.#grant(waiting);

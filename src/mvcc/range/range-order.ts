@@ -1,4 +1,4 @@
-/** Filters and order of a range, on encoded rows. */
+/** Filters and sorts the encoded rows of a range request. */
 import { compareBytes } from '../../base/bytes.ts';
 import { firstInSlices } from '../../base/sliced-sort.ts';
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '../../pb/index.ts';
@@ -71,8 +71,8 @@ export type SortedKeys = Generator<Uint8Array | undefined, undefined>;
 /** Sorts `rows` as they are at its first step. One key beyond the limit shows that there are more. */
 export function* sortedKeys(rows: Uint8Array[], request: RangeRequest): SortedKeys {
   const sorted = yield* sortRows(rows, request);
-  const wanted = request.limit > 0 ? sorted.slice(0, request.limit + 1) : sorted;
-  for (const row of wanted) yield KeyValue.decode(row).key;
+  const limited = request.limit > 0 ? sorted.slice(0, request.limit + 1) : sorted;
+  for (const row of limited) yield KeyValue.decode(row).key;
 }
 
 function numberOf(row: Uint8Array, target: SortTarget): number {

@@ -15,16 +15,18 @@ import type { EncodedRangeResponse } from './range-response.ts';
 import { type RangeQuery, RangeScan, type RangeSources, SLICE_BYTES_MAX } from './range-scan.ts';
 import { SHORT_RESPONSE_BYTES } from './row-pages.ts';
 
-/** Reads of a single key that may be in progress beyond the budget, so that no list delays them. */
+/**
+ * Concurrent single-key reads allowed beyond the budget, so that large ranges do not delay them.
+ */
 const POINT_READS_AHEAD = 32;
-/** A long value counts as one such read for each of these. */
+/** A large value counts towards `POINT_READS_AHEAD` once per this many bytes. */
 const POINT_READ_BYTES = 128 * 1024;
 
 /**
  * A range of at most this many rows is a _page_. Pages have a budget separate from larger lists.
  */
 export const PAGE_ROWS_MAX = 1024;
-/** The part of the budget that is for pages. */
+/** The fraction of the budget that is reserved for pages. */
 const PAGES_FRACTION = 1 / 4;
 
 interface OpenRead {
@@ -75,7 +77,7 @@ export class RangeReader {
     this.#slices = slices;
   }
 
-  /** Changes the memory for ranges in progress, and for responses that clients have not read. */
+  /** Resizes the memory budgets for ranges in progress and for unread responses. */
   resize(shares: ResponseShares): void {
     this.#pages.bytesMax = PAGES_FRACTION * shares.ranges;
     this.#lists.bytesMax = (1 - PAGES_FRACTION) * shares.ranges;
@@ -87,7 +89,7 @@ export class RangeReader {
     return this.#ports.responses?.spoolBacklog?.();
   }
 
-  /** A spool for the response to `caller`, if it may have one. */
+  /** A spool for the response to `caller`; undefined if the response must stay in memory. */
   spoolFor(caller: Caller | undefined, isForWrite: boolean = false): Spool | undefined {
     return caller === undefined || caller.readsRows === true
       ? undefined
@@ -150,8 +152,8 @@ export class RangeReader {
   }
 
   /**
-   * Runs `reads`, which may begin ranges at `revision` or above even after a compaction has passed
-   * it. They share the turns with other ranges by awaiting `nextSlice`.
+   * Keeps `revision` and later ones readable while `reads` runs, even if they are compacted
+   * meanwhile. `reads` awaits `nextSlice` to share the event loop with other ranges.
    */
   async keepReadable<Result>(
     revision: Revision,
@@ -229,7 +231,7 @@ export class RangeReader {
     return isPaced && this.#ports.responses?.hasRoomFor(scan.bytesHeld) === false;
   }
 
-  /** Leaves the slice unsettled if the caller is cancelled. */
+  /** Reads the slice's cache misses from the backend. Skips `settle` if the caller cancels. */
   async #fetchMisses({ scan, query, pinned, budget, ticket }: OpenRead): Promise<void> {
     if (isCancelled(query)) return;
     budget.hold(ticket, scan.bytesHeld + Math.max(scan.sliceBytes, SLICE_BYTES_MAX));

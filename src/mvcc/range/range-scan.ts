@@ -36,9 +36,9 @@ import { valueStart } from './value-field.ts';
 /** A slice ends with the row at which its values, in memory or on disk, reach this size. */
 export const SLICE_BYTES_MAX: number = 1024 * 1024;
 
-/** A sort that holds this much continues without values, and reads them afterwards in its order. */
+/** Beyond this size, a sort continues without values, and reads them afterwards in sorted order. */
 export const SORTED_BYTES_MAX: number = 4 * SLICE_BYTES_MAX;
-/** What V8 takes for a row that is an object of its own. */
+/** V8's memory overhead for a row that is held as a separate object. */
 const ROW_OBJECT_BYTES = 200;
 
 /** A part of a range: its first rows in key order, without count and `more`. */
@@ -56,11 +56,11 @@ export interface RangeQuery {
   readonly revision: Revision;
   /** The store's revision as this reader sees it. */
   readonly current: Revision;
-  /** The part that is wanted; undefined for the whole range. */
+  /** The part to read; undefined for the whole range. */
   readonly part: RangePart | undefined;
   /** Undefined for the member's own reads. */
   readonly caller?: Caller | undefined;
-  /** Takes the rows if they do not fit into memory. The ranges of a txn share one. */
+  /** Receives the rows if they do not fit into memory. The ranges of a txn share one spool. */
   readonly spool?: Spool | undefined;
 }
 
@@ -82,7 +82,7 @@ export class RangeScan {
   readonly #values: StoredValues;
   readonly #query: RangeQuery;
   readonly #sliceKeysMax: number;
-  /** Rows to fetch before filters and sort: no more than there are, when that is known. */
+  /** Rows to fetch before filtering and sorting, capped at the key count if that is known. */
   readonly rowsMax: number;
   readonly #hasFilter: boolean;
   /**
@@ -111,7 +111,7 @@ export class RangeScan {
   #unsortedBytes = 0;
   /** The remaining keys of a long sort, see {@link SORTED_BYTES_MAX}. */
   #sortedKeys: SortedKeys | undefined;
-  /** Bytes of rows at which the scan ends. */
+  /** The scan stops when its rows reach this size. */
   readonly #bytesMax: number;
 
   /** This slice's rows, starting at its first miss. Misses have an empty placeholder. */
@@ -154,7 +154,7 @@ export class RangeScan {
     return this.#misses;
   }
 
-  /** Bytes of the slice that waits for its misses, these included. */
+  /** The size of the current slice, including the values still to be read from disk. */
   get sliceBytes(): number {
     return this.#sliceBytes;
   }
@@ -170,7 +170,7 @@ export class RangeScan {
     return this.bytes - freed + ROW_OBJECT_BYTES * (this.#unsorted?.length ?? 0);
   }
 
-  /** Gives the rows so far to the query's spool. The scan cannot be started from scratch after that. */
+  /** Passes the collected rows to the query's spool. After that the scan cannot be restarted. */
   offerRows(): void {
     this.#rows.offerTo(this.#query.spool);
   }
@@ -195,7 +195,7 @@ export class RangeScan {
     return isLasting(row) ? row : copyBytes(row);
   }
 
-  /** One step of a long sort, or after the last one, the next rows in its order. */
+  /** Runs one step of a long sort or, once it is done, collects the next rows in sorted order. */
   #collectSorted(rows: RowSource): void {
     const keys = defined(this.#sortedKeys, 'there is something left to collect');
     for (let left = this.#sliceKeysMax; left > 0 && !this.#isSliceFull; left--) {
@@ -221,8 +221,8 @@ export class RangeScan {
    */
   #collectLive(span: KeySpan, rows: RowSource): void {
     const index = this.#index;
-    const wanted = Math.min(this.rowsMax - this.#rowsTaken, this.#sliceKeysMax);
-    const slots = wanted === 0 ? [] : index.liveSlots(span, wanted);
+    const slotsMax = Math.min(this.rowsMax - this.#rowsTaken, this.#sliceKeysMax);
+    const slots = slotsMax === 0 ? [] : index.liveSlots(span, slotsMax);
     this.#rest = undefined;
     for (const slot of slots) {
       if (this.#isSliceFull) return this.#continueFrom(index.key(slot), span);
@@ -320,7 +320,7 @@ export class RangeScan {
     else this.#slice.push(this.#copyOf(encoded));
   }
 
-  /** Ends the slice with the values of its misses, in their order. */
+  /** Completes the slice. `fetched` has the values for {@link misses}, in the same order. */
   settle(fetched: readonly Uint8Array[]): void {
     assert(fetched.length === this.#misses.length, 'one value for each miss');
     const slice = this.#slice;
@@ -364,7 +364,7 @@ export class RangeScan {
     this.#sortedKeys = sortedKeys(unsorted, request);
   }
 
-  /** Adds a row to the response, up to the limit; about `follow` more come after it. */
+  /** Adds a row to the response, up to the limit. `follow` estimates the remaining rows. */
   #addToResponse(row: Uint8Array, follow: number): void {
     const { limit, keysOnly } = this.#query.request;
     if (limit > 0 && this.#rows.length === limit) this.#hasMore = true;

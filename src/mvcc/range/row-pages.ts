@@ -79,7 +79,7 @@ export class RowPages {
     this.#copy(row, 0, end, follow);
   }
 
-  /** Gives the rows so far to `spool`, unless all of them together are short. */
+  /** Passes the rows added so far to `spool`, unless the response is still short. */
   offerTo(spool: Spool | undefined): void {
     if (spool === undefined || this.bytes <= SHORT_RESPONSE_BYTES) return;
     this.#endChunk();
@@ -139,7 +139,7 @@ export class RowPages {
     this.#start = this.#fill;
   }
 
-  /** Continues on a new page where one ends: an unused rest would take memory that nothing counts. */
+  /** Splits `bytes` across pages, since an unused page tail would escape memory accounting. */
   #append(bytes: Uint8Array, follow: number): void {
     const free = this.#page.length - this.#fill;
     let rest = bytes;

@@ -110,7 +110,7 @@ export function holdsForRow(compare: Compare, row: ComparedRow | undefined): boo
   return isResult(compare.result, differenceOf(row ?? MISSING_ROW, compare));
 }
 
-/** Sign of stored minus given; an unknown target counts as equal. */
+/** The sign of the stored value minus the operand. An unknown target compares as equal. */
 function differenceOf(row: ComparedRow, compare: Compare): number {
   switch (compare.target) {
     case CompareTarget.VERSION:

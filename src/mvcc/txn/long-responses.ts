@@ -39,7 +39,7 @@ export class PrevKvsResponse implements DeleteRangeResponse {
     this.#spool = spool;
   }
 
-  /** Adds the encoded KeyValue of a deleted key; about `follow` more come after it. */
+  /** Adds the encoded KeyValue of a deleted key. `follow` estimates the remaining rows. */
   add(prevKv: Uint8Array, follow: number): void {
     const rows = this.#rows;
     rows.add(prevKv, follow);

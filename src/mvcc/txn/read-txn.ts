@@ -1,4 +1,4 @@
-/** Serves txns that only read, each from the state of the turn in which it arrives. */
+/** Serves read-only txns, each at the revision that is current when it arrives. */
 import { defined } from '../../base/assert.ts';
 import { keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -46,7 +46,7 @@ interface Reading {
 export class ReadTxns {
   readonly #executor: TxnExecutor;
   readonly #parts: ExecutorParts;
-  /** What a compare of a range reads at a time. It ends at the first key that fails. */
+  /** The batch size of a range compare, which stops at the first key that fails. */
   readonly #part: RangePart;
 
   constructor(executor: TxnExecutor, sliceKeysMax: number) {

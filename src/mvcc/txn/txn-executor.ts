@@ -26,7 +26,7 @@ import type { WriteTxn } from './write-txn.ts';
 export interface DecidedTxn {
   readonly succeeded: boolean;
   readonly ops: readonly RequestOp[];
-  /** The nested txns by position in `ops`; undefined where the operation is no txn. */
+  /** The nested txns by position in `ops`; undefined for other operations. */
   readonly nested: readonly (DecidedTxn | undefined)[];
 }
 

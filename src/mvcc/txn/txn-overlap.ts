@@ -60,7 +60,7 @@ function branchWrites(branch: readonly RequestOp[]): BranchWrites | undefined {
 
 /**
  * Collects the writes of one branch step by step: its own deletes, each nested txn (puts before
- * deletes), its own puts. A put overlaps the deletes that were there at its step.
+ * deletes), its own puts. A put can overlap only the deletes collected before it.
  */
 class BranchScan {
   readonly #puts = new Set<string>();
@@ -107,8 +107,8 @@ class BranchScan {
 }
 
 /**
- * Whether a range with `step` at most that of a put holds the put's key. Sweeps keys and ranges
- * together in key order, O(n log n): a large --max-txn-ops must not make the check quadratic.
+ * Whether any put's key is in a deleted range with the same or a lower `step`. Sweeps keys and
+ * ranges in key order, in O(n log n): a large --max-txn-ops must not make the check quadratic.
  */
 function someKeyDeleted(puts: PutStep[], deletes: readonly ActiveRange[]): boolean {
   if (puts.length === 0 || deletes.length === 0) return false;
@@ -146,7 +146,7 @@ class EarliestRange {
     heap[at] = range;
   }
 
-  /** The range of least step that ends beyond `key`; keys must come in ascending order. */
+  /** Of the ranges that end after `key`, the one with the lowest step. Keys must ascend. */
   earliestReaching(key: string): ActiveRange | undefined {
     for (;;) {
       const top = this.#heap[0];

@@ -59,7 +59,7 @@ export class WriteTxn {
     this.#main = revisions.current + 1;
   }
 
-  /** The revision that a read in this txn is at: the new one from the first write on. */
+  /** The revision that reads in this txn see. It advances with the txn's first write. */
   get revision(): Revision {
     return this.#nextSub > 0 ? this.#main : this.#main - 1;
   }

@@ -60,8 +60,8 @@ function configuredEndpoint(profile: Section, services: Section = {}): string | 
 async function readCaBundles(path: string | undefined): Promise<string[] | undefined> {
   if (path === undefined) return undefined;
   const bundle = await readFile(path, 'utf8');
-  // Node ignores NODE_EXTRA_CA_CERTS when `ca` is given, so add it here. An unreadable file is not
-  // an error, just as it is none for Node.
+  // Node ignores NODE_EXTRA_CA_CERTS when `ca` is given, so add it here. Like Node, tolerate an
+  // unreadable file.
   const extra = await readFile(variable('NODE_EXTRA_CA_CERTS') ?? '', 'utf8').catch(() => '');
   return extra === '' ? [bundle] : [bundle, extra];
 }

@@ -16,7 +16,9 @@ export type ConfigErrorCode =
 /** Thrown when the flags, the environment or the configuration file are invalid. */
 export class ConfigError extends CodedError<ConfigErrorCode> {
   override readonly name = 'ConfigError';
-  /** What to write instead. It is kept out of `message`, which is often etcd's and matched by scripts. */
+  /**
+   * A suggested correction. Separate from `message`, which is often etcd's and matched by scripts.
+   */
   hint: string | undefined;
 
   constructor(code: ConfigErrorCode, message: string, cause?: unknown) {

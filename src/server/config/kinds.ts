@@ -34,7 +34,7 @@ export interface Kind<T> {
   fromYaml(value: unknown): T;
   /** The text that `parse` reads back as `value`. */
   format(value: T): string;
-  /** What is expected in place of a rejected value. Left out if the reason already says so. */
+  /** Describes the expected format for a rejected value. Omitted if the error already does. */
   readonly hint?: (given: string) => string;
 }
 

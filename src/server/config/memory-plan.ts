@@ -10,7 +10,7 @@ const GIB = 1024 * MIB;
 export const MEMORY_BUDGET_DEFAULT: number = 2 * GIB;
 /** The lowest value of `--memory-budget`. A cgroup may have less. */
 export const MEMORY_BUDGET_MIN: number = 128 * MIB;
-/** What an idle member without data needs: V8's heaps, compiled code, LevelDB. */
+/** Baseline memory of an idle, empty member: V8's heaps, compiled code, LevelDB. */
 const RUNTIME_BYTES = 64 * MIB;
 /** Dead buffers that V8 lets accumulate before it collects them. */
 const GARBAGE_BYTES = 64 * MIB;

@@ -42,7 +42,7 @@ export function atLine(line: number, cause: string): ConfigError {
 
 const QUOTED_OR_COMMENT = /(?<=^|[ \t[{,:])(?:"(?:[^"\\]|\\.)*"|'[^']*')|(?<=^|[ \t])#.*/g;
 
-/** What word processors and web pages put in place of YAML's syntax, and a wildcard without quotes. */
+/** Common mistakes: characters substituted by word processors or web pages, and an unquoted `*`. */
 const MISTAKES: readonly (readonly [RegExp, string])[] = [
   [/[\u00a0\u2000-\u200d\u202f\u2060\u3000]/, 'no-break or invisible space; type a plain space'],
   [/(?:^\s*(?:-\s+)?|[[{,:]\s*)[‘’‚“”„«]/, 'curly quotes; type straight ones (")'],

@@ -1,7 +1,7 @@
 /** Caches the result of an expensive computation for a multiple of the time that it took. */
 import type { Clock } from '../../base/ports/clock.ts';
 
-/** Open pages thus keep the computation running for 1 % of the time at most. */
+/** Limits the computation to 1% of the time, however often pages poll. */
 const FACTOR = 100;
 const KEPT_MS_MAX = 600_000;
 

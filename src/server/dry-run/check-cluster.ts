@@ -28,7 +28,7 @@ export function checkVersion(version: string | undefined, config: Config, report
   } else report.ok(`${text}, and stays there`);
 }
 
-/** Requests each member's version, which tries the peer certificates of both sides. */
+/** Requests each member's version, which also tests the peer certificates of both sides. */
 export async function checkPeers(
   members: readonly ClusterMember[],
   remote: RemoteCluster,

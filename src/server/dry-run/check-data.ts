@@ -21,7 +21,7 @@ export interface EtcdData {
   readonly isAuthEnabled: boolean;
 }
 
-/** Checks the data directory. Undefined if a start would not import a database of etcd. */
+/** Checks the data directory. Undefined if startup would not import an etcd database. */
 export async function checkData(config: Config, report: Report): Promise<EtcdData | undefined> {
   const files = new ReadOnlyFiles();
   const ports = { files, logger: report.logger };

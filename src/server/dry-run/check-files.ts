@@ -50,7 +50,7 @@ function checkCertificate(tls: ServerTls | undefined, port: string, report: Repo
   const text = `${port} certificate: ${tls.files.certFile} is valid from ${validFrom} to ${validTo}`;
   const remainingMs = Date.parse(validTo) - Date.now();
   const isValid = remainingMs > 0 && Date.parse(validFrom) <= Date.now();
-  // Nobody verifies a self-signed certificate.
+  // A generated self-signed certificate is never verified.
   if (!isValid && tls.config.certificate.from === 'files') report.error(text);
   else if (remainingMs < EXPIRY_WARNING_MS) report.warn(text);
   else report.ok(text);

@@ -10,7 +10,7 @@ const OLDER_REVISION_BYTES = 25;
 const LEASE_BYTES = 260;
 const INDEX_FACTOR = 2.5;
 const RUNTIME_BYTES = 350 * MIB;
-/** Per row, its header in a row file and its entry in a key file, besides the key. */
+/** Overhead per row, excluding the key: its row file header and its key file entry. */
 const ROW_OVERHEAD_BYTES = 50;
 /** The next WAL segment, and the backend's reserve. */
 const START_DISK_BYTES = 70 * MIB;

@@ -15,7 +15,7 @@ const BATCH_BYTES = 4 * 1024 * 1024;
 export interface DatabaseSize {
   rowBytes: number;
   revisions: number;
-  /** A key counts once each time that it was created since the compaction. */
+  /** Key creations since the last compaction: a recreated key is counted again. */
   keys: number;
   keyBytes: number;
   deletions: number;
@@ -62,7 +62,7 @@ export function readBucket<T>(
   });
 }
 
-/** The rows of a bucket, in batches, until it has passed the row that was last at the start. */
+/** Yields a bucket's rows in batches, until it passes the row that was last when the scan began. */
 async function* scan<T>(
   path: string,
   name: string,

@@ -15,12 +15,12 @@ export class ReadOnlyFiles extends NodeFileSystem {
     return path.endsWith('db') ? withRepeatableReads(file) : file;
   }
 
-  /** A start moves a corrupt .snap file aside here, and uses the one before. */
+  /** A no-op: startup would rename a corrupt .snap file, but a dry run must not write. */
   override rename(): void {}
   override remove(): void {}
 }
 
-/** etcd reuses the root page within two commits, long before the WAL has been read. */
+/** Caches reads: etcd reuses the root page within two commits, long before the WAL is read. */
 function withRepeatableReads(file: FileHandle): FileHandle {
   const read = file.read.bind(file);
   const earlier = new Map<string, Uint8Array>();

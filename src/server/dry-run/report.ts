@@ -6,7 +6,7 @@ import { makeLogger, type NamedLogger } from '../platform/logging/logger.ts';
 /** The output of a dry run: one line for each finding. */
 export class Report {
   errors = 0;
-  /** For the start's own code. Its warnings become findings. */
+  /** The logger for startup code that the dry run reuses. Its warnings become findings. */
   readonly logger: NamedLogger = makeLogger({ level: 'warn', format: 'json' }, (line) => {
     const {
       level: _level,

@@ -23,7 +23,7 @@ export interface PeerView {
   readonly needsAllVoters: boolean;
 }
 
-/** Contacts one given member, not the session's endpoints. An unreachable member is no error. */
+/** Contacts a specific member, not the session's endpoints. Does not throw if it is unreachable. */
 export interface MemberProbe {
   /**
    * Whether the member responds at a client URL. False does not prove that it is down: the URL may

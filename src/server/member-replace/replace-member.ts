@@ -59,28 +59,30 @@ export interface Replaced {
  */
 export async function replaceMember(
   session: Pick<Session, 'call'>,
-  wanted: Replacement,
+  request: Replacement,
   ports: ReplacePorts,
 ): Promise<Replaced> {
   const { pause } = ports;
   const { MemberList, MemberRemove, MemberAdd } = ClusterService.methods;
   const { members } = await session.call(MemberList, {});
   const [oldMember, twin] = members.filter(
-    ({ ID, name }) => wanted.member === name || wanted.member === hexId(ID),
+    ({ ID, name }) => request.member === name || request.member === hexId(ID),
   );
   if (oldMember === undefined)
     throw new RepairError(
-      `member ${wanted.member} not found; the members are: ${namesOf(members)}`,
+      `member ${request.member} not found; the members are: ${namesOf(members)}`,
     );
   if (twin !== undefined)
-    throw new RepairError(`several members are named ${wanted.member}: give the member ID instead`);
+    throw new RepairError(
+      `several members are named ${request.member}: give the member ID instead`,
+    );
   const others = members.filter((member) => member !== oldMember);
-  const peerURLs = [...(wanted.peerURLs.length > 0 ? wanted.peerURLs : oldMember.peerURLs)];
+  const peerURLs = [...(request.peerURLs.length > 0 ? request.peerURLs : oldMember.peerURLs)];
   const holders = others.filter((other) => other.peerURLs.some((url) => peerURLs.includes(url)));
   if (holders.length > 0)
     throw new RepairError(`the peer URLs are already used by ${namesOf(holders)}`);
-  if (wanted.name !== '' && others.some(({ name }) => name === wanted.name))
-    throw new RepairError(`another member is named ${wanted.name}`);
+  if (request.name !== '' && others.some(({ name }) => name === request.name))
+    throw new RepairError(`another member is named ${request.name}`);
   // Check before each attempt: the member may come back while the cluster rejects its removal.
   await retryUnhealthy(async () => {
     await checkPeerViews(ports, oldMember, members);
@@ -93,9 +95,9 @@ export async function replaceMember(
     );
     return { oldMember, added: member, others };
   } catch (error) {
-    const rest = `etcdctl member add ${wanted.member} --peer-urls ${peerURLs.join()}`;
+    const rest = `etcdctl member add ${request.member} --peer-urls ${peerURLs.join()}`;
     throw new RepairError(
-      `${wanted.member} was removed, but adding the new member failed (${messageOf(error)}); run: ${rest}`,
+      `${request.member} was removed, but adding the new member failed (${messageOf(error)}); run: ${rest}`,
     );
   }
 }

@@ -1,4 +1,4 @@
-/** The options of a member, and its ports: disk, clock, other members. */
+/** A member's options and injected dependencies, such as disk, clock and peer transport. */
 import type { BoundedLog } from '../../base/bounded-log.ts';
 import type { MemberId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -67,7 +67,7 @@ type ConfiguredOptions = Pick<
 export interface MemberOptions extends ConfiguredOptions, StateSettings {
   /** Name and client URLs, which the member publishes in the cluster's list of members. */
   readonly attributes: { readonly name: string; readonly clientURLs: readonly string[] };
-  /** Bounds of replication that replace raft's own; simulations use tight ones. */
+  /** Overrides raft's default replication limits. Simulations use small values. */
   readonly replication?: ReplicationBounds;
   readonly snapshots: LogSnapshotOptions;
 }
@@ -81,8 +81,8 @@ export interface MemberPorts {
   /** The WAL. New entries are appended after those that `storage` has read. */
   readonly log: LogWriter;
   /** Creates the transport for raft messages and snapshots. */
-  readonly connect: (ends: PeerCallbacks) => PeerTransport<Message>;
-  /** Members to connect to at the start, when the log may not name them yet. */
+  readonly connect: (callbacks: PeerCallbacks) => PeerTransport<Message>;
+  /** Peers to connect to at startup, when the raft log may not contain the membership yet. */
   readonly others: readonly ClusterMember[];
   /** Forwards a follower's lease and promotion requests to the leader. */
   readonly atLeader: LeaderRequests;
@@ -107,19 +107,19 @@ export interface MemberPorts {
   readonly fatal: (error: unknown) => void;
 }
 
-/** Where snapshots of other members are kept, and put in place of the state that is there. */
+/** Stores snapshots received from peers, and stages them to replace the current backend. */
 export interface SnapshotStorage {
-  /** Snapshots that have come from other members and are on disk. */
+  /** The received snapshots that are on disk. */
   readonly received: ReceivedSnapshots;
   readonly createFile: CreateFile;
-  /** Throws FILE_NO_SPACE unless so many more bytes fit on the disk of `path`. */
+  /** Throws FILE_NO_SPACE unless the file system of `path` has space for `bytes`. */
   readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
   readonly stage: StageState;
 }
 
-/** The parts that {@link Member.start} makes before the member itself. */
+/** The components that {@link Member.start} creates before it constructs the member. */
 export interface RestoredParts {
-  /** The log of entries that took long to apply. */
+  /** Logs the warnings about slow applies. */
   readonly slowApplies: BoundedLog;
   readonly storage: OpenedStorage;
   readonly state: MemberState;
@@ -128,18 +128,18 @@ export interface RestoredParts {
   readonly restore: RestoreState;
 }
 
-/** The member as its transport knows it: events to report, questions to ask. */
+/** The callbacks from the peer transport to the member. */
 export interface PeerCallbacks {
   readonly events: PeerEvents<Message>;
   /** Whether a member with that id was removed from the cluster. */
   readonly isRemoved: (id: MemberId) => boolean;
-  /** Reads the database that goes with a snapshot message, and saves one that comes with it. */
+  /** Reads the database for an outgoing MsgSnap, and saves that of an incoming one. */
   readonly snapshots: SnapshotExchange<Message>;
 }
 
 /**
- * Shortest TTL of a lease: one and a half election timeouts, in whole seconds. So no lease ends
- * while a new leader is elected. Shorter ones that clients ask for are raised to it, as in etcd.
+ * The minimum lease TTL: 1.5 election timeouts, rounded up to whole seconds, so that a lease
+ * outlasts an election. As in etcd, shorter requested TTLs are raised to it.
  */
 export function leaseTtlSMin({ electionTicks, heartbeatIntervalMs }: MemberOptions): number {
   return Math.ceil((Math.floor((3 * electionTicks) / 2) * heartbeatIntervalMs) / 1000);

@@ -67,7 +67,7 @@ export interface MemberView {
   ): void;
   /** Runs `read` once every write acknowledged before this call is applied locally (ReadIndex). */
   linearizable(read: WaitingRead): void;
-  /** Runs `read` once everything committed by now is applied. */
+  /** Runs `read` once all currently committed entries are applied. */
   whenApplied(read: WaitingRead): void;
   /** Generates a positive, unused lease ID, for a grant that specifies none. */
   newLeaseId(): LeaseId;
@@ -82,7 +82,7 @@ export interface MemberView {
   };
   /** Reclaims the disk space of removed rows. */
   defragment(): Promise<void>;
-  /** A snapshot with everything that is applied by now. The caller must close it. */
+  /** A snapshot that includes all entries applied so far. The caller must close it. */
   stateSnapshot(): Promise<StateSnapshot>;
   /** Halts the member after an internal error or a disk failure. */
   fatal(error: unknown): void;

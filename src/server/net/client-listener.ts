@@ -81,7 +81,7 @@ export class ClientListener {
   readonly #ports: Port[] = [];
   /** Each has a timer until it is closed; see {@link limitLaterHeaders}. */
   readonly #httpServers: HttpServer[] = [];
-  /** All open connections; one with TLS is there twice, as raw socket and as TLS socket. */
+  /** All open sockets. A TLS connection has two entries: the raw socket and the TLS socket. */
   readonly #sockets = new Set<Socket>();
   /** Connections whose first request header is incomplete, each with its timeout timer. */
   readonly #deadlines = new Map<Socket, NodeJS.Timeout>();

@@ -9,30 +9,29 @@ import { libcFunction } from './libc.ts';
 
 const TRIM_INTERVAL_MS = 5000;
 const CHECK_INTERVAL_MS = 1000;
-/** Checks between two collections. A busy thread collects more often than that by itself. */
+/** Minimum number of checks between forced GCs. In a busy thread, V8 collects more often anyway. */
 const QUIET_CHECKS_MIN = 4;
 /** Less growth than this, or than half of the heap, is not worth a collection. */
 const GARBAGE_BYTES_MIN = 8 * 1024 * 1024;
 /**
- * The growth for which the main thread does not wait until `QUIET_CHECKS_MAX`. A collection delays
- * the requests of about 30 ms, so one every few seconds would decide the p99 of a steady load.
+ * Memory growth at which the main thread forces a GC before `QUIET_CHECKS_MAX`. A GC delays
+ * requests for about 30 ms, so one every few seconds would dominate the p99 of a steady load.
  */
 export const MAIN_THREAD_GARBAGE_BYTES: number = 32 * 1024 * 1024;
 /** Memory also becomes garbage without any growth, as when a stalled client leaves. */
 const QUIET_CHECKS_MAX = 30;
 
 /**
- * `malloc_trim` leaves the free space at the top of each thread's arena alone. malloc releases that from a
- * threshold on, which it raises to up to 64 MiB after a large block was freed, unless it is set.
+ * `malloc_trim` skips the free space at the top of each thread's arena. malloc releases it above a
+ * threshold which, unless set explicitly, grows to up to 64 MiB when large blocks are freed.
  */
 const MALLOC_THRESHOLD_BYTES = 2 * 1024 * 1024;
 const M_TRIM_THRESHOLD = -1;
 const M_MMAP_THRESHOLD = -3;
 
 /**
- * Has V8 give back the 15 MiB that a start no longer needs, some seconds from now, as soon as the
- * process has little to do. V8 does that reliably after a context has come and gone (Node 20), so
- * one is made; without it, only after every other start.
+ * Makes V8 release about 15 MiB of startup garbage once the process is idle, some seconds later.
+ * Disposing of a context triggers that reliably (Node 20); otherwise only half of all starts do it.
  */
 export function releaseStartMemory(): void {
   vm.runInNewContext('');
@@ -55,7 +54,7 @@ export function collectGarbagePeriodically(urgentBytes: number = GARBAGE_BYTES_M
     const isWorthIt = grownBytes >= Math.max(bytesMin, heapBytes / 2);
     if (!isWorthIt || quietChecks < QUIET_CHECKS_MIN) return plan();
     [recentLowestBytes, quietChecks] = [Infinity, 0];
-    // A Node.js without this API is left to its own collections.
+    // If Node.js lacks this API, rely on V8's automatic GC.
     collect().then(plan, () => undefined);
   };
   check();

@@ -6,7 +6,7 @@ export function otherOwner(directory: string): number | undefined {
   try {
     return statSync(directory).uid || undefined;
   } catch {
-    // The caller's own work reports a missing or unusable directory.
+    // The caller reports a missing or unusable directory when it opens it.
     return undefined;
   }
 }

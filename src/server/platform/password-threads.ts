@@ -77,7 +77,7 @@ export class PasswordThreads implements Bcrypt {
       } else if (this.#waiting.length >= PASSWORDS_WAITING_MAX) {
         reject(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
       } else {
-        // Checks jump the queue. Only `concurrency` come at a time, so hashes do not starve.
+        // Checks jump the queue. At most `concurrency` are pending, so hashes do not starve.
         this.#waiting[task.kind === 'check' ? 'unshift' : 'push']({
           task,
           caller,

@@ -2,7 +2,7 @@
 import { latin1 } from '../../base/bytes.ts';
 import type { ReadHistory } from './key-history.ts';
 
-/** How many are kept. The ones before the last serve to recognize an earlier undo. */
+/** The number of changes to keep. Those before the last are used to recognize an earlier undo. */
 const CHANGES = 10;
 
 /** What one revision did under the prefix. */

@@ -191,7 +191,7 @@ export class PointInTimeState {
         this.#reached = next;
         this.#logProgress('replaying the raft log', { revision });
       }
-      // A snapshot or mark has a later revision than the log leads to, so segments are missing.
+      // A snapshot or mark has a later revision than the replay reached, so segments are missing.
       if (store.currentRevision < (endOf(history)?.revision ?? 0))
         throw new BackupError(
           'BACKUP_DAMAGED',

@@ -104,8 +104,8 @@ export function planRestore(all: readonly Series[], request: RestoreRequest): Re
 }
 
 /**
- * Leaves out the histories of clusters that never had a key, such as one that bootstrapped after
- * the loss of all disks, unless there are no others. A history with a drill that has keys stays.
+ * Omits the histories of clusters that never had a key, such as one that bootstrapped after the
+ * loss of all disks, unless there are no others. A history is kept if its restore drill has keys.
  */
 export function withoutEmptyClusters(histories: readonly History[]): readonly History[] {
   const written = histories.filter((history) => endOf(history)?.revision !== 1);

@@ -13,9 +13,9 @@ import type { Series } from '../backup/manifest.ts';
 const CONCURRENT_MS = 3_600_000;
 
 /**
- * Whether all that is kept of `later` comes after the end of `earlier`. The manifests decide if
- * they can. Otherwise the histories must be related, and every file of `earlier` must be older, by
- * wall clock, than the first file of `later`.
+ * Whether all retained files of `later` follow the end of `earlier`. The manifests decide if they
+ * can. Otherwise the histories must be related, and every file of `earlier` must be older, by wall
+ * clock, than the first file of `later`.
  */
 export function follows(later: History, earlier: History): boolean {
   if (replaces(later, earlier)) return true;

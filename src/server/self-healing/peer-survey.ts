@@ -9,17 +9,17 @@ import type { CallPeer } from '../member/tasks/task-ports.ts';
 import { type FoundCluster, firstResponse, type RemoteCluster } from '../storage/remote-cluster.ts';
 import { type MemberReport, requestEmptyReport, requestReport } from './member-report.ts';
 
-/** Timeout of `/members` at each peer URL, beyond the time for the network. */
+/** Timeout of `/members` at each peer URL, in addition to `networkMs`. */
 const TIMEOUT_MS = 1000;
 
 export interface SurveyPorts {
   readonly remote: RemoteCluster;
-  /** Returns a sender of peer requests that carry this cluster ID, with `networkMs` more time. */
+  /** Returns a peer RPC client for this cluster ID, whose timeout is extended by `networkMs`. */
   readonly askIn: (cluster: ClusterId, networkMs: number) => CallPeer;
 }
 
 export interface RunningPeer {
-  /** As the initial cluster describes it; it may have another ID by now. */
+  /** The peer's entry in the initial cluster. Its ID may have changed since. */
   readonly peer: ClusterMember;
   /** The membership as this peer has applied it, which may be out of date. */
   readonly cluster: FoundCluster;
@@ -85,8 +85,8 @@ export function noResponse({ silent }: Survey): string {
 }
 
 /**
- * Whether the peer may have more than a bootstrap leaves. For a peer without a report, published
- * client URLs are the evidence: publishing them takes a committed entry.
+ * Whether the peer may have data beyond its bootstrap entries. For a peer without a report,
+ * published client URLs are the evidence: publishing them takes a committed entry.
  */
 export function hasData({ cluster, report }: RunningPeer): boolean {
   if (report !== undefined) return report.hasData ?? (report.term > 1 || report.revision > 1);

@@ -68,12 +68,12 @@ export async function readmit(
   // A delayed request must not remove the member that an earlier one added.
   if (request !== undefined && request.id !== hexId(old.id))
     throw new RepairError(`member ${request.id} has already been replaced`);
-  const refusal = replacementBlocker(old, {
+  const blocker = replacementBlocker(old, {
     cluster: member.cluster,
     peers,
     nowMs: clock.monotonicMs(),
   });
-  if (refusal !== undefined) throw new RepairError(refusal);
+  if (blocker !== undefined) throw new RepairError(blocker);
   const next = reconfiguration.newMember(old.peerURLs, old.isLearner);
   const finish = async (): Promise<void> => {
     while (member.cluster.member(next.id) === undefined) {

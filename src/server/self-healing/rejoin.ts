@@ -308,7 +308,7 @@ export class Rejoin {
   }
 }
 
-/** This member, as a running peer knows it. */
+/** This member's entry in a running peer's membership. */
 interface Found {
   readonly own: ClusterMember;
   readonly cluster: FoundCluster;
@@ -348,7 +348,7 @@ function isUnstarted({ own, cluster }: Found, survey: Survey): boolean {
   const responders = survey.running.filter(
     ({ peer }) => memberAt(peer.peerURLs, cluster)?.isLearner !== true,
   );
-  // So many other voters intersect every quorum that this member can have been part of.
+  // This many other voters intersect every quorum that may have included this member.
   if (responders.length < Math.ceil(voters.length / 2)) return false;
   // Only an initial member has a name before it publishes its attributes, and it may have voted by
   // then, so it is replaced. The exception is a cluster with a voter that lacks auto-rejoin and

@@ -3,7 +3,7 @@ import { realClock } from '../platform/real-ports.ts';
 /** `sinceMs` is the monotonic time at which the stack began to close. */
 type Close = (sinceMs: number) => unknown;
 
-/** What a start has opened. The same stack undoes a failed start, and stops a running member. */
+/** The resources opened during startup. Closed after a failed start, and on a normal stop. */
 export class CloseStack {
   readonly #closes = new Set<Close>();
   #closed: Promise<void> | undefined;

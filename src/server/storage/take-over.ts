@@ -158,7 +158,7 @@ interface Replayed extends Pick<MembershipReplay, 'place' | 'membership'> {
 function replayWalTo(
   index: LogIndex,
   state: OpenedSnapshot,
-  { walDirectory, snapshot, maxLearners, ...wanted }: Omit<TakeOverOptions, 'etcdDb'>,
+  { walDirectory, snapshot, maxLearners, ...v2Options }: Omit<TakeOverOptions, 'etcdDb'>,
   { files, logger }: Pick<TakeOverPorts, 'files' | 'logger'>,
 ): Replayed {
   checkStorageVersion(state.facts.storageVersion);
@@ -166,11 +166,17 @@ function replayWalTo(
   const log = readWal({ files, directory: walDirectory, start: { index: begins, term } });
   checkWalCoversBackend(index, { begins, last: begins + log.entries.length });
   const { nodeID: local, clusterID: cluster } = walIdentity(log.metadata);
-  const tree = wanted.enableV2 === true ? new EtcdV2Store() : undefined;
+  const tree = v2Options.enableV2 === true ? new EtcdV2Store() : undefined;
   const hasNoFile = snapshot !== undefined && snapshot.data === undefined;
   const stored = hasNoFile ? { index, membership: storedMembers(state) } : undefined;
   if (hasNoFile) logger.info('found no .snap file; taking the membership from the database');
-  const options = { cluster, local, dropsV2Content: wanted.dropsV2Content ?? false, tree, stored };
+  const options = {
+    cluster,
+    local,
+    dropsV2Content: v2Options.dropsV2Content ?? false,
+    tree,
+    stored,
+  };
   const replay = new MembershipReplay(
     maxLearners === undefined ? options : { ...options, maxLearners },
     snapshot,

@@ -7,13 +7,13 @@ import { describeCase, emptyReport, FileFuzzer } from '../../fuzz/files/fuzz-fil
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const CASES = Number(process.env['CASES'] ?? 600);
 
-describe(`damaged files (SEED=${SEED})`, () => {
+describe(`corrupt files (SEED=${SEED})`, () => {
   let fuzzer: FileFuzzer;
   before(async () => {
     fuzzer = await FileFuzzer.make();
   });
 
-  it(`${CASES} cases -> a clear error, or content that holds together`, async (t) => {
+  it(`${CASES} cases -> a clear error, or consistent content`, async (t) => {
     const report = emptyReport();
     await fuzzer.run(SEED, 0, CASES, report);
     t.diagnostic(`${report.outcomes.size} outcomes`);

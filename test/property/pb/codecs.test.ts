@@ -9,7 +9,7 @@ const SEED = Number(process.env['SEED'] ?? 20261120);
 const oracle = loadOracle();
 
 describe(`codecs against protobufjs (SEED=${SEED})`, () => {
-  it('the oracle knows every message and the other way round', () => {
+  it('protobufjs and the generated codecs have the same message types', () => {
     assert.deepEqual(
       CODECS.map((codec) => codec.typeName).toSorted(),
       oracle.messageNames().toSorted(),
@@ -17,7 +17,7 @@ describe(`codecs against protobufjs (SEED=${SEED})`, () => {
   });
 
   for (const codec of CODECS) {
-    it(`${codec.typeName}: random values -> the oracle's bytes, and back (PB-I1)`, () => {
+    it(`${codec.typeName}: random values round-trip, and match protobufjs (PB-I1)`, () => {
       const type = oracle.messageType(codec.typeName);
       fc.assert(
         fc.property(arbitraryMessage(codec), ({ message, oracleObject }) => {

@@ -46,7 +46,7 @@ describe(`malformed input (SEED=${SEED})`, () => {
     );
   });
 
-  it('a prefix of a message inside a larger buffer -> the bytes behind are not looked at', () => {
+  it('a truncated message inside a larger buffer -> bytes after its end are not read', () => {
     const cut = anyCodec.chain((codec) =>
       fc.tuple(fc.constant(codec), arbitraryMessage(codec), fc.nat()),
     );

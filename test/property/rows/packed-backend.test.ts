@@ -199,7 +199,7 @@ async function rowsOf(backend: Backend, options: ScanOptions): Promise<BackendRo
   return all;
 }
 
-test('ROWS-I1: the same rows as in memory, whatever is done in whatever order', async () => {
+test('ROWS-I1: any sequence of operations matches the in-memory backend', async () => {
   const commands = fc.array(command, { minLength: 1, maxLength: 25 });
   await fc.assert(
     fc.asyncProperty(commands, async (steps) => {

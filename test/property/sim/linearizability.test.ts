@@ -43,7 +43,7 @@ function check(seed: number, options: Partial<GeneratorOptions> = {}): Verdict {
 }
 
 describe('linearizability: random histories', () => {
-  it('of an honest store -> accepted, the search goes straight to its end', () => {
+  it('a correct store -> accepted, with little backtracking', () => {
     for (let seed = SEED; seed < SEED + 25; seed++) {
       const { operations, found, search } = check(seed);
       const searched = search();
@@ -54,7 +54,7 @@ describe('linearizability: random histories', () => {
     }
   });
 
-  it('of an honest store, without the help of causes -> never said to be violated', () => {
+  it('a correct store, searched without causality hints -> no false violation', () => {
     for (let seed = SEED; seed < SEED + 10; seed++) {
       const { operations } = check(seed);
       const { violations } = checkBySearch(operations, { stepsMax: 2000 });
@@ -62,7 +62,7 @@ describe('linearizability: random histories', () => {
     }
   });
 
-  it('of a long run -> the search needs a few steps for each operation', () => {
+  it('a long history -> the search takes only a few steps per operation', () => {
     const { operations, found, search } = check(SEED, { operations: 2000, clients: 8, keys: 8 });
     const searched = search();
     assert.deepEqual([...found, ...searched.violations, ...searched.undecided], []);
@@ -70,7 +70,7 @@ describe('linearizability: random histories', () => {
   });
 
   for (const fault of FAULTS) {
-    it(`of a store that may ${fault} -> found by revision in each run`, () => {
+    it(`a store that may ${fault} -> always caught by the revision check`, () => {
       let faults = 0;
       for (let seed = SEED; seed < SEED + 10; seed++) {
         // An unknown delete may be taken for the end of a lease that was cut in two.
@@ -92,7 +92,7 @@ describe('linearizability: random histories', () => {
     'read from the past',
   ];
   for (const fault of visible) {
-    it(`of a store that may ${fault} -> found by search, too`, () => {
+    it(`a store that may ${fault} -> also caught by the search`, () => {
       let found = 0;
       for (let seed = SEED; seed < SEED + 10; seed++) {
         const { search } = check(seed, { fault, unknownOneIn: 0 });

@@ -17,7 +17,7 @@ const source = (path: string): string => readFileSync(`${ROOT}/src/console/${pat
 const bytes = fc.uint8Array().map((all) => String.fromCharCode(...all));
 
 describe('console: bytes', () => {
-  it('any key -> a line without hidden characters that reads back', () => {
+  it('any key round-trips through one line of visible characters', () => {
     fc.assert(
       fc.property(
         fc.oneof(bytes, fc.string({ unit: 'binary' }).map(bytesOf)),
@@ -27,7 +27,7 @@ describe('console: bytes', () => {
     assert.equal(shown(`${bytesOf('键\u202e')}\\x41\xff`), '键\\xe2\\x80\\xae\\\\x41\\xff');
   });
 
-  it('a key in a command -> bash takes it as those bytes, and runs nothing', () => {
+  it('a key in a shell command -> bash parses the same bytes, and executes nothing', () => {
     const key = "a'; echo $(echo b) `echo c` !\\\n\xff";
     assert.equal(
       execFileSync('bash', ['-c', `printf %s ${shellWord(key)}`], { encoding: 'latin1' }),
@@ -36,7 +36,7 @@ describe('console: bytes', () => {
     assert.equal(shellWord('\0tmp/'), undefined);
   });
 
-  it('a prefix -> exactly the keys that begin so, within what may be read', () => {
+  it('a prefix range -> exactly the readable keys with that prefix', () => {
     const word = fc.string({ unit: fc.constantFrom('\0', 'a', 'b', '\xff'), maxLength: 3 });
     fc.assert(
       fc.property(
@@ -83,7 +83,7 @@ describe('console: bytes', () => {
     assert.equal(merged(json(1, 1), json(2, 1), json(1, 3)), json(2, 3));
   });
 
-  it('a file of keys, with BOM and CRLF or in UTF-16 -> the same bytes and leases', () => {
+  it('a key file with BOM and CRLF, or in UTF-16 -> the same bytes and leases', () => {
     const rows = [{ key: '\0\xff', value: '', lease: 2n ** 62n + 1n }];
     const text = `\ufeff${keyFileOf(rows, 1).replaceAll('\n', '\r\n')}`;
     for (const file of [
@@ -95,7 +95,7 @@ describe('console: bytes', () => {
       assert.deepEqual(readKeyFile(file), rows);
   });
 
-  it('an export with words typed into it -> those are doubted, and encoded values are not', () => {
+  it('import flags plain words that happen to be valid base64, but not encoded values', () => {
     const isDoubted = (value: string): boolean => {
       const file = JSON.stringify({ header: {}, kvs: [{ key: 'YQ==', value }] });
       return readKeyFile(Buffer.from(file))[0]?.doubt !== undefined;
@@ -104,7 +104,7 @@ describe('console: bytes', () => {
     assert.deepEqual([...words, 'AAAA', btoa('abc'), 'q7Zx0+Lm'].filter(isDoubted), words);
   });
 
-  it('a malformed file of keys -> the fault and its position', () => {
+  it('a malformed key file -> the error and its position', () => {
     for (const [text, fault] of [
       ['{"kvs":[\n {"key":x}]}', { kind: 'syntax', line: 2, column: 9 }],
       ['[]', { kind: 'noKeys' }],
@@ -115,7 +115,7 @@ describe('console: bytes', () => {
       assert.throws(() => readKeyFile(Buffer.from(text)), { fault });
   });
 
-  it('YAML reads back as what it was made of', () => {
+  it('generated YAML parses back to the original value', () => {
     fc.assert(
       fc.property(
         fc.jsonValue(),
@@ -124,7 +124,7 @@ describe('console: bytes', () => {
     );
   });
 
-  it('a Kubernetes object that is cut or encrypted -> none; one of an unknown kind -> its metadata', () => {
+  it('Kubernetes objects: truncated or encrypted -> not decoded; unknown kind -> metadata', () => {
     const table = JSON.parse(source('bytes/kubernetes-fields.json'));
     const value = 'k8s\0\n\x09\n\x02v1\x12\x03New\x12\x07\n\x03\n\x01x\x48\x05';
     assert.equal(
@@ -135,7 +135,7 @@ describe('console: bytes', () => {
       assert.equal(kubernetesObject(table, bad), undefined);
   });
 
-  it('a feed keeps FEED_CHANGES_MAX of the past, and counts a flood', () => {
+  it('the watch feed keeps FEED_CHANGES_MAX events, and counts the skipped ones', () => {
     const feed = new Feed(1);
     const events = Array.from({ length: 7000 }, (_, at) => ({
       type: 0,
@@ -148,7 +148,7 @@ describe('console: bytes', () => {
     );
   });
 
-  it('each colour of text has a contrast of 4.5 on each ground, and edges one of 3', () => {
+  it('contrast on every background is at least 4.5 for text, and 3 for borders', () => {
     const luminance = (name: string, scheme: number): number => {
       const hex =
         new RegExp(`--${name}: light-dark\\(#(\\w+), #(\\w+)`).exec(source('colours.css'))?.[

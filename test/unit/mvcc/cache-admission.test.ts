@@ -36,7 +36,7 @@ async function restarted(t: TestContext, keys = 200, value = LONG) {
 }
 
 describe('MVCC-I11 the cache holds the hot set', () => {
-  it('a restart, a list and long writes -> fill a quarter at most, and evict nothing', async (t) => {
+  it('a restart, a list and large writes -> fill at most 25%, and evict nothing', async (t) => {
     const { harness, store, values, isCached } = await restarted(t);
     const offered = values.values;
     assert.ok(offered > 0 && values.bytesUsed <= CACHE_BYTES / 4 + 1024);
@@ -46,7 +46,7 @@ describe('MVCC-I11 the cache holds the hot set', () => {
     assert.deepEqual([values.values, isCached(150)], [offered + 1, true]);
   });
 
-  it('short values -> a restart and a list take free space only', async (t) => {
+  it('short values -> a restart and a list cache them without evicting', async (t) => {
     const { store, values, isCached } = await restarted(t, 1000, 'v'.repeat(200));
     assert.ok(values.bytesUsed > 0.9 * CACHE_BYTES);
     const cached = () => Array.from({ length: 1000 }, (_, number) => isCached(number));

@@ -249,7 +249,7 @@ describe('a response with many rows', () => {
   const keysOf = (rows: readonly Uint8Array[] = []): string[] =>
     rows.map((row) => latin1(KeyValue.decode(row).key));
 
-  it('of a txn -> the bytes of the generated codec, without decoding a row', async (t) => {
+  it('txn -> the same bytes as the generated codec, without decoding a row', async (t) => {
     const harness = await withMany();
     const inner = nested({ success: [range({ limit: 1 }), remove({ prevKv: true })] });
     const response = harness.txn({ success: [range({ limit: 599 }), inner, put('x')] });
@@ -271,7 +271,7 @@ describe('a response with many rows', () => {
     await harness.close();
   });
 
-  it('of a delete -> has the revision, count and previous values', async () => {
+  it('delete -> has the revision, count and previous values', async () => {
     const harness = await withMany();
     const encoded = joinUnspooled(
       encodeResponse(DeleteRangeResponse, harness.delete('k', 'l', true)),

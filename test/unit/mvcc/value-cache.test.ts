@@ -30,7 +30,7 @@ function fill(cache: ValueCache): number {
 }
 
 describe('value cache', () => {
-  it('set and view: the bytes, copied; a miss is undefined', () => {
+  it('view returns the bytes that set copied, or undefined on a miss', () => {
     const cache = cacheOf(8);
     const bytes = value(3);
     cache.set(3, bytes);
@@ -49,7 +49,7 @@ describe('value cache', () => {
     assert.equal(cache.set(1, value(1, 2_000_000)), undefined, 'too long to be kept');
   });
 
-  it('set again: longer, shorter, empty', () => {
+  it('overwriting with a longer, shorter or empty value', () => {
     const cache = cacheOf(8);
     for (const text of ['a', 'a much longer value than before', 'bb', '']) {
       cache.set(0, fromLatin1(text));

@@ -112,7 +112,7 @@ describe('write buffer: flush', () => {
     assert.equal(buffer.durableIndex, 1);
   });
 
-  test('while a commit is in flight, calls join the one after it (WB-I3)', async () => {
+  test('flushes during a commit share the next commit (WB-I3)', async () => {
     const { backend, buffer } = await opened();
     backend.holdCommits = true;
     apply(buffer, 1, 2);

@@ -43,7 +43,7 @@ describe('decode: golden bytes', () => {
     assert.deepEqual(HardState.decode(hex('')), { term: 0, vote: 0n, commit: 0 });
   });
 
-  it('Entry: empty data and no data are told apart', () => {
+  it('Entry: empty data is distinct from absent data', () => {
     const empty = Entry.encode(Entry.create({ data: new Uint8Array(0) }));
     assert.deepEqual(empty, hex('0800100018002200'));
     assert.deepEqual(Entry.decode(empty).data, new Uint8Array(0));
@@ -71,7 +71,7 @@ describe('decode: input that is not canonical (PB-I4)', () => {
     );
   });
 
-  it('a scalar twice -> the last one, zero too', () => {
+  it('a repeated occurrence of a scalar -> the last wins, even if it is zero', () => {
     assert.equal(PutRequest.decode(hex('18051800')).lease, 0n);
   });
 
@@ -99,7 +99,7 @@ describe('decode: input that is not canonical (PB-I4)', () => {
     );
   });
 
-  it('two members of a oneof -> the last one alone', () => {
+  it('two members of a oneof -> only the last is set', () => {
     const put = RequestOp.encode(RequestOp.create({ requestPut: PutRequest.create({}) }));
     const txn = RequestOp.encode(RequestOp.create({ requestTxn: TxnRequest.create({}) }));
     assert.deepEqual(
@@ -109,14 +109,14 @@ describe('decode: input that is not canonical (PB-I4)', () => {
     assert.deepEqual(Compare.decode(hex('20003a0161')), Compare.create({ value: ascii('a') }));
   });
 
-  it('a oneof member that is zero -> present, on both ways', () => {
+  it('a oneof member that is zero -> preserved by decoding and encoding', () => {
     const compare = Compare.create({ key: ascii('k'), version: 0 });
     assert.deepEqual(Compare.encode(compare), hex('1a016b2000'));
     assert.equal(Compare.decode(hex('1a016b2000')).version, 0);
     assert.equal(Compare.decode(hex('1a016b')).version, undefined);
   });
 
-  it('repeated numbers: packed and one by one -> the same list, in order', () => {
+  it('repeated numbers, packed or unpacked -> the same list, in order', () => {
     assert.deepEqual(WatchCreateRequest.decode(hex('2a0201002801')).filters, [1, 0, 1]);
     assert.deepEqual(ConfState.decode(hex('080108020a0203042801')).voters, [1n, 2n, 3n, 4n]);
     const encoded = ConfState.encode(ConfState.create({ voters: [1n, 2n] }));
@@ -134,7 +134,7 @@ describe('decode: input that is not canonical (PB-I4)', () => {
 });
 
 describe('decode: lazy fields', () => {
-  it('come back as views, whatever they hold', () => {
+  it('are returned as views of the input, without validation', () => {
     const input = hex('1203ffffff1200');
     const { kvs } = RangeResponse.decode(input);
     assert.deepEqual(kvs, [hex('ffffff'), hex('')]);
@@ -142,7 +142,7 @@ describe('decode: lazy fields', () => {
     assert.deepEqual(RangeResponse.encode(RangeResponse.create({ kvs })), input);
   });
 
-  it('reach beyond the message -> WIRE_TRUNCATED', () => {
+  it('a length beyond the end of the message -> WIRE_TRUNCATED', () => {
     assert.throws(() => RangeResponse.decode(hex('1203ffff')), { code: 'WIRE_TRUNCATED' });
   });
 });

@@ -37,7 +37,7 @@ describe('services', () => {
     assert.deepEqual(actual.toSorted(byPath), expected.toSorted(byPath));
   });
 
-  it('are typed and named as HTTP/2 names them', () => {
+  it('methods have their gRPC path, request codec and streaming flags', () => {
     assert.equal(KVService.methods.Put.path, '/etcdserverpb.KV/Put');
     assert.equal(KVService.methods.Put.request, PutRequest);
     assert.equal(KVService.methods.RangeStream.responseStream, true);

@@ -1,4 +1,4 @@
-/** Members that know one another by the SRV records of a domain alone (`--discovery-srv`). */
+/** Bootstrap from DNS SRV records (`--discovery-srv`). */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { it } from 'node:test';
@@ -10,7 +10,7 @@ import { DnsServer } from '../../support/dns-server.ts';
 import { call, type Fields, grpcClient } from '../../support/grpc-client.ts';
 import { freePort, temporaryFolder } from '../../support/processes.ts';
 
-it('two members of a domain found their cluster', async () => {
+it('two members bootstrap a cluster from SRV records', async () => {
   const ports = [await freePort(), await freePort()];
   const records = ports.map((port) => ({ target: 'localhost.', port }));
   const dns = await DnsServer.start({ services: { 'etcd-server-x.a.example': records } });
@@ -53,7 +53,7 @@ it('two members of a domain found their cluster', async () => {
   }
 });
 
-it('names that nobody knows -> in the words of Go', async () => {
+it('an unknown DNS name -> the same error message as in Go', async () => {
   const dns = await DnsServer.start({ hosts: { 'a.example': '10.0.0.1' } });
   const names = dnsNames([dns.address]);
   await assert.rejects(names.services('etcd-server', 'a.example'), {

@@ -1,4 +1,4 @@
-/** What takes the space in this member's database. */
+/** A breakdown of the space used by this member's database. */
 import { call } from '../../api/calls.ts';
 import { nowMs, session } from '../../api/session.ts';
 import { useLoad } from '../../api/use-load.ts';

@@ -29,7 +29,7 @@ export function putsFor(
     .filter(({ was, value }) => was?.value !== value);
 }
 
-/** Drops the leases that have ended, with a warning: such a key would never expire. */
+/** Drops leases that no longer exist, with a warning: their keys would then never expire. */
 export async function checkLeases(changes: readonly PlannedChange[]): Promise<PlannedChange[]> {
   const puts = changes.filter(
     ({ value, was, lease }) => value !== undefined && lease !== was?.lease,
@@ -42,7 +42,7 @@ export async function checkLeases(changes: readonly PlannedChange[]): Promise<Pl
   );
 }
 
-/** Why a change cannot be made. The server enforces both rules; this only says so in advance. */
+/** Why the server would reject a change. Only a preview: the server enforces both rules. */
 function obstacleOf({ key, was, value }: KeyChange): string | undefined {
   if (isKubernetes(key, was?.value ?? '') || isKubernetes(key, value ?? ''))
     return t.managedByKubernetes;

@@ -55,7 +55,7 @@ async function askToRestore(key: Bytes, was: KeyChange['was'], version: Version)
   });
 }
 
-/** `version` is the newest one that has a value, up to the one that is shown. */
+/** `version` is the displayed version or, if that has no value, the last earlier one that has. */
 export function VersionActions({
   name,
   newest,

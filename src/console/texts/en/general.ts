@@ -1,4 +1,4 @@
-/** Texts of the frame, and those that several pages use. */
+/** Texts of the app shell, and texts shared by several pages. */
 import { ago, clockTime, count, dateTime } from '../numbers.ts';
 
 export const general = {

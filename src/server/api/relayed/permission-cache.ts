@@ -88,7 +88,7 @@ export class PermissionCache {
     const fetch = new LocalUnaryCall(call, (outcome) => {
       if (!(outcome instanceof Uint8Array)) return;
       const { header, perm } = AuthRoleGetResponse.decode(outcome);
-      // The main thread responded under another epoch than the one that this entry is valid for.
+      // The main thread's response is from a different epoch than this cache entry.
       if (header?.revision !== epoch) return;
       entry.user = call.user;
       entry.readable = readableBy(perm);

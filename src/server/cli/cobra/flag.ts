@@ -40,7 +40,7 @@ export const ExitCode = { error: 1, badFeature: 4, badArguments: 128 } as const;
 export class CommandError extends CodedError<'COMMAND'> {
   override readonly name = 'CommandError';
   readonly exitCode: number;
-  /** What to write instead; printed after `message`. */
+  /** A suggested correction, printed after `message`. */
   readonly hint: string | undefined;
 
   constructor(message: string, exitCode: number = ExitCode.error, hint?: string) {

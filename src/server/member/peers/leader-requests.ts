@@ -79,7 +79,7 @@ export interface LeaderRequestHandlerPorts {
   readonly scheduler: Scheduler;
   /** Confirms that this member still leads before it serves a request locally. */
   readonly leadership: Pick<Leadership, 'confirm'>;
-  /** Runs a read when everything committed by now is applied. */
+  /** Runs `read` once all currently committed entries are applied. */
   readonly whenApplied: (read: WaitingRead) => void;
   /** Forwards requests to the leader. Undefined only in unit tests. */
   readonly requests: LeaderRequests | undefined;

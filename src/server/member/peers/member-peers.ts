@@ -28,7 +28,7 @@ export interface PeersOwner {
   readonly cluster: Cluster;
   readonly clock: Clock;
   readonly leadership: Leadership;
-  /** Runs a read when everything committed by now is applied. */
+  /** Runs `read` once all currently committed entries are applied. */
   whenApplied(read: WaitingRead): void;
 }
 

@@ -49,7 +49,7 @@ export interface ReconfigurationPorts {
   readonly peers: PeerActivity;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Runs a read when everything committed by now is applied. */
+  /** Runs `read` once all currently committed entries are applied. */
   readonly whenApplied: (read: WaitingRead) => void;
   readonly linearizable: (read: WaitingRead) => void;
   readonly propose: (change: ProposedChange, done: ConfChangeDone) => void;

@@ -98,7 +98,7 @@ export class CurrentState {
     return this.#machine;
   }
 
-  /** A snapshot with everything that is applied by now. The caller must close it. */
+  /** A snapshot that includes all entries applied so far. The caller must close it. */
   snapshot(): Promise<StateSnapshot> {
     return this.#machine.snapshot('bbolt');
   }

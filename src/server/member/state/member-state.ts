@@ -29,7 +29,7 @@ import { StateSize } from './state-size.ts';
 
 const NO_LEASE = 0n;
 
-/** The settings that flags give to the state. They reach its modules under the names of `Config`. */
+/** The state machine's settings. Those set by flags keep their names from `Config`. */
 export interface StateSettings extends Omit<StoreOptions, 'rangeBytesMax' | 'sliceKeysMax'> {
   readonly leaseCheckpoints?: CheckpointMode | undefined;
   readonly backendBatchLimit: number;
@@ -48,22 +48,20 @@ export interface MemberStateOptions extends StateSettings {
 export interface MemberStatePorts {
   readonly backend: Backend;
   readonly logger: Logger;
-  /** Hears of every change of a key, for watchers. The caller lets it read the state's history. */
+  /** The watch hub, notified of every key change. The caller attaches it to the restored store. */
   readonly hub: ChangeSink;
   readonly responses?: ResponseRoom | undefined;
-  /** Login tokens. They outlive the state, when a snapshot of another member takes its place. */
+  /** Auth tokens. They survive when a received snapshot replaces the state. */
   readonly tokens: Tokens;
-  /**
-   * The state whose place this one will take. Its counters go on here, so that metrics never fall.
-   */
-  readonly former?: MemberState | undefined;
+  /** The state being replaced, if any. Its counters carry over, so that metrics never decrease. */
+  readonly previous?: MemberState | undefined;
   readonly yieldTurn: () => Promise<void>;
   readonly compactionPause: () => Promise<void>;
   readonly compactions: Pick<CompactionLog, 'began' | 'slice' | 'ended'>;
   readonly fatal: (error: unknown) => void;
 }
 
-/** The replicated state, with what keeps it on disk. */
+/** The replicated state, with the backend and write buffer that persist it. */
 export interface MemberState extends ReplicatedState {
   readonly backend: Backend;
   readonly buffer: WriteBuffer;
@@ -71,15 +69,15 @@ export interface MemberState extends ReplicatedState {
 }
 
 /**
- * Reads the state into memory. Rejects with BACKEND_CORRUPT when rows are damaged or missing, with
- * SERVER_START_REFUSED when this server cannot be a member of the cluster that the state names.
+ * Loads the state into memory. Rejects with BACKEND_CORRUPT if rows are corrupt or missing, and
+ * with SERVER_START_REFUSED if the stored versions, learner count or index size rule out a start.
  */
 export async function restoreMemberState(
   options: MemberStateOptions,
   meta: BackendMeta,
   ports: MemberStatePorts,
 ): Promise<MemberState> {
-  const { backend, former } = ports;
+  const { backend, previous } = ports;
   const { memory = MEMORY_PLAN_DEFAULT } = options;
   const buffer = new WriteBuffer(meta, backend, {
     ...options,
@@ -89,26 +87,26 @@ export async function restoreMemberState(
   const { leaseTtlSMin: ttlSMin, leaseCheckpoints: checkpoints } = options;
   const index = new KeyIndex();
   const keyOf = (slot: number): Uint8Array => index.key(slot);
-  const lessor = new Lessor({ ttlSMin, checkpoints }, buffer, keyOf, former?.lessor.counters);
+  const lessor = new Lessor({ ttlSMin, checkpoints }, buffer, keyOf, previous?.lessor.counters);
   const cluster = new Cluster(options.cluster, buffer);
   const alarms = new Alarms(buffer);
   const auth = new AuthStore(buffer, ports.tokens);
-  // Leases first: the store ties the keys it reads to them.
-  await decoded('lease', () => restoreLeases(lessor, backend));
+  // Leases first: the store attaches keys to them as it loads.
+  await restoreBucket('lease', () => restoreLeases(lessor, backend));
   await cluster.restore(backend);
   checkServerVersion(cluster.version, cluster.isAlone);
   checkStorageVersion(cluster.storageVersion);
-  if (former === undefined) checkLearners(cluster);
+  if (previous === undefined) checkLearners(cluster);
   cluster.migrateStorage();
-  await decoded('alarm', () => alarms.restore(backend));
+  await restoreBucket('alarm', () => alarms.restore(backend));
   const buckets = {
     auth: await allRows(backend, Bucket.auth),
     users: await allRows(backend, Bucket.authUsers),
     roles: await allRows(backend, Bucket.authRoles),
   };
-  await decoded('auth', () => auth.restore(buckets));
-  // Users may have changed in entries that this member never saw: everybody has to log in again.
-  if (former !== undefined && former.auth.revision !== auth.revision) ports.tokens.dropAll();
+  await restoreBucket('auth', () => auth.restore(buckets));
+  // Users may have changed in entries that the snapshot skipped, so invalidate all tokens.
+  if (previous !== undefined && previous.auth.revision !== auth.revision) ports.tokens.dropAll();
   const size = new StateSize({ backend, buffer });
   const store = await restoreStore({ ...options, memory }, meta, {
     ...ports,
@@ -127,7 +125,7 @@ function restoreStore(
   ports: MemberStatePorts &
     Pick<MemberState, 'buffer' | 'lessor' | 'size'> & { readonly index: KeyIndex },
 ): Promise<Store> {
-  const { backend, logger, hub, former, buffer, index, lessor, size } = ports;
+  const { backend, logger, hub, previous, buffer, index, lessor, size } = ports;
   const { shares, indexBytesMax } = options.memory;
   const report = restoreReporter(logger);
   return Store.restore(
@@ -151,21 +149,21 @@ function restoreStore(
         if (isStalled) logger.warn('paused compaction: no space left on device');
         else logger.info('resumed compaction');
       },
-      counters: former?.store.counters,
+      counters: previous?.store.counters,
       fatal: ports.fatal,
     },
     {
       meta,
       onProgress: (progress) => {
         report(progress);
-        if (former === undefined) checkIndexSize(index, indexBytesMax);
+        if (previous === undefined) checkIndexSize(index, indexBytesMax);
       },
     },
   );
 }
 
-/** Rejects with BACKEND_CORRUPT when `restore` meets a row of the bucket that it cannot decode. */
-async function decoded(bucket: string, restore: () => void | Promise<void>): Promise<void> {
+/** Runs `restore`, and converts a decoding error into BACKEND_CORRUPT. */
+async function restoreBucket(bucket: string, restore: () => void | Promise<void>): Promise<void> {
   try {
     await restore();
   } catch (error) {
@@ -197,7 +195,7 @@ function checkLearners(cluster: Cluster): void {
   }
 }
 
-/** Throws SERVER_START_REFUSED rather than let the kernel kill the process, without a message. */
+/** Throws SERVER_START_REFUSED for an oversized index. An OOM kill would leave no explanation. */
 function checkIndexSize(index: KeyIndex, bytesMax: number): void {
   if (bytesMax === Infinity || index.bytesUsed <= bytesMax) return;
   throw new ServerError(
@@ -208,7 +206,7 @@ function checkIndexSize(index: KeyIndex, bytesMax: number): void {
   );
 }
 
-/** Rows between two lines of progress in the log. */
+/** Progress is logged once per this many rows. */
 const ROWS_PER_REPORT = 500_000;
 
 function restoreReporter(logger: Logger): (progress: { rows: number; revision: number }) => void {

@@ -174,7 +174,7 @@ export class StateMachine implements EntrySink {
     this.#snapshots.force();
   }
 
-  /** A snapshot with everything that is applied by now. The caller must close it. */
+  /** A snapshot that includes all entries applied so far. The caller must close it. */
   async snapshot(format: SnapshotFormat): Promise<StateSnapshot> {
     const { backend, buffer } = this.state;
     const { takeSnapshot, onCorruption } = this.#ports;

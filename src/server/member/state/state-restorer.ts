@@ -54,7 +54,7 @@ export function stateRestorer(
     restoreMemberState(stateOptions, meta, {
       ...ports,
       backend,
-      former: previous,
+      previous,
       tokens,
       yieldTurn: () => new Promise((resolve) => scheduler.defer(resolve)),
       compactionPause: () =>

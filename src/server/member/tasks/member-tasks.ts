@@ -1,4 +1,4 @@
-/** Starts the optional background work of a member, such as auto-compaction and corruption checks. */
+/** Starts a member's optional background tasks, such as auto-compaction and corruption checks. */
 
 import type { Clock } from '../../../base/ports/clock.ts';
 import { requestTimeoutMs } from '../../config/config.ts';
@@ -24,14 +24,14 @@ export class MemberTasks {
   readonly periodic: PeriodicTasks;
   readonly versions: MemberVersioning;
   readonly scrub: Scrub;
-  /** The expired leases whose revocation this member has proposed, until that has an outcome. */
+  /** Expired leases for which this member has a revocation proposal in flight. */
   readonly expiringLeases = new Set<bigint>();
   readonly #cleanup: TakeoverCleanup;
   readonly #tasks: { start(): void }[];
 
-  constructor(options: MemberOptions, member: MemberView, given: MemberTasksPorts) {
-    this.periodic = new PeriodicTasks({ ...given, member });
-    const ports = { ...given, member, periodic: this.periodic };
+  constructor(options: MemberOptions, member: MemberView, basePorts: MemberTasksPorts) {
+    this.periodic = new PeriodicTasks({ ...basePorts, member });
+    const ports = { ...basePorts, member, periodic: this.periodic };
     this.versions = new MemberVersioning(options, member, ports);
     this.scrub = new Scrub(options.scrubIntervalMs ?? 0, ports);
     this.#cleanup = new TakeoverCleanup(ports);

@@ -154,7 +154,7 @@ export class StreamReader {
   #onDialFailed(url: MemberUrl, error: unknown): void {
     if (this.#isStopped) return;
     this.#picker.unreachable(url);
-    if (isRefusal(error)) this.#peer.status.dialRefused();
+    if (isConnectionRefused(error)) this.#peer.status.dialRefused();
     if (error !== undefined) {
       const reason = reasonOf(error);
       this.#peer.status.deactivate({ action: 'dial', source: STREAM_NAME[this.#kind], reason });
@@ -228,9 +228,9 @@ function tryDecode(decoder: StreamDecoder, chunk: Uint8Array): Message[] | PeerE
 }
 
 /** Whether nothing listens at the address. A host name with several addresses has an error for each. */
-function isRefusal(error: unknown): boolean {
+function isConnectionRefused(error: unknown): boolean {
   const { code, errors = [] } = (error ?? {}) as { code?: string; errors?: unknown[] };
-  return code === 'ECONNREFUSED' || errors.some(isRefusal);
+  return code === 'ECONNREFUSED' || errors.some(isConnectionRefused);
 }
 
 function header(response: IncomingMessage, name: string): string | undefined {

@@ -37,7 +37,7 @@ import { withRestored } from '../../../support/restored.ts';
 import { written } from '../../../support/server/requests.ts';
 
 describe('backups: histories', () => {
-  it('BACKUP-I1: a crash before a write is archived -> a new series continues the history, and has it', async () => {
+  it('BACKUP-I1: a crash before a write is archived -> the next series includes it', async () => {
     const { files, member } = await production(2);
     await written(member.sim, 'k', '3');
     await written(member.sim, 'k', '4');
@@ -60,7 +60,7 @@ describe('backups: histories', () => {
     await assertRestores(files, [2, 3, 20, 40, 41]);
   });
 
-  it('BACKUP-I4: a clone beside a restarted original whose clock is set back -> a restore asks which', async () => {
+  it('BACKUP-I4: a clone, and a restart with the clock set back -> needs --series', async () => {
     const { files, member } = await production(3);
     const disk = member.clone(2);
     member.sim.crash('kill');
@@ -72,7 +72,7 @@ describe('backups: histories', () => {
     await assert.rejects(valueAt(files), /overlap in time/);
   });
 
-  it('BACKUP-I4: a revision that only a clone has reached -> taken only with --series', async () => {
+  it('BACKUP-I4: a revision that only a clone has -> restored only with --series', async () => {
     const { files, member } = await production(3);
     const clone = await start(member.clone(2), files);
     await clone.step(4);
@@ -82,7 +82,7 @@ describe('backups: histories', () => {
     await assertRestores(files, [5], seriesOf(files)[1]?.name);
   });
 
-  it('BACKUP-I1 BACKUP-I4: a clone -> a series of its own; a restore asks which, and each is whole', async () => {
+  it('BACKUP-I1 BACKUP-I4: a clone gets its own series; each restores with --series', async () => {
     const { files, member } = await production(4);
     const clone = await start(member.clone(2), files);
     for (const revision of upTo(5, 7)) {
@@ -112,7 +112,7 @@ describe('backups: histories', () => {
     }
   });
 
-  it('BACKUP-I4: a clone beside an idle cluster -> a mark shows the overlap, whatever the clocks say', async () => {
+  it('BACKUP-I4: an idle cluster and its clone -> overlap found despite clock skew', async () => {
     const { files, member } = await production(2, { backupIntervalMs: YEAR_MS });
     const clone = await start(member.clone(2), files);
     clone.stepClock(60_000);
@@ -122,7 +122,7 @@ describe('backups: histories', () => {
     await assert.rejects(valueAt(files), /overlap in time/);
   });
 
-  it('BACKUP-I1: a clone of an older disk -> names where it branched off', async () => {
+  it('BACKUP-I1: a clone of an older disk -> records its branch point', async () => {
     const { files, member } = await production(3);
     const disk = member.clone(2);
     await member.step(4, 5);
@@ -141,7 +141,7 @@ describe('backups: histories', () => {
     await assertRestores(files, [5]);
   });
 
-  it('BACKUP-I4: a cluster restored after the end of its ancestor -> taken, even with a clock behind', async () => {
+  it('BACKUP-I4: a cluster restored after its ancestor ended wins despite clock skew', async () => {
     const { files } = await production(5);
     const [ancestor = assert.fail()] = await loadCatalog(memoryStore(files));
     const restoredFrom = descendantOf(ancestor, 'restore', 1);
@@ -153,14 +153,14 @@ describe('backups: histories', () => {
 });
 
 describe('backups: retention', () => {
-  it('BACKUP-I2: every moment within it stays, and older files go', async () => {
+  it('BACKUP-I2: the retention window stays restorable, and older files are deleted', async () => {
     const { files } = await production(20, { backupRetentionMs: 12_000 });
     assert.deepEqual(snapshotsOf(files), [[8, 11, 14, 17, 20]]);
     await assertRestores(files, upTo(8, 20));
     await assert.rejects(valueAt(files, { revision: 7 }), /does not cover the requested time/);
   });
 
-  it('BACKUP-I2: however short -> the minimum stays; a series from before a restart goes', async () => {
+  it('BACKUP-I2: a tiny retention keeps SNAPSHOTS_KEPT, and deletes the old series', async () => {
     const { files, member } = await production(5, { backupRetentionMs: 1 });
     member.sim.crash('kill');
     await (await start(member.sim, files, { backupRetentionMs: 1 })).step(...upTo(6, 15));
@@ -168,7 +168,7 @@ describe('backups: retention', () => {
     assert.equal(snapshotsOf(files)[0]?.length, SNAPSHOTS_KEPT);
   });
 
-  it('BACKUP-I2: a clone with a short one -> deletes nothing of the original', async () => {
+  it('BACKUP-I2: a clone with a short retention -> deletes no file of the original', async () => {
     for (const isOriginalRestarted of [false, true]) {
       const { files, member } = await production(4);
       const [before, disk] = [[...files.keys()], member.clone(2)];
@@ -187,7 +187,7 @@ describe('backups: retention', () => {
     }
   });
 
-  it('BACKUP-I2: beside the newer series of a clone -> production deletes its own old files only', async () => {
+  it('BACKUP-I2: a clone has a newer series -> the original deletes only its files', async () => {
     const { files, member } = await production(4, { backupRetentionMs: 1 });
     await (await start(member.clone(2), files)).step(...upTo(5, 14));
     await member.step(...upTo(5, 20));
@@ -197,7 +197,7 @@ describe('backups: retention', () => {
     ]);
   });
 
-  it('BACKUP-I2: the snapshot that would supersede is corrupt -> nothing is deleted', async () => {
+  it('BACKUP-I2: the superseding snapshot is corrupt -> nothing is deleted', async () => {
     const { files, member } = await production(10, { backupRetentionMs: 1 });
     files.get(named(files, /-r5-.*db$/))?.fill(1, 5000, 5004);
     await written(member.sim, 'k', '11');
@@ -205,7 +205,7 @@ describe('backups: retention', () => {
     await assertRestores(files, upTo(2, 11));
   });
 
-  it('BACKUP-I5: the clock jumps a year ahead and back -> nothing is deleted, snapshots go on, times restore', async () => {
+  it('BACKUP-I5: a one-year clock jump breaks no retention, snapshot or restore', async () => {
     const { files, member } = await production(11, { backupRetentionMs: 3_600_000 });
     const beforeMs = member.wallMs;
     await member.sim.pass(10);
@@ -225,8 +225,8 @@ describe('backups: retention', () => {
   });
 });
 
-describe('backups: a store that fails', () => {
-  it('BACKUP-I3: a corrupt or missing snapshot -> the one before; a segment -> an error with what is whole', async () => {
+describe('backups: storage failures', () => {
+  it('BACKUP-I3: a bad snapshot is skipped; a bad segment reports what is intact', async () => {
     const { files } = await production(9);
     const snapshot = named(files, /-r8-.*db$/);
     const listed = new Map(files);
@@ -250,7 +250,7 @@ describe('backups: a store that fails', () => {
       await assert.rejects(valueAt(files, { revision }), /does not cover the requested time/);
   });
 
-  it('BACKUP-I3: a segment with other content and a valid checksum -> the chain shows it', async () => {
+  it('BACKUP-I3: an altered segment with a valid checksum -> breaks the hash chain', async () => {
     const { files } = await production(4);
     const name = named(files, /-r3-.*log/);
     const body = (files.get(name) ?? assert.fail()).slice(0, -32);
@@ -323,7 +323,7 @@ describe('backups: content', () => {
     assert.deepEqual(snapshotsOf(files), [[2, 4]]);
   });
 
-  it('BACKUP-I8: a revision -> has all that precedes the next one, even in entries from before a crash', async () => {
+  it('BACKUP-I8: restores all entries before the next revision, even across a crash', async () => {
     const { files, member } = await production(2);
     const addUser = (name: string) => {
       const request = AuthUserAddRequest.create({ name, options: { noPassword: true } });
@@ -349,7 +349,7 @@ describe('backups: content', () => {
     ]);
   });
 
-  it('BACKUP-I9: a login -> its token is in no file', async () => {
+  it('BACKUP-I9: auth tokens are not written to the backup', async () => {
     const { files, member } = await production(2);
     const login = InternalAuthenticateRequest.create({
       name: 'root',
@@ -363,7 +363,7 @@ describe('backups: content', () => {
     assert.equal(await valueAt(files), '3');
   });
 
-  it('BACKUP-I9: recipients -> no value is readable; restart and retention need no private key; any one restores', async () => {
+  it('BACKUP-I9: values are encrypted; only a restore needs a key, of any recipient', async () => {
     const identities = [await generateIdentity(), await generateIdentity()];
     const settings = {
       recipients: await Promise.all(identities.map(identityToRecipient)),
@@ -385,7 +385,7 @@ describe('backups: content', () => {
       assert.equal(await valueAt(files, { identities: [identity] }), 'a secret value');
   });
 
-  it('keys as people save them; errors never quote one', async () => {
+  it('parses age keys in common file formats, and never quotes a key in an error', async () => {
     const identity = await generateIdentity();
     const text = `# created: today\r\n\r\n${identity} \r\n`;
     for (const encoding of ['utf8', 'utf16le'] as const)
@@ -405,7 +405,7 @@ describe('backups: content', () => {
     await checkRecipients([hardware, await identityToRecipient(await generateIdentity())]);
   });
 
-  it('entries that wait are bounded', () => {
+  it('the buffer of unarchived entries is bounded', () => {
     const [recent, data] = [new RecentEntries(16 << 20), new Uint8Array(1 << 20)];
     for (let index = 1; index < 1000; index++)
       recent.add({ index, revision: 1, monotonicMs: 0, entry: Entry.create({ index, data }) });
@@ -414,7 +414,7 @@ describe('backups: content', () => {
     );
   });
 
-  it('places and times as people write them', () => {
+  it('parses backup URLs and times in common notations', () => {
     for (const text of ['/var/my backups', ' file:///var/my%20backups\r'])
       assert.deepEqual(backupLocation(text), { folder: '/var/my backups' });
     assert.deepEqual(backupLocation('S3://b//a/c?region=r'), {

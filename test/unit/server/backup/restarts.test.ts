@@ -62,7 +62,7 @@ describe('backups: restarts', () => {
     assert.deepEqual(snapshotsOf(files).flat(), [2, 3, 4, 8]);
   });
 
-  it('BACKUP-I13: starts that are shorter than the interval -> their uptime adds up, and old series expire', async () => {
+  it('BACKUP-I13: uptime accumulates over short runs, so old series expire', async () => {
     const settings = { backupIntervalMs: 2500, backupRetentionMs: 1 };
     const { files, member } = await production(2, settings);
     for (let value = 3; value < 27; value += 2)

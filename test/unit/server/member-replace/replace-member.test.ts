@@ -12,7 +12,7 @@ import { replaceMember } from '../../../../src/server/member-replace/replace-mem
 interface Scene {
   /** Members 1 to 5 whose client URL is unreachable. */
   readonly silent: readonly number[];
-  /** Members without peer connections, after so many pauses. */
+  /** The members that have no peer connections after the given number of pauses. */
   readonly down: (pauses: number) => readonly number[];
   /** Members that send nothing, but count as connected. */
   readonly frozen?: readonly number[];

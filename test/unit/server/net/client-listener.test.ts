@@ -223,7 +223,7 @@ describe('ClientListener: header timeout', () => {
 });
 
 describe('ClientListener: before it serves', () => {
-  it('a client that comes early -> waits, and is served when serving begins', async () => {
+  it('a client that connects early -> waits until serving begins', async () => {
     const listener = await openListener({});
     const port = portOf(listener);
     const pendingResponse = once(get({ host: '127.0.0.1', port }), 'response');

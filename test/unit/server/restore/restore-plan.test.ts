@@ -8,8 +8,8 @@ import { SimMember } from '../../../sim/sim-member.ts';
 import { production, seriesOf, start, valueAt } from '../../../support/backup-fixtures.ts';
 import { restored, withRestored } from '../../../support/restored.ts';
 
-describe('the history of a restore', () => {
-  it('BACKUP-I4: a cluster in which no key was written -> restored only alone, or with --series', async () => {
+describe('choosing the history to restore', () => {
+  it('BACKUP-I4: an always-empty cluster -> chosen only if alone, or by --series', async () => {
     const { files } = await production(3);
     await (await start(new SimMember(1), files)).idle();
     const [original = '', empty = ''] = seriesOf(files).map(({ name }) => name);
@@ -19,7 +19,7 @@ describe('the history of a restore', () => {
     assert.equal((await restored(files)).revision, 1);
   });
 
-  it('--series of a history that was restarted or restored since -> the later one is found; a clone is not', async () => {
+  it('--series follows later restarts and restores, but not clones', async () => {
     for (const how of ['restart', 'restore', 'clone']) {
       const { files, member } = await production(3);
       const [first = assert.fail()] = await loadCatalog(memoryStore(files));

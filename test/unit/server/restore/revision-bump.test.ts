@@ -31,7 +31,7 @@ function choose(all: Series[], revision: number, given: number, firstId?: string
 }
 
 describe('the revision bump of a restore', () => {
-  it('a first restore -> as given, without a warning', () => {
+  it('a first restore -> uses the given bump, without a warning', () => {
     assert.deepEqual(choose([original], 40, BILLION), { bump: BILLION, log: '' });
   });
 
@@ -47,7 +47,7 @@ describe('the revision bump of a restore', () => {
     assert.equal(choose([original, ...restored], 40, BILLION, 'c').bump, 2 * BILLION);
   });
 
-  it('BACKUP-I14: a bump that is too small -> a multiple of it', () => {
+  it('BACKUP-I14: a bump that is too small -> raised to a multiple of itself', () => {
     assert.equal(choose([original], 20, 7).bump, 35);
   });
 
@@ -57,7 +57,7 @@ describe('the revision bump of a restore', () => {
     assert.match(log, /may go back.*--bump-revision 2000000000 /);
   });
 
-  it('no bump -> none, and the advice covers every history', () => {
+  it('no bump requested -> a warning suggests one that exceeds every history', () => {
     const { bump, log } = choose([original, ...restored], 20, 0);
     assert.equal(bump, 0);
     assert.match(log, /may go back.*--bump-revision 2000000000 /);

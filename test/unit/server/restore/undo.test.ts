@@ -119,7 +119,7 @@ describe('undo', () => {
     assert.equal(await cluster.undo({ lower: 2, upper: 3 }), 'a conflict');
   });
 
-  it('UNDO-I2: the same mistake after its undo is a mistake again, unless the history cannot tell', async () => {
+  it('UNDO-I2: a repeated bad write is not seen as an undo, unless it is ambiguous', async () => {
     const cluster = await startCluster();
     await cluster.put('a', 'good');
     for (const upper of [3, 5]) {
@@ -135,7 +135,7 @@ describe('undo', () => {
     assert.deepEqual(await cluster.undoneByLast(), { lower: 17, upper: 18 });
   });
 
-  it('UNDO-I2: an earlier undo is recognized, also a partial one, and a mistake is not', async () => {
+  it('UNDO-I2: detects an earlier undo, even a partial one, but not a bad write', async () => {
     const cluster = await startCluster();
     await cluster.call(LeaseService.methods.LeaseGrant, { ID: 7n, TTL: 9000 });
     const putBoth = (value: string) =>

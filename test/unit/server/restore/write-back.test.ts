@@ -10,7 +10,7 @@ import { contentOf } from '../../../support/restored.ts';
 import { written } from '../../../support/server/requests.ts';
 
 describe('writing keys back', () => {
-  it('RESCUE-I1: keys that others write meanwhile keep what they wrote; all others come back', async () => {
+  it('RESCUE-I1: concurrent writes are kept, and all other keys are restored', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const call: Session['call'] = async ({ path, request, response }, fields) => {

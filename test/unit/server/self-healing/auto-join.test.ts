@@ -38,14 +38,14 @@ describe('auto-join', () => {
     ['asked as a follower', URL, { isLeader: false }, /not the leader/],
     ['a learner is waiting', URL, { hasLearner: true }, /has not been promoted/],
   ] as const) {
-    it(`CARE-I12: ${name} -> nobody is added`, async () => {
+    it(`CARE-I12: ${name} -> no member is added`, async () => {
       const { added, response } = join(text, options);
       await assert.rejects(response, reason);
       assert.deepEqual(added, []);
     });
   }
 
-  it('the flag without auto-rejoin, which auto-repair implies -> rejected', async () => {
+  it('the flag is rejected without auto-rejoin, which auto-repair implies', async () => {
     await assert.rejects(load({ argv: [`--auto-join-urls=${URL}`] }), /requires --auto-rejoin/);
     for (const flag of ['--auto-rejoin', '--auto-repair-interval=1h']) {
       const { config } = await load({ argv: [`--auto-join-urls=${URL}`, flag] });

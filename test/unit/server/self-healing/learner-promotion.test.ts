@@ -7,7 +7,7 @@ import { SimMember } from '../../../sim/sim-member.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 
 describe('checkLearnerState', () => {
-  it('CARE-I10: a learner that is being repaired, or is silent, is not promoted; one of etcd may be', async () => {
+  it('CARE-I10: rejects a learner under repair or unreachable; accepts an etcd one', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const { member } = sim;

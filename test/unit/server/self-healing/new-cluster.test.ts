@@ -33,7 +33,7 @@ describe('NewCluster: the creator', () => {
     assert.ok(isIdOf(PLAN, one) && !isIdOf({ ...PLAN, cluster: 7n }, one));
   });
 
-  it('CARE-I5: it bootstraps only if it may, and every peer repeats its proposal', () => {
+  it('CARE-I5: bootstraps only if permitted, and every peer echoes its proposed ID', () => {
     const { id, decide } = creator(1);
     assert.deepEqual(decide(id), { ...PLAN, cluster: id });
     assert.match(decide(id, false) as string, /no member has data/);

@@ -17,7 +17,7 @@ const NAMES = ['a', 'b', 'c'];
 const urlOf = (name: string): string => `http://10.0.0.${NAMES.indexOf(name) + 1}:2380`;
 const idOf = (name: string): bigint => memberId([urlOf(name)], 'etcd-cluster');
 const OLD_ID = idOf('c');
-/** The cluster ID that etcd derives, and two that a creator could draw. */
+/** The cluster ID that etcd derives from the flags, and two random ones. */
 const DERIVED = clusterId(NAMES.map(idOf));
 const [DRAWN, EARLIER] = [DERIVED ^ (1n << 40n), DERIVED ^ (1n << 41n)];
 const NEW_ID = 0xabcn;
@@ -29,9 +29,9 @@ type Peer = 'down' | 'empty' | 'etcd' | Partial<MemberReport>;
 interface Scene {
   readonly a: Peer;
   readonly b: Peer;
-  /** The peers from the fifth second on. */
+  /** The state of the peers from the fifth second on. */
   readonly later?: Pick<Scene, 'a' | 'b'>;
-  /** Of the running peers; by default {@link DERIVED}. */
+  /** The cluster ID of the running peers; by default {@link DERIVED}. */
   readonly cluster?: bigint;
   /** The cluster ID that `a` proposes while it is empty. */
   readonly proposed?: bigint;
@@ -142,7 +142,7 @@ async function start(scene: Scene) {
 }
 
 describe('Rejoin: an empty member with auto-rejoin', () => {
-  it('CARE-I5: every peer is empty -> it repeats the proposed ID, and waits for the creator', async () => {
+  it('CARE-I5: all peers are empty -> echoes the proposed ID, and awaits the creator', async () => {
     const { outcome, log, rejoin } = await start({ a: 'empty', b: 'empty' });
     const report = {
       member: hexId(OLD_ID),
@@ -180,7 +180,7 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
       assert.equal((await start({ a, b: 'empty', hasLeader: false })).outcome, 'waits');
   });
 
-  it('CARE-I5: a peer is silent, or another responds at its address -> it waits, and logs for whom', async () => {
+  it('CARE-I5: a peer is down, or another has its address -> waits, and logs it', async () => {
     for (const scene of [
       { a: UNUSED, b: 'down' },
       { a: UNUSED, b: UNUSED, isStale: true },
@@ -192,22 +192,22 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     }
   });
 
-  it('its peers are from two bootstraps -> it asks neither to replace it', async () => {
+  it('peers from two different bootstraps -> requests no replacement', async () => {
     const { outcome, rejoins } = await start({ a: {}, b: {}, clusterOfB: EARLIER });
     assert.deepEqual([outcome, rejoins], ['waits', 0]);
   });
 
-  it('a response takes longer than the first timeouts -> they grow until it is replaced', async () => {
+  it('slow responses -> timeouts grow until the member rejoins with a new ID', async () => {
     assert.equal((await start({ a: {}, b: {}, responseMs: 8000 })).outcome, NEW_ID);
   });
 
-  it('peers of etcd -> a late initial member starts if both respond and neither has seen it', async () => {
+  it('etcd peers -> a late member starts if both respond and neither has seen it', async () => {
     assert.equal((await start({ a: 'etcd', b: 'etcd', published: ['a'] })).outcome, OLD_ID);
     assert.equal((await start({ a: 'etcd', b: 'down', published: ['a'] })).outcome, 'waits');
     assert.equal((await start({ a: 'etcd', b: 'etcd', published: ['c'] })).outcome, 'waits');
   });
 
-  it('its request names its ID, but only the URLs for a peer of an earlier version', async () => {
+  it('the rejoin request has the member ID, unless the peer is an older version', async () => {
     const { texts } = await start({ a: {}, b: 'etcd', published: ['c'] });
     const request = JSON.stringify({ urls: urlOf('c'), id: hexId(OLD_ID) });
     assert.deepEqual([...texts], [`a ${request}`, `b ${urlOf('c')}`]);
@@ -219,7 +219,7 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     assert.equal((await start({ a, b: {}, isAdded: true })).outcome, NEW_ID);
   });
 
-  it('CARE-I9: its volume is not mounted, or its disk cannot be written -> nobody is asked to remove it', async () => {
+  it('CARE-I9: an unmounted or unwritable disk -> does not request its removal', async () => {
     const a = { mountPoints: { [hexId(OLD_ID)]: ['/mnt/etcd'] } };
     const late = await start({ a, b: {}, disks: { unmounted: (expected) => expected } });
     assert.deepEqual([late.outcome, late.rejoins], ['waits', 0]);
@@ -256,7 +256,7 @@ describe('Rejoin: an empty member that the running cluster does not list', () =>
     assert.equal(rejoins, 0);
   });
 
-  it('CARE-I12: a smaller cluster is proposed, or has seen no election -> it does not bootstrap beside it', async () => {
+  it('CARE-I12: a smaller cluster is still forming -> does not bootstrap another', async () => {
     const smaller = clusterId([idOf('a'), idOf('b')]);
     const changes = { ...scene, cluster: smaller, proposed: smaller, b: 'empty' } as const;
     const { outcome, log } = await start({ ...changes, a: UNUSED });
@@ -265,7 +265,7 @@ describe('Rejoin: an empty member that the running cluster does not list', () =>
     assert.equal((await start({ ...changes, a: 'empty', later: scene })).outcome, NEW_ID);
   });
 
-  it('its peers are in different clusters, or its disk cannot be written -> it asks nobody', async () => {
+  it('peers in different clusters, or an unwritable disk -> does not request to join', async () => {
     const split = await start({ ...scene, clusterOfB: 8n });
     assert.deepEqual([split.outcome, split.rejoins], ['waits', 0]);
     const error = new FileError('FILE_NO_PERMISSION', { path: '/data', message: 'denied' });

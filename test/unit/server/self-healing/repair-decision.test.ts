@@ -40,7 +40,7 @@ describe('countBallots', () => {
     assert.equal(countBallots({ ...OWN, isCopy: true }, [], [1n]).isConfirmed, true);
   });
 
-  it('a peer without auto-repair confirms a state, but replaces none; a silent one does neither', () => {
+  it('a peer without auto-repair confirms but never outvotes; a down peer does neither', () => {
     const third = (hash: number, report: Ballot['report']) => [
       ballot(2n, 222),
       { id: 3n, hash, report },
@@ -64,7 +64,7 @@ describe('countBallots', () => {
     assert.deepEqual(count([{ ...lagging, isPrefix: false }]).dissenters, [2n]);
   });
 
-  it('a member that is being repaired casts no doubt on the others', () => {
+  it('an already outvoted member does not count as a dissenter', () => {
     const { differing, dissenters } = count([ballot(2n, 222, { isOutvoted: true })]);
     assert.deepEqual([differing, dissenters], [[2n], []]);
   });

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { SlowDisk, type SlowDiskPorts } from '../../../../src/server/self-healing/slow-disk.ts';
 import { RecordingLogger } from '../../../support/recording-logger.ts';
 
-/** A member that goes on leading, beside two whose syncs take so long. */
-function leaderBeside(...othersMs: [number, number]) {
+/** A leader that never steps down, and two followers with the given fsync latencies. */
+function leaderWithFollowers(...othersMs: [number, number]) {
   const syncs = { count: 0, sum: 0 };
   const moves: bigint[] = [];
   const member = {
@@ -39,8 +39,8 @@ function leaderBeside(...othersMs: [number, number]) {
 }
 
 describe('a leader with a slow disk', () => {
-  it('short stalls -> stays; a long one -> goes to the best disk, once a minute', async () => {
-    const { disk, moves, sync } = leaderBeside(20, 2);
+  it('only a long stall transfers leadership, to the fastest disk, once a minute', async () => {
+    const { disk, moves, sync } = leaderWithFollowers(20, 2);
     for (const ms of [300, 1, 300]) await sync(ms, 3);
     assert.deepEqual(moves, []);
     await sync(300, 120);
@@ -49,8 +49,8 @@ describe('a leader with a slow disk', () => {
     assert.deepEqual([disk.isSlow, Math.round(disk.worstMs)], [false, 300]);
   });
 
-  it('no disk is clearly better -> stays, and says so', async () => {
-    const { moves, sync } = leaderBeside(60, 300);
+  it('no peer has a clearly faster disk -> an error, and no transfer', async () => {
+    const { moves, sync } = leaderWithFollowers(60, 300);
     await assert.rejects(sync(300, 4), /no up-to-date voter/);
     assert.deepEqual(moves, []);
   });
