@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 /** Each process loads the whole server, so further ones gain little. */
 const PROCESSES_MAX = 4;
 
-const script = fileURLToPath(new URL('unit.js', import.meta.url));
+const script = fileURLToPath(new URL('all-unit.js', import.meta.url));
 const shards = Math.min(availableParallelism(), PROCESSES_MAX);
 for (let shard = 0; shard < shards; shard++) {
   const options = ['--enable-source-maps', '--test-reporter=dot'];

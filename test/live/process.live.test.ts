@@ -52,7 +52,8 @@ async function withMember(
 
 /**
  * Anonymous memory: 59 MiB just after the start and 46 MiB at rest, plus 11 MiB for each thread.
- * From Node.js 24 on, a thread takes 24 MiB at first, and 19 MiB at rest.
+ * From Node.js 24 on, a thread takes 24 MiB at first, and 19 MiB at rest: V8 keeps the 8 MiB of its
+ * young generation (`presizeYoungGenerations`) resident, of which Node.js 20 keeps 0.3 MiB.
  * Mapped files are left out, since how much of them is resident depends on the page cache.
  */
 const REST_MIB_MAX =

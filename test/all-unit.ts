@@ -1,5 +1,6 @@
 /**
  * Runs the unit tests in one process, which takes half the time of `--test`'s process for each file.
+ * `--test` starts files in alphabetical order, and this one, the longest, must come first.
  * `--quick` leaves out {@link SLOW} and `--shard i/n` runs every nth file; see `unit-quick.ts`.
  */
 import { readdirSync } from 'node:fs';

@@ -4,12 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
-import { consistentIndex } from './backend-rows.ts';
-import { segmentPaths } from './disk-paths.ts';
-import { ALL_LOST, type Remains } from './lives.ts';
-import { assertRecovers } from './recovery.ts';
-import { attempt } from './rerun.ts';
-import { type Frame, survivingLog } from './surviving-log.ts';
+import { consistentIndex } from '../backend-rows.ts';
+import { segmentPaths } from '../disk-paths.ts';
+import { ALL_LOST, type Remains } from '../lives.ts';
+import { assertRecovers } from '../recovery.ts';
+import { attempt } from '../rerun.ts';
+import { type Frame, survivingLog } from '../surviving-log.ts';
 import {
   assertRefused,
   damaged,
@@ -18,7 +18,7 @@ import {
   replaceFile,
   withBitFlipped,
   wornDisks,
-} from './worn-disks.ts';
+} from '../worn-disks.ts';
 
 /** The location of a corrupt record, as the error message gives it. */
 const DAMAGED_RECORD = /: in file '[0-9a-f]{16}-[0-9a-f]{16}\.wal' at position: \d+$/;

@@ -4,9 +4,9 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { CodedError } from '../../src/base/coded-error.ts';
-import { SeededRandom } from '../sim/seeded-random.ts';
-import { type Copies, passesCheck, served, writeCopies } from './real-directory.ts';
+import { CodedError } from '../../../src/base/coded-error.ts';
+import { SeededRandom } from '../../sim/seeded-random.ts';
+import { type Copies, passesCheck, served, writeCopies } from '../real-directory.ts';
 
 /** Factor for the number of cases: `TIMES=10` by hand. */
 const TIMES = Number(process.env['TIMES'] ?? 1);

@@ -1,6 +1,6 @@
 import { describe } from 'node:test';
-import { failingCallTests, failingReadTests } from './failing-disk.ts';
-import { OPERATIONS } from './operations.ts';
+import { failingCallTests, failingReadTests } from '../failing-disk.ts';
+import { OPERATIONS } from '../operations.ts';
 
 describe('disk calls that fail', () => failingCallTests(OPERATIONS));
 describe('reading calls that fail', () => failingReadTests(OPERATIONS));
