@@ -1,9 +1,9 @@
 /** Reads one long range again and again. */
 import { KVService, RangeRequest } from '../../src/pb/index.ts';
-import { checkKeys } from './answers.ts';
 import { ClosedLoop } from './closed-loop.ts';
 import { ConnectionGroup, type Endpoint } from './connection-group.ts';
 import { type RequestKind, RequestSet } from './request-set.ts';
+import { checkKeys } from './responses.ts';
 
 export interface LongRange {
   readonly key: Uint8Array;

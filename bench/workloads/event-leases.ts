@@ -1,7 +1,7 @@
 /** The leases that Kubernetes' events share. */
 import { LeaseGrantRequest, LeaseService } from '../../src/pb/index.ts';
-import { checkHeader } from '../load/answers.ts';
 import type { Request, RequestKind } from '../load/request-set.ts';
+import { checkHeader } from '../load/responses.ts';
 import { EVENT_TTL_S, LEASE_OBJECTS } from './registry.ts';
 
 const REUSE_MS = 60_000;

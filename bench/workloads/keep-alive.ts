@@ -1,9 +1,9 @@
 /** Leases kept alive, each request a message on one of the open streams. */
 import { LeaseGrantRequest, LeaseKeepAliveRequest, LeaseService } from '../../src/pb/index.ts';
-import { checkHeader, checkKeptAlive } from '../load/answers.ts';
 import { ClosedLoop } from '../load/closed-loop.ts';
 import { ConnectionGroup } from '../load/connection-group.ts';
 import { type RequestKind, RequestSet } from '../load/request-set.ts';
+import { checkHeader, checkKeptAlive } from '../load/responses.ts';
 import { sessionOf } from './unary.ts';
 import type { LoadWorkload } from './workload.ts';
 

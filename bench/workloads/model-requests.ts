@@ -16,8 +16,8 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../src/pb/index.ts';
-import { checkNotStale, checkWritten } from '../load/answers.ts';
 import type { Request } from '../load/request-set.ts';
+import { checkNotStale, checkWritten } from '../load/responses.ts';
 import { EventLeases } from './event-leases.ts';
 import type { KubernetesModel, Resource } from './kubernetes-model.ts';
 import { ObjectQueue } from './object-queue.ts';

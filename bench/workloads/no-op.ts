@@ -1,6 +1,7 @@
 /** Calls to a method that does nothing, each with the body of a Put: what gRPC alone costs. */
-import { checkHeader } from '../load/answers.ts';
+
 import type { RequestKind } from '../load/request-set.ts';
+import { checkHeader } from '../load/responses.ts';
 import { NO_OP_PATH } from '../no-op/method.ts';
 import type { KeySpace } from './key-space.ts';
 import { type BuildRequest, putRequests } from './requests.ts';

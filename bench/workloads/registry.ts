@@ -14,8 +14,8 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../src/pb/index.ts';
-import { checkPage, checkWritten, type Page } from '../load/answers.ts';
 import { type RequestKind, RequestSet } from '../load/request-set.ts';
+import { checkPage, checkWritten, type Page } from '../load/responses.ts';
 import type { KeySpace } from './key-space.ts';
 
 /** Of a value. */

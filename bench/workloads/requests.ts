@@ -9,8 +9,8 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../src/pb/index.ts';
-import { checkHeader, checkKeys, checkNoValue, checkSucceeded } from '../load/answers.ts';
 import type { Request, RequestKind } from '../load/request-set.ts';
+import { checkHeader, checkKeys, checkNoValue, checkSucceeded } from '../load/responses.ts';
 import type { KeySpace } from './key-space.ts';
 
 export type BuildRequest = (index: number) => Request;

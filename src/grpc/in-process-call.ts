@@ -125,7 +125,7 @@ class InProcessStream implements GrpcStream {
     return this.send(concatBytes(chunks));
   }
 
-  answer(_headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
+  respond(_headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
     this.sendMessage(message);
     this.endWithTrailers(trailers);
   }

@@ -20,7 +20,7 @@ export type GrpcStream = Pick<
   | 'allowBursts'
   | 'sendChunks'
   | 'sendMessage'
-  | 'answer'
+  | 'respond'
   | 'endWithTrailers'
   | 'reset'
   | 'credit'
@@ -266,7 +266,7 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     const { stream, format } = this.#request;
     if (last instanceof Uint8Array && !this.#areHeadersSent && !format.isGzip) {
       this.#countSent(last.length);
-      stream.answer(format.headers, last, OK_TRAILERS);
+      stream.respond(format.headers, last, OK_TRAILERS);
     } else {
       if (last instanceof Uint8Array) this.sendMessage(last);
       else if (last !== undefined) this.sendMessageChunks(last);

@@ -87,7 +87,7 @@ export interface Http2Stream {
    * Sends a unary response: `sendHeaders`, `sendMessage` and `endWithTrailers` in one call. A short
    * response is dropped if the peer has left too many unread, and `onCancel` follows.
    */
-  answer(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void;
+  respond(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void;
 
   /** Like `endWithTrailers`, but ends the response after the queued data, without trailers. */
   endWithData(): void;

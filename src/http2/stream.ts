@@ -114,7 +114,7 @@ export class Stream implements Http2Stream {
     this.endWithData();
   }
 
-  answer(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
+  respond(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
     const bytes = message.length + MESSAGE_PREFIX_BYTES;
     if (this.#isFinished) return;
     this.isPaced = bytes > SEND_BUFFER_BYTES;

@@ -21,7 +21,7 @@ export class TreeCounters {
   }
 
   /** Counts a write through this member that failed with a TreeError. */
-  refused(action: Exclude<WriteAction, 'expire'>): void {
+  countFailure(action: Exclude<WriteAction, 'expire'>): void {
     this.#of(action).failed++;
   }
 

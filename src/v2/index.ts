@@ -1,7 +1,7 @@
 export type { TreeCounters } from './counters.ts';
 export { TREE_ERROR_TEXTS, TreeError, type TreeErrorNumber } from './errors.ts';
+export { EtcdV2Store, type StoreDocument } from './etcd-v2-store.ts';
 export { indexOf, isRemoval, type TreeEvent } from './event.ts';
-export { EtcdV2Store, type StoreDocument } from './former-store.ts';
 export type { Scope } from './history.ts';
 export { type ExpiryNs, NO_EXPIRY, type NodeView, type V2Node } from './node.ts';
 export {

@@ -148,7 +148,7 @@ export async function served(dataDir: string): Promise<string> {
   const time = { scheduler: realScheduler, clock: realClock };
   const log = new SimLogWriter({ ...common, ...time, session, onPowerLoss: assert.fail });
   const storage = opened.isNew ? await bootstrap(opened, PLAN, log) : opened;
-  const ports = { ...common, ...time, former: opened.former, log, fatal };
+  const ports = { ...common, ...time, etcdDbFiles: opened.etcdDbFiles, log, fatal };
   const member = await Member.start(OPTIONS_DEFAULT, storage, {
     ...stubMemberPorts(opened, realScheduler),
     ...ports,

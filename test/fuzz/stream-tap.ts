@@ -10,7 +10,7 @@ export class StreamTap implements Http2Stream, StreamUser {
   readonly body: Uint8Array[] = [];
   requestEnded = false;
   cancelled = false;
-  /** The user ended its answer, or reset the stream. */
+  /** The user ended its response, or reset the stream. */
   answerEnded = false;
   /** A `send` returned false, and no `onDrain` followed. */
   #isPaused = false;
@@ -86,9 +86,9 @@ export class StreamTap implements Http2Stream, StreamUser {
     this.#stream.endWithTrailers(block);
   }
 
-  answer(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
+  respond(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
     this.answerEnded = true;
-    this.#stream.answer(headers, message, trailers);
+    this.#stream.respond(headers, message, trailers);
   }
 
   endWithData(): void {
@@ -116,7 +116,7 @@ export class StreamTap implements Http2Stream, StreamUser {
 
   #told(what: string): void {
     expect(!this.cancelled, `user: ${what} after onCancel`, `stream ${this.id}`);
-    expect(!this.answerEnded, `user: ${what} after the answer's end`, `stream ${this.id}`);
+    expect(!this.answerEnded, `user: ${what} after the respond's end`, `stream ${this.id}`);
     this.#onTurn(this.id);
   }
 }

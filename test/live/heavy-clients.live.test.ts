@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { JOINED_MESSAGE_BYTES_MAX } from '../../src/server/http/json/json-answer.ts';
+import { JOINED_MESSAGE_BYTES_MAX } from '../../src/server/http/json/json-response.ts';
 import { memoryMib } from '../support/bystander.ts';
 import { type FlowCall, FlowClient, prefix } from '../support/flow-client.ts';
 import type { Fields } from '../support/grpc-client.ts';

@@ -65,7 +65,7 @@ export type ClusterPorts = Partial<
     | 'others'
     | 'atLeader'
     | 'callPeer'
-    | 'askVersions'
+    | 'fetchPeerVersions'
     | 'remoteHashes'
     | 'snapshotStorage'
   >
@@ -182,7 +182,7 @@ export class MemberProcess {
       ...stubMemberPorts(opened, time),
       ...cluster,
       ...(this.#options.writeDbIntervalMs > 0 && { databaseFile: this.#databaseFile(opened) }),
-      former: opened.former,
+      etcdDbFiles: opened.etcdDbFiles,
       log,
       fatal,
     });

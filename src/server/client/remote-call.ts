@@ -9,7 +9,7 @@ import {
   type RpcFailure,
   timeoutText,
 } from '../../grpc/index.ts';
-import { AnswerStatus } from './answer-status.ts';
+import { ResponseStatus } from './response-status.ts';
 
 export interface CallOptions {
   /** Additional request metadata, with lower-case keys. */
@@ -59,7 +59,7 @@ export class RemoteCall implements Expiring {
   readonly #events: CallEvents;
   readonly #scope: CallScope;
   readonly #reader: MessageReader;
-  readonly #status = new AnswerStatus();
+  readonly #status = new ResponseStatus();
   #stream: ClientHttp2Stream | undefined = undefined;
   /** Messages that were sent before there was a connection. */
   #waiting: Uint8Array[] = [];

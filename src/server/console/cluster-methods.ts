@@ -79,7 +79,7 @@ export class ClusterMethods {
   async #callMember(id: MemberId, rpc: StatusRpc, body = EMPTY_BYTES): Promise<Uint8Array> {
     const { member, statusHandler, extensionRpc } = this.#ports;
     if (id === member.cluster.localId)
-      return defined(await statusHandler.answer(rpc, body), 'the handler serves every StatusRpc');
+      return defined(await statusHandler.serve(rpc, body), 'the handler serves every StatusRpc');
     member.cluster.checkExists(id);
     return extensionRpc.ask(
       defined(member.cluster.member(id), 'the member exists'),

@@ -2,9 +2,9 @@
 import type { Server as HttpServer, IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { GrpcServer } from '../../grpc/index.ts';
-import { allowMethod, sendText } from '../http/answers.ts';
 import { isApiPath } from '../http/json/api-paths.ts';
 import type { JsonGateway } from '../http/json/json-gateway.ts';
+import { allowMethod, sendText } from '../http/responses.ts';
 import { requestUrl } from '../http/routes.ts';
 import { originOf } from '../net/connection-origin.ts';
 import { httpServer } from '../net/http-server.ts';
@@ -67,7 +67,7 @@ function handleRequest(
       return sendText(response, 403, `Cross-origin request denied. ${ORIGINS_HINT}`);
     const isJson = /^application\/json\s*(?:;|$)/i.test(request.headers['content-type'] ?? '');
     if (!isJson) return sendText(response, 415, 'Content-Type must be application/json.\n');
-    return gateway.answer(request, response, url.pathname);
+    return gateway.serve(request, response, url.pathname);
   }
   if (!allowMethod(request, response, 'GET')) return;
   if (url.pathname === '/snapshot')

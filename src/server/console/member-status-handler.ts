@@ -51,7 +51,7 @@ export class MemberStatusHandler {
   }
 
   /** Resolves to the encoded response; to undefined if `rpc` is not a {@link StatusRpc}. */
-  async answer(rpc: string, body: Uint8Array): Promise<Uint8Array | undefined> {
+  async serve(rpc: string, body: Uint8Array): Promise<Uint8Array | undefined> {
     switch (rpc as StatusRpc) {
       case 'facts':
         return MemberFacts.encode(this.#facts());

@@ -2,7 +2,7 @@
  * Serves the console's static files, which the build precompresses and puts next to the program.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { sendText } from '../http/answers.ts';
+import { sendText } from '../http/responses.ts';
 import { readConsoleFiles } from '../platform/installed-files.ts';
 
 const TYPES: ReadonlyMap<string, string> = new Map([

@@ -10,7 +10,7 @@ import type { Task } from '../../pb/generated/console.ts';
 import { MaintenanceService, SnapshotResponse } from '../../pb/index.ts';
 import { tokenOf } from '../api/callers.ts';
 import type { Config } from '../config/config.ts';
-import { sendText } from '../http/answers.ts';
+import { sendText } from '../http/responses.ts';
 
 /** Number of valid tickets. A further ticket replaces the oldest. */
 const TICKETS_MAX = 64;

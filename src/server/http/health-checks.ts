@@ -2,8 +2,8 @@
 
 import { AlarmType } from '../../pb/index.ts';
 import type { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
-import { sendText } from './answers.ts';
 import type { HealthProbe } from './health.ts';
+import { sendText } from './responses.ts';
 import type { Exchange } from './routes.ts';
 
 export type CheckName =

@@ -9,7 +9,7 @@ import { rpcFailure, unexpectedFailure } from '../api/rpc-errors.ts';
 import type { HealthConditions } from '../member/health-conditions.ts';
 import type { MemberView } from '../member/member-view.ts';
 import type { HealthMeters } from '../meters/health-meters.ts';
-import { sendText } from './answers.ts';
+import { sendText } from './responses.ts';
 import type { Exchange } from './routes.ts';
 
 /** The member state that `/health`, `/livez` and `/readyz` check. */

@@ -42,7 +42,7 @@ export class HttpAccess {
    * rebinding, where a web page resolves its own host name to this member to bypass the same-origin
    * policy. Without TLS, only the `Host` header reveals that.
    */
-  refusal(request: IncomingMessage, path: string): HttpRejection | undefined {
+  rejection(request: IncomingMessage, path: string): HttpRejection | undefined {
     const { isTls, clientCommonName } = originOf(request.socket);
     const host = hostName(request.headers.host ?? '');
     if (!isTls && this.#hosts.size > 0 && !this.#hosts.has(host)) return misdirected(host);

@@ -3,21 +3,21 @@ import type { Server as HttpServer, IncomingMessage, RequestListener } from 'nod
 import type { Duplex } from 'node:stream';
 import { httpServer } from '../net/http-server.ts';
 import { redirectToCleanPath } from '../net/request-target.ts';
-import { sendText, serveVersion, type VersionView } from './answers.ts';
 import { type DebugPorts, debugRoutes } from './debug/debug-routes.ts';
 import type { HttpAccess } from './http-access.ts';
 import { currentPath, isApiPath } from './json/api-paths.ts';
 import type { JsonGateway } from './json/json-gateway.ts';
 import { type MonitoringPorts, monitoringRoutes } from './monitoring-routes.ts';
+import { sendText, serveVersion, type VersionView } from './responses.ts';
 import { dispatchByPath, onGet, type PageHandler, requestUrl } from './routes.ts';
 import { isV2Path, type V2Api } from './v2/v2-api.ts';
 
 export interface HttpPorts extends MonitoringPorts {
   readonly access: HttpAccess;
   /** The JSON API; undefined with `--enable-grpc-gateway=false`. */
-  readonly gateway: Pick<JsonGateway, 'answer'> | undefined;
+  readonly gateway: Pick<JsonGateway, 'serve'> | undefined;
   /** The v2 API; undefined without `--enable-v2`. */
-  readonly v2?: Pick<V2Api, 'answer'> | undefined;
+  readonly v2?: Pick<V2Api, 'serve'> | undefined;
   readonly version: VersionView;
   readonly debug: DebugPorts;
 }
@@ -25,7 +25,7 @@ export interface HttpPorts extends MonitoringPorts {
 /** Dependencies of the JSON gateway. None of them needs direct access to the member. */
 export interface ApiPorts {
   readonly access: HttpAccess;
-  readonly gateway: Pick<JsonGateway, 'answer' | 'upgrade'> | undefined;
+  readonly gateway: Pick<JsonGateway, 'serve' | 'upgrade'> | undefined;
 }
 
 /** The returned server does not listen: the client listener passes it the HTTP connections. */
@@ -48,7 +48,7 @@ function withWebSockets({ access, gateway }: ApiPorts, onRequest: RequestListene
       gateway !== undefined &&
       isApiPath(path) &&
       request.headers.upgrade?.toLowerCase() === 'websocket' &&
-      access.refusal(request, path) === undefined
+      access.rejection(request, path) === undefined
     );
   };
   const server = httpServer(onRequest, acceptsWebSocket);
@@ -76,16 +76,16 @@ function handlerOf(
 ): RequestListener {
   return (request, response) => {
     const path = pathOf(request);
-    const refusal = access.refusal(request, path);
-    if (refusal !== undefined) {
-      sendText(response, refusal.status, refusal.text);
+    const rejection = access.rejection(request, path);
+    if (rejection !== undefined) {
+      sendText(response, rejection.status, rejection.text);
       return;
     }
     access.allowOrigin(request, response);
     if (request.method === 'OPTIONS') response.end();
-    else if (v2 !== undefined && isV2Path(path)) v2.answer(request, response);
+    else if (v2 !== undefined && isV2Path(path)) v2.serve(request, response);
     else if (redirectToCleanPath(request, response)) return;
-    else if (gateway !== undefined && isApiPath(path)) gateway.answer(request, response, path);
+    else if (gateway !== undefined && isApiPath(path)) gateway.serve(request, response, path);
     else dispatchByPath(routes, request, response);
   };
 }

@@ -1,7 +1,7 @@
 /** `/metrics`: sends the page of metrics, compressed if the client accepts gzip. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { constants, gzipSync } from 'node:zlib';
-import { sendText } from './answers.ts';
+import { sendText } from './responses.ts';
 
 /** As in etcd. `escaping=underscores` means that names have only letters, digits, underscores. */
 const CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8; escaping=underscores';

@@ -1,7 +1,7 @@
 /** Finds the handler of a request by its path. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { requestTarget } from '../net/request-target.ts';
-import { allowMethod, sendText } from './answers.ts';
+import { allowMethod, sendText } from './responses.ts';
 
 /** One request and its response. */
 export interface Exchange {

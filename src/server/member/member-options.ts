@@ -31,7 +31,7 @@ import type { LogSnapshotOptions } from './state/log-snapshots.ts';
 import type { MemberState, StateSettings } from './state/member-state.ts';
 import type { RestoreState } from './state/state-restorer.ts';
 import type { CallPeer } from './tasks/task-ports.ts';
-import type { AskVersions } from './tasks/version-monitor.ts';
+import type { FetchPeerVersions } from './tasks/version-monitor.ts';
 
 export type ReplicationBounds = Partial<
   Pick<RaftOptions, 'appendBytesMax' | 'inflightMessagesMax' | 'readyBytesMax'>
@@ -90,11 +90,11 @@ export interface MemberPorts {
   readonly snapshotStorage: SnapshotStorage;
   readonly takeSnapshot: TakeSnapshot;
   /** The database files that etcd left in the data directory, if any. Removed after takeover. */
-  readonly former: EtcdDbFiles | undefined;
+  readonly etcdDbFiles: EtcdDbFiles | undefined;
   /** Writes `member/snap/db`, from which etcd can start. */
   readonly databaseFile: Pick<DatabaseFile, 'write' | 'writtenBytes'>;
   /** Fetches the server versions of the peers. */
-  readonly askVersions: AskVersions;
+  readonly fetchPeerVersions: FetchPeerVersions;
   /** Fetches the KV hashes of the peers, for the corruption checks. */
   readonly remoteHashes: RemoteHashes;
   /** Spools or delays large responses while the client buffers are full. */

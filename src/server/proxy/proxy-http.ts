@@ -1,7 +1,7 @@
 /** Serves HTTP on the ports of a proxy: health and metrics of the cluster and of the proxy. */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { allowMethod, sendText } from '../http/answers.ts';
 import { type MetricsSource, serveMetrics } from '../http/metrics.ts';
+import { allowMethod, sendText } from '../http/responses.ts';
 import { requestUrl } from '../http/routes.ts';
 
 /** Resolves to the failure reason, or to undefined if healthy. */

@@ -15,7 +15,7 @@ const TIMEOUT_MS = 1000;
 export interface SurveyPorts {
   readonly remote: RemoteCluster;
   /** Returns a peer RPC client for this cluster ID, whose timeout is extended by `networkMs`. */
-  readonly askIn: (cluster: ClusterId, networkMs: number) => CallPeer;
+  readonly peerCallerFor: (cluster: ClusterId, networkMs: number) => CallPeer;
 }
 
 export interface RunningPeer {
@@ -45,7 +45,7 @@ export interface Survey {
 export async function surveyPeers(
   others: readonly ClusterMember[],
   networkMs: number,
-  { remote, askIn }: SurveyPorts,
+  { remote, peerCallerFor }: SurveyPorts,
 ): Promise<Survey> {
   const [running, silent]: [RunningPeer[], ClusterMember[]] = [[], []];
   const empty = new Map<MemberId, ClusterId | undefined>();
@@ -55,7 +55,7 @@ export async function surveyPeers(
       const [cluster, waiting] = await Promise.all([
         firstResponse(peer.peerURLs, (url) => remote.cluster(url, TIMEOUT_MS + networkMs)),
         // A member that is still starting serves only `report`, and ignores the cluster ID.
-        requestEmptyReport(askIn(0n, networkMs), peer),
+        requestEmptyReport(peerCallerFor(0n, networkMs), peer),
       ]);
       if (cluster === undefined) {
         if (waiting === undefined) silent.push(peer);
@@ -64,7 +64,7 @@ export async function surveyPeers(
         return;
       }
       const id = memberAt(peer.peerURLs, cluster)?.id ?? 0n;
-      const report = await requestReport(askIn(cluster.id, networkMs), { ...peer, id });
+      const report = await requestReport(peerCallerFor(cluster.id, networkMs), { ...peer, id });
       if (report === 'silent' || report === 'stranger') silent.push(peer);
       else running.push({ peer, cluster, report: report === 'unsupported' ? undefined : report });
     }),

@@ -262,7 +262,7 @@ export class Rejoin {
     const { cluster } = defined(running[0], 'a peer has data');
     // A learner that cannot start would keep all later members from joining.
     this.#ports.disks.rehearse();
-    const call = this.#ports.askIn(cluster.id, this.#networkMs);
+    const call = this.#ports.peerCallerFor(cluster.id, this.#networkMs);
     const id = await leadersResponse(cluster.members.map((to) => call(to, 'join', urls.join())));
     if (typeof id === 'bigint') return joiningPlan(id, { cluster });
     return `no leader has agreed to add it as a learner: ${id.join('; ')}`;
@@ -273,7 +273,7 @@ export class Rejoin {
    * the peers remember for this member is mounted, and the dry run has passed (CARE-I9).
    */
   async #replace(found: Found, survey: Survey): Promise<Step> {
-    const { askIn, disks, logger } = this.#ports;
+    const { peerCallerFor, disks, logger } = this.#ports;
     const { own, cluster } = found;
     const missing = this.#missingVolumes(
       survey.running.flatMap(({ report }) => report?.mountPoints[hexId(own.id)] ?? []),
@@ -289,7 +289,7 @@ export class Rejoin {
     this.#hasAskedToRejoin = true;
     // Members that were added after the bootstrap are asked too, though the survey omits them.
     const skipped = [own, ...survey.silent.map(({ peerURLs }) => memberAt(peerURLs, cluster))];
-    const call = askIn(cluster.id, this.#networkMs);
+    const call = peerCallerFor(cluster.id, this.#networkMs);
     const id = await leadersResponse(
       cluster.members
         .filter((to) => !skipped.includes(to))

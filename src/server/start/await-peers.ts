@@ -2,9 +2,9 @@
  * Keeps `/livez` and `/metrics` responding while a start waits for other members or an operator.
  */
 import type { RequestListener } from 'node:http';
-import { sendText } from '../http/answers.ts';
 import { HttpAccess } from '../http/http-access.ts';
 import { monitoringHandler } from '../http/monitoring-routes.ts';
+import { sendText } from '../http/responses.ts';
 import { HealthMeters } from '../meters/health-meters.ts';
 import { startingMetrics } from '../metrics/member-metrics.ts';
 import { realScheduler } from '../platform/real-ports.ts';
@@ -33,8 +33,8 @@ function serveProbes({ config, listeners }: Listening, monitoring: RequestListen
   const access = new HttpAccess(config, () => ({ isEnabled: false }));
   listeners.serveProbes('metrics', monitoring);
   listeners.serveProbes('client', (request, response) => {
-    const refusal = access.refusal(request, '');
-    if (refusal !== undefined) return sendText(response, refusal.status, refusal.text);
+    const rejection = access.rejection(request, '');
+    if (rejection !== undefined) return sendText(response, rejection.status, rejection.text);
     access.allowOrigin(request, response);
     monitoring(request, response);
   });

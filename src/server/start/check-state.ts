@@ -27,7 +27,7 @@ export async function checkState(
         askPeers,
         provenance,
         others,
-        callPeer: extensionRpc.askText,
+        callPeer: extensionRpc.callText,
         mountPoints: new DataVolumes(config).mountPoints,
         comparesHashes: config.selfHealing.autoRepairIntervalMs > 0,
         scheduler: realScheduler,

@@ -7,7 +7,7 @@ import { type Config, requestTimeoutMs } from '../config/config.ts';
 import { Member } from '../member/member.ts';
 import { memberOptions } from '../member/member-options.ts';
 import { ResponseGate } from '../member/response-gate.ts';
-import { askVersionsOf } from '../member/tasks/version-monitor.ts';
+import { peerVersionFetcher } from '../member/tasks/version-monitor.ts';
 import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
 import { checkSpace, freeBytesAsync } from '../platform/disk-space.ts';
 import { growingFiles } from '../platform/growing-file.ts';
@@ -45,8 +45,8 @@ export async function startMember(stored: Stored): Promise<Joined> {
     logger: logger.named('member'),
     random: realRandom,
     others: stored.others,
-    callPeer: peerClients.extensionRpc.askText,
-    askVersions: askVersionsOf(peerClients.remoteCluster, requestTimeoutMs(config)),
+    callPeer: peerClients.extensionRpc.callText,
+    fetchPeerVersions: peerVersionFetcher(peerClients.remoteCluster, requestTimeoutMs(config)),
     responses: new ResponseGate(stored.listeners.clientBuffers, time, disk.spooling),
     fatal: attempt.fail,
   };
@@ -79,7 +79,7 @@ function diskPorts({ config, storage, log, logger: serverLogger }: Stored) {
   const { unsafeNoFsync } = config;
   return {
     log,
-    former: storage.former,
+    etcdDbFiles: storage.etcdDbFiles,
     snapshotStorage: { ...storage, checkSpace, createFile: growingFiles({ unsafeNoFsync }) },
     takeSnapshot: takeSnapshotInThread(logger),
     databaseFile: new DatabaseFile(storage.snapshotDirectory, {

@@ -19,7 +19,7 @@ export function openSelfHealing(
     member,
     askPeers,
     peers: transport,
-    callPeer: extensionRpc.askText,
+    callPeer: extensionRpc.callText,
     syncs: disk.wal.syncSeconds,
     scheduler: realScheduler,
     logger: logger.named('care'),
@@ -41,7 +41,7 @@ export function openBackups(
     random: realRandom,
     restoredFrom: () => readRestoredFrom(dataDir),
     peers: parts.transport,
-    callPeer: extensionRpc.askText,
+    callPeer: extensionRpc.callText,
     scheduler: realScheduler,
     logger: logger.named('care'),
   };

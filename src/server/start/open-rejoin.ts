@@ -36,9 +36,9 @@ export function openRejoin(
     random: realRandom,
     scheduler,
     logger: logger.named('care'),
-    askIn: (cluster, networkMs) => (member, name, text) => {
+    peerCallerFor: (cluster, networkMs) => (member, name, text) => {
       const extensionRpc = new ExtensionRpcClient(cluster, networkMs, dialTls);
-      return extensionRpc.askText(member, name, text).finally(() => extensionRpc.close());
+      return extensionRpc.callText(member, name, text).finally(() => extensionRpc.close());
     },
   });
   return rejoin;

@@ -1,12 +1,12 @@
 /** Builds the request handlers of the client, metrics and peer ports. */
 import { peerServerVersion } from '../cluster/versions.ts';
 import type { Config } from '../config/config.ts';
-import type { VersionView } from '../http/answers.ts';
 import { HttpAccess } from '../http/http-access.ts';
 import { clientHttpServer } from '../http/http-server.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
 import { monitoringHandler } from '../http/monitoring-routes.ts';
-import { V2DisabledHandler } from '../http/v2/v2-refusal.ts';
+import type { VersionView } from '../http/responses.ts';
+import { V2DisabledHandler } from '../http/v2/disabled-handler.ts';
 import type { Member } from '../member/member.ts';
 import type { PortHandlers } from '../net/member-listeners.ts';
 import { peerHttpHandler } from '../peer/serve/peer-http-handler.ts';
@@ -42,7 +42,7 @@ export function portHandlers(
     metricsHttp: monitoringHandler(monitoring),
     peerHttp: peerHttpHandler({
       transport,
-      answerOwn: serveExtensionRpc,
+      handleExtensionRpc: serveExtensionRpc,
       snapshots: member.snapshots,
       services: memberServices(member, versionView(member, config.maxClusterVersion)),
       clock: realClock,

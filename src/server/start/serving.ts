@@ -93,7 +93,7 @@ export class Serving implements Reloadable {
     const request = Buffer.from(body).toString();
     const text =
       this.backups?.serve(name, request) ?? (await this.selfHealing.serve(name, request));
-    return text === undefined ? this.#openStatusHandler().answer(name, body) : Buffer.from(text);
+    return text === undefined ? this.#openStatusHandler().serve(name, body) : Buffer.from(text);
   }
 
   #openStatusHandler(): MemberStatusHandler {

@@ -3,7 +3,7 @@ import type { Row } from '../../v2/index.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import type { PasswordChecks } from '../authn/password-checks.ts';
 import type { Config } from '../config/config.ts';
-import { sendText } from '../http/answers.ts';
+import { sendText } from '../http/responses.ts';
 import { type OpenedV2, openV2 } from '../http/v2/open-v2.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import type { ServingParts } from './serving-parts.ts';
@@ -25,10 +25,10 @@ export class V2Service {
     return this.#opened?.tree;
   }
 
-  readonly answer: OpenedV2['api']['answer'] = (request, response) => {
+  readonly serve: OpenedV2['api']['serve'] = (request, response) => {
     if (this.#opened === undefined)
       sendText(response, 503, `${failureOf('API_REPAIRING').message}\n`);
-    else this.#opened.api.answer(request, response);
+    else this.#opened.api.serve(request, response);
   };
 
   /** The v2 tree is a copy of the state, so it is discarded and rebuilt if that has diverged. */

@@ -104,7 +104,7 @@ export interface OpenedStorage {
   /** Creates a staged backend, into which a snapshot can be imported. */
   readonly stage: StageState;
   /** etcd's database files in this data directory, until they are removed. */
-  readonly former: EtcdDbFiles | undefined;
+  readonly etcdDbFiles: EtcdDbFiles | undefined;
   /** v2 keys from etcd's data directory that the cluster has not imported yet. */
   readonly pendingV2Rows: readonly Row[];
 }
@@ -185,7 +185,7 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
       snapshotDirectory,
       received,
       stage,
-      former: kept,
+      etcdDbFiles: kept,
       pendingV2Rows: await loadPendingV2Rows(backend),
     };
   } catch (error) {

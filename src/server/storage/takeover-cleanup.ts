@@ -5,7 +5,7 @@ import type { EtcdDbFiles } from './etcd-db-files.ts';
 
 export interface TakeoverCleanupPorts {
   /** etcd's database files; undefined if the data directory has none. */
-  readonly former?: EtcdDbFiles | undefined;
+  readonly etcdDbFiles: EtcdDbFiles | undefined;
   /**
    * Resolves when this member has published itself, and everything applied by then is on disk. That
    * includes all entries that were in the WAL at startup.
@@ -29,13 +29,13 @@ export class TakeoverCleanup {
   }
 
   start(): void {
-    const { former, checkpointed, onTakenOver, scheduler, logger } = this.#ports;
-    if (former === undefined) {
+    const { etcdDbFiles, checkpointed, onTakenOver, scheduler, logger } = this.#ports;
+    if (etcdDbFiles === undefined) {
       onTakenOver();
       return;
     }
     checkpointed().then(
-      () => scheduler.defer(() => this.#removeFiles(former)),
+      () => scheduler.defer(() => this.#removeFiles(etcdDbFiles)),
       // A disk failure is fatal to the member, and is handled elsewhere.
       (error: unknown) =>
         logger.warn(
@@ -50,9 +50,9 @@ export class TakeoverCleanup {
     this.#isStopped = true;
   }
 
-  #removeFiles(former: EtcdDbFiles): void {
+  #removeFiles(etcdDbFiles: EtcdDbFiles): void {
     if (this.#isStopped) return;
-    former.remove().then(() => {
+    etcdDbFiles.remove().then(() => {
       if (!this.#isStopped) this.#ports.onTakenOver();
     }, this.#ports.fatal);
   }

@@ -185,7 +185,7 @@ export class ReplicatedTree {
         const error = result === 'done' ? undefined : result;
         batch.forEach(({ request, done }, at) => {
           const outcome = error ?? defined(outcomes[at], 'one for each');
-          if (outcome instanceof TreeError) this.replica.counters.refused(actionOf(request));
+          if (outcome instanceof TreeError) this.replica.counters.countFailure(actionOf(request));
           done(outcome);
         });
       }

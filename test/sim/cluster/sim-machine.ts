@@ -21,7 +21,7 @@ import {
   type MemberOptions,
   type PeerCallbacks,
 } from '../../../src/server/member/member-options.ts';
-import { askVersionsOf } from '../../../src/server/member/tasks/version-monitor.ts';
+import { peerVersionFetcher } from '../../../src/server/member/tasks/version-monitor.ts';
 import { memberServices } from '../../../src/server/peer/serve/peer-services.ts';
 import { Provenance } from '../../../src/server/self-healing/provenance.ts';
 import { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
@@ -273,7 +273,7 @@ export class SimMachine {
     if (opened.isNew) this.#planned ??= host.rejoin?.planResumedStart(opened);
     const plan = opened.isNew ? await this.#plan() : undefined;
     const questions = new PeerRpc(network, host, requestTimeoutMs(options));
-    const callPeer = questions.askIn(opened.cluster);
+    const callPeer = questions.peerCallerFor(opened.cluster);
     const provenance = new Provenance(this.disks.files, '/data/member');
     const origin = {
       callPeer,
@@ -297,7 +297,7 @@ export class SimMachine {
       snapshotStorage: { ...opened, createFile: memoryGrowingFiles(this.disks.files) },
       atLeader: questions,
       callPeer,
-      askVersions: askVersionsOf(questions, requestTimeoutMs(options)),
+      fetchPeerVersions: peerVersionFetcher(questions, requestTimeoutMs(options)),
       remoteHashes: questions,
     });
     this.hasJoined = true;
@@ -420,7 +420,7 @@ export class SimMachine {
     const ports = this.#bootstrapPorts();
     host.rejoin = new Rejoin(await config(), {
       ...ports,
-      askIn: (cluster, networkMs) => ports.remote.askIn(cluster, networkMs),
+      peerCallerFor: (cluster, networkMs) => ports.remote.peerCallerFor(cluster, networkMs),
       scheduler: host.time,
       logger: this.#logger(),
       clock: host.time,

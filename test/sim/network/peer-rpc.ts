@@ -82,7 +82,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
   }
 
   /** Sends the requests that only etcd-ts serves. A running member checks their cluster ID. */
-  askIn(cluster: ClusterId, networkMs = 1000): CallPeer {
+  peerCallerFor(cluster: ClusterId, networkMs = 1000): CallPeer {
     return ({ peerURLs }, question, text) =>
       this.#askHost(peerURLs, 2000 + networkMs, async (host) => {
         const { services, selfHealing, backups, rejoin, transport } = host;

@@ -10,9 +10,9 @@ export type Fields = Readonly<Record<string, string>>;
 export class FakeStream implements GrpcStream {
   /** What was done, in order: `headers`, `message`, `end`, `reset`. */
   readonly events: string[] = [];
-  /** The answer's first header block, if it is not also its last. */
+  /** The response's first header block, if it is not also its last. */
   headers: Fields | undefined;
-  /** The answer's last header block. */
+  /** The response's last header block. */
   trailers: Fields | undefined;
   readonly messages: Uint8Array[] = [];
   resetCode: number | undefined;
@@ -47,7 +47,7 @@ export class FakeStream implements GrpcStream {
     this.trailers = decoded(block);
   }
 
-  answer(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
+  respond(headers: Uint8Array, message: Uint8Array, trailers: Uint8Array): void {
     this.sendHeaders(headers);
     this.sendMessage(message);
     this.endWithTrailers(trailers);
@@ -66,12 +66,12 @@ export class FakeStream implements GrpcStream {
     this.expected.push(bytes);
   }
 
-  /** The answer's end as a client sees it. */
+  /** The response's end as a client sees it. */
   get status(): string {
     return `${this.trailers?.['grpc-status']} ${this.trailers?.['grpc-message']}`;
   }
 
-  /** The body of the answer. */
+  /** The body of the response. */
   get body(): Uint8Array {
     return concatBytes(this.messages);
   }

@@ -4,7 +4,7 @@ import type { PeerTransport } from '../../../src/base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../src/base/ports/scheduler.ts';
 import type { Message } from '../../../src/pb/index.ts';
 import type { MemberPorts } from '../../../src/server/member/member-options.ts';
-import type { AskVersions } from '../../../src/server/member/tasks/version-monitor.ts';
+import type { FetchPeerVersions } from '../../../src/server/member/tasks/version-monitor.ts';
 import { BackendSnapshot } from '../../../src/server/snapshot/backend-snapshot.ts';
 import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 
@@ -23,7 +23,7 @@ export const NO_TRANSPORT: PeerTransport<Message> = {
 };
 
 /** Reports the version of every peer as unknown. */
-export const NO_VERSIONS: AskVersions = (members, done) => done(members.map(() => undefined));
+export const NO_VERSIONS: FetchPeerVersions = (members, done) => done(members.map(() => undefined));
 
 /**
  * A member with these reaches no peer, takes snapshots on the main thread, keeps all responses in
@@ -44,11 +44,11 @@ export function stubMemberPorts(
       abortLeaseRequests: () => undefined,
     },
     callPeer: rejectPeerRequest,
-    askVersions: NO_VERSIONS,
+    fetchPeerVersions: NO_VERSIONS,
     remoteHashes: { hashAt: rejectPeerRequest },
     snapshotStorage: { ...storage, createFile: () => assert.fail('unexpected snapshot') },
     takeSnapshot: (backend, format) => BackendSnapshot.open({ backend, yieldTurn }, format),
-    former: undefined,
+    etcdDbFiles: undefined,
     databaseFile: { writtenBytes: 0, write: () => Promise.resolve() },
     responses: { hasRoomFor: () => true, wait: () => Promise.resolve() },
     spooling: {

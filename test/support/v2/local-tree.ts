@@ -20,7 +20,7 @@ export class LocalTree implements SharedTree {
     const { outcomes, changes } = this.replica.try([request], this.nowNs);
     if (changes !== undefined) this.replica.apply(this.#store.commit(changes));
     const outcome = defined(outcomes[0], 'one for each');
-    if (outcome instanceof TreeError) this.replica.counters.refused(actionOf(request));
+    if (outcome instanceof TreeError) this.replica.counters.countFailure(actionOf(request));
     done(outcome);
   };
 

@@ -39,9 +39,9 @@ export async function servedV2(): Promise<ServedV2> {
   const api = new V2Api({
     keys: new KeysHandler({ tree, member, failureText: String, auth, callers }),
     auth: new AuthHandler({ auth, callers, clusterId: CLUSTER }),
-    members: { answer: unasked, serveMachines: unasked },
-    stats: { answer: unasked },
+    members: { serve: unasked, serveMachines: unasked },
+    stats: { serve: unasked },
   });
-  const http = await ServedHttp.open((request, response) => api.answer(request, response));
+  const http = await ServedHttp.open((request, response) => api.serve(request, response));
   return { http, tree, clusterId: CLUSTER.toString(16) };
 }

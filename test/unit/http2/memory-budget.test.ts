@@ -53,12 +53,12 @@ describe('http2: H2-I9 memory budget', () => {
 
   it('long responses exceed every limit -> other calls succeed on all connections', () => {
     const first = blockedPeer();
-    first.acceptor.stream(3).answer(OK, new Uint8Array(HELD_BYTES_TOTAL_MAX), OK);
+    first.acceptor.stream(3).respond(OK, new Uint8Array(HELD_BYTES_TOTAL_MAX), OK);
     const second = blockedPeer(first);
     second.acceptor.stream(3).sendChunks([LONG, LONG]);
     for (const peer of [first, second]) {
       peer.send(CHUNK, headers(5, GET, 'end'));
-      peer.acceptor.stream(5).answer(OK, SHORT, OK);
+      peer.acceptor.stream(5).respond(OK, SHORT, OK);
       peer.turns();
       assert.deepEqual(resets(peer), []);
     }
@@ -70,7 +70,7 @@ describe('http2: H2-I9 memory budget', () => {
     peer.send(...ids.map((id) => headers(id, GET, 'end')));
     peer.acceptor.events();
     peer.shared.held.add(HELD_BYTES_TOTAL_MAX);
-    for (const id of ids) peer.acceptor.stream(id).answer(OK, SHORT, OK);
+    for (const id of ids) peer.acceptor.stream(id).respond(OK, SHORT, OK);
     assert.deepEqual(peer.acceptor.events(), []);
     peer.send(reset(ids.at(-1) as number));
     const rejected = ids.slice(-3);

@@ -1,7 +1,7 @@
 /** `/debug/pprof/`: profiles at the paths that etcd has, but in V8's formats instead of pprof's. */
 import type { ServerResponse } from 'node:http';
 import type { MainThreadProfiler } from '../../platform/profiler.ts';
-import { sendText } from '../answers.ts';
+import { sendText } from '../responses.ts';
 import { type Exchange, onGet, type Route } from '../routes.ts';
 
 export type Profiler = Pick<MainThreadProfiler, 'cpu' | 'heap'>;

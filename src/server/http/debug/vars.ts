@@ -3,7 +3,7 @@ import type { MemberProgress, RoleName } from '../../../raft/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { RaftStatusView } from '../../member/node/raft-status-view.ts';
 import { readProcessFacts } from '../../platform/process-facts.ts';
-import { sendText } from '../answers.ts';
+import { sendText } from '../responses.ts';
 import type { Exchange } from '../routes.ts';
 
 export function serveVars({ response }: Exchange, raft: RaftStatusView): void {

@@ -8,8 +8,8 @@ import {
 } from '../../../grpc/index.ts';
 import type { ApiMethod } from './api-paths.ts';
 import type { ChannelListener, ClientChannel } from './client-channel.ts';
-import { JsonResponse, sendCallError } from './json-answer.ts';
 import { JsonError } from './json-error.ts';
+import { JsonResponse, sendCallError } from './json-response.ts';
 import { messageFromJson } from './message-from-json.ts';
 import { ValueSplitter } from './value-splitter.ts';
 

@@ -11,8 +11,8 @@ import { originOf } from '../../net/connection-origin.ts';
 import { ROUTES } from './api-paths.ts';
 import { callFields, tokenFields } from './call-fields.ts';
 import { type ClientChannel, HttpChannel } from './client-channel.ts';
-import { sendCallError } from './json-answer.ts';
 import { JsonCall } from './json-call.ts';
+import { sendCallError } from './json-response.ts';
 import { type Upgrade, WebSocketUpgrades } from './web-sockets.ts';
 
 /** Allowed ratio of JSON size to protobuf size, for base64, names, white space and escapes. */
@@ -57,7 +57,7 @@ export class JsonGateway {
   }
 
   /** Handles an HTTP request under `/v3/`. */
-  answer(request: IncomingMessage, response: ServerResponse, path: string): void {
+  serve(request: IncomingMessage, response: ServerResponse, path: string): void {
     const channel = new HttpChannel(request, response);
     const { method = '', rawHeaders } = request;
     const fields = callFields(rawHeaders);

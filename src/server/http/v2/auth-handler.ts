@@ -6,12 +6,12 @@ import { goJson, hexId } from '../../cluster/member.ts';
 import { AuthFault } from '../../v2/auth-fault.ts';
 import { ROOT_NAME, type Role, type User } from '../../v2/auth-records.ts';
 import type { TreeAuth } from '../../v2/tree-auth.ts';
-import { sendText } from '../answers.ts';
+import { sendText } from '../responses.ts';
 import { parseJson, parseRole, parseUser, type UserRequest, userJson } from './auth-body.ts';
 import { changedRole, changedUser } from './auth-changes.ts';
 import { readBody } from './body.ts';
 import type { V2Callers } from './caller.ts';
-import { sendV2Json, sendV2Message } from './v2-answers.ts';
+import { sendV2Json, sendV2Message } from './v2-responses.ts';
 
 export interface AuthPorts {
   readonly clusterId: ClusterId;
@@ -35,7 +35,7 @@ export class AuthHandler {
   }
 
   /** `name`: what follows `/v2/auth/` in the path. */
-  answer(request: IncomingMessage, response: ServerResponse, name: string): void {
+  serve(request: IncomingMessage, response: ServerResponse, name: string): void {
     const [kind = '', item = '', ...rest] = name.replace(/\/$/, '').split('/');
     const isKnown = kind === 'users' || kind === 'roles' || name === 'enable';
     if (!isKnown) return sendText(response, 404, '404 page not found\n');

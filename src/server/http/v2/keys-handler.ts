@@ -5,7 +5,7 @@ import { isRemoval, TreeError } from '../../../v2/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { MemberView } from '../../member/member-view.ts';
 import type { SharedTree, WriteOutcome } from '../../v2/replicated-tree.ts';
-import { sendText } from '../answers.ts';
+import { sendText } from '../responses.ts';
 import { hasForm, readBody } from './body.ts';
 import type { V2Callers } from './caller.ts';
 import { parseForm } from './form.ts';
@@ -47,7 +47,7 @@ export class KeysHandler {
     this.#ports = ports;
   }
 
-  answer(exchange: KeysExchange): void {
+  serve(exchange: KeysExchange): void {
     const { request, response } = exchange;
     if (!METHODS.includes(request.method ?? '')) {
       response.setHeader('Allow', METHODS.join(','));

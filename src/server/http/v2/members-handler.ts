@@ -7,11 +7,11 @@ import { ConfigError } from '../../config/errors.ts';
 import { memberUrlTexts } from '../../config/member-url.ts';
 import type { MemberView } from '../../member/member-view.ts';
 import type { ReconfigurationDone } from '../../member/peers/reconfiguration.ts';
-import { sendText } from '../answers.ts';
+import { sendText } from '../responses.ts';
 import { readBody } from './body.ts';
 import type { V2Callers } from './caller.ts';
 import { peerUrlsOf } from './members-body.ts';
-import { sendEmpty, sendV2Json, sendV2Message } from './v2-answers.ts';
+import { sendEmpty, sendV2Json, sendV2Message } from './v2-responses.ts';
 
 export const MEMBERS_PATH = '/v2/members';
 
@@ -34,7 +34,7 @@ export class MembersHandler {
     this.#callers = callers;
   }
 
-  answer(exchange: MembersExchange): void {
+  serve(exchange: MembersExchange): void {
     const { request, response, name } = exchange;
     response.setHeader('X-Etcd-Cluster-Id', hexId(this.#member.cluster.id));
     if (request.method === 'GET' || request.method === 'HEAD') return this.#get(response, name);

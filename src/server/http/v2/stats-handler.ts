@@ -6,9 +6,9 @@ import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import type { Replica } from '../../../v2/index.ts';
 import { goJson, hexId } from '../../cluster/member.ts';
 import type { MemberView, RaftStatus } from '../../member/member-view.ts';
-import { sendText } from '../answers.ts';
+import { sendText } from '../responses.ts';
 import { timeText } from './go-text.ts';
-import { sendV2Json, sendV2Message } from './v2-answers.ts';
+import { sendV2Json, sendV2Message } from './v2-responses.ts';
 
 const NS_PER_MS = 1_000_000n;
 /** The window over which rates are computed. */
@@ -80,7 +80,7 @@ export class StatsHandler {
   }
 
   /** `name`: what follows `/v2/stats/` in the path. */
-  answer({ method }: IncomingMessage, response: ServerResponse, name: string): void {
+  serve({ method }: IncomingMessage, response: ServerResponse, name: string): void {
     const isKnown = name === 'self' || name === 'leader' || name === 'store';
     if (!isKnown) return sendText(response, 404, '404 page not found\n');
     if (method !== 'GET' && method !== 'HEAD') {

@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { posix } from 'node:path';
 import { redirect, requestTarget } from '../../net/request-target.ts';
-import { sendText } from '../answers.ts';
+import { sendText } from '../responses.ts';
 import type { AuthHandler } from './auth-handler.ts';
 import type { KeysHandler } from './keys-handler.ts';
 import { MEMBERS_PATH, type MembersHandler } from './members-handler.ts';
@@ -13,10 +13,10 @@ const STATS_PATH = '/v2/stats/';
 const AUTH_PATH = '/v2/auth/';
 
 export interface V2Ports {
-  readonly keys: Pick<KeysHandler, 'answer'>;
-  readonly members: Pick<MembersHandler, 'answer' | 'serveMachines'>;
-  readonly stats: Pick<StatsHandler, 'answer'>;
-  readonly auth: Pick<AuthHandler, 'answer'>;
+  readonly keys: Pick<KeysHandler, 'serve'>;
+  readonly members: Pick<MembersHandler, 'serve' | 'serveMachines'>;
+  readonly stats: Pick<StatsHandler, 'serve'>;
+  readonly auth: Pick<AuthHandler, 'serve'>;
 }
 
 export function isV2Path(path: string): boolean {
@@ -31,7 +31,7 @@ export class V2Api {
   }
 
   /** Handles a request whose path satisfies {@link isV2Path}. */
-  answer(request: IncomingMessage, response: ServerResponse): void {
+  serve(request: IncomingMessage, response: ServerResponse): void {
     const target = requestTarget(request);
     if (target === undefined) return sendText(response, 400, '400 Bad Request');
     const { path, search } = target;
@@ -41,16 +41,16 @@ export class V2Api {
     const below = pathBelow(KEYS_PATH, path);
     if (below !== undefined) {
       const sentKey = path.slice(KEYS_PATH.length) || '/';
-      keys.answer({ request, response, key: `/${below}`, sentKey, search });
+      keys.serve({ request, response, key: `/${below}`, sentKey, search });
     } else if (path === '/v2/machines') members.serveMachines(request, response);
     else if (path.startsWith(AUTH_PATH))
-      auth.answer(request, response, path.slice(AUTH_PATH.length));
+      auth.serve(request, response, path.slice(AUTH_PATH.length));
     else if (path.startsWith(STATS_PATH))
-      stats.answer(request, response, path.slice(STATS_PATH.length));
+      stats.serve(request, response, path.slice(STATS_PATH.length));
     else {
       const name = pathBelow(MEMBERS_PATH, path);
       if (name === undefined) sendText(response, 404, '404 page not found\n');
-      else members.answer({ request, response, name });
+      else members.serve({ request, response, name });
     }
   }
 }

@@ -36,7 +36,7 @@ import { WatchCatchUp } from './watch-catch-up.ts';
 export interface CurrentStatePorts
   extends Omit<StateMachinePorts, 'state'>,
     Pick<DatabaseCopiesPorts, 'databaseFile'> {
-  readonly former: EtcdDbFiles | undefined;
+  readonly etcdDbFiles: EtcdDbFiles | undefined;
   readonly clock: Clock;
   readonly snapshotStorage: SnapshotStorage;
   /** Called synchronously after an installed snapshot has replaced the state. */
@@ -137,7 +137,7 @@ export class CurrentState {
     await this.snapshots.stop();
     await this.#copies.halt();
     // A removal of etcd's old files that is still running would delete the new `member/snap/db`.
-    await this.#ports.former?.settled();
+    await this.#ports.etcdDbFiles?.settled();
     const [written] = await Promise.allSettled([this.#machine.end({ flushes })]);
     const isFlushed = flushes && written.status === 'fulfilled';
     const writeAtStop = isFlushed

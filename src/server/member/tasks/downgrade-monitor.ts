@@ -8,13 +8,13 @@ import { ETCD_VERSION } from '../../cluster/release.ts';
 import { isSameMinor } from '../../cluster/versions.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
-import type { AskVersions } from './version-monitor.ts';
+import type { FetchPeerVersions } from './version-monitor.ts';
 
 export interface DowngradeMonitorPorts {
   readonly member: Pick<MemberView, 'cluster' | 'raft' | 'propose'>;
   readonly periodic: PeriodicTasks;
   readonly logger: Logger;
-  readonly askVersions: AskVersions;
+  readonly fetchPeerVersions: FetchPeerVersions;
 }
 
 export class DowngradeMonitor {
@@ -38,14 +38,14 @@ export class DowngradeMonitor {
   }
 
   #run(): void {
-    const { member, askVersions } = this.#ports;
+    const { member, fetchPeerVersions } = this.#ports;
     const { members, localId, downgradeTarget } = member.cluster;
     if (this.#isChecking || !member.raft.isLeader) return;
     // The downgrade cannot be finished unless this server itself runs the target version.
     if (!isSameMinor(downgradeTarget, ETCD_VERSION)) return;
     this.#isChecking = true;
     const others = members.filter(({ id }) => id !== localId);
-    askVersions(others, (servers) => this.#decide(servers));
+    fetchPeerVersions(others, (servers) => this.#decide(servers));
   }
 
   #decide(servers: readonly (string | undefined)[]): void {

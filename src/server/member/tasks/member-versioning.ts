@@ -16,13 +16,13 @@ import {
 import type { MemberView } from '../member-view.ts';
 import { DowngradeMonitor } from './downgrade-monitor.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
-import { type AskVersions, VersionMonitor } from './version-monitor.ts';
+import { type FetchPeerVersions, VersionMonitor } from './version-monitor.ts';
 
 export interface MemberVersioningPorts {
   readonly scheduler: Scheduler;
   readonly periodic: PeriodicTasks;
   readonly logger: Logger;
-  readonly askVersions: AskVersions;
+  readonly fetchPeerVersions: FetchPeerVersions;
   /** Called when the version of the cluster is up to date; see {@link VersionMonitorPorts}. */
   readonly onSettled: () => void;
   /** Takes a log snapshot, so that no server is sent entries that its version cannot apply. */

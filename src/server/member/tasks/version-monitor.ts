@@ -16,13 +16,13 @@ const CHECK_INTERVAL_MS = 4000;
 const RETRY_MS = 500;
 
 /** Fetches the server version of each member; undefined for a member whose request fails. */
-export type AskVersions = (
+export type FetchPeerVersions = (
   members: readonly ClusterMember[],
   done: (servers: readonly (string | undefined)[]) => void,
 ) => void;
 
 /** Queries all members concurrently over the peer port, and the URLs of each in order. */
-export function askVersionsOf(remote: RemoteCluster, timeoutMs: number): AskVersions {
+export function peerVersionFetcher(remote: RemoteCluster, timeoutMs: number): FetchPeerVersions {
   return (members, done) => {
     if (members.length === 0) {
       done([]);
@@ -42,7 +42,7 @@ export interface VersionMonitorPorts {
   readonly scheduler: Scheduler;
   readonly periodic: PeriodicTasks;
   readonly logger: Logger;
-  readonly askVersions: AskVersions;
+  readonly fetchPeerVersions: FetchPeerVersions;
   /** Called after each check: the cluster version is up to date, as far as this member knows. */
   readonly onSettled: () => void;
 }
@@ -67,7 +67,7 @@ export class VersionMonitor {
 
   /** Checks all servers now, if this member is the leader and no check is in progress. */
   run(): void {
-    const { member, askVersions, onSettled } = this.#ports;
+    const { member, fetchPeerVersions, onSettled } = this.#ports;
     if (this.#ports.periodic.isStopped || this.#isChecking) return;
     if (!member.raft.isLeader) {
       onSettled();
@@ -77,7 +77,7 @@ export class VersionMonitor {
     const others = members.filter(({ id }) => id !== localId);
     this.#isChecking = true;
     const own = peerServerVersion(this.#maxClusterVersion, member.cluster.version);
-    askVersions(others, (servers) => this.#decide([own, ...servers]));
+    fetchPeerVersions(others, (servers) => this.#decide([own, ...servers]));
   }
 
   #decide(servers: readonly (string | undefined)[]): void {

@@ -63,7 +63,7 @@ export class ExtensionRpcClient {
   }
 
   /** {@link ask} for the short text requests of self-healing and backups. */
-  readonly askText: CallPeer = async (member, request, text) =>
+  readonly callText: CallPeer = async (member, request, text) =>
     Buffer.from(await this.ask(member, request, Buffer.from(text), TEXT_TIMEOUT_MS)).toString();
 
   close(): void {

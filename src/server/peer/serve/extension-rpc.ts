@@ -3,7 +3,7 @@
 import { CodedError } from '../../../base/coded-error.ts';
 import { isCorruption } from '../../../base/ports/backend.ts';
 import { hexId } from '../../cluster/member.ts';
-import { allowMethod, sendText } from '../../http/answers.ts';
+import { allowMethod, sendText } from '../../http/responses.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
 import type { PeerCall } from './peer-call.ts';
 import { readWholeBody } from './request-body.ts';
@@ -27,7 +27,7 @@ export async function serveExtensionRpc(call: PeerCall): Promise<void> {
   const name = path.slice(EXTENSION_PREFIX.length);
   if (name === 'wait-ms') return sendText(response, 200, String(call.services.recentWaitMs()));
   try {
-    const result = await call.answerOwn?.(name, body);
+    const result = await call.handleExtensionRpc?.(name, body);
     if (result === undefined) sendText(response, 404, '404 page not found\n');
     else response.setHeader('Content-Type', 'application/octet-stream').end(result);
   } catch (error) {

@@ -2,7 +2,7 @@
 import { CodedError } from '../../../base/coded-error.ts';
 import { reasonOf } from '../../../base/error-text.ts';
 import { hexId } from '../../cluster/member.ts';
-import { allowMethod, sendJson, sendText } from '../../http/answers.ts';
+import { allowMethod, sendJson, sendText } from '../../http/responses.ts';
 import type { PeerHash } from '../../member/corruption/peer-hashes.ts';
 import type { PeerCall } from './peer-call.ts';
 import { readWholeBody } from './request-body.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../pb/index.ts';
 import { encodeInternalResponse, encodeTimeToLive } from '../../api/lease-keys.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import { sendText } from '../../http/answers.ts';
+import { sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
 import { PIPELINING_HEADER } from '../rpc/renewal-pipelines.ts';
 import { decodeAs } from '../wire/message-bytes.ts';

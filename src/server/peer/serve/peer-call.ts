@@ -14,7 +14,7 @@ export interface PeerHandlerPorts {
   /**
    * Handles an etcd-ts extension request from a peer. Resolves to undefined for an unknown name.
    */
-  readonly answerOwn?: (name: string, body: Uint8Array) => Promise<Uint8Array | undefined>;
+  readonly handleExtensionRpc?: (name: string, body: Uint8Array) => Promise<Uint8Array | undefined>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   readonly logger: Logger;

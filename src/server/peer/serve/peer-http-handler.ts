@@ -2,7 +2,7 @@
 import type { IncomingMessage, RequestListener } from 'node:http';
 import { InvariantError } from '../../../base/assert.ts';
 import { reasonOf } from '../../../base/error-text.ts';
-import { allowMethod, sendText, serveVersion } from '../../http/answers.ts';
+import { allowMethod, sendText, serveVersion } from '../../http/responses.ts';
 import { requestUrl } from '../../http/routes.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
 import { BOUND_PROPOSAL_PATH } from '../wire/bound-proposals.ts';

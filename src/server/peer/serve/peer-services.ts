@@ -4,7 +4,7 @@ import { LeaseError, type LeaseInfo } from '../../../lease/index.ts';
 import type { Store } from '../../../mvcc/index.ts';
 import { MvccError } from '../../../mvcc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
-import type { VersionView } from '../../http/answers.ts';
+import type { VersionView } from '../../http/responses.ts';
 import type { PeerHash } from '../../member/corruption/peer-hashes.ts';
 import { isFatal } from '../../member/fatal-errors.ts';
 import type { MemberView } from '../../member/member-view.ts';

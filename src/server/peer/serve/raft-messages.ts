@@ -3,7 +3,7 @@ import type { IncomingMessage } from 'node:http';
 import { Message } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import { ETCD_VERSION } from '../../cluster/release.ts';
-import { allowMethod, sendText } from '../../http/answers.ts';
+import { allowMethod, sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
 import { announcesFailover, FAILOVER_HEADER } from '../wire/bound-proposals.ts';
 import { decodeAs } from '../wire/message-bytes.ts';

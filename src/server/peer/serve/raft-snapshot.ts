@@ -4,7 +4,7 @@ import { humanBytes } from '../../../base/human-bytes.ts';
 import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
 import { type Message, MessageType } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
-import { allowMethod, sendText } from '../../http/answers.ts';
+import { allowMethod, sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
 import type { PeerCounters } from '../peer-meters.ts';
 import { ByteQueue } from '../wire/byte-queue.ts';

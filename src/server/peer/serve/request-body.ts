@@ -2,7 +2,7 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import { sendText } from '../../http/answers.ts';
+import { sendText } from '../../http/responses.ts';
 import { IdleTimer } from '../idle-timer.ts';
 import { PeerError } from '../peer-error.ts';
 import { ByteQueue } from '../wire/byte-queue.ts';

@@ -2,7 +2,7 @@
 import type { IncomingMessage } from 'node:http';
 import type { MemberId } from '../../../base/ids.ts';
 import { hexId } from '../../cluster/member.ts';
-import { sendText } from '../../http/answers.ts';
+import { sendText } from '../../http/responses.ts';
 import { headerVersion, isCompatible } from '../versions.ts';
 import type { PeerCall } from './peer-call.ts';
 

@@ -1,6 +1,6 @@
 /** Serves the listeners of a member with auto-rejoin before it takes part in raft. */
 import type { RequestListener } from 'node:http';
-import { sendText } from '../../http/answers.ts';
+import { sendText } from '../../http/responses.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
 
 /** Serves the extension request `name` with the result of `respond`, if any. All else gets 503. */

@@ -11,7 +11,7 @@ import type { PeerAgents } from '../../client/peer-agents.ts';
 import { isSecure } from '../../config/listen-points.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
 import type { V2ProxyConfig } from '../../config/v2-proxy-config.ts';
-import { sendJson } from '../../http/answers.ts';
+import { sendJson } from '../../http/responses.ts';
 import type { Endpoints } from './endpoints.ts';
 import { hasBody, requestFields, responseFields } from './passed-headers.ts';
 import type { ProxyMeters } from './proxy-meters.ts';

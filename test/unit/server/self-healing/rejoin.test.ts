@@ -115,7 +115,7 @@ async function start(scene: Scene) {
       },
       versions: () => fail('Unavailable'),
     },
-    askIn: () => (to, name, text) => {
+    peerCallerFor: () => (to, name, text) => {
       const peer = peerAt(to.peerURLs[0]);
       if (peer === 'down') return fail('Unavailable');
       if (name === 'rejoin') seen.texts.add(`${to.name} ${text}`);

@@ -6,7 +6,7 @@ import {
   DowngradeMonitor,
   type DowngradeMonitorPorts,
 } from '../../../../../src/server/member/tasks/downgrade-monitor.ts';
-import type { AskVersions } from '../../../../../src/server/member/tasks/version-monitor.ts';
+import type { FetchPeerVersions } from '../../../../../src/server/member/tasks/version-monitor.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';
@@ -54,7 +54,7 @@ function setUp(target: string | undefined, intervalMs = 5000) {
       return fixture.isLeader;
     },
   } as DowngradeMonitorPorts['member']['raft'];
-  const askVersions: AskVersions = (members, done) => {
+  const fetchPeerVersions: FetchPeerVersions = (members, done) => {
     assert.deepEqual(
       members.map(({ id }) => id),
       [2n, 3n],
@@ -67,7 +67,7 @@ function setUp(target: string | undefined, intervalMs = 5000) {
     member: { cluster, raft, propose },
     periodic,
     logger: silent,
-    askVersions,
+    fetchPeerVersions,
   });
   monitor.start();
   return { fixture, pass: fixture.pass, periodic };

@@ -4,8 +4,8 @@ import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
 import type { ClusterMember } from '../../../../../src/server/cluster/member.ts';
 import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import {
-  type AskVersions,
-  askVersionsOf,
+  type FetchPeerVersions,
+  peerVersionFetcher,
   VersionMonitor,
   type VersionMonitorPorts,
 } from '../../../../../src/server/member/tasks/version-monitor.ts';
@@ -24,7 +24,7 @@ const silent = {
 };
 
 /** Member 1 of a cluster of `count` members, with the versions that it has proposed. */
-function setUp(count: number, askVersions: AskVersions) {
+function setUp(count: number, fetchPeerVersions: FetchPeerVersions) {
   const scheduler = new SimScheduler(new SeededRandom(1));
   const writer = { put: () => undefined, remove: () => undefined };
   const cluster = new Cluster({ cluster: 9n, local: 1n }, writer);
@@ -53,7 +53,7 @@ function setUp(count: number, askVersions: AskVersions) {
     scheduler,
     periodic,
     logger: silent,
-    askVersions,
+    fetchPeerVersions,
     onSettled: () => void fixture.settled++,
   });
   const pass = async (ms: number): Promise<void> => {
@@ -132,14 +132,14 @@ describe('version monitor', () => {
   });
 });
 
-describe('askVersionsOf', () => {
+describe('peerVersionFetcher', () => {
   it("tries each member's URLs in order; undefined if none responds", async () => {
     const versions = (url: string): Promise<{ server: string; cluster: string }> =>
       url === 'http://m2:2'
         ? Promise.resolve({ server: '3.5.30', cluster: '3.5.0' })
         : Promise.reject(new TypeError('refused'));
     const { cluster } = setUp(3, NO_VERSIONS);
-    const ask = askVersionsOf({ versions } as Partial<RemoteCluster> as RemoteCluster, 1000);
+    const ask = peerVersionFetcher({ versions } as Partial<RemoteCluster> as RemoteCluster, 1000);
     const found = new Promise((resolve) => ask(cluster.members.slice(1), resolve));
     assert.deepEqual(await found, ['3.5.30', undefined]);
     let isSync = false;

@@ -1,7 +1,7 @@
 /** Logs why v2 clients fail on a member without `--enable-v2`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Logger } from '../../../base/ports/logger.ts';
-import { sendText } from '../answers.ts';
+import { sendText } from '../responses.ts';
 
 export class V2DisabledHandler {
   readonly #logger: Logger;
@@ -12,7 +12,7 @@ export class V2DisabledHandler {
   }
 
   /** Responds with 404, as etcd does, and logs a hint the first time. */
-  answer({ method, url }: IncomingMessage, response: ServerResponse): void {
+  serve({ method, url }: IncomingMessage, response: ServerResponse): void {
     sendText(response, 404, '404 page not found\n');
     if (this.#hasWarned) return;
     this.#hasWarned = true;

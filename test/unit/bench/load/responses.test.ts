@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BenchError } from '../../../../bench/bench-error.ts';
+import type { CheckAnswer } from '../../../../bench/load/request-set.ts';
 import {
   checkHeader,
   checkKeptAlive,
@@ -9,8 +10,7 @@ import {
   checkPage,
   checkSucceeded,
   checkWritten,
-} from '../../../../bench/load/answers.ts';
-import type { CheckAnswer } from '../../../../bench/load/request-set.ts';
+} from '../../../../bench/load/responses.ts';
 import {
   KeyValue,
   LeaseKeepAliveResponse,

@@ -34,7 +34,7 @@ const RESET_CODES: ReadonlyMap<number, FailureCode> = new Map([
   [constants.NGHTTP2_INADEQUATE_SECURITY, 'PermissionDenied'],
 ]);
 
-export class AnswerStatus {
+export class ResponseStatus {
   /** The status that the server sent, if any. */
   #received: RpcFailure | 'OK' | undefined = undefined;
   /** Why the stream closed, in case the server sent no status. */
