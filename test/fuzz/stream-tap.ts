@@ -116,7 +116,7 @@ export class StreamTap implements Http2Stream, StreamUser {
 
   #told(what: string): void {
     expect(!this.cancelled, `user: ${what} after onCancel`, `stream ${this.id}`);
-    expect(!this.answerEnded, `user: ${what} after the respond's end`, `stream ${this.id}`);
+    expect(!this.answerEnded, `user: ${what} after the response's end`, `stream ${this.id}`);
     this.#onTurn(this.id);
   }
 }

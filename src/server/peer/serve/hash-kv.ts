@@ -32,8 +32,13 @@ export async function serveHashKv(call: PeerCall): Promise<void> {
     sendText(response, 400, 'error unmarshalling request\n');
     return;
   }
+  const caller = {
+    get cancelled(): boolean {
+      return response.destroyed;
+    },
+  };
   try {
-    const hash = await services.hashes.hashAt(revision);
+    const hash = await services.hashes.hashAt(revision, caller);
     response.setHeader('X-Etcd-Cluster-Id', clusterId);
     sendJson(response, 200, hashJson(hash));
   } catch (error) {

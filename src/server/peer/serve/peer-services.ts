@@ -1,7 +1,7 @@
 /** The member's services, other than raft, that the peer port exposes to other members. */
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import { LeaseError, type LeaseInfo } from '../../../lease/index.ts';
-import type { Store } from '../../../mvcc/index.ts';
+import type { Caller, Store } from '../../../mvcc/index.ts';
 import { MvccError } from '../../../mvcc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { VersionView } from '../../http/responses.ts';
@@ -44,7 +44,7 @@ export interface PeerHashes {
    * The hash at a revision, 0 for the current one. Rejects with MVCC_COMPACTED or
    * MVCC_FUTURE_REVISION.
    */
-  hashAt(revision: number): Promise<PeerHash>;
+  hashAt(revision: number, caller?: Caller): Promise<PeerHash>;
 }
 
 /**
@@ -80,7 +80,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
           });
         }),
     },
-    hashes: { hashAt: (revision) => hashAt(member, revision) },
+    hashes: { hashAt: (revision, caller) => hashAt(member, revision, caller) },
     leases: {
       renew: async (id) => {
         member.lessor.extend(id, clock.monotonicMs());
@@ -121,8 +121,8 @@ function awaitLease(member: MemberView, id: LeaseId, withKeys: boolean): Promise
   });
 }
 
-async function hashAt(member: MemberView, revision: number): Promise<PeerHash> {
-  const hashed = await member.store.hashKv(revision).catch((error: unknown) => {
+async function hashAt(member: MemberView, revision: number, caller?: Caller): Promise<PeerHash> {
+  const hashed = await member.store.hashKv(revision, caller).catch((error: unknown) => {
     // A failure to read the local backend is fatal for this member, and not the peer's fault.
     if (isFatal(error)) member.fatal(error);
     throw error;

@@ -4,12 +4,13 @@ import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
-import { MvccError } from '../../../../../src/mvcc/index.ts';
+import { type Caller, MvccError } from '../../../../../src/mvcc/index.ts';
 import { PEER_RESPONSE_BYTES_MAX } from '../../../../../src/server/client/peer-request.ts';
 import type { PeerHash } from '../../../../../src/server/member/corruption/peer-hashes.ts';
 import { HttpRemoteHashes } from '../../../../../src/server/peer/rpc/http-remote-hashes.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
 import { NO_SERVICES, TestMember } from '../../../../support/peer/test-member.ts';
+import { until } from '../../../../support/until.ts';
 
 const CLUSTER = 0xcdefn;
 
@@ -36,6 +37,25 @@ const responding =
   };
 
 describe('http remote hashes', () => {
+  it('a peer that disconnects -> its hash is cancelled', async (t) => {
+    const callers: (Caller | undefined)[] = [];
+    const hashAt = (_revision: number, caller?: Caller) =>
+      new Promise<never>(() => callers.push(caller));
+    const member = await TestMember.start(1n, {
+      time: new ManualTime(),
+      clusterId: CLUSTER,
+      services: { ...NO_SERVICES, hashes: { hashAt } },
+    });
+    t.after(() => member.stop());
+    const remote = new HttpRemoteHashes(600_000);
+    const failed = assert.rejects(remote.hashAt(member.url, { cluster: CLUSTER, revision: 5 }));
+    await until('the hash begins', () => callers.length > 0);
+    assert.equal(callers[0]?.cancelled, false);
+    remote.close();
+    await failed;
+    await until('the hash is cancelled', () => callers[0]?.cancelled === true);
+  });
+
   it('an etcd-ts peer -> its hash, or the matching CorruptionError', async () => {
     const hash = { currentRevision: 9, hash: 4_000_000_000, compactRevision: -1, hashRevision: 5 };
     const rejectWith = (code: 'MVCC_COMPACTED' | 'MVCC_FUTURE_REVISION') =>
