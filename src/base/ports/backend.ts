@@ -7,7 +7,7 @@
 import { CodedError } from '../coded-error.ts';
 
 /**
- * Buckets, in the byte order of etcd's names, and `own` for what etcd has no place for.
+ * etcd's buckets, in the byte order of their names, and `own` for data that only etcd-ts stores.
  * The number is the bucket's key prefix in LevelDB: never renumber.
  */
 export const Bucket = {
@@ -26,7 +26,7 @@ export const Bucket = {
 
 export type Bucket = (typeof Bucket)[keyof typeof Bucket];
 
-/** etcd's buckets by their names, in the order of these; all are there, empty or not. */
+/** All of etcd's buckets with their names, sorted by name. */
 export const NAMED_BUCKETS: readonly (readonly [name: string, bucket: Bucket])[] = [
   ['alarm', Bucket.alarm],
   ['auth', Bucket.auth],
@@ -45,7 +45,7 @@ export type BackendErrorCode =
   | 'BACKEND_CLOSED'
   | 'BACKEND_CORRUPT'
   | 'BACKEND_IO'
-  /** Space could not be reclaimed for lack of space. The backend is intact and stays usable. */
+  /** The disk is too full to defragment. The backend is intact and stays usable. */
   | 'BACKEND_NO_SPACE';
 
 /** Thrown when the store cannot be opened, read or written. */
@@ -61,12 +61,12 @@ export function isNoSpace(error: unknown): error is BackendError {
   return error instanceof BackendError && error.code === 'BACKEND_NO_SPACE';
 }
 
-/** How Node and LevelDB end the message for EIO and ENOENT. LevelDB gives no error number. */
+/** Matches Node's and LevelDB's messages for EIO and ENOENT. LevelDB reports no errno. */
 const DATA_LOST = /: (?:i\/o error|input\/output error|no such file or directory)$/i;
 
 /**
- * Whether stored data is lost: it is corrupt, the disk cannot read it, or its file is missing. False
- * for errors that say nothing about the data, such as a full disk or too many open files.
+ * Whether stored data is lost: it is corrupt, the disk cannot read it, or its file is missing.
+ * False for errors that say nothing about the data, such as a full disk or too many open files.
  */
 export function isCorruption(error: unknown): boolean {
   if (!(error instanceof BackendError)) return false;
@@ -82,7 +82,7 @@ export interface BackendBatch {
   readonly operations: number;
   /** Writes and syncs; the batch must not be used again. Rejects with BackendError. */
   commit(): Promise<void>;
-  /** Gives the batch up without writing it. */
+  /** Discards the batch without writing it. */
   discard(): Promise<void>;
 }
 
@@ -98,7 +98,7 @@ export interface BackendRow {
 
 /** A row of bucket `key` whose KeyValue may lack the user's value. */
 export interface KeyRow extends BackendRow {
-  /** How much shorter `value` is than the stored one; undefined if it is the stored one. */
+  /** How much shorter `value` is than the stored value; undefined if it is complete. */
   readonly omittedBytes?: number;
 }
 
@@ -117,21 +117,19 @@ export interface ScanOptions {
   readonly isTransient?: boolean;
 }
 
-/** A place between two rows: before `key` of `bucket`, or before the bucket's first row. */
+/** A position between two rows: before `key` of `bucket`, or before the bucket's first row. */
 export interface BackendPlace {
   readonly bucket: Bucket;
   readonly key?: Uint8Array;
 }
 
-/** Rows in [from, to); without `from` or `to`, from the first or to the last of all rows. */
+/** The rows in [from, to). An omitted bound leaves that side unbounded. */
 export interface BackendSpan {
   readonly from?: BackendPlace | undefined;
   readonly to?: BackendPlace | undefined;
 }
 
-/**
- * Rows in order; without a view it pins the store as it was when the scan began. Must be closed.
- */
+/** Iterates over rows in order, as of its view or else the start of the scan. Must be closed. */
 export interface BackendCursor<Row = BackendRow> {
   /** Up to `rowsMax` further rows; an empty array at the end. One call at a time. */
   next(rowsMax: number): Promise<Row[]>;
@@ -139,7 +137,7 @@ export interface BackendCursor<Row = BackendRow> {
 }
 
 export interface Backend {
-  /** Reads one row and blocks until it is there: for the apply path, on a cache miss. */
+  /** Reads one row synchronously. Used by the apply path on a cache miss. */
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
   /** Reads rows off the main thread; the result is in the order of `keys`. */
   getMany(
@@ -147,35 +145,38 @@ export interface Backend {
     keys: readonly Uint8Array[],
     view?: BackendView,
   ): Promise<(Uint8Array | undefined)[]>;
-  /** An upper bound for the length of a value in bucket `key`, with which a reader plans its memory. */
+  /**
+   * An upper bound on the length of a value in bucket `key`, for budgeting memory before a read.
+   */
   valueBytesMax(key: Uint8Array): number;
-  /** Whether {@link getSync} is likely to wait for the disk, going by recent reads. */
+  /** Whether recent reads suggest that {@link getSync} would miss the page cache. */
   readonly isCold: boolean;
   batch(): BackendBatch;
   view(): BackendView;
-  /** A scan of a whole bucket may reject at its end, with BACKEND_CORRUPT: rows were lost or added. */
+  /** A whole-bucket scan rejects at its end with BACKEND_CORRUPT if it finds lost or extra rows. */
   scan(options: ScanOptions): BackendCursor;
   /** Verifies all that is stored except the rows of bucket `key`. Rejects with BackendError. */
   verify?(): Promise<void>;
   /**
-   * Scans all of bucket `key` for a start, which needs no values: those that are left out are not
-   * verified either. Nothing may be committed until the cursor is closed.
+   * Scans all of bucket `key` at startup. Values may be omitted, and omitted values are not
+   * verified. Nothing may be committed until the cursor is closed.
    */
   scanKeys(): BackendCursor<KeyRow>;
   /**
-   * For filling a new backend that a crash discards: commits resolve before they are durable, until
-   * the returned function is called. That resolves when they all are, or rejects with BackendError.
+   * Lets commits resolve before they are durable, for filling a new backend that a crash discards.
+   * The returned function ends this mode. It resolves when all commits are durable, or rejects with
+   * BackendError.
    */
   deferSyncs?(): () => Promise<void>;
   /**
-   * Gives the space of removed rows in the span back to the disk. Resolves when it has ended;
-   * everything else goes on meanwhile. What an open view or cursor still shows may stay.
-   * Rejects with BACKEND_NO_SPACE before it would fill the disk.
+   * Reclaims the disk space of removed rows in the span, while reads and writes continue. Rows that
+   * an open view or cursor can still see may stay on disk. Rejects with BACKEND_NO_SPACE before it
+   * would fill the disk.
    */
   compact(span: BackendSpan): Promise<void>;
-  /** Whether the disk has space to record the removal of `rows` rows, beside what must be written. */
+  /** Whether the disk has space to record the removal of `rows` rows, on top of required writes. */
   hasSpaceToRemove(rows: number): Promise<boolean>;
-  /** Bytes on disk, those of removed rows included until their space is given back. */
+  /** Bytes on disk, including removed rows whose space is not reclaimed yet. */
   sizeBytes(): Promise<number>;
   /** Bytes on disk that removed rows still take, as far as they are known. */
   readonly garbageBytes: number;

@@ -1,10 +1,10 @@
 /**
- * The files of a data directory. The synchronous calls are for the start, when nothing else runs,
+ * The files of a data directory. The synchronous calls are for startup, when nothing else runs,
  * and for the WAL thread, where a blocking call is the fastest one.
  *
  * Durability model, which the fake enforces and the contract suite checks:
  * - written bytes survive a crash only after `dataSync` (content and length) of that file;
- * - a created, renamed or removed name survives a crash only after `syncDirectory` of its folder;
+ * - a created, renamed or removed name survives a crash only after `syncDirectory` of its parent;
  * - a failed sync leaves the un-synced bytes in an unknown state: the caller must stop.
  *
  * Operations throw {@link FileError}.
@@ -18,7 +18,7 @@ export type FileErrorCode =
   | 'FILE_NO_PERMISSION'
   | 'FILE_IO';
 
-/** Thrown when the operating system refuses a file operation; the text names operation and path. */
+/** Thrown when a file operation fails. The message names the operation and the path. */
 export class FileError extends CodedError<FileErrorCode> {
   override readonly name = 'FileError';
   readonly path: string;
@@ -37,7 +37,7 @@ export interface FileHandle {
   /** Writes all of `bytes` at `position`, or throws. */
   write(bytes: Uint8Array, position: number): void;
   truncate(sizeBytes: number): void;
-  /** Makes the file at least `sizeBytes` long, zero-filled, with the disk blocks taken. */
+  /** Extends the file with zeros to at least `sizeBytes`, and allocates its disk blocks. */
   preallocate(sizeBytes: number): void;
   /**
    * Writes zeros from `start` to `end`. Slower than {@link preallocate}, but the sync of a later
@@ -46,7 +46,7 @@ export interface FileHandle {
   writeZeros(start: number, end: number): void;
   /** fdatasync: content and length are on disk when it returns. */
   dataSync(): void;
-  /** Syncs what was written before the call, while writes go on. Do not close the file meanwhile. */
+  /** Syncs what was written before the call. Writes may continue, but the file must stay open. */
   dataSyncAsync(): Promise<void>;
   close(): void;
 }
@@ -76,8 +76,8 @@ export interface BackgroundFile {
 }
 
 /**
- * The changes that a serving main thread may make, since they do not block it when the disk hangs.
- * Concurrent calls take effect in any order. They reject with {@link FileError}.
+ * Asynchronous file operations, which the main thread may use while serving: a hung disk does not
+ * block it. Concurrent calls take effect in any order. They reject with {@link FileError}.
  */
 export interface BackgroundFiles {
   open(path: string, mode: OpenMode): Promise<BackgroundFile>;
@@ -99,12 +99,12 @@ export interface FileSystem {
   readonly background: BackgroundFiles;
   /** Opens a file; a created one has mode 0600. */
   open(path: string, mode: OpenMode): FileHandle;
-  /** Whole content of a file that is known to be small enough to hold. */
+  /** Reads a whole file, which must be small enough to fit in memory. */
   readFile(path: string): Uint8Array;
   stat(path: string): FileStat | undefined;
-  /** Names (not paths) in a folder, sorted bytewise. */
+  /** The names (not paths) in a directory, sorted bytewise. */
   list(path: string): string[];
-  /** Creates the folder and missing parents with mode 0700; no error when it exists. */
+  /** Creates the directory and its missing parents with mode 0700, like `mkdir -p`. */
   makeDirectory(path: string): void;
   rename(from: string, to: string): void;
   remove(path: string): void;

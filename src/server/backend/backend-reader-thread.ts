@@ -20,8 +20,8 @@ export interface StoreReader {
 /** A store that several threads of this process may have open. */
 export interface SharedStore {
   /**
-   * Registers `reader` until `removeReader`. Returns the directory, which the other thread must open
-   * as `shared`.
+   * Registers `reader` until `removeReader`. Returns the directory, which the other thread must
+   * open in mode `shared`.
    */
   addReader(reader: StoreReader): string;
   removeReader(reader: StoreReader): void;
@@ -31,7 +31,7 @@ export interface ThreadOptions {
   /** The thread's script. It must create a ReadOnlyStore, and then send a first message. */
   readonly script: WorkerScript;
   readonly name: string;
-  /** The thread's `workerData`, to which `folder` is added. */
+  /** The thread's `workerData`, to which `directory` is added. */
   readonly data: object;
   readonly limits?: ResourceLimits;
 }
@@ -78,7 +78,7 @@ export class BackendReaderThread<Message> implements StoreReader {
 
   /** Throws ThreadStartError, or BACKEND_CLOSED. */
   constructor(store: SharedStore, { script, name, data, limits = {} }: ThreadOptions) {
-    const workerData = { ...data, folder: store.addReader(this) };
+    const workerData = { ...data, directory: store.addReader(this) };
     try {
       this.#worker = script.start({ workerData, name, resourceLimits: limits });
     } catch (error) {
@@ -131,7 +131,7 @@ export class BackendReaderThread<Message> implements StoreReader {
   }
 
   /** Acknowledges a message, so that the worker may send another. Transfers `buffer` for reuse. */
-  taken(buffer?: ArrayBuffer): void {
+  acknowledge(buffer?: ArrayBuffer): void {
     if (buffer === undefined) this.#send({ kind: 'taken' });
     else this.#send({ kind: 'taken', buffer }, [buffer]);
   }

@@ -1,4 +1,4 @@
-/** Decides how much a backend may write to reclaim space, without starving the writes it must make. */
+/** Decides how much a backend may write to reclaim space, while leaving enough for commits. */
 
 import { join } from 'node:path';
 import { BackendError } from '../../base/ports/backend.ts';
@@ -7,11 +7,11 @@ import { freeBytes, noSpaceText } from '../platform/disk-space.ts';
 import { SpaceReserve } from './space-reserve.ts';
 
 const MIB = 1024 * 1024;
-/** With so much free space, rows may be copied although their old file stays for a while. */
+/** With this much free space, rows may be copied even though their old file is not freed yet. */
 const PLENTY_BYTES = 128 * MIB;
-/** Left for small writes of applied state, in addition to what LevelDB needs. */
+/** Kept free for small commits of applied entries, in addition to what LevelDB needs. */
 const HEADROOM_BYTES = MIB / 4;
-/** The most that LevelDB writes before it removes the input: a merge of level 0 into level 1. */
+/** The most that a LevelDB compaction (level 0 into level 1) writes before it removes its input. */
 const MERGE_BYTES = 32 * MIB;
 const LEVEL_FILE = /\.(?:ldb|log)$/;
 
@@ -49,12 +49,15 @@ export class BackendSpace {
     return this.#freeBytes() >= bytes + PLENTY_BYTES;
   }
 
-  /** Bytes that optional work may write. Releases the reserve if they are fewer than `wanted`. */
-  async availableBytes(wanted: number): Promise<number> {
+  /**
+   * The bytes that optional work may write. Releases the reserve if that is below `neededBytes`.
+   */
+  async availableBytes(neededBytes: number): Promise<number> {
     const free = this.#freeBytes();
-    if (free >= wanted + HEADROOM_BYTES + MERGE_BYTES) return free - HEADROOM_BYTES - MERGE_BYTES;
+    if (free >= neededBytes + HEADROOM_BYTES + MERGE_BYTES)
+      return free - HEADROOM_BYTES - MERGE_BYTES;
     const headroom = this.#headroomBytes();
-    if (free - headroom >= wanted || this.#reserve === undefined) return free - headroom;
+    if (free - headroom >= neededBytes || this.#reserve === undefined) return free - headroom;
     await this.#reserve.release();
     return this.#freeBytes() - headroom;
   }
@@ -72,8 +75,8 @@ export class BackendSpace {
   }
 
   /**
-   * LevelDB may rewrite its log and tables at any time, and so does a start. If that fails it
-   * rejects all later writes.
+   * The space to keep free. LevelDB may rewrite its log and tables at any time, including at
+   * startup, and rejects all later writes if that fails.
    */
   #headroomBytes(): number {
     let levelBytes = 0;

@@ -23,11 +23,11 @@ type Snapshot = ReturnType<Db['snapshot']>;
 
 /** The key of the row with all digests. It is in no bucket, so earlier releases never read it. */
 const DIGESTS_KEY = Uint8Array.of(0x00, 0x01);
-/** In that row, for each bucket: its number (1), `rows` (4), `sum` (4), `mark` (8). */
+/** The size of one bucket's entry in that row: bucket (1), `rows` (4), `sum` (4), `mark` (8). */
 const DIGEST_BYTES = 17;
 const ROWS_PER_READ = 1000;
 
-/** The digest of a set of rows, which are given as LevelDB stores them. */
+/** An order-independent digest of a set of rows, in the form in which LevelDB stores them. */
 export class Digest {
   rows = 0;
   /** The sum of the rows' checksums, modulo 2^32. */
@@ -40,7 +40,7 @@ export class Digest {
     this.mark = Math.max(this.mark, markOf(key, sealed));
   }
 
-  /** Counts a row with that checksum in or out. */
+  /** Adds (1) or subtracts (-1) a row with the checksum `seal`. */
   count(sign: 1 | -1, seal: number): void {
     this.rows = (this.rows + sign) >>> 0;
     this.sum = (this.sum + sign * seal) >>> 0;
@@ -48,9 +48,9 @@ export class Digest {
 }
 
 /**
- * A number that rises with every write, also with one by an earlier release, which leaves the digests
- * as they are. Each batch either has a higher batch number, or moves chunks to the end of the last
- * row file.
+ * A high-water mark that reveals writes by an earlier release, which does not update the digests.
+ * It rises with every batch: a batch either has a higher batch number, or moves chunks to the end
+ * of the last row file.
  */
 function markOf(key: Uint8Array, sealed: Uint8Array): number {
   if (sealed.length < 12) return 0;
@@ -82,10 +82,10 @@ export class BucketDigests {
   readonly #seal = new RowSeal();
   /** As of the last commit. Not loaded in a thread that only reads. */
   #current = new Map<number, Digest>();
-  /** The buckets whose first scan is still to show whether an earlier release has written. */
+  /** The buckets not yet scanned for writes by an earlier release (see {@link markOf}). */
   readonly #unchecked = new Set<Bucket>();
   /** Settles when the last commit has completed. */
-  #line: Promise<unknown> = Promise.resolve();
+  #lastCommit: Promise<unknown> = Promise.resolve();
 
   constructor(db: Db) {
     this.#db = db;
@@ -102,7 +102,7 @@ export class BucketDigests {
   /** Writes `batch` together with the digests that result from it, after all earlier batches. */
   commit(batch: ReturnType<Db['batch']>, { byKey }: BatchChanges, sync: boolean): Promise<void> {
     this.#unchecked.clear();
-    const committed = this.#line.then(async () => {
+    const committed = this.#lastCommit.then(async () => {
       const changes = [...byKey.values()];
       const previous = await this.#db.getMany(changes.map(({ key }) => key));
       // A copy: a batch that fails must not change the digests.
@@ -116,13 +116,13 @@ export class BucketDigests {
       await batch.put(DIGESTS_KEY, this.#encode(digests)).write({ sync });
       this.#current = digests;
     });
-    this.#line = committed.catch(() => undefined);
+    this.#lastCommit = committed.catch(() => undefined);
     return committed;
   }
 
   /** Resolves when the commits in flight have completed. */
   async settled(): Promise<void> {
-    await this.#line;
+    await this.#lastCommit;
   }
 
   /** Rejects with BACKEND_CORRUPT unless `found` is the digest that `snapshot` has for `bucket`. */
@@ -145,7 +145,7 @@ export class BucketDigests {
     return true;
   }
 
-  /** Takes the rows as they are. If a crash loses the result, the next start does this again. */
+  /** Recomputes the digests from the stored rows. Not synced: after a crash, it runs again. */
   async #rebuild(): Promise<void> {
     this.#unchecked.clear();
     const digests = new Map<number, Digest>();
@@ -163,7 +163,7 @@ export class BucketDigests {
     this.#current = digests;
   }
 
-  /** The row with its checksum; the next call overwrites it. */
+  /** Encodes the digests row with its checksum. The result is valid until the next call. */
   #encode(digests: ReadonlyMap<number, Digest>): Uint8Array {
     const bytes = new Uint8Array(digests.size * DIGEST_BYTES);
     let at = 0;

@@ -7,13 +7,13 @@ import { writeBackend } from './database-writer.ts';
 import { ReadOnlyStore } from './read-only-store.ts';
 import { PackedBackend } from './rows/packed-backend.ts';
 
-const { folder, niceness, ...target } = workerData as DatabaseThreadData;
+const { directory, niceness, ...target } = workerData as DatabaseThreadData;
 lowerThreadPriority(niceness);
 collectNearLimit();
 void write();
 
 async function write(): Promise<void> {
-  const backend = await PackedBackend.open(folder, 'shared');
+  const backend = await PackedBackend.open(directory, 'shared');
   const store = new ReadOnlyStore<DatabaseThreadMessage>(backend, 0);
   store.send('started');
   await writeBackend(backend, target);

@@ -1,4 +1,4 @@
-/** Writes the state to a database file in a thread of its own, while the member goes on working. */
+/** Writes the backend to a bbolt file in a worker thread, while the member keeps serving. */
 import { rm } from 'node:fs/promises';
 import { assert } from '../../base/assert.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -10,10 +10,10 @@ import { SNAPSHOT_THREAD_LIMITS, SNAPSHOT_THREAD_NICENESS } from './snapshot-thr
 
 const SCRIPT = backendScript(new URL('./database-thread-worker.js', import.meta.url));
 
-/** Handed to the thread at its start. */
+/** The thread's `workerData`. */
 export interface DatabaseThreadData extends DatabaseTarget {
-  /** The folder of the backend, which the main thread has open. */
-  readonly folder: string;
+  /** The directory of the backend, which the main thread has open. */
+  readonly directory: string;
   /** Added to the niceness of the thread. */
   readonly niceness: number;
 }
@@ -22,12 +22,12 @@ export interface DatabaseThreadData extends DatabaseTarget {
 export type DatabaseThreadMessage = 'started' | 'written';
 
 /**
- * Makes database files as {@link WriteState} asks for, of a backend that is a folder. If the thread
- * cannot start, the main thread writes the file.
+ * Implements {@link WriteState} for an on-disk backend. If the worker thread cannot start, the main
+ * thread writes the file.
  */
 export function writeStateInThread(logger: Logger, { unsafeNoFsync = false } = {}): WriteState {
   return async (backend, { path, isUrgent, stop }) => {
-    assert(backend instanceof PackedBackend, 'a thread can open what is a folder');
+    assert(backend instanceof PackedBackend, 'a worker thread needs an on-disk backend');
     const niceness = isUrgent ? 0 : SNAPSHOT_THREAD_NICENESS;
     try {
       await runThread(backend, { path, niceness, unsafeNoFsync }, stop);
@@ -44,17 +44,17 @@ export function writeStateInThread(logger: Logger, { unsafeNoFsync = false } = {
 
 async function runThread(
   backend: PackedBackend,
-  data: Omit<DatabaseThreadData, 'folder'>,
+  data: Omit<DatabaseThreadData, 'directory'>,
   stop: AbortSignal,
 ): Promise<void> {
   const options = { script: SCRIPT, name: 'database', data, limits: SNAPSHOT_THREAD_LIMITS };
   const thread = new BackendReaderThread<DatabaseThreadMessage>(backend, options);
-  const giveUp = (): void => void thread.release();
-  stop.addEventListener('abort', giveUp);
+  const onAbort = (): void => void thread.release();
+  stop.addEventListener('abort', onAbort);
   try {
     while ((await thread.receive()) !== 'written');
   } finally {
-    stop.removeEventListener('abort', giveUp);
+    stop.removeEventListener('abort', onAbort);
     await thread.release();
   }
 }

@@ -1,9 +1,9 @@
 /**
- * Finds LevelDB log files that do not belong to the store around them.
+ * Finds LevelDB log files that do not belong to the store in their directory.
  *
- * An earlier copy that is put back over the directory overwrites `CURRENT`, its manifest and its log,
- * and leaves newer logs in place. LevelDB would replay those as if they continued the copy. This
- * has to be checked before LevelDB opens the store, since opening merges all logs.
+ * Restoring an older copy over the directory overwrites `CURRENT`, its manifest and its log, but
+ * leaves newer logs in place. LevelDB would replay those as if they continued the copy. This must
+ * be checked before LevelDB opens the store, since opening merges all logs.
  */
 import { concatBytes, equalBytes, latin1, readU64Be } from '../../base/bytes.ts';
 import type { LogIndex } from '../../base/ids.ts';
@@ -15,7 +15,7 @@ import type { LeftoverFiles } from '../storage/newer-files.ts';
 import { recordsOf } from './level-files/log-records.ts';
 import { readPointer } from './state-dir-pointer.ts';
 
-/** Of a write batch: first sequence number (8), number of operations (4). */
+/** The header of a write batch: first sequence number (8), number of operations (4). */
 const BATCH_HEADER_BYTES = 12;
 const PUT = 1;
 const INDEX_KEY = concatBytes([Uint8Array.of(Bucket.meta), MetaKey.consistentIndex]);
@@ -30,26 +30,30 @@ interface Log {
  * Undefined if there are none, or if they cannot be parsed. Changes nothing. Throws FileError.
  */
 export function leftoverLogs(path: string, files: FileSystem): LeftoverFiles | undefined {
-  const pointed = readPointer(files, path);
-  const directory = `${path}/${pointed}`;
-  if (pointed === undefined || files.stat(`${directory}/CURRENT`) === undefined) return undefined;
+  const currentNumber = readPointer(files, path);
+  const directory = `${path}/${currentNumber}`;
+  if (currentNumber === undefined || files.stat(`${directory}/CURRENT`) === undefined)
+    return undefined;
   const names = files.list(directory);
-  const logs = numbered(names, /^(\d+)\.log$/).map(({ name, number }) => ({
+  const logs = numberedFiles(names, /^(\d+)\.log$/).map(({ name, number }) => ({
     path: `${directory}/${name}`,
     number,
   }));
   if (logs.length < 2) return undefined;
   const current = Number(/\d+/.exec(latin1(files.readFile(`${directory}/CURRENT`)))?.[0]);
-  const reopened = numbered(names, /^MANIFEST-(\d+)$/).find(({ number }) => number > current);
+  const reopened = numberedFiles(names, /^MANIFEST-(\d+)$/).find(({ number }) => number > current);
   try {
-    return afterBreak(logs, reopened?.number ?? Infinity, files);
+    return logsAfterGap(logs, reopened?.number ?? Infinity, files);
   } catch (error) {
     if (error instanceof WireError || error instanceof RangeError) return undefined;
     throw error;
   }
 }
 
-function numbered(names: readonly string[], pattern: RegExp): { name: string; number: number }[] {
+function numberedFiles(
+  names: readonly string[],
+  pattern: RegExp,
+): { name: string; number: number }[] {
   return names
     .filter((name) => pattern.test(name))
     .map((name) => ({ name, number: Number(pattern.exec(name)?.[1]) }))
@@ -57,10 +61,10 @@ function numbered(names: readonly string[], pattern: RegExp): { name: string; nu
 }
 
 /**
- * The logs from the first one on that skips sequence numbers, or that was written under a newer
- * manifest than `CURRENT` names. Logs and manifests share one counter.
+ * Finds the first log that skips sequence numbers, or was written under a newer manifest than
+ * `CURRENT` names, and returns it with all later logs. Logs and manifests share one counter.
  */
-function afterBreak(
+function logsAfterGap(
   logs: readonly Log[],
   newerManifest: number,
   files: FileSystem,

@@ -1,8 +1,8 @@
 /**
- * Keeps the rows of the port {@link Backend} in LevelDB (package `level`). A row's key there is one
- * byte with the bucket's number, then the key itself.
+ * Implements {@link Backend} on LevelDB (package `level`). A LevelDB key is one byte with the
+ * bucket's number, followed by the row's key.
  *
- * LevelDB locks its folder while it is open, which keeps other processes out.
+ * LevelDB locks its directory while it is open, which keeps other processes out.
  */
 
 import { readdir, stat } from 'node:fs/promises';
@@ -30,8 +30,8 @@ import {
   backendError,
   lockedError,
   openError,
-  translated,
-  translatedAsync,
+  translateErrors,
+  translateErrorsAsync,
 } from './level-errors.ts';
 import { type RowVisitor, visitTableRows } from './level-files/table-rows.ts';
 import { verifyLevelFiles } from './level-files/verify-files.ts';
@@ -51,97 +51,98 @@ interface RowIterator {
 
 const MIB = 1024 * 1024;
 
-/** LevelDB's sizes stay as they are: nearly all data is history, which is stored in row files. */
+/** LevelDB's default sizes suffice: nearly all data is history, which is stored in row files. */
 const LEVEL_OPTIONS = {
   keyEncoding: 'view',
   valueEncoding: 'view',
-  // Threads that make snapshots of the state open the store as well.
+  // Snapshot threads open the same store.
   multithreading: true,
 } as const;
 
-/** The keys of two rows of our own, below and above those of all buckets. */
+/** The keys of two sentinel rows, which sort before and after all buckets. */
 const FIRST_KEY = Uint8Array.of(0x00);
 const LAST_KEY = Uint8Array.of(0xff);
 
-/** The value of the row at FIRST_KEY, by which a store of another version is recognised. */
+/** The value of the row at FIRST_KEY, which identifies the storage format. */
 const ROW_FORMAT = utf8Bytes('sealed rows, packed history');
 
-/** The size from which a cursor's `next` gives fewer rows than it was asked for. */
+/** Once it has read this many bytes, a cursor's `next` returns fewer rows than requested. */
 const CURSOR_BYTES_MAX = 4 * MIB;
 
 const ROWS_PER_READ = 1000;
 
-/** The large buckets, which a start scans anyway, and thereby verifies. Opening verifies the others. */
+/** Large buckets that `open` does not verify, because the scan that loads them at startup does. */
 const LOADED_BUCKETS: readonly Bucket[] = [Bucket.key, Bucket.lease];
 
 export type LevelOpenMode = 'create' | 'existing' | 'shared';
 
 export interface LevelBackendOptions {
-  /** Leaves out all syncs: a crash of the machine may then undo commits. */
+  /** Skips all fsyncs, so a power loss may undo commits. */
   readonly unsafeNoFsync?: boolean;
   /** Counts open views. */
   readonly meters?: BackendMeters;
 }
 
-/** Folders that this thread has open: LevelDB's lock keeps out other processes only. */
-const OPEN_FOLDERS = new Set<string>();
+/** The directories that this thread has open. LevelDB's lock only keeps out other processes. */
+const OPEN_DIRECTORIES = new Set<string>();
 
 export class LevelBackend implements Backend, SharedStore {
   readonly #db: Db;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #sync: boolean;
   readonly #meters: BackendMeters;
   readonly #readers = new Set<StoreReader>();
   readonly #seal = new RowSeal();
   readonly #digests: BucketDigests;
-  /** As measured last. */
+  /** The last result of {@link sizeBytes}. */
   #sizeBytes = 0;
 
-  private constructor(db: Db, folder: string, options: LevelBackendOptions) {
+  private constructor(db: Db, directory: string, options: LevelBackendOptions) {
     this.#db = db;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#digests = new BucketDigests(db);
     this.#sync = options.unsafeNoFsync !== true;
     this.#meters = options.meters ?? new BackendMeters();
   }
 
   /**
-   * Opens the store in `folder`; `create` makes one if there is none. Rejects with BACKEND_LOCKED
-   * when it is open already, here or in another process, and with BACKEND_CORRUPT when it should
-   * exist and does not, is corrupt, or is not what this version writes. `shared` is for a directory
-   * that another thread has open, see {@link addReader}.
+   * Opens the store in `directory`. Mode `create` creates it if it is missing; mode `shared` is for
+   * a store that another thread has open (see {@link addReader}).
+   *
+   * Rejects with BACKEND_LOCKED if this thread or another process has the store open, and with
+   * BACKEND_CORRUPT if it is unexpectedly missing, corrupt, or in another format.
    */
   static async open(
     this: void,
-    folder: string,
+    directory: string,
     mode: LevelOpenMode,
     options: LevelBackendOptions = {},
   ): Promise<LevelBackend> {
-    if (OPEN_FOLDERS.has(folder)) throw lockedError(folder);
-    OPEN_FOLDERS.add(folder);
+    if (OPEN_DIRECTORIES.has(directory)) throw lockedError(directory);
+    OPEN_DIRECTORIES.add(directory);
     const levelOptions = { ...LEVEL_OPTIONS, createIfMissing: mode === 'create' };
     let db: Db | undefined;
     try {
-      // First: LevelDB opens as soon as it is constructed, and then merges and deletes files.
-      if (mode !== 'shared') await verifyLevelFiles(folder);
-      db = new Level<Uint8Array, Uint8Array>(folder, levelOptions) as Db;
+      // Verify first: LevelDB opens when it is constructed, and then merges and deletes files.
+      if (mode !== 'shared') await verifyLevelFiles(directory);
+      db = new Level<Uint8Array, Uint8Array>(directory, levelOptions) as Db;
       await db.open();
-      if (mode === 'create') await layGround(db);
+      if (mode === 'create') await writeSentinelTable(db);
       checkFormat(db);
-      const backend = new LevelBackend(db, folder, options);
+      const backend = new LevelBackend(db, directory, options);
       if (mode === 'shared') return backend;
       await backend.#digests.load();
       await backend.#verifyBuckets(LOADED_BUCKETS);
       return backend;
     } catch (error) {
       await db?.close();
-      OPEN_FOLDERS.delete(folder);
-      throw openError(error, folder);
+      OPEN_DIRECTORIES.delete(directory);
+      throw openError(error, directory);
     }
   }
 
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined {
-    return translated('read', () => {
+    return translateErrors('read', () => {
       const at = rowKey(bucket, key);
       const value = this.#db.getSync(at);
       return value === undefined ? undefined : unsealed(at, value);
@@ -159,7 +160,7 @@ export class LevelBackend implements Backend, SharedStore {
   ): Promise<(Uint8Array | undefined)[]> {
     const rowKeys = keys.map((key) => rowKey(bucket, key));
     const options = snapshotOption(view);
-    return translatedAsync('read', async () => {
+    return translateErrorsAsync('read', async () => {
       const values = await this.#db.getMany(rowKeys, options);
       return values.map((value, at) =>
         value === undefined ? undefined : unsealed(rowKeys[at] as Uint8Array, value),
@@ -168,7 +169,7 @@ export class LevelBackend implements Backend, SharedStore {
   }
 
   batch(): BackendBatch {
-    return translated('write', () => {
+    return translateErrors('write', () => {
       const batch = this.#db.batch();
       return new LevelBatch(batch, {
         sync: this.#sync,
@@ -179,7 +180,7 @@ export class LevelBackend implements Backend, SharedStore {
   }
 
   view(): BackendView {
-    return translated('read', () => new LevelView(this.#db.snapshot(), this.#meters));
+    return translateErrors('read', () => new LevelView(this.#db.snapshot(), this.#meters));
   }
 
   scan(options: ScanOptions): BackendCursor {
@@ -190,7 +191,7 @@ export class LevelBackend implements Backend, SharedStore {
       reverse,
       highWaterMarkBytes: CURSOR_BYTES_MAX,
     };
-    return translated('read', () => {
+    return translateErrors('read', () => {
       const pinned = snapshotOption(view);
       if (from !== undefined || to !== undefined) {
         return new LevelCursor(this.#db.iterator({ ...range, ...pinned }));
@@ -211,7 +212,7 @@ export class LevelBackend implements Backend, SharedStore {
   async tryVisitAll(bucket: Bucket, visit: RowVisitor): Promise<boolean> {
     const found = new Digest();
     try {
-      await visitTableRows(this.#folder, bucket, (key, sealed) => {
+      await visitTableRows(this.#directory, bucket, (key, sealed) => {
         found.add(key, sealed);
         visit(keyOf(key), unsealed(key, sealed));
       });
@@ -222,7 +223,7 @@ export class LevelBackend implements Backend, SharedStore {
   }
 
   async verify(): Promise<void> {
-    await translatedAsync('read', () => verifyLevelFiles(this.#folder));
+    await translateErrorsAsync('read', () => verifyLevelFiles(this.#directory));
     await this.#verifyBuckets([]);
   }
 
@@ -231,9 +232,9 @@ export class LevelBackend implements Backend, SharedStore {
   }
 
   compact({ from, to }: BackendSpan): Promise<void> {
-    const start = from === undefined ? FIRST_KEY : placeKey(from);
-    const end = to === undefined ? LAST_KEY : placeKey(to);
-    return translatedAsync('compact', () => this.#db.compactRange(start, end));
+    const start = from === undefined ? FIRST_KEY : boundKey(from);
+    const end = to === undefined ? LAST_KEY : boundKey(to);
+    return translateErrorsAsync('compact', () => this.#db.compactRange(start, end));
   }
 
   /** Always false: reads are not timed. */
@@ -241,30 +242,30 @@ export class LevelBackend implements Backend, SharedStore {
     return false;
   }
 
-  /** Always true: `PackedBackend` accounts for the disk space of both. */
+  /** Always true: `PackedBackend` checks the disk space, for LevelDB as well as the row files. */
   hasSpaceToRemove(): Promise<boolean> {
     return Promise.resolve(true);
   }
 
-  /** Always 0: LevelDB does not tell how many of its bytes belong to removed rows. */
+  /** Always 0: LevelDB does not report how many of its bytes belong to removed rows. */
   get garbageBytes(): number {
     return 0;
   }
 
-  /** The last size, when the folder cannot be read at the moment: that loses nobody's data. */
+  /** Returns the last known size if the directory cannot be listed: no data is at risk. */
   async sizeBytes(): Promise<number> {
     this.#assertOpen();
-    const names = await readdir(this.#folder).catch(() => undefined);
+    const names = await readdir(this.#directory).catch(() => undefined);
     if (names === undefined) {
-      // The folder is gone when another state has taken the place of this one: then it is closed.
+      // A snapshot install may have closed this backend and removed its directory meanwhile.
       this.#assertOpen();
       return this.#sizeBytes;
     }
     let total = 0;
     // Key files do not count towards the quota: an upgrade that adds them must not raise NOSPACE.
     for (const name of names.filter((one) => !one.endsWith('.keys'))) {
-      // LevelDB removes files whenever it has merged some: one that is gone by now has no bytes.
-      total += await stat(join(this.#folder, name)).then(
+      // A LevelDB compaction may have removed the file since it was listed.
+      total += await stat(join(this.#directory, name)).then(
         (file) => file.size,
         () => 0,
       );
@@ -278,7 +279,7 @@ export class LevelBackend implements Backend, SharedStore {
     this.#assertOpen();
     this.#readers.add(reader);
     this.#meters.openViews++;
-    return this.#folder;
+    return this.#directory;
   }
 
   removeReader(reader: StoreReader): void {
@@ -287,11 +288,11 @@ export class LevelBackend implements Backend, SharedStore {
 
   /** Makes the reader threads close the store, then closes it. */
   close(): Promise<void> {
-    return translatedAsync('close', async () => {
+    return translateErrorsAsync('close', async () => {
       await Promise.all([...this.#readers].map((reader) => reader.release()));
       await this.#digests.settled();
       await this.#db.close();
-      OPEN_FOLDERS.delete(this.#folder);
+      OPEN_DIRECTORIES.delete(this.#directory);
     });
   }
 
@@ -313,18 +314,18 @@ export class LevelBackend implements Backend, SharedStore {
 }
 
 /**
- * Writes a first table, with two rows that belong to no bucket, below everything that is to come.
+ * Writes a first table with the two sentinel rows, so that it overlaps all later tables.
  *
- * LevelDB drops removed rows from a table when it merges the table into a lower level. Without this
- * one, the first table of real rows would go to the lowest level at once, where nothing is merged
- * any more, and keep what was written and removed by then: in a small store, that is everything.
+ * LevelDB drops removed rows only when it merges a table into a lower level. Without this table,
+ * the first table of real rows would go straight to the lowest level and never be merged. Its
+ * removed rows would stay on disk, and in a small store those are all removed rows.
  */
-async function layGround(db: Db): Promise<void> {
+async function writeSentinelTable(db: Db): Promise<void> {
   await db.batch().put(FIRST_KEY, ROW_FORMAT).put(LAST_KEY, EMPTY_BYTES).write();
   await db.compactRange(FIRST_KEY, LAST_KEY);
 }
 
-/** Throws BACKEND_CORRUPT unless the store is written as ROW_FORMAT says. */
+/** Throws BACKEND_CORRUPT unless the store's format is ROW_FORMAT. */
 function checkFormat(db: Db): void {
   const format = db.getSync(FIRST_KEY);
   if (format !== undefined && equalBytes(format, ROW_FORMAT)) return;
@@ -347,7 +348,7 @@ class LevelView implements BackendView {
   close(): Promise<void> {
     if (this.#isOpen) this.#meters.openViews--;
     this.#isOpen = false;
-    return translatedAsync('close', () => this.snapshot.close());
+    return translateErrorsAsync('close', () => this.snapshot.close());
   }
 }
 
@@ -360,7 +361,7 @@ interface BatchPorts {
 class LevelBatch implements BackendBatch {
   readonly #batch: ReturnType<Db['batch']>;
   #operations = 0;
-  /** Room for the key of the next operation, used again and again: LevelDB copies keys. */
+  /** A reused buffer for the key of each operation. LevelDB copies keys. */
   #key = new Uint8Array(0);
   readonly #sync: boolean;
   readonly #seal: RowSeal;
@@ -380,7 +381,7 @@ class LevelBatch implements BackendBatch {
 
   put(bucket: Bucket, key: Uint8Array, value: Uint8Array): void {
     try {
-      // LevelDB copies key and value: their bytes may be used again.
+      // LevelDB copies the key and the value, so both buffers can be reused.
       const at = this.#rowKey(bucket, key);
       const sealed = this.#seal.sealed(at, value);
       this.#batch.put(at, sealed);
@@ -403,13 +404,13 @@ class LevelBatch implements BackendBatch {
   }
 
   commit(): Promise<void> {
-    return translatedAsync('write', () =>
+    return translateErrorsAsync('write', () =>
       this.#digests.commit(this.#batch, this.#changes, this.#sync),
     );
   }
 
   discard(): Promise<void> {
-    return translatedAsync('close', () => this.#batch.close());
+    return translateErrorsAsync('close', () => this.#batch.close());
   }
 
   #rowKey(bucket: Bucket, key: Uint8Array): Uint8Array {
@@ -420,7 +421,7 @@ class LevelBatch implements BackendBatch {
   }
 }
 
-/** What a scan of a whole bucket does at its end. */
+/** Hooks for a scan of a whole bucket: verify its digest, and release its LevelDB snapshot. */
 interface WholeScan {
   check(found: Digest): Promise<void>;
   close(): Promise<void>;
@@ -437,7 +438,7 @@ class LevelCursor implements BackendCursor {
   }
 
   next(rowsMax: number): Promise<BackendRow[]> {
-    return translatedAsync('read', async () => {
+    return translateErrorsAsync('read', async () => {
       const entries = await this.#iterator.nextv(rowsMax);
       for (const [key, value] of entries) this.#found.add(key, value);
       if (entries.length === 0) await this.#whole?.check(this.#found);
@@ -449,7 +450,7 @@ class LevelCursor implements BackendCursor {
   }
 
   close(): Promise<void> {
-    return translatedAsync('close', async () => {
+    return translateErrorsAsync('close', async () => {
       await this.#iterator.close();
       await this.#whole?.close();
     });
@@ -463,11 +464,11 @@ function rowKey(bucket: Bucket, key: Uint8Array): Uint8Array {
   return bytes;
 }
 
-function placeKey({ bucket, key = EMPTY_BYTES }: BackendPlace): Uint8Array {
+function boundKey({ bucket, key = EMPTY_BYTES }: BackendPlace): Uint8Array {
   return rowKey(bucket, key);
 }
 
-/** The key in a LevelDB key, never as one of LevelDB's Buffers: their `slice` does not copy. */
+/** Strips the bucket prefix. Returns a plain Uint8Array, since `Buffer.slice` does not copy. */
 function keyOf(row: Uint8Array): Uint8Array {
   return new Uint8Array(row.buffer, row.byteOffset + 1, row.length - 1);
 }

@@ -1,15 +1,15 @@
 /** Translates the errors of package `level` into BackendErrors. */
 import { BackendError, type BackendErrorCode } from '../../base/ports/backend.ts';
 
-export function openError(error: unknown, folder: string): BackendError {
+export function openError(error: unknown, directory: string): BackendError {
   // The error is always LEVEL_DATABASE_NOT_OPEN; its cause says why.
   const cause = error instanceof Error && error.cause !== undefined ? error.cause : error;
-  if (levelCode(cause) === 'LEVEL_LOCKED') return lockedError(folder, cause);
+  if (levelCode(cause) === 'LEVEL_LOCKED') return lockedError(directory, cause);
   const failed = backendError(cause);
-  return new BackendError(failed.code, `cannot open ${folder}: ${failed.message}`, cause);
+  return new BackendError(failed.code, `cannot open ${directory}: ${failed.message}`, cause);
 }
 
-/** The error of a failed `operation`, whose name LevelDB's own text lacks. */
+/** Adds the name of the failed `operation`, which LevelDB's message lacks. */
 function operationError(operation: string, error: unknown): BackendError {
   if (error instanceof BackendError) return error;
   const { code, message } = backendError(error);
@@ -17,8 +17,8 @@ function operationError(operation: string, error: unknown): BackendError {
   return new BackendError(code, isClosed ? message : `backend: ${operation}: ${message}`, error);
 }
 
-export function lockedError(folder: string, cause?: unknown): BackendError {
-  return new BackendError('BACKEND_LOCKED', `${folder} is in use by another process`, cause);
+export function lockedError(directory: string, cause?: unknown): BackendError {
+  return new BackendError('BACKEND_LOCKED', `${directory} is in use by another process`, cause);
 }
 
 export function backendError(error: unknown): BackendError {
@@ -39,8 +39,8 @@ function errorCode(level: string | undefined, message: string): BackendErrorCode
     case 'LEVEL_BATCH_NOT_OPEN':
       return 'BACKEND_CLOSED';
     default:
-      // Synchronous calls tell LevelDB's status in their text alone, and so does opening a store
-      // that is not there.
+      // Synchronous calls, and opening a missing store, report LevelDB's status only in the
+      // message.
       return /^(Corruption|Invalid argument): /.test(message) ? 'BACKEND_CORRUPT' : 'BACKEND_IO';
   }
 }
@@ -50,7 +50,7 @@ function levelCode(error: unknown): string | undefined {
   return hasCode ? (error.code as string) : undefined;
 }
 
-export function translated<T>(operation: string, call: () => T): T {
+export function translateErrors<T>(operation: string, call: () => T): T {
   try {
     return call();
   } catch (error) {
@@ -58,7 +58,10 @@ export function translated<T>(operation: string, call: () => T): T {
   }
 }
 
-export async function translatedAsync<T>(operation: string, call: () => Promise<T>): Promise<T> {
+export async function translateErrorsAsync<T>(
+  operation: string,
+  call: () => Promise<T>,
+): Promise<T> {
   try {
     return await call();
   } catch (error) {

@@ -23,7 +23,7 @@ export class ReadOnlyStore<Message> {
   /** Buffers that the main thread has returned. */
   readonly #spare: ArrayBuffer[] = [];
   /** Messages sent and not yet acknowledged. */
-  #ahead = 0;
+  #unacknowledged = 0;
   #isClosing = false;
   /** Wakes a {@link sendAhead} that is waiting for an acknowledgement. */
   #wake: (() => void) | undefined;
@@ -45,13 +45,13 @@ export class ReadOnlyStore<Message> {
    * transfers `buffers`. Resolves to false, without sending, if the thread is to exit.
    */
   async sendAhead(message: Message, buffers: readonly ArrayBufferLike[]): Promise<boolean> {
-    while (this.#ahead >= this.#aheadMax && !this.#isClosing) {
+    while (this.#unacknowledged >= this.#aheadMax && !this.#isClosing) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
     if (this.#isClosing) return false;
-    this.#ahead++;
+    this.#unacknowledged++;
     this.#port.postMessage(message, buffers as TransferListItem[]);
     return true;
   }
@@ -63,7 +63,7 @@ export class ReadOnlyStore<Message> {
 
   #handleCommand(command: ReaderCommand): void {
     if (command.kind === 'taken') {
-      this.#ahead--;
+      this.#unacknowledged--;
       if (command.buffer !== undefined) this.#spare.push(command.buffer);
     } else {
       this.#isClosing = true;

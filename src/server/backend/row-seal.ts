@@ -1,22 +1,22 @@
 /**
- * Seals rows in LevelDB with a checksum. There is one for each row here, and one for each chunk of
- * history in the row files (`rows/`).
+ * Appends a checksum (the "seal") to each row in LevelDB. History in the row files (`rows/`) has
+ * one checksum per chunk instead.
  *
- * LevelDB has a checksum for each block of its tables, but does not look at it when it reads,
- * `level` has no option for that, and when tables are merged what was read gets a new one. So a bit
- * that flipped on the disk would be served, and hashed, as if it had been written.
+ * LevelDB has a checksum for each table block, but does not verify it on reads, and `level` has no
+ * option for that. A compaction then writes the unverified data with a new checksum. So a bit that
+ * flipped on disk would be served and hashed as valid data.
  */
 import { crc32c } from '../../base/crc32c.ts';
 import { BackendError } from '../../base/ports/backend.ts';
 
-/** The seal is the CRC-32C of key and value, little-endian, and stands behind the value. */
+/** The checksum is the CRC-32C of key and value. It follows the value, in little-endian order. */
 const SEAL_BYTES = 4;
 
-/** Seals one value after the other in the same memory. */
+/** Appends checksums to values, in one reused buffer. */
 export class RowSeal {
   #bytes = new Uint8Array(1024);
 
-  /** The value with its seal behind it; the next call overwrites it. */
+  /** Returns the value followed by its checksum. The result is valid until the next call. */
   sealed(key: Uint8Array, value: Uint8Array): Uint8Array {
     const length = value.length + SEAL_BYTES;
     if (this.#bytes.length < length) this.#bytes = new Uint8Array(2 * length);
@@ -28,7 +28,7 @@ export class RowSeal {
   }
 }
 
-/** The value without its seal, as a view. Throws BACKEND_CORRUPT when the row is damaged. */
+/** Verifies the checksum, and returns a view of the value without it. Throws BACKEND_CORRUPT. */
 export function unsealed(key: Uint8Array, sealed: Uint8Array): Uint8Array {
   const end = sealed.length - SEAL_BYTES;
   if (end < 0 || crc32c(sealed, crc32c(key), 0, end) !== sealOf(sealed)) {
@@ -41,7 +41,7 @@ export function unsealed(key: Uint8Array, sealed: Uint8Array): Uint8Array {
   return new Uint8Array(sealed.buffer, sealed.byteOffset, end);
 }
 
-/** The seal of a value, unverified. */
+/** Reads the checksum at the end of a stored value, without verifying it. */
 export function sealOf(bytes: Uint8Array): number {
   const at = bytes.length - SEAL_BYTES;
   let seal = 0;

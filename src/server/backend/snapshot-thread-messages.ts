@@ -7,30 +7,30 @@ import type { SnapshotErrorCode } from '../snapshot/snapshot-error.ts';
 import type { SnapshotFacts } from '../snapshot/snapshot-facts.ts';
 import { SNAPSHOT_CHUNK_BYTES, SNAPSHOT_CHUNKS_KEPT } from '../snapshot/state-snapshot.ts';
 
-/** Added to the niceness of a thread that nobody waits for, so that the main thread goes first. */
+/** Added to the niceness of a background thread, so that the main thread has priority. */
 export const SNAPSHOT_THREAD_NICENESS = 5;
 /**
- * Size of the thread's heap. Rows and pages lie outside of the heap, but V8 counts them as its
- * garbage: with a small heap the thread would collect more than it reads.
+ * The thread's heap limits. Rows and pages are off-heap, but V8 counts them when it schedules
+ * garbage collection: with a small heap, the thread would spend more time on GC than on reading.
  */
 export const SNAPSHOT_THREAD_LIMITS: ResourceLimits = {
   maxOldGenerationSizeMb: 256,
   maxYoungGenerationSizeMb: 48,
 };
 
-/** Handed to the thread at its start. */
+/** The thread's `workerData`. */
 export interface SnapshotThreadData {
-  /** The folder of the backend, which the main thread has open. */
-  readonly folder: string;
+  /** The directory of the backend, which the main thread has open. */
+  readonly directory: string;
   readonly format: SnapshotFormat;
 }
 
 /**
- * The size of a message with bytes of the snapshot: many chunks, as one message for each would cost
- * more than the chunk itself. Its memory goes back to the thread when the next part was handed on.
+ * The size of a `part` message. It holds many chunks, since a message per chunk would cost more
+ * than producing the chunk. Its buffer returns to the thread once the next part has been consumed.
  */
 export const PART_BYTES: number = SNAPSHOT_CHUNKS_KEPT * SNAPSHOT_CHUNK_BYTES;
-/** How many parts the thread sends before it waits for one to be given back. */
+/** Backpressure: the number of parts that the thread may send without an acknowledgement. */
 export const PARTS_AHEAD_MAX = 4;
 
 /** Sent by the thread: `started`, `opened`, each `part`, `ended`. Nothing follows `failed`. */

@@ -1,4 +1,4 @@
-/** The script of a snapshot thread: reads a backend that the main thread goes on using. */
+/** The script of a snapshot thread: reads a backend while the main thread keeps using it. */
 import { workerData } from 'node:worker_threads';
 import { BackendError } from '../../base/ports/backend.ts';
 import { useHardwareCrc } from '../platform/hardware-crc.ts';
@@ -18,25 +18,25 @@ import {
 
 type Store = ReadOnlyStore<SnapshotThreadMessage>;
 
-const { folder, format } = workerData as SnapshotThreadData;
+const { directory, format } = workerData as SnapshotThreadData;
 lowerThreadPriority(SNAPSHOT_THREAD_NICENESS);
 useHardwareCrc();
 collectNearLimit();
 void run();
 
 async function run(): Promise<void> {
-  const backend = await PackedBackend.open(folder, 'shared');
+  const backend = await PackedBackend.open(directory, 'shared');
   const store = new ReadOnlyStore<SnapshotThreadMessage>(backend, PARTS_AHEAD_MAX);
   store.send({ kind: 'started' });
   try {
     const ports = { backend, yieldTurn: () => Promise.resolve() };
-    await give(await BackendSnapshot.open(ports, format), store);
+    await sendSnapshot(await BackendSnapshot.open(ports, format), store);
   } catch (error) {
-    fail(error, store);
+    reportFailure(error, store);
   }
 }
 
-async function give(snapshot: BackendSnapshot, store: Store): Promise<void> {
+async function sendSnapshot(snapshot: BackendSnapshot, store: Store): Promise<void> {
   const { facts, membership, sizeBytes } = snapshot;
   store.send({ kind: 'opened', facts, membership, sizeBytes });
   const newPart = (): Uint8Array =>
@@ -48,10 +48,11 @@ async function give(snapshot: BackendSnapshot, store: Store): Promise<void> {
 }
 
 /**
- * Reports an error that the main thread has to recognize. Any other ends this thread. So does
- * BACKEND_IO, which fails only the snapshot unless data is lost (`restoreCorruption`).
+ * Sends the main thread an error whose code it needs. Any other error is rethrown and terminates
+ * this thread. That includes BACKEND_IO, which fails only the snapshot unless data is lost
+ * (`restoreCorruption`).
  */
-function fail(error: unknown, store: Store): void {
+function reportFailure(error: unknown, store: Store): void {
   if (error instanceof BackendError && error.code !== 'BACKEND_IO') {
     store.send({ kind: 'failed', of: 'backend', code: error.code, text: error.message });
   } else if (error instanceof SnapshotError) {

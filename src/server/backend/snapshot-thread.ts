@@ -25,7 +25,7 @@ const SCRIPT = backendScript(new URL('./snapshot-thread-worker.js', import.meta.
 type Thread = BackendReaderThread<SnapshotThreadMessage>;
 type Opened = Extract<SnapshotThreadMessage, { kind: 'opened' }>;
 
-/** Makes each snapshot in a thread of its own, or on the main thread if that cannot start. */
+/** Takes each snapshot in a new worker thread, or on the main thread if the worker cannot start. */
 export function takeSnapshotInThread(logger: Logger): TakeSnapshot {
   return (backend, format) =>
     ThreadSnapshot.open(backend, format).catch((error: unknown) => {
@@ -35,7 +35,7 @@ export function takeSnapshotInThread(logger: Logger): TakeSnapshot {
     });
 }
 
-/** A snapshot that a thread of its own makes. It fails if the backend is closed meanwhile. */
+/** A snapshot that a worker thread produces. It fails if the backend is closed meanwhile. */
 export class ThreadSnapshot implements StateSnapshot {
   readonly facts: SnapshotFacts;
   readonly membership: Membership;
@@ -56,13 +56,13 @@ export class ThreadSnapshot implements StateSnapshot {
     this.sizeBytes = sizeBytes;
   }
 
-  /** Begins a snapshot of the backend as it is now, as TakeSnapshot asks for. */
+  /** Starts a point-in-time snapshot of the backend. Implements {@link TakeSnapshot}. */
   static async open(
     this: void,
     backend: Backend,
     format: SnapshotFormat = 'bbolt',
   ): Promise<ThreadSnapshot> {
-    assert(backend instanceof PackedBackend, 'a thread can open what is a folder');
+    assert(backend instanceof PackedBackend, 'a worker thread needs an on-disk backend');
     const options = {
       script: SCRIPT,
       name: 'snapshot',
@@ -72,7 +72,7 @@ export class ThreadSnapshot implements StateSnapshot {
     const thread: Thread = new BackendReaderThread(backend, options);
     try {
       assert((await thread.receive()).kind === 'started', 'a thread reports its start first');
-      const opened = checked(await thread.receive());
+      const opened = throwIfFailed(await thread.receive());
       assert(opened.kind === 'opened', 'a thread opens the snapshot first');
       return new ThreadSnapshot(
         thread,
@@ -86,14 +86,13 @@ export class ThreadSnapshot implements StateSnapshot {
   }
 
   /**
-   * The chunks of the snapshot's file. The threads send each other the same buffers to and fro:
-   * were new ones made for each part, V8 would count them as garbage of both threads, and collect
-   * all of their heaps ten times a second.
+   * Yields the chunks of the snapshot file. Buffers are returned to the worker for reuse: with a
+   * new buffer for each part, V8 would run a full GC in both threads ten times a second.
    */
   async *chunks(): AsyncGenerator<Uint8Array, void, undefined> {
-    let former: Uint8Array | undefined;
+    let previous: Uint8Array | undefined;
     for (;;) {
-      const message = checked(await this.#thread.receive());
+      const message = throwIfFailed(await this.#thread.receive());
       if (message.kind === 'ended') {
         this.#digest = message.digest;
         return;
@@ -103,10 +102,10 @@ export class ThreadSnapshot implements StateSnapshot {
       for (let at = 0; at < bytes.length; at += this.#chunkBytes) {
         yield bytes.subarray(at, at + this.#chunkBytes);
       }
-      // A short part is the last one: no more buffers are needed, and the former may be in use.
-      const isRead = former !== undefined && bytes.length === PART_BYTES;
-      if (isRead) this.#thread.taken(former?.buffer as ArrayBuffer);
-      former = bytes;
+      // A short part is the last: the worker needs no more buffers, and `previous` may be in use.
+      const isReusable = previous !== undefined && bytes.length === PART_BYTES;
+      if (isReusable) this.#thread.acknowledge(previous?.buffer as ArrayBuffer);
+      previous = bytes;
     }
   }
 
@@ -119,7 +118,7 @@ export class ThreadSnapshot implements StateSnapshot {
   }
 }
 
-function checked(
+function throwIfFailed(
   message: SnapshotThreadMessage,
 ): Exclude<SnapshotThreadMessage, { kind: 'failed' }> {
   if (message.kind !== 'failed') return message;

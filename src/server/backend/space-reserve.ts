@@ -1,4 +1,4 @@
-/** Disk space that a backend holds back, so that it can still reclaim space on a full disk. */
+/** Disk space that a backend reserves, so that it can still reclaim space on a full disk. */
 
 import { randomBytes } from 'node:crypto';
 import { type FileHandle, open, unlink } from 'node:fs/promises';
@@ -10,7 +10,7 @@ import { FILE_MODE } from '../platform/node-file-system.ts';
 
 const RESERVE_BYTES: number = 8 * 1024 * 1024;
 
-/** The reserve is an open file without a name: it is never copied, and is freed when the process exits. */
+/** The reserve is an open, unlinked file: it is never copied, and is freed on process exit. */
 export class SpaceReserve {
   readonly #path: string;
   readonly #changes = new SerialQueue();
@@ -23,8 +23,8 @@ export class SpaceReserve {
   }
 
   /**
-   * Takes the space, unless it is held already. After a failure there is no reserve:
-   * under a disk quota, each further attempt would use up the quota for a moment.
+   * Allocates the space, unless it is already held. A failure is never retried: under a disk quota,
+   * each attempt would briefly exhaust the quota.
    */
   acquire(): Promise<void> {
     return this.#changes.run(async () => {
@@ -42,13 +42,13 @@ export class SpaceReserve {
     });
   }
 
-  /** Gives the space back, if it is held. */
+  /** Frees the space, if it is held. */
   release(): Promise<void> {
     return this.#changes.run(() => this.#close());
   }
 
   async #close(): Promise<void> {
-    // NFS reports failed writes here. The descriptor is closed anyway, and the bytes are not needed.
+    // NFS reports failed writes here. The descriptor is closed anyway, and the data is filler.
     await this.#file?.close().catch(() => undefined);
     this.#file = undefined;
   }

@@ -1,6 +1,6 @@
 /**
- * The file that says which numbered folder holds the state: `<folder>/current` with the number in
- * decimal and a newline. It is replaced as a whole, so that a crash leaves the old or the new one.
+ * The pointer file `current`, which names the numbered directory of the current backend: a decimal
+ * number and a newline. It is replaced atomically, so a crash leaves the old or the new pointer.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { BackendError } from '../../base/ports/backend.ts';
@@ -24,7 +24,7 @@ export function readPointer(files: FileSystem, folder: string): number | undefin
   return Number(text);
 }
 
-/** Points to another numbered folder, which must be there. On disk when it resolves. */
+/** Points `current` at an existing numbered directory. The change is durable when this resolves. */
 export async function writePointer(
   files: FileSystem,
   folder: string,
@@ -34,7 +34,7 @@ export async function writePointer(
   // A crash during an earlier call may have left its file.
   if (files.stat(path) !== undefined) await files.background.remove(path);
   await files.background.createFile(path, utf8Bytes(`${number}\n`));
-  // Syncs the name of the numbered folder first: a crash must not keep the new pointer without it.
+  // Sync the numbered directory's entry first: a crash must not keep the new pointer without it.
   await files.background.syncDirectory(folder);
   await files.background.rename(path, `${folder}/${POINTER}`);
   await files.background.syncDirectory(folder);

@@ -1,11 +1,11 @@
 /**
- * The folder of the backend, `member/kv`: state is stored in the numbered folder inside it that the
- * pointer names. A snapshot is installed by filling the folder with the next number and then
- * setting the pointer. Numbered folders beside the one it names are unfinished or outdated, unless
- * they have a marker `snapshot-<index>`: those are complete, and wait to be installed.
+ * Manages `member/kv`. The backend is stored in the numbered subdirectory that the pointer file
+ * `current` names. A snapshot is installed by filling a new numbered directory and then updating
+ * the pointer. Other numbered directories are incomplete or obsolete, unless they have a marker
+ * file `snapshot-<index>`: such a directory holds a complete snapshot that is not installed yet.
  *
- * The backend's lock on its folder is the lock of the whole data directory. So this is the first
- * thing a member opens, and nothing is removed before the lock is held.
+ * The backend's lock on its directory also locks the whole data directory. So a member opens the
+ * backend first, and removes nothing before it holds the lock.
  */
 import { dirname } from 'node:path';
 import { assert, defined } from '../../base/assert.ts';
@@ -18,16 +18,16 @@ import { readPointer, writePointer } from './state-dir-pointer.ts';
 const FIRST_NUMBER = 1;
 const MARKER = /^snapshot-([1-9][0-9]{0,15})$/;
 
-/** Opens the backend in a folder; `create` makes one there, `existing` rejects if there is none. */
+/** Opens the backend in a directory. If there is none, `create` creates it; `existing` rejects. */
 export type OpenBackend<B extends Backend> = (
   folder: string,
   mode: 'create' | 'existing',
 ) => Promise<B>;
 
 /**
- * Opens the state under `path`, creating it when there is none; the parent folder must be there,
- * and synced. Throws BACKEND_LOCKED when another process has the state open, BACKEND_CORRUPT when
- * pointer and folders contradict each other, and FileError.
+ * Opens the current backend under `path`, or creates the first one. The parent directory must exist
+ * and be synced. Throws BACKEND_LOCKED if another process has the backend open, BACKEND_CORRUPT if
+ * the pointer does not match the directories, and FileError.
  */
 export async function openStateDir<B extends Backend>(
   path: string,
@@ -35,19 +35,19 @@ export async function openStateDir<B extends Backend>(
   openBackend: OpenBackend<B>,
 ): Promise<B> {
   files.makeDirectory(path);
-  const pointed = readPointer(files, path);
-  const number = pointed ?? FIRST_NUMBER;
-  checkFolders(path, pointed, numberedFolders(files, path));
+  const current = readPointer(files, path);
+  const number = current ?? FIRST_NUMBER;
+  checkDirectories(path, current, numberedDirectories(files, path));
   const folder = `${path}/${number}`;
   files.makeDirectory(folder);
-  const backend = await openBackend(folder, pointed === undefined ? 'create' : 'existing');
+  const backend = await openBackend(folder, current === undefined ? 'create' : 'existing');
   try {
-    // Another process may have installed a snapshot and let go of the folder we opened just now.
-    if (readPointer(files, path) !== pointed) {
+    // Another process may have just installed a snapshot, and so unlocked the old directory.
+    if (readPointer(files, path) !== current) {
       throw new BackendError('BACKEND_LOCKED', `${path} is in use by another process`);
     }
-    await syncNames(files, path);
-    if (pointed === undefined) {
+    await syncDirectories(files, path);
+    if (current === undefined) {
       await files.background.syncDirectory(dirname(path));
       await writePointer(files, path, number);
     }
@@ -61,26 +61,26 @@ export async function openStateDir<B extends Backend>(
 }
 
 /**
- * A killed process may have left a row file, a marker or the pointer with an unsynced name, which
- * this process is about to rely on. Nor does LevelDB sync the name of its last file.
+ * A killed process may not have synced the directory entry of a row file, a marker or the pointer,
+ * which this process is about to rely on. Nor does LevelDB sync the entry of its last file.
  */
-async function syncNames(files: FileSystem, path: string): Promise<void> {
-  for (const number of numberedFolders(files, path)) {
+async function syncDirectories(files: FileSystem, path: string): Promise<void> {
+  for (const number of numberedDirectories(files, path)) {
     await files.background.syncDirectory(`${path}/${number}`);
   }
   await files.background.syncDirectory(path);
 }
 
 /**
- * Begins a state in a folder with an unused number, beside the current one, whose backend must be
- * open: its lock is that of the data directory. Rejects with BackendError and FileError.
+ * Creates an empty backend in a new numbered directory, to receive a snapshot. The current backend
+ * must be open, since its lock protects the data directory. Rejects with BackendError or FileError.
  */
 export async function stageState<B extends Backend>(
   path: string,
   files: FileSystem,
   openBackend: OpenBackend<B>,
 ): Promise<StagedState> {
-  const number = await createNumberedFolder(files, path);
+  const number = await createNumberedDirectory(files, path);
   const folder = `${path}/${number}`;
   const backend = await openBackend(folder, 'create').catch(async (error: unknown) => {
     await files.background.remove(folder);
@@ -100,7 +100,7 @@ export async function stageState<B extends Backend>(
       assert(phase === 'filling', 'only a state that was being filled is kept');
       phase = 'closed';
       await backend.close();
-      // The names of all files first: a crash must not keep the marker without them.
+      // Sync the directory entries first: a crash must not keep the marker without them.
       await files.background.syncDirectory(folder);
       await files.background.createFile(`${folder}/snapshot-${index}`);
       await files.background.syncDirectory(folder);
@@ -116,8 +116,8 @@ export async function stageState<B extends Backend>(
 }
 
 /** Tries the next number if one is taken: two snapshots may be staged at the same time. */
-async function createNumberedFolder(files: FileSystem, path: string): Promise<number> {
-  for (let number = Math.max(...numberedFolders(files, path), FIRST_NUMBER) + 1; ; number++) {
+async function createNumberedDirectory(files: FileSystem, path: string): Promise<number> {
+  for (let number = Math.max(...numberedDirectories(files, path), FIRST_NUMBER) + 1; ; number++) {
     try {
       await files.background.createDirectory(`${path}/${number}`);
       return number;
@@ -133,12 +133,12 @@ export function keptStates<B extends Backend>(
   files: FileSystem,
   openBackend: OpenBackend<B>,
 ): KeptStates {
-  /** The state that is being installed, or was last. */
+  /** The state that `open` returned last. It is being installed, or already is. */
   let opened: { number: number; index: LogIndex } | undefined;
   /** The states that are being removed, which may still have their markers. */
   const removing = new Set<number>();
   const all = (): { number: number; index: LogIndex }[] =>
-    (isFolder(files, path) ? othersThan(files, path, readPointer(files, path)) : []).flatMap(
+    (isDirectory(files, path) ? othersThan(files, path, readPointer(files, path)) : []).flatMap(
       (number) => {
         const index = markedIndex(files, `${path}/${number}`);
         return index === undefined || removing.has(number) ? [] : [{ number, index }];
@@ -177,28 +177,28 @@ function readyState(
   backend: Backend,
 ): ReadyState {
   const folder = `${path}/${number}`;
-  let former: number | undefined;
+  let previous: number | undefined;
   let isAdopted = false;
   return {
     backend,
     adopt: async () => {
-      former = readPointer(files, path);
+      previous = readPointer(files, path);
       // LevelDB does not sync the names of its files.
       await files.background.syncDirectory(folder);
       await writePointer(files, path, number);
       isAdopted = true;
       await removeMarker(files, folder);
     },
-    // Only that one: another folder may be receiving the next snapshot.
+    // Removes no other directory, since one may be receiving the next snapshot.
     removePrevious: async (yieldTurn) => {
-      if (former === undefined || former === number) return;
+      if (previous === undefined || previous === number) return;
       assert(isAdopted, 'the previous state stays until the new pointer is durable');
       // File by file, so that `yieldTurn` can abort the removal of a large state.
-      for (const name of files.list(`${path}/${former}`)) {
-        await files.background.remove(`${path}/${former}/${name}`);
+      for (const name of files.list(`${path}/${previous}`)) {
+        await files.background.remove(`${path}/${previous}/${name}`);
         await yieldTurn();
       }
-      await files.background.remove(`${path}/${former}`);
+      await files.background.remove(`${path}/${previous}`);
     },
   };
 }
@@ -221,37 +221,37 @@ async function removeMarker(files: FileSystem, folder: string): Promise<void> {
   await files.background.syncDirectory(folder);
 }
 
-/** The marker goes first, so that a partly removed state is never taken for a complete one. */
+/** Removes the marker first, so that a partly removed state is never mistaken for complete. */
 async function removeState(files: FileSystem, folder: string): Promise<void> {
   await removeMarker(files, folder);
   await files.background.remove(folder);
 }
 
-function numberedFolders(files: FileSystem, path: string): number[] {
+function numberedDirectories(files: FileSystem, path: string): number[] {
   return files
     .list(path)
-    .filter((name) => /^[1-9][0-9]*$/.test(name) && isFolder(files, `${path}/${name}`))
+    .filter((name) => /^[1-9][0-9]*$/.test(name) && isDirectory(files, `${path}/${name}`))
     .map(Number);
 }
 
-/** Only folders are ours: editors, for one, try out file names, which may be numbers. */
-function isFolder(files: FileSystem, path: string): boolean {
+/** Plain files are ignored: some editors, for example, create probe files with numeric names. */
+function isDirectory(files: FileSystem, path: string): boolean {
   return files.stat(path)?.isDirectory === true;
 }
 
 /**
- * Throws BACKEND_CORRUPT for a pointer and folders that no crash of ours can leave: a start would
- * be one on the wrong state, or on none.
+ * Throws BACKEND_CORRUPT if the pointer and the directories disagree in a way that no crash can
+ * cause. The member would otherwise start with the wrong backend, or with an empty one.
  */
-function checkFolders(path: string, pointed: number | undefined, numbers: number[]): void {
-  if (pointed !== undefined && !numbers.includes(pointed)) {
+function checkDirectories(path: string, current: number | undefined, numbers: number[]): void {
+  if (current !== undefined && !numbers.includes(current)) {
     throw new BackendError(
       'BACKEND_CORRUPT',
-      `${path} is incomplete: its current backend directory, ${pointed}, is missing`,
+      `${path} is incomplete: its current backend directory, ${current}, is missing`,
     );
   }
-  // A first start may have ended before it wrote the pointer: then there is folder 1, still empty.
-  if (pointed === undefined && numbers.some((number) => number !== FIRST_NUMBER)) {
+  // A crash during the first start can leave directory 1, with no data, and no pointer.
+  if (current === undefined && numbers.some((number) => number !== FIRST_NUMBER)) {
     throw new BackendError(
       'BACKEND_CORRUPT',
       `${path} has backend directories, but the file that names the current one is missing`,
@@ -259,7 +259,7 @@ function checkFolders(path: string, pointed: number | undefined, numbers: number
   }
 }
 
-/** Needs no sync, nor does `removePrevious`: the next start removes what a power loss brings back. */
+/** Needs no sync, like `removePrevious`: the next start removes what a power loss brings back. */
 async function removeOthers(files: FileSystem, path: string, number: number): Promise<void> {
   const others = othersThan(files, path, number).filter(
     (other) => markedIndex(files, `${path}/${other}`) === undefined,
@@ -268,5 +268,5 @@ async function removeOthers(files: FileSystem, path: string, number: number): Pr
 }
 
 function othersThan(files: FileSystem, path: string, number: number | undefined): number[] {
-  return numberedFolders(files, path).filter((other) => other !== number);
+  return numberedDirectories(files, path).filter((other) => other !== number);
 }

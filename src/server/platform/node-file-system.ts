@@ -1,4 +1,4 @@
-/** Files of the machine for the port {@link FileSystem}. */
+/** Implements {@link FileSystem} with `node:fs`. */
 import fs from 'node:fs';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
@@ -36,7 +36,7 @@ const ERROR_CODES: Readonly<Record<string, FileErrorCode>> = {
 /** Zeros to fill new files with; one mebibyte at a time keeps the number of system calls small. */
 const ZEROS = new Uint8Array(1024 * 1024);
 
-/** Buffers in one `writev`; the system takes 1,024 at most. */
+/** The number of buffers per `writev`. The system's limit (IOV_MAX) is 1,024. */
 const PARTS_PER_WRITE = 1000;
 
 const openAsync = promisify(fs.open);
@@ -46,7 +46,7 @@ const writeAsync = promisify(fs.writev);
 const truncateAsync = promisify(fs.ftruncate);
 
 export interface NodeFileSystemOptions {
-  /** Leaves out all syncs: a crash of the machine may then undo writes. */
+  /** Skips all fsyncs, so a power loss may undo writes. */
   readonly unsafeNoFsync?: boolean;
 }
 
@@ -89,7 +89,7 @@ export class NodeFileSystem implements FileSystem {
   }
 
   makeDirectory(directory: string): void {
-    attempt('make directory', directory, () => makeFolders(directory));
+    attempt('make directory', directory, () => makeDirectories(directory));
   }
 
   rename(from: string, to: string): void {
@@ -123,7 +123,7 @@ export class NodeFileSystem implements FileSystem {
   }
 }
 
-/** Makes its calls in libuv's thread pool. */
+/** File operations that run in libuv's thread pool. */
 function backgroundFiles(syncs: boolean): BackgroundFiles {
   const { open, mkdir, readdir, rename, unlink } = fs.promises;
   return {
@@ -162,7 +162,9 @@ function backgroundFiles(syncs: boolean): BackgroundFiles {
   };
 }
 
-/** Node's `rm` unlinks all files at once, which would keep the backend waiting for the pool. */
+/**
+ * Node's `rm` unlinks all files at once, which would fill the thread pool and stall the backend.
+ */
 async function removeOneByOne(path: string): Promise<void> {
   const { lstat, readdir, rmdir, unlink } = fs.promises;
   try {
@@ -174,20 +176,17 @@ async function removeOneByOne(path: string): Promise<void> {
   }
 }
 
-/**
- * Makes a folder and the missing ones above it. Node would do so too, but on a read-only volume it
- * says that there is no such folder.
- */
-function makeFolders(folder: string): void {
+/** Like `mkdir -p`. Node's `recursive` option misreports a read-only volume as ENOENT. */
+function makeDirectories(directory: string): void {
   try {
-    fs.mkdirSync(folder, { mode: DIRECTORY_MODE });
+    fs.mkdirSync(directory, { mode: DIRECTORY_MODE });
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    const parent = dirname(folder);
-    if (code === 'ENOENT' && parent !== folder) {
-      makeFolders(parent);
-      fs.mkdirSync(folder, { mode: DIRECTORY_MODE });
-    } else if (code !== 'EEXIST' || !fs.statSync(folder).isDirectory()) {
+    const parent = dirname(directory);
+    if (code === 'ENOENT' && parent !== directory) {
+      makeDirectories(parent);
+      fs.mkdirSync(directory, { mode: DIRECTORY_MODE });
+    } else if (code !== 'EEXIST' || !fs.statSync(directory).isDirectory()) {
       throw error;
     }
   }
@@ -213,9 +212,9 @@ class NodeFileHandle implements FileHandle {
       let read = 0;
       while (read < target.length) {
         const length = target.length - read;
-        const got = fs.readSync(this.#descriptor, target, read, length, position + read);
-        if (got === 0) break;
-        read += got;
+        const bytesRead = fs.readSync(this.#descriptor, target, read, length, position + read);
+        if (bytesRead === 0) break;
+        read += bytesRead;
       }
       return read;
     } catch (cause) {
@@ -313,8 +312,8 @@ class NodeBackgroundFile implements BackgroundFile {
   write(parts: readonly Uint8Array[], position: number): Promise<void> {
     return attemptAsync('write', this.#handle.path, async () => {
       for (let [left, at] = [parts, position]; left.length > 0; ) {
-        const some = left.slice(0, PARTS_PER_WRITE);
-        const { bytesWritten } = await writeAsync(this.#descriptor, some, at);
+        const batch = left.slice(0, PARTS_PER_WRITE);
+        const { bytesWritten } = await writeAsync(this.#descriptor, batch, at);
         at += bytesWritten;
         left = withoutFirstBytes(left, bytesWritten);
       }
@@ -367,7 +366,7 @@ export async function attemptAsync<T>(
   }
 }
 
-/** The {@link FileError} for what Node has thrown while it did `operation` on `path`. */
+/** Converts an error that Node threw during `operation` on `path` to a {@link FileError}. */
 export function asFileError(operation: string, path: string, cause: unknown): FileError {
   if (cause instanceof FileError) return cause;
   const { name, text } = systemErrorOf(cause);
@@ -379,7 +378,7 @@ export function asFileError(operation: string, path: string, cause: unknown): Fi
 function systemErrorOf(cause: unknown): { name: string; text: string } {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : 'unknown';
   const errno = cause instanceof Error && 'errno' in cause ? Number(cause.errno) : Number.NaN;
-  // EDQUOT is the one error of a disk that Node has no name for.
+  // EDQUOT is the only disk error that Node has no name for.
   if (errno === -constants.errno.EDQUOT) return { name: 'EDQUOT', text: 'disk quota exceeded' };
   const [name, text] = getSystemErrorMap().get(errno) ?? [code, ''];
   return { name, text };

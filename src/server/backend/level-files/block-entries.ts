@@ -1,7 +1,8 @@
 /**
- * Reads the entries of a block of a LevelDB table. An entry has three varints, which are the lengths
- * of the prefix that its key shares with the previous key, of the rest of the key, and of the value.
- * Those bytes follow. After the entries come 32-bit restart offsets, and the number of those.
+ * Reads the entries of a block of a LevelDB table. An entry starts with three varint lengths: of
+ * the prefix that its key shares with the previous key, of the rest of the key, and of the value.
+ * The rest of the key and the value follow. The block ends with 32-bit restart offsets and their
+ * count.
  */
 import { EMPTY_BYTES, readU32Le } from '../../../base/bytes.ts';
 
@@ -42,7 +43,7 @@ export class BlockEntries {
     return true;
   }
 
-  /** A view of the block. */
+  /** The current entry's value, as a view of the block. */
   get value(): Uint8Array {
     return this.#block.subarray(this.#valueAt, this.#at);
   }

@@ -3,7 +3,7 @@ import { concatBytes, readU32Le } from '../../../base/bytes.ts';
 import { crc32c } from '../../../base/crc32c.ts';
 
 const BLOCK_BYTES = 32 * 1024;
-/** Of a log fragment: checksum (4), length (2), type (1). */
+/** The header of a log fragment: checksum (4), length (2), type (1). */
 const FRAGMENT_HEADER_BYTES = 7;
 const Fragment = { full: 1, first: 2, middle: 3, last: 4 } as const;
 

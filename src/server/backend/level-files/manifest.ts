@@ -20,12 +20,12 @@ export interface Manifest {
   readonly path: string;
   /** The number of the oldest log that is not in a table yet; 0 if there is none. */
   log: number;
-  /** By number. */
+  /** The live tables, by file number. */
   readonly tables: Map<number, Table>;
 }
 
-export function tablePath(folder: string, number: number): string {
-  return join(folder, fileName(number, 'ldb'));
+export function tablePath(directory: string, number: number): string {
+  return join(directory, fileName(number, 'ldb'));
 }
 
 export function fileName(number: number, extension: string): string {
@@ -41,11 +41,11 @@ export function ifPresent<T>(read: Promise<T>): Promise<T | undefined> {
 }
 
 /** Applies the edits up to the first torn or corrupt one. Undefined if there is no manifest. */
-export async function currentManifest(folder: string): Promise<Manifest | undefined> {
-  const current = await ifPresent(readFile(join(folder, 'CURRENT'), 'latin1'));
+export async function currentManifest(directory: string): Promise<Manifest | undefined> {
+  const current = await ifPresent(readFile(join(directory, 'CURRENT'), 'latin1'));
   const name = /^(MANIFEST-\d+)\n$/.exec(current ?? '')?.[1];
   if (name === undefined) return undefined;
-  const path = join(folder, name);
+  const path = join(directory, name);
   const bytes = await ifPresent(readFile(path));
   if (bytes === undefined) return undefined;
   const manifest = { path, log: 0, tables: new Map<number, Table>() };

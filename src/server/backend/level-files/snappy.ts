@@ -1,6 +1,6 @@
 /** Decodes Snappy's raw format, in which LevelDB compresses the blocks of its tables. */
 
-/** `input` must be valid, so its checksum is verified first. Uses `target` if that is large enough. */
+/** Does not validate `input`, so verify its checksum first. Reuses `target` if large enough. */
 export function uncompress(input: Uint8Array, target: Uint8Array): Uint8Array {
   let [size, at] = varintAt(input, 0);
   const output = size <= target.length ? target.subarray(0, size) : new Uint8Array(size);
@@ -24,7 +24,7 @@ export function uncompress(input: Uint8Array, target: Uint8Array): Uint8Array {
   return output;
 }
 
-/** Little-endian. */
+/** Reads a little-endian integer of `length` bytes. */
 function numberAt(bytes: Uint8Array, at: number, length: number): number {
   let number = 0;
   for (let byte = 0; byte < length; byte++) number |= (bytes[at + byte] as number) << (8 * byte);

@@ -15,7 +15,7 @@ import { type Block, blockContents, dataBlocks, tableFault } from './table.ts';
 /** A key in a table ends with its type (1) and its sequence number (7), little-endian. */
 const KEY_SUFFIX_BYTES = 8;
 const TYPE_PUT = 1;
-/** A few milliseconds of work. */
+/** The entries to merge before yielding to the event loop: a few milliseconds of work. */
 const ENTRIES_PER_TURN = 8192;
 /** LevelDB ends a block with the entry that takes it beyond 4 KiB. */
 const USUAL_BLOCK_BYTES_MAX = 8192;
@@ -28,20 +28,20 @@ export type RowVisitor = (key: Uint8Array, value: Uint8Array) => void;
  * or has just been removed by a merge.
  */
 export async function visitTableRows(
-  folder: string,
+  directory: string,
   prefix: number,
   visit: RowVisitor,
 ): Promise<void> {
-  const tables = [...((await currentManifest(folder))?.tables.values() ?? [])]
+  const tables = [...((await currentManifest(directory))?.tables.values() ?? [])]
     .filter(({ smallest, largest }) => (smallest[0] ?? 0) <= prefix && prefix <= (largest[0] ?? 0))
     .sort((a, b) => compareBytes(a.smallest, b.smallest));
   // The tables of level 0 may overlap; those of any other level follow one another.
   const runs = new Map<number, FileHandle[]>();
   const runOf = ({ level, number }: Table): number => (level === 0 ? -number : level);
   try {
-    // All at first: LevelDB may be merging tables, and then removes them.
+    // Open all tables up front, since a concurrent LevelDB compaction may remove them.
     for (const table of tables) {
-      const file = await open(tablePath(folder, table.number));
+      const file = await open(tablePath(directory, table.number));
       runs.set(runOf(table), [...(runs.get(runOf(table)) ?? []), file]);
     }
     await merge(
@@ -53,7 +53,7 @@ export async function visitTableRows(
   }
 }
 
-/** Of the entries with one key, the newest decides whether there is a row. */
+/** Merges the runs in key order. For each key the newest entry wins, which may be a deletion. */
 async function merge(all: readonly SortedRun[], visit: RowVisitor): Promise<void> {
   const runs: SortedRun[] = [];
   for (const run of all) if (await run.nextTable()) runs.push(run);
@@ -69,14 +69,14 @@ async function merge(all: readonly SortedRun[], visit: RowVisitor): Promise<void
   }
 }
 
-/** The entries with a prefix in consecutive tables, of which one at a time is in memory. */
+/** Iterates over the entries with a prefix in non-overlapping tables, loading one at a time. */
 class SortedRun {
   readonly #files: FileHandle[];
   readonly #prefix: number;
   readonly #entries = new BlockEntries();
   readonly #blockBuffer = new Uint8Array(USUAL_BLOCK_BYTES_MAX);
   #table: Uint8Array = EMPTY_BYTES;
-  /** The blocks of the table that are still to be read, the next one last. */
+  /** The unread blocks of the current table, in reverse order. */
   #blocks: Block[] = [];
 
   constructor(files: readonly FileHandle[], prefix: number) {

@@ -45,7 +45,7 @@ function readFooter(table: Uint8Array): Footer | undefined {
   try {
     const reader = new Reader(table, start);
     const [metaindex, index] = [readBlock(reader), readBlock(reader)];
-    // The footer has no checksum, but only one content makes the blocks adjoin.
+    // The footer has no checksum, so check that metaindex, index and footer are contiguous.
     const adjoins =
       metaindex.end + TRAILER_BYTES === index.start && index.end + TRAILER_BYTES === start;
     return adjoins ? { metaindex, index } : undefined;
@@ -60,7 +60,7 @@ function readBlock(reader: Reader): Block {
   return { start, end: start + reader.uint64Counter() };
 }
 
-/** The data blocks and the filter block, going by an index that has been verified. */
+/** The data blocks and the filter block. The index block must have been verified. */
 function otherBlocks(table: Uint8Array, { metaindex, index }: Footer): Block[] {
   const blocks = indexedBlocks(table, index);
   const start = (blocks.at(-1)?.end ?? -TRAILER_BYTES) + TRAILER_BYTES;

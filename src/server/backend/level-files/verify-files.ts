@@ -8,15 +8,15 @@ import { currentManifest, fileName, ifPresent, type Manifest, tablePath } from '
 import { tableFault } from './table.ts';
 
 /**
- * Rejects with BACKEND_CORRUPT, naming the file, or with the error of a failed read. Changes nothing.
+ * Rejects with BACKEND_CORRUPT, naming the file, or with the error of a failed read. Read-only.
  *
  * The store may be open meanwhile: a table is complete before the manifest lists it, and never
  * changes. A missing file is left to LevelDB to report, since a merge may just have removed it.
  */
-export async function verifyLevelFiles(folder: string): Promise<void> {
-  // Listed first, so that no file is newer than the manifest as it is read.
-  const names = (await ifPresent(readdir(folder))) ?? [];
-  const manifest = await currentManifest(folder);
+export async function verifyLevelFiles(directory: string): Promise<void> {
+  // List the files first, so that none of them is newer than the manifest that is read.
+  const names = (await ifPresent(readdir(directory))) ?? [];
+  const manifest = await currentManifest(directory);
   if (manifest === undefined) return;
   const unlisted = tableOfLostEdit(manifest, names);
   if (unlisted !== undefined) {
@@ -24,7 +24,7 @@ export async function verifyLevelFiles(folder: string): Promise<void> {
     throw corrupt(manifest.path, `it names ${log}, which is missing, and not ${unlisted}`);
   }
   for (const { number, sizeBytes: size } of manifest.tables.values()) {
-    const path = tablePath(folder, number);
+    const path = tablePath(directory, number);
     const table = await ifPresent(readFile(path));
     if (table === undefined) continue;
     const fault =
@@ -34,8 +34,8 @@ export async function verifyLevelFiles(folder: string): Promise<void> {
 }
 
 /**
- * LevelDB takes a manifest that has lost its last edits for one with a torn write, and deletes the
- * tables that those edits added. After a torn write, the log that such a table was made from exists.
+ * Finds a table whose manifest edit was lost. LevelDB mistakes a truncated manifest for a torn
+ * write, and deletes such tables. After a real torn write, the table's source log still exists.
  */
 function tableOfLostEdit({ log, tables }: Manifest, names: string[]): string | undefined {
   if (log === 0 || names.includes(fileName(log, 'log'))) return undefined;

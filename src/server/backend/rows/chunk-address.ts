@@ -1,4 +1,4 @@
-/** The place of a chunk in the row files, and the form in which LevelDB has it. */
+/** The location of a chunk in the row files, and its encoding in LevelDB. */
 import { readU32Le } from '../../../base/bytes.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
 
@@ -13,7 +13,7 @@ export interface ChunkAddress {
 
 const ADDRESS_BYTES = 16;
 
-/** An address as LevelDB has it: file, offset, length and CRC, each in 32 bits, little-endian. */
+/** Encodes an address for LevelDB: file, offset, length and CRC, each 32 bits, little-endian. */
 export function addressBytes({ file, offset, length, crc }: ChunkAddress): Uint8Array {
   const bytes = new Uint8Array(ADDRESS_BYTES);
   // No DataView: asking a small array for its buffer makes V8 allocate one outside the heap.

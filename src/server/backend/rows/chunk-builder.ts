@@ -1,11 +1,11 @@
-/** Packs rows into chunks, side by side in pages that go to the disk as they are. */
+/** Packs rows into chunks, and chunks into pages: buffers that are written to disk unchanged. */
 import { assert } from '../../../base/assert.ts';
 import type { BackendRow } from '../../../base/ports/backend.ts';
 import { firstKey, KEY_BYTES_MAX, rowBytes, writeRow } from './chunk.ts';
 
 /**
- * A chunk ends with the row that takes it beyond this size. Larger chunks need fewer places to be
- * noted in LevelDB; smaller ones make it cheaper to read a single row.
+ * A chunk ends with the row that reaches this size. Larger chunks need fewer addresses in LevelDB;
+ * smaller ones make it cheaper to read a single row.
  */
 export const CHUNK_BYTES = 8192;
 export const PAGE_BYTES: number = 256 * 1024;
@@ -16,10 +16,10 @@ const LONG_PAGES_MAX = 8;
 /** Pages above this size are not kept. */
 const LONG_PAGE_BYTES_MAX = 2 * 1024 * 1024;
 
-/** Memory that chunks are packed into, and that is written at once. */
+/** A buffer of consecutive chunks, which are written together. */
 export interface Page {
   readonly bytes: Uint8Array;
-  /** How many of the bytes are filled, from the first one on. */
+  /** The length of the filled prefix of `bytes`. */
   used: number;
 }
 
@@ -32,22 +32,19 @@ export interface WrittenChunk {
   readonly end: number;
 }
 
-/**
- * Keeps pages, so that they are used again. V8 would count new ones for each batch as garbage to
- * come, and collect all of the heap several times a second.
- */
+/** Reuses pages. With new pages for each batch, V8 would run a full GC several times a second. */
 export class PagePool {
   readonly #spare: Uint8Array[] = [];
   readonly #long: Uint8Array[] = [];
 
-  /** An empty page with room for `bytes`, and for {@link PAGE_BYTES} at least. */
+  /** Returns an empty page with a capacity of at least `bytes`, and at least {@link PAGE_BYTES}. */
   take(bytes: number): Page {
     const spare = bytes > PAGE_BYTES ? this.#takeLong(bytes) : this.#spare.pop();
     return { bytes: spare ?? new Uint8Array(PAGE_BYTES), used: 0 };
   }
 
-  /** Takes a page back whose bytes nobody needs any more. */
-  giveBack({ bytes }: Page): void {
+  /** Returns a page to the pool. Its bytes must no longer be in use. */
+  release({ bytes }: Page): void {
     if (bytes.length > PAGE_BYTES) this.#keepLong(bytes);
     else if (this.#spare.length < SPARE_PAGES_MAX) this.#spare.push(bytes);
   }
@@ -57,7 +54,7 @@ export class PagePool {
     return this.#long.splice(at, at < 0 ? 0 : 1)[0] ?? new Uint8Array(bytes);
   }
 
-  /** Keeps a page for long rows; drops the oldest: coming rows are likely as long as the last. */
+  /** Pools an oversized page. Evicts the oldest, since recent row sizes best predict the next. */
   #keepLong(bytes: Uint8Array): void {
     if (bytes.length > LONG_PAGE_BYTES_MAX) return;
     this.#long.push(bytes);
@@ -73,14 +70,14 @@ export class ChunkBuilder {
   readonly #pool: PagePool;
   /** The last page, which rows are added to. */
   #page: Page | undefined;
-  /** Where in the last page the open chunk begins. */
+  /** The offset of the open chunk in the last page. */
   #start = 0;
 
   constructor(pool: PagePool) {
     this.#pool = pool;
   }
 
-  /** Adds a copy of the row, whose key must be above all others. */
+  /** Adds a copy of the row. Keys must be added in ascending order. */
   add(row: BackendRow): void {
     assert(row.key.length <= KEY_BYTES_MAX, 'a packed row has a short key');
     const page = this.#pageFor(rowBytes(row.key, row.value));
@@ -97,9 +94,9 @@ export class ChunkBuilder {
     this.#start = page.used;
   }
 
-  /** Gives the pages back, when the chunks are written or given up. */
+  /** Returns the pages to the pool, after the chunks were written or discarded. */
   release(): void {
-    for (const page of this.pages.splice(0)) this.#pool.giveBack(page);
+    for (const page of this.pages.splice(0)) this.#pool.release(page);
     this.chunks.length = 0;
     this.#page = undefined;
   }

@@ -13,7 +13,7 @@ import { DirectoryPage } from './directory-page.ts';
 
 const PAGE_CHUNKS = 2048;
 
-/** The keys in [from, to). One that is left out means the first key, or the last. */
+/** The keys in [from, to). An omitted bound leaves that side unbounded. */
 export interface ChunkSpan {
   readonly from?: Uint8Array | undefined;
   readonly to?: Uint8Array | undefined;
@@ -25,16 +25,16 @@ export interface PlacedChunk {
   readonly address: ChunkAddress;
 }
 
-/** How the directory was at some moment. */
+/** A version of the directory, for detecting later changes. */
 export interface DirectoryMark {
-  /** How many changes there were that did not just add a chunk after all others. */
+  /** The number of changes so far, other than appends. */
   readonly replaced: number;
   readonly size: number;
 }
 
 export class ChunkDirectory {
   readonly #pageChunks: number;
-  /** In each page at least half of the entries, and at least one, are of chunks that are not gone. */
+  /** In each page, at least half of the entries, and at least one, are live (not removed). */
   readonly #pages: DirectoryPage[] = [];
   #replaced = 0;
 
@@ -43,12 +43,12 @@ export class ChunkDirectory {
     this.#pageChunks = pageChunks;
   }
 
-  /** Marks this moment, so that {@link hasOnlyGrown} can compare a later one with it. */
+  /** The current version, to pass to {@link hasOnlyGrown} later. */
   get mark(): DirectoryMark {
     return { replaced: this.#replaced, size: this.size };
   }
 
-  /** Whether chunks were only added since the mark, and only after all others. */
+  /** Whether all changes since the mark were appends. */
   hasOnlyGrown({ replaced }: DirectoryMark): boolean {
     return replaced === this.#replaced;
   }
@@ -60,8 +60,7 @@ export class ChunkDirectory {
   }
 
   /**
-   * The number of the last chunk whose key is not above `key`: a row with that key is in it or
-   * nowhere. -1 for none.
+   * The number of the last chunk whose key is at most `key`, or -1. Only that chunk can hold `key`.
    */
   floor(key: Uint8Array): number {
     let number = this.#lastUpTo(key);
@@ -87,7 +86,7 @@ export class ChunkDirectory {
   }
 
   /**
-   * Sets the address of the chunk that begins with `key`; undefined when it is gone. Returns its
+   * Sets the address of the chunk that begins with `key`; undefined removes the chunk. Returns its
    * previous address, if it had one.
    */
   set(key: Uint8Array, address: ChunkAddress | undefined): ChunkAddress | undefined {
@@ -99,9 +98,9 @@ export class ChunkDirectory {
     }
     this.#replaced++;
     const page = this.#pageOf(number);
-    const previous = page.isGone(at) ? undefined : page.addressAt(at);
+    const previous = page.isRemoved(at) ? undefined : page.addressAt(at);
     page.setAddress(at, address);
-    if (page.gone > page.live) this.#dropGone(this.#indexOf(number));
+    if (page.removed > page.live) this.#dropRemoved(this.#indexOf(number));
     return previous;
   }
 
@@ -110,7 +109,7 @@ export class ChunkDirectory {
     this.#replaced++;
   }
 
-  /** The files that have chunks with keys of the span. */
+  /** The row files that hold chunks in the key range. */
   filesIn({ from, to }: ChunkSpan): Set<number> {
     const first = from === undefined ? 0 : Math.max(0, this.floor(from));
     const end = to === undefined ? this.size : this.floor(to) + 1;
@@ -139,16 +138,16 @@ export class ChunkDirectory {
   checkInvariants(): void {
     let previous: Uint8Array | undefined;
     for (const page of this.#pages) {
-      let gone = 0;
+      let removed = 0;
       for (let at = 0; at < page.count; at++) {
         const key = page.keyAt(at);
         assert(previous === undefined || compareBytes(previous, key) < 0, 'directory: keys ascend');
         previous = key;
-        if (page.isGone(at)) gone++;
-        else assert(page.files.has(page.fileAt(at)), 'directory: a page knows its files');
+        if (page.isRemoved(at)) removed++;
+        else assert(page.files.has(page.fileAt(at)), 'directory: a page lists its files');
       }
-      assert(gone === page.gone, 'directory: chunks that are gone are counted');
-      assert(page.live >= Math.max(1, gone), 'directory: at most half of a page is gone');
+      assert(removed === page.removed, 'directory: removed chunks are counted');
+      assert(page.live >= Math.max(1, removed), 'directory: at least half of a page is live');
     }
   }
 
@@ -163,7 +162,7 @@ export class ChunkDirectory {
   #isChunk(number: number): boolean {
     const page = this.#pageOf(number);
     const at = number % this.#pageChunks;
-    return at < page.count && !page.isGone(at);
+    return at < page.count && !page.isRemoved(at);
   }
 
   #entryBefore(number: number): number {
@@ -171,11 +170,11 @@ export class ChunkDirectory {
     return number - this.#pageChunks + this.#pageOf(number - 1).count - 1;
   }
 
-  /** As {@link floor}, but chunks that are gone count too. */
+  /** Like {@link floor}, but includes the entries of removed chunks. */
   #lastUpTo(key: Uint8Array): number {
     const pages = this.#pages;
     const last = pages.at(-1);
-    // A start and nearly all commits append.
+    // Fast path: loading at startup and nearly all commits only append.
     if (last === undefined || last.compare(last.count - 1, key) <= 0) return this.size - 1;
     const index = lastWhere(pages.length, (i) => (pages[i] as DirectoryPage).compare(0, key) <= 0);
     const page = pages[index];
@@ -213,8 +212,8 @@ export class ChunkDirectory {
     }
   }
 
-  /** Merges small neighbours too, so that the number of pages follows that of the chunks. */
-  #dropGone(index: number): void {
+  /** Drops a page's removed entries, and merges it with small neighbours to keep pages few. */
+  #dropRemoved(index: number): void {
     const isSmall = (page: DirectoryPage | undefined): boolean =>
       page !== undefined && page.live <= this.#pageChunks / 4;
     const start = isSmall(this.#pages[index - 1]) ? index - 1 : index;
@@ -227,7 +226,7 @@ export class ChunkDirectory {
     const packed: DirectoryPage[] = [];
     for (const page of this.#pages.slice(start, end)) {
       for (let at = 0; at < page.count; at++) {
-        if (page.isGone(at)) continue;
+        if (page.isRemoved(at)) continue;
         if ((packed.at(-1)?.count ?? fill) === fill)
           packed.push(new DirectoryPage(this.#pageChunks));
         const target = packed.at(-1) as DirectoryPage;

@@ -1,4 +1,4 @@
-/** Collects what one commit does to the chunks: adds, replaces, splits, moves and removes them. */
+/** Collects the chunks that one commit adds, replaces, splits, moves and removes. */
 
 import { assert } from '../../../base/assert.ts';
 import { compareBytes, concatBytes, copyBytes } from '../../../base/bytes.ts';
@@ -13,14 +13,14 @@ import { changedRows, type RowChange } from './row-changes.ts';
 import type { RowFiles } from './row-files.ts';
 
 /**
- * How many bytes of chunks are read at once, to change rows in them. To change so many takes less
- * than a millisecond, so that requests do not wait for it.
+ * The bytes of chunks that are read and rewritten in one step. A step takes less than a
+ * millisecond, so it does not delay requests.
  */
 const READ_BYTES_MAX = 512 * 1024;
 
 /**
- * Puts `page.bytes[start, end)` in the place of the chunk that begins with `key`, if there is one.
- * Without a page that chunk shrinks to `address`, or is removed if there is none.
+ * Adds or replaces the chunk that begins with `key`, with the bytes `page.bytes[start, end)`.
+ * Without a page, the chunk shrinks to `address`; without an address either, it is removed.
  */
 export interface ChunkUpdate {
   readonly key: Uint8Array;
@@ -30,16 +30,16 @@ export interface ChunkUpdate {
   readonly address?: ChunkAddress | undefined;
 }
 
-/** A chunk, and the changes of rows that belong into it. */
+/** A chunk, and the row changes that fall in its key range. */
 interface ChangedChunk {
-  /** The chunk's number in the directory; the directory's size where there is no chunk yet. */
+  /** The chunk's number in the directory, or `directory.size` if there is no chunk yet. */
   readonly number: number;
   readonly changes: readonly RowChange[];
 }
 
 export class ChunkUpdates {
   readonly updates: ChunkUpdate[] = [];
-  /** Chunks that splits have made of bytes which are on disk already, by ascending keys. */
+  /** New chunks from in-place splits, in key order. Their bytes are already on disk. */
   readonly fragments: PlacedChunk[] = [];
   /** The file whose last chunks move: it can be truncated after the commit. */
   drainedFile: number | undefined;
@@ -47,7 +47,7 @@ export class ChunkUpdates {
   readonly #files: RowFiles;
   readonly #pool: PagePool;
   readonly #builders: ChunkBuilder[] = [];
-  /** Chunks that get another place, each as a page of its own. */
+  /** The chunks that are being moved, one page each. */
   readonly #moved: Page[] = [];
 
   constructor(directory: ChunkDirectory, files: RowFiles, pool: PagePool) {
@@ -66,16 +66,16 @@ export class ChunkUpdates {
     return this.pages.reduce((sum, { used }) => sum + used, 0);
   }
 
-  /** Gives the pages back, when they are written or given up. */
+  /** Returns the pages to the pool, after they were written or discarded. */
   release(): void {
     for (const builder of this.#builders) builder.release();
   }
 
-  /** Adds the builder's chunks, whose keys must be above all others. */
+  /** Adds the builder's chunks, whose keys must be greater than all existing keys. */
   add(builder: ChunkBuilder): void {
     builder.endChunk();
     this.#builders.push(builder);
-    // Not by a spread: a large transaction has more chunks than a call can have arguments.
+    // No spread: a large transaction has more chunks than a call can have arguments.
     for (const chunk of builder.chunks) this.updates.push(chunk);
   }
 
@@ -111,10 +111,10 @@ export class ChunkUpdates {
   }
 
   /**
-   * Changes rows in the chunks that are there, and in those of `added`, which are not yet. The keys
-   * of `changes` must ascend. Returns the builder that is to be added then: `added`, or a new one.
+   * Applies `changes`, which must be in key order, to the stored chunks and to the unwritten chunks
+   * of `added`. Returns the builder to pass to {@link add}: `added`, or its replacement.
    *
-   * A chunk that only loses rows is split in place unless `mayCopy` allows to write so many bytes.
+   * A chunk that only loses rows is split in place, unless `mayCopy` permits rewriting the chunks.
    */
   async change(
     changes: readonly RowChange[],
@@ -135,21 +135,21 @@ export class ChunkUpdates {
     );
     for (let at = 0; at < targets.length; ) {
       const end = this.#endOfRead(targets, at);
-      await this.#changeSome(targets.slice(at, end), builder, splits);
+      await this.#changeChunks(targets.slice(at, end), builder, splits);
       at = end;
     }
     this.#builders.push(builder);
-    return below.length === changes.length ? added : this.#rebuilt(added, changes.slice(split));
+    return below.length === changes.length ? added : this.#repack(added, changes.slice(split));
   }
 
-  /** Groups the changes, whose keys ascend, by the chunks that they belong into. */
+  /** Groups the changes, which are in key order, by chunk. */
   #targetsOf(changes: readonly RowChange[]): ChangedChunk[] {
     const directory = this.#directory;
     const targets: ChangedChunk[] = [];
     for (let at = 0; at < changes.length; ) {
       const first = changes[at] as RowChange;
       const floor = directory.floor(first.key);
-      // A row below all chunks goes into the first one.
+      // A row that sorts before all chunks goes into the first one.
       const number = floor < 0 ? directory.next(floor) : floor;
       const next = directory.next(number);
       const limit = next < directory.size ? directory.keyAt(next) : undefined;
@@ -161,7 +161,7 @@ export class ChunkUpdates {
     return targets;
   }
 
-  /** The end of the chunks from `start` on that are read at once. */
+  /** The exclusive end index of the targets that one read covers, beginning at `start`. */
   #endOfRead(targets: readonly ChangedChunk[], start: number): number {
     let bytes = 0;
     let end = start;
@@ -176,7 +176,7 @@ export class ChunkUpdates {
     return number < this.#directory.size ? this.#directory.addressAt(number) : undefined;
   }
 
-  async #changeSome(
+  async #changeChunks(
     targets: readonly ChangedChunk[],
     builder: ChunkBuilder,
     splits: boolean,
@@ -196,7 +196,7 @@ export class ChunkUpdates {
     const addresses = rest.map((target) => this.#addressOf(target));
     const chunks = await files.readEach(addresses, buffer);
     for (const [i, target] of rest.entries()) this.#changeChunk(target, chunks[i], builder, splits);
-    files.buffers.giveBack(buffer);
+    files.buffers.release(buffer);
   }
 
   /** Keeps no view of `chunk`. */
@@ -214,8 +214,9 @@ export class ChunkUpdates {
   }
 
   /**
-   * Makes a chunk of each extent of `kept`, which are rows of `chunk` as views of it. Nothing is
-   * written to a row file, at the price of more chunks until they move.
+   * Splits a chunk in place: each contiguous extent of the `kept` rows, which are views of `chunk`,
+   * becomes a chunk. This writes nothing to a row file, but leaves more chunks until they are
+   * moved.
    */
   #split(number: number, chunk: Uint8Array, kept: readonly BackendRow[]): void {
     const extents: { key: Uint8Array; start: number; end: number }[] = [];
@@ -243,29 +244,29 @@ export class ChunkUpdates {
     const before = builder.chunks.length;
     for (const row of rows) builder.add(row);
     builder.endChunk();
-    const made = builder.chunks.slice(before);
-    const isThere = number < this.#directory.size;
-    const former = isThere ? this.#directory.keyAt(number) : undefined;
-    if (former !== undefined) {
-      const [first] = made;
-      // A chunk keeps its key when its first row goes, and so its place in the directory.
-      if (first !== undefined && compareBytes(former, first.key) <= 0) {
-        made[0] = { ...first, key: former };
+    const newChunks = builder.chunks.slice(before);
+    const exists = number < this.#directory.size;
+    const oldKey = exists ? this.#directory.keyAt(number) : undefined;
+    if (oldKey !== undefined) {
+      const [first] = newChunks;
+      // A chunk keeps its key, and so its directory entry, even if its first row is removed.
+      if (first !== undefined && compareBytes(oldKey, first.key) <= 0) {
+        newChunks[0] = { ...first, key: oldKey };
       } else {
-        this.updates.push({ key: former, page: undefined, start: 0, end: 0 });
+        this.updates.push({ key: oldKey, page: undefined, start: 0, end: 0 });
       }
     }
-    this.updates.push(...made);
+    this.updates.push(...newChunks);
   }
 
   /** Changes rows that the same batch has added: repacks all of its rows. */
-  #rebuilt(added: ChunkBuilder, changes: readonly RowChange[]): ChunkBuilder {
+  #repack(added: ChunkBuilder, changes: readonly RowChange[]): ChunkBuilder {
     const rows = added.chunks.flatMap(({ page, start, end }) =>
       rowsOf(page.bytes.subarray(start, end)),
     );
     const builder = new ChunkBuilder(this.#pool);
     for (const row of changedRows(rows, changes) ?? rows) builder.add(row);
-    assert(!this.#builders.includes(added), 'what is changed is not added yet');
+    assert(!this.#builders.includes(added), 'a builder is repacked before it is added');
     return builder;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * A chunk: rows one behind the other in one string of bytes, ascending by key. Each row is one byte
- * with the length of its key, four with the length of its value, little-endian, then key and value.
+ * The format of a chunk: consecutive rows in key order. Each row is the key length (1 byte), the
+ * value length (4 bytes, little-endian), the key and the value.
  */
 import { compareBytes, readU32Le } from '../../../base/bytes.ts';
 import { BackendError, type BackendRow } from '../../../base/ports/backend.ts';
@@ -14,7 +14,7 @@ export function rowBytes(key: Uint8Array, value: Uint8Array): number {
   return ROW_HEAD_BYTES + key.length + value.length;
 }
 
-/** Writes a row to `target`, which must have room for it, from `at` on. Returns where it ends. */
+/** Writes a row at offset `at` of `target`, which must be large enough. Returns the end offset. */
 export function writeRow(target: Uint8Array, at: number, { key, value }: BackendRow): number {
   const { length } = value;
   target[at] = key.length;
@@ -50,7 +50,7 @@ export function rowCount(chunk: Uint8Array): number {
   return rows;
 }
 
-/** Where the row that begins at `at` ends. Throws BACKEND_CORRUPT if that is after the chunk. */
+/** The end offset of the row at `at`. Throws BACKEND_CORRUPT if the row overruns the chunk. */
 export function rowEnd(chunk: Uint8Array, at: number): number {
   const end = at + ROW_HEAD_BYTES + (chunk[at] as number) + valueLength(chunk, at);
   if (end > chunk.length) throw overlongRow();
@@ -75,7 +75,7 @@ export function firstKey(chunk: Uint8Array, at: number): Uint8Array {
   return bytesAt(chunk, at + ROW_HEAD_BYTES, chunk[at] as number);
 }
 
-/** Picks from ascending rows the ones whose keys are in [from, to). */
+/** Returns the rows with keys in [from, to). `rows` must be in key order. */
 export function rowsWithin(
   rows: readonly BackendRow[],
   from: Uint8Array | undefined,

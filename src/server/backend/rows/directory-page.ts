@@ -1,17 +1,17 @@
-/** Consecutive chunks of the directory in typed arrays, at about forty bytes each. */
+/** A page of the chunk directory: consecutive entries in typed arrays, about 40 bytes each. */
 import type { ChunkAddress } from './chunk-address.ts';
 
-/** The words of a chunk's entry. A `LENGTH` of 0 marks a chunk that is gone. */
+/** The 32-bit fields of an entry. A `LENGTH` of 0 marks a removed chunk. */
 const [KEY_AT, KEY_LENGTH, FILE, OFFSET, LENGTH, CRC] = [0, 1, 2, 3, 4, 5];
 const ENTRY_WORDS = 6;
-/** The length of nearly every key: that of a revision. */
+/** The length of an encoded revision, which nearly every key is. */
 const USUAL_KEY_BYTES = 17;
 
 export class DirectoryPage {
-  /** Entries, including those of chunks that are gone. */
+  /** The number of entries, including those of removed chunks. */
   count = 0;
-  gone = 0;
-  /** The row files that have chunks of this page, and some that had. */
+  removed = 0;
+  /** A superset of the row files that hold this page's chunks. */
   readonly files: Set<number> = new Set();
   readonly #entries: Uint32Array;
   /** Only appended to, so a view of a key stays valid. */
@@ -24,10 +24,10 @@ export class DirectoryPage {
   }
 
   get live(): number {
-    return this.count - this.gone;
+    return this.count - this.removed;
   }
 
-  isGone(at: number): boolean {
+  isRemoved(at: number): boolean {
     return this.#word(at, LENGTH) === 0;
   }
 
@@ -53,7 +53,7 @@ export class DirectoryPage {
     };
   }
 
-  /** The order of an entry's key to `key`. Makes no view: each read of a row needs about twenty. */
+  /** Compares an entry's key with `key`, without allocating: a row lookup makes about 20 calls. */
   compare(at: number, key: Uint8Array): number {
     const keys = this.#keys;
     const start = this.#word(at, KEY_AT);
@@ -79,9 +79,9 @@ export class DirectoryPage {
     this.#write(entry, address);
   }
 
-  /** Undefined marks the chunk as gone. */
+  /** An undefined `address` marks the chunk as removed. */
   setAddress(at: number, address: ChunkAddress | undefined): void {
-    this.gone += Number(address === undefined) - Number(this.isGone(at));
+    this.removed += Number(address === undefined) - Number(this.isRemoved(at));
     if (address !== undefined) this.#write(at * ENTRY_WORDS, address);
     else this.#entries.fill(0, at * ENTRY_WORDS + FILE, (at + 1) * ENTRY_WORDS);
   }

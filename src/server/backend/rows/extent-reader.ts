@@ -1,13 +1,13 @@
-/** Reads many extents of files with few system calls: adjacent ones together, the others in parallel. */
+/** Reads many file extents with few system calls: adjacent ones together, others in parallel. */
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import type { RowFile } from './row-file.ts';
 
-/** Bytes of adjacent extents that one call reads. */
+/** The most bytes of adjacent extents that are merged into one read. */
 const READ_BYTES_MAX = 1024 * 1024;
-/** Calls in the thread pool at a time. Commits share the pool, and queue after them. */
+/** The limit on concurrent reads. Commits share the thread pool, and queue after these reads. */
 export const PARALLEL_READS = 32;
 
-/** {@link readScattered} reads across a gap of up to this size, which takes less than another call. */
+/** {@link readScattered} reads across gaps up to this size, which is cheaper than another call. */
 const GAP_BYTES_MAX = 4096;
 
 export interface Extent {
@@ -16,12 +16,15 @@ export interface Extent {
   readonly length: number;
 }
 
-/** Adjacent extents, as one. */
+/** Adjacent extents that are merged into one read. */
 interface Run extends Extent {
   readonly parts: readonly Extent[];
 }
 
-/** The bytes of each extent, in order; fewer where its file ends. Views of `target` if they fit. */
+/**
+ * Returns the bytes of each extent, in order; a result is short if its file ends early. Results are
+ * views of `target` as long as they fit in it.
+ */
 export async function readExtents(
   extents: readonly Extent[],
   fileOf: (number: number) => RowFile,
@@ -29,15 +32,15 @@ export async function readExtents(
 ): Promise<Uint8Array[]> {
   const runs = runsOf(extents);
   let used = 0;
-  const space = (length: number): Uint8Array => {
+  const allocate = (length: number): Uint8Array => {
     if (used + length > target.length) return new Uint8Array(length);
     used += length;
     return target.subarray(used - length, used);
   };
   const read: Uint8Array[] = [];
   while (read.length < runs.length) {
-    const some = runs.slice(read.length, read.length + PARALLEL_READS);
-    const reads = some.map(async (run) => fileOf(run.file).read(run.offset, space(run.length)));
+    const batch = runs.slice(read.length, read.length + PARALLEL_READS);
+    const reads = batch.map(async (run) => fileOf(run.file).read(run.offset, allocate(run.length)));
     read.push(...(await Promise.all(reads)));
   }
   return runs.flatMap((run, at) =>
@@ -48,8 +51,8 @@ export async function readExtents(
 }
 
 /**
- * As {@link readExtents}, for short extents that alternate between files and have gaps between them,
- * as compactions leave them.
+ * Like {@link readExtents}, for short extents that alternate between files and have gaps between
+ * them, as they do after compactions.
  */
 export async function readScattered(
   extents: readonly Extent[],

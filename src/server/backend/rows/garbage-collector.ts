@@ -1,6 +1,7 @@
 /**
- * Reclaims the space of garbage in row files. It drains one file at a time from its end: the last
- * chunks move to the newest file, and the file is truncated. So the extra space is one step's.
+ * Reclaims the space of garbage in row files. It drains one file at a time from its end: each step
+ * moves the last chunks to the newest file, and truncates the old file. So it needs only enough
+ * free space for one step.
  */
 import { assert } from '../../../base/assert.ts';
 import type { BackendSpace } from '../backend-space.ts';
@@ -11,11 +12,11 @@ import type { RowFiles } from './row-files.ts';
 
 /** Bytes of chunks that one step moves, unless a single chunk is larger. */
 const STEP_BYTES = 1024 * 1024;
-/** The share of garbage in a file beyond which commits drain it, a step each. */
+/** The garbage ratio above which a file is drained, by one step per commit. */
 const GARBAGE_SHARE = 0.5;
-/** The share of garbage in a file beyond which a defragmentation drains it. */
+/** The garbage ratio above which a defragmentation drains a file. */
 const GARBAGE_SHARE_ON_DEMAND = 1 / 16;
-/** How long a defragmentation without space waits for reads that keep it from being freed. */
+/** How long a defragmentation that is out of space waits for open reads to unpin garbage. */
 const READS_WAIT_MS = 3000;
 const POLL_MS = 20;
 
@@ -25,8 +26,8 @@ export interface GarbageCollectorPorts {
   readonly space: BackendSpace;
   readonly stepBytes: number | undefined;
   /** Runs `work` between two commits. */
-  readonly inLine: <T>(work: () => Promise<T>) => Promise<T>;
-  /** Writes what `fill` adds to the updates as a commit of its own; must be called in line. */
+  readonly runExclusive: <T>(work: () => Promise<T>) => Promise<T>;
+  /** Commits the updates that `fill` adds. Must be called within `runExclusive`. */
   readonly write: (fill: (updates: ChunkUpdates) => Promise<void>) => Promise<void>;
 }
 
@@ -42,25 +43,25 @@ export class GarbageCollector {
     const { files, space } = this.#ports;
     const [file] = files.toDrain(GARBAGE_SHARE);
     if (file === undefined) return;
-    // While a read keeps what earlier steps have freed, each further one would only take space.
+    // While an open read pins the garbage of earlier steps, another step would only use more space.
     if (files.isFreeing && !space.hasPlenty(0)) return;
     const numbers = await this.#nextStep(file, updates.bytes);
     if (numbers.length > 0) await this.#move(file, numbers, updates);
   }
 
   /**
-   * Drains the files with garbage that have chunks of the span. Rejects with BACKEND_NO_SPACE if a
-   * chunk does not fit; the other files are drained by then.
+   * Drains the files that have garbage and hold chunks in `span`. Rejects with BACKEND_NO_SPACE if
+   * a chunk does not fit on the disk, after draining the other files.
    */
   async collect(span: ChunkSpan): Promise<void> {
-    const { directory, files, inLine } = this.#ports;
-    let pending = await inLine(async () => {
+    const { directory, files, runExclusive } = this.#ports;
+    let pending = await runExclusive(async () => {
       await files.closeLast(GARBAGE_SHARE_ON_DEMAND);
       const inSpan = directory.filesIn(span);
       return files.toDrain(GARBAGE_SHARE_ON_DEMAND).filter((file) => inSpan.has(file));
     });
     await files.freed();
-    // The space of one file may be what another one was lacking.
+    // Retry while there is progress: draining one file may free the space that another needs.
     for (;;) {
       const stuck: number[] = [];
       for (const file of pending) if (!(await this.#drain(file))) stuck.push(file);
@@ -73,14 +74,14 @@ export class GarbageCollector {
 
   /** Moves all chunks out of the file; false if there is no space for the next one. */
   async #drain(file: number): Promise<boolean> {
-    const { files, inLine } = this.#ports;
+    const { files, runExclusive } = this.#ports;
     for (let waitedMs = 0; files.hasChunks(file); ) {
-      const hasMoved = await inLine(() => this.#step(file));
+      const hasMoved = await runExclusive(() => this.#step(file));
       await files.freed();
       if (hasMoved) waitedMs = 0;
       else if (files.hasChunks(file)) {
         if (waitedMs > 0 && !files.isFreeing) return false;
-        // The same reads would be in the way of every other file.
+        // Fail now: the same open reads would block every other file too.
         if (waitedMs >= READS_WAIT_MS) throw this.#noSpaceError(file);
         await sleep(files.machine, POLL_MS);
         waitedMs += POLL_MS;
@@ -98,7 +99,7 @@ export class GarbageCollector {
     return numbers.length > 0;
   }
 
-  /** The last chunks of the file, as many as fit on the disk beside `otherBytes`. */
+  /** The file's last chunks: at most one step, and only what fits on disk with `otherBytes`. */
   async #nextStep(file: number, otherBytes: number): Promise<number[]> {
     const { directory, space, stepBytes = STEP_BYTES } = this.#ports;
     let available = (await space.availableBytes(otherBytes + stepBytes)) - otherBytes;

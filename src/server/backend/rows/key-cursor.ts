@@ -1,4 +1,4 @@
-/** Scans all packed rows for a start: from key files where they have a chunk, else from the chunk. */
+/** Scans all packed rows at startup. Reads a chunk's record in its key file, else the chunk. */
 
 import { assert } from '../../../base/assert.ts';
 import type { BackendCursor, KeyRow } from '../../../base/ports/backend.ts';
@@ -12,7 +12,7 @@ import type { KeyFiles } from './key-files.ts';
 import type { RowFile } from './row-file.ts';
 import type { RowFiles } from './row-files.ts';
 
-/** One read ends at either limit. Bytes are those of the records and chunks that it reads. */
+/** A read stops at whichever limit it reaches first. Bytes of both records and chunks count. */
 const CHUNKS_PER_READ = 1024;
 const READ_BYTES_MAX = 1024 * 1024;
 
@@ -46,11 +46,11 @@ export class KeyCursor implements BackendCursor<KeyRow> {
   readonly #opened = new Map<number, OpenKeyFile | undefined>();
   /** The directory's number of the next chunk to read. */
   #next: number;
-  /** The records and chunks that were read and not yet split into rows, the next one last. */
+  /** The records and chunks that were read but not yet decoded, in reverse order. */
   #parts: Part[] = [];
-  /** The following parts, which are read while the caller works. */
+  /** The read-ahead, which runs while the caller processes rows. */
   #ahead: Promise<Part[]> | undefined;
-  /** What is left of the last part that was split. */
+  /** Rows that were decoded but not yet returned. */
   #rest: KeyRow[] = [];
 
   constructor(ports: KeyCursorPorts) {
@@ -59,7 +59,7 @@ export class KeyCursor implements BackendCursor<KeyRow> {
     this.#next = ports.directory.next(-1);
   }
 
-  /** Creates only the rows that it returns: those of a whole read would outlive a scavenge. */
+  /** Decodes lazily: the rows of a whole read would survive V8's young-generation GC. */
   async next(rowsMax: number): Promise<KeyRow[]> {
     if (this.#rest.length === 0 && this.#parts.length === 0) {
       this.#parts = await (this.#ahead ?? this.#read());
@@ -113,11 +113,11 @@ export class KeyCursor implements BackendCursor<KeyRow> {
     }));
   }
 
-  /** The record of each source; undefined where it has none, or that cannot be read intact. */
+  /** The record of each source; undefined if it is missing, unreadable or corrupt. */
   async #readRecords(sources: readonly Source[]): Promise<(Uint8Array | undefined)[]> {
-    const wanted = sources.map(({ record }) => record).filter((record) => record !== undefined);
+    const addresses = sources.map(({ record }) => record).filter((record) => record !== undefined);
     const fileOf = (number: number): RowFile => (this.#opened.get(number) as OpenKeyFile).file;
-    const read = await readScattered(wanted, fileOf).catch((): Uint8Array[] => []);
+    const read = await readScattered(addresses, fileOf).catch((): Uint8Array[] => []);
     let next = 0;
     return sources.map(({ record }) => {
       if (record === undefined) return undefined;
@@ -128,7 +128,7 @@ export class KeyCursor implements BackendCursor<KeyRow> {
     });
   }
 
-  /** Has the key file written again. This scan keeps using its intact records. */
+  /** Discards a key file, so that it is rewritten. This scan keeps using its intact records. */
   #discard(number: number): void {
     const { keyFiles } = this.#ports;
     if (keyFiles.has(number)) void keyFiles.discard(number);

@@ -20,9 +20,9 @@ const MAGIC = 0x3179_656b; // "key1"
 export const HEADER_BYTES = 16;
 const ENTRY_BYTES = 16;
 const OMITTED_BYTES = 4;
-/** A chunk gets a record only if that is at most this share of it. Others are read whole. */
+/** The largest size of a record relative to its chunk. A chunk without a record is read whole. */
 const RECORD_SHARE = 1 / 4;
-/** Rows this short cannot meet that share, so they are not even decoded. */
+/** Chunks whose average row is shorter cannot meet RECORD_SHARE, so they are not decoded. */
 const ROW_BYTES_MIN = 384;
 
 export interface KeyRecord {
@@ -97,7 +97,7 @@ export function encodeKeyFile(records: readonly KeyRecord[]): Uint8Array {
   return file;
 }
 
-/** The length of the table after `header`; undefined unless it is that of a complete key file. */
+/** The length of the table after `header`; undefined if the key file is invalid or incomplete. */
 export function tableBytes(header: Uint8Array, fileBytes: number): number | undefined {
   if (header.length < HEADER_BYTES || readU32Le(header, 0) !== MAGIC) return undefined;
   const bytes = readU32Le(header, 4) * ENTRY_BYTES;

@@ -18,29 +18,29 @@ import type { RowFiles } from './row-files.ts';
 const NAME = /^([1-9][0-9]{0,8})\.keys$/;
 /** The checkpoint of the key index that 0.4.0 wrote. That release also starts without it. */
 const OBSOLETE_NAMES = ['index.keys', 'index.tmp.keys'];
-/** Bytes of chunks that are read and converted in one turn. */
+/** Bytes of chunks that are read and converted in one event loop turn. */
 const STEP_BYTES = 512 * 1024;
 const STEP_PAUSE_MS = 1;
-/** How long no key file is written after a failure, or for lack of space. */
+/** The delay before the next attempt to write a key file, after a failure or a lack of space. */
 const RETRY_MS = 60_000;
 
 export interface KeyFilesPorts {
   readonly directory: ChunkDirectory;
   readonly files: RowFiles;
   readonly space: BackendSpace;
-  /** Called when a key file cannot be written. Without it the directory is never changed. */
+  /** Called when a key file cannot be written. If undefined, key files are only read. */
   readonly onKeyFileError: ((error: unknown) => void) | undefined;
 }
 
 export class KeyFiles {
-  readonly #folder: string;
+  readonly #dirPath: string;
   readonly #machine: Machine;
   readonly #ports: KeyFilesPorts;
   /** The row files that have a key file. */
   readonly #present = new Set<number>();
   /**
-   * The records of the row files that this process has filled from their first byte, by number: the
-   * last one, and the one before it until its key file is written. Other row files are read again.
+   * Records collected during appends, by row file number. Covers the last file, and the one before
+   * it until its key file is written, if this process created them. Other row files are read back.
    */
   readonly #collected = new Map<number, KeyRecord[]>();
   /** The key files that a scan has open. Windows cannot remove them until it ends. */
@@ -51,8 +51,8 @@ export class KeyFiles {
   #pauses = 0;
   #isClosed = false;
 
-  constructor(folder: string, ports: KeyFilesPorts) {
-    this.#folder = folder;
+  constructor(dirPath: string, ports: KeyFilesPorts) {
+    this.#dirPath = dirPath;
     this.#ports = ports;
     this.#machine = ports.files.machine;
   }
@@ -60,11 +60,11 @@ export class KeyFiles {
   /** Finds the key files, and removes those whose row file is gone. Call after `RowFiles.open`. */
   async open(): Promise<void> {
     const closed = new Set(this.#ports.files.closedFiles);
-    for (const name of await this.#machine.disk.background.list(this.#folder)) {
+    for (const name of await this.#machine.disk.background.list(this.#dirPath)) {
       const number = Number(NAME.exec(name)?.[1] ?? 0);
       if (closed.has(number)) this.#present.add(number);
       else if (number > 0) await this.discard(number);
-      else if (OBSOLETE_NAMES.includes(name)) await this.#remove(`${this.#folder}/${name}`);
+      else if (OBSOLETE_NAMES.includes(name)) await this.#remove(`${this.#dirPath}/${name}`);
     }
   }
 
@@ -90,7 +90,7 @@ export class KeyFiles {
   }
 
   /** To be called with each chunk that is appended to a row file. */
-  appended(address: ChunkAddress, chunk: Uint8Array): void {
+  onAppended(address: ChunkAddress, chunk: Uint8Array): void {
     if (this.#ports.onKeyFileError === undefined) return;
     const { file, offset } = address;
     if (offset === 0 && !this.#collected.has(file)) this.#collected.set(file, []);
@@ -101,24 +101,24 @@ export class KeyFiles {
     if (bytes !== undefined) records?.push({ address, bytes });
   }
 
-  /** Removes a key file that is of no use, so that it is written again. Never rejects. */
+  /** Removes a stale or corrupt key file; `update` rewrites it if needed. Never rejects. */
   async discard(number: number): Promise<void> {
     this.#present.delete(number);
     if (!this.#scanned.has(number)) await this.#remove(this.#pathOf(number));
   }
 
-  /** For a reader of a corrupt row, whose process may be about to exit. Never throws. */
+  /** Synchronous, since the process may exit right after it reads a corrupt row. Never throws. */
   discardSync(number: number): void {
     this.#present.delete(number);
     try {
       if (!this.#scanned.has(number)) this.#machine.disk.remove(this.#pathOf(number));
     } catch {
-      // A key file that stays is matched to the chunks by checksum, like any other.
+      // A leftover key file is safe: its records are matched to the chunks by checksum.
     }
   }
 
   #pathOf(number: number): string {
-    return join(this.#folder, `${number}.keys`);
+    return join(this.#dirPath, `${number}.keys`);
   }
 
   async #remove(path: string): Promise<void> {
@@ -144,8 +144,8 @@ export class KeyFiles {
     return this.#writing;
   }
 
-  /** Runs `work` while no key file is being written: that keeps space from being freed. */
-  async pausedDuring(work: () => Promise<void>): Promise<void> {
+  /** Runs `work` with the writing of key files paused, since that pins garbage in the row files. */
+  async pauseDuring(work: () => Promise<void>): Promise<void> {
     this.#pauses++;
     try {
       await this.#writing;
@@ -175,7 +175,7 @@ export class KeyFiles {
         this.#retryAtMs = this.#machine.clock.monotonicMs() + RETRY_MS;
         return;
       }
-      // Keeps the chunks on disk, and the row file from being removed before its key file is there.
+      // An open read keeps the row file from being truncated or removed during the write.
       const read = files.reads.begin();
       await this.#write(number).finally(() => files.reads.end(read));
     }

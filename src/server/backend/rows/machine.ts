@@ -1,4 +1,4 @@
-/** What the row and key files need of the machine. The simulator supplies its own. */
+/** The disk, clock and scheduler that row and key files use. The simulator injects its own. */
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { FileSystem } from '../../../base/ports/file-system.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';

@@ -1,7 +1,7 @@
 /**
- * Keeps track of reads that are going on, so that a file which is not needed any more is removed
- * only when nobody reads it. Each time something is retired, a new epoch begins: reads of earlier
- * epochs may see it, later ones do not.
+ * Epoch-based reclamation: tracks the reads in progress, so that obsolete data is removed only when
+ * no read can need it. Retiring data starts a new epoch. Reads from earlier epochs may see that
+ * data; later reads do not.
  */
 
 /** One read, from {@link OpenReads.begin} to {@link OpenReads.end}. */
@@ -30,13 +30,13 @@ export class OpenReads {
     if (this.#reads.delete(read)) this.#onEnd();
   }
 
-  /** Retires something: reads that begin from now on do not see it. Returns their epoch. */
+  /** Starts and returns a new epoch, whose reads do not see the data that was just retired. */
   retire(): number {
     this.#epoch++;
     return this.#epoch;
   }
 
-  /** Whether a read is going on that began before `epoch`. */
+  /** Whether a read that began before `epoch` is still in progress. */
   hasBefore(epoch: number): boolean {
     for (const read of this.#reads) if (read.epoch < epoch) return true;
     return false;

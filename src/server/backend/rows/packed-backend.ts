@@ -30,17 +30,17 @@ import type { RowChanges } from './row-changes.ts';
 import { RowFiles } from './row-files.ts';
 
 const PACKED = Bucket.key;
-/** The most that LevelDB takes for the removal of a row: one entry, in its log and in a table. */
+/** The most disk space that LevelDB needs to remove a row: one entry, in its log and a table. */
 const REMOVAL_BYTES = 128;
 
 export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceOptions {
-  /** Measures commits, too. */
+  /** Records commit durations as well as open views. */
   readonly meters?: BackendMeters;
-  /** The size from which a row file gets no more rows; tests use a small one. */
+  /** The size at which a new row file is started; tests use a small one. */
   readonly rowFileBytes?: number;
   /** The bytes that one step of garbage collection moves; tests use few. */
   readonly drainStepBytes?: number;
-  /** Given by a member, which writes key files: called when that fails. Tools only read them. */
+  /** Called when writing a key file fails. Only members set it; tools do not write key files. */
   readonly onKeyFileError?: (error: unknown) => void;
 }
 
@@ -51,7 +51,7 @@ export interface PackedBackendPorts {
 }
 
 export class PackedBackend implements Backend, SharedStore {
-  /** LevelDB, with all other buckets, and in bucket `key` the place of each chunk. */
+  /** LevelDB, which holds the chunk addresses in bucket `key`, and all other buckets. */
   readonly #entries: EntryStore;
   readonly #files: RowFiles;
   readonly #directory = new ChunkDirectory();
@@ -66,14 +66,14 @@ export class PackedBackend implements Backend, SharedStore {
 
   private constructor(
     { entries, machine }: PackedBackendPorts,
-    folder: string,
+    dirPath: string,
     isShared: boolean,
     options: PackedBackendOptions,
   ) {
     const { meters = new BackendMeters(), onKeyFileError } = options;
     const directory = this.#directory;
-    const space = new BackendSpace(folder, machine.disk, options);
-    const files = new RowFiles(folder, {
+    const space = new BackendSpace(dirPath, machine.disk, options);
+    const files = new RowFiles(dirPath, {
       machine,
       fileBytes: options.rowFileBytes,
       onRemove: (number) => this.#keyFiles.discard(number),
@@ -85,7 +85,7 @@ export class PackedBackend implements Backend, SharedStore {
     });
     this.#entries = entries;
     this.#files = files;
-    this.#keyFiles = new KeyFiles(folder, { directory, files, space, onKeyFileError });
+    this.#keyFiles = new KeyFiles(dirPath, { directory, files, space, onKeyFileError });
     this.#rows = new PackedRows({
       bucket: PACKED,
       entries,
@@ -94,35 +94,35 @@ export class PackedBackend implements Backend, SharedStore {
       meters,
       space,
       stepBytes: options.drainStepBytes,
-      onAppended: (address, chunk) => this.#keyFiles.appended(address, chunk),
+      onAppended: (address, chunk) => this.#keyFiles.onAppended(address, chunk),
     });
     this.#space = space;
     this.#isShared = isShared;
   }
 
   /**
-   * Opens the store in `folder`, as {@link LevelBackend.open} does; rejects with BACKEND_CORRUPT
+   * Opens the store in `dirPath`, as {@link LevelBackend.open} does; rejects with BACKEND_CORRUPT
    * also when a row file is missing. In mode `shared` packed rows can only be scanned.
    */
   static async open(
     this: void,
-    folder: string,
+    dirPath: string,
     mode: LevelOpenMode,
     options: PackedBackendOptions = {},
   ): Promise<PackedBackend> {
-    const entries = await LevelBackend.open(folder, mode, options);
+    const entries = await LevelBackend.open(dirPath, mode, options);
     const ports = { entries, machine: realMachine(options) };
-    if (mode === 'shared') return new PackedBackend(ports, folder, true, options);
-    return PackedBackend.load(folder, ports, options);
+    if (mode === 'shared') return new PackedBackend(ports, dirPath, true, options);
+    return PackedBackend.load(dirPath, ports, options);
   }
 
   /** The part of {@link open} that follows the opening of LevelDB. */
   static async load(
-    folder: string,
+    dirPath: string,
     ports: PackedBackendPorts,
     options: PackedBackendOptions,
   ): Promise<PackedBackend> {
-    const backend = new PackedBackend(ports, folder, false, options);
+    const backend = new PackedBackend(ports, dirPath, false, options);
     try {
       await backend.#space.prepareWrite(0);
       await backend.#rows.load();
@@ -201,7 +201,7 @@ export class PackedBackend implements Backend, SharedStore {
     return this.#entries.verify();
   }
 
-  /** Resolves when the missing key files are written, or have failed. Each commit starts that too. */
+  /** Writes the missing key files, as each commit does in the background. Never rejects. */
   writeKeyFiles(): Promise<void> {
     return this.#keyFiles.update();
   }
@@ -209,7 +209,7 @@ export class PackedBackend implements Backend, SharedStore {
   async compact(span: BackendSpan): Promise<void> {
     this.#assertUsable();
     const packed = packedPart(span);
-    if (packed !== undefined) await this.#keyFiles.pausedDuring(() => this.#rows.compact(packed));
+    if (packed !== undefined) await this.#keyFiles.pauseDuring(() => this.#rows.compact(packed));
     // LevelDB rejects all later writes if it runs out of space while it merges tables.
     if ((await this.#space.availableBytes(0)) < 0) throw this.#space.noSpaceError(0);
     await this.#entries.compact(span);
@@ -220,9 +220,11 @@ export class PackedBackend implements Backend, SharedStore {
     return (await this.#space.availableBytes(bytes)) >= bytes;
   }
 
-  /** Without pinned bytes: a slow snapshot must not turn a defragmentation into NOSPACE. */
+  /**
+   * Excludes garbage that reads pin, or a defragmentation during a snapshot could raise NOSPACE.
+   */
   async sizeBytes(): Promise<number> {
-    // A read may end during the measurement, which may have counted its bytes by then.
+    // A read may complete after its pinned bytes were measured, so sample them before and after.
     const before = this.#files.pinnedBytes;
     const bytes = await this.#entries.sizeBytes();
     return Math.max(0, bytes - Math.max(before, this.#files.pinnedBytes));
@@ -233,9 +235,9 @@ export class PackedBackend implements Backend, SharedStore {
   }
 
   addReader(reader: StoreReader): string {
-    const folder = this.#entries.addReader(reader);
+    const dirPath = this.#entries.addReader(reader);
     this.#readers.set(reader, this.#files.reads.begin());
-    return folder;
+    return dirPath;
   }
 
   removeReader(reader: StoreReader): void {
@@ -266,7 +268,7 @@ export class PackedBackend implements Backend, SharedStore {
 
   #assertUsable(): void {
     if (this.#isClosed) throw new BackendError('BACKEND_CLOSED', 'backend is closed');
-    assert(!this.#isShared, 'who shares a backend scans packed rows only');
+    assert(!this.#isShared, 'in shared mode, packed rows can only be scanned');
   }
 }
 

@@ -14,8 +14,8 @@ import type { ChunkSpan } from './chunk-directory.ts';
 import { READ_BUFFER_BYTES } from './read-buffers.ts';
 import type { RowFiles } from './row-files.ts';
 
-/** Calls that ask for fewer rows want no more than those; for others, chunks are read ahead. */
-const ROWS_FEW = 16;
+/** Chunks are read ahead only if `next` is asked for at least this many rows. */
+const READ_AHEAD_ROWS_MIN = 16;
 /** How many chunks are read ahead: half a megabyte, if their rows are small. */
 const CHUNKS_PER_READ = 64;
 /** How many bytes are read at once, unless a single chunk is larger. */
@@ -25,7 +25,7 @@ export interface PackedScan extends ChunkSpan {
   readonly bucket: Bucket;
   readonly reverse: boolean;
   readonly isTransient: boolean;
-  /** The moment to scan, as a view of LevelDB; it must stay open until the cursor is closed. */
+  /** The LevelDB view to scan. It must stay open until the cursor is closed. */
   readonly view: BackendView;
   /** The key of the chunk that `from` is in, if the caller knows it. */
   readonly start: Uint8Array | undefined;
@@ -36,16 +36,16 @@ export class PackedCursor implements BackendCursor {
   readonly #files: RowFiles;
   readonly #scan: PackedScan;
   readonly #onClose: () => Promise<void>;
-  /** Goes over LevelDB's entries of chunks; made by the first call of {@link next}. */
+  /** Iterates over the chunk addresses in LevelDB. Created by the first call of {@link next}. */
   #cursor: BackendCursor | undefined;
-  /** The places of the next chunks, which are not read yet. */
+  /** The addresses of the next chunks to read. */
   #addresses: ChunkAddress[] = [];
-  /** Chunks that were read; `#at` is the next one whose rows are to be given. */
+  /** The chunks that were read. `#at` is the index of the next one to decode. */
   #chunks: readonly Uint8Array[] = [];
   #at = 0;
   /** The rows that are left of the chunk before `#at`. */
   #rest: readonly BackendRow[] = [];
-  /** The memory of `#chunks` in a transient scan. Undefined during a read, which may fail midway. */
+  /** Backs `#chunks` in a transient scan. Unset during a read, so a failed read never pools it. */
   #buffer: Uint8Array | undefined;
   #state: 'open' | 'ended' | 'closed' = 'open';
 
@@ -73,12 +73,12 @@ export class PackedCursor implements BackendCursor {
   async close(): Promise<void> {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
-    if (this.#buffer !== undefined) this.#files.buffers.giveBack(this.#buffer);
+    if (this.#buffer !== undefined) this.#files.buffers.release(this.#buffer);
     await this.#cursor?.close();
     await this.#onClose();
   }
 
-  /** Moves rows of chunks that were read to `rows`, until there are `rowsMax` or no more. */
+  /** Appends rows from the buffered chunks to `rows`, up to a length of `rowsMax`. */
   #take(rows: BackendRow[], rowsMax: number): void {
     const { from, to, reverse } = this.#scan;
     for (;;) {
@@ -95,9 +95,9 @@ export class PackedCursor implements BackendCursor {
 
   /** Reads the next chunks, more of them if many rows are asked for. */
   async #read(rowsMax: number): Promise<void> {
-    this.#cursor ??= await this.#begin();
+    this.#cursor ??= await this.#openCursor();
     if (this.#addresses.length === 0) {
-      const entries = await this.#cursor.next(rowsMax < ROWS_FEW ? 1 : CHUNKS_PER_READ);
+      const entries = await this.#cursor.next(rowsMax < READ_AHEAD_ROWS_MIN ? 1 : CHUNKS_PER_READ);
       if (entries.length === 0) this.#state = 'ended';
       this.#addresses = entries.map(({ value }) => readAddress(value));
     }
@@ -120,8 +120,8 @@ export class PackedCursor implements BackendCursor {
     return this.#addresses.splice(0, beyond < 0 ? this.#addresses.length : Math.max(1, beyond));
   }
 
-  /** Begins with the chunk that `from` is in, whose own key may be lower. */
-  async #begin(): Promise<BackendCursor> {
+  /** Opens the LevelDB cursor at the chunk that contains `from`, whose key may be lower. */
+  async #openCursor(): Promise<BackendCursor> {
     const { bucket, from, to, reverse, view } = this.#scan;
     const start = this.#scan.start ?? (await this.#floorOf(from));
     return this.#entries.scan({
@@ -140,7 +140,7 @@ export class PackedCursor implements BackendCursor {
   }
 }
 
-/** LevelDB's entry of the chunk in which `key` is, if it is anywhere. */
+/** Returns the LevelDB entry of the only chunk that can contain `key`. */
 export async function floorEntry(
   entries: Backend,
   { bucket, key, view }: { bucket: Bucket; key: Uint8Array; view: BackendView },

@@ -1,7 +1,7 @@
 /**
- * Keeps the rows of one bucket packed into chunks, which are stored in row files. LevelDB has one small
- * entry for each chunk, by the key of the chunk's first row, that says where the chunk is. So rows
- * that are written in order, as history is, reach the disk once and are never merged.
+ * Packs the rows of one bucket into chunks, which are stored in row files. LevelDB maps the first
+ * key of each chunk to its address. So rows that are written in key order, as MVCC history is, are
+ * written once, without the write amplification of LevelDB's compactions.
  */
 
 import { assert, defined } from '../../../base/assert.ts';
@@ -39,7 +39,7 @@ export type EntryStore = Backend & SharedStore & Pick<LevelBackend, 'tryVisitAll
 
 export interface PackedRowsPorts {
   readonly bucket: Bucket;
-  /** LevelDB, which has the entries of chunks in the same bucket. */
+  /** LevelDB, which stores the chunk addresses in `bucket`. */
   readonly entries: EntryStore;
   readonly files: RowFiles;
   readonly directory: ChunkDirectory;
@@ -52,18 +52,18 @@ export interface PackedRowsPorts {
   readonly meters: BackendMeters;
 }
 
-/** One moment: LevelDB's entries as they were, and a mark of the directory in memory. */
+/** A point-in-time view: a LevelDB snapshot, and the version of the chunk directory at the time. */
 export interface PackedView {
   readonly entries: BackendView;
   readonly mark: RowsMark;
 }
 
 export interface RowsMark extends DirectoryMark {
-  /** The number of commits that did not just append and remove rows. */
+  /** Increases with each commit that overwrites a row, or inserts one out of order. */
   readonly rewrites: number;
-  /** Rows with lower keys were not appended after this moment. */
+  /** The key of the last chunk. All rows that are appended later have greater keys. */
   readonly lastChunkKey: Uint8Array;
-  /** Whether chunks were being moved: LevelDB may then have merged some that the directory lists. */
+  /** Whether chunks were being moved: some in the directory may already be merged in LevelDB. */
   readonly isMoving: boolean;
 }
 
@@ -72,15 +72,15 @@ export class PackedRows {
   readonly #directory: ChunkDirectory;
   readonly #pool = new PagePool();
   readonly #collector: GarbageCollector;
-  /** The highest key of all rows, with those of batches that are not committed yet. */
+  /** The highest row key, including uncommitted batches. */
   #lastKey: Uint8Array = EMPTY_BYTES;
   #isEmpty = true;
   #rewrites = 0;
-  /** Settles when the last commit has ended: the next one begins then. */
-  #line: Promise<unknown> = Promise.resolve();
+  /** The tail of the commit queue: settles when the last queued commit has completed. */
+  #queueTail: Promise<unknown> = Promise.resolve();
   /**
-   * Set from the beginning of a write until it has succeeded. After a failed one it stays set, and
-   * nothing more is written: nobody knows what is on the disk.
+   * Set from the start of a write until it succeeds. After a failure it stays set and blocks all
+   * further writes, since the contents of the disk are unknown.
    */
   #isUnsettled = false;
   #isMoving = false;
@@ -90,7 +90,7 @@ export class PackedRows {
     this.#directory = ports.directory;
     this.#collector = new GarbageCollector({
       ...ports,
-      inLine: (work) => this.#inLine(work),
+      runExclusive: (work) => this.#runExclusive(work),
       write: async (fill) => {
         const updates = new ChunkUpdates(this.#directory, ports.files, this.#pool);
         await fill(updates);
@@ -118,7 +118,7 @@ export class PackedRows {
     await this.#findLastKey();
   }
 
-  /** The directory's mark for a {@link PackedView}: both of its parts must be made in one turn. */
+  /** The mark for a {@link PackedView}. Take it in the same event loop turn as the LevelDB view. */
   get mark(): RowsMark {
     const { replaced, size } = this.#directory.mark;
     const lastChunkKey = size === 0 ? EMPTY_BYTES : copyBytes(this.#directory.keyAt(size - 1));
@@ -131,19 +131,19 @@ export class PackedRows {
   }
 
   put(changes: RowChanges, key: Uint8Array, value: Uint8Array): void {
-    if (this.#isAboveAll(key)) {
+    if (this.#isAfterLastKey(key)) {
       this.#setLastKey(key);
       changes.added.add({ key, value });
     } else changes.change({ key, value });
   }
 
   remove(changes: RowChanges, key: Uint8Array): void {
-    if (!this.#isAboveAll(key)) changes.change({ key, value: undefined });
+    if (!this.#isAfterLastKey(key)) changes.change({ key, value: undefined });
   }
 
-  /** Writes the changes together with `batch`: after a crash both are there, or neither. */
+  /** Commits the changes and `batch` atomically. */
   commit(changes: RowChanges, batch: BackendBatch): Promise<void> {
-    return this.#inLine(async () => {
+    return this.#runExclusive(async () => {
       const { files, meters, space } = this.#ports;
       const { clock } = files.machine;
       const updates = new ChunkUpdates(this.#directory, files, this.#pool);
@@ -157,7 +157,7 @@ export class PackedRows {
       if (others.length === 0) await this.#collector.addStep(updates);
       await space.prepareWrite(updates.bytes);
       const movedMs = clock.monotonicMs();
-      // Counted before and after: a view that is made during the write may be of either state.
+      // Incremented before and after: a view that is opened during the write may see either state.
       const isRewrite = others.some(({ value }) => value !== undefined);
       if (isRewrite) this.#rewrites++;
       await this.#write(updates, batch);
@@ -170,9 +170,9 @@ export class PackedRows {
     });
   }
 
-  /** Gives the space of removed rows with keys of the span back to the disk. */
+  /** Reclaims the disk space of the removed rows in `span`. */
   async compact(span: ChunkSpan): Promise<void> {
-    await this.#inLine(async () => this.#assertSettled());
+    await this.#runExclusive(async () => this.#assertSettled());
     await this.#collector.collect(span);
   }
 
@@ -181,7 +181,7 @@ export class PackedRows {
     return address && valueIn(this.#ports.files.readSync(address), key)?.slice();
   }
 
-  /** The values of `keys` as `view` has them, or as they are now. */
+  /** Reads the values of `keys` in `view`, or the current values if there is no view. */
   async getMany(
     keys: readonly Uint8Array[],
     view: PackedView | undefined,
@@ -194,8 +194,8 @@ export class PackedRows {
         keys.map((key) => this.#addressFor(key, end)),
       );
     }
-    // The view's addresses cost a LevelDB iterator each. A row that has only moved since, or whose
-    // neighbours were removed, is found by the directory.
+    // Looking up an address in the view costs a LevelDB iterator, so try the directory first. It
+    // still finds rows that have only moved, or whose neighbours were removed.
     const { size } = this.#directory;
     const { rewrites, lastChunkKey } = view.mark;
     const isUnchanged = (key: Uint8Array): boolean =>
@@ -216,16 +216,16 @@ export class PackedRows {
     return this.#addressFor(key, this.#directory.size)?.length ?? 0;
   }
 
-  /** The key of the chunk that has `key` in that view; undefined if only LevelDB can tell. */
+  /** The key of the chunk that contains `key` in the view; undefined if LevelDB must be queried. */
   chunkOf(key: Uint8Array, { mark }: PackedView): Uint8Array | undefined {
     const isKnown = !mark.isMoving && this.#directory.hasOnlyGrown(mark);
     const number = isKnown ? this.#directory.floor(key) : -1;
     return number < 0 ? undefined : copyBytes(this.#directory.keyAt(number));
   }
 
-  /** Resolves when the commits that are going on have ended. */
+  /** Resolves when the commits in flight have completed. */
   async settled(): Promise<void> {
-    await this.#line.catch(() => undefined);
+    await this.#queueTail.catch(() => undefined);
   }
 
   checkInvariants(): void {
@@ -237,22 +237,19 @@ export class PackedRows {
       number < directory.size;
       number = directory.next(number)
     ) {
-      assert(!this.#isAboveAll(directory.keyAt(number)), 'no chunk begins after the last key');
+      assert(!this.#isAfterLastKey(directory.keyAt(number)), 'no chunk begins after the last key');
       chunks.push(directory.addressAt(number));
     }
     files.checkInvariants(chunks);
   }
 
-  /**
-   * The place of the chunk with that row, if the row is in one of the chunks with numbers below
-   * `end`.
-   */
+  /** The address of the chunk that can contain `key`, if that chunk's number is below `end`. */
   #addressFor(key: Uint8Array, end: number): ChunkAddress | undefined {
     const number = this.#directory.floor(key);
     return number < 0 || number >= end ? undefined : this.#directory.addressAt(number);
   }
 
-  /** The places of the chunks with these rows in a view older than the directory in memory. */
+  /** Looks up chunk addresses in LevelDB, for a view that is older than the chunk directory. */
   #addressesIn(
     { entries: view }: PackedView,
     keys: readonly Uint8Array[],
@@ -288,10 +285,12 @@ export class PackedRows {
     await cursor.close();
     if (last === undefined) return;
     const [chunk] = await files.readEach([readAddress(last.value)]);
-    this.#setLastKey(defined(rowsOf(defined(chunk, 'it was read')).at(-1), 'a chunk has rows').key);
+    this.#setLastKey(
+      defined(rowsOf(defined(chunk, 'the chunk was read')).at(-1), 'a chunk has rows').key,
+    );
   }
 
-  #isAboveAll(key: Uint8Array): boolean {
+  #isAfterLastKey(key: Uint8Array): boolean {
     return this.#isEmpty || compareBytes(key, this.#lastKey) > 0;
   }
 
@@ -306,16 +305,16 @@ export class PackedRows {
       throw new BackendError('BACKEND_IO', 'backend: an earlier write has failed');
   }
 
-  /** Runs `work` when all that was begun by an earlier call has ended. */
-  #inLine<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#line.then(work);
-    this.#line = result.catch(() => undefined);
+  /** Runs `work` after all previously queued work has completed. */
+  #runExclusive<T>(work: () => Promise<T>): Promise<T> {
+    const result = this.#queueTail.then(work);
+    this.#queueTail = result.catch(() => undefined);
     return result;
   }
 
   /**
-   * Writes the chunks, then their places: LevelDB never names a chunk that is not on disk. Without
-   * `applied` the updates only move chunks, and may be given up.
+   * Writes the chunks, then their addresses, so LevelDB never references a chunk that is not on
+   * disk. Without `applied`, the updates only move chunks, and a failed append is not fatal.
    */
   async #write(updates: ChunkUpdates, applied: BackendBatch | undefined): Promise<void> {
     const { bucket, files, entries } = this.#ports;
@@ -346,9 +345,9 @@ export class PackedRows {
     for (const [at, { key }] of updates.updates.entries()) {
       const address = addresses[at];
       if (address !== undefined) files.count(address);
-      const former = this.#directory.set(key, address);
-      assert((former ?? address) !== undefined, 'a chunk that is removed was in the directory');
-      if (former !== undefined) files.discount(former);
+      const previous = this.#directory.set(key, address);
+      assert((previous ?? address) !== undefined, 'a chunk that is removed was in the directory');
+      if (previous !== undefined) files.discount(previous);
     }
     for (const { key, address } of updates.fragments) {
       files.count(address);
@@ -359,7 +358,7 @@ export class PackedRows {
     if (drainedFile !== undefined) files.truncate(drainedFile, this.#directory.endOf(drainedFile));
   }
 
-  /** Writes the chunks to a row file. Returns their places, undefined for those removed. */
+  /** Appends the chunks to a row file. Returns each update's address; undefined for a removal. */
   async #append(
     { updates, pages }: ChunkUpdates,
     optional: boolean,

@@ -16,7 +16,7 @@ export class ReadBuffers {
   }
 
   /** No read into `buffer` may be in progress, and no view of it in use. */
-  giveBack(buffer: Uint8Array): void {
+  release(buffer: Uint8Array): void {
     if (this.#spare.length < SPARE_BUFFERS) this.#spare.push(buffer);
   }
 }

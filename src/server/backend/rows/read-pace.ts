@@ -1,17 +1,20 @@
 /**
- * Decides whether the main thread reads a chunk itself. From the page cache that takes a few
- * microseconds, less than handing it to the thread pool. From the disk it would hold up the member,
- * and only afterwards can the two be told apart: the read was slow, and not just because the thread
- * was preempted.
+ * Decides whether a chunk is read synchronously or in the thread pool. A synchronous read from the
+ * page cache takes a few microseconds, less than a handoff to the pool, but a read from the disk
+ * blocks the member. A cache miss can only be detected afterwards: the read was slow, and not just
+ * because the thread was preempted.
  */
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 
 /** A read that takes longer than this, plus the time per byte, may have waited for the disk. */
 const CACHED_MS = 0.05;
 const CACHED_MS_PER_BYTE = 2e-6;
-/** After a wait, the pool reads for this multiple of it: the main thread loses at most 1 %. */
+/**
+ * After a cache miss, reads use the pool for this multiple of its duration, so that the main thread
+ * is blocked at most 1% of the time.
+ */
 const PAUSE_FACTOR = 100;
-/** Unused allowance that is kept, so that a single short delay starts no pause. */
+/** A burst allowance, so that one short delay does not pause synchronous reads. */
 const CREDIT_MS = 100;
 const PAUSE_MS_MAX = 10_000;
 /** Time in one turn of the event loop after which further reads wait, or go to the pool. */
@@ -47,7 +50,7 @@ export class ReadPace {
     return !this.isCold(nowMs) && this.hasTime(nowMs);
   }
 
-  /** Whether this turn has time for further reads. */
+  /** Whether the current event loop turn has time left for synchronous reads. */
   hasTime(nowMs: number): boolean {
     if (this.#turnStartMs === undefined) {
       this.#turnStartMs = nowMs;
@@ -58,7 +61,7 @@ export class ReadPace {
     return nowMs - this.#turnStartMs < TURN_MS_MAX;
   }
 
-  /** Notes that the main thread has read `bytes` between these times. */
+  /** Records the size and timing of a synchronous read. */
   observe(bytes: number, startMs: number, endMs: number): void {
     const ms = endMs - startMs;
     const wasSlow = this.#wasSlow;

@@ -8,8 +8,8 @@ import { nextTurn } from './machine.ts';
 import type { RowFiles } from './row-files.ts';
 
 /**
- * The values of `keys`, whose chunks are at `addresses`. They are copies: a view would keep its whole
- * chunk in memory, which no budget counts. Short ones share their buffers.
+ * Reads the values of `keys`, whose chunks are at `addresses`. Returns copies, since a view would
+ * retain its whole chunk outside the memory budget. Short values share buffers.
  */
 export async function readValues(
   files: RowFiles,
@@ -17,26 +17,26 @@ export async function readValues(
   addresses: readonly (ChunkAddress | undefined)[],
 ): Promise<(Uint8Array | undefined)[]> {
   const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
-  const take = (at: number, chunk: Uint8Array): void => {
+  const copyValue = (at: number, chunk: Uint8Array): void => {
     const value = valueIn(chunk, keys[at] as Uint8Array);
     values[at] = value && briefBytes.copy(value);
   };
-  const wanted = addresses
+  const lookups = addresses
     .map((address, at) => address && { address, at })
-    .filter((one) => one !== undefined)
+    .filter((lookup) => lookup !== undefined)
     .sort((a, b) => a.address.file - b.address.file || a.address.offset - b.address.offset);
-  for (let next = 0; next < wanted.length; next += PARALLEL_READS) {
-    // A cached chunk costs this thread less than handing it to the pool, so the pool is no relief.
+  for (let next = 0; next < lookups.length; next += PARALLEL_READS) {
+    // Yield instead of using the pool: a handoff costs this thread more than a cached read.
     if (!files.pace.hasTime(files.machine.clock.monotonicMs())) await nextTurn(files.machine);
     const nowMs = files.machine.clock.monotonicMs();
-    const cold: typeof wanted = [];
-    for (const one of wanted.slice(next, next + PARALLEL_READS)) {
-      if (files.pace.isCold(nowMs)) cold.push(one);
-      else take(one.at, files.readSync(one.address));
+    const cold: typeof lookups = [];
+    for (const lookup of lookups.slice(next, next + PARALLEL_READS)) {
+      if (files.pace.isCold(nowMs)) cold.push(lookup);
+      else copyValue(lookup.at, files.readSync(lookup.address));
     }
     if (cold.length === 0) continue;
     const chunks = await files.readEach(cold.map(({ address }) => address));
-    for (const [i, { at }] of cold.entries()) take(at, chunks[i] as Uint8Array);
+    for (const [i, { at }] of cold.entries()) copyValue(at, chunks[i] as Uint8Array);
   }
   return values;
 }

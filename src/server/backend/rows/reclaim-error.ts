@@ -1,11 +1,11 @@
-/** Errors of a defragmentation that has left the backend intact, and so must not end the member. */
+/** Defragmentation errors that leave the backend intact, and so must not be fatal to the member. */
 import { InvariantError } from '../../../base/assert.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import { BackendError, isNoSpace } from '../../../base/ports/backend.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
 import { asFileError } from '../../platform/node-file-system.ts';
 
-/** BACKEND_NO_SPACE for a full disk or an exceeded disk quota, else the FileError behind `error`. */
+/** BACKEND_NO_SPACE for a full disk or an exceeded disk quota, else the underlying FileError. */
 export function reclaimError(error: unknown): BackendError | FileError {
   if (error instanceof InvariantError) throw error;
   const cause = error instanceof BackendError ? error.cause : error;
@@ -14,7 +14,7 @@ export function reclaimError(error: unknown): BackendError | FileError {
   return new BackendError('BACKEND_NO_SPACE', messageOf(failed), failed);
 }
 
-/** Whether {@link reclaimError} has made `error`. */
+/** Whether `error` is of a kind that {@link reclaimError} returns. */
 export function isReclaimError(error: unknown): boolean {
   return isNoSpace(error) || error instanceof FileError;
 }

@@ -1,4 +1,4 @@
-/** Collects what a batch does to packed rows: new ones at the end, and all other changes. */
+/** Collects a batch's changes to packed rows, keeping appends apart from all other changes. */
 import { compareBytes, copyBytes } from '../../../base/bytes.ts';
 import type { BackendRow } from '../../../base/ports/backend.ts';
 import { ChunkBuilder, type PagePool } from './chunk-builder.ts';
@@ -10,7 +10,7 @@ export interface RowChange {
 }
 
 export class RowChanges {
-  /** New rows whose keys are above all others, in order. */
+  /** Appended rows, in order. Their keys are greater than all existing keys. */
   readonly added: ChunkBuilder;
   readonly #others: RowChange[] = [];
 
@@ -18,12 +18,12 @@ export class RowChanges {
     this.added = new ChunkBuilder(pool);
   }
 
-  /** Notes any other change of a row. Of several for one key the last counts. */
+  /** Records a change other than an append. The last change to a key wins. */
   change({ key, value }: RowChange): void {
     this.#others.push({ key: copyBytes(key), value: value && copyBytes(value) });
   }
 
-  /** The changes that {@link change} has noted: one for each key, ascending. */
+  /** The changes that {@link change} has recorded: one per key, in key order. */
   get others(): readonly RowChange[] {
     if (isAscending(this.#others)) return this.#others;
     const sorted = this.#others.toSorted((a, b) => compareBytes(a.key, b.key));
@@ -34,7 +34,7 @@ export class RowChanges {
   }
 }
 
-/** Applies changes to rows; both must ascend by key. Gives undefined if nothing changes. */
+/** Applies changes to rows; both must be in key order. Returns undefined if nothing changes. */
 export function changedRows(
   rows: readonly BackendRow[],
   changes: readonly RowChange[],
@@ -46,10 +46,10 @@ export function changedRows(
     for (; at < rows.length && compareBytes((rows[at] as BackendRow).key, key) < 0; at++) {
       changed.push(rows[at] as BackendRow);
     }
-    const isThere = at < rows.length && compareBytes((rows[at] as BackendRow).key, key) === 0;
-    if (isThere) at++;
+    const exists = at < rows.length && compareBytes((rows[at] as BackendRow).key, key) === 0;
+    if (exists) at++;
     if (value !== undefined) changed.push({ key, value });
-    if (isThere || value !== undefined) isChanged = true;
+    if (exists || value !== undefined) isChanged = true;
   }
   for (; at < rows.length; at++) changed.push(rows[at] as BackendRow);
   return isChanged ? changed : undefined;

@@ -1,4 +1,4 @@
-/** An open row file or key file. Its errors are BackendErrors, and closing waits for its calls. */
+/** An open row file or key file. Throws BackendErrors, and waits for pending I/O before closing. */
 import { assert } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
 import { type BackgroundFile, FileError, type OpenMode } from '../../../base/ports/file-system.ts';
@@ -10,7 +10,7 @@ export class RowFile {
   #sizeBytes: number;
   #isResizing = false;
   /** The number of calls in progress. */
-  #busy = 0;
+  #pendingCalls = 0;
   /** Set by {@link close}; called when the last call has completed. */
   #onIdle: (() => void) | undefined;
 
@@ -24,7 +24,7 @@ export class RowFile {
     return new RowFile(path, await disk.background.open(path, mode).catch(throwBackendError));
   }
 
-  /** Without what a failed append has left. */
+  /** Excludes the bytes that a failed append may have left. */
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
@@ -44,7 +44,7 @@ export class RowFile {
     return this.#use(() => this.#file.dataSync());
   }
 
-  /** Fills `bytes` from `offset` on, and returns them; fewer where the file ends. */
+  /** Reads into `bytes` from `offset`. Returns the filled part, which is shorter at end of file. */
   async read(offset: number, bytes: Uint8Array): Promise<Uint8Array> {
     const count = await this.#use(() => this.#file.read(bytes, offset));
     return count === bytes.length ? bytes : bytes.subarray(0, count);
@@ -60,12 +60,12 @@ export class RowFile {
     }
   }
 
-  /** Closes the file when all operations on it have ended. */
+  /** Closes the file once all operations in progress have completed. */
   async close(): Promise<void> {
     if (this.#onIdle !== undefined) return;
     await new Promise<void>((resolve) => {
       this.#onIdle = resolve;
-      if (this.#busy === 0) resolve();
+      if (this.#pendingCalls === 0) resolve();
     });
     await this.#file.close().catch(throwBackendError);
   }
@@ -83,13 +83,13 @@ export class RowFile {
 
   async #use<T>(run: () => Promise<T>): Promise<T> {
     this.#assertOpen();
-    this.#busy++;
+    this.#pendingCalls++;
     try {
       return await run();
     } catch (error) {
       return throwBackendError(error);
     } finally {
-      this.#leave();
+      this.#endCall();
     }
   }
 
@@ -97,9 +97,9 @@ export class RowFile {
     if (this.#onIdle !== undefined) throw new BackendError('BACKEND_CLOSED', 'backend is closed');
   }
 
-  #leave(): void {
-    this.#busy--;
-    if (this.#busy === 0) this.#onIdle?.();
+  #endCall(): void {
+    this.#pendingCalls--;
+    if (this.#pendingCalls === 0) this.#onIdle?.();
   }
 }
 

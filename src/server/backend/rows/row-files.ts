@@ -1,7 +1,7 @@
 /**
- * The row files of a store, `1.rows`, `2.rows` and so on, which hold the chunks. New chunks go to
- * the last file until it is full. A chunk counts as long as LevelDB has an entry for it; a file
- * without a chunk that counts is removed, and one that is being drained is truncated as it empties.
+ * The row files of a store (`1.rows`, `2.rows`, …), which hold the chunks. New chunks are appended
+ * to the last file until it is full. A chunk is live as long as LevelDB has an entry for it. A file
+ * without live chunks is removed, and a file that is being drained is truncated as it empties.
  */
 
 import { join } from 'node:path';
@@ -19,14 +19,14 @@ import { reclaimError } from './reclaim-error.ts';
 import { RowFile, throwBackendError } from './row-file.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
-/** The size from which a file gets no more chunks; the last batch may take it beyond that. */
+/** The size at which a new file is started. A file's last batch may exceed it. */
 const FILE_BYTES = 64 * 1024 * 1024;
-/** Chunks up to this size are read synchronously into one reused buffer. It fits the default request limit. */
+/** The size of the reused buffer for synchronous reads. It fits the default request size limit. */
 const SCRATCH_BYTES = 2 * 1024 * 1024;
 
 export interface RowFilesOptions {
   readonly machine: Machine;
-  /** The size from which a file gets no more chunks, if it is not the usual one. */
+  /** Overrides {@link FILE_BYTES}. */
   readonly fileBytes?: number | undefined;
   /** Called with the number of a file that is being removed. */
   readonly onRemove?: (number: number) => Promise<void>;
@@ -38,13 +38,13 @@ export interface RowFilesOptions {
 interface CountedFile {
   readonly number: number;
   readonly file: RowFile;
-  /** How many of its bytes belong to chunks that count; the others are garbage. */
+  /** The bytes of its live chunks. The rest of the file is garbage. */
   liveBytes: number;
-  /** Set when no chunk counts any more: the file goes when no read of an earlier epoch is left. */
+  /** The epoch since which it has no live chunk. It is removed once all earlier reads complete. */
   retiredAt: number | undefined;
-  /** Sizes to truncate it to, descending, each when no read of an earlier epoch is left. */
+  /** Pending truncations, by descending size. Each waits for the reads from before its epoch. */
   readonly cuts: { readonly sizeBytes: number; readonly epoch: number }[];
-  /** Whether it has begun to shrink: then it is drained to the end, so that no stubs pile up. */
+  /** Set by the first truncation. The file is then drained fully, so small files do not pile up. */
   isDraining: boolean;
 }
 
@@ -74,7 +74,7 @@ export class RowFiles {
     this.pace = new ReadPace(options.machine.scheduler);
   }
 
-  /** Opens all files, to write to them. A thread that only reads opens files as it needs them. */
+  /** Opens all files for writing. A read-only thread skips this, and opens files on demand. */
   async open(): Promise<void> {
     assert(this.#files.size === 0, 'the row files are opened once');
     for (const name of await this.machine.disk.background.list(this.#folder)) {
@@ -85,7 +85,7 @@ export class RowFiles {
     }
   }
 
-  /** Notes that a chunk counts. Throws BACKEND_CORRUPT when its file ends before it. */
+  /** Counts a chunk as live. Throws BACKEND_CORRUPT if its file is missing or too short. */
   count({ file, offset, length }: ChunkAddress): void {
     const found = this.#files.get(file);
     if (found === undefined || offset + length > found.file.sizeBytes) throw this.#missing(file);
@@ -97,19 +97,19 @@ export class RowFiles {
     found.liveBytes += length;
   }
 
-  /** Notes that the chunk at this address counts no more. */
+  /** Counts a previously live chunk as garbage. */
   discount({ file, length }: ChunkAddress): void {
-    const found = defined(this.#files.get(file), 'a chunk that counts is in a file');
+    const found = defined(this.#files.get(file), 'the file of a live chunk is open');
     found.liveBytes -= length;
     assert(found.liveBytes >= 0, 'a chunk is discounted once');
   }
 
-  /** Forgets which chunks count, so that all can be counted again. */
+  /** Resets the live bytes of all files, so that the chunks can be counted again. */
   discountAll(): void {
     for (const file of this.#files.values()) file.liveBytes = 0;
   }
 
-  /** Removes files in which no chunk counts, when the reads that are going on have ended. */
+  /** Removes the files without live chunks, once the reads in progress have completed. */
   retireEmpty(): void {
     for (const file of this.#files.values()) {
       const isNeeded = file.liveBytes > 0 || file.number >= this.#last;
@@ -119,8 +119,8 @@ export class RowFiles {
   }
 
   /**
-   * Truncates a file other than the last, when the reads that are going on have ended. LevelDB must
-   * have no entry for a chunk beyond `sizeBytes`, on disk too.
+   * Truncates a file other than the last, once the reads in progress have completed. The LevelDB
+   * entries of all chunks beyond `sizeBytes` must already be durably removed or replaced.
    */
   truncate(number: number, sizeBytes: number): void {
     const found = this.#files.get(number);
@@ -137,7 +137,7 @@ export class RowFiles {
     return [...this.#files.values()].some(isFreeing);
   }
 
-  /** Resolves when the removals and truncations that wait for no read are done. */
+  /** Resolves when all removals and truncations are done, except those that an open read blocks. */
   freed(): Promise<void> {
     return this.#freeing;
   }
@@ -159,11 +159,11 @@ export class RowFiles {
   }
 
   /**
-   * Writes the pages to the last file and syncs it. Returns the place of their first byte. The
-   * caller has to {@link count} the chunks.
+   * Appends the pages to the last file and syncs it. Returns the file and offset of their first
+   * byte. The caller must {@link count} the chunks.
    *
-   * If pages that are `optional` cannot be written, the file is put back as it was and this rejects
-   * with what {@link reclaimError} makes of the cause. A failed sync is always BACKEND_IO.
+   * If an `optional` write fails, the file is truncated to its previous size, and this rejects with
+   * a {@link reclaimError}. A failed sync is always BACKEND_IO.
    */
   async append(
     pages: readonly Uint8Array[],
@@ -172,7 +172,7 @@ export class RowFiles {
     const fail = (error: unknown): never => {
       throw optional ? reclaimError(error) : error;
     };
-    const { number, file } = await this.#lastWithRoom().catch(fail);
+    const { number, file } = await this.#fileForAppend().catch(fail);
     const offset = file.sizeBytes;
     assert(offset < 2 ** 32, 'an offset fits into a chunk address');
     await file.append(pages).catch(async (error: unknown) => {
@@ -183,7 +183,7 @@ export class RowFiles {
     return { file: number, offset };
   }
 
-  /** See `Backend.deferSyncs`. Each sync then overlaps the next append, which reports its failure. */
+  /** See `Backend.deferSyncs`. Each sync overlaps the next append, which reports its failure. */
   deferSyncs(): () => Promise<void> {
     assert(this.#last === 0, 'only a new backend, which a crash discards, defers its syncs');
     this.#defersSyncs = true;
@@ -200,7 +200,7 @@ export class RowFiles {
     else await this.#syncing;
   }
 
-  /** How many bytes of all files are garbage: they belong to no chunk that counts. */
+  /** The bytes in all files that belong to no live chunk. */
   get garbageBytes(): number {
     let bytes = 0;
     for (const { file, liveBytes } of this.#files.values()) bytes += file.sizeBytes - liveBytes;
@@ -217,7 +217,10 @@ export class RowFiles {
     return bytes;
   }
 
-  /** The files that are being drained, then those of which more than `share` is garbage; never the last. */
+  /**
+   * The files to drain: first the partly drained files, then those whose garbage ratio exceeds
+   * `share`. Never includes the last file.
+   */
   toDrain(share: number): number[] {
     return [...this.#files.values()]
       .filter((file) => file.number !== this.#last && file.liveBytes > 0)
@@ -237,8 +240,8 @@ export class RowFiles {
   }
 
   /**
-   * Reads the chunks at these addresses, in any order; an address may be there twice. Gives
-   * undefined where there is no address. Rejects with BACKEND_CORRUPT.
+   * Like {@link read}, but addresses may be unsorted, repeated or undefined. The result for an
+   * undefined address is undefined. Rejects with BACKEND_CORRUPT.
    */
   async readEach(
     addresses: readonly (ChunkAddress | undefined)[],
@@ -249,15 +252,15 @@ export class RowFiles {
       .sort((a, b) => a.file - b.file || a.offset - b.offset);
     const distinct = sorted.filter((address, at) => !isSame(address, sorted[at - 1]));
     const chunks = await this.read(distinct, target);
-    const byPlace = new Map(distinct.map((address, at) => [placeOf(address), chunks[at]]));
+    const byLocation = new Map(distinct.map((address, at) => [locationOf(address), chunks[at]]));
     return addresses.map((address) =>
-      address === undefined ? undefined : byPlace.get(placeOf(address)),
+      address === undefined ? undefined : byLocation.get(locationOf(address)),
     );
   }
 
   /**
-   * Reads the chunks at these addresses, those that are neighbours at once, into `target` as far as
-   * they fit. Rejects with BACKEND_CORRUPT when a checksum is wrong.
+   * Reads the chunks at these addresses, into `target` as far as they fit. Adjacent chunks share
+   * one read. Rejects with BACKEND_CORRUPT on a checksum mismatch.
    */
   async read(addresses: readonly ChunkAddress[], target?: Uint8Array): Promise<Uint8Array[]> {
     const files = new Map<number, RowFile>();
@@ -266,17 +269,17 @@ export class RowFiles {
       files.set(number, (this.#files.get(number) ?? (await this.#add(number, 'read'))).file);
     }
     const chunks = await readExtents(addresses, (number) => files.get(number) as RowFile, target);
-    return addresses.map((address, at) => this.#checked(address, chunks[at] as Uint8Array));
+    return addresses.map((address, at) => this.#verifyChunk(address, chunks[at] as Uint8Array));
   }
 
   /**
-   * The chunk as a view that is valid until the next call. Reading it again costs nothing: rows that
-   * are read together were often written together.
+   * Returns the chunk as a view that is valid until the next call. The last chunk is cached, since
+   * rows that are read together were often written together.
    */
   readSync(address: ChunkAddress): Uint8Array {
     const last = this.#lastRead;
     if (last?.address.crc === address.crc && isSame(address, last.address)) return last.chunk;
-    const { file } = defined(this.#files.get(address.file), 'a chunk that counts is in a file');
+    const { file } = defined(this.#files.get(address.file), 'the file of a live chunk is open');
     const { offset, length } = address;
     const target =
       length > SCRATCH_BYTES ? new Uint8Array(length) : this.#scratch.subarray(0, length);
@@ -285,7 +288,7 @@ export class RowFiles {
     const startMs = clock.monotonicMs();
     const bytes = file.readSync(offset, target);
     this.pace.observe(length, startMs, clock.monotonicMs());
-    const chunk = this.#checked(address, bytes);
+    const chunk = this.#verifyChunk(address, bytes);
     this.#lastRead = { address, chunk };
     return chunk;
   }
@@ -320,7 +323,7 @@ export class RowFiles {
     try {
       await this.machine.disk.background.syncDirectory(this.#folder);
     } catch (error) {
-      // A failed sync is never repeated: the next attempt creates the name again.
+      // A failed sync is not safe to retry, so the next attempt must create the file again.
       this.#remove(number, file);
       await this.#freeing;
       throwBackendError(error);
@@ -328,12 +331,12 @@ export class RowFiles {
     this.#last++;
   }
 
-  async #lastWithRoom(): Promise<CountedFile> {
+  async #fileForAppend(): Promise<CountedFile> {
     const { fileBytes = FILE_BYTES } = this.#options;
     const last = this.#files.get(this.#last);
     if (last !== undefined && last.file.sizeBytes < fileBytes) return last;
     await this.#beginFile();
-    return defined(this.#files.get(this.#last), 'it was made just now');
+    return defined(this.#files.get(this.#last), 'the last file was just created');
   }
 
   async #add(number: number, mode: OpenMode): Promise<CountedFile> {
@@ -343,7 +346,7 @@ export class RowFiles {
     return added;
   }
 
-  /** Begins the removals and truncations that no read is in the way of. */
+  /** Starts the removals and truncations that no open read blocks. */
   #free(): void {
     for (const { number, file, retiredAt, cuts } of this.#files.values()) {
       if (retiredAt !== undefined && !this.reads.hasBefore(retiredAt)) {
@@ -352,7 +355,7 @@ export class RowFiles {
         const due = cuts.findLastIndex(({ epoch }) => !this.reads.hasBefore(epoch));
         const cut = cuts.splice(0, due + 1).at(-1);
         if (cut === undefined) continue;
-        // The size may be a stale one, which a truncation that was queued earlier has undercut.
+        // A truncation that was queued earlier may already have made the file shorter.
         this.#queue(() => file.truncate(Math.min(cut.sizeBytes, file.sizeBytes)));
       }
     }
@@ -375,12 +378,12 @@ export class RowFiles {
     });
   }
 
-  #checked(address: ChunkAddress, bytes: Uint8Array): Uint8Array {
+  #verifyChunk(address: ChunkAddress, bytes: Uint8Array): Uint8Array {
     if (bytes.length === address.length && crc32(bytes) === address.crc) return bytes;
     this.#corrupt.add(address.file);
     this.#options.onCorrupt?.(address.file);
-    const place = `${address.file}.rows, offset ${address.offset}`;
-    throw new BackendError('BACKEND_CORRUPT', `rows in ${place} are corrupt: checksum mismatch`);
+    const location = `${address.file}.rows, offset ${address.offset}`;
+    throw new BackendError('BACKEND_CORRUPT', `rows in ${location} are corrupt: checksum mismatch`);
   }
 
   #missing(number: number): BackendError {
@@ -397,11 +400,11 @@ function hasGarbage({ file, liveBytes }: CountedFile, share: number): boolean {
   return file.sizeBytes - liveBytes > share * file.sizeBytes;
 }
 
-/** File and offset of a chunk as one number, to compare places: offsets have 32 bits. */
-function placeOf({ file, offset }: ChunkAddress): number {
+/** Combines a chunk's file and 32-bit offset into one comparable number. */
+function locationOf({ file, offset }: ChunkAddress): number {
   return file * 2 ** 32 + offset;
 }
 
 function isSame(address: ChunkAddress, other: ChunkAddress | undefined): boolean {
-  return other !== undefined && placeOf(other) === placeOf(address);
+  return other !== undefined && locationOf(other) === locationOf(address);
 }

@@ -157,10 +157,10 @@ describe('snapshot thread', () => {
   });
 
   it('parts that nobody takes -> no more than partsAheadMax are sent', async (t) => {
-    const { folder } = await filled(t);
+    const { folder: directory } = await filled(t);
     assert.ok(ROWS * VALUE_BYTES > (PARTS_AHEAD_MAX + 2) * PART_BYTES);
     const script = '../../../../src/server/backend/snapshot-thread-worker.js';
-    const worker = new Worker(new URL(script, import.meta.url), { workerData: { folder } });
+    const worker = new Worker(new URL(script, import.meta.url), { workerData: { directory } });
     let parts = 0;
     const sent = new Promise<void>((resolve) => {
       worker.on('message', ({ kind }: SnapshotThreadMessage) => {
