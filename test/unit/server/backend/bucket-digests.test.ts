@@ -1,4 +1,4 @@
-/** Changes LevelDB's rows with valid checksums throughout, as its merge of a corrupt table does. */
+/** Simulates LevelDB's compaction of a corrupt table: rows change, but all checksums are valid. */
 import assert from 'node:assert/strict';
 import { cp, mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -15,22 +15,26 @@ import { BackendSnapshot } from '../../../../src/server/snapshot/backend-snapsho
 
 const OPTIONS = { unsafeNoFsync: true, rowFileBytes: 1000 };
 const CORRUPT = { code: 'BACKEND_CORRUPT' };
-/** Keys and values of LevelDB are in hex here. */
+/** The key of the digests row. This file writes LevelDB's keys and values in hex. */
 const DIGESTS = '0001';
 
 const BUCKETS = [Bucket.own, Bucket.auth, Bucket.authUsers, Bucket.lease, Bucket.meta];
 
 type Row = readonly [key: string, value: string | undefined];
 
-async function temporaryFolder(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'etcd-ts-digests-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  return folder;
+async function temporaryDirectory(t: TestContext): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'etcd-ts-digests-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  return directory;
 }
 
-/** Also works while the backend is open. */
-async function inLevel<T>(folder: string, use: (db: Level) => Promise<T>): Promise<T> {
-  const db = new Level(folder, { keyEncoding: 'hex', valueEncoding: 'hex', multithreading: true });
+/** Runs `use` on the raw LevelDB store. Also works while the backend is open. */
+async function withRawLevel<T>(directory: string, use: (db: Level) => Promise<T>): Promise<T> {
+  const db = new Level(directory, {
+    keyEncoding: 'hex',
+    valueEncoding: 'hex',
+    multithreading: true,
+  });
   try {
     return await use(db);
   } finally {
@@ -38,22 +42,22 @@ async function inLevel<T>(folder: string, use: (db: Level) => Promise<T>): Promi
   }
 }
 
-function rawRows(folder: string): Promise<Map<string, string>> {
-  return inLevel(folder, async (db) => new Map(await db.iterator().all()));
+function rawRows(directory: string): Promise<Map<string, string>> {
+  return withRawLevel(directory, async (db) => new Map(await db.iterator().all()));
 }
 
-function setRows(folder: string, ...rows: Row[]): Promise<void> {
-  return inLevel(folder, async (db) => {
+function setRows(directory: string, ...rows: Row[]): Promise<void> {
+  return withRawLevel(directory, async (db) => {
     for (const [key, value] of rows) await (value === undefined ? db.del(key) : db.put(key, value));
   });
 }
 
-/** Opens the backend, and reads its leases as a start does. */
+/** Opens the backend, and scans its leases as a member does at startup. */
 async function withBackend(
-  folder: string,
+  directory: string,
   use?: (backend: PackedBackend) => Promise<void>,
 ): Promise<void> {
-  const backend = await PackedBackend.open(folder, 'create', OPTIONS);
+  const backend = await PackedBackend.open(directory, 'create', OPTIONS);
   try {
     await allRows(backend, Bucket.lease);
     await use?.(backend);
@@ -63,8 +67,8 @@ async function withBackend(
 }
 
 /** Commits four batches, each of which adds, replaces and removes rows of several buckets. */
-function write(folder: string): Promise<void> {
-  return withBackend(folder, async (backend) => {
+function write(directory: string): Promise<void> {
+  return withBackend(directory, async (backend) => {
     const buffer = new WriteBuffer(await loadMeta(backend), backend);
     for (let batch = 0; batch < 4; batch++) {
       const n = buffer.appliedIndex + 1;
@@ -93,12 +97,12 @@ async function readSnapshot(backend: PackedBackend, format: 'bbolt' | 'rows'): P
 }
 
 describe('BACKEND-I2: bucket digests', () => {
-  it('any row lost, back, or in an older version -> every start fails, and no row file is removed', async (t) => {
-    const [folder, copy] = [await temporaryFolder(t), await temporaryFolder(t)];
-    await write(folder);
-    const older = await rawRows(folder);
-    await write(folder);
-    const newer = await rawRows(folder);
+  it('a lost, resurrected or stale row -> every open fails, and no row file is removed', async (t) => {
+    const [directory, copy] = [await temporaryDirectory(t), await temporaryDirectory(t)];
+    await write(directory);
+    const older = await rawRows(directory);
+    await write(directory);
+    const newer = await rawRows(directory);
     const faults: Row[] = [
       ...[...newer.keys()].map((key): Row => [key, undefined]),
       ...[...older].filter(([key, value]) => newer.get(key) !== value),
@@ -108,11 +112,11 @@ describe('BACKEND-I2: bucket digests', () => {
       (await readdir(path)).filter((f) => f.endsWith('rows'));
     for (const fault of faults) {
       await rm(copy, { recursive: true });
-      await cp(folder, copy, { recursive: true });
+      await cp(directory, copy, { recursive: true });
       await setRows(copy, fault);
       await assert.rejects(withBackend(copy), CORRUPT, fault[0]);
       await assert.rejects(withBackend(copy), CORRUPT, fault[0]);
-      assert.deepEqual(await rowFiles(copy), await rowFiles(folder));
+      assert.deepEqual(await rowFiles(copy), await rowFiles(directory));
     }
   });
 
@@ -121,13 +125,14 @@ describe('BACKEND-I2: bucket digests', () => {
     ['key', '15'],
   ] as const) {
     it(`a row of ${name} lost while the backend is open -> the scrub, snapshots and the next start fail`, async (t) => {
-      const folder = await temporaryFolder(t);
-      await write(folder);
-      const key = [...(await rawRows(folder)).keys()].find((one) => one.startsWith(bucket)) ?? '';
+      const directory = await temporaryDirectory(t);
+      await write(directory);
+      const key =
+        [...(await rawRows(directory)).keys()].find((one) => one.startsWith(bucket)) ?? '';
       const error = { ...CORRUPT, message: new RegExp(`bucket ${name} does not match its digest`) };
-      await withBackend(folder, async (backend) => {
+      await withBackend(directory, async (backend) => {
         await verifyRows(backend, new Uint8Array(0), 9);
-        await setRows(folder, [key, undefined]);
+        await setRows(directory, [key, undefined]);
         const batch = backend.batch();
         batch.put(Bucket.key, revisionKey(99, 0), Uint8Array.of(1));
         await batch.commit();
@@ -135,42 +140,43 @@ describe('BACKEND-I2: bucket digests', () => {
         await assert.rejects(readSnapshot(backend, 'bbolt'), error);
         await assert.rejects(readSnapshot(backend, 'rows'), error);
       });
-      await assert.rejects(withBackend(folder), error);
+      await assert.rejects(withBackend(directory), error);
     });
   }
 
-  it('the digests lost or outdated while the backend is open -> reported', async (t) => {
-    const folder = await temporaryFolder(t);
-    await write(folder);
-    const older = (await rawRows(folder)).get(DIGESTS);
-    await write(folder);
-    await withBackend(folder, async (backend) => {
+  it('the digests row is lost or stale while the backend is open -> verify fails', async (t) => {
+    const directory = await temporaryDirectory(t);
+    await write(directory);
+    const older = (await rawRows(directory)).get(DIGESTS);
+    await write(directory);
+    await withBackend(directory, async (backend) => {
       for (const value of [older, undefined]) {
-        await setRows(folder, [DIGESTS, value]);
+        await setRows(directory, [DIGESTS, value]);
         await assert.rejects(backend.verify(), CORRUPT);
       }
     });
   });
 });
 
-describe('BACKEND-I3: an earlier release, which leaves the digests as they are', () => {
-  const defragment = (folder: string) => withBackend(folder, (backend) => backend.compact({}));
+describe('BACKEND-I3: an earlier release that does not update the digests', () => {
+  const defragment = (directory: string) =>
+    withBackend(directory, (backend) => backend.compact({}));
   const cases = [
     { name: 'has created the store', work: write, hasDigests: false },
     { name: 'has committed batches', work: write, hasDigests: true },
     { name: 'has only defragmented', work: defragment, hasDigests: true },
   ];
   for (const { name, work, hasDigests } of cases) {
-    it(`${name} -> the store opens, and is protected from then on`, async (t) => {
-      const folder = await temporaryFolder(t);
-      await write(folder);
-      const before = (await rawRows(folder)).get(DIGESTS);
-      await work(folder);
-      assert.notEqual((await rawRows(folder)).get(DIGESTS), before);
-      await setRows(folder, [DIGESTS, hasDigests ? before : undefined]);
-      await withBackend(folder, (backend) => backend.verify());
-      await setRows(folder, ['1100', undefined]);
-      await assert.rejects(withBackend(folder), CORRUPT);
+    it(`${name} -> the store opens, and later corruption is detected`, async (t) => {
+      const directory = await temporaryDirectory(t);
+      await write(directory);
+      const before = (await rawRows(directory)).get(DIGESTS);
+      await work(directory);
+      assert.notEqual((await rawRows(directory)).get(DIGESTS), before);
+      await setRows(directory, [DIGESTS, hasDigests ? before : undefined]);
+      await withBackend(directory, (backend) => backend.verify());
+      await setRows(directory, ['1100', undefined]);
+      await assert.rejects(withBackend(directory), CORRUPT);
     });
   }
 });

@@ -1,4 +1,4 @@
-/** Tests what LevelDB adds to the backend contract: files, locks between processes, damage. */
+/** Tests what LevelDB adds to the backend contract: files, locks between processes, corruption. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { cp, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises';
@@ -18,30 +18,30 @@ function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
   return (error) => error instanceof BackendError && error.code === code;
 }
 
-async function temporaryFolder(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'etcd-ts-level-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  return folder;
+async function temporaryDirectory(t: TestContext): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'etcd-ts-level-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  return directory;
 }
 
-test('sizeBytes: the folder cannot be read at the moment -> the last size, no failure', async (t) => {
-  const folder = await temporaryFolder(t);
-  const backend = await LevelBackend.open(folder, 'create');
+test('sizeBytes: the directory cannot be listed -> returns the last known size', async (t) => {
+  const directory = await temporaryDirectory(t);
+  const backend = await LevelBackend.open(directory, 'create');
   const size = await backend.sizeBytes();
   assert.ok(size > 0);
-  await rename(folder, `${folder}-away`);
+  await rename(directory, `${directory}-away`);
   assert.equal(await backend.sizeBytes(), size);
-  await rename(`${folder}-away`, folder);
+  await rename(`${directory}-away`, directory);
   await backend.close();
 });
 
 const BATCHES = 5;
-/** Longer than a block of LevelDB's log (32 KiB): damage takes the rest of a block with it. */
+/** Longer than a block of LevelDB's log (32 KiB), since LevelDB skips the rest of a bad block. */
 const VALUE_BYTES = 50_000;
 
-/** Writes five batches of one entry and revision each. All stay in LevelDB's log, in no table. */
-async function writeFiveBatches(folder: string): Promise<void> {
-  const backend = await LevelBackend.open(folder, 'create');
+/** Writes five batches of one revision each. All stay in LevelDB's log; none reaches a table. */
+async function writeFiveBatches(directory: string): Promise<void> {
+  const backend = await LevelBackend.open(directory, 'create');
   const buffer = new WriteBuffer(await loadMeta(backend), backend);
   for (let index = 1; index <= BATCHES; index++) {
     const kv = new Uint8Array(VALUE_BYTES).map((_, at) => (at * at + index * at) >>> 3);
@@ -53,21 +53,24 @@ async function writeFiveBatches(folder: string): Promise<void> {
 }
 
 /** Flips a bit in the newest file with this extension. */
-async function damage(folder: string, extension: string, at: (size: number) => number) {
-  const names = (await readdir(folder)).filter((each) => each.endsWith(extension));
+async function corruptNewest(directory: string, extension: string, at: (size: number) => number) {
+  const names = (await readdir(directory)).filter((each) => each.endsWith(extension));
   const name = names.sort().at(-1);
   assert.ok(name !== undefined);
-  const path = join(folder, name);
+  const path = join(directory, name);
   await flipBit(path, at((await stat(path)).size));
 }
 
-/** Finds the table that has these bytes, and where they are in it. */
-async function placeOf(folder: string, bytes: Uint8Array): Promise<{ name: string; at: number }> {
-  for (const name of await readdir(folder)) {
-    const at = (await readFile(join(folder, name))).indexOf(bytes);
+/** Finds the table file that contains `bytes`, and their offset in it. */
+async function findInTables(
+  directory: string,
+  bytes: Uint8Array,
+): Promise<{ name: string; at: number }> {
+  for (const name of await readdir(directory)) {
+    const at = (await readFile(join(directory, name))).indexOf(bytes);
     if (at >= 0 && name.endsWith('.ldb')) return { name, at };
   }
-  return assert.fail('in no table');
+  return assert.fail('no table contains the bytes');
 }
 
 async function flipBit(path: string, at: number): Promise<void> {
@@ -77,26 +80,26 @@ async function flipBit(path: string, at: number): Promise<void> {
   await writeFile(path, bytes, { flag: 'r+' });
 }
 
-describe('LevelDB backend: damage', () => {
-  test('one bit flipped in an early batch -> start refuses with BACKEND_CORRUPT', async (t) => {
-    const folder = await temporaryFolder(t);
-    await writeFiveBatches(folder);
-    await damage(folder, '.log', () => VALUE_BYTES * 1.5);
+describe('LevelDB backend: corruption', () => {
+  test('a bit flipped in an early batch of the log -> open fails with BACKEND_CORRUPT', async (t) => {
+    const directory = await temporaryDirectory(t);
+    await writeFiveBatches(directory);
+    await corruptNewest(directory, '.log', () => VALUE_BYTES * 1.5);
     // LevelDB itself reports nothing: it keeps the last batch, and drops an earlier one.
-    await assert.rejects(LevelBackend.open(folder, 'existing'), hasCode('BACKEND_CORRUPT'));
+    await assert.rejects(LevelBackend.open(directory, 'existing'), hasCode('BACKEND_CORRUPT'));
   });
 
-  test('the last batch damaged -> the state is that of the batch before', async (t) => {
-    const folder = await temporaryFolder(t);
-    await writeFiveBatches(folder);
-    await damage(folder, '.log', (size) => size - 10);
-    const backend = await LevelBackend.open(folder, 'existing');
+  test('the last batch of the log is corrupt -> the store opens at the previous batch', async (t) => {
+    const directory = await temporaryDirectory(t);
+    await writeFiveBatches(directory);
+    await corruptNewest(directory, '.log', (size) => size - 10);
+    const backend = await LevelBackend.open(directory, 'existing');
     assert.equal((await loadMeta(backend)).consistentIndex, BATCHES - 1);
     await backend.close();
   });
 
-  test('a bit flipped anywhere in a row of an open store -> the row is refused, however it is read', async (t) => {
-    const written = await temporaryFolder(t);
+  test('a bit flipped anywhere in a row of an open store -> reads and scans fail with BACKEND_CORRUPT', async (t) => {
+    const written = await temporaryDirectory(t);
     const key = Uint8Array.of(7, 8, 9);
     // Random bytes, which cannot be compressed.
     const random = new SeededRandom(1);
@@ -107,15 +110,15 @@ describe('LevelDB backend: damage', () => {
     await batch.commit();
     await first.compact({});
     await first.close();
-    const { name, at } = await placeOf(written, value);
-    // Offsets of the key's last byte (8 bytes of LevelDB's follow), the value and the seal.
+    const { name, at } = await findInTables(written, value);
+    // Offsets in the key (before LevelDB's 8-byte suffix), the value and the checksum.
     for (const offset of [-9, 0, 2500, 4999, 5000, 5003]) {
-      const folder = await temporaryFolder(t);
-      await cp(written, folder, { recursive: true });
-      const backend = await LevelBackend.open(folder, 'existing');
-      await flipBit(join(folder, name), at + offset);
+      const directory = await temporaryDirectory(t);
+      await cp(written, directory, { recursive: true });
+      const backend = await LevelBackend.open(directory, 'existing');
+      await flipBit(join(directory, name), at + offset);
       const isCorrupt = hasCode('BACKEND_CORRUPT');
-      const isRefused = async (): Promise<void> => {
+      const assertReadsFail = async (): Promise<void> => {
         if (offset >= 0) {
           assert.throws(() => backend.getSync(Bucket.key, key), isCorrupt, `byte ${offset}`);
           await assert.rejects(backend.getMany(Bucket.key, [key]), isCorrupt);
@@ -124,42 +127,42 @@ describe('LevelDB backend: damage', () => {
         await assert.rejects(cursor.next(10), isCorrupt);
         await cursor.close();
       };
-      await isRefused();
-      // The damaged row stays damaged when tables are merged.
+      await assertReadsFail();
+      // The corruption is still detected after LevelDB has compacted the table.
       await backend.compact({});
-      await isRefused();
+      await assertReadsFail();
       await backend.close();
     }
   });
 
-  test('a store whose rows have no seals, or a damaged first row -> BACKEND_CORRUPT at open', async (t) => {
-    const folder = await temporaryFolder(t);
-    const db = new Level(folder);
+  test('a LevelDB store without the format row -> BACKEND_CORRUPT at open', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const db = new Level(directory);
     await db.open();
     await db.close();
-    await assert.rejects(LevelBackend.open(folder, 'existing'), (error) => {
+    await assert.rejects(LevelBackend.open(directory, 'existing'), (error) => {
       assert.ok(hasCode('BACKEND_CORRUPT')(error));
-      return error instanceof Error && error.message.includes(folder);
+      return error instanceof Error && error.message.includes(directory);
     });
   });
 
   test('a table missing -> BACKEND_CORRUPT at open', async (t) => {
-    const folder = await temporaryFolder(t);
-    await writeFiveBatches(folder);
-    await (await LevelBackend.open(folder, 'existing')).close();
-    for (const name of await readdir(folder)) {
-      if (name.endsWith('.ldb')) await rm(join(folder, name));
+    const directory = await temporaryDirectory(t);
+    await writeFiveBatches(directory);
+    await (await LevelBackend.open(directory, 'existing')).close();
+    for (const name of await readdir(directory)) {
+      if (name.endsWith('.ldb')) await rm(join(directory, name));
     }
-    await assert.rejects(LevelBackend.open(folder, 'existing'), hasCode('BACKEND_CORRUPT'));
+    await assert.rejects(LevelBackend.open(directory, 'existing'), hasCode('BACKEND_CORRUPT'));
   });
 });
 
 describe('LevelDB backend: syncs', () => {
   for (const unsafeNoFsync of [false, true]) {
-    test(`a commit is ${unsafeNoFsync ? 'not synced when told so' : 'synced'}`, async (t) => {
+    test(`a commit is ${unsafeNoFsync ? 'not synced with unsafeNoFsync' : 'synced'}`, async (t) => {
       const batches = t.mock.method(Level.prototype, 'batch');
-      const folder = await temporaryFolder(t);
-      const backend = await LevelBackend.open(folder, 'create', { unsafeNoFsync });
+      const directory = await temporaryDirectory(t);
+      const backend = await LevelBackend.open(directory, 'create', { unsafeNoFsync });
       const batch = backend.batch();
       const levelBatch = batches.mock.calls.at(-1)?.result as { write(options: object): unknown };
       const write = t.mock.method(levelBatch, 'write');
@@ -172,13 +175,13 @@ describe('LevelDB backend: syncs', () => {
 });
 
 describe('LevelDB backend: open', () => {
-  test('an empty folder that should hold a store -> BACKEND_CORRUPT', async (t) => {
-    const folder = await temporaryFolder(t);
-    await assert.rejects(LevelBackend.open(folder, 'existing'), hasCode('BACKEND_CORRUPT'));
+  test('an empty directory in mode existing -> BACKEND_CORRUPT', async (t) => {
+    const directory = await temporaryDirectory(t);
+    await assert.rejects(LevelBackend.open(directory, 'existing'), hasCode('BACKEND_CORRUPT'));
   });
 
-  test('a folder that cannot be made -> BACKEND_IO that names it', async (t) => {
-    const file = join(await temporaryFolder(t), 'file');
+  test('the directory cannot be created -> BACKEND_IO with its path', async (t) => {
+    const file = join(await temporaryDirectory(t), 'file');
     await writeFile(file, '');
     await assert.rejects(LevelBackend.open(join(file, 'kv'), 'create'), (error) => {
       assert.ok(hasCode('BACKEND_IO')(error));
@@ -186,12 +189,12 @@ describe('LevelDB backend: open', () => {
     });
   });
 
-  test('open in another process -> BACKEND_LOCKED that names the folder', async (t) => {
-    const folder = await temporaryFolder(t);
+  test('already open in another process -> BACKEND_LOCKED with the path', async (t) => {
+    const directory = await temporaryDirectory(t);
     const module = new URL('../../../../src/server/backend/level-backend.js', import.meta.url);
     const script = `
       const { LevelBackend } = await import(${JSON.stringify(module.href)});
-      await LevelBackend.open(${JSON.stringify(folder)}, 'create');
+      await LevelBackend.open(${JSON.stringify(directory)}, 'create');
       console.log('open');
       process.stdin.resume();`;
     const child = spawn(process.execPath, ['--input-type=module', '-e', script], {
@@ -199,22 +202,24 @@ describe('LevelDB backend: open', () => {
     });
     t.after(() => child.kill('SIGKILL'));
     await new Promise((resolve) => child.stdout.once('data', resolve));
-    await assert.rejects(LevelBackend.open(folder, 'existing'), (error) => {
+    await assert.rejects(LevelBackend.open(directory, 'existing'), (error) => {
       assert.ok(hasCode('BACKEND_LOCKED')(error));
-      return error instanceof Error && error.message === `${folder} is in use by another process`;
+      return (
+        error instanceof Error && error.message === `${directory} is in use by another process`
+      );
     });
-    const ended = new Promise((resolve) => child.once('exit', resolve));
+    const exited = new Promise((resolve) => child.once('exit', resolve));
     child.kill('SIGKILL');
-    await ended;
-    // The lock ends with its process, however that ends.
-    await (await LevelBackend.open(folder, 'existing')).close();
+    await exited;
+    // The lock is released when its process exits, even on SIGKILL.
+    await (await LevelBackend.open(directory, 'existing')).close();
   });
 });
 
 describe('LevelDB backend: meters', () => {
-  test('commits and open views -> counted', async (t) => {
+  test('counts commits and open views', async (t) => {
     const meters = new BackendMeters();
-    const backend = await PackedBackend.open(await temporaryFolder(t), 'create', { meters });
+    const backend = await PackedBackend.open(await temporaryDirectory(t), 'create', { meters });
     const batch = backend.batch();
     batch.put(Bucket.meta, Uint8Array.of(1), Uint8Array.of(2));
     await batch.commit();

@@ -10,7 +10,7 @@ import { tableFault } from '../../../../src/server/backend/level-files/table.ts'
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 
 interface Store {
-  readonly folder: string;
+  readonly directory: string;
   /** Paths of the newest table and of the manifest. */
   readonly table: string;
   readonly manifest: string;
@@ -26,24 +26,25 @@ async function putRows(backend: LevelBackend, rows: number): Promise<void> {
   await batch.commit();
 }
 
-/** The manifest ends with edits that LevelDB has appended while the store was open. */
-async function store(t: TestContext, rows: number): Promise<Store> {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-level-files-'));
-  t.after(() => fs.rmSync(folder, { recursive: true, force: true }));
-  const backend = await LevelBackend.open(folder, 'create', { unsafeNoFsync: true });
+/** Creates a store whose manifest ends with edits that LevelDB appended while it was open. */
+async function createStore(t: TestContext, rows: number): Promise<Store> {
+  const directory = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-level-files-'));
+  t.after(() => fs.rmSync(directory, { recursive: true, force: true }));
+  const backend = await LevelBackend.open(directory, 'create', { unsafeNoFsync: true });
   await putRows(backend, rows);
   await backend.compact({});
   await backend.close();
-  const names = fs.readdirSync(folder).sort();
-  const last = (pattern: RegExp) => join(folder, names.findLast((one) => pattern.test(one)) ?? '');
-  return { folder, table: last(/ldb$/), manifest: last(/^MANIFEST/) };
+  const names = fs.readdirSync(directory).sort();
+  const last = (pattern: RegExp) =>
+    join(directory, names.findLast((one) => pattern.test(one)) ?? '');
+  return { directory, table: last(/ldb$/), manifest: last(/^MANIFEST/) };
 }
 
-function contents(folder: string): [string, Buffer][] {
-  return fs.readdirSync(folder).map((name) => [name, fs.readFileSync(join(folder, name))]);
+function contents(directory: string): [string, Buffer][] {
+  return fs.readdirSync(directory).map((name) => [name, fs.readFileSync(join(directory, name))]);
 }
 
-function naming(path: string): object {
+function corruptionIn(path: string): object {
   return { code: 'BACKEND_CORRUPT', message: new RegExp(`${path} is corrupt`) };
 }
 
@@ -53,8 +54,8 @@ describe("LevelDB's files", () => {
     { rows: 400, step: 1 },
     { rows: 30_000, step: 9973 },
   ]) {
-    it(`a bit flipped in a table of ${rows} rows -> found, except in the footer's padding`, async (t) => {
-      const table = fs.readFileSync((await store(t, rows)).table);
+    it(`a bit flipped in a table of ${rows} rows -> detected, except in the footer's padding`, async (t) => {
+      const table = fs.readFileSync((await createStore(t, rows)).table);
       assert.equal(tableFault(table), undefined);
       for (let at = 0; at < table.length; at += step) {
         const byte = table[at] as number;
@@ -66,49 +67,49 @@ describe("LevelDB's files", () => {
     });
   }
 
-  it('a corrupt or truncated table -> opening fails, names it, and changes no file', async (t) => {
-    const { folder, table } = await store(t, 400);
+  it('a corrupt or truncated table -> open fails with its path, and changes no file', async (t) => {
+    const { directory, table } = await createStore(t, 400);
     const bytes = fs.readFileSync(table);
     for (const corrupt of [Buffer.from(bytes).fill(0, 5000, 5004), bytes.subarray(0, -1)]) {
       fs.writeFileSync(table, corrupt);
-      const before = contents(folder);
-      await assert.rejects(LevelBackend.open(folder, 'existing'), naming(table));
-      assert.deepEqual(contents(folder), before);
+      const before = contents(directory);
+      await assert.rejects(LevelBackend.open(directory, 'existing'), corruptionIn(table));
+      assert.deepEqual(contents(directory), before);
     }
   });
 
-  it('a table corrupted while the store is open -> verify names it', async (t) => {
-    const { folder, table } = await store(t, 400);
-    const backend = await LevelBackend.open(folder, 'existing');
+  it('a table corrupted while the store is open -> verify fails with its path', async (t) => {
+    const { directory, table } = await createStore(t, 400);
+    const backend = await LevelBackend.open(directory, 'existing');
     await backend.verify();
     fs.writeFileSync(table, fs.readFileSync(table).fill(0, 5000, 5004), { flag: 'r+' });
-    await assert.rejects(backend.verify(), naming(table));
+    await assert.rejects(backend.verify(), corruptionIn(table));
     await backend.close();
   });
 
   it('the manifest has lost its last edits -> opening fails, and no table is deleted', async (t) => {
-    const { folder } = await store(t, 1);
-    const backend = await LevelBackend.open(folder, 'existing');
-    const manifest = join(folder, fs.readFileSync(join(folder, 'CURRENT'), 'latin1').trim());
+    const { directory } = await createStore(t, 1);
+    const backend = await LevelBackend.open(directory, 'existing');
+    const manifest = join(directory, fs.readFileSync(join(directory, 'CURRENT'), 'latin1').trim());
     const { size } = fs.statSync(manifest);
     await putRows(backend, 400);
     await backend.compact({});
     await backend.close();
     fs.truncateSync(manifest, size + 10);
-    const before = contents(folder);
-    await assert.rejects(LevelBackend.open(folder, 'existing'), naming(manifest));
-    assert.deepEqual(contents(folder), before);
+    const before = contents(directory);
+    await assert.rejects(LevelBackend.open(directory, 'existing'), corruptionIn(manifest));
+    assert.deepEqual(contents(directory), before);
   });
 
-  it('BACKEND-I3: a crash has left half a table and half an edit -> the store opens', async (t) => {
-    const { folder, table, manifest } = await store(t, 400);
-    fs.writeFileSync(join(folder, '000099.ldb'), fs.readFileSync(table).subarray(0, 5000));
+  it('BACKEND-I3: a crash left a partial table and a torn manifest edit -> the store opens', async (t) => {
+    const { directory, table, manifest } = await createStore(t, 400);
+    fs.writeFileSync(join(directory, '000099.ldb'), fs.readFileSync(table).subarray(0, 5000));
     fs.appendFileSync(manifest, fs.readFileSync(manifest).subarray(0, 20));
-    await (await LevelBackend.open(folder, 'existing')).close();
+    await (await LevelBackend.open(directory, 'existing')).close();
   });
 
-  it('BACKEND-I3: verify while LevelDB writes and merges tables -> no fault', async (t) => {
-    const backend = await LevelBackend.open((await store(t, 1)).folder, 'existing');
+  it('BACKEND-I3: verify while LevelDB writes and compacts tables -> no false alarm', async (t) => {
+    const backend = await LevelBackend.open((await createStore(t, 1)).directory, 'existing');
     for (let round = 1; round <= 10; round++) {
       const merged = putRows(backend, 300 * round).then(() => backend.compact({}));
       await Promise.all([merged, backend.verify().then(() => backend.verify())]);

@@ -30,21 +30,21 @@ import { fillState, MEMBER, noPause, PLACE } from '../../../support/server/snaps
 const ROWS = 2000;
 const VALUE_BYTES = 3000;
 
-interface Filled {
-  readonly folder: string;
+interface Fixture {
+  readonly directory: string;
   readonly backend: PackedBackend;
   readonly buffer: WriteBuffer;
   readonly meters: BackendMeters;
 }
 
-/** A backend on disk, with a snapshot of more parts than a thread sends ahead; or without a row. */
-async function filled(t: TestContext, rows = ROWS): Promise<Filled> {
-  const folder = await mkdtemp(join(tmpdir(), 'etcd-ts-image-'));
+/** Creates an on-disk backend. By default, its snapshot has more than PARTS_AHEAD_MAX parts. */
+async function createFixture(t: TestContext, rows = ROWS): Promise<Fixture> {
+  const directory = await mkdtemp(join(tmpdir(), 'etcd-ts-image-'));
   const meters = new BackendMeters();
-  const backend = await PackedBackend.open(folder, 'create', { meters });
+  const backend = await PackedBackend.open(directory, 'create', { meters });
   t.after(async () => {
     await backend.close();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   });
   const start = { consistentIndex: 0, term: 0, currentRevision: 1, batch: 0 };
   const buffer = new WriteBuffer(start, backend);
@@ -52,7 +52,7 @@ async function filled(t: TestContext, rows = ROWS): Promise<Filled> {
     fillState(buffer, rows, VALUE_BYTES);
     await buffer.flush();
   }
-  return { folder, backend, buffer, meters };
+  return { directory, backend, buffer, meters };
 }
 
 async function digestOf(snapshot: StateSnapshot): Promise<string> {
@@ -71,8 +71,8 @@ const isClosed = (error: unknown): boolean =>
   error instanceof BackendError && error.code === 'BACKEND_CLOSED';
 
 describe('snapshot thread', () => {
-  it('IMAGE-I10: the same snapshot as in this thread, with its digest', async (t) => {
-    const { backend, meters } = await filled(t);
+  it('IMAGE-I10: produces the same snapshot and digest as the main thread', async (t) => {
+    const { backend, meters } = await createFixture(t);
     const local = await BackendSnapshot.open({ backend, yieldTurn: noPause });
     const expected = await digestOf(local);
     await local.close();
@@ -87,8 +87,8 @@ describe('snapshot thread', () => {
     assert.equal(meters.openViews, 0);
   });
 
-  it('IMAGE-I11: a piece stays as it is until SNAPSHOT_CHUNKS_KEPT more were asked for', async (t) => {
-    const { backend } = await filled(t);
+  it('IMAGE-I11: a chunk stays valid until SNAPSHOT_CHUNKS_KEPT more have been requested', async (t) => {
+    const { backend } = await createFixture(t);
     const snapshot = await ThreadSnapshot.open(backend);
     const digest = createHash('sha256');
     const kept: Uint8Array[] = [];
@@ -101,8 +101,8 @@ describe('snapshot thread', () => {
     await snapshot.close();
   });
 
-  it('IMAGE-I3: writes go on while it is read, and are not in it', async (t) => {
-    const { backend, buffer } = await filled(t);
+  it('IMAGE-I3: writes during a snapshot succeed, and are not included in it', async (t) => {
+    const { backend, buffer } = await createFixture(t);
     const local = await BackendSnapshot.open({ backend, yieldTurn: noPause });
     const snapshot = await ThreadSnapshot.open(backend);
     for (let n = 0; n < ROWS; n++) {
@@ -116,8 +116,8 @@ describe('snapshot thread', () => {
     await local.close();
   });
 
-  it('the backend is closed while it is read -> BACKEND_CLOSED, and nothing holds the folder', async (t) => {
-    const { folder, backend } = await filled(t);
+  it('the backend is closed during a snapshot -> BACKEND_CLOSED, and the lock is released', async (t) => {
+    const { directory, backend } = await createFixture(t);
     const snapshot = await ThreadSnapshot.open(backend);
     const chunks = snapshot.chunks()[Symbol.asyncIterator]();
     await chunks.next();
@@ -126,17 +126,17 @@ describe('snapshot thread', () => {
       while ((await chunks.next()).done !== true);
     }, isClosed);
     await snapshot.close();
-    await (await PackedBackend.open(folder, 'existing')).close();
+    await (await PackedBackend.open(directory, 'existing')).close();
   });
 
-  it('the backend is closed while it is measured -> BACKEND_CLOSED', async (t) => {
-    const { backend } = await filled(t);
+  it('the backend is closed while the snapshot is opening -> BACKEND_CLOSED', async (t) => {
+    const { backend } = await createFixture(t);
     const opening = ThreadSnapshot.open(backend);
     await Promise.all([assert.rejects(opening, isClosed), backend.close()]);
   });
 
-  it('closed before its end -> nothing is lent any more', async (t) => {
-    const { backend, meters } = await filled(t);
+  it('closing a partly read snapshot releases its view of the backend', async (t) => {
+    const { backend, meters } = await createFixture(t);
     const snapshot = await ThreadSnapshot.open(backend);
     for await (const chunk of snapshot.chunks()) {
       assert.equal(chunk.length, SNAPSHOT_CHUNK_BYTES);
@@ -147,8 +147,8 @@ describe('snapshot thread', () => {
     assert.equal(meters.openViews, 0);
   });
 
-  it('a state in which nothing has been applied -> SNAPSHOT_NO_INDEX', async (t) => {
-    const { backend, meters } = await filled(t, 0);
+  it('a backend with no applied entry -> SNAPSHOT_NO_INDEX', async (t) => {
+    const { backend, meters } = await createFixture(t, 0);
     await assert.rejects(
       ThreadSnapshot.open(backend),
       (error) => error instanceof SnapshotError && error.code === 'SNAPSHOT_NO_INDEX',
@@ -156,8 +156,8 @@ describe('snapshot thread', () => {
     assert.equal(meters.openViews, 0);
   });
 
-  it('parts that nobody takes -> no more than partsAheadMax are sent', async (t) => {
-    const { folder: directory } = await filled(t);
+  it('backpressure: without acknowledgements, at most PARTS_AHEAD_MAX parts are sent', async (t) => {
+    const { directory } = await createFixture(t);
     assert.ok(ROWS * VALUE_BYTES > (PARTS_AHEAD_MAX + 2) * PART_BYTES);
     const script = '../../../../src/server/backend/snapshot-thread-worker.js';
     const worker = new Worker(new URL(script, import.meta.url), { workerData: { directory } });
@@ -176,11 +176,11 @@ describe('snapshot thread', () => {
 });
 
 describe('errors of a thread that reads the backend', () => {
-  const readers: Record<string, (on: Filled) => Promise<unknown>> = {
+  const readers: Record<string, (fixture: Fixture) => Promise<unknown>> = {
     snapshot: ({ backend }) => ThreadSnapshot.open(backend),
-    database: ({ backend, folder }) =>
+    database: ({ backend, directory }) =>
       writeStateInThread(new RecordingLogger())(backend, {
-        path: join(folder, 'db'),
+        path: join(directory, 'db'),
         isUrgent: true,
         stop: new AbortController().signal,
       }),
@@ -190,20 +190,20 @@ describe('errors of a thread that reads the backend', () => {
       ['truncated', (path: string) => truncate(path, 1000)],
       ['removed', (path: string) => rm(path)],
     ] as const) {
-      it(`MEMBER-I7: ${name} thread, a row file is ${fault} -> corruption`, async (t) => {
-        const on = await filled(t, 10);
-        await cause(join(on.folder, '1.rows'));
-        await assert.rejects(read(on), isCorruption);
+      it(`MEMBER-I7: ${name} thread, a row file is ${fault} -> reported as corruption`, async (t) => {
+        const fixture = await createFixture(t, 10);
+        await cause(join(fixture.directory, '1.rows'));
+        await assert.rejects(read(fixture), isCorruption);
       });
     }
 
-    it(`MEMBER-I7: ${name} thread, a row file cannot be opened -> no BackendError`, async (t) => {
-      const on = await filled(t, 10);
-      const path = join(on.folder, '1.rows');
+    it(`MEMBER-I7: ${name} thread, a row file cannot be opened -> fails, but not with a BackendError`, async (t) => {
+      const fixture = await createFixture(t, 10);
+      const path = join(fixture.directory, '1.rows');
       await rm(path);
       await symlink(path, path);
       await assert.rejects(
-        read(on),
+        read(fixture),
         (error) => !(error instanceof BackendError) && /ELOOP/.test(String(error)),
       );
     });

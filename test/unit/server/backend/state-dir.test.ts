@@ -24,14 +24,14 @@ function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
   return (error) => error instanceof BackendError && error.code === code;
 }
 
-/** A machine: its files, and the backends in its folders. */
+/** A simulated machine: an in-memory file system, and the backends in its directories. */
 class Machine {
   readonly files: MemoryFileSystem;
   readonly disks = new Map<string, MemoryBackendDisk>();
-  /** Folder and mode of each backend that was opened, as `/kv/1 create`. */
+  /** The directory and mode of each backend that was opened, such as `/member/kv/1 create`. */
   readonly opened: string[] = [];
-  /** Runs while the backend is being opened, as another process would. */
-  meanwhile: () => Promise<void> | void = () => undefined;
+  /** Runs while the backend is being opened, to simulate a concurrent process. */
+  duringOpen: () => Promise<void> | void = () => undefined;
 
   constructor(files = new MemoryFileSystem()) {
     this.files = files;
@@ -40,18 +40,18 @@ class Machine {
   }
 
   start(): Promise<Backend> {
-    return openStateDir(KV, this.files, async (folder, mode) => {
-      this.opened.push(`${folder} ${mode}`);
-      const disk = this.disks.get(folder) ?? new MemoryBackendDisk();
-      this.disks.set(folder, disk);
-      await this.meanwhile();
+    return openStateDir(KV, this.files, async (directory, mode) => {
+      this.opened.push(`${directory} ${mode}`);
+      const disk = this.disks.get(directory) ?? new MemoryBackendDisk();
+      this.disks.set(directory, disk);
+      await this.duringOpen();
       return MemoryBackend.open(disk);
     });
   }
 }
 
 describe('state directory', () => {
-  test('on a real disk: folders of mode 0700, the same store at the next start', async (t) => {
+  test('on a real disk: directories have mode 0700, and data survives a restart', async (t) => {
     const member = await mkdtemp(join(tmpdir(), 'etcd-ts-state-'));
     t.after(() => rm(member, { recursive: true }));
     const start = () => openStateDir(join(member, 'kv'), new NodeFileSystem(), PackedBackend.open);
@@ -65,13 +65,13 @@ describe('state directory', () => {
     const version = again.getSync(Bucket.cluster, utf8Bytes('clusterVersion'));
     assert.deepEqual(version, utf8Bytes('3.6.0'));
     await again.close();
-    for (const folder of ['kv', 'kv/1']) {
-      assert.equal((await stat(join(member, folder))).mode & 0o777, 0o700);
+    for (const directory of ['kv', 'kv/1']) {
+      assert.equal((await stat(join(member, directory))).mode & 0o777, 0o700);
     }
     assert.equal((await stat(join(member, 'kv/current'))).mode & 0o777, 0o600);
   });
 
-  test('nothing there -> folder 1 and a pointer to it; found again by the next start', async () => {
+  test('the first start creates directory 1 and the pointer file; a restart reuses them', async () => {
     const machine = new Machine();
     await (await machine.start()).close();
     assert.deepEqual(machine.files.list(KV), ['1', 'current']);
@@ -80,16 +80,17 @@ describe('state directory', () => {
     assert.deepEqual(machine.opened, [`${KV}/1 create`, `${KV}/1 existing`]);
   });
 
-  test('pointer to another number -> that folder is opened, the others are removed', async () => {
+  test('opens the directory that the pointer names, and removes the other numbered directories', async () => {
     const machine = new Machine();
-    for (const folder of ['1', '2', '3', 'other']) machine.files.makeDirectory(`${KV}/${folder}`);
+    for (const directory of ['1', '2', '3', 'other'])
+      machine.files.makeDirectory(`${KV}/${directory}`);
     await writePointer(machine.files, KV, 2);
     await machine.start();
     assert.deepEqual(machine.opened, [`${KV}/2 existing`]);
     assert.deepEqual(machine.files.list(KV), ['2', 'current', 'other']);
   });
 
-  test('a file with the name of a number -> is no state, and stays', async () => {
+  test('a plain file with a numeric name is ignored and not removed', async () => {
     const machine = new Machine();
     machine.files.makeDirectory(KV);
     machine.files.open(`${KV}/4913`, 'create').close();
@@ -108,10 +109,10 @@ describe('state directory', () => {
     await running.close();
   });
 
-  test('another process moves the pointer meanwhile -> BACKEND_LOCKED, backend closed', async () => {
+  test('another process updates the pointer during the open -> BACKEND_LOCKED, backend closed', async () => {
     const machine = new Machine();
     await (await machine.start()).close();
-    machine.meanwhile = async () => {
+    machine.duringOpen = async () => {
       machine.files.makeDirectory(`${KV}/2`);
       await writePointer(machine.files, KV, 2);
     };
@@ -120,7 +121,7 @@ describe('state directory', () => {
     assert.equal(machine.disks.get(`${KV}/1`)?.lockedBy, undefined);
   });
 
-  test('pointed folder missing -> BACKEND_CORRUPT', async () => {
+  test('the pointer names a missing directory -> BACKEND_CORRUPT', async () => {
     const machine = new Machine();
     machine.files.makeDirectory(KV);
     await writePointer(machine.files, KV, 7);
@@ -128,7 +129,7 @@ describe('state directory', () => {
     assert.deepEqual(machine.opened, []);
   });
 
-  test('numbered folders without a pointer -> BACKEND_CORRUPT, unless it is folder 1', async () => {
+  test('no pointer file, but a numbered directory other than 1 -> BACKEND_CORRUPT', async () => {
     const machine = new Machine();
     machine.files.makeDirectory(`${KV}/1`);
     await (await machine.start()).close();
@@ -138,7 +139,7 @@ describe('state directory', () => {
     assert.deepEqual(machine.files.list(KV), ['1', '2']);
   });
 
-  test('pointer that is no number -> BACKEND_CORRUPT', async () => {
+  test('a malformed pointer file -> BACKEND_CORRUPT', async () => {
     for (const text of ['', '0\n', '1', '1\n\n', 'x\n', '99999999999\n']) {
       const machine = new Machine();
       machine.files.makeDirectory(`${KV}/1`);
@@ -149,7 +150,7 @@ describe('state directory', () => {
     }
   });
 
-  test('power lost after any call of a first start -> the next start works', async () => {
+  test('power loss after any file operation of the first start -> the next start succeeds', async () => {
     let starts = 0;
     for (let isDone = false; !isDone; starts++) {
       const machine = new Machine();
@@ -163,16 +164,16 @@ describe('state directory', () => {
       for (let seed = 0; seed < 20; seed++) {
         const after = new Machine(machine.files.afterPowerLoss(new SeededRandom(seed)));
         await after.start();
-        // A first start that was cut short before it had a pointer may leave a temporary one.
+        // An interrupted first start may leave `current.tmp`, which must be gone now.
         assert.deepEqual(after.files.list(KV), ['1', 'current']);
-        // Once the start has ended, the pointer must have survived.
+        // If the first start completed, the pointer must have survived.
         if (isDone) assert.deepEqual(after.opened, [`${KV}/1 existing`]);
       }
     }
     assert.ok(starts > 5);
   });
 
-  test('power lost while the pointer is moved -> the old or the new one', async () => {
+  test('power loss during a pointer update -> the old or the new directory is opened', async () => {
     const seen = new Set<string>();
     for (let calls = 0; calls < 10; calls++) {
       const machine = new Machine();

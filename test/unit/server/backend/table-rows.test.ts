@@ -16,14 +16,14 @@ import { SeededRandom } from '../../../sim/seeded-random.ts';
 const OPTIONS = { unsafeNoFsync: true, rowFileBytes: 1 };
 const BUCKETS = [Bucket.cluster, Bucket.key, Bucket.lease];
 
-function temporaryFolder(t: TestContext): string {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-table-rows-'));
-  t.after(() => fs.rmSync(folder, { recursive: true, force: true }));
-  return folder;
+function temporaryDirectory(t: TestContext): string {
+  const directory = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-table-rows-'));
+  t.after(() => fs.rmSync(directory, { recursive: true, force: true }));
+  return directory;
 }
 
-/** Undefined if the tables were not accepted. */
-async function visited(backend: LevelBackend, bucket: Bucket): Promise<string[][] | undefined> {
+/** The rows that `tryVisitAll` visits; undefined if it returns false. */
+async function visitRows(backend: LevelBackend, bucket: Bucket): Promise<string[][] | undefined> {
   const rows: string[][] = [];
   const isValid = await backend.tryVisitAll(bucket, (key, value) => {
     rows.push([latin1(key), latin1(value)]);
@@ -35,12 +35,12 @@ async function assertSameRows(backend: LevelBackend): Promise<void> {
   for (const bucket of BUCKETS) {
     const scanned = await allRows(backend, bucket);
     const expected = scanned.map(({ key, value }) => [latin1(key), latin1(value)]);
-    assert.deepEqual(await visited(backend, bucket), expected);
+    assert.deepEqual(await visitRows(backend, bucket), expected);
   }
 }
 
-/** Puts and removes keys that are prefixes of one another, with values that compress or do not. */
-async function change(backend: LevelBackend, random: SeededRandom): Promise<void> {
+/** Puts and removes random keys, some prefixes of others. Half of the values are compressible. */
+async function commitRandomBatch(backend: LevelBackend, random: SeededRandom): Promise<void> {
   const batch = backend.batch();
   for (let left = random.below(400); left > 0; left--) {
     const bucket = BUCKETS[random.below(BUCKETS.length)] as Bucket;
@@ -55,31 +55,31 @@ async function change(backend: LevelBackend, random: SeededRandom): Promise<void
   await batch.commit();
 }
 
-async function reopened(backend: LevelBackend, folder: string): Promise<LevelBackend> {
+async function reopen(backend: LevelBackend, directory: string): Promise<LevelBackend> {
   await backend.close();
-  return LevelBackend.open(folder, 'existing', OPTIONS);
+  return LevelBackend.open(directory, 'existing', OPTIONS);
 }
 
 describe('BACKEND-I4: rows read from the tables', () => {
-  it('random puts and removals in overlapping tables -> the rows of a scan', async (t) => {
+  it('random puts and removals in overlapping tables -> the same rows as a scan', async (t) => {
     for (let seed = 1; seed <= 8; seed++) {
-      const [folder, random] = [temporaryFolder(t), new SeededRandom(seed)];
-      let backend = await LevelBackend.open(folder, 'create', OPTIONS);
+      const [directory, random] = [temporaryDirectory(t), new SeededRandom(seed)];
+      let backend = await LevelBackend.open(directory, 'create', OPTIONS);
       for (let round = 1; round <= 9; round++) {
-        await change(backend, random);
-        await change(backend, random);
-        // Each start adds a table to level 0. With four, LevelDB would merge them during the read.
+        await commitRandomBatch(backend, random);
+        await commitRandomBatch(backend, random);
+        // Each reopen adds a table to level 0. With four, LevelDB would merge them during the read.
         if (round % 3 === 1) await backend.compact({});
-        backend = await reopened(backend, folder);
+        backend = await reopen(backend, directory);
         await assertSameRows(backend);
       }
       await backend.close();
     }
   });
 
-  it('a level of several tables, below newer versions of some rows -> the rows of a scan', async (t) => {
-    const [folder, random] = [temporaryFolder(t), new SeededRandom(1)];
-    let backend = await LevelBackend.open(folder, 'create', OPTIONS);
+  it('a level of several tables, some rows overwritten in a newer table -> the same rows as a scan', async (t) => {
+    const [directory, random] = [temporaryDirectory(t), new SeededRandom(1)];
+    let backend = await LevelBackend.open(directory, 'create', OPTIONS);
     for (const stride of [1, 7]) {
       const batch = backend.batch();
       for (let n = 0; n < 12_000; n += stride) {
@@ -90,35 +90,35 @@ describe('BACKEND-I4: rows read from the tables', () => {
       await batch.commit();
       if (stride === 1) await backend.compact({});
     }
-    backend = await reopened(backend, folder);
-    assert.ok(((await currentManifest(folder))?.tables.size ?? 0) >= 4);
+    backend = await reopen(backend, directory);
+    assert.ok(((await currentManifest(directory))?.tables.size ?? 0) >= 4);
     await assertSameRows(backend);
     await backend.close();
   });
 
-  it('a row is only in the log, or a table is corrupt or gone -> not accepted', async (t) => {
-    const folder = temporaryFolder(t);
-    let backend = await LevelBackend.open(folder, 'create', OPTIONS);
+  it("a row is only in LevelDB's log, or a table is corrupt or missing -> tryVisitAll returns false", async (t) => {
+    const directory = temporaryDirectory(t);
+    let backend = await LevelBackend.open(directory, 'create', OPTIONS);
     for (const value of [1, 2]) {
       const batch = backend.batch();
       batch.put(Bucket.key, Uint8Array.of(1), Uint8Array.of(value));
       await batch.commit();
-      assert.equal(await visited(backend, Bucket.key), undefined);
-      backend = await reopened(backend, folder);
+      assert.equal(await visitRows(backend, Bucket.key), undefined);
+      backend = await reopen(backend, directory);
       await assertSameRows(backend);
     }
-    const names = fs.readdirSync(folder).sort();
-    const table = join(folder, names.findLast((name) => name.endsWith('.ldb')) ?? '');
+    const names = fs.readdirSync(directory).sort();
+    const table = join(directory, names.findLast((name) => name.endsWith('.ldb')) ?? '');
     fs.writeFileSync(table, fs.readFileSync(table).fill(0xff, 0, 4), { flag: 'r+' });
-    assert.equal(await visited(backend, Bucket.key), undefined);
+    assert.equal(await visitRows(backend, Bucket.key), undefined);
     fs.rmSync(table);
-    assert.equal(await visited(backend, Bucket.key), undefined);
+    assert.equal(await visitRows(backend, Bucket.key), undefined);
     await backend.close();
   });
 
-  it('not accepted -> a start forgets the chunks that it has seen, and scans', async (t) => {
-    const folder = temporaryFolder(t);
-    const written = await PackedBackend.open(folder, 'create', OPTIONS);
+  it('tryVisitAll returns false -> open discards the visited chunks, and falls back to a scan', async (t) => {
+    const directory = temporaryDirectory(t);
+    const written = await PackedBackend.open(directory, 'create', OPTIONS);
     for (const n of [1, 3]) {
       const batch = written.batch();
       batch.put(Bucket.key, Uint8Array.of(n), Uint8Array.of(n));
@@ -131,7 +131,7 @@ describe('BACKEND-I4: rows read from the tables', () => {
       return false;
     };
     t.mock.method(LevelBackend.prototype, 'tryVisitAll', visitStaleChunk);
-    const backend = await PackedBackend.open(folder, 'existing', OPTIONS);
+    const backend = await PackedBackend.open(directory, 'existing', OPTIONS);
     for (const n of [1, 2, 3, 4]) {
       assert.deepEqual(backend.getSync(Bucket.key, Uint8Array.of(n)), Uint8Array.of(n));
     }

@@ -18,7 +18,7 @@ function floorOf(directory: ChunkDirectory, key: string): string | undefined {
 }
 
 describe('chunk directory', () => {
-  test('floor: the last chunk that does not begin above the key', () => {
+  test('floor: finds the last chunk that begins at or before the key', () => {
     const directory = new ChunkDirectory();
     assert.equal(floorOf(directory, 'x'), undefined);
     for (const key of ['b', 'd', 'f']) directory.set(b(key), address(1));
@@ -28,7 +28,7 @@ describe('chunk directory', () => {
     assert.equal(floorOf(directory, 'z'), 'f');
   });
 
-  test('set: returns where the chunk was, if it was; one that is gone is passed over', () => {
+  test('set: returns the previous address; lookups skip a removed chunk', () => {
     const directory = new ChunkDirectory();
     assert.equal(directory.set(b('a'), address(1)), undefined);
     assert.deepEqual(directory.set(b('a'), address(2)), address(1));
@@ -37,12 +37,12 @@ describe('chunk directory', () => {
     assert.equal(directory.next(-1), directory.size);
     assert.equal(directory.set(b('a'), address(3)), undefined);
     assert.deepEqual(directory.addressAt(directory.floor(b('a'))), address(3));
-    // A chunk that is not there can be removed, too.
+    // Removing an unknown chunk is a no-op.
     assert.equal(directory.set(b('b'), undefined), undefined);
     directory.checkInvariants();
   });
 
-  test('the files of a span; the chunks of a file from its end', () => {
+  test('filesIn, lastChunksOf and endOf: report which chunks are in which row file', () => {
     const directory = new ChunkDirectory();
     for (const [at, key] of ['a', 'b', 'c', 'd'].entries()) {
       directory.set(b(key), address(10 * at, 1 + (at % 2)));
@@ -57,7 +57,7 @@ describe('chunk directory', () => {
     assert.deepEqual([directory.filesIn({}), directory.endOf(1)], [new Set([1, 2]), 10]);
   });
 
-  test('hasOnlyGrown: since a mark, unless something changed in front of it', () => {
+  test('hasOnlyGrown: true after an append, false after an insertion or a removal', () => {
     const directory = new ChunkDirectory();
     directory.set(b('b'), address(1));
     const { mark } = directory;
@@ -71,14 +71,14 @@ describe('chunk directory', () => {
   });
 
   for (const pageChunks of [4, 16, 128]) {
-    test(`pages of ${pageChunks}, chunks added anywhere and removed -> as a sorted map`, () => {
+    test(`random insertions and removals with ${pageChunks} chunks per page -> matches a sorted map`, () => {
       const random = new SeededRandom(7);
       const directory = new ChunkDirectory(pageChunks);
       const model = new Map<string, ChunkAddress>();
       const randomKey = (): string => String(random.below(1000)).padEnd(random.below(40), '.');
       const steps = 6000;
       for (let step = 0; step < steps; step++) {
-        // Removes more and more chunks, until all are gone.
+        // Removals become more likely with each step, until the directory is empty.
         const removes = random.below(steps) < 1.3 * step && model.size > 0;
         const key = removes ? ([...model.keys()][random.below(model.size)] as string) : randomKey();
         const set = removes ? undefined : address(step, 1 + random.below(5));

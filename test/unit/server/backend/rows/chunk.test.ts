@@ -27,12 +27,12 @@ describe('chunk', () => {
   const rows = [row('a', '1'), row('ab', ''), row('b', 'x'.repeat(70_000)), row('c', '3')];
   const chunk = chunkOf(rows);
 
-  test('rowsOf: what was written, empty and long values too', () => {
+  test('rowsOf: round-trips rows, including empty and long values', () => {
     assert.deepEqual(rowsOf(chunk), rows);
     assert.deepEqual(firstKey(chunk, 0), utf8Bytes('a'));
   });
 
-  test('valueIn: by the whole key; absent -> undefined', () => {
+  test('valueIn: matches the exact key, and returns undefined for a missing key', () => {
     for (const { key, value } of rows) assert.deepEqual(valueIn(chunk, key), value);
     for (const key of ['', 'aa', 'abc', 'd'])
       assert.equal(valueIn(chunk, utf8Bytes(key)), undefined);
@@ -52,7 +52,7 @@ describe('chunk', () => {
     assert.deepEqual(rowsWithin([], undefined, undefined), []);
   });
 
-  test('a row that says it is longer than its chunk -> BACKEND_CORRUPT', () => {
+  test('a row extends past the end of its chunk -> BACKEND_CORRUPT', () => {
     const cut = chunk.slice(0, -1);
     assert.throws(
       () => rowsOf(cut),

@@ -1,4 +1,4 @@
-/** Key files: what a start reads, and that no state of them changes its result. */
+/** Tests that key files spare reads at startup, and never change the rows that a scan returns. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
@@ -18,24 +18,27 @@ import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
 const BATCHES = 5;
 const BATCH_ROWS = 20;
 
-function open(folder: string, options: PackedBackendOptions = {}): Promise<PackedBackend> {
-  const usual = { rowFileBytes: 1, unsafeNoFsync: true, freeBytes: () => 2 ** 40 };
-  return PackedBackend.open(folder, 'existing', { ...usual, ...options });
+function open(directory: string, options: PackedBackendOptions = {}): Promise<PackedBackend> {
+  const defaults = { rowFileBytes: 1, unsafeNoFsync: true, freeBytes: () => 2 ** 40 };
+  return PackedBackend.open(directory, 'existing', { ...defaults, ...options });
 }
 
 const MEMBER = { onKeyFileError: assert.ifError };
 
-/** A store as a release without key files leaves it, with a row file for each batch. */
-async function stored(t: TestContext, valueBytes = (_revision: number) => 5000): Promise<string> {
-  const folder = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-keys-'));
-  t.after(() => fs.rmSync(folder, { recursive: true, force: true }));
-  const backend = await PackedBackend.open(folder, 'create', {
+/** Creates a store without key files, as an older release would, with one row file per batch. */
+async function createStore(
+  t: TestContext,
+  valueBytes = (_revision: number) => 5000,
+): Promise<string> {
+  const directory = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-keys-'));
+  t.after(() => fs.rmSync(directory, { recursive: true, force: true }));
+  const backend = await PackedBackend.open(directory, 'create', {
     rowFileBytes: 1,
     unsafeNoFsync: true,
   });
   await fill(backend, valueBytes);
   await backend.close();
-  return folder;
+  return directory;
 }
 
 async function fill(backend: PackedBackend, valueBytes: (revision: number) => number) {
@@ -61,20 +64,20 @@ async function fill(backend: PackedBackend, valueBytes: (revision: number) => nu
 }
 
 async function withKeyFiles(t: TestContext, valueBytes?: (revision: number) => number) {
-  const folder = await stored(t, valueBytes);
-  const backend = await open(folder, MEMBER);
+  const directory = await createStore(t, valueBytes);
+  const backend = await open(directory, MEMBER);
   await backend.writeKeyFiles();
   await backend.close();
-  return folder;
+  return directory;
 }
 
-const keyFiles = (folder: string) =>
+const keyFiles = (directory: string) =>
   fs
-    .readdirSync(folder)
+    .readdirSync(directory)
     .filter((name) => name.endsWith('.keys'))
     .sort();
 
-/** Asserts that a scan of keys agrees with a scan of rows. Returns how many values it left out. */
+/** Asserts that `scanKeys` agrees with `scan`. Returns how many values `scanKeys` omitted. */
 async function omittedValues(backend: PackedBackend): Promise<number> {
   const all = async (cursor: ReturnType<PackedBackend['scanKeys']>) => {
     const rows = [];
@@ -96,18 +99,18 @@ async function omittedValues(backend: PackedBackend): Promise<number> {
   return keys.omitted;
 }
 
-function flip(path: string, at: number): void {
+function flipBit(path: string, at: number): void {
   const bytes = fs.readFileSync(path);
   bytes.writeUInt8(bytes.readUInt8(at) ^ 0x10, at);
   fs.writeFileSync(path, bytes);
 }
 
 describe('key files', () => {
-  it('ROWS-I8: of row files that this process has written -> made without reading those', async (t) => {
-    const folder = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-keys-'));
-    t.after(() => fs.rmSync(folder, { recursive: true, force: true }));
-    await (await PackedBackend.open(folder, 'create')).close();
-    const backend = await open(folder, MEMBER);
+  it('ROWS-I8: key files for newly written row files are built without reading the rows back', async (t) => {
+    const directory = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-keys-'));
+    t.after(() => fs.rmSync(directory, { recursive: true, force: true }));
+    await (await PackedBackend.open(directory, 'create')).close();
+    const backend = await open(directory, MEMBER);
     const reads = t.mock.method(RowFile.prototype, 'read');
     await fill(backend, () => 5000);
     assert.equal(reads.mock.callCount(), 0);
@@ -115,13 +118,13 @@ describe('key files', () => {
     await backend.close();
   });
 
-  it('ROWS-I8: data without them -> a member writes them, and they do not count as its size', async (t) => {
-    const folder = await stored(t);
-    const backend = await open(folder, MEMBER);
+  it('ROWS-I8: a member writes missing key files, which do not count towards the backend size', async (t) => {
+    const directory = await createStore(t);
+    const backend = await open(directory, MEMBER);
     const sizeBytes = await backend.sizeBytes();
     assert.equal(await omittedValues(backend), 0);
     await backend.writeKeyFiles();
-    assert.deepEqual(keyFiles(folder), ['1.keys', '2.keys', '3.keys', '4.keys']);
+    assert.deepEqual(keyFiles(directory), ['1.keys', '2.keys', '3.keys', '4.keys']);
     assert.equal(await omittedValues(backend), 4 * BATCH_ROWS);
     assert.equal(await backend.sizeBytes(), sizeBytes);
     await backend.close();
@@ -136,20 +139,20 @@ describe('key files', () => {
     await backend.close();
   });
 
-  it('ROWS-I8: one is corrupt, cut off, empty or of other data -> the same rows', async (t) => {
-    const [folder, other] = [await withKeyFiles(t), await withKeyFiles(t)];
-    const path = join(folder, '2.keys');
+  it('ROWS-I8: a corrupt, truncated, empty or mismatched key file -> scanKeys is correct, and the file is rewritten', async (t) => {
+    const [directory, other] = [await withKeyFiles(t), await withKeyFiles(t)];
+    const path = join(directory, '2.keys');
     const intact = fs.readFileSync(path);
     const changes = [
-      ...[0, 4, 8, 12, 16, 21, 24, 30, intact.length - 1].map((at) => () => flip(path, at)),
+      ...[0, 4, 8, 12, 16, 21, 24, 30, intact.length - 1].map((at) => () => flipBit(path, at)),
       ...[0, 10, 40, intact.length - 1].map((length) => () => fs.truncateSync(path, length)),
       () => fs.copyFileSync(join(other, '2.keys'), path),
-      () => fs.copyFileSync(join(folder, '3.keys'), path),
+      () => fs.copyFileSync(join(directory, '3.keys'), path),
     ];
     for (const [at, change] of changes.entries()) {
       fs.writeFileSync(path, intact);
       change();
-      const backend = await open(folder, MEMBER);
+      const backend = await open(directory, MEMBER);
       assert.ok((await omittedValues(backend)) < 4 * BATCH_ROWS, `change ${at}`);
       await backend.writeKeyFiles();
       assert.equal(await omittedValues(backend), 4 * BATCH_ROWS, `rewritten after change ${at}`);
@@ -157,10 +160,10 @@ describe('key files', () => {
     }
   });
 
-  it('ROWS-I8: rows are removed and moved -> the same rows, and no key file without its row file', async (t) => {
+  it('ROWS-I8: rows are removed and moved -> scanKeys is correct, and no key file is orphaned', async (t) => {
     for (const freeBytes of [2 ** 40, 2 ** 26]) {
-      const folder = await withKeyFiles(t);
-      const backend = await open(folder, { ...MEMBER, freeBytes: () => freeBytes });
+      const directory = await withKeyFiles(t);
+      const backend = await open(directory, { ...MEMBER, freeBytes: () => freeBytes });
       const batch = backend.batch();
       for (let main = 2; main < 70; main++) {
         if (main < 22 || main % 3 === 0) batch.remove(Bucket.key, revisionKey(main, 0));
@@ -172,12 +175,12 @@ describe('key files', () => {
       await backend.writeKeyFiles();
       await omittedValues(backend);
       await backend.close();
-      for (const name of keyFiles(folder))
-        assert.ok(fs.existsSync(join(folder, name.replace('keys', 'rows'))), name);
+      for (const name of keyFiles(directory))
+        assert.ok(fs.existsSync(join(directory, name.replace('keys', 'rows'))), name);
     }
   });
 
-  it('ROWS-I8: the chunks alternate between files, with gaps -> one read of each key file', async (t) => {
+  it("ROWS-I8: chunks alternate between files, with gaps -> a key file's records take one read", async (t) => {
     const backend = await open(await withKeyFiles(t), { ...MEMBER, rowFileBytes: 2 ** 20 });
     const batch = backend.batch();
     for (let main = 2; main < 82; main += 4) batch.remove(Bucket.key, revisionKey(main, 0));
@@ -185,14 +188,14 @@ describe('key files', () => {
     const reads = t.mock.method(RowFile.prototype, 'read');
     assert.equal(await omittedValues(backend), 2 * BATCH_ROWS);
     const paths = reads.mock.calls.map((call) => (call.this as RowFile).path);
-    // Its header, its table, and its records.
+    // One read each for the header, the table and the records.
     assert.equal(paths.filter((path) => path.endsWith('2.keys')).length, 3);
     await backend.close();
   });
 
-  it('ROWS-I3: a corrupt value -> a start passes it once; after a read has met it, none does', async (t) => {
-    const folder = await withKeyFiles(t);
-    flip(join(folder, '2.rows'), 3000);
+  it('ROWS-I3: scanKeys skips a corrupt value; once a read detects it, scanKeys fails after a restart', async (t) => {
+    const directory = await withKeyFiles(t);
+    flipBit(join(directory, '2.rows'), 3000);
     const scanKeys = async (backend: PackedBackend): Promise<void> => {
       const cursor = backend.scanKeys();
       try {
@@ -201,39 +204,39 @@ describe('key files', () => {
         await cursor.close();
       }
     };
-    const backend = await open(folder, MEMBER);
+    const backend = await open(directory, MEMBER);
     await scanKeys(backend);
     await assert.rejects(backend.getMany(Bucket.key, [revisionKey(22, 0)]), {
       code: 'BACKEND_CORRUPT',
     });
     await backend.writeKeyFiles();
     await backend.close();
-    const again = await open(folder, MEMBER);
+    const again = await open(directory, MEMBER);
     await assert.rejects(scanKeys(again), { code: 'BACKEND_CORRUPT' });
     await again.close();
   });
 
-  it('an orphan, or the index checkpoint of 0.4.0 -> a member removes it, a tool changes nothing', async (t) => {
-    const folder = await stored(t);
-    const useless = ['99.keys', 'index.keys', 'index.tmp.keys'];
-    for (const name of useless) fs.writeFileSync(join(folder, name), '');
-    const tool = await open(folder);
+  it('an orphaned key file or a 0.4.0 index checkpoint -> removed by a member, but not by an offline tool', async (t) => {
+    const directory = await createStore(t);
+    const obsolete = ['99.keys', 'index.keys', 'index.tmp.keys'];
+    for (const name of obsolete) fs.writeFileSync(join(directory, name), '');
+    const tool = await open(directory);
     await tool.writeKeyFiles();
     await tool.close();
-    assert.deepEqual(keyFiles(folder), useless);
-    await (await open(folder, MEMBER)).close();
-    assert.deepEqual(keyFiles(folder), []);
+    assert.deepEqual(keyFiles(directory), obsolete);
+    await (await open(directory, MEMBER)).close();
+    assert.deepEqual(keyFiles(directory), []);
   });
 
-  it('little space -> none is written; a failure -> reported once, and commits continue', async (t) => {
-    const folder = await stored(t);
-    const tight = await open(folder, { ...MEMBER, freeBytes: () => 2 ** 26 });
+  it('low disk space -> no key file is written; a failed write -> reported once, and commits continue', async (t) => {
+    const directory = await createStore(t);
+    const tight = await open(directory, { ...MEMBER, freeBytes: () => 2 ** 26 });
     await tight.writeKeyFiles();
     await tight.close();
-    assert.deepEqual(keyFiles(folder), []);
+    assert.deepEqual(keyFiles(directory), []);
     const errors: unknown[] = [];
-    const backend = await open(folder, { onKeyFileError: (error) => errors.push(error) });
-    fs.mkdirSync(join(folder, '1.keys'));
+    const backend = await open(directory, { onKeyFileError: (error) => errors.push(error) });
+    fs.mkdirSync(join(directory, '1.keys'));
     for (const main of [500, 501]) {
       const batch = backend.batch();
       batch.put(Bucket.key, revisionKey(main, 0), new Uint8Array());

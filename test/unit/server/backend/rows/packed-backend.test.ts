@@ -1,6 +1,4 @@
-/**
- * Tests what packing adds to the backend contract: row files, what a crash leaves in them, garbage.
- */
+/** Tests what packing adds to the backend contract: row files, crash recovery, reclaiming space. */
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, statSync } from 'node:fs';
 import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -24,10 +22,10 @@ function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
   return (error) => error instanceof BackendError && error.code === code;
 }
 
-async function newFolder(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'etcd-ts-packed-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  return folder;
+async function temporaryDirectory(t: TestContext): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'etcd-ts-packed-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  return directory;
 }
 
 function keyOf(number: number): Uint8Array {
@@ -70,13 +68,13 @@ function upTo(count: number, isIn: (number: number) => boolean = () => true): nu
   return Array.from({ length: count }, (_, number) => number).filter(isIn);
 }
 
-async function rowFiles(folder: string): Promise<string[]> {
-  return (await readdir(folder)).filter((name) => name.endsWith('.rows')).sort();
+async function rowFiles(directory: string): Promise<string[]> {
+  return (await readdir(directory)).filter((name) => name.endsWith('.rows')).sort();
 }
 
 describe('packed backend', () => {
-  test('long rows of all lengths, in pages that are used again -> read as written', async (t) => {
-    const backend = await PackedBackend.open(await newFolder(t), 'create');
+  test('large rows of varying length round-trip through reused pages', async (t) => {
+    const backend = await PackedBackend.open(await temporaryDirectory(t), 'create');
     const lengths = [300_000, 2_000_000, 290_000, 10, 700_000, 3_000_000, 299_000, 400_000];
     const valueOf = (at: number): Uint8Array => new Uint8Array(lengths[at] ?? 0).fill(at + 1);
     for (let start = 0; start < lengths.length; start += 2) {
@@ -89,73 +87,73 @@ describe('packed backend', () => {
     await backend.close();
   });
 
-  test('a directory of chunks: far fewer rows in LevelDB than rows', async (t) => {
-    const folder = await newFolder(t);
-    const backend = await PackedBackend.open(folder, 'create');
+  test('rows are packed into a row file with less than 20 bytes of overhead each', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const backend = await PackedBackend.open(directory, 'create');
     await write(backend, 0, 1000);
     assert.deepEqual(await numbersIn(backend), upTo(1000));
     backend.checkInvariants();
     await backend.close();
-    const bytes = await readFile(join(folder, '1.rows'));
+    const bytes = await readFile(join(directory, '1.rows'));
     assert.ok(bytes.length > 1000 * VALUE_BYTES && bytes.length < 1000 * (VALUE_BYTES + 20));
   });
 
-  test('ROWS-I2: what a crash left of a commit: bytes behind the last chunk, a file without chunks -> of no account', async (t) => {
-    const folder = await newFolder(t);
-    const first = await PackedBackend.open(folder, 'create');
+  test('ROWS-I2: a crash left bytes after the last chunk, and unreferenced row files -> they are ignored', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const first = await PackedBackend.open(directory, 'create');
     await write(first, 0, 100);
     await first.close();
-    await appendFile(join(folder, '1.rows'), 'half a page');
-    await writeFile(join(folder, '2.rows'), 'another one');
-    await writeFile(join(folder, '3.rows'), 'and a third');
-    const second = await PackedBackend.open(folder, 'existing');
+    await appendFile(join(directory, '1.rows'), 'half a page');
+    await writeFile(join(directory, '2.rows'), 'another one');
+    await writeFile(join(directory, '3.rows'), 'and a third');
+    const second = await PackedBackend.open(directory, 'existing');
     await write(second, 100, 200);
     assert.deepEqual(await numbersIn(second), upTo(200));
     second.checkInvariants();
     await second.close();
-    const third = await PackedBackend.open(folder, 'existing');
+    const third = await PackedBackend.open(directory, 'existing');
     assert.deepEqual(await numbersIn(third), upTo(200));
     await third.close();
-    assert.deepEqual(await rowFiles(folder), ['1.rows', '3.rows']);
+    assert.deepEqual(await rowFiles(directory), ['1.rows', '3.rows']);
   });
 
-  test('a row file missing or cut short -> BACKEND_CORRUPT at open, and the lock is let go', async (t) => {
-    const folder = await newFolder(t);
-    const backend = await PackedBackend.open(folder, 'create');
+  test('a missing or truncated row file -> BACKEND_CORRUPT at open, and the lock is released', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const backend = await PackedBackend.open(directory, 'create');
     await write(backend, 0, 100);
     await backend.close();
-    const path = join(folder, '1.rows');
+    const path = join(directory, '1.rows');
     const bytes = await readFile(path);
     await writeFile(path, bytes.subarray(0, -1));
-    await assert.rejects(PackedBackend.open(folder, 'existing'), hasCode('BACKEND_CORRUPT'));
+    await assert.rejects(PackedBackend.open(directory, 'existing'), hasCode('BACKEND_CORRUPT'));
     await rm(path);
-    await assert.rejects(PackedBackend.open(folder, 'existing'), hasCode('BACKEND_CORRUPT'));
+    await assert.rejects(PackedBackend.open(directory, 'existing'), hasCode('BACKEND_CORRUPT'));
     await writeFile(path, bytes);
-    await (await PackedBackend.open(folder, 'existing')).close();
+    await (await PackedBackend.open(directory, 'existing')).close();
   });
 
-  test('ROWS-I3: a bit flipped anywhere in a row file -> the rows beside it are refused, the others served', async (t) => {
-    const folder = await newFolder(t);
-    const backend = await PackedBackend.open(folder, 'create');
+  test('ROWS-I3: a bit flipped anywhere in a row file -> reads of that chunk fail, other chunks are served', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const backend = await PackedBackend.open(directory, 'create');
     await write(backend, 0, 100);
-    const path = join(folder, '1.rows');
+    const path = join(directory, '1.rows');
     const bytes = await readFile(path);
     for (const at of [0, 1, 9, 5000, bytes.length - 1]) {
       await writeFile(path, bytes.with(at, (bytes[at] as number) ^ 1));
-      const damaged = Math.floor((at / bytes.length) * 100);
+      const corruptRow = Math.floor((at / bytes.length) * 100);
       const isCorrupt = hasCode('BACKEND_CORRUPT');
-      assert.throws(() => backend.getSync(Bucket.key, keyOf(damaged)), isCorrupt);
-      await assert.rejects(backend.getMany(Bucket.key, [keyOf(damaged)]), isCorrupt);
+      assert.throws(() => backend.getSync(Bucket.key, keyOf(corruptRow)), isCorrupt);
+      await assert.rejects(backend.getMany(Bucket.key, [keyOf(corruptRow)]), isCorrupt);
       await assert.rejects(numbersIn(backend), isCorrupt);
-      const far = (damaged + 50) % 100;
+      const far = (corruptRow + 50) % 100;
       assert.equal(backend.getSync(Bucket.key, keyOf(far))?.[0], far);
     }
     await backend.close();
   });
 
-  test('half of the rows removed -> the rest stays, through a restart, and its file shrinks by and by', async (t) => {
-    const folder = await newFolder(t);
-    const backend = await PackedBackend.open(folder, 'create');
+  test('half of the rows removed -> compact reclaims their space, and the rest survive a restart', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const backend = await PackedBackend.open(directory, 'create');
     await write(backend, 0, 2000);
     await remove(
       backend,
@@ -169,16 +167,16 @@ describe('packed backend', () => {
     const bytes = await backend.sizeBytes();
     assert.ok(bytes < 1.2 * 1000 * (VALUE_BYTES + 13), `${bytes} bytes`);
     await backend.close();
-    const again = await PackedBackend.open(folder, 'existing');
+    const again = await PackedBackend.open(directory, 'existing');
     assert.deepEqual(await numbersIn(again), odd);
     await again.close();
   });
 
-  test('ROWS-I6: rows that come and go for long -> no more garbage than what counts, and some', async (t) => {
-    const folder = await newFolder(t);
+  test('ROWS-I6: sustained writes and removals -> disk usage stays below 2.5 times the live data', async (t) => {
+    const directory = await temporaryDirectory(t);
     const options = { unsafeNoFsync: true, rowFileBytes: 100_000 };
-    const backend = await PackedBackend.open(folder, 'create', options);
-    // Keeps one row in ten for ever, the others until the next thousand is written.
+    const backend = await PackedBackend.open(directory, 'create', options);
+    // Keeps one row in ten permanently, and removes the others after the next batch.
     for (let from = 0; from < 50_000; from += 1000) {
       await write(backend, from, from + 1000);
       const isOld = (number: number): boolean => number >= from - 1000 && number % 10 > 0;
@@ -194,9 +192,9 @@ describe('packed backend', () => {
     await backend.close();
   });
 
-  test('ROWS-I5: a failed sync -> the commit fails, and all after it, though the disk is well again', async (t) => {
-    const folder = await newFolder(t);
-    const backend = await PackedBackend.open(folder, 'create');
+  test('ROWS-I5: a failed sync -> that commit and all later commits fail, even after the disk recovers', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const backend = await PackedBackend.open(directory, 'create');
     await write(backend, 0, 100);
     const failed = new BackendError('BACKEND_IO', 'backend: sync: EIO');
     const sync = t.mock.method(RowFile.prototype, 'sync', () => Promise.reject(failed));
@@ -205,28 +203,32 @@ describe('packed backend', () => {
     await assert.rejects(write(backend, 200, 300), hasCode('BACKEND_IO'));
     await assert.rejects(backend.compact({}), hasCode('BACKEND_IO'));
     await backend.close();
-    const again = await PackedBackend.open(folder, 'existing');
+    const again = await PackedBackend.open(directory, 'existing');
     assert.deepEqual(await numbersIn(again), upTo(100));
     await again.close();
   });
 
   test('deferred syncs -> a commit does not wait for its sync, but the end of the import does', async (t) => {
-    const backend = await PackedBackend.open(await newFolder(t), 'create');
-    const ends: (() => void)[] = [];
-    t.mock.method(RowFile.prototype, 'sync', () => new Promise<void>((end) => ends.push(end)));
+    const backend = await PackedBackend.open(await temporaryDirectory(t), 'create');
+    const pendingSyncs: (() => void)[] = [];
+    t.mock.method(
+      RowFile.prototype,
+      'sync',
+      () => new Promise<void>((end) => pendingSyncs.push(end)),
+    );
     const completeSyncs = backend.deferSyncs();
     await write(backend, 0, 100);
     let isComplete = false;
     const completing = completeSyncs().then(() => (isComplete = true));
     await backend.sizeBytes();
-    assert.deepEqual([ends.length, isComplete], [1, false]);
-    ends[0]?.();
+    assert.deepEqual([pendingSyncs.length, isComplete], [1, false]);
+    pendingSyncs[0]?.();
     await completing;
     await backend.close();
   });
 
   test('ROWS-I5: a deferred sync fails -> so do the next commit and the end of the import', async (t) => {
-    const backend = await PackedBackend.open(await newFolder(t), 'create');
+    const backend = await PackedBackend.open(await temporaryDirectory(t), 'create');
     const failed = new BackendError('BACKEND_IO', 'backend: sync: EIO');
     const sync = t.mock.method(RowFile.prototype, 'sync', () => Promise.reject(failed));
     const completeSyncs = backend.deferSyncs();
@@ -237,8 +239,8 @@ describe('packed backend', () => {
     await backend.close();
   });
 
-  test('a view from before a removal: rows that are gone by now, one by one and in order', async (t) => {
-    const backend = await PackedBackend.open(await newFolder(t), 'create');
+  test('a view still reads and scans rows that were removed and reclaimed after it was opened', async (t) => {
+    const backend = await PackedBackend.open(await temporaryDirectory(t), 'create');
     await write(backend, 0, 500);
     const view = backend.view();
     await remove(backend, upTo(400));
@@ -262,12 +264,12 @@ describe('packed backend', () => {
   });
 
   test('ROWS-I1: a scan that begins while small chunks are being merged -> misses no row', async (t) => {
-    const backend = await PackedBackend.open(await newFolder(t), 'create');
+    const backend = await PackedBackend.open(await temporaryDirectory(t), 'create');
     t.after(() => backend.close());
     for (let number = 0; number < 10; number++) await write(backend, number, number + 1);
     await remove(backend, [0, 1]);
     const firstRows: (number | undefined)[] = [];
-    // LevelDB shows a batch from its own thread, before the main thread learns of the commit.
+    // A batch becomes visible in LevelDB before its commit resolves on the main thread.
     const commit = t.mock.method(
       BucketDigests.prototype,
       'commit',
@@ -284,18 +286,18 @@ describe('packed backend', () => {
     assert.deepEqual(firstRows, [5]);
   });
 
-  test('shared: scans alone, of the files as they are then', async (t) => {
-    const folder = await newFolder(t);
-    const backend = await PackedBackend.open(folder, 'create');
+  test('a drained row file is removed only after the reader thread has released the backend', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const backend = await PackedBackend.open(directory, 'create');
     t.after(() => backend.close());
     await write(backend, 0, 100);
     const reader = { release: () => Promise.resolve() };
-    assert.equal(backend.addReader(reader), folder);
+    assert.equal(backend.addReader(reader), directory);
     await remove(backend, upTo(99));
     await backend.compact({});
-    const lent = (await rowFiles(folder)).length;
+    const filesWhilePinned = (await rowFiles(directory)).length;
     backend.removeReader(reader);
-    while ((await rowFiles(folder)).length === lent)
+    while ((await rowFiles(directory)).length === filesWhilePinned)
       await new Promise((done) => setTimeout(done, 5));
     assert.deepEqual(await numbersIn(backend), [99]);
   });
@@ -306,53 +308,54 @@ describe('packed backend on a nearly full disk', () => {
   const MIB = 2 ** 20;
   const isKept = (number: number): boolean => number % 40 >= 10;
 
-  function usedBytes(folder: string, ending = ''): number {
-    return readdirSync(folder)
+  function usedBytes(directory: string, ending = ''): number {
+    return readdirSync(directory)
       .filter((name) => name.endsWith(ending))
       .reduce(
-        (sum, name) => sum + (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0),
+        (sum, name) =>
+          sum + (statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0),
         0,
       );
   }
 
-  /** 9 MB of rows in three files, a quarter of them removed with 1 MiB of free space. */
-  async function compacted(t: TestContext) {
-    const folder = await newFolder(t);
+  /** Writes 9 MB of rows to three files, then removes a quarter of them with only 1 MiB free. */
+  async function createWithGarbage(t: TestContext) {
+    const directory = await temporaryDirectory(t);
     const disk = { bytes: Infinity };
-    const freeBytes = (): number => disk.bytes - usedBytes(folder);
-    const backend = await PackedBackend.open(folder, 'create', {
+    const freeBytes = (): number => disk.bytes - usedBytes(directory);
+    const backend = await PackedBackend.open(directory, 'create', {
       freeBytes,
       rowFileBytes: 3 * MIB,
     });
     t.after(() => backend.close());
     for (let from = 0; from < ROWS; from += 1000) await write(backend, from, from + 1000);
-    disk.bytes = usedBytes(folder) + MIB;
-    const rowBytes = usedBytes(folder, '.rows');
+    disk.bytes = usedBytes(directory) + MIB;
+    const rowBytes = usedBytes(directory, '.rows');
     await remove(
       backend,
       upTo(ROWS, (number) => !isKept(number)),
     );
-    return { folder, disk, freeBytes, backend, rowBytes };
+    return { directory, disk, freeBytes, backend, rowBytes };
   }
 
   test('ROWS-I7: removals write nothing to row files', async (t) => {
-    const { folder, backend, rowBytes } = await compacted(t);
-    assert.equal(usedBytes(folder, '.rows'), rowBytes);
+    const { directory, backend, rowBytes } = await createWithGarbage(t);
+    assert.equal(usedBytes(directory, '.rows'), rowBytes);
     assert.equal(backend.garbageBytes, rowBytes / 4);
     assert.deepEqual(await numbersIn(backend), upTo(ROWS, isKept));
   });
 
-  test('ROWS-I7: defragmentation frees all garbage and never fills the disk; killed at any step -> all rows', async (t) => {
-    const { folder, freeBytes, backend, rowBytes } = await compacted(t);
-    const crashes = await newFolder(t);
+  test('ROWS-I7: defragmentation frees all garbage, never fills the disk, and loses no row if killed at any step', async (t) => {
+    const { directory, freeBytes, backend, rowBytes } = await createWithGarbage(t);
+    const crashes = await temporaryDirectory(t);
     let steps = 0;
     t.mock.method(RowFile.prototype, 'sync', async () => {
       assert.ok(freeBytes() > 0);
-      cpSync(folder, join(crashes, String(steps++)), { recursive: true });
+      cpSync(directory, join(crashes, String(steps++)), { recursive: true });
     });
     await backend.compact({});
     t.mock.restoreAll();
-    assert.equal(usedBytes(folder, '.rows'), (rowBytes * 3) / 4);
+    assert.equal(usedBytes(directory, '.rows'), (rowBytes * 3) / 4);
     assert.ok(steps > 6, `${steps} steps`);
     for (const name of await readdir(crashes)) {
       const copy = await PackedBackend.open(join(crashes, name), 'existing');
@@ -361,9 +364,9 @@ describe('packed backend on a nearly full disk', () => {
     }
   });
 
-  test('too little space -> BACKEND_NO_SPACE, and no removals; writes continue; with space it succeeds', async (t) => {
-    const { folder, disk, backend } = await compacted(t);
-    disk.bytes = usedBytes(folder) + 100_000;
+  test('too little space -> compact fails with BACKEND_NO_SPACE until space is freed, and writes continue', async (t) => {
+    const { directory, disk, backend } = await createWithGarbage(t);
+    disk.bytes = usedBytes(directory) + 100_000;
     assert.equal(await backend.hasSpaceToRemove(1), false);
     await assert.rejects(backend.compact({}), hasCode('BACKEND_NO_SPACE'));
     await write(backend, ROWS, ROWS + 10);
@@ -377,19 +380,19 @@ describe('packed backend on a nearly full disk', () => {
     );
   });
 
-  test('a view pins the old bytes of a defragmentation -> they are not part of the size', async (t) => {
-    const { folder, disk, backend, rowBytes } = await compacted(t);
+  test('garbage that an open view pins after a defragmentation is excluded from sizeBytes', async (t) => {
+    const { directory, disk, backend, rowBytes } = await createWithGarbage(t);
     disk.bytes = Number.MAX_SAFE_INTEGER;
     const view = backend.view();
     await backend.compact({});
-    assert.ok(usedBytes(folder, '.rows') > rowBytes);
+    assert.ok(usedBytes(directory, '.rows') > rowBytes);
     assert.ok((await backend.sizeBytes()) < rowBytes);
     assert.equal(backend.garbageBytes, 0);
     await view.close();
   });
 
-  test('a view pins the old bytes -> BACKEND_NO_SPACE, and the view stays readable', async (t) => {
-    const { backend } = await compacted(t);
+  test('an open view pins the garbage -> compact fails with BACKEND_NO_SPACE, and the view stays readable', async (t) => {
+    const { backend } = await createWithGarbage(t);
     const view = backend.view();
     await assert.rejects(backend.compact({}), hasCode('BACKEND_NO_SPACE'));
     const values = await backend.getMany(Bucket.key, upTo(ROWS, isKept).map(keyOf), view);
@@ -399,9 +402,9 @@ describe('packed backend on a nearly full disk', () => {
     assert.equal(backend.garbageBytes, 0);
   });
 
-  test('the disk fills during a move -> the partial write is cut off, and the backend stays usable', async (t) => {
-    const { folder, backend, rowBytes } = await compacted(t);
-    const full = new FileError('FILE_NO_SPACE', { path: folder, message: 'EDQUOT' });
+  test('the disk fills while chunks are moved -> the partial write is truncated, and the backend stays usable', async (t) => {
+    const { directory, backend, rowBytes } = await createWithGarbage(t);
+    const full = new FileError('FILE_NO_SPACE', { path: directory, message: 'EDQUOT' });
     const append = t.mock.method(
       RowFile.prototype,
       'append',
@@ -412,7 +415,7 @@ describe('packed backend on a nearly full disk', () => {
       },
     );
     await assert.rejects(backend.compact({}), hasCode('BACKEND_NO_SPACE'));
-    assert.ok(usedBytes(folder, '.rows') <= rowBytes);
+    assert.ok(usedBytes(directory, '.rows') <= rowBytes);
     await write(backend, ROWS, ROWS + 10);
     assert.deepEqual(
       await numbersIn(backend),

@@ -5,7 +5,7 @@ import { ReadPace } from '../../../../../src/server/backend/rows/read-pace.ts';
 import { realScheduler } from '../../../../../src/server/platform/real-ports.ts';
 
 describe('read pace', () => {
-  it('reads from the page cache, long ones too, and one short delay -> not cold', () => {
+  it('page cache hits of any size and one short delay -> isCold stays false', () => {
     const pace = new ReadPace(realScheduler);
     for (let ms = 0; ms < 1000; ms++) pace.observe(8192, ms, ms + 0.01);
     pace.observe(1_000_000, 1000, 1001);
@@ -13,9 +13,9 @@ describe('read pace', () => {
     assert.equal(pace.isCold(1002), false);
   });
 
-  it('every read waits for the disk -> the main thread waits for 1 % of the time', () => {
+  it('every read misses the page cache -> the main thread is blocked 1% of the time', () => {
     for (const readMs of [0.1, 1, 20]) {
-      // As on a file system that counts no blocks.
+      // Simulates a file system that does not report block reads.
       const pace = new ReadPace(realScheduler, () => 0);
       let waitedMs = 0;
       for (let ms = 0; ms < 100_000; ms += 1) {
@@ -27,7 +27,7 @@ describe('read pace', () => {
     }
   });
 
-  it('single slow reads -> cold only if the process has read from a device', () => {
+  it('isolated slow reads -> isCold only if the process has read blocks from a device', () => {
     let blocks = 500;
     const pace = new ReadPace(realScheduler, () => blocks);
     for (let ms = 0; ms < 1000; ms += 10) {
@@ -40,7 +40,7 @@ describe('read pace', () => {
     assert.equal(pace.isCold(1008), true);
   });
 
-  it('a long turn -> further reads go to the pool until the next one', async () => {
+  it('the time budget of an event loop turn is used up -> mayBlock is false until the next turn', async () => {
     const pace = new ReadPace(realScheduler);
     assert.deepEqual(
       [10, 11, 13].map((ms) => pace.mayBlock(ms)),

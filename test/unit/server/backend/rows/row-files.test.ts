@@ -13,19 +13,22 @@ function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
   return (error) => error instanceof BackendError && error.code === code;
 }
 
-async function opened(
+async function openRowFiles(
   t: TestContext,
   fileBytes = 100,
-): Promise<{ folder: string; files: RowFiles }> {
-  const folder = await mkdtemp(join(tmpdir(), 'etcd-ts-rows-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  const files = new RowFiles(folder, { machine: realMachine({ unsafeNoFsync: true }), fileBytes });
+): Promise<{ directory: string; files: RowFiles }> {
+  const directory = await mkdtemp(join(tmpdir(), 'etcd-ts-rows-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const files = new RowFiles(directory, {
+    machine: realMachine({ unsafeNoFsync: true }),
+    fileBytes,
+  });
   t.after(() => files.close());
   await files.open();
-  return { folder, files };
+  return { directory, files };
 }
 
-/** Appends a chunk of `length` equal bytes, and counts it. */
+/** Appends a chunk of `length` equal bytes, and counts it as live. */
 async function append(files: RowFiles, byte: number, length: number): Promise<ChunkAddress> {
   const bytes = new Uint8Array(length).fill(byte);
   const { file, offset } = await files.append([bytes.subarray(0, 5), bytes.subarray(5)]);
@@ -34,20 +37,20 @@ async function append(files: RowFiles, byte: number, length: number): Promise<Ch
   return address;
 }
 
-async function names(folder: string): Promise<string[]> {
-  return (await readdir(folder)).sort();
+async function names(directory: string): Promise<string[]> {
+  return (await readdir(directory)).sort();
 }
 
-/** Waits until so many files are left, as files are removed in the background. */
-async function removed(folder: string, count: number): Promise<string[]> {
-  while ((await names(folder)).length > count)
+/** Waits until background removals leave at most `count` files, and returns their names. */
+async function waitForRemovals(directory: string, count: number): Promise<string[]> {
+  while ((await names(directory)).length > count)
     await new Promise((resolve) => setTimeout(resolve, 5));
-  return names(folder);
+  return names(directory);
 }
 
 describe('row files', () => {
-  test('append: behind each other, and to a new file when one is full', async (t) => {
-    const { folder, files } = await opened(t);
+  test('append: writes chunks consecutively, and starts a new file when the last is full', async (t) => {
+    const { directory, files } = await openRowFiles(t);
     const chunks = [
       await append(files, 1, 60),
       await append(files, 2, 60),
@@ -57,7 +60,7 @@ describe('row files', () => {
       chunks.map(({ file, offset }) => `${file}:${offset}`),
       ['1:0', '1:60', '2:0'],
     );
-    assert.deepEqual(await names(folder), ['1.rows', '2.rows']);
+    assert.deepEqual(await names(directory), ['1.rows', '2.rows']);
     const read = await files.read(chunks);
     assert.deepEqual(
       read.map((bytes) => [bytes[0], bytes.length]),
@@ -70,8 +73,8 @@ describe('row files', () => {
     files.checkInvariants(chunks);
   });
 
-  test('readEach: any order, twice the same, and none', async (t) => {
-    const { files } = await opened(t);
+  test('readEach: accepts unsorted, repeated and undefined addresses', async (t) => {
+    const { files } = await openRowFiles(t);
     const [a, b] = [await append(files, 1, 60), await append(files, 2, 60)];
     const found = await files.readEach([b, undefined, a, b]);
     assert.deepEqual(
@@ -81,8 +84,8 @@ describe('row files', () => {
     assert.deepEqual(files.readSync(b), found[0]);
   });
 
-  test('ROWS-I4: a file in which nothing counts -> removed, when those who read have ended; the last stays', async (t) => {
-    const { folder, files } = await opened(t);
+  test('ROWS-I4: a file without live chunks is removed once earlier reads complete, unless it is the last', async (t) => {
+    const { directory, files } = await openRowFiles(t);
     const [a, b] = [await append(files, 1, 100), await append(files, 2, 100)];
     const read = files.reads.begin();
     files.discount(a);
@@ -90,15 +93,15 @@ describe('row files', () => {
     files.retireEmpty();
     const later = files.reads.begin();
     assert.equal((await files.read([a]))[0]?.[0], 1);
-    assert.deepEqual(await names(folder), ['1.rows', '2.rows']);
+    assert.deepEqual(await names(directory), ['1.rows', '2.rows']);
     files.reads.end(read);
-    // The read that began later does not see the file.
-    assert.deepEqual(await removed(folder, 1), ['2.rows']);
+    // The read that began after `retireEmpty` does not block the removal.
+    assert.deepEqual(await waitForRemovals(directory, 1), ['2.rows']);
     files.reads.end(later);
   });
 
-  test('toDrain: by its share, without the last one until that is closed', async (t) => {
-    const { files } = await opened(t);
+  test('toDrain: selects files by garbage ratio, and the last file only after closeLast', async (t) => {
+    const { files } = await openRowFiles(t);
     const [a] = [
       await append(files, 1, 60),
       await append(files, 2, 60),
@@ -116,8 +119,8 @@ describe('row files', () => {
     assert.equal((await append(files, 5, 10)).file, 3);
   });
 
-  test('ROWS-I4: truncate -> the bytes stay for a read that began before, and go when it ends', async (t) => {
-    const { files } = await opened(t);
+  test('ROWS-I4: a truncation is deferred until earlier reads complete', async (t) => {
+    const { files } = await openRowFiles(t);
     const [a, b] = [await append(files, 1, 60), await append(files, 2, 60)];
     await append(files, 3, 60);
     const read = files.reads.begin();
@@ -129,29 +132,29 @@ describe('row files', () => {
     await files.freed();
     assert.equal(files.garbageBytes, 0);
     assert.deepEqual(await files.read([a]), [new Uint8Array(60).fill(1)]);
-    assert.deepEqual(files.toDrain(0.9), [1], 'it is drained to the end');
+    assert.deepEqual(files.toDrain(0.9), [1], 'a truncated file is drained completely');
     assert.throws(() => files.truncate(1, 59), { name: 'InvariantError' });
   });
 
-  test('a changed byte, a file cut short or missing -> BACKEND_CORRUPT', async (t) => {
-    const { folder, files } = await opened(t);
+  test('a corrupt byte, or a truncated or missing file -> BACKEND_CORRUPT', async (t) => {
+    const { directory, files } = await openRowFiles(t);
     const a = await append(files, 1, 60);
-    const path = join(folder, '1.rows');
+    const path = join(directory, '1.rows');
     const bytes = await readFile(path);
     await writeFile(path, bytes.with(30, 7));
     await assert.rejects(files.read([a]), hasCode('BACKEND_CORRUPT'));
     assert.throws(() => files.readSync(a), hasCode('BACKEND_CORRUPT'));
     await writeFile(path, bytes.subarray(0, 59));
     await assert.rejects(files.read([a]), hasCode('BACKEND_CORRUPT'));
-    const again = new RowFiles(folder, { machine: realMachine({ unsafeNoFsync: true }) });
+    const again = new RowFiles(directory, { machine: realMachine({ unsafeNoFsync: true }) });
     await again.open();
     assert.throws(() => again.count(a), hasCode('BACKEND_CORRUPT'));
     assert.throws(() => again.count({ ...a, file: 9 }), hasCode('BACKEND_CORRUPT'));
     await again.close();
   });
 
-  test('closed -> reads and writes end with BACKEND_CLOSED', async (t) => {
-    const { files } = await opened(t);
+  test('close: a read in flight completes; later reads and writes fail with BACKEND_CLOSED', async (t) => {
+    const { files } = await openRowFiles(t);
     const a = await append(files, 1, 60);
     const reading = files.read([a]);
     await files.close();
