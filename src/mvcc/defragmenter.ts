@@ -5,7 +5,7 @@
 import {
   type Backend,
   type BackendError,
-  type BackendPlace,
+  type BackendPosition,
   Bucket,
   isNoSpace,
 } from '../base/ports/backend.ts';
@@ -73,7 +73,7 @@ export class Defragmenter {
     const bytes = await backend.sizeBytes();
     const { current } = this.#revisions;
     const count = Math.min(Math.ceil(bytes / DEFRAGMENT_STEP_BYTES) || 1, current);
-    const boundary = (step: number): BackendPlace => {
+    const boundary = (step: number): BackendPosition => {
       return { bucket: Bucket.key, key: revisionKey(Math.floor((current * step) / count), 0) };
     };
     let noSpace: BackendError | undefined;

@@ -9,7 +9,7 @@ import {
   type BackendBatch,
   type BackendCursor,
   BackendError,
-  type BackendPlace,
+  type BackendPosition,
   type BackendRow,
   type BackendSpan,
   type BackendView,
@@ -361,7 +361,7 @@ function rowKey(bucket: Bucket, key: Uint8Array): string {
   return String.fromCharCode(bucket) + latin1(key);
 }
 
-function placeKey({ bucket, key }: BackendPlace): string {
+function placeKey({ bucket, key }: BackendPosition): string {
   return String.fromCharCode(bucket) + (key === undefined ? '' : latin1(key));
 }
 

@@ -118,15 +118,15 @@ export interface ScanOptions {
 }
 
 /** A position between two rows: before `key` of `bucket`, or before the bucket's first row. */
-export interface BackendPlace {
+export interface BackendPosition {
   readonly bucket: Bucket;
   readonly key?: Uint8Array;
 }
 
 /** The rows in [from, to). An omitted bound leaves that side unbounded. */
 export interface BackendSpan {
-  readonly from?: BackendPlace | undefined;
-  readonly to?: BackendPlace | undefined;
+  readonly from?: BackendPosition | undefined;
+  readonly to?: BackendPosition | undefined;
 }
 
 /** Iterates over rows in order, as of its view or else the start of the scan. Must be closed. */

@@ -15,7 +15,7 @@ import {
   type BackendBatch,
   type BackendCursor,
   BackendError,
-  type BackendPlace,
+  type BackendPosition,
   type BackendRow,
   type BackendSpan,
   type BackendView,
@@ -464,7 +464,7 @@ function rowKey(bucket: Bucket, key: Uint8Array): Uint8Array {
   return bytes;
 }
 
-function boundKey({ bucket, key = EMPTY_BYTES }: BackendPlace): Uint8Array {
+function boundKey({ bucket, key = EMPTY_BYTES }: BackendPosition): Uint8Array {
   return rowKey(bucket, key);
 }
 

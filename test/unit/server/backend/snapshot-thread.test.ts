@@ -169,7 +169,7 @@ describe('snapshot thread', () => {
       });
     });
     await sent;
-    worker.postMessage('close');
+    worker.postMessage({ kind: 'close' });
     await once(worker, 'exit');
     assert.equal(parts, PARTS_AHEAD_MAX);
   });
