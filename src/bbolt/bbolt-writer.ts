@@ -166,7 +166,7 @@ export class BboltWriter {
   }
 }
 
-/** A bucket's value: root page and sequence, both zero, then the leaf as page 0. */
+/** Encodes an inline bucket: a header with root page 0 and sequence 0, followed by the leaf. */
 function inlineBucket(leaf: NodeDraft): Uint8Array {
   const value = new Uint8Array(BUCKET_HEADER_BYTES + leaf.bytes);
   leaf.writeTo(value.subarray(BUCKET_HEADER_BYTES), 0, 0);

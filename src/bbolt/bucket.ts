@@ -1,4 +1,4 @@
-/** One bucket of an open file: its rows, and the buckets in it. */
+/** Reads the key-value rows and nested buckets of one bbolt bucket. */
 import { equalBytes } from '../base/bytes.ts';
 import { BboltError } from './bbolt-error.ts';
 import { readU64Le } from './little-endian.ts';
@@ -6,7 +6,7 @@ import { BUCKET_HEADER_BYTES } from './page-format.ts';
 import { inlineNode, type PageReader } from './page-reader.ts';
 import { type Tree, TreeCursor } from './tree-cursor.ts';
 
-/** A batch of a cursor ends with the row that brings its keys and values to this many bytes. */
+/** {@link BboltCursor.next} stops adding rows once their keys and values reach this many bytes. */
 export const BATCH_BYTES_MAX: number = 1 << 20;
 
 /**
@@ -38,7 +38,7 @@ export class BboltBucket {
     return new BboltBucket(tree, sequence, pages);
   }
 
-  /** The bucket that a row's value describes. Throws BBOLT_BUCKET. */
+  /** Opens a nested bucket from the value of its row in the parent bucket. Throws BBOLT_BUCKET. */
   static ofValue(pages: PageReader, value: Uint8Array): BboltBucket {
     if (value.length < BUCKET_HEADER_BYTES) {
       throw new BboltError('BBOLT_BUCKET', `a bucket header is truncated to ${value.length} bytes`);
@@ -102,7 +102,7 @@ export class BboltBucket {
   }
 }
 
-/** Rows of one bucket in order, a batch at a time; holds one page of each level of the tree. */
+/** Iterates a bucket's rows in key order, in batches. Keeps one node per tree level in memory. */
 export class BboltCursor {
   readonly #cursor: TreeCursor;
 

@@ -15,7 +15,7 @@ import { type PageSource, readExactly } from './page-source.ts';
 
 const MAGIC = 0xed0cdaed;
 const VERSION = 2;
-/** Bytes that the checksum covers, from the end of the page header on. */
+/** The checksum covers this many bytes, starting right after the page header. */
 const SUMMED_BYTES = 56;
 const META_BYTES: number = PAGE_HEADER_BYTES + SUMMED_BYTES + 8;
 const NO_FREELIST = 0xffff_ffff_ffff_ffffn;

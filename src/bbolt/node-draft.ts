@@ -1,4 +1,4 @@
-/** A leaf or branch being filled. */
+/** A B+tree leaf or branch node that is being built in memory, before it is serialized to pages. */
 import { defined } from '../base/assert.ts';
 import { writeU32Le, writeU64Le } from './little-endian.ts';
 import {
@@ -18,7 +18,7 @@ export type DraftKind = 'rows' | 'buckets' | 'branch';
 
 export class NodeDraft {
   readonly kind: DraftKind;
-  /** Bytes of the node: header, elements and data. */
+  /** The node's serialized size: page header, element headers, keys and values. */
   bytes: number = PAGE_HEADER_BYTES;
   readonly #keys: Uint8Array[] = [];
   /** Values of a leaf's rows. */

@@ -4,9 +4,9 @@ import { readU32Le } from '../base/bytes.ts';
 import { readU16Le, readU64Le, writeU16Le, writeU32Le, writeU64Le } from './little-endian.ts';
 
 export const PAGE_HEADER_BYTES = 16;
-/** Header of one row of a leaf or of one entry of a branch; both have the same size. */
+/** Size of an element header: bbolt's `leafPageElement` or `branchPageElement`. */
 export const ELEMENT_BYTES = 16;
-/** Root page and sequence, at the start of a bucket's value. */
+/** Size of the header at the start of a bucket's value: its root page ID and sequence number. */
 export const BUCKET_HEADER_BYTES = 16;
 
 export const PageFlag = { branch: 0x01, leaf: 0x02, meta: 0x04, freelist: 0x10 } as const;

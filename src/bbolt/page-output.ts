@@ -1,4 +1,6 @@
-/** Buffers the pages of a file being written, in order, until the caller takes them. */
+/**
+ * Buffers the pages of a file being written, in order, until the caller drains them with `take`.
+ */
 
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
@@ -10,9 +12,9 @@ import type { NodeOutput } from './tree-writer.ts';
 const BLOCK_BYTES = 65_536;
 
 export class PageOutput implements NodeOutput {
-  /** Pages so far, meta pages included: the number of the next one. */
+  /** The number of pages so far, including the meta pages. Also the ID of the next page. */
   pages: number = META_PAGES;
-  /** Bytes that wait to be taken. */
+  /** Bytes of buffered output that the next {@link take} will return. */
   pendingBytes = 0;
   readonly #pageBytes: number;
   readonly #keepsPages: boolean;
@@ -22,7 +24,7 @@ export class PageOutput implements NodeOutput {
   #start = 0;
   #fill = 0;
 
-  /** With `keepsPages` off the pages are only counted. */
+  /** If `keepsPages` is false, pages are counted but not serialized, to measure the file's size. */
   constructor(options: { readonly pageBytes: number; readonly keepsPages: boolean }) {
     this.#pageBytes = options.pageBytes;
     this.#keepsPages = options.keepsPages;

@@ -11,7 +11,7 @@ export interface PageSource {
   read(target: Uint8Array, position: number): number;
 }
 
-/** A file that is in memory. */
+/** A PageSource that reads from an in-memory buffer. */
 export function bytesSource(bytes: Uint8Array): PageSource {
   return {
     sizeBytes: () => bytes.length,

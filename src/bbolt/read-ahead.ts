@@ -13,7 +13,7 @@ export class ReadAhead {
   readonly #endBytes: number;
   #window: Uint8Array = EMPTY_BYTES;
   #start = 0;
-  /** The end of the last read outside the window. */
+  /** The file offset after the last unbuffered read. A read that starts there is sequential. */
   #lastEnd = -1;
 
   /** Nothing is read ahead beyond `endBytes`. */

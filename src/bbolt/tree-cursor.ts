@@ -10,7 +10,7 @@ import type { TreeNode } from './tree-node.ts';
  */
 export const TREE_DEPTH_MAX = 40;
 
-/** Where a tree's nodes come from. */
+/** Loads the nodes of one B+tree: the root, or any other node by its page ID. */
 export interface Tree {
   root(): TreeNode;
   node(id: number): TreeNode;

@@ -24,7 +24,7 @@ export interface NodeImage {
   readonly length: number;
   /** The loaded prefix: at least the header and the element array, usually the whole node. */
   readonly head: Uint8Array;
-  /** Reads bytes that `head` does not have. */
+  /** Reads a part of the node that extends beyond `head`. `offset` is relative to the node. */
   read(offset: number, length: number): Uint8Array;
 }
 
@@ -65,7 +65,7 @@ export class TreeNode {
     return readU32Le(this.#image.head, element(index)) === BUCKET_ELEMENT;
   }
 
-  /** Page of a branch's child. */
+  /** The page ID of the child at `index`. For branch nodes only. */
   child(index: number): number {
     return readU64Le(this.#image.head, element(index) + 8);
   }

@@ -15,7 +15,7 @@ export interface NodeOutput {
 
 /** The page fill factor. It leaves space for growth, like etcd's FillPercent for bucket `key`. */
 const FILL = 0.9;
-/** The most pages to which a leaf grows in order to save padding. */
+/** Maximum pages of a leaf that accepts extra rows to reduce its padding; see `#leafMayGrowTo`. */
 const PACKED_LEAF_PAGES = 16;
 /** bbolt's minimum: it would collapse a branch with a single child. */
 const BRANCH_CHILDREN_MIN = 2;
@@ -32,7 +32,7 @@ export class TreeWriter {
   readonly #fillBytes: number;
   readonly #kind: DraftKind;
   #leaf: NodeDraft;
-  /** Branches above the leaves, lowest first. */
+  /** The unfinished branch node on each level of the tree, lowest level first. */
   readonly #levels: BranchLevel[] = [];
 
   constructor(options: { output: NodeOutput; pageBytes: number; kind: 'rows' | 'buckets' }) {
@@ -60,7 +60,7 @@ export class TreeWriter {
     return this.#levels.length === 0 ? this.#leaf : undefined;
   }
 
-  /** Writes what is left, and returns the page of the root, which is the last node written. */
+  /** Writes the unfinished node of each level, the root last. Returns the root's page ID. */
   finish(): number {
     let node = this.#leaf;
     let page = this.#output.write(node);

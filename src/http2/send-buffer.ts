@@ -2,10 +2,13 @@
 import { assert, defined } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
 
-/** Length of gRPC's prefix of a message: a byte for "not compressed" and four for the length. */
+/** Length of the gRPC message prefix: a 1-byte compressed flag and a 4-byte message length. */
 export const MESSAGE_PREFIX_BYTES = 5;
 
-/** Half the size of the pooled buffers that short messages are encoded into. */
+/**
+ * {@link SendBuffer.unpin} copies only chunks shorter than this. Such a chunk may be a view of a
+ * pooled 64 KiB buffer, of which it uses less than half.
+ */
 const SHORT_BYTES = 32_768;
 
 class Chunk {
@@ -45,7 +48,7 @@ export class SendBuffer {
     this.length += bytes.length + prefixBytes;
   }
 
-  /** Moves the first `count` bytes to `target`. */
+  /** Dequeues the first `count` bytes, and copies them to `target` at offset `at`. */
   moveTo(target: Uint8Array, at: number, count: number): void {
     const end = at + count;
     let next = at;
@@ -88,7 +91,10 @@ export class SendBuffer {
     assert(last === this.#last, 'send buffer: wrong tail pointer');
   }
 
-  /** Writes what is left of the prefix to `target[at, end)`; returns where that ends. */
+  /**
+   * Writes as much of the chunk's unsent gRPC prefix as fits into `target[at, end)`. Returns the
+   * offset after the last byte written.
+   */
   #movePrefix(chunk: Chunk, target: Uint8Array, at: number, end: number): number {
     const length = chunk.bytes.length;
     let next = at;

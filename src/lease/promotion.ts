@@ -9,13 +9,15 @@ import { SORT_SLICE_ITEMS_MAX, sortInSlices } from '../base/sliced-sort.ts';
 import type { Steps } from '../base/steps.ts';
 import type { Lease } from './lease.ts';
 
-/** Leases the leader revokes per second, at most. */
+/** The maximum number of expired leases that the leader revokes per second. */
 export const REVOKES_PER_SECOND_MAX = 1000;
-/** Expiries per second after a promotion: three quarters of the revoke rate, as in etcd. */
+/**
+ * The maximum expiries per second that a new leader schedules: 3/4 of the revoke rate, as in etcd.
+ */
 const SPREAD_PER_SECOND = (3 * REVOKES_PER_SECOND_MAX) / 4;
 
 export interface PromotionPorts {
-  /** False for a lease that was revoked or got an expiry between two steps. */
+  /** False if the lease was revoked or got an expiry time while `promoteExpiries` was suspended. */
   isPending(lease: Lease): boolean;
   schedule(lease: Lease, expiryMs: number): void;
 }
@@ -35,8 +37,9 @@ export function* promoteExpiries(
   });
   const gapS = ordered.length >= REVOKES_PER_SECOND_MAX ? 1 : 0;
   /**
-   * Leases go round robin to lanes that allow one expiry per second. Holds each lane's next free
-   * time.
+   * Rate-limits the expiries. Leases are assigned round robin to `SPREAD_PER_SECOND` lanes, and the
+   * expiries in one lane are at least `gapS` apart. Each element is the earliest time for the next
+   * expiry in its lane, in seconds after `startMs`.
    */
   const lanesS = new Float64Array(SPREAD_PER_SECOND);
   for (let at = 0; at < ordered.length; at++) {

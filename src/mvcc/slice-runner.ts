@@ -1,9 +1,13 @@
 /**
- * Bounds the long work that the store does in one turn, apart from apply. If each job ran a slice in
- * every turn, a turn would grow with their number, and a write needs several turns.
+ * Schedules the store's long-running jobs, other than apply. A job runs in slices (short, bounded
+ * units of work), and only a few slices run per event loop turn. If every job ran a slice in every
+ * turn, turns would grow with the number of jobs and delay writes, which need several turns each.
  */
 
-/** Slices per turn: a few milliseconds, about the time that one connection's requests get. */
+/**
+ * Maximum slices per event loop turn. Together they take a few milliseconds, about the time budget
+ * for one connection's requests.
+ */
 export const TURN_SLICES_MAX = 4;
 /**
  * Slices that a read runs before it goes to the back of the queue. Most ranges complete within
@@ -11,14 +15,19 @@ export const TURN_SLICES_MAX = 4;
  * generation.
  */
 export const QUANTUM_SLICES = 16;
-/** The number of waiting reads at which the queue {@link SliceRunner.isLong | is long}. */
+/**
+ * With this many reads queued, {@link SliceRunner.isLong} is true. A new range that has already
+ * buffered a lot then discards its rows and restarts later, rather than hold them while it waits.
+ */
 export const LONG_QUEUE_RANGES = 32;
 
 export class SliceRunner {
   readonly #nextTurn: () => Promise<void>;
   /** The member's background jobs, such as a compaction. Reads must not starve them. */
   readonly #background: (() => void)[] = [];
-  /** Reads within their quantum; they precede `#waiting`. */
+  /**
+   * Reads that have not used up their `QUANTUM_SLICES`. They run before the reads in `#waiting`.
+   */
   readonly #running: (() => void)[] = [];
   readonly #waiting: (() => void)[] = [];
 

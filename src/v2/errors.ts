@@ -1,7 +1,7 @@
 /** v2 API errors: an error code, its fixed message, and a cause. */
 import { CodedError } from '../base/coded-error.ts';
 
-/** The texts by error number, as etcd sends them. */
+/** etcd's message for each v2 error code. */
 export const TREE_ERROR_TEXTS = {
   100: 'Key not found',
   101: 'Compare failed',

@@ -103,7 +103,7 @@ export class EtcdV2Store {
     if (request.method === 'SYNC') this.apply(request);
   }
 
-  /** All rows, with the index row last. */
+  /** The store as v3 key-value pairs (see `rows.ts`). The pair with the v2 store index is last. */
   get rows(): readonly Row[] {
     const rows = Array.from(this.#rows, ([key, value]) => ({ key, value }));
     const index = indexRow(this.#index);

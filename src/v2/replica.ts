@@ -28,7 +28,7 @@ import { expire, type WriteContext, write } from './writes.ts';
 /** The index of an empty store. etcd reaches it through its own writes during bootstrap. */
 export const FIRST_INDEX = 3;
 
-/** Maximum writes per dry run, so that all their events fit in the history. */
+/** Maximum writes per dry run, so that all their events fit in the `EventHistory` ring buffer. */
 export const DRY_RUN_WRITES_MAX = 500;
 
 type Outcome = TreeEvent | TreeError;
@@ -45,7 +45,7 @@ export interface TreeChanges {
 export interface DryRunResult {
   /** One outcome per request, in order. */
   readonly outcomes: readonly Outcome[];
-  /** Undefined when nothing changes. */
+  /** The changes to propose; undefined if no write succeeded. */
   readonly changes: TreeChanges | undefined;
 }
 
@@ -98,7 +98,10 @@ export class Replica {
     return this.#tree.namesIn(path);
   }
 
-  /** The first event in `scope` since an index; undefined when there was none. Throws TreeError 401. */
+  /**
+   * The first event in `scope` at or after index `since`, if any. Throws TreeError 401 if `since`
+   * is older than the event history.
+   */
   eventSince(scope: Scope, since: number): TreeEvent | undefined {
     return this.#history.first(scope, since, this.#index);
   }

@@ -50,7 +50,7 @@ export class Watchers {
     }
   }
 
-  /** The watches at the path of the event, above it, and below it. */
+  /** The watches that may match the event: those on its path, an ancestor or a descendant. */
   #candidatesFor(event: TreeEvent): Watch[] {
     const { path, isDirectory } = event.node;
     const watches: Watch[] = [];

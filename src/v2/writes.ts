@@ -18,7 +18,7 @@ const NAME_DIGITS = 20;
 /** The tree, index and time with which a write executes. */
 export interface WriteContext {
   readonly tree: V2Tree;
-  /** The index that the event gets. */
+  /** The v2 store index of this write, which becomes the event's `modifiedIndex`. */
   readonly index: number;
   readonly nowNs: bigint;
   /** Whether writes to `path` are forbidden. */

@@ -1,10 +1,16 @@
-/** Posts batches in order, also when some of them take several turns to fill. */
+/**
+ * Posts batches to the other thread in order. A large batch is filled over several event loop
+ * turns, and later batches wait for it.
+ */
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { Steps } from '../../base/steps.ts';
 
-/** Bytes that one copy step handles. A step may exceed this by at most one chunk. */
+/** Bytes copied into a large batch per generator step. A step may exceed this by one chunk. */
 export const STEP_BYTES: number = 1024 * 1024;
-/** Copy steps per turn: twice what all ranges read in a turn, so that responses do not pile up. */
+/**
+ * Maximum copy steps per event loop turn. They copy twice as much as range requests can read in a
+ * turn, so that responses do not pile up.
+ */
 export const TURN_STEPS_MAX = 8;
 
 /** One side of the channel between two threads. */
@@ -16,14 +22,14 @@ export interface RelayPort {
 
 export class BatchQueue {
   readonly #port: RelayPort;
-  /** `#serve` is scheduled whenever this is not empty. */
+  /** The batches not posted yet, oldest first. `#serve` is scheduled whenever there are any. */
   readonly #waiting: (Uint8Array | Steps<Uint8Array>)[] = [];
 
   constructor(port: RelayPort) {
     this.#port = port;
   }
 
-  /** Queues a batch, or the steps that fill one. */
+  /** Queues a complete batch, or a generator that fills a batch incrementally and returns it. */
   add(batch: Uint8Array | Steps<Uint8Array>): void {
     if (this.#waiting.length === 0) {
       if (batch instanceof Uint8Array) return this.#port.post(batch);

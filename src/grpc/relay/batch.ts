@@ -23,7 +23,10 @@ import { BatchQueue, type RelayPort, STEP_BYTES } from './batch-queue.ts';
  * The record kinds. Those that complete a call must stay last: `CallForwarder` tests `>= REPLY`.
  */
 export const Relayed = {
-  /** To the main thread. Argument: a slot. Body: the `RelayedCaller` to store in it, as JSON. */
+  /**
+   * To the main thread. Argument: a slot number (see `CallerSlots`). Body: the `RelayedCaller` to
+   * store in that slot, as JSON.
+   */
   CALLER: 0,
   /** To the main thread, directly before OPEN. Argument: milliseconds until the call's deadline. */
   TIMEOUT: 1,
@@ -42,7 +45,10 @@ export const Relayed = {
   MESSAGE: 5,
   /** Both ways. Argument: weight added to the flow-control window; negative to shrink it. */
   CREDIT: 6,
-  /** From the main thread: send this call the last MESSAGE or SHARED of any call on this relay. */
+  /**
+   * From the main thread: repeats, for this call, the message of the relay's most recent MESSAGE or
+   * SHARED record, whichever call that record was for.
+   */
   AGAIN: 7,
   /** From the main thread, for the request log. Body: the name of the authenticated user. */
   USER: 8,
@@ -53,8 +59,8 @@ export const Relayed = {
   /** From the main thread, for the request log: the call has changed keys. */
   CHANGED: 11,
   /**
-   * From the main thread, the body is the argument of `sendPart`. To the main thread, without a
-   * body, it requests the next part.
+   * From the main thread, the body is one part of a response that is sent with `sendPart`. To the
+   * main thread, the record has no body, and requests the next part.
    */
   PART: 12,
   /** From the main thread; completes the call. Body: the response. */
@@ -158,7 +164,7 @@ export type RecordHandler = (
 ) => void;
 
 /**
- * Calls `take` for each record, in order. The batch must span its whole ArrayBuffer. Bodies are
+ * Calls `handle` for each record, in order. The batch must span its whole ArrayBuffer. Bodies are
  * views into it, so a body that is retained keeps the entire batch in memory.
  */
 export function readBatch({ buffer }: Uint8Array, handle: RecordHandler): void {
@@ -172,8 +178,8 @@ export function readBatch({ buffer }: Uint8Array, handle: RecordHandler): void {
 }
 
 /**
- * Returns the steps that fill a batch with one record; `head` has the words before the body's length.
- * The batch is allocated now, so that a failure to allocate it reaches the caller.
+ * Returns a generator that fills a batch with one record; `head` is its kind, call ID and argument.
+ * The batch is allocated now, so that an allocation failure reaches the caller.
  */
 function singleRecord(head: readonly number[], body: Chunks): Steps<Uint8Array> {
   const length = lengthOf(body);

@@ -27,7 +27,10 @@ import type { RelayPort } from './batch-queue.ts';
 import { CallerSlots } from './caller-slots.ts';
 import { SharedMessagesReader } from './shared-messages.ts';
 
-/** Default limit for the total weight of one thread's forwarded calls; further calls are rejected. */
+/**
+ * Default limit for the bytes of one thread's in-flight forwarded calls, each counted as its
+ * request length plus `CALL_WEIGHT`. Further calls are rejected.
+ */
 export const FORWARDED_BYTES_MAX: number = 256 * 1024 * 1024;
 /**
  * Requests of up to `SMALL_REQUEST_BYTES` may exceed that limit by this much, so that one client's
@@ -35,7 +38,7 @@ export const FORWARDED_BYTES_MAX: number = 256 * 1024 * 1024;
  */
 export const SMALL_REQUEST_RESERVE_BYTES: number = 32 * 1024 * 1024;
 const SMALL_REQUEST_BYTES = 65_536;
-/** A call weighs this much plus the length of its request. */
+/** Fixed overhead in bytes that each call counts towards `FORWARDED_BYTES_MAX`. */
 const CALL_WEIGHT = 256;
 /** The largest value that a record's argument can hold; about 25 days. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1;
@@ -44,7 +47,7 @@ const TIMEOUT_MS_MAX = 2 ** 31 - 1;
  * What both sides of a relay must agree on. `RelayServer` builds it; it is structured-cloneable.
  */
 export interface RelayPlan {
-  /** The index is the method number in OPEN, so there can be at most 256. */
+  /** The relayed methods. OPEN identifies one by a one-byte index, so there are at most 256. */
   readonly methods: readonly (readonly [path: string, kind: ServiceMethod['kind']])[];
   /** The metadata keys that are relayed. Handlers cannot read any other. */
   readonly metadata: readonly string[];
@@ -59,11 +62,14 @@ export interface RelayPlan {
 class Forwarded {
   readonly id: number;
   readonly call: Call;
-  /** Its share of the forwarder's limit. */
+  /** Bytes that this call counts towards the forwarder's `bytesMax`. */
   readonly weight: number;
-  /** Weight of the client's messages that the main thread has not credited yet. */
+  /** Bytes of the request window in use: client messages for which no CREDIT has arrived yet. */
   inFlight = 0;
-  /** Credit to return to the main thread: for its messages, and for a window that was closed. */
+  /**
+   * Flow-control credit to return to the main thread: for the messages passed on to the client,
+   * plus any window that `#closeWindow` took away.
+   */
   creditOwed = 0;
   /** Whether the client is applying backpressure: `send` returned false, and no drain followed. */
   isBlocked = false;
@@ -79,7 +85,7 @@ class Forwarded {
 
 /** Forwards calls to the main thread, and passes the responses on to their clients. */
 export class CallForwarder {
-  /** A forwarding handler for every method of the plan. */
+  /** A forwarding handler for each of `RelayPlan.methods`. */
   readonly table: ServiceTable;
   readonly #scheduler: RelayPort['scheduler'];
   readonly #out: BatchWriter;
@@ -95,7 +101,7 @@ export class CallForwarder {
   /** Set if `#lastMessage` holds several framed messages. */
   #lastBatch: MessageBatch | undefined;
 
-  /** `busy` is the failure for calls beyond a total weight of `bytesMax`. */
+  /** New calls fail with the status `busy` while the in-flight calls add up to `bytesMax`. */
   constructor(
     { methods, metadata, shared }: RelayPlan,
     port: RelayPort,
@@ -253,7 +259,10 @@ export class CallForwarder {
     this.#out.write(Relayed.CREDIT, forwarded.id, -RESPONSE_WINDOW_BYTES);
   }
 
-  /** Returns the owed credit once it is worth a record, unless the client is blocked. */
+  /**
+   * Sends `creditOwed` to the main thread once it reaches `CREDIT_SHARE` of the window, unless the
+   * client is applying backpressure.
+   */
   #credit(forwarded: Forwarded): void {
     if (forwarded.creditOwed < CREDIT_SHARE * RESPONSE_WINDOW_BYTES || forwarded.isBlocked) return;
     this.#out.write(Relayed.CREDIT, forwarded.id, forwarded.creditOwed);

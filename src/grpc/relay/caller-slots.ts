@@ -11,7 +11,7 @@ import { type BatchWriter, Relayed } from './batch.ts';
 
 /** Slots per thread. Closing a connection frees no slot; when all are in use, all are cleared. */
 export const CALLER_SLOTS_MAX = 16_384;
-/** A caller whose JSON is longer is not cached, but sent with every call, in slot 0. */
+/** A `RelayedCaller` whose JSON exceeds this is not cached, but sent with every call, in slot 0. */
 const KEPT_CALLER_BYTES = 2048;
 
 /** The peer address that all clients of a Unix socket have. */
@@ -19,7 +19,7 @@ const UNNAMED_PEER = '@';
 
 export interface RelayedCaller {
   readonly peer: string;
-  /** Identifies the connection for fair queuing; `peer` does not on a Unix socket. */
+  /** Identifies the connection for fair queuing. `peer` is not unique on a Unix socket. */
   readonly connection: string;
   readonly clientCommonName: string | undefined;
   /** The metadata values in the order of `RelayPlan.metadata`; null for an absent key. */

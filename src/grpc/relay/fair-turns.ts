@@ -37,7 +37,10 @@ export class FairTurns {
     return this.#queues.size === 0 && !this.#turn.isOver();
   }
 
-  /** Queues `task`. Only valid after {@link hasTime} returned false, which schedules the drain. */
+  /**
+   * Queues `task`. Call only after {@link hasTime} returned false: `hasTime` schedules the callback
+   * that runs the queued tasks.
+   */
   wait(connection: string, task: () => void): void {
     const queue = this.#queues.get(connection) ?? { tasks: [], next: 0 };
     queue.tasks.push(task);
@@ -50,7 +53,7 @@ export class FairTurns {
     this.#scheduler.defer(this.#endTurn);
   }
 
-  /** Serves the queues for one time budget, and schedules itself again if it found any. */
+  /** Runs queued calls for `READ_TURN_MS_MAX`. Schedules itself again unless none was queued. */
   readonly #endTurn = (): void => {
     this.#isInTurn = false;
     if (this.#queues.size === 0) return;

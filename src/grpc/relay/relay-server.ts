@@ -11,9 +11,9 @@ import { RelayedCall, RelayedStream, type RelayScope } from './relayed-call.ts';
 
 export type RelayedMethod = ServiceMethod & {
   /**
-   * Set if one call does work for several connections, as a read barrier or put bundle does. Such a
-   * call bypasses {@link FairTurns}, where one connection's backlog would delay the others. Its
-   * handler must therefore be cheap and bounded.
+   * Set if one call does work for several connections, such as a shared ReadIndex or a batch of
+   * puts. Such a call bypasses {@link FairTurns}, where one connection's backlog would delay the
+   * others. Its handler must therefore be cheap and bounded.
    */
   readonly isShared?: true;
 };
@@ -25,10 +25,10 @@ export type RelayedTable = ReadonlyMap<string, RelayedMethod>;
  * {@link RelayedCall}, which has the same interface as a call that the main thread accepted itself.
  */
 export class RelayServer {
-  /** To be passed to the thread's `CallForwarder`, so that both sides use the same numbering. */
+  /** Pass this to the thread's `CallForwarder`, so that both sides number the methods alike. */
   readonly plan: RelayPlan;
   readonly #methods: readonly { readonly path: string; readonly method: RelayedMethod }[];
-  /** By slot; see `CallerSlots`. */
+  /** The callers received in CALLER records, indexed by slot number; see `CallerSlots`. */
   readonly #callers: RelayedCaller[] = [];
   readonly #turns: FairTurns;
   readonly #scope: RelayScope;

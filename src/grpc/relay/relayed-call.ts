@@ -22,17 +22,17 @@ import {
 import type { RelayedCaller } from './caller-slots.ts';
 import type { SharedMessages } from './shared-messages.ts';
 
-/** A longer response is copied over several turns. */
+/** A chunked response larger than this is copied into its batch over several event loop turns. */
 const REPLY_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Scratch space for the body of a SHARED record; `BatchWriter.write` copies it. */
 const offsetBytes = new Uint8Array(4);
 
-/** Shared by all calls that come from one thread. */
+/** The state shared by all calls that one connection thread forwards. */
 export interface RelayScope {
   readonly out: BatchWriter;
   readonly clock: Clock;
-  /** The same ring for the relays of all threads. */
+  /** The shared-memory ring buffer for large messages. All connection threads use the same one. */
   readonly shared: SharedMessages;
   /** The relayed metadata keys, in the order of `RelayedCaller.values`. */
   readonly metadata: readonly string[];
@@ -52,7 +52,10 @@ export interface RelayScope {
  * for it afterwards: the connection thread reuses the call ID as soon as it sees the completion.
  */
 export class RelayedCall implements UnaryCall {
-  /** Monotonic. There is no timer here: the connection thread enforces it, and sends CANCEL. */
+  /**
+   * The call's deadline on the monotonic clock. The main thread sets no timer for it: the
+   * connection thread enforces the deadline, and sends CANCEL.
+   */
   deadlineMs: number = Infinity;
   cancelled = false;
   protected readonly scope: RelayScope;
@@ -91,7 +94,7 @@ export class RelayedCall implements UnaryCall {
     return this.#user;
   }
 
-  /** Relayed, like `reads`, because the connection thread writes the call's request log entry. */
+  /** Also sends the name to the connection thread, which writes the call's request log entry. */
   set user(name: string | undefined) {
     if (name === undefined || name === this.#user) return;
     this.#user = name;
@@ -213,9 +216,9 @@ export class RelayedCall implements UnaryCall {
 export class RelayedStream extends RelayedCall implements BidiCall, ServerStreamCall {
   /** Messages that the handler has not received yet; undefined stands for HALF_CLOSE. */
   readonly #inbox: (Uint8Array | undefined)[] = [];
-  /** Weight of the sent messages that the connection thread has not credited yet. */
+  /** Bytes of the response window in use: sent messages for which no CREDIT has arrived yet. */
   #inFlight = 0;
-  /** Weight of the client's messages that were delivered but not credited yet. */
+  /** Flow-control credit not yet returned for client messages that the handler has received. */
   #creditOwed = 0;
   /** Whether `send` has returned false, and the window has not reopened since. */
   #isBlocked = false;

@@ -11,9 +11,12 @@
 import { assert } from '../../base/assert.ts';
 import { aligned, briefBytes } from '../../base/byte-arena.ts';
 
-/** Holds several of the largest events. Pages that are never touched take no physical memory. */
+/**
+ * The default ring size, enough for several of the largest watch events. Pages that are never
+ * touched take no physical memory.
+ */
 const RING_BYTES = 8 * 1024 * 1024;
-/** A shorter message is cheaper to copy into each thread's batch. */
+/** Messages shorter than this bypass the ring: copying them into each thread's batch is cheaper. */
 export const SHARED_BYTES_MIN = 1024;
 const HEAD_BYTES = 8;
 

@@ -1,6 +1,6 @@
 import type { Steps } from '../../base/steps.ts';
 
-/** Keys that one step handles: a few milliseconds of work. */
+/** The number of keys processed between two yields: a few milliseconds of work. */
 export const STEP_KEYS = 16_384;
 
 /** Calls `work` for consecutive parts of [start, end), and yields between them. */

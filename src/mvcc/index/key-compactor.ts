@@ -12,14 +12,14 @@ export interface RemovedRevision {
 }
 
 /**
- * The result of compacting a key: it still has revisions (`kept`), has none (`empty`), or the
- * slice's budget ran out (`unfinished`).
+ * The result of compacting a key: it still has revisions (`kept`), has none (`empty`), or
+ * `Compaction.budget` ran out (`unfinished`).
  */
 export type Compacted = 'kept' | 'empty' | 'unfinished';
 
 export interface Compaction {
   readonly compactRev: Revision;
-  /** Revisions that may still be removed in this slice. */
+  /** How many more revisions may be removed before the compaction yields to the event loop. */
   budget: number;
   readonly removed: (revision: RemovedRevision) => void;
 }

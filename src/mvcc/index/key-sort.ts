@@ -12,12 +12,12 @@ const WORD_BYTES = 4;
 /** Segments up to this length are sorted by insertion. */
 const INSERTION_LENGTH_MAX = 32;
 
-/** `refs[start, end)`, whose first `depth` bytes exist and are equal. */
+/** An unsorted range `refs[start, end)`, whose entries share a prefix of `depth` bytes. */
 interface Segment {
   readonly start: number;
   readonly end: number;
   readonly depth: number;
-  /** How many bytes from `depth` on are in the entries' words. */
+  /** How many bytes of each entry, starting at `depth`, are cached in `#words`. */
   readonly loaded: number;
 }
 
@@ -26,14 +26,14 @@ export class KeySort {
   readonly #refs: Uint32Array;
   /** For each ref, four bytes of its entry, big-endian, with zeros after the entry's end. */
   readonly #words: Uint32Array;
-  /** For each digit, the next position to be filled in its part of a segment, and the part's end. */
+  /** For each radix bucket (one per byte value): its next unfilled position, and its end. */
   readonly #next = new Uint32Array(DIGITS);
   readonly #ends = new Uint32Array(DIGITS);
-  /** The lowest digit whose part may not be complete yet. */
+  /** The lowest radix bucket that `#place` may not have filled yet. */
   #digit = 0;
-  /** The entries handled since the last step ended. */
+  /** The number of entries processed since `sortUpTo` last yielded between two segments. */
   #stepKeys = 0;
-  /** The unsorted segments, the leftmost last. */
+  /** A stack of the unsorted segments, with the leftmost on top. */
   readonly #pending: Segment[] = [];
 
   /** The entries of `refs` must be distinct. */
@@ -64,7 +64,7 @@ export class KeySort {
     }
   }
 
-  /** Skips the common prefix of the entries, and reads the words that follow it. */
+  /** Skips the segment's common prefix, and caches each entry's next four bytes in `#words`. */
   *#load({ start, end, depth: equal }: Segment): Steps<Segment> {
     const [slabs, refs, words] = [this.#slabs, this.#refs, this.#words];
     const first = refs[start] as SlabRef;
@@ -80,7 +80,7 @@ export class KeySort {
     return { start, end, depth, loaded: WORD_BYTES };
   }
 
-  /** Orders the segment by its byte at `depth`. */
+  /** Partitions the entries by their byte at `depth`, and queues each bucket for sorting. */
   *#partition({ start, end, depth, loaded }: Segment): Steps {
     const shift = 8 * (loaded - 1);
     const ends = this.#ends.fill(0);
@@ -92,7 +92,8 @@ export class KeySort {
     }
     this.#digit = 0;
     yield* inSteps(start, end, (from, to) => this.#place(to - from, shift));
-    // Digit 0 is that of a NUL byte, and of the one entry that may end at `depth`.
+    // Bucket 0 holds the entries with a NUL byte at `depth`, and at most one entry that ends there.
+    // That entry sorts first, so move it to the front.
     let firstStart = start;
     yield* inSteps(start, ends[0] as number, (from, to) => {
       for (let at = from; at < to && firstStart === start; at++) {
@@ -116,7 +117,7 @@ export class KeySort {
     }
   }
 
-  /** Moves `count` more entries into the part of their digit. */
+  /** Swaps `count` more entries into their radix buckets. */
   #place(count: number, shift: number): void {
     const next = this.#next;
     for (let left = count; left > 0; left--) {
@@ -137,7 +138,7 @@ export class KeySort {
     }
   }
 
-  /** Compares the entries at two positions of one segment. */
+  /** Whether the entry at `at` sorts before that at `other`. Their first `equal` bytes match. */
   #isBelow(at: number, other: number, equal: number): boolean {
     const word = this.#words[at] as number;
     const otherWord = this.#words[other] as number;

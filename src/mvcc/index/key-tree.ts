@@ -15,7 +15,7 @@ import type { SlotColumns } from './slot-columns.ts';
 import { FANOUT, type NodeId } from './sorted-nodes.ts';
 import { InnerNodes, LeafNodes, leafEntry, liveOf, slotOf } from './tree-nodes.ts';
 
-/** Two neighbours with no more entries than this become one node. */
+/** Two adjacent siblings are merged if together they have at most this many entries. */
 const MERGE_MAX = FANOUT / 2;
 /** Maximum height, including leaves. Enough for all possible slots even with quarter-full nodes. */
 const HEIGHT_MAX = 12;
@@ -100,7 +100,7 @@ export class KeyTree {
     return slots;
   }
 
-  /** Sets whether the slot that the last seek found counts as live. */
+  /** Marks the key that the last `seek` found as live or deleted, and updates the live counts. */
   setLive(live: boolean): void {
     const leaf = this.#node[0] as NodeId;
     const at = this.#at[0] as number;
@@ -135,7 +135,10 @@ export class KeyTree {
     this.#addChild(1, { separator, child: right, live: this.#leaves.live(right) });
   }
 
-  /** Adds a leaf after all others, which must be full. Its keys ascend, and are above all others. */
+  /**
+   * Appends a rightmost leaf during a bulk load. The existing leaves must be full, and the keys of
+   * `entries` must be sorted and greater than every key in the tree.
+   */
   appendLeaf(entries: Uint32Array): void {
     let last = this.#root;
     for (let level = this.#height; level > 0; level--) {
@@ -152,7 +155,7 @@ export class KeyTree {
     this.#addChild(1, { separator: this.#separatorOf(last, leaf), child: leaf, live });
   }
 
-  /** Removes the slot that the last seek found; it is not live. */
+  /** Removes the slot that the last `seek` found. Its key must already be marked as deleted. */
   remove(): void {
     const leaf = this.#node[0] as NodeId;
     const at = this.#at[0] as number;
@@ -168,12 +171,12 @@ export class KeyTree {
     }
   }
 
-  /** Updates the reference to a separator that the slabs have relocated. */
+  /** Updates the reference to a separator key after `ByteSlabs` has moved its bytes. */
   separatorMoved(owner: number, from: SlabRef, to: SlabRef): void {
     this.#inner.separatorMoved(owner, from, to);
   }
 
-  /** Checks every node; visits the slots in order with their liveness. */
+  /** Checks every node, and calls `visit` for each slot in key order. */
   checkInvariants(visit: (slot: Slot, live: boolean) => void): void {
     const counted = { leaves: 0, inner: 0 };
     this.#check(this.#root, this.#height, { low: undefined, high: undefined }, (node, level) => {
@@ -256,7 +259,7 @@ export class KeyTree {
     return isLast ? FANOUT : FANOUT / 2;
   }
 
-  /** The shortest key that is above all of `left` and not above any of `right`. */
+  /** Stores and returns the shortest key that is > all keys in `left` and <= all in `right`. */
   #separatorOf(left: NodeId, right: NodeId): SlabRef {
     const below = this.#leaves.keyRef(this.#leaves.entry(left, this.#leaves.count(left) - 1));
     const above = this.#leaves.keyRef(this.#leaves.entry(right, 0));
@@ -319,7 +322,7 @@ export class KeyTree {
     }
   }
 
-  /** True when the child at `at` exists and, with the one before it, must become one node. */
+  /** Whether the child at `at` exists, and is small enough to be merged with its left sibling. */
   #shouldMerge(level: number, parent: NodeId, at: number): boolean {
     if (at >= this.#inner.count(parent)) return false;
     const nodes = level === 0 ? this.#leaves : this.#inner;
@@ -328,7 +331,7 @@ export class KeyTree {
   }
 
   #dropChild(parent: NodeId, at: number): void {
-    // The first child has no separator; the one after it loses its own by becoming first.
+    // A first child has no separator, so removing it frees the separator of the second child.
     if (this.#inner.count(parent) > 1) {
       this.#slabs.free(this.#inner.entry(parent, Math.max(at, 1)));
     }
@@ -354,11 +357,13 @@ export class KeyTree {
     this.#inner.moveTail(right, 0, left);
     this.#inner.refresh(left);
     this.#inner.free(right);
-    // The children on both sides of the seam had no common parent before.
+    // The children at `seam - 1` and `seam` have just become siblings, and may need merging too.
     if (this.#shouldMerge(level - 1, left, seam)) this.#merge(level - 1, left, seam - 1);
   }
 
-  /** Checks the nodes from `node` down, whose keys are in [low, high). Returns its live keys. */
+  /**
+   * Checks the subtree of `node`, whose keys must be in [low, high). Returns its live key count.
+   */
   #check(
     node: NodeId,
     level: number,

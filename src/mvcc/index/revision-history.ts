@@ -17,7 +17,7 @@ export const NO_NODE: HistoryNode = 0xffff_ffff;
 const PAGE_SHIFT = 12;
 const PAGE_NODES = 2 ** PAGE_SHIFT;
 const ROW_MASK = PAGE_NODES - 1;
-/** Bytes of a node: a number and four words. */
+/** Size of a node's record: one float64 and four uint32 fields. */
 const NODE_BYTES = 24;
 const NODE_NUMBERS = NODE_BYTES / 8;
 const NODE_WORDS = NODE_BYTES / 4;
@@ -43,7 +43,7 @@ class HistoryPage extends RecordPage {
     this.words[row * NODE_WORDS + 2] = tag;
   }
 
-  /** The next older revision; of a free node, the next free one. */
+  /** The node of the next older revision. In a free node, this field links the free list. */
   next(row: number): HistoryNode {
     return this.words[row * NODE_WORDS + 3] as number;
   }
@@ -96,9 +96,7 @@ export class RevisionHistory {
     return this.#page(node).next(node & ROW_MASK);
   }
 
-  /**
-   * Puts a revision before `head`, the newest of its list (NO_NODE: none); returns the new head.
-   */
+  /** Prepends a revision to the list at `head` (NO_NODE if empty). Returns the new head. */
   push(head: HistoryNode, main: Revision, tag: RevisionTag): HistoryNode {
     if (this.#firstFree === NO_NODE) this.#addPage();
     const node = this.#firstFree;
@@ -137,7 +135,7 @@ export class RevisionHistory {
       if (jump !== NO_NODE && this.main(jump) > revision) {
         node = jump;
       } else {
-        // Jumps nest, so each one across the cut is met on this path.
+        // Jump pointers nest, so this search visits every node that jumps to `revision` or older.
         node = this.next(node);
         this.#page(last).setJump(last & ROW_MASK, NO_NODE);
       }
@@ -145,14 +143,16 @@ export class RevisionHistory {
     return last;
   }
 
-  /** Unlinks and frees the successor of `node`. No jump may cross it. */
+  /**
+   * Unlinks and frees the successor of `node`. No newer node may have a jump pointer past `node`.
+   */
   dropNext(node: HistoryNode): void {
     const page = this.#page(node);
     page.setNext(node & ROW_MASK, this.drop(page.next(node & ROW_MASK)));
     page.setJump(node & ROW_MASK, NO_NODE);
   }
 
-  /** Frees the head of a list; returns what is left of it. */
+  /** Frees the head of a list. Returns the new head, or NO_NODE if the list is now empty. */
   drop(head: HistoryNode): HistoryNode {
     const page = this.#page(head);
     const rest = page.next(head & ROW_MASK);
@@ -186,14 +186,17 @@ export class RevisionHistory {
     return length;
   }
 
-  /** True when `node` comes after `mark` in the list of `mark`. */
+  /** Whether `node` has an older revision than `mark`, and so comes later in their list. */
   #isAfter(mark: HistoryNode, node: HistoryNode): boolean {
     if (mark === node) return false;
     const order = this.main(node) - this.main(mark);
     return order < 0 || (order === 0 && this.tag(node) < this.tag(mark));
   }
 
-  /** Where a new node before `head` jumps to: over two neighbouring jumps of equal length. */
+  /**
+   * The jump target for a node that is prepended to `head`. If the next two jumps from `head` are
+   * equally long, it is the target of the second; otherwise it is `head`.
+   */
   #jumpFor(head: HistoryNode): HistoryNode {
     if (head === NO_NODE) return NO_NODE;
     const near = this.#jump(head);

@@ -1,7 +1,7 @@
 /** A sub-revision and whether the change was a delete, in one 32-bit word. */
 export type RevisionTag = number;
 
-/** Sub-revisions are below this: one transaction would need that many changes. */
+/** Exclusive upper bound of a sub-revision. Reaching it takes 2^31 changes in one transaction. */
 export const SUBS_MAX: number = 2 ** 31;
 
 export function tagOf(sub: number, tombstone: boolean): RevisionTag {

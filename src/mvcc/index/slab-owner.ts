@@ -1,4 +1,7 @@
-/** The owner of an entry of the key slabs: a slot owns its key, an inner node its separators. */
+/**
+ * The back reference stored with each `ByteSlabs` entry of the index: the slot for a key, or the
+ * inner tree node for a separator. The lowest bit says which.
+ */
 import type { Slot } from './slot.ts';
 import type { NodeId } from './sorted-nodes.ts';
 
@@ -16,7 +19,7 @@ export function isKeyOwner(owner: SlabOwner): boolean {
   return (owner & 1) === 0;
 }
 
-/** The slot or the inner node that the owner stands for. */
+/** Extracts the slot number or the inner node's ID from `owner`. */
 export function ownerNumber(owner: SlabOwner): number {
   return owner >>> 1;
 }

@@ -1,4 +1,6 @@
-/** The columns that the index keeps of each slot, in pages of fixed size. */
+/**
+ * The index's per-key metadata: one fixed-size record per slot (see `slot.ts`), stored in pages.
+ */
 import { assert } from '../../base/assert.ts';
 import { NO_REF, type SlabRef } from '../../base/byte-slabs.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -9,13 +11,13 @@ import type { Slot } from './slot.ts';
 
 const PAGE_SHIFT = 12;
 const PAGE_SLOTS = 2 ** PAGE_SHIFT;
-/** Slots share a 32-bit word with one flag bit in the leaves of the tree. */
+/** A slot number must fit in 31 bits: a tree leaf packs it into a uint32 with a flag bit. */
 const SLOTS_MAX = 2 ** 31;
-/** Bytes of a slot's record: three numbers and six words. */
+/** Size of a slot's record: three float64 and six uint32 fields. */
 const SLOT_BYTES = 48;
 const SLOT_NUMBERS = SLOT_BYTES / 8;
 const SLOT_WORDS = SLOT_BYTES / 4;
-/** The end of a chain of slots. */
+/** Terminates a linked list of slots: a hash chain or the free list. */
 export const NO_NEXT = 0xffff_ffff;
 
 /** A page of slots. Its methods take the row number from {@link rowOf}. */
@@ -58,7 +60,7 @@ export class SlotPage extends RecordPage {
     this.words[row * SLOT_WORDS + 6] = tag;
   }
 
-  /** The key's bytes; NO_REF while the slot is free. */
+  /** The reference to the key's bytes in `ByteSlabs`; NO_REF while the slot is free. */
   key(row: number): SlabRef {
     return this.words[row * SLOT_WORDS + 7] as number;
   }
@@ -67,7 +69,7 @@ export class SlotPage extends RecordPage {
     this.words[row * SLOT_WORDS + 7] = ref;
   }
 
-  /** Newest of the older revisions; while the slot is free, the next free slot. */
+  /** The head of the key's list in `RevisionHistory`. In a free slot, it links the free list. */
   older(row: number): HistoryNode {
     return this.words[row * SLOT_WORDS + 8] as number;
   }
@@ -113,12 +115,12 @@ export class SlotColumns {
   #firstFree = NO_NEXT;
   #used = 0;
 
-  /** Slots handed out and not freed. */
+  /** The number of allocated slots. */
   get used(): number {
     return this.#used;
   }
 
-  /** Slots are numbers below this. */
+  /** The exclusive upper bound of all slot numbers, allocated or free. */
   get end(): number {
     return this.#pages.length * PAGE_SLOTS;
   }

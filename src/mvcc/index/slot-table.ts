@@ -1,7 +1,7 @@
 /**
- * Finds the slot of a key in constant time, where the tree takes a step for each level. A hash
- * table with chains through the slots themselves, which grows by one bucket at a time (linear
- * hashing): no insert ever waits for all keys to be rehashed.
+ * A hash table from key to slot, for O(1) lookups where the B+tree takes O(log n). Collision chains
+ * are linked through the slot records. The table grows by one bucket at a time (linear hashing), so
+ * no insert ever waits for all keys to be rehashed.
  */
 import { assert } from '../../base/assert.ts';
 import type { ByteSlabs } from '../../base/byte-slabs.ts';
@@ -19,7 +19,7 @@ const PAGE_BUCKETS = 2 ** PAGE_SHIFT;
 const PROBES_MAX = 16;
 /** Only this many trailing bytes of a key are hashed. Similar keys usually differ at the end. */
 const HASHED_BYTES_MAX = 256;
-/** How many keys a prefetch covers, and how many slots of each chain. */
+/** `prefetch` handles at most this many keys, and `PREFETCHED_SLOTS` slots of each hash chain. */
 export const PREFETCHED_KEYS = 256;
 const PREFETCHED_SLOTS = 3;
 
@@ -28,10 +28,11 @@ export class SlotTable {
   readonly #columns: SlotColumns;
   /** First slot of each bucket, NO_NEXT for none. */
   readonly #heads: Uint32Array[] = [newPage()];
-  /** Buckets in use: at least `#half`, less than twice as many. */
+  /** The number of buckets in use, in the range [`#half`, 2 * `#half`). */
   #buckets = 1;
   /**
-   * A power of two. A hash is reduced modulo twice this if that bucket exists, else modulo this.
+   * The largest power of two <= `#buckets`. A key's bucket is `hash % (2 * #half)` if that bucket
+   * exists, otherwise `hash % #half`.
    */
   #half = 1;
   #size = 0;
@@ -97,7 +98,7 @@ export class SlotTable {
     for (let left = count, depth = 0; depth < PREFETCHED_SLOTS; depth++) {
       const unfinished = left;
       left = 0;
-      // Without a branch, whose misprediction would wait for the read.
+      // Drop the chains that have ended. Branchless: a misprediction would stall on the cache miss.
       for (let at = 0; at < unfinished; at++) {
         chain[left] = chain[at] as Slot;
         left += Number(chain[at] !== NO_NEXT);
@@ -178,7 +179,7 @@ function newPage(): Uint32Array {
   return new Uint32Array(PAGE_BUCKETS).fill(NO_NEXT);
 }
 
-/** Hash of a key: 31 bits, spread as MurmurHash3 does it. */
+/** A 31-bit hash of a key, using MurmurHash3's mixing steps. */
 export function hashOf(key: Uint8Array): number {
   const { length } = key;
   let hash = length;

@@ -20,7 +20,7 @@ const NO_FREE = 0xffff_ffff;
 
 export class NodePage {
   readonly count: Uint8Array = new Uint8Array(PAGE_NODES);
-  /** Length of a prefix common to all entries; of a free node, the next free one. */
+  /** The length of each node's common key prefix. In a free node, it links the free list. */
   readonly skip: Uint32Array = new Uint32Array(PAGE_NODES);
   readonly word: Uint32Array = new Uint32Array(PAGE_ENTRIES);
   readonly entry: Uint32Array = new Uint32Array(PAGE_ENTRIES);
@@ -38,7 +38,7 @@ export function baseOf(node: NodeId): number {
 
 export abstract class SortedNodes<Page extends NodePage> {
   protected readonly slabs: ByteSlabs;
-  /** Entries before this one have no key (in inner nodes, the first). */
+  /** The position of the first entry that has a key: 0 in leaves, 1 in inner nodes. */
   readonly #firstKeyed: number;
   readonly #pages: Page[] = [];
   #firstFree = NO_FREE;
@@ -95,7 +95,7 @@ export abstract class SortedNodes<Page extends NodePage> {
     this.page(node).entry[baseOf(node) + at] = entry;
   }
 
-  /** Position of the entry whose key is `key`; when there is none, ~position to insert it at. */
+  /** Returns the position of `key`, or if absent the bitwise complement of its insertion point. */
   search(node: NodeId, key: Uint8Array): number {
     const page = this.page(node);
     const entries = baseOf(node);
@@ -128,7 +128,7 @@ export abstract class SortedNodes<Page extends NodePage> {
     return order === 0 ? ~low : order > 0 ? ~first : ~count;
   }
 
-  /** Makes room at `at` and puts `entry` there. The node is not full. */
+  /** Inserts `entry` at position `at`, shifting later entries right. The node must not be full. */
   insert(node: NodeId, at: number, entry: number): void {
     const page = this.page(node);
     const base = baseOf(node);
@@ -161,7 +161,7 @@ export abstract class SortedNodes<Page extends NodePage> {
     target.count[rowOf(to)] = count + moved;
   }
 
-  /** Recomputes the common prefix and all words: after entries came from another node. */
+  /** Recomputes the node's common prefix and cached key bytes (`word`). Call after `moveTail`. */
   refresh(node: NodeId): void {
     const page = this.page(node);
     const count = page.count[rowOf(node)] as number;
@@ -176,7 +176,7 @@ export abstract class SortedNodes<Page extends NodePage> {
     }
   }
 
-  /** Checks order and words of one node. */
+  /** Asserts that the node's keys ascend, and match its common prefix and cached key bytes. */
   checkNode(node: NodeId): void {
     const page = this.page(node);
     const skip = page.skip[rowOf(node)] as number;
@@ -196,13 +196,15 @@ export abstract class SortedNodes<Page extends NodePage> {
     this.page(node).count[rowOf(node)] = count;
   }
 
-  /** Moves `count` entries inside a page, all columns alike. */
+  /**
+   * Moves `count` entries within a page. A subclass with more per-entry arrays must extend this.
+   */
   protected shift(page: Page, from: number, to: number, count: number): void {
     page.word.copyWithin(to, from, from + count);
     page.entry.copyWithin(to, from, from + count);
   }
 
-  /** Copies `count` entries to another node, all columns alike. */
+  /** Copies `count` entries to another node. Subclasses extend this as they do `shift`. */
   protected copy(
     source: Page,
     from: number,
@@ -213,7 +215,10 @@ export abstract class SortedNodes<Page extends NodePage> {
     target.page.entry.set(source.entry.subarray(from, from + count), target.at);
   }
 
-  /** Sets the word of a new entry. Only a new first or last entry can shorten the common prefix. */
+  /**
+   * Caches a new entry's four key bytes in `word`. Only a new first or last entry can shorten the
+   * node's common prefix.
+   */
   #setWord(node: NodeId, at: number, entry: number): void {
     const page = this.page(node);
     const first = this.#firstKeyed;

@@ -13,14 +13,15 @@ import { rowOf, type SlotColumns } from './slot-columns.ts';
 import { FANOUT } from './sorted-nodes.ts';
 import { leafEntry } from './tree-nodes.ts';
 
-/** No slot of `columns` may have been freed, so that those in use are the first ones. */
+/** Bulk-loads `tree`. No slot may have been freed: slots [0, `columns.used`) must all be in use. */
 export function* loadTree(tree: KeyTree, slabs: ByteSlabs, columns: SlotColumns): Steps {
   const refs = new Uint32Array(columns.used);
   yield* inSteps(0, refs.length, (from, to) => {
     for (let slot = from; slot < to; slot++) refs[slot] = columns.page(slot).key(rowOf(slot));
   });
 
-  // One loop for each dependent read, so that the cache misses of a leaf's keys overlap.
+  // Converts key references to leaf entries in place. Two separate loops keep the reads within each
+  // loop independent, so that the CPU can overlap their cache misses.
   const toLeafEntries = (entries: Uint32Array): Uint32Array => {
     for (let at = 0; at < entries.length; at++) {
       entries[at] = ownerNumber(slabs.owner(entries[at] as SlabRef));

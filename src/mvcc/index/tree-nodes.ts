@@ -1,4 +1,4 @@
-/** The two kinds of nodes of the key tree. */
+/** The leaf nodes and inner nodes of `KeyTree`. */
 import { assert } from '../../base/assert.ts';
 import type { ByteSlabs, SlabRef } from '../../base/byte-slabs.ts';
 import { ownerNumber, separatorOwner } from './slab-owner.ts';
@@ -6,7 +6,7 @@ import type { Slot } from './slot.ts';
 import { rowOf, type SlotColumns } from './slot-columns.ts';
 import { baseOf, type NodeId, NodePage, PAGE_ENTRIES, SortedNodes } from './sorted-nodes.ts';
 
-/** An entry of a leaf: the slot, and whether its key is live. */
+/** A leaf entry packs a slot number with one bit that is set if the key is live (not deleted). */
 export type LeafEntry = number;
 
 export function leafEntry(slot: Slot, live: boolean): LeafEntry {
@@ -45,14 +45,14 @@ export class LeafNodes extends SortedNodes<NodePage> {
     return this.pages * LEAF_PAGE_BYTES;
   }
 
-  /** Gives an empty leaf its entries. */
+  /** Fills an empty leaf with `entries`, which must be in key order. */
   fill(node: NodeId, entries: Uint32Array): void {
     this.page(node).entry.set(entries, baseOf(node));
     this.setCount(node, entries.length);
     this.refresh(node);
   }
 
-  /** Live keys among the first `end` entries. */
+  /** Counts the live keys among the leaf's first `end` entries. */
   live(node: NodeId, end: number = this.count(node)): number {
     const entries = this.page(node).entry;
     const base = baseOf(node);
@@ -64,13 +64,13 @@ export class LeafNodes extends SortedNodes<NodePage> {
 
 class InnerPage extends NodePage {
   readonly child: Uint32Array = new Uint32Array(PAGE_ENTRIES);
-  /** Live keys below each child. */
+  /** The number of live keys in each child's subtree. */
   readonly live: Uint32Array = new Uint32Array(PAGE_ENTRIES);
 }
 
 /**
- * Inner nodes. The entry at a position is the separator to the left of the child there: keys
- * below the child are >= it, keys left of the child are below it. Position 0 has no separator.
+ * Inner nodes. Entry i is the separator between children i - 1 and i: keys in the subtree of child
+ * i are >= the separator, and keys in earlier subtrees are less. Position 0 has no separator.
  */
 export class InnerNodes extends SortedNodes<InnerPage> {
   constructor(slabs: ByteSlabs) {
@@ -93,7 +93,7 @@ export class InnerNodes extends SortedNodes<InnerPage> {
     return this.page(node).child[baseOf(node) + at] as NodeId;
   }
 
-  /** Position of the child that holds `key`, if any does. */
+  /** The position of the child whose key range includes `key`. */
   childFor(node: NodeId, key: Uint8Array): number {
     const found = this.search(node, key);
     return found >= 0 ? found : ~found - 1;
@@ -108,7 +108,7 @@ export class InnerNodes extends SortedNodes<InnerPage> {
     live[baseOf(node) + at] = (live[baseOf(node) + at] as number) + delta;
   }
 
-  /** Live keys below the first `end` children. */
+  /** Counts the live keys in the subtrees of the first `end` children. */
   live(node: NodeId, end: number = this.count(node)): number {
     const counts = this.page(node).live;
     const base = baseOf(node);
@@ -117,7 +117,7 @@ export class InnerNodes extends SortedNodes<InnerPage> {
     return live;
   }
 
-  /** Puts a child at `at`, which takes over `separator`. */
+  /** Inserts a child at position `at`. Unless `at` is 0, `node` becomes its separator's owner. */
   insertChild(
     node: NodeId,
     at: number,
@@ -134,7 +134,7 @@ export class InnerNodes extends SortedNodes<InnerPage> {
     this.slabs.setOwner(separator, separatorOwner(node));
   }
 
-  /** Updates the reference to a separator that the slabs have relocated. */
+  /** Updates the reference to a separator key after `ByteSlabs` has moved its bytes. */
   separatorMoved(owner: number, from: SlabRef, to: SlabRef): void {
     const node = ownerNumber(owner);
     for (let at = 1; at < this.count(node); at++) {

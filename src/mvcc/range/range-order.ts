@@ -25,7 +25,7 @@ export function hasRevisionFilter(request: RangeRequest): boolean {
   );
 }
 
-/** Whether the row lies within the bounds that are set; a bound of 0 is off. */
+/** Whether the row passes the request's min/max mod and create revision filters; 0 means unset. */
 export function passesRevisionFilter(row: Uint8Array, request: RangeRequest): boolean {
   const { modRevision, createRevision } = KeyValue.decode(row);
   return (
@@ -50,7 +50,7 @@ export function* sortRows(
   if (sortTarget === SortTarget.KEY) {
     return sortOrder === SortOrder.DESCEND ? rows.reverse() : rows;
   }
-  // One row beyond the limit shows that there are more.
+  // Keep one row beyond the limit, so that the caller can set the response's `more` flag.
   const count = limit > 0 ? limit + 1 : Infinity;
   const sign = sortOrder === SortOrder.DESCEND ? -1 : 1;
   if (sortTarget === SortTarget.VALUE) {
@@ -65,10 +65,14 @@ export function* sortRows(
   });
 }
 
-/** Yields undefined after each slice of the sort, and then the keys. */
+/** Yields undefined each time the sort pauses for other work, then the keys in sorted order. */
 export type SortedKeys = Generator<Uint8Array | undefined, undefined>;
 
-/** Sorts `rows` as they are at its first step. One key beyond the limit shows that there are more. */
+/**
+ * Sorts `rows` and yields their keys. The sort starts at the first `next()`, so the caller may
+ * append rows until then. With a limit, yields up to `limit + 1` keys, so that the caller can set
+ * the response's `more` flag.
+ */
 export function* sortedKeys(rows: Uint8Array[], request: RangeRequest): SortedKeys {
   const sorted = yield* sortRows(rows, request);
   const limited = request.limit > 0 ? sorted.slice(0, request.limit + 1) : sorted;

@@ -28,7 +28,7 @@ export class AbsentMembers implements PeriodicTask {
   absent: readonly Absence[] = [];
   readonly #absentMemberTimeMs: number;
   readonly #ports: TaskPorts;
-  /** When each disconnected member was first seen so. A reconnection drops its entry. */
+  /** When each member was first seen to be disconnected. A reconnection drops its entry. */
   #sinceMs = new Map<MemberId, number>();
 
   constructor(absentMemberTimeMs: number, ports: TaskPorts) {

@@ -31,7 +31,8 @@ export async function addLearner(
     throw new RepairError('its --auto-join-urls does not list these URLs');
   }
   await awaitReadIndex(member);
-  // `--max-learners` is checked only at apply, so a waiting member would add an entry per attempt.
+  // Reject before proposing: `--max-learners` is checked only at apply, so each retry of a waiting
+  // member would add an entry to the raft log.
   if (member.cluster.members.some(({ isLearner }) => isLearner)) {
     throw new RepairError('another learner has not been promoted yet');
   }

@@ -47,7 +47,7 @@ export interface ComparedState {
 export interface HashVote extends Tally {
   readonly revision: Revision;
   readonly appliedIndex: LogIndex;
-  /** The hashes that prove agreement or a difference, and this member's own. */
+  /** KV hashes by member, including this one. A peer's hash is omitted if it is inconclusive. */
   readonly hashes: ReadonlyMap<MemberId, number>;
 }
 
@@ -83,8 +83,9 @@ export async function holdHashVote(
     replies = withNewer(replies, await ask(replies.filter(isBehind), revision));
   }
   if (hashed.compactRevision === revision) {
-    // A peer that remembers this compaction responds with its hash, which has the previous compact
-    // revision. Revision 0 makes it scan. Waiting for a write would not do: CORRUPT stops writes.
+    // A peer that has cached the hash of this compaction responds with that hash, which has the
+    // previous compact revision. Asking for revision 0 forces a new scan. Waiting for the next
+    // revision is not an option, because a CORRUPT alarm blocks writes.
     const isAtRevision = ({ hash }: PeerReply): boolean => hash?.currentRevision === revision;
     const stale = replies.filter(
       (one) => isAtRevision(one) && one.hash?.compactRevision !== revision,
@@ -98,8 +99,9 @@ export async function holdHashVote(
       if (report === 'stranger') return { id, hash: undefined, report };
       // A KV hash depends on the compact revision, so hashes are comparable only if that is equal.
       if (hash?.compactRevision === hashed.compactRevision) return { id, hash: hash.hash, report };
-      // A lagging member in a dispute accepts no snapshot, so it may never reach this revision.
-      // Compare at its revision instead, or the dispute could never be settled.
+      // A lagging peer with an unresolved hash mismatch rejects snapshots, so it may never reach
+      // this revision. Compare at the peer's revision instead, or the mismatch could never be
+      // resolved.
       const isDisputed =
         typeof report === 'object' &&
         (!report.isTrusted || provenance.record.dissenters.includes(hexId(id)));
@@ -152,9 +154,9 @@ async function compareAt(
 }
 
 /**
- * Requests a peer's report. Must run after the hash request: if the
- * peer installs a snapshot in between, it is then reported as a copy. In the other order, the hash
- * of a copy could count as an independent one.
+ * Requests a peer's report. Must run after the hash request, so that a peer that installs a
+ * snapshot in between reports `isCopy`. In the other order, the hash of data copied from the leader
+ * could count as independent evidence.
  */
 async function fetchReport(
   reply: PeerReply,

@@ -1,6 +1,7 @@
 /**
- * `--auto-rejoin` on a running member: serves the peer request `report`, and exchanges mount points
- * with each peer. A peer that later starts without its data asks what is remembered of it.
+ * `--auto-rejoin` on a running member: serves the peer request `report`, and exchanges data mount
+ * points with each peer. A peer that later starts without data reads its own mount points from the
+ * reports, to distinguish an unmounted volume from lost data.
  */
 import type { MemberId } from '../../base/ids.ts';
 import { hexId } from '../cluster/member.ts';

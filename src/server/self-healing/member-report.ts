@@ -19,12 +19,12 @@ export interface MemberReport
   readonly id?: string;
   /** The member has seen an election, or was restored. Earlier versions omit it. */
   readonly hasData?: boolean;
-  /** The state was installed from a snapshot, and no comparison has confirmed it since. */
+  /** The backend came from a peer's snapshot, and no KV hash comparison has confirmed it since. */
   readonly isCopy: boolean;
   /**
-   * The member has attempted a comparison since it started, and is neither outvoted nor in a
-   * dispute. That is weaker than confirmed: the comparison may have been inconclusive.
-   * Always true without auto-repair.
+   * The member has attempted a KV hash comparison since it started, and is not rejecting clients
+   * because of a mismatch. This does not prove its data correct: the comparison may have been
+   * inconclusive. Always true without auto-repair.
    */
   readonly isTrusted: boolean;
   readonly term: Term;
@@ -36,9 +36,9 @@ export interface MemberReport
 
 /** The response of a member that has no data and waits; see `new-cluster.ts`. IDs are in hex. */
 export interface EmptyReport {
-  /** Who responds: the ID that its peer URLs and the cluster token give it. */
+  /** The responder's member ID, derived from its peer URLs and the cluster token. */
   readonly member: string;
-  /** The ID of the new cluster that it proposes or accepts; empty if there is none. */
+  /** The ID of the new cluster that the responder proposes or accepts; empty if there is none. */
   readonly cluster: string;
   /** Set if `etcdutl-ts bootstrap` was run at this member. */
   readonly permitsBootstrap?: boolean;
@@ -78,8 +78,8 @@ const MODEL: MemberReport = {
 };
 
 /**
- * Requests the report of `peer`, and introduces this member if `own` is given. Any member may
- * respond for a `peer` with the ID 0. Never rejects.
+ * Requests the report of `peer`, and sends this member's ID and mount points if `own` is given. If
+ * `peer.id` is 0, the responder's ID is not checked. Never rejects.
  */
 export async function requestReport(
   callPeer: CallPeer,

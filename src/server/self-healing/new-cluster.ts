@@ -31,7 +31,10 @@ const NEEDS_BOOTSTRAP =
 export class NewCluster {
   readonly #plan: NewClusterPlan;
   readonly #creator: ClusterMember;
-  /** The creator's proposal. Never stored: after a restart, this member may have voted under it. */
+  /**
+   * The cluster ID that the creator proposed. It is never persisted: a member that restarts without
+   * data may already have voted in that cluster, and must not bootstrap it again.
+   */
   #id: ClusterId | undefined;
 
   constructor(plan: NewClusterPlan, random: Random) {
@@ -47,8 +50,8 @@ export class NewCluster {
   }
 
   /**
-   * The plan if this member may bootstrap now, or else the reason for waiting. Undefined if the
-   * cluster exists, so that the member has to join it.
+   * Returns the bootstrap plan if this member may bootstrap now, or else the reason for waiting.
+   * Returns undefined if the cluster already exists, so that the member has to join it.
    */
   decide(survey: Survey, mayCreate: boolean): BootstrapPlan | string | undefined {
     const { running, empty, silent } = survey;

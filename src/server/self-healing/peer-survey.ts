@@ -70,7 +70,7 @@ export async function surveyPeers(
     }),
   );
   const byName = (a: ClusterMember, b: ClusterMember): number => (a.name < b.name ? -1 : 1);
-  // The peer that has applied most has the newest membership.
+  // The peer with the highest applied index has the newest membership.
   const applied = ({ report }: RunningPeer): number => report?.appliedIndex ?? 0;
   running.sort((a, b) => applied(b) - applied(a) || byName(a.peer, b.peer));
   return { running, empty, permitsBootstrap, silent: silent.sort(byName) };

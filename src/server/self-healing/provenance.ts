@@ -22,13 +22,14 @@ export interface ProvenanceRecord {
    */
   readonly history: string;
   /**
-   * Index of the newest snapshot received, until a comparison confirms the state; 0 for an
-   * independent state. A copy repeats any divergence of its source, so it is no second witness.
+   * The raft index of the newest snapshot received, or 0 if there was none or a KV hash comparison
+   * has confirmed the data since. A snapshot repeats any divergence of its sender, so until then
+   * this member's hash is not independent evidence.
    */
   readonly copyIndex: LogIndex;
-  /** A majority agrees on a different state, which may replace this one. */
+  /** A majority of voters agrees on a different KV hash, so this member's data may be replaced. */
   readonly isOutvoted: boolean;
-  /** Voters whose state differed when no majority could decide. Not empty during a dispute. */
+  /** The voters whose data differed from this member's while neither side had a majority. */
   readonly dissenters: readonly string[];
   /**
    * The members that are known to have started, with the mount points of their data. A member whose
@@ -130,7 +131,7 @@ export class Provenance {
   #load(): ProvenanceRecord {
     if (this.#files.stat(this.#path) === undefined) return INDEPENDENT;
     const text = Buffer.from(this.#files.readFile(this.#path)).toString();
-    // A malformed file does not prove independence: count as a copy until the state is confirmed.
+    // With a malformed file the data's origin is unknown, so treat it as an unconfirmed snapshot.
     return parseLike(INDEPENDENT, text) ?? { ...INDEPENDENT, copyIndex: 1 };
   }
 }

@@ -54,7 +54,8 @@ export async function readmit(
   // Confirms the leadership, and that all committed membership changes are applied here.
   const { term } = raft;
   await awaitReadIndex(member);
-  // The read may have outlasted a lost quorum. The requester may have its disk back by now.
+  // The ReadIndex may have waited through a loss of quorum. The request is then stale: the
+  // requester may have recovered its data since.
   if (raft.term !== term) throw new RepairError('it lost its leadership while the request waited');
   const old = member.cluster.members.find(({ peerURLs }) => peerURLs.join() === urls);
   if (old === undefined)
@@ -65,7 +66,7 @@ export async function readmit(
     (raft.matchOf(old.id) ?? 0) > 0 ||
     provenance.record.mountPoints[hexId(old.id)] !== undefined;
   if (!hasStarted) return hexId(old.id);
-  // A delayed request must not remove the member that an earlier one added.
+  // A delayed duplicate must not remove the replacement that an earlier `rejoin` added.
   if (request !== undefined && request.id !== hexId(old.id))
     throw new RepairError(`member ${request.id} has already been replaced`);
   const blocker = replacementBlocker(old, {

@@ -56,13 +56,16 @@ const TRY_MS = 1000;
 const FIRST_PAUSE_MS = 50;
 /** An unchanged reason for waiting is logged again after this many attempts. */
 const REMINDER_TRIES = 30;
-/** Upper limit of the time that a peer request gets for the network. */
+/** Upper bound of `#networkMs`, the allowance for network latency in peer request timeouts. */
 const NETWORK_MS_MAX = 30_000;
 
 /** This member's data directory and WAL directory. */
 export interface LocalDisks {
   hasWal(): boolean;
-  /** The mount points, from `expected` or configured above the data, that have nothing mounted. */
+  /**
+   * Returns the mount points that have no volume mounted. Checks `expected`, and the configured
+   * mount points that contain the data.
+   */
   unmounted(expected: readonly string[]): readonly string[];
   /** Dry run of the disk operations of a rejoin; leaves the data as it was. Throws FileError. */
   rehearse(): void;
@@ -75,7 +78,10 @@ export interface RejoinPorts
   readonly disks: LocalDisks;
   readonly clock: Clock;
   readonly random: Random;
-  /** Called at most once, when no member has data, and a new cluster needs {@link Rejoin.permitBootstrap}. */
+  /**
+   * Called at most once, when no member has data, and creating a cluster requires
+   * {@link Rejoin.permitBootstrap}.
+   */
   readonly onBootstrapNeeded: () => void;
 }
 
@@ -89,9 +95,12 @@ type Step = BootstrapPlan | string;
 export class Rejoin {
   readonly #config: Config;
   readonly #ports: RejoinPorts;
-  /** Set while {@link planEmptyStart} waits. */
+  /** The negotiation of a new cluster ID. Set only while {@link planEmptyStart} waits. */
   #newCluster: NewCluster | undefined;
-  /** Added to each timeout. It is the duration of the last survey, so timeouts that expire grow. */
+  /**
+   * The allowance for network latency that is added to each peer request's timeout. It follows the
+   * duration of the last `surveyPeers` call, so timeouts grow after a request has timed out.
+   */
   #networkMs: number;
   #bootstrap: 'unasked' | 'needed' | 'permitted' = 'unasked';
   #hasAskedToRejoin = false;
@@ -139,7 +148,7 @@ export class Rejoin {
     try {
       for (let tries = 0; !disks.hasWal(); tries++) {
         const step = this.#missingVolumes([]) ?? (await this.#tryEmptyStart(initial, newCluster));
-        // The volume may have been mounted during the survey.
+        // A volume with a WAL may have been mounted while the peers were being queried.
         if (typeof step !== 'string') return disks.hasWal() ? undefined : step;
         if (step !== logged || tries % REMINDER_TRIES === 0)
           logger.warn(
@@ -207,7 +216,7 @@ export class Rejoin {
     return this.#config.initialClusterState === 'new';
   }
 
-  /** One survey, and the decision that the file header describes. */
+  /** Queries the peers once, and decides whether to bootstrap, join, rejoin or keep waiting. */
   async #tryEmptyStart(initial: InitialCluster, newCluster: NewCluster): Promise<Step> {
     const survey = await this.#survey(initial);
     const mayCreate = this.#isNew || this.#bootstrap === 'permitted' || survey.permitsBootstrap;
@@ -220,13 +229,14 @@ export class Rejoin {
     return step ?? this.#enterCluster(initial, survey);
   }
 
-  /** For an empty member whose peers have data. */
+  /** Decides how a member without data joins a cluster whose other members have data. */
   async #enterCluster(initial: InitialCluster, survey: Survey): Promise<Step> {
     const urls = urlTexts(initial.own.peerUrls);
     const autoJoins = mayJoin(urls, this.#config.selfHealing.autoJoinUrls);
     const listings = listingsOf(initial, survey);
     const [found] = listings;
-    // A peer that runs on a volume of an earlier bootstrap lists this member too.
+    // A peer whose data is from an earlier bootstrap lists this member too, under another cluster
+    // ID.
     const candidates = found === undefined ? survey.running : listings;
     if (new Set(candidates.map(({ cluster }) => cluster.id)).size > 1)
       return 'the other members of --initial-cluster belong to different clusters';
@@ -238,10 +248,11 @@ export class Rejoin {
     } else if (!isUnstarted(found, survey)) {
       return this.#replace(found, survey);
     } else if (found.own.name === '') {
-      // Added at runtime, perhaps by an earlier `rejoin`: its ID is not the one the flags would give.
+      // This member was added at runtime, perhaps by an earlier `rejoin`, so its ID cannot be
+      // derived from the flags.
       return this.#joinAsAdded(found, this.#isNew || autoJoins);
     }
-    // As a normal start, which also finds URLs that differ as text, by their resolved addresses.
+    // Fall back to the normal start, which also matches peer URLs by their resolved addresses.
     const plan = await planBootstrap(this.#config, this.#ports);
     const listed = found ?? listingsWhere(survey, ({ id }) => id === plan.member)[0];
     if (listed?.own.id !== plan.member) return 'the peers disagree about the ID of this member';
@@ -249,7 +260,10 @@ export class Rejoin {
     return { ...plan, cluster: listed.cluster.id };
   }
 
-  /** Unlike etcd, does not compare the members with `--initial-cluster`: others may be added later. */
+  /**
+   * Plans the start of a member that was added at runtime. Unlike etcd, does not require the
+   * membership to match `--initial-cluster`: more members may have been added since.
+   */
   async #joinAsAdded(found: Found, skipsVersionCheck: boolean): Promise<BootstrapPlan> {
     const plan = joiningPlan(found.own.id, found);
     if (!skipsVersionCheck)
@@ -257,10 +271,13 @@ export class Rejoin {
     return plan;
   }
 
-  /** Sends `join` once. If the response is lost, the next survey finds this member never started. */
+  /**
+   * Asks the leader, once, to add this member as a learner. If the response is lost, the next
+   * attempt finds this member listed as unstarted, and joins with that ID.
+   */
   async #join(urls: readonly string[], { running }: Survey): Promise<Step> {
     const { cluster } = defined(running[0], 'a peer has data');
-    // A learner that cannot start would keep all later members from joining.
+    // Check the disks first: a learner that cannot start would keep all later members from joining.
     this.#ports.disks.rehearse();
     const call = this.#ports.peerCallerFor(cluster.id, this.#networkMs);
     const id = await leadersResponse(cluster.members.map((to) => call(to, 'join', urls.join())));
@@ -287,7 +304,7 @@ export class Rejoin {
       );
     }
     this.#hasAskedToRejoin = true;
-    // Members that were added after the bootstrap are asked too, though the survey omits them.
+    // Ask the members added after the bootstrap too, though `survey` covers only initial members.
     const skipped = [own, ...survey.silent.map(({ peerURLs }) => memberAt(peerURLs, cluster))];
     const call = peerCallerFor(cluster.id, this.#networkMs);
     const id = await leadersResponse(
@@ -314,7 +331,10 @@ interface Found {
   readonly cluster: FoundCluster;
 }
 
-/** This member in each membership that lists any of its peer URLs, the newest first. */
+/**
+ * This member's entry in each running peer's member list, matched by peer URL. The peer with the
+ * highest applied index comes first.
+ */
 function listingsOf(initial: InitialCluster, survey: Survey): Found[] {
   const urls = urlTexts(initial.own.peerUrls);
   return listingsWhere(survey, ({ peerURLs }) => peerURLs.some((url) => urls.includes(url)));
@@ -339,7 +359,7 @@ async function leadersResponse(calls: readonly Promise<string>[]): Promise<Membe
   return reasons;
 }
 
-/** Whether the member may keep its ID, because the survey shows that it has never run. */
+/** Whether the member may keep its ID, because the peers' responses show that it has never run. */
 function isUnstarted({ own, cluster }: Found, survey: Survey): boolean {
   if (hasStarted(own, survey)) return false;
   // A learner does not vote, and its acknowledgements commit nothing.
@@ -348,7 +368,7 @@ function isUnstarted({ own, cluster }: Found, survey: Survey): boolean {
   const responders = survey.running.filter(
     ({ peer }) => memberAt(peer.peerURLs, cluster)?.isLearner !== true,
   );
-  // This many other voters intersect every quorum that may have included this member.
+  // Require responses from enough voters to intersect every quorum that included this member.
   if (responders.length < Math.ceil(voters.length / 2)) return false;
   // Only an initial member has a name before it publishes its attributes, and it may have voted by
   // then, so it is replaced. The exception is a cluster with a voter that lacks auto-rejoin and

@@ -13,13 +13,16 @@
 import type { MemberId } from '../../base/ids.ts';
 import type { MemberReport, ReportOutcome } from './member-report.ts';
 
-/** What one peer contributed to a comparison. */
+/** One peer's responses in a KV hash comparison. */
 export interface Ballot {
   readonly id: MemberId;
   /** Undefined if the peer gave no hash for this member's revision and compact revision. */
   readonly hash: number | undefined;
   readonly report: ReportOutcome;
-  /** For a lagging peer in a dispute: whether the hashes are equal at its revision, if known. */
+  /**
+   * Whether this member's hash at the peer's older revision equals the peer's hash, if known.
+   * Checked only for a lagging peer whose data is in doubt.
+   */
   readonly isPrefix?: boolean | undefined;
 }
 
@@ -27,26 +30,33 @@ export interface Ballot {
 export interface OwnBallot extends Pick<MemberReport, 'isCopy' | 'appliedIndex' | 'revision'> {
   readonly id: MemberId;
   readonly hash: number;
-  /** False if no key is live: an equal hash still proves agreement, a different one nothing. */
+  /**
+   * False if the store has no live key. Equal hashes then still prove agreement, but different
+   * hashes do not prove divergence.
+   */
   readonly isComparable: boolean;
-  /** This member is already outvoted or in a dispute. */
+  /** An earlier comparison found a mismatch that involves this member and is still unresolved. */
   readonly isSuspect: boolean;
 }
 
-/** The outcome. If the state is not confirmed and there are no donors, nothing is decided. */
+/**
+ * The result of a KV hash comparison. Inconclusive if `isConfirmed` is false and `donors` empty.
+ */
 export interface Tally {
-  /** This member's state prevails. */
+  /**
+   * All voters have this member's KV hash, or a majority has it without counting snapshot copies.
+   */
   readonly isConfirmed: boolean;
   /**
-   * The voters with a different state that prevails and may replace this member's: it is at
-   * least as far along (CARE-I1, CARE-I7). Empty if there is no such state.
+   * The voters from which this member may be repaired: they form a majority with a different hash,
+   * and have at least its applied index and revision (CARE-I1, CARE-I7). Otherwise empty.
    */
   readonly donors: readonly MemberId[];
   /** Peers with this member's state, or with an earlier revision of it. */
   readonly agreeing: readonly MemberId[];
   /** Peers, learners included, whose state is known to differ. */
   readonly differing: readonly MemberId[];
-  /** The differing voters, except those that report being outvoted: they have already conceded. */
+  /** The voters in `differing`, except any that already report their own data as diverged. */
   readonly dissenters: readonly MemberId[];
 }
 
@@ -68,13 +78,14 @@ export function countBallots(
   const prevails = (all: readonly MemberId[], independent: readonly MemberId[]): boolean =>
     voters.length > 0 &&
     (countVoters(all) === voters.length || countVoters(independent) > voters.length / 2);
-  // A peer without a report cannot say whether it is a copy. It may confirm a state, which
-  // destroys nothing, but it never counts towards replacing one.
+  // A peer that does not serve `report` cannot say whether its data came from a snapshot. It may
+  // confirm this member's data, which destroys nothing, but never counts towards replacing it.
   const witnesses = agreeing.filter(
     ({ report }) => report === 'unsupported' || isIndependent(report),
   );
-  // If the last key is deleted after a difference was found, no hash can prove that difference
-  // again. A suspect member then yields to any other hash that prevails, or it would never serve.
+  // If the last key is deleted after a mismatch was found, no hash can prove that mismatch again. A
+  // member with `isSuspect` then accepts repair from any majority with another hash, or it would
+  // never serve clients again.
   const sources = ballots
     .filter((one) => differing.includes(one) || (own.isSuspect && one.hash !== own.hash))
     .filter((one) => mayReplace(own, one));
@@ -101,7 +112,7 @@ export function countBallots(
   };
 }
 
-/** Whether the peer reports an independent state. */
+/** Whether the peer reports that its data is not an unconfirmed copy from a snapshot. */
 function isIndependent(report: ReportOutcome): boolean {
   return typeof report === 'object' && !report.isCopy;
 }

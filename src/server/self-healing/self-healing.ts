@@ -51,8 +51,8 @@ export class SelfHealing {
   }
 
   /**
-   * Call once the member is published. With auto-repair, this resolves after the first hash
-   * comparison, so that no other task works on a state that has not been compared.
+   * Call once the member has published its attributes. With auto-repair, this resolves after the
+   * first KV hash comparison, so that no other task acts on data that has not been compared.
    */
   async start(): Promise<void> {
     if (this.#introductions !== undefined) void this.#periodic.withFixedDelay(this.#introductions);

@@ -14,7 +14,10 @@ import { RepairError } from './repair-error.ts';
 
 /** Consecutive samples at or above the threshold that make a disk slow: two seconds of writing. */
 const SLOW_SAMPLES = 4;
-/** Samples that are kept, ten seconds of writing. A transferee is rated by the worst of them. */
+/**
+ * The number of latency samples kept: ten seconds of writing. Candidates for a leadership transfer
+ * are ranked by their worst sample.
+ */
 const KEPT_SAMPLES = 20;
 /**
  * Minimum time between two transfers by one member. If the leader's load is what slows a disk,
@@ -52,8 +55,8 @@ export class SlowDisk implements PeriodicTask {
   }
 
   /**
-   * The response to `sync-ms`: the worst recent sample, or 0 without any. Infinity while the state
-   * is outvoted or disputed, so that this member is not chosen as leader.
+   * The response to `sync-ms`: the highest recent fsync latency, or 0 without samples. Infinity
+   * while this member has an unresolved KV hash mismatch, so that it is not chosen as leader.
    */
   get worstMs(): number {
     return this.#ports.member.conditions.state === undefined
@@ -61,7 +64,7 @@ export class SlowDisk implements PeriodicTask {
       : Infinity;
   }
 
-  /** Completed leadership transfers, including those for a stall, which is detected sooner. */
+  /** Completed leadership transfers, including those by `stalledLeader`, which reacts sooner. */
   get handOvers(): number {
     return this.#transfers + this.#ports.member.stalledLeader.transfers;
   }

@@ -24,7 +24,10 @@ const DISARM_BELOW = 0.9;
 const DEFRAGMENT_GAIN_MIN = 0.02;
 /** Revision samples per retention period, which also bounds the rate of compactions. */
 const SAMPLES = 10;
-/** Interval between prefix counts, near the quota and far from it. A count walks all keys. */
+/**
+ * Interval between scans for the largest key prefixes, when the database is near its quota and when
+ * it is not. Each scan walks all keys.
+ */
 const COUNT_MS = { near: 30_000, far: 600_000 };
 
 /**
@@ -35,7 +38,7 @@ export class SpaceReclaim implements PeriodicTask {
   readonly purpose = 'reclaim space';
   readonly intervalMs = 500;
   readonly actions = { compact: 0, defragment: 0, disarm: 0 };
-  /** The largest prefixes at the last count. */
+  /** The key prefixes that used the most space at the last scan. */
   prefixes: readonly PrefixShare[] = [];
   readonly #autoReclaimRetentionMs: number;
   readonly #ports: TaskPorts;
@@ -51,7 +54,8 @@ export class SpaceReclaim implements PeriodicTask {
 
   async run(): Promise<void> {
     const { member } = this.#ports;
-    // A diverged state's revisions may not be the cluster's, so no compaction may be based on them.
+    // A diverged member's revisions may differ from the cluster's, so it must not propose
+    // compactions.
     if (member.conditions.state !== undefined) return void this.#samples.splice(0);
     this.#sample(member.clock.monotonicMs());
     await this.#updateCondition();

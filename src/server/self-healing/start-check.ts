@@ -48,7 +48,7 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
     );
   }
   if (members.length === 0 || !ports.comparesHashes) return false;
-  // Skip the silent peers, so that the start does not wait for them to time out again.
+  // Skip the peers that did not respond, so that startup does not wait for a second timeout.
   const reachable = peers.filter((_, at) => reports[at] !== 'silent');
   if (reachable.length === 0) return false;
   const vote = await holdHashVote(state, ports, reachable);

@@ -24,8 +24,9 @@ import { type HashVote, type HashVotePorts, holdHashVote, voteFields } from './h
 import { RepairError } from './repair-error.ts';
 
 /**
- * The first delay after a comparison that leaves something to settle. It doubles up to
- * `--auto-repair-interval`, since each comparison makes all members scan their keys.
+ * The initial retry delay after a KV hash comparison that is inconclusive or leaves a problem
+ * unresolved. It doubles up to `--auto-repair-interval`, since each comparison makes all members
+ * scan their keys.
  */
 const RETRY_MS = 500;
 /**
@@ -50,9 +51,9 @@ export class StateRepair implements PeriodicTask {
   readonly purpose = 'compare KV hashes or repair this member';
   /** How often {@link run} polls for work. Comparisons have their own schedule, `#dueMs`. */
   readonly intervalMs = 250;
-  /** Comparisons by result: confirmed, outvoted, and neither. */
+  /** Counts of KV hash comparisons: this member matched the majority, differed, or neither. */
   readonly comparisons = { same: 0, different: 0, undecided: 0 };
-  /** How often this member was confirmed again after being outvoted. */
+  /** Completed repairs: how often this member matched the majority again after having diverged. */
   repairs = 0;
   /**
    * `send-state` requests that this member accepted as leader, repeated ones included. Backups
@@ -63,11 +64,11 @@ export class StateRepair implements PeriodicTask {
   readonly #ports: StateRepairPorts;
   /** Voters whose state may replace this member's. Not empty while a repair is in progress. */
   #donors: readonly MemberId[] = [];
-  /** Resolves when the outvoted state is saved. Kept, so that retries do not save it again. */
+  /** Resolves when the diverged backend is saved to a file. Kept, so that retries save it once. */
   #saving: Promise<void> | undefined;
   /** The comparison in flight, which {@link run} and `#admitSnapshot` share. */
   #comparing: Promise<void> | undefined;
-  /** When this process first saw the current dispute. */
+  /** When this process first saw the current hash mismatch in which neither side has a majority. */
   #tieSinceMs: number | undefined;
   #hasCompared = false;
   /** When the next comparison is due; -Infinity for at once. */
@@ -94,12 +95,12 @@ export class StateRepair implements PeriodicTask {
     this.#updateServing();
   }
 
-  /** Whether the member rejects clients: its state is outvoted, or disputed. */
+  /** Whether the member rejects clients because of an unresolved KV hash mismatch. */
   get isRepairing(): boolean {
     return this.#ports.member.conditions.state !== undefined;
   }
 
-  /** As in `MemberReport`. */
+  /** Whether the member has attempted a KV hash comparison since it started, and serves clients. */
   get isTrusted(): boolean {
     return this.#hasCompared && !this.isRepairing;
   }
@@ -151,7 +152,10 @@ export class StateRepair implements PeriodicTask {
     throw new RepairError(`failed to verify this member's data: ${reason}`);
   }
 
-  /** Undefined if hashes cannot be compared now, or a snapshot replaced the state meanwhile. */
+  /**
+   * Compares KV hashes with the peers. Resolves to undefined if that is not possible now, or if a
+   * snapshot replaced the backend meanwhile.
+   */
   async #vote(): Promise<HashVote | undefined> {
     const { member } = this.#ports;
     const { store, cluster, clock, raft } = member;
@@ -171,7 +175,7 @@ export class StateRepair implements PeriodicTask {
   async #compare(): Promise<void> {
     const vote = await this.#vote();
     this.#hasCompared = true;
-    // Back off by default. A result that leaves nothing to settle restores the full interval.
+    // Back off by default. `#handleConfirmed` restores the full interval if no problem remains.
     this.#dueMs = this.#ports.member.clock.monotonicMs() + this.#retryMs;
     this.#retryMs = Math.min(2 * this.#retryMs, this.#autoRepairIntervalMs);
     if (vote?.isConfirmed === true) return this.#handleConfirmed(vote);
@@ -180,7 +184,10 @@ export class StateRepair implements PeriodicTask {
     if (vote !== undefined) this.#handleUndecided(vote);
   }
 
-  /** The state prevails: ends any repair or dispute, and makes a copy count as independent. */
+  /**
+   * Handles a hash that matches the majority's: resumes serving clients, and marks data that came
+   * from a snapshot as confirmed.
+   */
   #handleConfirmed(vote: HashVote): void {
     const { member, provenance, logger } = this.#ports;
     const { copyIndex, isOutvoted } = provenance.record;
@@ -238,9 +245,9 @@ export class StateRepair implements PeriodicTask {
   }
 
   /**
-   * No state prevails: starts, continues or ends a dispute. A dissenter remains one until it agrees
-   * or leaves the cluster. If silence were enough, stopping the correct member would let the
-   * diverged one serve again.
+   * Handles a comparison in which no hash has a majority, by updating the recorded `dissenters`. A
+   * voter stays on that list until its hash matches or it leaves the cluster. If unreachable voters
+   * were dropped, stopping the correct member would let the diverged one serve again.
    */
   #handleUndecided(vote: HashVote): void {
     const { member, provenance, logger } = this.#ports;
@@ -260,7 +267,7 @@ export class StateRepair implements PeriodicTask {
         'KV hashes differ between members, and no majority agrees on one; cannot repair automatically',
         voteFields(vote),
       );
-    // Within the grace period, a member that was confirmed before keeps serving.
+    // Within `TIE_GRACE_MS`, a member whose hash has matched the majority's before keeps serving.
     if (!isLasting && this.comparisons.same > 0 && !this.isRepairing) return;
     provenance.update({ dissenters });
     this.#updateServing();
@@ -276,7 +283,9 @@ export class StateRepair implements PeriodicTask {
     );
   }
 
-  /** Another state prevails: stops serving. {@link run} then requests the snapshot. */
+  /**
+   * Handles a majority with another hash: rejects clients. {@link run} then requests a snapshot.
+   */
   #handleOutvoted(vote: HashVote): void {
     const { provenance, logger } = this.#ports;
     this.comparisons.different++;
@@ -293,9 +302,10 @@ export class StateRepair implements PeriodicTask {
   }
 
   /**
-   * Decides on every received snapshot, including those that raft sends to a lagging follower. An
-   * outvoted state is saved first (CARE-I8). A disputed state may be the only correct one, so the
-   * snapshot is rejected unless a comparison, if one is due, settles the dispute.
+   * Accepts or rejects every received snapshot, including those that raft sends to a lagging
+   * follower. A backend known to have diverged is saved first (CARE-I8). After a mismatch without a
+   * majority, this member's data may be the only correct copy, so the snapshot is rejected unless a
+   * comparison, if one is due, resolves the mismatch.
    */
   async #admitSnapshot(): Promise<void> {
     const { provenance } = this.#ports;
@@ -307,7 +317,7 @@ export class StateRepair implements PeriodicTask {
     );
   }
 
-  /** Saves the outvoted state once. After a failure, the next call tries again. */
+  /** Saves the diverged backend to a file, once. After a failure, the next call tries again. */
   #saveStateOnce(): Promise<void> {
     this.#saving ??= this.#writeState().catch((error: unknown) => {
       this.#saving = undefined;
@@ -326,7 +336,10 @@ export class StateRepair implements PeriodicTask {
     }
   }
 
-  /** A leader cannot receive a snapshot, so an outvoted one transfers leadership to a donor. */
+  /**
+   * A leader cannot receive a snapshot, so a diverged leader first transfers leadership to a voter
+   * that has the majority's hash.
+   */
   async #stepDown(): Promise<void> {
     const { member, peers, logger } = this.#ports;
     const to = this.#donors.find((id) => peers.activeSince(id) !== undefined);
@@ -338,9 +351,10 @@ export class StateRepair implements PeriodicTask {
   }
 
   /**
-   * Saves the state, pauses applying, and sends `send-state` to the leader, which must be a donor.
-   * Repeated at every run until the snapshot arrives; the leader sends only one at a time. Any
-   * failure resumes applying and drops the donors, so the next attempt needs a new comparison.
+   * Saves the diverged backend, pauses applying, and sends `send-state` to the leader, which must
+   * have the majority's hash. Repeated at every run until the snapshot arrives; the leader sends
+   * only one at a time. Any failure resumes applying and clears `#donors`, so the next attempt
+   * needs a new comparison.
    */
   async #requestState(): Promise<void> {
     const { member, callPeer } = this.#ports;

@@ -31,7 +31,7 @@ import { Turns } from './turns.ts';
 const EXPIRY_INTERVAL_MS = 500;
 /** Followers expire nodes this much later, as a fallback for a leader without `--enable-v2`. */
 const EXPIRY_GRACE_NS = 1_500_000_000n;
-/** A batch is closed once its paths and values exceed this size. */
+/** No more writes are added to a transaction once its paths and values exceed this size. */
 const BATCH_BYTES: number = 512 * 1024;
 /** The clock returns milliseconds, but v2 expiration times are in nanoseconds. */
 const NS_PER_MS = 1_000_000n;
@@ -173,7 +173,10 @@ export class ReplicatedTree {
     else this.#executeBatch(this.#writes.splice(0, batchSize(this.#writes)), false);
   }
 
-  /** `isCurrent`: the replica is known to have every write committed before the batch arrived. */
+  /**
+   * Dry-runs the writes, and proposes their changes as one transaction. `isCurrent` means that the
+   * replica is known to have every write that was committed before the batch arrived.
+   */
   #executeBatch(batch: readonly WaitingWrite[], isCurrent: boolean): void {
     const requests = batch.map(({ request }) => request);
     const { outcomes, changes } = this.replica.try(requests, this.nowNs);
@@ -219,7 +222,10 @@ export class ReplicatedTree {
     return { put: [{ key: this.#turns.ticket, value: new Uint8Array(0) }] };
   }
 
-  /** Takes or releases this member's write ticket. On failure, the periodic timer retries. */
+  /**
+   * Creates or deletes the key that holds this member's position in the queue of writers (its
+   * ticket; see `turns.ts`). On failure, the periodic timer retries.
+   */
   #changeTicket(changes: Partial<TreeChanges>): void {
     this.#isProposing = true;
     this.#propose(unguarded(changes), (result) => {
@@ -228,7 +234,10 @@ export class ReplicatedTree {
     });
   }
 
-  /** Applies `changes` if the tree is unchanged since the dry run; else takes a write ticket. */
+  /**
+   * Builds a transaction that applies `changes` if the tree is unchanged since the dry run, and
+   * otherwise adds this member to the queue of writers (see `turns.ts`).
+   */
   #guarded(changes: TreeChanges): TxnRequest {
     const removed = [...changes.removed, ...this.#turns.used];
     return transaction({ ...changes, removed }, this.#follower.indexRevision, this.#newTicket);

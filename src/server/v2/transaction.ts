@@ -17,7 +17,7 @@ import type { MemberView } from '../member/member-view.ts';
 
 export type Proposer = Pick<MemberView, 'auth'> & Pick<Member, 'proposeInternal'>;
 
-/** Proposes as the v3 root user. The v2 API has separate users, and has already checked them. */
+/** Proposes as the v3 root user. The v2 API has its own users, and has already checked access. */
 export function proposeAsRoot(
   member: Proposer,
   request: TxnRequest,
@@ -33,8 +33,8 @@ export function proposeAsRoot(
 }
 
 /**
- * Applies `changes` if the index key's mod revision is `unchanged` (0 if the key does not exist),
- * and `otherwise` if not.
+ * Builds a transaction that applies `changes` if the mod revision of `INDEX_KEY` equals `unchanged`
+ * (0 if the key does not exist). Its failure branch applies `otherwise`.
  */
 export function transaction(
   changes: Partial<TreeChanges>,
@@ -54,7 +54,7 @@ export function transaction(
   });
 }
 
-/** Applies `changes` unconditionally. */
+/** Builds a transaction that applies `changes` unconditionally. */
 export function unguarded(changes: Partial<TreeChanges>): TxnRequest {
   return TxnRequest.create({ success: operations(changes) });
 }

@@ -46,7 +46,7 @@ export class TreeAuth {
     return [...names].sort().flatMap((name) => this.role(name) ?? []);
   }
 
-  /** The user root has the role root, whatever is stored. */
+  /** Looks up a user. The user `root` always has the role `root`, even if its record omits it. */
   user(name: string): User | undefined {
     const value = this.#value(`${USERS}/${name}`);
     const user = value === undefined ? undefined : parseRecord<User>(value);
@@ -74,7 +74,7 @@ export class TreeAuth {
     });
   }
 
-  /** Requires the root user. Creates the guest role, with full access, if it is missing. */
+  /** Enables v2 auth. The root user must exist. Creates a missing guest role with full access. */
   async enable(): Promise<void> {
     if (this.isEnabled) throw new AuthFault(409, 'auth: already enabled');
     if (this.user(ROOT_NAME) === undefined) {

@@ -81,7 +81,10 @@ export class TreeFollower {
     this.#stream = undefined;
   }
 
-  /** Calls `run` once the replica has caught up with the MVCC store. It lags after a snapshot. */
+  /**
+   * Calls `run` once the replica has caught up with the local MVCC store. The replica can lag after
+   * a raft snapshot is installed.
+   */
   whenCaughtUp(run: () => void): void {
     const { member } = this.#ports;
     const request = RangeRequest.create({ key: fromLatin1(INDEX_KEY), keysOnly: true });

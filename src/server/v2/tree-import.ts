@@ -1,4 +1,4 @@
-/** Imports etcd's v2 store into the replicated tree, once, and only if the tree is unwritten. */
+/** Imports etcd's v2 store into the replicated tree, unless the cluster has had v2 writes. */
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { INDEX_KEY, type Row } from '../../v2/index.ts';
@@ -23,7 +23,7 @@ export class TreeImport {
   readonly #ports: TreeImportPorts;
   #isStopped = false;
 
-  /** The index row is written last, because it marks the import as complete. */
+  /** `INDEX_KEY` is written last, because its presence marks the import as complete. */
   constructor(rows: readonly Row[], ports: TreeImportPorts) {
     this.#rows = [
       ...rows.filter(({ key }) => key !== INDEX_KEY),

@@ -9,11 +9,14 @@ import { ROW_PREFIX } from '../../v2/index.ts';
 import { hexId } from '../cluster/member.ts';
 
 const TICKET_PREFIX = `${ROW_PREFIX}turn/`;
-/** If no ticket is created or deleted for this long, the holders are presumed dead. */
+/**
+ * If no ticket is created or deleted for this long, the members ahead in the queue are presumed
+ * dead, and this member writes without waiting for them.
+ */
 const TURN_MS_MAX = 500;
 
 export class Turns {
-  /** The key of this member's ticket. */
+  /** The v3 key that this member creates to join the queue of writers. */
   readonly ticket: string;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   /** The create revision of each ticket, by key. */

@@ -16,17 +16,26 @@ import { certifiedName, tokenOf } from '../callers.ts';
 import { LocalUnaryCall } from '../local-call.ts';
 import type { UnaryHandler } from './main-thread-methods.ts';
 
-/** Limit for cached tokens, and for common names. Reads of further callers are forwarded. */
+/**
+ * Maximum entries in each of the two caches: by auth token, and by certificate common name. When a
+ * cache is full, reads by callers that are not in it are forwarded to the main thread.
+ */
 export const CACHED_CALLERS_MAX = 4096;
 /** Longer credentials are not cached: they are unverified input, and would use unbounded memory. */
 const TOKEN_CHARACTERS_MAX = 4096;
-/** An entry is fetched on a caller's second read within a second; for one read it saves nothing. */
+/**
+ * Permissions are fetched on a caller's second read within a second. For a caller that reads only
+ * once, the fetch would be wasted.
+ */
 const READS_BEFORE_FETCH = 2;
 
 interface Entry {
   reads: number;
   user: string | undefined;
-  /** Undefined until the main thread has responded, and if it has rejected the token. */
+  /**
+   * The key ranges that the caller may read. Undefined until the main thread has responded, or if
+   * it rejected the token.
+   */
   readable: KeyRanges | undefined;
 }
 
@@ -34,12 +43,15 @@ export class PermissionCache {
   readonly #fetch: UnaryHandler;
   readonly #clock: Clock;
   readonly #byToken = new Map<string, Entry>();
-  /** By the client certificate's common name. Separate, so that a token cannot pose as a name. */
+  /**
+   * Entries by the client certificate's common name. Separate from `#byToken`, so that a client
+   * cannot impersonate a user by sending that name as its token.
+   */
   readonly #byName = new Map<string, Entry>();
   #second = 0;
   #epoch = 0;
 
-  /** `fetch` forwards `MainThreadMethod.PERMISSIONS`. */
+  /** `fetch` calls `MainThreadMethod.PERMISSIONS` on the main thread. */
   constructor(fetch: UnaryHandler, clock: Clock) {
     this.#fetch = fetch;
     this.#clock = clock;

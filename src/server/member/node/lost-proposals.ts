@@ -18,12 +18,15 @@ export class LostProposals {
     this.#waiters = waiters;
   }
 
-  /** Queues a write that is known to be lost. */
+  /** Queues a write to be proposed again. Its previous proposal must be unable to commit. */
   add(entry: Uint8Array, request: WaitingRequest): void {
     this.#queue.add(entry, request);
   }
 
-  /** To be called when the first entry of `term` is applied. Queues the writes of earlier terms. */
+  /**
+   * Call when the first entry of `term` is applied. Pending writes that could commit only in an
+   * earlier term (`boundTerm`) are now provably lost, and are queued to be proposed again.
+   */
   termStarted(term: Term): void {
     for (const write of this.#waiters) {
       if (!(write instanceof LocalRequest) || write.call === undefined) continue;
@@ -35,18 +38,27 @@ export class LostProposals {
     }
   }
 
-  /** To be called for a write that is applied, but keeps waiting for its outcome. */
+  /**
+   * Keeps a write from being proposed again. Call if its entry was applied but its response is
+   * delayed, as it is while the NOSPACE alarm is being raised.
+   */
   applied(id: bigint): void {
     const write = this.#waiters.find(id);
     if (write instanceof LocalRequest) write.boundTerm = 0;
   }
 
-  /** To be called when a snapshot has replaced the state: it may include any waiting write. */
+  /**
+   * Call when a snapshot has been installed. It may already include any pending write, so
+   * `termStarted` must not treat those writes as lost.
+   */
   entriesSkipped(): void {
     for (const { id } of this.#waiters) this.applied(id);
   }
 
-  /** Proposes the queued writes. Those whose calls are over fail with SERVER_LEADER_CHANGED. */
+  /**
+   * Proposes the queued writes again. A write whose client call was cancelled, timed out or was
+   * abandoned is dropped instead, and fails with SERVER_LEADER_CHANGED.
+   */
   offerTo(raft: EntryTaker, local: Pick<LocalProposals, 'appended'>, canBind: boolean): void {
     if (this.#queue.bytes === 0) return;
     const error = new ServerError('SERVER_LEADER_CHANGED', 'leader changed');
