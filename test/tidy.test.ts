@@ -263,11 +263,11 @@ describe('tidy: the tree', () => {
     assert.deepEqual(impureImports(SOURCES), []);
   });
 
-  it('packages of the server up to v2 reach the machine through ports alone', () => {
+  it("server packages up to the v2 layer do not import Node's I/O modules", () => {
     assert.deepEqual(machineImports(SOURCES), []);
   });
 
-  it('the platform knows nothing of backup or self-healing', () => {
+  it('the platform package imports nothing from backup or self-healing', () => {
     const imports = SOURCES.filter(({ path }) => path.startsWith('src/server/platform/')).flatMap(
       importsOf,
     );
@@ -297,7 +297,7 @@ describe('tidy: the tree', () => {
     assert.deepEqual(deadFiles(SOURCES), AWAITED);
   });
 
-  it('every invariant of a README is held by a test, and the reverse', () => {
+  it('every invariant ID in a README appears in a test, and vice versa', () => {
     const tests = TESTS.filter((file) => file.path !== 'test/tidy.test.ts');
     assert.deepEqual(unmatchedInvariants(READMES, tests), []);
   });
@@ -325,7 +325,7 @@ describe('tidy: the tree', () => {
 describe('tidy: the rules themselves', () => {
   const file = (path: string, text: string): SourceFile => ({ path, text });
 
-  it('upwardImports: up and sideways are found, down and inside are not', () => {
+  it('upwardImports reports imports from higher and sibling layers only', () => {
     const up = file('src/raft/a.ts', "import { x } from '../server/b.ts';\n");
     const sideways = file('src/raft/a.ts', "import type {\n  y,\n} from '../mvcc/b.ts';\n");
     const down = file('src/raft/a.ts', "import { z } from '../base/b.ts';\n");
@@ -333,7 +333,7 @@ describe('tidy: the rules themselves', () => {
     assert.equal(upwardImports([up, sideways, down, inside]).length, 2);
   });
 
-  it('upwardImports: a package of the server that imports from a higher one is found, types too', () => {
+  it('upwardImports reports imports from a higher server package, including type imports', () => {
     const up = file('src/server/storage/a.ts', "import type { x } from '../member/b.ts';\n");
     const wiring = file('src/server/member/a.ts', "import { y } from '../server.ts';\n");
     const down = file('src/server/member/a/b.ts', "import { z } from '../../storage/b.ts';\n");
@@ -344,7 +344,7 @@ describe('tidy: the rules themselves', () => {
     ]);
   });
 
-  it('machineImports: files and sockets are found up to api, not above', () => {
+  it('machineImports reports node:net in the api package, but allows it in the net package', () => {
     const text = "import { connect } from 'node:net';\nimport { createHash } from 'node:crypto';\n";
     const found = machineImports([
       file('src/server/api/a.ts', text),
@@ -353,7 +353,7 @@ describe('tidy: the rules themselves', () => {
     assert.deepEqual(found, ['src/server/api/a.ts imports node:net']);
   });
 
-  it('looseFiles: files in no package and in unlisted ones are found, the wiring is not', () => {
+  it('looseFiles reports files outside the listed packages, except server.ts', () => {
     const loose = ['src/server/new.ts', 'src/server/unlisted/a.ts'];
     const files = ['src/server/server.ts', 'src/server/api/a.ts', ...loose];
     assert.deepEqual(looseFiles(files.map((path) => file(path, ''))), loose);
@@ -393,7 +393,7 @@ describe('tidy: the rules themselves', () => {
     assert.deepEqual(dead, ['src/b.ts']);
   });
 
-  it('unmatchedInvariants: an id on one side only is found', () => {
+  it('unmatchedInvariants reports an ID that is only in a README or only in a test', () => {
     const readme = file('src/wal/README.md', 'WAL-I1 and WAL-I2');
     const tests = file('test/unit/wal/a.test.ts', "it('WAL-I1', …); it('WAL-I9', …)");
     assert.deepEqual(unmatchedInvariants([readme], [tests]), [

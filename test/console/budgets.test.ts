@@ -42,8 +42,8 @@ function within(
   assert.ok(value <= budget, `${what}: ${value} of ${budget}`);
 }
 
-describe('budgets of the console', () => {
-  it('files', (t) => {
+describe('resource budgets of the console', () => {
+  it('the gzipped assets stay within their size budgets', (t) => {
     const page = readFileSync(join(FOLDER, 'index.html'), 'utf8');
     within(
       t,
@@ -63,7 +63,7 @@ describe('budgets of the console', () => {
     }
   });
 
-  it('CONSOLE-I4: a member without a console loads nothing of it; one with it holds 7 MiB more at most', async (t) => {
+  it('CONSOLE-I4: a disabled console loads no code, and an enabled console adds at most 7 MiB', async (t) => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'probe.cjs'), PROBE);
     const place = {
@@ -85,7 +85,7 @@ describe('budgets of the console', () => {
     within(t, 'MiB', (Number(on[1]) - Number(off[1])) / 2 ** 20, 7);
   });
 
-  it('the browser, with 100 000 keys and 5000 changes', async (t) => {
+  it('the browser stays within its performance budgets with 100,000 keys and 5,000 changes', async (t) => {
     const member = await ConsoleMember.start(t);
     await putAll(
       member.api,

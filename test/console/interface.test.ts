@@ -27,9 +27,7 @@ async function typeInPalette(v: Visitor, text: string): Promise<void> {
 }
 
 const CASES: Cases = {
-  'a menu -> opens clear of the pointer, moves nothing, and ends with the red action': async (
-    v,
-  ) => {
+  'a menu opens below its button, and lists the destructive action last, in red': async (v) => {
     await v.open('keys/?in=/shop/');
     const button = v.role('button', 'More actions for /shop/');
     const closed = await boxOf(button);
@@ -62,13 +60,13 @@ const CASES: Cases = {
     );
   },
 
-  'the palette -> ignores case, and takes Enter before the result': async (v) => {
+  'the command palette ignores case, and accepts Enter before results load': async (v) => {
     await v.open('charts');
     await typeInPalette(v, 'PRODUCTS/OOLONG\n');
     await v.sees('"name": "oolong"');
   },
 
-  'the palette -> knows the actions of the page, of other pages and of members': async (v) => {
+  'the command palette lists actions of this page, other pages and members': async (v) => {
     await v.open(`keys/${TEA}`);
     await v.role('button', 'Edit').waitFor();
     await typeInPalette(v, '');
@@ -88,7 +86,7 @@ const CASES: Cases = {
     await v.sees('Defragment m1?');
   },
 
-  'the palette -> the middle of a word does not run Undo': async (v, member) => {
+  'the command palette does not run Undo for a mid-word match': async (v, member) => {
     await v.open('keys//config/fingerprint');
     await v.press('Delete');
     await v.confirm('Delete');
@@ -113,7 +111,7 @@ const CASES: Cases = {
     await check(`snapshot-r${revision}-DATE.db`, () => typeInPalette(v, 'download SNAP\n'));
   },
 
-  'a folder far down -> the tree scrolls to it': async (v, member) => {
+  'the key tree scrolls the selected folder into view': async (v, member) => {
     await putAll(
       member.api,
       Array.from({ length: 600 }, (_, at) => ({ key: `/z${1000 + at}/k`, value: '' })),
@@ -144,7 +142,7 @@ const CASES: Cases = {
     );
   },
 
-  'the addresses live and care -> open Watch and Maintenance': async (v) => {
+  'the routes "live" and "care" open the Watch and Maintenance pages': async (v) => {
     for (const [place, title] of Object.entries({ live: 'Watch', care: 'Maintenance' })) {
       await v.open(place);
       await v.role('heading', title).waitFor();
@@ -155,7 +153,7 @@ const CASES: Cases = {
     await v.sees(/lucide\s+ISC License/);
   },
 
-  'in Chinese -> the words that operators use': async (v) => {
+  'history and lease actions have the expected Chinese labels': async (v) => {
     await v.open(`keys/${TEA}`);
     await v.press('Settings');
     await v.choose('Language', '中文');
@@ -168,7 +166,7 @@ const CASES: Cases = {
   },
 };
 
-it('the interface of the console', async (t) => {
+it('console menus, command palette, highlighting, charts and downloads', async (t) => {
   const member = await ConsoleMember.start(t, ['--console-label=staging']);
   await fill(member.api);
   await runCases(t, member, CASES);

@@ -46,11 +46,11 @@ async function promisesNoUndo(v: Visitor, member: ConsoleMember): Promise<void> 
 }
 
 for (const hands of ['mouse', 'keyboard'] as const) {
-  describe(`the ten jobs by ${hands}`, () => {
+  describe(`ten common tasks, using the ${hands}`, () => {
     const audited = (visitor: Visitor) =>
       hands === 'mouse' ? visitor.isAccessible() : Promise.resolve();
 
-    walk(hands, '1: look at a key and its past', async (v, member) => {
+    walk(hands, '1: finds a key and restores an old version', async (v, member) => {
       await v.open();
       await v.press(/Search or run/, 'Control+k');
       await v.type('Search or run…', 'ts/te');
@@ -65,7 +65,7 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       assert.equal(await member.stored(TEA), tea(11));
     });
 
-    walk(hands, '2: who changed it, and why did it vanish', async (v, member, lease) => {
+    walk(hands, '2: shows who deleted a key or revoked its lease', async (v, member, lease) => {
       await member.enableAuth();
       await (await member.apiOf('checkout'))('kv/deleterange', { key: TEA });
       await member.api('lease/revoke', { ID: lease });
@@ -81,7 +81,7 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       await v.sees(/Audit log of m1: .* by root from/);
     });
 
-    walk(hands, '3: browse by prefix', async (v, member) => {
+    walk(hands, '3: browses a large key list by prefix', async (v, member) => {
       // Only scrolling by pixels depends on the length of the list.
       const thousands = hands === 'mouse' ? 100 : 5;
       await putAll(
@@ -111,7 +111,7 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       if (hands === 'mouse') await promisesNoUndo(v, member);
     });
 
-    walk(hands, "4: edit without losing anybody's change", async (v, member) => {
+    walk(hands, '4: merges an edit with a concurrent write', async (v, member) => {
       await v.open(`keys/${TEA}`);
       await v.press('Edit', 'e');
       await v.type('Value', tea(13));
@@ -131,7 +131,7 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       assert.equal(await member.stored(TEA), tea(12, 39));
     });
 
-    walk(hands, '5: watch live', async (v, member) => {
+    walk(hands, '5: watches a prefix, with pause, filter and replay', async (v, member) => {
       await v.open('keys/?in=/shop/');
       await v.press('Watch folder', 'w');
       await v.sees('Watching.');
@@ -155,7 +155,7 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       await v.sees('5 events');
     });
 
-    walk(hands, '6: leases and what hangs on them', async (v, member) => {
+    walk(hands, '6: grants, attaches, renews and revokes a lease', async (v, member) => {
       await v.open('keys//services/web/1');
       await v.press(v.role('link', /^Lease \w+/));
       await v.sees('/services/web/2');
@@ -174,7 +174,7 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       assert.equal(await member.stored(TEA), undefined);
     });
 
-    it('7: is the cluster well', async (t) => {
+    it('7: clears NOSPACE, transfers leadership, and removes an unreachable member', async (t) => {
       const [member, , third] = await ConsoleMember.startThree(t, [
         '--quota-backend-bytes=3000000',
       ]);
@@ -210,7 +210,7 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       });
     });
 
-    walk(hands, '8: who may do what', async (v, member) => {
+    walk(hands, '8: checks and grants permissions, and enables auth', async (v, member) => {
       await v.open('access');
       await v.sees('Prefix /shop/');
       await v.choose('Permission', 'write');
@@ -236,7 +236,7 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       await (await member.apiOf('checkout'))('kv/put', { key: '/config/x' });
     });
 
-    walk(hands, '9: compact, defragment, take a backup', async (v) => {
+    walk(hands, '9: compacts, defragments, and downloads a snapshot', async (v) => {
       await v.open('care');
       await v.press('Compact history');
       await v.choose('Discard history older than', 'a revision…');
@@ -253,7 +253,7 @@ for (const hands of ['mouse', 'keyboard'] as const) {
       );
     });
 
-    walk(hands, '10: what did Kubernetes store', async (v) => {
+    walk(hands, '10: decodes Kubernetes objects, and hides Secrets until revealed', async (v) => {
       await v.open('keys/?in=/registry/');
       await v.pick('row', /^pods\/default\/web/);
       for (const text of [
@@ -272,10 +272,10 @@ for (const hands of ['mouse', 'keyboard'] as const) {
   });
 }
 
-describe('beyond the jobs', () => {
+describe('other console workflows', () => {
   walk(
     'mouse',
-    'a folder is deleted -> only by its name and if unchanged; undo and import bring it back',
+    'deletes a folder only if confirmed by name and unchanged; undo and import restore its keys',
     async (v, member) => {
       const remove = async (word: string): Promise<void> => {
         await v.type(/^Type/, word);
@@ -310,7 +310,7 @@ describe('beyond the jobs', () => {
 
   walk(
     'mouse',
-    'a login ends during an edit -> the draft stays, and so do its line ends',
+    'keeps a draft and its line endings if the user must log in again during an edit',
     async (v, member) => {
       await member.api('kv/put', { key: TEA, value: '\ufeffa\r\nb\r\n' });
       await member.enableAuth();
@@ -332,7 +332,7 @@ describe('beyond the jobs', () => {
 
   walk(
     'keyboard',
-    'a long history -> each version can be reached, and has an address',
+    'versions in a long key history are reachable by keyboard and by URL',
     async (v, member) => {
       for (let at = 1; at <= 120; at++)
         await member.api('kv/put', { key: 'k', value: `value ${at}.` });
@@ -346,24 +346,28 @@ describe('beyond the jobs', () => {
     },
   );
 
-  walk('keyboard', 'a user and a role are made, joined and deleted', async (v, member) => {
-    await v.open('access');
-    await v.press('New role');
-    await v.type('Name', '审计');
-    await v.confirm('Save');
-    await v.sees('Role 审计');
-    await v.press('New user');
-    for (const label of ['Name', 'Password', 'Confirm password']) await v.type(label, 'batch');
-    await v.confirm('Save');
-    await v.press('Grant role');
-    await v.choose('Role', 'shop');
-    await v.confirm('Grant');
-    await v.menu('Role shop', 'Revoke role');
-    await v.confirm('Revoke role');
-    await v.sees('This user has no role');
-    await v.menu('User batch', 'Delete user');
-    await v.type(/^Type/, 'batch');
-    await v.confirm('Delete');
-    assert.deepEqual((await member.call('UserList', {})).users, ['checkout', 'monitor', 'root']);
-  });
+  walk(
+    'keyboard',
+    'creates and deletes a user, and grants and revokes a role',
+    async (v, member) => {
+      await v.open('access');
+      await v.press('New role');
+      await v.type('Name', '审计');
+      await v.confirm('Save');
+      await v.sees('Role 审计');
+      await v.press('New user');
+      for (const label of ['Name', 'Password', 'Confirm password']) await v.type(label, 'batch');
+      await v.confirm('Save');
+      await v.press('Grant role');
+      await v.choose('Role', 'shop');
+      await v.confirm('Grant');
+      await v.menu('Role shop', 'Revoke role');
+      await v.confirm('Revoke role');
+      await v.sees('This user has no role');
+      await v.menu('User batch', 'Delete user');
+      await v.type(/^Type/, 'batch');
+      await v.confirm('Delete');
+      assert.deepEqual((await member.call('UserList', {})).users, ['checkout', 'monitor', 'root']);
+    },
+  );
 });

@@ -78,7 +78,7 @@ describe('the console during outages', () => {
     });
   });
 
-  it('a learner, then one voter, then the quorum is lost -> one verdict each, also before login', async (t) => {
+  it('shows the cluster health with a learner down, a voter down and no quorum, the last also before login', async (t) => {
     const [member, second, third] = await ConsoleMember.startThree(t, [
       '--strict-reconfig-check=false',
     ]);

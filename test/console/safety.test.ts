@@ -21,7 +21,7 @@ async function importFile(v: Visitor, content: object | string): Promise<void> {
 const revisionOf = async (member: ConsoleMember) => (await member.call('Session', {})).revision;
 
 const CASES: Cases = {
-  'stray keys after a save -> nothing is written, and the notice names the key': async (
+  'stray keystrokes after a save write nothing, and the notice names the key': async (
     v,
     member,
   ) => {
@@ -71,7 +71,7 @@ const CASES: Cases = {
     assert.equal(await member.stored('/lock'), undefined);
   },
 
-  'a deletion is undone after the lease has ended -> the key is not written unasked': async (
+  'undoing a deletion warns instead of writing the key if its lease was revoked': async (
     v,
     member,
   ) => {
@@ -93,7 +93,7 @@ const CASES: Cases = {
     assert.equal(await v.role('button', /^Apply/).count(), 0);
   },
 
-  'a folder too large for the browser -> no promise, and a command that undoes it': async (
+  'deleting a folder too large for in-browser undo shows a working undo command': async (
     v,
     member,
   ) => {
@@ -184,7 +184,7 @@ const CASES: Cases = {
     }
   },
 
-  'an empty prefix, and the root role -> granted only on purpose': async (v, member) => {
+  'the grant dialogs do not grant an empty prefix or a role by default': async (v, member) => {
     await v.open('access');
     await v.press('Grant permission');
     await v.sees('An empty prefix matches all keys');
@@ -195,7 +195,7 @@ const CASES: Cases = {
     assert.equal((await member.call('RoleGet', { role: 'shop' })).perm.length, 1);
   },
 
-  'a new key with an existing name -> says so; Enter keeps the draft; Format indents': async (
+  'creating a key that already exists shows an error, and keeps the draft editable': async (
     v,
     member,
   ) => {
@@ -212,7 +212,7 @@ const CASES: Cases = {
     assert.match((await member.stored('/shop/products/tea')) ?? '', /"price":12/);
   },
 
-  'a conflict -> Enter keeps the draft; a merge keeps the formatting, or says that it differs':
+  'an edit conflict keeps the draft, and merging preserves the formatting of the JSON value':
     async (v, member) => {
       await member.api('kv/put', { key: '/both', value: '{"a":1,"b":1}' });
       await v.open('keys//both');
@@ -232,7 +232,7 @@ const CASES: Cases = {
       await v.confirm('Cancel');
     },
 
-  'a cut, malformed or plain-text import -> named with its position, and not applied': async (
+  'a truncated, malformed or plain-text import file is rejected with a specific error': async (
     v,
   ) => {
     await v.open('keys');
@@ -253,7 +253,7 @@ const CASES: Cases = {
     await v.sees(/lease \w+ expired$/);
   },
 
-  'Reclaim space just after a start -> its default works': async (v) => {
+  '"Reclaim space" succeeds with its defaults on a newly started member': async (v) => {
     await v.open('care');
     await v.press('Reclaim space');
     await v.confirm('Reclaim space');
@@ -284,7 +284,7 @@ const CASES: Cases = {
   },
 };
 
-it('the console does only what was meant', async (t) => {
+it('console actions make only the changes that the user intended', async (t) => {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'key'), 'a secret that is long enough for HS256');
   const jwt = `--auth-token=jwt,sign-method=HS256,priv-key=${join(folder, 'key')}`;

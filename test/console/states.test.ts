@@ -55,7 +55,7 @@ const FLAWS = `[...document.querySelectorAll('body *')]
   .concat(document.documentElement.scrollWidth > innerWidth ? ['too wide'] : [])`;
 
 describe('the states of all pages', () => {
-  it('empty, then loading, then failing -> each says so, and recovers', async (t) => {
+  it('every page shows its empty, loading and error state, and Retry recovers', async (t) => {
     const member = await ConsoleMember.start(t, ['--console-label=production']);
     await Visitor.visit(t, member, async (v) => {
       await tour(v, {
@@ -91,7 +91,7 @@ describe('the states of all pages', () => {
     });
   });
 
-  it('with data; and as a user who may little -> what is refused is named', async (t) => {
+  it('pages with data are accessible, and show a restricted user what is denied', async (t) => {
     const member = await ConsoleMember.start(t);
     await fill(member.api);
     await Visitor.visit(t, member, async (v) => {
@@ -121,7 +121,7 @@ describe('the states of all pages', () => {
     });
   });
 
-  it('no leader -> keys are still read, and nothing offers to write', async (t) => {
+  it('without a leader, keys stay readable and write buttons are hidden', async (t) => {
     const [member, ...others] = await ConsoleMember.startThree(t);
     await member.api('kv/put', { key: 'k', value: 'still here' });
     await Promise.all(others.map((other) => other.kill()));
@@ -131,7 +131,7 @@ describe('the states of all pages', () => {
     });
   });
 
-  it('a backup that fails -> not all is well', async (t) => {
+  it('the cluster page reports a failing backup', async (t) => {
     const member = await ConsoleMember.start(t, ['--backup-url=/dev/null/backups']);
     await Visitor.visit(t, { url: member.url }, async (v) => {
       await v.open('cluster');
@@ -139,7 +139,7 @@ describe('the states of all pages', () => {
     });
   });
 
-  it('Chinese by the browser; a longer language at 320 px and with text at 200 % -> nothing is cut or left out', async (t) => {
+  it('follows a Chinese browser locale, and clips no long translation at 320 px or 200% text size', async (t) => {
     const member = await ConsoleMember.start(t);
     await fill(member.api);
     const { output } = await build({

@@ -64,8 +64,8 @@ async function nginx(
     await sleep(50);
 }
 
-describe('the console against what went wrong elsewhere', () => {
-  it('CONSOLE-I1: every answer has a type and the policy, none CORS, a cookie or a stored byte', async (t) => {
+describe('console security', () => {
+  it('CONSOLE-I1: every response has a content type and a CSP, and no CORS header, cookie or raw stored data', async (t) => {
     const member = await ConsoleMember.start(t);
     await member.api('kv/put', { key: 'k', value: MARKUP[0] });
     const gets = [
@@ -106,7 +106,7 @@ describe('the console against what went wrong elsewhere', () => {
     await assert.rejects(member.api('console/session'), /Not Found/);
   });
 
-  it('a page of another origin, or of a name that resolves to us -> nothing is written, read or framed', async (t) => {
+  it('a cross-origin or DNS-rebinding page cannot read, write or frame the console', async (t) => {
     const member = await ConsoleMember.start(t);
     const browser = await launchChromium();
     t.after(() => browser.close());
@@ -128,7 +128,7 @@ describe('the console against what went wrong elsewhere', () => {
     );
   });
 
-  it('CONSOLE-I2: a stranger -> nothing while auth is off, by roles while it is on, and no longer', async (t) => {
+  it('CONSOLE-I2: a remote client is denied while auth is disabled, and limited to its roles while it is enabled', async (t) => {
     const member = await ConsoleMember.start(t);
     await fill(member.api);
     for (const name of METHODS.filter((one) => one !== 'Session'))
@@ -172,7 +172,7 @@ describe('the console against what went wrong elsewhere', () => {
     assert.match(String((await messages.next()).value), /access denied/);
   });
 
-  it('client ports ask for certificates -> this machine is a stranger, and a certificate is its user', async (t) => {
+  it('with --client-cert-auth, even local clients need a certificate, whose CN is the user', async (t) => {
     const [files, authority] = [new TlsFiles(), await Authority.make('ca')];
     t.after(() => files.remove());
     files.writePair(await authority.signServer());
@@ -197,7 +197,7 @@ describe('the console against what went wrong elsewhere', () => {
     assert.equal((await member.call('Page', {}, { ca, cert, key })).total, 2);
   });
 
-  it('nginx in front, with its defaults -> no data, not even with made-up headers', async (t) => {
+  it('denies access through an nginx proxy with default settings', async (t) => {
     const [member, port] = [await ConsoleMember.start(t), await freePort()];
     await nginx(t, member, port, '');
     assert.match((await member.ask('etcd/v3/console/page', { port }, {})).text, /access denied/);
@@ -207,7 +207,7 @@ describe('the console against what went wrong elsewhere', () => {
     });
   });
 
-  it('nginx as the manual has it, below a path -> closed without auth; with it, all works', async (t) => {
+  it('works under a path prefix with the documented nginx settings, but only with auth enabled', async (t) => {
     const port = await freePort();
     const member = await ConsoleMember.start(t, [
       `--console-origins=http://ops.test:${port}/etcd/`,
@@ -230,7 +230,7 @@ describe('the console against what went wrong elsewhere', () => {
     });
   });
 
-  it('CONSOLE-I3: read-only -> the server refuses all that is not listed', async (t) => {
+  it('CONSOLE-I3: in read-only mode, the server rejects every method that is not on the read allowlist', async (t) => {
     const member = await ConsoleMember.start(t, ['--console-access=read-only']);
     for (const name of METHODS.filter((one) => !READING.has(one)))
       await assert.rejects(member.call(name, {}), /read-only/, name);
@@ -252,7 +252,7 @@ describe('the console against what went wrong elsewhere', () => {
     });
   });
 
-  it('200 hostile keys and values through every page -> text, and the tour calls nothing that writes', async (t) => {
+  it('every page renders markup in keys and values as text, and browsing sends no write', async (t) => {
     const member = await ConsoleMember.start(t, [`--console-label=${MARKUP[1]}`]);
     const rows = Array.from({ length: 200 }, (_, at) => ({
       key: `${MARKUP[at % 8]}/${at}`,
@@ -302,7 +302,7 @@ describe('the console against what went wrong elsewhere', () => {
     });
   });
 
-  it('256 keys of one byte -> each is listed, selected and deleted, and comes back', async (t) => {
+  it('all 256 one-byte keys can be listed, selected, deleted and restored by undo', async (t) => {
     const member = await ConsoleMember.start(t);
     const keys = Array.from({ length: 256 }, (_, byte) => String.fromCharCode(byte));
     await putAll(

@@ -181,7 +181,7 @@ async function assertSurvivesPowerLosses(user: BackendUser, point: number): Prom
 }
 
 describe('BACKEND-I5: commits, imports and switches of the backend', () => {
-  it('a power loss at any call, or after a kill there and a restart -> nothing durable is lost', async (t) => {
+  it('nothing durable is lost on a power loss at any disk call, or after a kill and a restart', async (t) => {
     const calls = await allCalls();
     for (const [point, call] of [...calls, 'none'].entries()) {
       await attempt(t, { point, call }, async () => {

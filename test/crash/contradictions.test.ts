@@ -19,8 +19,8 @@ before(async () => {
   ({ snapshotIndex } = opened);
 });
 
-describe('the backend behind the log', () => {
-  it('by any number of batches -> replayed, or refused where the log begins behind it', async (t) => {
+describe('a backend that lags the WAL', () => {
+  it('is recovered by replay, or fails the start if the WAL no longer has the missing entries', async (t) => {
     const found = { recovered: 0, refused: 0 };
     for (let point = 0; point <= batches; point++) {
       await attempt(t, { point }, async () => {
@@ -40,8 +40,8 @@ describe('the backend behind the log', () => {
   });
 });
 
-describe('the backend without some of its batches', () => {
-  it('any run of them that is not the last -> BACKEND_CORRUPT that names the first', async (t) => {
+describe('a backend with missing batches', () => {
+  it('any gap before the last batch fails with BACKEND_CORRUPT, naming the first missing batch', async (t) => {
     let runs = 0;
     for (let point = 0; point < batches - 1; point++) {
       for (let count = 1; point + count < batches; count += count < 3 ? 1 : 17) {

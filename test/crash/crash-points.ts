@@ -22,7 +22,7 @@ import { attempt, POWER_SEEDS } from './rerun.ts';
 
 export function crashPointTests(operations: readonly Operation[]): void {
   for (const operation of operations) {
-    it(`${operation.name} -> exactly the durable prefix`, async (t) => {
+    it(`${operation.name} -> recovery yields exactly the durable prefix`, async (t) => {
       const before = await prepared(operation);
       const whole = await liveThrough(operation, before, () => undefined);
       assert.ok(operation.didHappen(whole.client), 'the script does what the row is about');

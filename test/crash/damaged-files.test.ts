@@ -70,8 +70,8 @@ describe('a corrupt .snap file', () => {
   });
 });
 
-describe('a damaged pointer to the state', () => {
-  it('any bit flipped, cut at any byte -> BACKEND_CORRUPT that names it', async (t) => {
+describe('a corrupt backend pointer file', () => {
+  it('any bit flip or truncation fails with BACKEND_CORRUPT, naming the file', async (t) => {
     const content = worn.disks.files.readFile(POINTER);
     const contents: Uint8Array[] = Array.from(content, (_, length) => content.slice(0, length));
     for (let bit = 0; bit < content.length * 8; bit++) contents.push(withBitFlipped(content, bit));
@@ -199,7 +199,7 @@ const ROWS: readonly Row[] = [
   },
 ];
 
-describe('files and folders that are missing, empty or cut', () => {
+describe('missing, empty or truncated files and directories', () => {
   for (const { damage, does, refused } of ROWS) {
     it(`${damage} -> ${refused?.[0] ?? 'serves all'}`, async () => {
       const bad = damaged(worn, ({ files }) => does(files));
@@ -214,8 +214,8 @@ describe('files and folders that are missing, empty or cut', () => {
   }
 });
 
-describe('foreign names in the folders', () => {
-  it('backups, editors, file systems -> serves all, and leaves them alone', async () => {
+describe('unrelated files in the data directory', () => {
+  it('backup copies, editor files and lost+found are ignored and preserved', async () => {
     const foreign: string[] = [];
     const bad = damaged(worn, ({ files }) => {
       const names = ['.#x.swp', 'x~', '4913', 'notes.txt', 'X.WAL', '1.bak', '01', 'db.tmp'];

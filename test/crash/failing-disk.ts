@@ -42,7 +42,7 @@ const TROUBLE_EVERY = 3;
 
 export function failingCallTests(operations: readonly Operation[]): void {
   for (const operation of operations) {
-    it(`${operation.name} -> a clear error, no answer after it, nothing answered is lost`, async (t) => {
+    it(`${operation.name} -> reports a clear error, acknowledges nothing more, and loses no acknowledged write`, async (t) => {
       const before = await prepared(operation);
       const { length } = (await liveThrough(operation, before, () => undefined)).calls;
       const found = { ended: 0, refused: 0, harmless: 0 };
@@ -65,7 +65,7 @@ export function failingCallTests(operations: readonly Operation[]): void {
       t.diagnostic(`${length} calls, each refused twice: ${JSON.stringify(found)}`);
     });
 
-    it(`${operation.name}, from then on full or read-only -> the same, once the disk is well`, async (t) => {
+    it(`${operation.name}, the disk stays full or read-only -> no acknowledged write is lost once it recovers`, async (t) => {
       const before = await prepared(operation);
       const { length } = (await liveThrough(operation, before, () => undefined)).calls;
       const found = { ended: 0, refused: 0, harmless: 0 };
@@ -147,7 +147,7 @@ function assertSilent({ answersAtFailure, knowledge }: ScriptedClient): void {
 
 export function failingReadTests(operations: readonly Operation[]): void {
   for (const operation of operations.filter(({ name }) => name.startsWith('start:'))) {
-    it(`${operation.name} -> refused with a clear error, and works the next time`, async (t) => {
+    it(`${operation.name} -> the start fails with a clear error, and the next start succeeds`, async (t) => {
       const before = await prepared(operation);
       const whole = bootedOn(before, operation.options).sim;
       const earlier = whole.files.reads;

@@ -90,7 +90,7 @@ function installTests(format: SnapshotFormat): void {
     assert.ok(found.size > 1, [...found.keys()].join(' '));
   });
 
-  it('INSTALL-I11: no room, or an error, while it arrives -> the member goes on, and gets it again', async () => {
+  it('INSTALL-I11: after ENOSPC or EIO while receiving a snapshot, the member keeps running and receives it again', async () => {
     const arriving = arrivalCalls(format);
     for (const at of arriving) {
       for (const code of ['FILE_NO_SPACE', 'FILE_IO'] as const) {
@@ -106,7 +106,7 @@ function installTests(format: SnapshotFormat): void {
     assert.ok(arriving.length > 3, calls.join('\n'));
   });
 
-  it('INSTALL-I11: any call fails -> fatal, or nothing lost; the next start goes on', async () => {
+  it('INSTALL-I11: after EIO at any disk call and a power loss, the restarted member catches up', async () => {
     let fatals = 0;
     for (let nth = 1; nth <= calls.length; nth++) {
       const pair = await resume(format);

@@ -148,7 +148,7 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
     assert.deepEqual([await apply('wrong'), await apply('right'), await apply('right')], [1, 2, 2]);
   });
 
-  it('reclaims space beside periodic compaction, unless a variable decides that', async () => {
+  it('sets --auto-reclaim-space alongside periodic compaction, unless ETCD_AUTO_RECLAIM_SPACE is set', async () => {
     const flags = async (name: string, value: string) => {
       const resources = await render({ tls: { source: 'none' }, extraEnv: [{ name, value }] });
       const { command } = find(resources, 'StatefulSet').spec.template.spec.containers[0];
@@ -282,7 +282,7 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
       await until('a pod may go', async () => (await deletion('etcd-g-2')).status === 200);
     });
 
-    it('before the bootstrap has succeeded -> repeats it, and may correct the peer URLs; after it, neither', async () => {
+    it('reruns the bootstrap Job and may change the peer URLs only until the bootstrap has succeeded', async () => {
       assert.equal(await deploy('etcd-f', 'clusterDomain=wrong'), '');
       await addClaim('etcd-f-0');
       assert.equal(await deploy('etcd-f'), '');
@@ -301,7 +301,7 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
     const jobNames = async (release: string): Promise<string[]> =>
       (await pendingJobs(api, release)).map(({ metadata }) => metadata.name);
 
-    it('after revisions whose Job was rejected -> creates it, but not once it has been deleted', async () => {
+    it('creates the bootstrap Job that an earlier revision failed to create, but not a deleted Job', async () => {
       for (const job of ['etcd-h-init-2', 'etcd-h-init-4']) {
         assert.match(await deploy('etcd-h', TYPO), /Exits/);
         assert.equal(await deploy('etcd-h'), '');

@@ -102,7 +102,7 @@ describe('backup histories', { skip }, () => {
     assert.doesNotMatch(bumped ?? '', /warn/);
   });
 
-  it("BACKUP-I14: a member restored late gets its cluster's revision bump; a new token, a higher one", async (t) => {
+  it("BACKUP-I14: a member restored late gets its cluster's revision bump, and a new cluster token raises the bump", async (t) => {
     const { folder, url, restore } = location(t);
     await (await startIn(t, join(folder, 'original'), url)).stop();
     const restoreInto = (directory: string, token: string) =>
@@ -144,7 +144,7 @@ describe('backup histories', { skip }, () => {
     assert.match(trial, /^0 .*--series selects an older state/s);
   });
 
-  it('a restore drill shares the backup URL -> it records its ancestor, and a restore must pick one', async (t) => {
+  it('if a restored cluster shares the backup URL, a restore lists both histories and requires --series', async (t) => {
     const { folder, url, restore } = location(t);
     const production = await (await clusterWith(t, 1, url, '--backup-log-interval=100ms')).leader();
     await comes(/verified a snapshot/, () => production.log);

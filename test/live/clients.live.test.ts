@@ -270,7 +270,9 @@ describe('clients', () => {
       await strict.dispose();
     });
 
-    it('/version over HTTP/1.1 and HTTP/2; nothing else', { skip: curlSkipReason() }, async () => {
+    it('serves /version over HTTP/1.1 and HTTP/2, but not /health', {
+      skip: curlSkipReason(),
+    }, async () => {
       for (const way of ['--http1.1', '--http2-prior-knowledge']) {
         const version = await curl(way, `${member.peerUrl}/version`);
         assert.match(version.body, /^\{"etcdserver":"[\d.]+","etcdcluster":"3\.7\.0","storage":/);

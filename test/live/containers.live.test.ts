@@ -145,7 +145,7 @@ describe('containers', { skip: SKIP }, () => {
     }
   });
 
-  it('compose.yaml: a member is killed, and replaced with its volume', async () => {
+  it('compose.yaml: a killed container is recreated on its volume, and has all data', async () => {
     const { compose, inside, outside, healthy, assertNoRestarts } = cluster(
       ['compose.yaml'],
       folder,
@@ -179,7 +179,7 @@ describe('containers', { skip: SKIP }, () => {
     }
   });
 
-  it('compose.tls.yaml: certificates for members and clients', async () => {
+  it('compose.tls.yaml: the cluster forms and serves clients with mutual TLS', async () => {
     const pki = join(folder, 'pki');
     const sans = 'DNS:a,DNS:b,DNS:c,DNS:localhost,IP:127.0.0.1';
     const make = join(ROOT, 'contrib/tls/make-certificates');

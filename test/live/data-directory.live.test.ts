@@ -213,7 +213,7 @@ describe('files that a start does not need', { skip }, () => {
 
 describe('the survivor of a cluster of two', () => {
   for (const removed of ['leader', 'follower'] as const) {
-    it(`the ${removed} acknowledges its own removal, then both are killed -> it serves`, async (t) => {
+    it(`the ${removed} acknowledges its own removal, then both are killed -> the survivor restarts and accepts writes`, async (t) => {
       const cluster = await LiveCluster.start(2, { flags: ['--strict-reconfig-check=false'] });
       t.after(() => cluster.dispose());
       const leader = await cluster.leader();

@@ -31,7 +31,7 @@ describe('examples', { concurrency: 2 }, () => {
     rmSync(folder, { recursive: true });
   });
 
-  it('grpc-client', async () => {
+  it('examples/grpc-client.js runs and prints the expected output', async () => {
     const env = { ETCD_ENDPOINTS: member.endpoint };
     const { code, stdout, stderr } = await run(
       process.execPath,

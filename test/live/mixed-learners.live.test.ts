@@ -9,7 +9,9 @@ import { STABLE_LEADER } from '../support/stable-leader.ts';
 
 const skip = liveSkipReason('etcd');
 
-it('an update keeps the learner, and a promotion carries the auth token', { skip }, async (t) => {
+it('in a mixed cluster, MemberUpdate keeps learner status, and a forwarded promotion carries the auth token', {
+  skip,
+}, async (t) => {
   const flags = [STABLE_LEADER, '--strict-reconfig-check=false', '--bcrypt-cost=4'];
   const cluster = await LiveCluster.start(2, { kind: ['etcd', 'etcd-ts'], flags });
   t.after(() => cluster.dispose());

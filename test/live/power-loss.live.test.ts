@@ -114,7 +114,7 @@ class Rack {
 }
 
 describe(`power loss (SEED=${SEED})`, { skip: freezableDiskSkipReason() }, () => {
-  it('one member: under load, during a stop, and during a start', async (t) => {
+  it('a single member loses no acknowledged write to power cuts under load, at shutdown or at startup', async (t) => {
     const rack = await Rack.start(t, 1);
     const [member] = rack.members as [MemberProcess];
     for (let cut = 0; cut < CUTS; cut++) {
@@ -129,7 +129,7 @@ describe(`power loss (SEED=${SEED})`, { skip: freezableDiskSkipReason() }, () =>
     t.diagnostic(`${CUTS} cuts, ${rack.puts} acknowledged puts`);
   });
 
-  it('three members at once: under load, and while one installs a snapshot', async (t) => {
+  it('three members lose no acknowledged write to power cuts under load or during a snapshot install', async (t) => {
     const rack = await Rack.start(t, 3);
     const follower = rack.members[2] as MemberProcess;
     let interrupted = 0;

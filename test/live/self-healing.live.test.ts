@@ -54,7 +54,7 @@ async function flip(member: MemberProcess, to = 'as-rotten!'): Promise<void> {
 }
 
 describe('self-healing', { skip: liveSkipReason('etcdctl') }, () => {
-  it('NOSPACE due to history is cleared; due to live keys, it stays and names them', async (t) => {
+  it('NOSPACE is cleared if history fills the quota; if live keys do, the alarm stays and they are reported', async (t) => {
     const cluster = await clusterWith(
       t,
       3,

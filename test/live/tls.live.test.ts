@@ -253,7 +253,7 @@ for (const kind of KINDS) {
       );
     });
 
-    it('every etcdctl, over IPv4, IPv6 and a unix socket', async () => {
+    it('serves every installed etcdctl, and accepts IPv4, IPv6 and unix socket connections', async () => {
       for (const etcdctl of etcdctls()) {
         await secure.assertServes('good', { etcdctl });
       }
@@ -277,7 +277,7 @@ for (const kind of KINDS) {
       await secure.assertServes(undefined, { endpoint: `http://${plain}` });
     });
 
-    it('HTTP/1 over TLS, with ALPN and without', async () => {
+    it('serves HTTP/1.1 over TLS, with and without ALPN', async () => {
       for (const alpn of [{ ALPNProtocols: ['http/1.1'] }, {}]) {
         const socket = secure.dial(alpn);
         const answer = once(socket, 'data') as Promise<[Buffer]>;
@@ -323,7 +323,7 @@ for (const kind of KINDS) {
       assert.equal(await answer('unknown'), 'ERR_SSL_TLSV1_ALERT_UNKNOWN_CA');
     });
 
-    it('versions, cipher suites and protocols', async () => {
+    it('negotiates only the allowed TLS versions, cipher suites and ALPN protocols', async () => {
       const flags = (files: TlsFiles): string[] => [
         ...fileFlags(files),
         '--cipher-suites=TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256,' +

@@ -57,7 +57,7 @@ describe('a member that waits', () => {
       assert.match(body, /"health":"true"/);
   });
 
-  it('without data, for its peers and then for bootstrap -> probes respond', async (t) => {
+  it('responds to probes while it has no data and waits for its peers or for the bootstrap', async (t) => {
     const flags = [
       '--auto-rejoin',
       '--initial-cluster-state=existing',

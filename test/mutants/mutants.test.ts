@@ -11,7 +11,7 @@ function sourceOf(file: string): string {
 }
 
 describe('mutants: the table', () => {
-  it('each names source text that is there exactly once -> the source changes', () => {
+  it('every mutant matches its source text exactly once, and changes it', () => {
     for (const mutant of MUTANTS) {
       for (const [file, text] of mutated(mutant, sourceOf)) {
         assert.notEqual(text, sourceOf(file), mutant.name);
@@ -19,7 +19,7 @@ describe('mutants: the table', () => {
     }
   });
 
-  it('a text that is not there, or twice -> MutantError', () => {
+  it('throws MutantError if the text to replace is missing or occurs twice', () => {
     const mutant = { name: 'x', file: 'x.ts', text: 'vote', replacement: '', breaks: '' };
     assert.throws(() => mutated(mutant, () => ''), MutantError);
     assert.throws(() => mutated(mutant, () => 'vote, vote'), MutantError);
@@ -31,7 +31,7 @@ describe('mutants: the table', () => {
     assert.deepEqual([...new Set(names)], names);
   });
 
-  it('at least 15 of them', () => {
+  it('has at least 15 mutants', () => {
     assert.ok(MUTANTS.length >= 15);
   });
 });

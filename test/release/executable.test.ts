@@ -67,7 +67,7 @@ function runAt({ command: [program, ...args] }: Place, name: string, ...flags: s
 }
 
 describe('the release archive', () => {
-  it('has four names for one file, which choose the command', async () => {
+  it('has four links to one executable, whose name selects the server or etcdutl', async () => {
     const names = ['etcd', 'etcd-ts', 'etcdutl', 'etcdutl-ts'];
     assert.equal(new Set(names.map((name) => statSync(join(RELEASE, name)).ino)).size, 1);
     for (const name of names) {
@@ -79,7 +79,7 @@ describe('the release archive', () => {
     }
   });
 
-  it('is not made of an executable that fails to start', async (t) => {
+  it('is not built if the executable fails to start', async (t) => {
     const folder = folderFor(t);
     writeFileSync(join(folder, 'etcd'), '#!/bin/sh\necho no addon >&2; exit 1', { mode: 0o755 });
     await assert.rejects(tryRelease(folder, folder), /exited before it served clients\nno addon/);
@@ -160,7 +160,7 @@ describe('the executable on a bare, read-only root', {
     );
   });
 
-  it('no directory for the addons -> a start says what is missing, and keeps the data', async (t) => {
+  it('without a usable directory for native addons, fails to start with advice, and keeps the data', async (t) => {
     const folder = folderFor(t);
     const options = { kind: 'etcd-ts', folder, flags: ['--auto-repair-interval=1m'] } as const;
     const member = await MemberProcess.start({ ...options, place: bareRoot(t, folder) });

@@ -112,7 +112,7 @@ describe('a corrupt data directory on the real disk', () => {
   });
   after(() => fs.rmSync(root, { recursive: true, force: true }));
 
-  it('intact -> passes the check, and is served', async () => {
+  it('control: an intact directory passes the integrity check, and its data is served', async () => {
     for (const history of [copies.killed, copies.stopped]) {
       assert.notEqual(await served(prepare(history[0] as string)), intact);
       assert.ok(await passesCheck(prepare(history.at(-1) as string)));
@@ -128,7 +128,7 @@ describe('a corrupt data directory on the real disk', () => {
   });
 
   for (const [seed, [kind, [pattern, count]]] of Object.entries(KINDS).entries()) {
-    it(`BACKEND-I1: ${kind} -> harmless or reported`, async (t) => {
+    it(`BACKEND-I1: ${kind}: corruption is either harmless or reported`, async (t) => {
       const random = new SeededRandom(seed + 1);
       const counts = new Map<string, number>();
       for (let n = 0; n < count * TIMES; n++) {

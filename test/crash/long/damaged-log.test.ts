@@ -105,7 +105,7 @@ describe('the WAL truncated at every byte of its last records, and of its header
 });
 
 describe('every bit of the last records flipped', () => {
-  it('rejected with file and offset, unless the bit is unused', async (t) => {
+  it('the WAL is rejected with file and offset, unless the flipped bit is unused', async (t) => {
     const found = { refused: 0, unused: 0 };
     const whole = survivingLog(worn.disks.files).entries;
     const flipped = frames.slice(-FLIPPED_RECORDS);

@@ -3,4 +3,4 @@ import { failingCallTests, failingReadTests } from '../failing-disk.ts';
 import { OPERATIONS } from '../operations.ts';
 
 describe('disk calls that fail', () => failingCallTests(OPERATIONS));
-describe('reading calls that fail', () => failingReadTests(OPERATIONS));
+describe('disk reads that fail', () => failingReadTests(OPERATIONS));

@@ -91,7 +91,7 @@ describe('MVCC-I14: compactions that skip rows', () => {
     assert.ok(skipped.mock.callCount() > 500);
   });
 
-  it('long values -> reads new rows and stretches with garbage, and all after a start', async (t) => {
+  it('with long values, a compaction reads only new rows and ranges with obsolete rows, but all rows after a restart', async (t) => {
     const harness = await StoreHarness.open();
     // Four make a stretch.
     const value = 'v'.repeat(33_000);

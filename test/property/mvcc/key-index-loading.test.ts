@@ -60,7 +60,7 @@ function changesOf(count: number, keyOf: (i: number) => string): Change[] {
 }
 
 describe('key index: loading', () => {
-  it('IDX-I7 keys with NUL and 0xff bytes that are prefixes of one another', () => {
+  it('IDX-I7 loads keys with NUL and 0xff bytes that are prefixes of one another', () => {
     const key = fc.string({ unit: fc.constantFrom('\0', 'a', '\xff'), minLength: 1, maxLength: 7 });
     const changes = fc.array(fc.record({ key, tombstone: fc.boolean() }), {
       maxLength: 600,
@@ -73,17 +73,17 @@ describe('key index: loading', () => {
   });
 
   for (const count of [0, 1, 64, 65, 64 * 64, 64 * 64 + 1]) {
-    it(`IDX-I7 ${count} keys, at the bounds of leaves and levels`, () => {
+    it(`IDX-I7 loads ${count} keys, a boundary case for leaf size or tree depth`, () => {
       compareLoad(changesOf(count, (i) => `/k/${count - i}`));
     });
   }
 
-  it('IDX-I7 more keys than fit in one step', () => {
+  it('IDX-I7 loads more than STEP_KEYS keys in several steps', () => {
     const keyOf = (i: number): string => `/registry/pods/${Math.imul(i, 0x9e37_79b1) >>> 0}`;
     assert.ok(compareLoad(changesOf(2 * STEP_KEYS + 100, keyOf)) > 3);
   });
 
-  it('IDX-I7 binary keys that differ only after many NUL bytes, or in their number', () => {
+  it('IDX-I7 loads binary keys that differ only after many NUL bytes, or in the number of NUL bytes', () => {
     const keyOf = (i: number): string => {
       const tail = i % 3 === 0 ? '' : String.fromCharCode(i % 256, (i >> 8) % 4);
       return `${'ab'[i % 2]}${'\0'.repeat(i % 43)}${tail}`;

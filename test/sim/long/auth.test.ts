@@ -11,12 +11,12 @@ describe('simulated clusters with auth', () => {
   const figures = new Figures();
 
   for (const seed of SEEDS) {
-    it(`seed ${seed} -> rights never widen, and members agree (npm run sim -- --auth --seed ${seed})`, async () => {
+    it(`seed ${seed} -> no user exceeds its permissions, and members agree (npm run sim -- --auth --seed ${seed})`, async () => {
       figures.addAll((await simulateAuth({ seed })).figures);
     });
   }
 
-  it('AUTH-I4: among them, writes that were on their way when users or roles changed', (t) => {
+  it('AUTH-I4: the seeds cover writes that are in flight while users or roles change', (t) => {
     assert.ok(figures.of(STALE) > 10, `${figures.of(STALE)} writes`);
     assert.ok(figures.of('calls denied') > 500);
     assert.ok(figures.of('calls allowed') > 500);

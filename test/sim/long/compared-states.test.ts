@@ -9,7 +9,7 @@ import { simulate } from '../cluster/simulation.ts';
  */
 const SEEDS = [1, 2, 3, 5, 6, 78, 108];
 
-describe('simulated clusters that compare their states', () => {
+describe('simulated clusters with periodic corruption checks', () => {
   for (const seed of SEEDS) {
     it(`CORRUPT-I2: seed ${seed} -> no alarm (npm run sim -- --seed ${seed} --compare)`, async (t) => {
       let [compared, compactions] = [0, 0];

@@ -16,7 +16,7 @@ describe('simulated clusters with an operator (npm run sim -- --operator)', () =
     assert.ok(figures.of('acknowledged writes') > 1000);
   });
 
-  it('a seed gives one trace', async () => {
+  it('the same seed produces the same trace', async () => {
     const run = async () => (await simulateOperator({ seed: 1 })).digest;
     assert.equal(await run(), await run());
   });

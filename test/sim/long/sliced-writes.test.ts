@@ -6,7 +6,7 @@ import { simulate } from '../cluster/simulation.ts';
 
 const KINDS = ['crashes in a suspended write', 'snapshots in a suspended write'];
 
-it('NODE-I25: seeds 2, 7 … 197 reach crashes and snapshots between the slices of writes', async (t) => {
+it('NODE-I25: seeds 2, 7 … 197 cover crashes and snapshots while a write is partly applied', async (t) => {
   const figures = new Figures();
   const missing = (): string[] => KINDS.filter((kind) => figures.of(kind) === 0);
   for (let seed = 2; seed < 200 && missing().length > 0; seed += 5) {

@@ -14,7 +14,7 @@ describe('simulated clusters with connection threads', () => {
     t.diagnostic(`${reads} reads in threads`);
   });
 
-  it('with auth -> rights never widen, and a seed gives one trace', async () => {
+  it('with auth, no user exceeds its permissions, and the same seed produces the same trace', async () => {
     const digests: string[] = [];
     for (const seed of [1, 1, 2, 3])
       digests.push((await simulateAuth({ seed, threads: 3 })).digest);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { simulate } from '../cluster/simulation.ts';
 
-describe('simulated clusters: one seed', () => {
+describe('simulated clusters: determinism', () => {
   for (const seed of [1001, 1002, 1003, 1005]) {
     it(`seed ${seed}, run twice -> the same trace`, async () => {
       const lines: string[] = [];
@@ -14,7 +14,7 @@ describe('simulated clusters: one seed', () => {
     });
   }
 
-  it('two seeds -> two traces', async () => {
+  it('different seeds produce different traces', async () => {
     const [a, b] = [await simulate({ seed: 1 }), await simulate({ seed: 2 })];
     assert.notEqual(a.digest, b.digest);
   });

@@ -33,7 +33,7 @@ describe('simulated failovers (npm run sim -- --failover)', () => {
     for (const name of SITUATIONS) assert.ok(figures.of(name) > 0, name);
   });
 
-  it('a seed gives one trace', async () => {
+  it('the same seed produces the same trace', async () => {
     const run = async () => (await simulateFailover({ seed: 4 })).digest;
     assert.equal(await run(), await run());
   });

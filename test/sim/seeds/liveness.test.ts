@@ -5,7 +5,7 @@ import { Figures } from '../cluster/figures.ts';
 import { simulateLiveness } from '../liveness/liveness-simulation.ts';
 
 describe('simulated clusters during a fault (npm run sim -- --liveness)', () => {
-  it('a sick minority, slow or stalled disks -> requests complete, held leases survive, others expire', async () => {
+  it('with a faulty minority or slow or stalled disks, requests complete and only abandoned leases expire', async () => {
     const figures = new Figures();
     for (let seed = 1; seed <= 60; seed++) {
       const report = await simulateLiveness({ seed }).catch((cause: unknown) => {
@@ -21,7 +21,7 @@ describe('simulated clusters during a fault (npm run sim -- --liveness)', () => 
     }
   });
 
-  it('a seed gives one trace', async () => {
+  it('the same seed produces the same trace', async () => {
     const run = async () => (await simulateLiveness({ seed: 1 })).digest;
     assert.equal(await run(), await run());
   });

@@ -9,7 +9,7 @@ export function seedSuite(from: number, to: number): void {
     SEED === undefined ? Array.from({ length: to - from }, (_, at) => from + at) : [Number(SEED)];
   describe(`simulated clusters: seeds ${seeds[0]} to ${seeds.at(-1)}`, () => {
     for (const seed of seeds) {
-      it(`seed ${seed} -> no promise is broken, and all recover (npm run sim -- --seed ${seed})`, async () => {
+      it(`seed ${seed} -> all invariants hold, and all members recover (npm run sim -- --seed ${seed})`, async () => {
         await simulate({ seed });
       });
     }

@@ -5,7 +5,7 @@ import { percentile, summarize } from '../../../bench/statistics.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 
 describe('percentile', () => {
-  it('nearest rank -> the least value that enough values do not exceed', () => {
+  it('uses the nearest-rank method', () => {
     const hundred = Array.from({ length: 100 }, (_, at) => at + 1);
     assert.equal(percentile(hundred, 0.5), 50);
     assert.equal(percentile(hundred, 0.99), 99);
@@ -17,7 +17,7 @@ describe('percentile', () => {
 });
 
 describe('Latencies', () => {
-  it('more values than expected, in any order -> percentiles of all', () => {
+  it('computes percentiles of unsorted values beyond its initial capacity', () => {
     const latencies = new Latencies(10);
     const random = new SeededRandom(3);
     const values = Array.from({ length: 1000 }, () => random.below(5000) / 100);
@@ -29,7 +29,7 @@ describe('Latencies', () => {
 });
 
 describe('summarize', () => {
-  it('odd and even series -> middle value or mean of two, and the ends', () => {
+  it('returns the median, minimum and maximum for odd and even counts', () => {
     assert.deepEqual(summarize([5, 1, 3]), { median: 3, min: 1, max: 5 });
     assert.deepEqual(summarize([4, 1, 3, 10]), { median: 3.5, min: 1, max: 10 });
     assert.deepEqual(summarize([2]), { median: 2, min: 2, max: 2 });

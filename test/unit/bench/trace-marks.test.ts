@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { delaysOf } from '../../../bench/trace/marks.ts';
 
-it('delaysOf: the first mark of a kind counts for each put, none before the first put', () => {
+it('delaysOf measures from each put to the first following trace mark of each kind', () => {
   const marks = [
     ['a', 230],
     ['a', 50],

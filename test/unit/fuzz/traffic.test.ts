@@ -94,7 +94,7 @@ function assertServed(requests: readonly number[], steps: readonly Step[]): void
 }
 
 describe(`traffic (SEED=${SEED})`, () => {
-  it(`${CONNECTIONS} drawn connections -> Node takes each request and complains of none`, async () => {
+  it(`Node's HTTP/2 server accepts every request of ${CONNECTIONS} generated connections without an error`, async () => {
     const random = new SeededRandom(SEED);
     for (let at = 0; at < CONNECTIONS; at++) {
       const steps = new Traffic(random).connection();
@@ -105,7 +105,7 @@ describe(`traffic (SEED=${SEED})`, () => {
   });
 
   for (const { name, steps } of readCaptures()) {
-    it(`${name}: Node takes each request`, async () => {
+    it(`${name}: Node's HTTP/2 server accepts every request`, async () => {
       // Node takes offence at the GOAWAY of grpc-go, which names a stream of the client's own.
       const { requests } = await served(
         steps.filter((step) => step.kind !== 'frame' || step.frame.type !== Type.GOAWAY),
@@ -117,7 +117,7 @@ describe(`traffic (SEED=${SEED})`, () => {
 });
 
 describe('frame', () => {
-  it('any frame -> encoded and read back the same, whatever the pieces', () => {
+  it('every frame type round-trips, wherever its bytes are split', () => {
     const random = new SeededRandom(SEED);
     const cutter = new FrameCutter({ prefaceBytes: 0 });
     for (const type of Object.values(Type)) {

@@ -161,7 +161,7 @@ describe('GRPC-I2: exceptions', () => {
       assert.deepEqual(endedAs(server), ['Internal']);
     });
 
-    it(`${kind}: in onEnd and onCancel -> reported, and the client still gets its status`, () => {
+    it(`${kind}: an exception in onEnd or onCancel is reported, and the client still gets its status`, () => {
       const { stream, server, call } = started(kind);
       call.onEnd(fail);
       call.onCancel(fail);
@@ -171,7 +171,7 @@ describe('GRPC-I2: exceptions', () => {
     });
   }
 
-  it('in the listeners of a stream -> Internal; no more messages', () => {
+  it('an exception in a stream listener fails the call with Internal, and stops message delivery', () => {
     for (const [listen, cause] of [
       ['onMessage', (user) => user.onData(concatBytes([BODY, BODY]))],
       ['onHalfClose', (user) => user.onEnd()],

@@ -256,7 +256,7 @@ describe('key index: restore and memory', () => {
     assert.equal(index.version(slot), 6);
   });
 
-  it('keys of more than a megabyte that differ in their last byte', () => {
+  it('distinguishes keys of over a megabyte that differ only in their last byte', () => {
     const index = new KeyIndex();
     const long = new Uint8Array(1_500_000).fill(0x61);
     const keys = ['', 'a', 'b'].map((end) => concatBytes([long, bytes(end)]));

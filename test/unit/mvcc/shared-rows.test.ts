@@ -66,7 +66,7 @@ describe('shared rows', () => {
     assert.deepEqual(lengths, [SHARED_ROW_BYTES_MAX - 1, undefined]);
   });
 
-  it('MVCC-I9: a real thread that writes all the time -> no row is torn', async (t) => {
+  it('MVCC-I9: a reader never sees a torn row while another thread writes continuously', async (t) => {
     const workerData = new URL('../../../src/mvcc/shared-rows.js', import.meta.url).href;
     const worker = new Worker(WRITER, { eval: true, workerData });
     t.after(() => worker.terminate());

@@ -134,7 +134,7 @@ for (const [name, deletion] of Object.entries(DELETIONS)) {
       await harness.close();
     });
 
-    it('abandoned -> none of it reaches the disk, and waiters fail', async () => {
+    it('if the write buffer is abandoned mid-delete, no key is deleted on disk, and pending calls fail', async () => {
       const harness = await filled();
       const { store, buffer } = harness.now;
       begin(harness, deletion(store));

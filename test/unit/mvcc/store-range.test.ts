@@ -220,7 +220,7 @@ describe('range: order', () => {
       }));
   }
 
-  it('a target without order and a limit -> only the limit + 1 fetched are sorted', () =>
+  it('with a sort target and a limit but no sort order, only the first limit + 1 keys are sorted', () =>
     withStore((harness) => {
       for (const key of ['c', 'b', 'a']) harness.put(key, '');
       const request = rangeOf('\0', '\0', { sortTarget: SortTarget.MOD, limit: 1 });

@@ -99,7 +99,7 @@ describe('txn: revisions and headers', () => {
       assert.deepEqual(seen, [['a=old'], ['a=new'], [], ['a=old']]);
     }));
 
-  it('a put and then a delete of one key (nested, which the check lets through)', () =>
+  it('a put and then a delete of one key in nested txns emit both events, without prev_kv', () =>
     withStore((harness) => {
       const { responses } = ok(
         harness.txn(txnOf([txnOp([putOp('a', '1')]), txnOp([deleteOp('a', '', true)])])),
@@ -145,7 +145,7 @@ describe('txn: revisions and headers', () => {
 });
 
 describe('txn: compares', () => {
-  it('each target against a key', () =>
+  it('evaluates every operator on version, create revision, mod revision, value and lease', () =>
     withStore((harness) => {
       harness.put('a', 'x');
       harness.put('a', 'm', { lease: 2n });
@@ -300,7 +300,7 @@ describe('txn: what fails before any write (MVCC-I2)', () => {
 });
 
 describe('txn: read-only', () => {
-  it('is a read; any write, nested txn or empty operation makes it a write', () => {
+  it('isReadTxn is false if either branch has a write, a nested txn or an empty operation', () => {
     assert.equal(isReadTxn(txnOf([rangeOp('a')], [rangeOp('b')])), true);
     assert.equal(isReadTxn(txnOf([])), true);
     for (const op of [putOp('a'), deleteOp('a'), txnOp([rangeOp('a')]), RequestOp.create()]) {
@@ -337,7 +337,7 @@ describe('txn: read-only', () => {
     await harness.close();
   });
 
-  it('fails as a whole', () =>
+  it('fails entirely if one of its ranges fails', () =>
     withStore((harness) => {
       const outcome = harness.store.readTxn(
         txnOf([rangeOp('a'), rangeOp('a', '', { revision: 2 })]),

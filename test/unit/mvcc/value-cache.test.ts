@@ -49,7 +49,7 @@ describe('value cache', () => {
     assert.equal(cache.set(1, value(1, 2_000_000)), undefined, 'too long to be kept');
   });
 
-  it('overwriting with a longer, shorter or empty value', () => {
+  it('set replaces a cached value with a longer, shorter or empty one', () => {
     const cache = cacheOf(8);
     for (const text of ['a', 'a much longer value than before', 'bb', '']) {
       cache.set(0, fromLatin1(text));
@@ -89,7 +89,7 @@ describe('value cache', () => {
     assert.ok(cache.bytesUsed <= 8 * SLAB_BYTES);
   });
 
-  it('VAL-I3 second chance: values that are read stay while others pass through', () => {
+  it('VAL-I3 second-chance eviction keeps frequently read values in the cache', () => {
     const cache = cacheOf(16);
     const hot = [0, 1, 2, 3, 4];
     for (const slot of hot) cache.set(slot, value(slot));

@@ -28,7 +28,7 @@ const hex = (text: string): Uint8Array =>
 const ascii = (text: string): Uint8Array => Uint8Array.from(text, (c) => c.charCodeAt(0));
 
 describe('decode: golden bytes', () => {
-  it('PutRequest: as etcdctl sends `put foo bar --lease=1234 --prev-kv`', () => {
+  it('decodes the PutRequest that etcdctl sends for `put foo bar --lease=1234 --prev-kv`', () => {
     const request = PutRequest.decode(hex('0a03666f6f1203626172' + '18b424' + '2001'));
     assert.deepEqual(
       request,
@@ -50,7 +50,7 @@ describe('decode: golden bytes', () => {
     assert.equal(Entry.decode(hex('080010001800')).data, undefined);
   });
 
-  it('InternalRaftRequest: field numbers that take two and three bytes', () => {
+  it('InternalRaftRequest round-trips fields with two-byte and three-byte tags', () => {
     const request = InternalRaftRequest.create({
       header: { ID: 7n, username: '', authRevision: 0 },
       downgradeVersionTest: { ver: '' },

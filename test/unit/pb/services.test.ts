@@ -14,7 +14,7 @@ const PACKAGES = [
 ];
 
 describe('services', () => {
-  it('every rpc of every .proto file, with its types and streaming kinds', () => {
+  it('include every RPC of every .proto file, with its message types and streaming flags', () => {
     const { root } = loadOracle();
     const expected = PACKAGES.flatMap((name) => root.lookup(name.split('.')) ?? [])
       .flatMap((item) => (item instanceof protobuf.Namespace ? item.nestedArray : []))

@@ -57,7 +57,7 @@ describe('entry buffer', () => {
     assert.throws(() => compacted.compactTo(7), { name: 'InvariantError' });
   });
 
-  it('slice: half-open, a new array', () => {
+  it('slice returns a copy of a half-open range, and asserts that it is within bounds', () => {
     const whole = buffer();
     const part = whole.slice(4, 6);
     assert.deepEqual(names(part), ['4/1', '5/2']);

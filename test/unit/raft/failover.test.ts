@@ -15,7 +15,7 @@ describe('failover', () => {
     [[3n], 0],
     [[3n, 1n], 0],
   ] as const) {
-    it(`RAFT-I14: a bound proposal that arrives ${leaders.length} terms later -> ${appended} entries`, () => {
+    it(`RAFT-I14: a proposal bound to its term that arrives ${leaders.length} terms later appends ${appended} entries`, () => {
       const { network, one, two } = clusterOf();
       assert.deepEqual(two.raft.propose([payload('a')], true), {
         kind: 'forwarded',
@@ -60,7 +60,7 @@ describe('failover', () => {
     assert.deepEqual([two.raft.role, two.raft.term], ['leader', 2]);
   });
 
-  it('without PreVote, or on the leader -> nothing is forgotten', () => {
+  it('forgetLeader has no effect without PreVote, or on the leader', () => {
     for (const { raft } of [clusterOf(false).two, clusterOf().one]) {
       assert.deepEqual([raft.forgetLeader(), raft.leader], [false, 1n]);
     }

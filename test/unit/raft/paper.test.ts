@@ -167,7 +167,7 @@ describe('§5.3 log replication', () => {
     }
   });
 
-  it('committed with a slow minority, which catches up later', () => {
+  it('a majority commits without an isolated minority, which catches up later', () => {
     const network = new Network(5);
     const leader = network.elect(1n);
     network.isolated.add(4n).add(5n);

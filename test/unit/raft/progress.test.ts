@@ -194,7 +194,7 @@ describe('progress: the commit index sent to the follower', () => {
     assert.equal(progress.canBumpCommit(10), false);
   });
 
-  it('the appends that carried it are lost -> it must be sent again', () => {
+  it('the commit index is resent if the appends that carried it were lost', () => {
     const progress = progressOf(0, 1);
     progress.maybeUpdate(2);
     progress.sentEntries(5, 50);

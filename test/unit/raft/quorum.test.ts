@@ -70,13 +70,13 @@ describe('quorum', () => {
       assert.equal(voteResult(joint, votes(ids(3, 4, 5), ids(1, 2))), 'lost');
     });
 
-    it('isQuorum: a majority of each', () => {
+    it('isQuorum requires a majority of both the incoming and the outgoing voters', () => {
       assert.equal(isQuorum(joint, ids(1, 2)), false);
       assert.equal(isQuorum(joint, ids(4, 5)), false);
       assert.equal(isQuorum(joint, ids(2, 3, 5)), true);
     });
 
-    it('quorumIndex: the lower of the two', () => {
+    it('quorumIndex is the lower of the quorum indexes of the two voter sets', () => {
       const progress = new Map([1, 2, 3, 4, 5].map((id) => [BigInt(id), { match: 10 * id }]));
       assert.equal(quorumIndex(joint, progress), 20);
       const { voters: votersOutgoing, votersOutgoing: voters } = joint;

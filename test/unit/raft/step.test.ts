@@ -44,7 +44,7 @@ describe('step: invalid messages are ignored', () => {
     });
   }
 
-  it('responses to a leader that are beyond its log, or come from non-members', () => {
+  it('a leader ignores responses that are beyond its log, or come from non-members', () => {
     const member = new Member({ id: 1n, voters: [1n, 2n, 3n] });
     member.raft.campaign();
     member.settle();
@@ -56,7 +56,7 @@ describe('step: invalid messages are ignored', () => {
     assert.equal(member.raft.commitIndex, 0);
   });
 
-  it('its own requests, forwarded back by a previous leader -> accepted', () => {
+  it('a leader accepts its own requests when a previous leader forwards them back', () => {
     const member = new Member({ id: 1n, voters: [1n] });
     member.raft.campaign();
     member.settle();

@@ -13,7 +13,7 @@ function setUp(seed = 1) {
 }
 
 describe('simulated time', () => {
-  it('tasks of two processes -> run by their time; a seed orders those of one moment', () => {
+  it('runs the tasks of two processes in time order, and breaks ties by the seed', () => {
     const orders = [1, 2, 3, 4, 5, 6, 7, 8].map((seed) => {
       const { time, until } = setUp(seed);
       const [a, b] = [new ProcessTime(time), new ProcessTime(time)];
@@ -27,7 +27,7 @@ describe('simulated time', () => {
     assert.deepEqual([...new Set(orders)].sort(), ['a b late', 'b a late']);
   });
 
-  it('a clock that runs fast -> its timers come early, its time is ahead', () => {
+  it('a fast clock fires its timers early and reports a later time', () => {
     const { time, until } = setUp();
     const fast = new ProcessTime(time, { rate: 1.25, wallOffsetMs: 500 });
     let ranMs = 0;
@@ -40,7 +40,7 @@ describe('simulated time', () => {
     assert.equal(fast.wallMs() - new ProcessTime(time).wallMs(), time.nowMs * 0.25 + 500);
   });
 
-  it('paused -> nothing runs; resumed -> what arrived runs in its order', () => {
+  it('a paused process runs nothing, and handles queued input in order once resumed', () => {
     const { time, until } = setUp();
     const [paused, other] = [new ProcessTime(time), new ProcessTime(time)];
     const ran: string[] = [];
@@ -55,7 +55,7 @@ describe('simulated time', () => {
     assert.deepEqual(ran.slice(3, 8), ['1', '2', '3', '4', '5']);
   });
 
-  it('resumed -> each connection keeps its order, and either may be read first', () => {
+  it('after a pause, input stays in order within a connection but not across connections', () => {
     const { time, until } = setUp();
     const paused = new ProcessTime(time);
     const [a, b] = [{}, {}];
@@ -74,7 +74,7 @@ describe('simulated time', () => {
     assert.deepEqual(orders, new Set(['0213', '1302', '0123']));
   });
 
-  it('ended -> its tasks are gone, also those of a pause; new ones run', () => {
+  it('clear drops all pending tasks, even of a paused process, and new tasks still run', () => {
     const { time, until } = setUp();
     const own = new ProcessTime(time);
     const ran: string[] = [];
@@ -89,7 +89,7 @@ describe('simulated time', () => {
     assert.deepEqual(ran, ['new']);
   });
 
-  it('cancelled -> does not run; counted once', () => {
+  it('a cancelled timer does not fire, and a second cancel has no effect', () => {
     const { time, until } = setUp();
     const own = new ProcessTime(time);
     const timer = own.after(10, () => assert.fail('it was cancelled'));

@@ -27,24 +27,24 @@ function maySend(
   return failures.length === 0;
 }
 
-describe('promise monitor: what is said, and what is on disk', () => {
+describe('PromiseMonitor: raft responses must be backed by durable state', () => {
   const { MsgAppResp, MsgHeartbeatResp, MsgVoteResp } = MessageType;
 
-  it('an answer to an append up to the last entry on disk -> kept; beyond -> broken', () => {
+  it('allows a MsgAppResp only up to the last durable entry', () => {
     assert.equal(maySend({ type: MsgAppResp, index: 3 }), true);
     assert.equal(maySend({ type: MsgAppResp, index: 4 }), false);
     const entries = [Entry.create({ index: 4, term: 2 })];
     assert.equal(maySend({ type: MsgAppResp, index: 4 }, { entries }), true);
   });
 
-  it('entries replaced on disk -> the answer for them is broken, unless a later term did it', () => {
+  it('reports a MsgAppResp for overwritten entries, unless a later term overwrote them', () => {
     const entries = [Entry.create({ index: 2, term: 2 })];
     assert.equal(maySend({ type: MsgAppResp, index: 3 }, { entries }), false);
     const hardState = HardState.create({ term: 3, vote: 0n, commit: 1 });
     assert.equal(maySend({ type: MsgAppResp, index: 3 }, { entries, hardState }), true);
   });
 
-  it('a vote that is on disk -> kept; for another member, or in a later term -> broken', () => {
+  it('allows a MsgVoteResp only if the vote is durable for that candidate and term', () => {
     assert.equal(maySend({ type: MsgVoteResp }), true);
     assert.equal(maySend({ type: MsgVoteResp, to: 8n }), false);
     assert.equal(maySend({ type: MsgVoteResp, term: 3 }), false);
@@ -52,7 +52,7 @@ describe('promise monitor: what is said, and what is on disk', () => {
     assert.equal(maySend({ type: MsgVoteResp, term: 3 }, { hardState }), true);
   });
 
-  it('a life that finds less than the one before had on disk -> broken', () => {
+  it('reports a restart that has lost a durable entry, vote or term', () => {
     const found = (state: Partial<HardState>, lastIndex: number): string[] => {
       const failures: string[] = [];
       const monitor = new PromiseMonitor((text) => failures.push(text));
@@ -69,7 +69,7 @@ describe('promise monitor: what is said, and what is on disk', () => {
     assert.equal(found({ term: 1 }, 3).length, 1);
   });
 
-  it('refusals and other messages -> promise nothing', () => {
+  it('allows rejections and heartbeat responses regardless of the durable state', () => {
     assert.equal(maySend({ type: MsgVoteResp, term: 3, reject: true }), true);
     assert.equal(maySend({ type: MsgHeartbeatResp, index: 9 }), true);
   });

@@ -24,14 +24,14 @@ function setUp() {
 const numbers = (count: number): number[] => Array.from({ length: count }, (_, at) => at);
 
 describe('simulated network', () => {
-  it('a good link -> everything, once, in order', () => {
+  it('a healthy link delivers every message once, in order', () => {
     const { post, arrived, settle } = setUp();
     post(100);
     settle();
     assert.deepEqual(arrived, numbers(100));
   });
 
-  it('loss, duplicates, reordering -> some of each; a stream stays whole', () => {
+  it('a faulty link drops, duplicates and reorders messages, but leaves streams intact', () => {
     const { network, a, b, post, arrived, settle } = setUp();
     const faults = { lossPermille: 200, duplicatePermille: 200, reorderPermille: 200 };
     network.setQuality(a, b, { ...GOOD_LINK, ...faults });

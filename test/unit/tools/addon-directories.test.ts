@@ -18,7 +18,7 @@ describe('directories for the addons of the executable', () => {
     assert.deepEqual(addonDirectories([], { TMPDIR: '' }), [...TEMPORARY, process.cwd()]);
   });
 
-  it('a data directory in a flag or variable -> its nearest existing ancestor', () => {
+  it('include the nearest existing ancestor of --data-dir or ETCD_DATA_DIR', () => {
     for (const args of [
       ['--data-dir', dataDir],
       [`-data-dir=${dataDir}`, '--name=a'],
@@ -29,7 +29,7 @@ describe('directories for the addons of the executable', () => {
     assert.deepEqual(addonDirectories([], { ETCD_DATA_DIR: dataDir }), expected);
   });
 
-  it('a data directory in a configuration file, in YAML or JSON', () => {
+  it('include the data directory from a YAML or JSON configuration file', () => {
     const file = join(folder, 'etcd.conf');
     for (const text of [
       `# data-dir: /usr\r\ndata-dir: ${folder} # a comment\r\n`,

@@ -25,7 +25,7 @@ describe('npm run cluster', () => {
     assert.equal(members[1]?.urls, 'http://127.0.0.1:2479, console http://localhost:2482');
   });
 
-  it('without it -> no console, and a line that offers it', () => {
+  it('without --console, plans no console and suggests the flag', () => {
     const { advice, consoles } = planWith();
     assert.deepEqual(consoles, [undefined, undefined, undefined]);
     assert.match(advice, /npm run cluster -- --console$/);

@@ -125,7 +125,7 @@ describe('ClientConnection', () => {
     });
   };
 
-  it('many calls at once -> each its own answer', async () => {
+  it('concurrent calls each receive their own response', async () => {
     const served = start(echo);
     await served.open();
     const bodies = Array.from({ length: 200 }, (_, at) => Buffer.from(`message ${at}`));
@@ -133,7 +133,7 @@ describe('ClientConnection', () => {
     assert.deepEqual(answers.flat(), bodies);
   });
 
-  it('messages larger than windows, frames and buffers, both ways -> whole', async () => {
+  it('sends and receives messages larger than the windows, frames and buffers', async () => {
     for (const initialWindowSize of [1000, 65_535]) {
       const served = start(echo, { settings: { initialWindowSize } });
       await served.open();
@@ -143,27 +143,27 @@ describe('ClientConnection', () => {
     }
   });
 
-  it('more than the receive window over time -> the server is let go on', async () => {
+  it('replenishes the receive window, so that the server can keep sending', async () => {
     const served = start((stream) => answer(stream, framedMessage(Buffer.alloc(5 << 20))));
     const ask = framedMessage(Buffer.from('x'));
     for (let turn = 0; turn < 8; turn++) assert.equal((await served.call(ask))[0]?.length, 5 << 20);
   });
 
-  it('no header table -> calls go on, literally', async () => {
+  it('calls succeed if the server disables the HPACK dynamic table', async () => {
     const served = start(echo, { settings: { headerTableSize: 0 } });
     for (const text of ['one', 'two', 'three']) {
       assert.deepEqual(await served.call(framedMessage(Buffer.from(text))), [Buffer.from(text)]);
     }
   });
 
-  it('padded frames, long headers in CONTINUATION -> understood', async () => {
+  it('parses padded frames and headers with CONTINUATION frames', async () => {
     const serve: Serve = (stream, body) => answer(stream, body, { 'x-long': 'z'.repeat(30_000) });
     const served = start(serve, { paddingStrategy: constants.PADDING_STRATEGY_MAX });
     const body = Buffer.from('padded');
     assert.deepEqual(await served.call(framedMessage(body)), [body]);
   });
 
-  it('TLS -> the same; an unknown authority -> BENCH_CONNECTION', async () => {
+  it('calls succeed over TLS, and an untrusted CA fails with BENCH_CONNECTION', async () => {
     const [authority, other] = [await Authority.make('ca'), await Authority.make('other')];
     const { certificate: cert, key } = await authority.signServer();
     const served = start(echo, { ca: authority.certificate, cert, key });
@@ -189,7 +189,7 @@ describe('ClientConnection', () => {
     assert.ok(error instanceof BenchError && error.code === 'BENCH_PROTOCOL');
   });
 
-  it('PING -> answered', async () => {
+  it('acknowledges a PING with the same payload', async () => {
     const served = start(echo);
     await served.call(framedMessage(Buffer.from('x')));
     const payload = Buffer.from('12345678');
@@ -199,7 +199,7 @@ describe('ClientConnection', () => {
     assert.deepEqual(echoed, payload);
   });
 
-  it('another grpc-status, none, or another HTTP status -> BENCH_STATUS', async () => {
+  it('fails with BENCH_STATUS on a non-zero or missing grpc-status, or an HTTP error', async () => {
     const failing = (headers: object): Serve => {
       return (stream) => stream.respond({ ...GRPC, ...headers }, { endStream: true });
     };
@@ -215,7 +215,7 @@ describe('ClientConnection', () => {
     await failsWith(start(resetting), 'BENCH_STATUS', /reset with HTTP\/2 error 7/);
   });
 
-  it('GOAWAY, a closed connection, or none -> BENCH_CONNECTION', async () => {
+  it('fails with BENCH_CONNECTION on GOAWAY, or a closed or refused connection', async () => {
     const leaving = start(() => leaving.session?.goaway(11, 0, Buffer.from('too_many_pings')));
     await failsWith(leaving, 'BENCH_CONNECTION', /error 11: too_many_pings/);
     const gone = start(() => gone.session?.socket.destroySoon());

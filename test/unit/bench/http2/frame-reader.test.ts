@@ -60,7 +60,7 @@ describe('FrameReader', () => {
     assert.deepEqual(read(...[...WIRE].map((byte) => Uint8Array.of(byte))), SENT);
   });
 
-  it('a chunk longer than what it holds -> only what it holds is read', () => {
+  it('reads only the given number of bytes from a larger buffer', () => {
     const seen: number[] = [];
     const reader = new FrameReader((frame) => seen.push(frame.type));
     const buffer = Buffer.concat([WIRE, WIRE]);

@@ -25,14 +25,14 @@ function roundTrip(blocks: HeaderBlocks, decoder: HpackDecoder, paths: readonly 
 }
 
 describe('HeaderBlocks', () => {
-  it('several paths, one too long for the table -> literal once, then one byte a field', () => {
+  it('sends a repeated header as a one-byte index, unless it is too large for the table', () => {
     const sizes = roundTrip(new HeaderBlocks(ORIGIN), roomyDecoder(), PATHS);
     assert.deepEqual(sizes.slice(2, 4), [7, 7]);
     assert.equal(sizes[5], 7);
     assert.ok((sizes[4] ?? 0) > 3400);
   });
 
-  it('the peer shrinks the table -> told in the next block, nothing stale is used', () => {
+  it('sends a table size update after the peer shrinks the table, and uses no evicted entry', () => {
     const blocks = new HeaderBlocks(ORIGIN);
     const decoder = roomyDecoder();
     roundTrip(blocks, decoder, PATHS);
@@ -43,7 +43,7 @@ describe('HeaderBlocks', () => {
     roundTrip(blocks, decoder, PATHS);
   });
 
-  it('no table, then one again -> literals, then indexes', () => {
+  it('sends literals while the table size is 0, and indexes once it is raised', () => {
     const fresh = new HeaderBlocks(ORIGIN);
     const decoder = roomyDecoder();
     fresh.resize(0);
@@ -54,7 +54,7 @@ describe('HeaderBlocks', () => {
     assert.equal(indexed[2], 7);
   });
 
-  it('a table taken away and given back between two blocks -> the peer forgets, too', () => {
+  it('sends both the smallest and the final table size after several resizes between blocks', () => {
     const blocks = new HeaderBlocks(ORIGIN);
     const decoder = roomyDecoder();
     roundTrip(blocks, decoder, PATHS);

@@ -35,7 +35,7 @@ describe('MessageReader', () => {
     assert.deepEqual(read(...[...WIRE].map((byte) => Uint8Array.of(byte))), MESSAGES);
   });
 
-  it('half a message -> not idle', () => {
+  it('is not idle while a message is incomplete', () => {
     const reader = new MessageReader(() => assert.fail('no message has ended'));
     reader.push(WIRE, 5, 9);
     assert.equal(reader.idle, false);

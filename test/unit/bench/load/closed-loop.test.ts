@@ -40,7 +40,7 @@ const isAnswerError = (error: unknown): boolean =>
   error instanceof BenchError && error.code === 'BENCH_ANSWER';
 
 describe('ClosedLoop', () => {
-  it('several runs -> every request before any is made again, all counted', async () => {
+  it('sends every request once before repeating any, and counts them all across runs', async () => {
     const made: number[] = [];
     const { writes, latencies } = await run(
       (call, body) => {
@@ -60,7 +60,7 @@ describe('ClosedLoop', () => {
     assert.equal(made.length, 25);
   });
 
-  it('fewer clients than connections -> these take turns', async () => {
+  it('uses connections round robin if there are fewer clients than connections', async () => {
     const callers: unknown[] = [];
     let inFlight = 0;
     let inFlightMost = 0;
@@ -82,7 +82,7 @@ describe('ClosedLoop', () => {
     assert.deepEqual(new Set(callers.slice(5)).size, 5);
   });
 
-  it('status OK without an answer, or with two -> BENCH_ANSWER', async () => {
+  it('fails with BENCH_ANSWER if a successful call has no response message, or two', async () => {
     await assert.rejects(
       run((call) => call.end(), [1]),
       isAnswerError,

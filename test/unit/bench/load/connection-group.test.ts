@@ -12,7 +12,7 @@ import { SmallStore, serveStore } from '../../../support/bench/small-store.ts';
 const STALL_MS = 2000;
 
 describe('ConnectionGroup', () => {
-  it('an event that never comes -> BENCH_STALLED, and so does what follows', async () => {
+  it('a missing watch event fails the current and later runs with BENCH_STALLED', async () => {
     const server = await serveStore(new SmallStore({ dropEvent: 7 }));
     const space = new KeySpace({ keys: 20, keyBytes: 32, valueBytes: 8 });
     const group = new ConnectionGroup(server.endpoints, 1, STALL_MS);
@@ -31,7 +31,7 @@ describe('ConnectionGroup', () => {
     await server.dispose();
   });
 
-  it('connections -> opened when asked for, the same one for a number counted round', async () => {
+  it('selects a connection by its index modulo the number of connections', async () => {
     const server = await serveStore(new SmallStore());
     const group = new ConnectionGroup(server.endpoints, 3);
     const first = group.connection(0);

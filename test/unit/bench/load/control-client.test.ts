@@ -26,12 +26,12 @@ const isLeaderError = (error: unknown): boolean =>
   error instanceof BenchError && error.code === 'BENCH_LEADER';
 
 describe('ControlClient.leader', () => {
-  it('members that agree -> the place of the one that they name; a server alone -> its own', async () => {
+  it('returns the index of the leader that all members report, or 0 for a single server', async () => {
     assert.equal(await leaderBy(2n, 2n, 2n), 1);
     assert.equal(await leaderBy(0n), 0);
   });
 
-  it('members that know none, or do not agree -> BENCH_LEADER', async () => {
+  it('fails with BENCH_LEADER if members report no leader or different leaders', async () => {
     await assert.rejects(leaderBy(0n, 0n), isLeaderError);
     await assert.rejects(leaderBy(1n, 2n), isLeaderError);
   });

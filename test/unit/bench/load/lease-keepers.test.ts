@@ -37,7 +37,7 @@ function tell(call: BidiCall, id: number, ttlS: number): void {
 }
 
 describe('LeaseKeepers', () => {
-  it('a server that answers -> each lease is asked for again and again, and none is lost', async () => {
+  it('renews every lease repeatedly, and loses none on a healthy server', async () => {
     const asked = new Map<number, number>();
     const { lost, silenceMs } = await keep((call, id) => {
       asked.set(id, (asked.get(id) ?? 0) + 1);
@@ -49,7 +49,7 @@ describe('LeaseKeepers', () => {
     assert.ok([...asked.values()].every((times) => times >= 3));
   });
 
-  it('leases that have ended, and one without an answer for long -> told apart', async () => {
+  it('counts expired leases separately from leases whose renewals get no response', async () => {
     const startedAtMs = performance.now();
     const { lost, silent } = await keep((call, id) => {
       if (id === 5 && performance.now() < startedAtMs + 2 * TTL_MS) return;
@@ -59,7 +59,7 @@ describe('LeaseKeepers', () => {
     assert.ok(silent >= 1);
   });
 
-  it('a refusal -> the next request is a call of its own', async () => {
+  it('retries on a new stream after a keep-alive fails', async () => {
     let refusals = 0;
     const { lost } = await keep((call, id) => {
       if (id === 3 && refusals++ === 0) {
@@ -70,7 +70,7 @@ describe('LeaseKeepers', () => {
     assert.ok(refusals > 1);
   });
 
-  it('an answer for another lease -> BENCH_ANSWER', async () => {
+  it('fails with BENCH_ANSWER if a response has the wrong lease ID', async () => {
     await assert.rejects(
       keep((call, id) => tell(call, id + 1, 1)),
       (error) => error instanceof BenchError && error.code === 'BENCH_ANSWER',

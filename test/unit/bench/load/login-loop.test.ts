@@ -67,7 +67,7 @@ async function run(table: ServiceTable, latencies: Latencies): Promise<void> {
 }
 
 describe('logInAndPut', () => {
-  it('many clients -> each logs in, and puts by the token that it was given', async () => {
+  it('each client authenticates, and sends a put with its own token', async () => {
     const open = new Set<string>();
     const latencies = new Latencies(CLIENTS);
     await run(usersStore(open), latencies);
@@ -75,7 +75,7 @@ describe('logInAndPut', () => {
     assert.equal(open.size, 0);
   });
 
-  it('a put that is refused -> BENCH_STATUS', async () => {
+  it('fails with BENCH_STATUS if a put is rejected', async () => {
     const open = new Set<string>();
     open.add = () => open;
     await assert.rejects(

@@ -51,7 +51,7 @@ const refuse = (call: ServerStreamCall): void => {
 };
 
 describe('PacedLoop', () => {
-  it('something that ends after so many answers -> all are counted, half of them as writes', async () => {
+  it('counts every response and every write until the concurrent action completes', async () => {
     let made = 0;
     let end = (): void => undefined;
     const lasting = new Promise<void>((resolve) => {
@@ -74,7 +74,7 @@ describe('PacedLoop', () => {
     );
   });
 
-  it('answers that come late -> count in the stretch in which they were due, from then on', async () => {
+  it('records a late response in the interval in which its request was due, timed from then', async () => {
     const held: ServerStreamCall[] = [];
     let isReleased = false;
     let end = (): void => undefined;
@@ -131,7 +131,7 @@ describe('PacedLoop', () => {
     }
   });
 
-  it('errors -> end the run, or are counted with their latency', async () => {
+  it('an error fails the run, or is only counted if toleratesErrors is set', async () => {
     await withLoop(refuse, { perSecond: 1000 }, async (loop) => {
       await assert.rejects(
         loop.during(() => pause(20)),
@@ -148,7 +148,7 @@ describe('PacedLoop', () => {
     });
   });
 
-  it('what goes on beside it fails -> so does the run, when all is answered', async () => {
+  it('fails the run with the error of the concurrent action', async () => {
     const error = new BenchError('BENCH_ANSWER', 'no such thing');
     await withLoop(answer, { perSecond: 1000 }, async (loop) => {
       await assert.rejects(
@@ -158,7 +158,7 @@ describe('PacedLoop', () => {
     });
   });
 
-  it('no answers at all -> BENCH_STALLED at the bound', async () => {
+  it('fails with BENCH_STALLED once inFlightMax requests have no response', async () => {
     assert.ok(IN_FLIGHT_MAX > 5);
     await withLoop(
       () => undefined,

@@ -25,7 +25,7 @@ async function list(store: SmallStore, count: number): Promise<number> {
 }
 
 describe('listPrefixes', () => {
-  it('more keys than one page holds -> each key once', async () => {
+  it('lists each key once across several pages', async () => {
     assert.equal(await list(new SmallStore(), 10_003), 10_003);
   });
 

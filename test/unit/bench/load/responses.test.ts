@@ -41,13 +41,13 @@ function refuses(check: CheckAnswer, bytes: Uint8Array, index = 0): void {
 const range = (partial: Partial<RangeResponse>): Uint8Array =>
   RangeResponse.encode(RangeResponse.create({ header, ...partial }));
 
-describe('checks of answers', () => {
-  it('checkHeader: an empty answer is refused', () => {
+describe('response checks', () => {
+  it('checkHeader rejects an empty response', () => {
     apply(checkHeader, PutResponse.encode(PutResponse.create({ header })));
     refuses(checkHeader, new Uint8Array(0));
   });
 
-  it('checkKeys: none, too many, another size or another count is refused', () => {
+  it('checkKeys rejects a wrong number of keys, value size or count', () => {
     apply(checkKeys(1, 300), range({ kvs: [kv], count: 1 }));
     refuses(checkKeys(1, 299), range({ kvs: [kv], count: 1 }));
     refuses(checkKeys(1, 300), range({ kvs: [kv, kv], count: 2 }));
@@ -59,7 +59,7 @@ describe('checks of answers', () => {
     refuses(checkKeys(2, 300), range({ kvs: [kv], count: 2 }));
   });
 
-  it('checkKeys: keys alone have no value, and a count has no keys', () => {
+  it('checkKeys rejects values in a keys-only response, and keys in a count-only response', () => {
     const key = KeyValue.encode(KeyValue.create({ key: Buffer.from('key'), version: 3 }));
     apply(checkKeys(1, 0), range({ kvs: [key], count: 1 }));
     refuses(checkKeys(1, 0), range({ kvs: [kv], count: 1 }));
@@ -68,19 +68,19 @@ describe('checks of answers', () => {
     refuses(checkKeys(1, undefined), range({ kvs: [key], count: 1 }));
   });
 
-  it('checkNoValue: a key, a count or no header is refused', () => {
+  it('checkNoValue rejects a response with a key, a non-zero count or no header', () => {
     apply(checkNoValue, range({}));
     refuses(checkNoValue, range({ kvs: [kv] }));
     refuses(checkNoValue, range({ count: 1 }));
     refuses(checkNoValue, new Uint8Array(0));
   });
 
-  it('checkSucceeded: compares that did not hold are refused', () => {
+  it('checkSucceeded rejects a txn whose comparison failed', () => {
     apply(checkSucceeded, TxnResponse.encode(TxnResponse.create({ header, succeeded: true })));
     refuses(checkSucceeded, TxnResponse.encode(TxnResponse.create({ header })));
   });
 
-  it('checkWritten: the revision of a Txn that was done is told', () => {
+  it('checkWritten reports the revision of a successful txn, and rejects a failed txn', () => {
     const told: number[][] = [];
     const check = checkWritten((index, revision) => void told.push([index, revision]));
     apply(check, TxnResponse.encode(TxnResponse.create({ header, succeeded: true })), 5);
@@ -88,7 +88,7 @@ describe('checks of answers', () => {
     assert.deepEqual(told, [[5, 9]]);
   });
 
-  it('checkPage: another key, another number or a wrong end is refused', () => {
+  it('checkPage rejects wrong keys, a wrong count or a wrong `more` field', () => {
     const kvs = [7, 4].map((modRevision) =>
       KeyValue.encode(KeyValue.create({ key: Buffer.from('key'), modRevision })),
     );
@@ -105,7 +105,7 @@ describe('checks of answers', () => {
     refuses(check, range({ kvs, count: 4, more: true }), 0);
   });
 
-  it('checkKeptAlive: another lease, or one that has expired, is refused', () => {
+  it('checkKeptAlive rejects a wrong lease ID or an expired lease', () => {
     const alive = LeaseKeepAliveResponse.encode({ header, ID: 105n, TTL: 60 });
     apply(checkKeptAlive(100), alive, 5);
     refuses(checkKeptAlive(100), alive, 6);

@@ -25,11 +25,11 @@ describe('timelineFigures', () => {
     );
   });
 
-  it('no response until the end -> a pause', () => {
+  it('counts the time from the last response to the end of the interval as a pause', () => {
     assert.equal(timelineFigures(SAMPLES, [{ fromMs: 0, toMs: 312 }])?.pauseMs, 200);
   });
 
-  it('two intervals -> neither the requests nor the time between them count', () => {
+  it('ignores the requests and the time between two measured intervals', () => {
     const found = timelineFigures(SAMPLES, [
       { fromMs: 0, toMs: 10 },
       { fromMs: 100, toMs: 120 },
@@ -52,7 +52,7 @@ describe('withBacklog', () => {
 });
 
 describe('isFlowing', () => {
-  it('needs successful writes and reads that were due late enough', () => {
+  it('is true only if both a write and a read that were due from the given time have succeeded', () => {
     const read = { ...put(20, 1), isWrite: false };
     assert.ok(isFlowing([put(10, 1), read], 10, 1));
     assert.ok(!isFlowing([put(9, 50), read], 10, 1));

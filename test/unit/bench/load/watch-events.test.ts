@@ -27,7 +27,7 @@ const isAnswerError = (error: unknown): boolean =>
   error instanceof BenchError && error.code === 'BENCH_ANSWER';
 
 describe('readWatchResponse', () => {
-  it('created, several events, progress -> told', () => {
+  it('reports watch creation and each event, and ignores progress notifications', () => {
     assert.deepEqual(read({ watchId: 3n, created: true }), ['created 3']);
     const events = [event(0, 7), event(99_999, 8)];
     assert.deepEqual(read({ watchId: 3n, events }), ['3: 7 0', '3: 8 99999']);

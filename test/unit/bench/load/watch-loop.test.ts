@@ -34,11 +34,11 @@ async function run(puts: number, options: Partial<WatchLoopOptions>): Promise<La
 }
 
 describe('WatchLoop', () => {
-  it('no more puts than clients -> none is made again before its events are there', async () => {
+  it('records every event when there are no more distinct puts than clients', async () => {
     assert.equal((await run(500, {})).count, 1500);
   });
 
-  it('a pace -> puts no sooner than they are due', async () => {
+  it('sends puts no faster than the configured rate', async () => {
     const startedAtMs = performance.now();
     assert.equal((await run(6, { perSecond: 100 })).count, 18);
     assert.ok(performance.now() - startedAtMs >= 50);

@@ -21,7 +21,7 @@ const OPTIONS = {
 describe('no-op transports', () => {
   for (const [name, create] of TRANSPORTS) {
     for (const workload of NO_OP_WORKLOADS) {
-      it(`${name}: ${workload.name} -> every call is answered`, async () => {
+      it(`${name}: ${workload.name} -> every call gets a response`, async () => {
         const { servers } = await runWorkload(workload, OPTIONS, [() => listen(create())]);
         assert.equal(servers[0]?.rounds[0]?.operations, 300);
       });

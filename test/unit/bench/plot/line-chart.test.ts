@@ -28,7 +28,7 @@ function heights(svg: string, pattern: string): number[] {
 }
 
 describe('lineChart', () => {
-  it('a line for each server through what is known, larger values higher', () => {
+  it('draws one line per server, skips missing points, and plots larger values higher', () => {
     const [first = [], second = []] = pointsOf(lineChart(CHART));
     const [x1 = 0, y1 = 0, x2 = 0, y2 = 0, x3 = 0, y3 = 0] = first;
     assert.ok(y1 > y2 && y2 > y3);
@@ -38,12 +38,12 @@ describe('lineChart', () => {
     assert.equal(second[3], y3, 'equal values, equal heights');
   });
 
-  it('lines that end together -> labels that do not lie on one another', () => {
+  it('keeps labels from overlapping when lines end at the same point', () => {
     const [etcd = 0, other = 0] = heights(lineChart(CHART), 'etcd(?:-ts)? 300');
     assert.ok(Math.abs(etcd - other) >= 12, `${etcd} and ${other}`);
   });
 
-  it('any text -> well-formed, every tag closed', () => {
+  it('escapes special characters, and produces well-formed SVG', () => {
     const svg = lineChart({ ...CHART, title: 'a < b & "c"', axis: '<script>' });
     assert.ok(svg.includes('a &lt; b &amp; &quot;c&quot;') && !svg.includes('<script>'));
     const open: string[] = [];

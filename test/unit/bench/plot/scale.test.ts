@@ -5,7 +5,7 @@ import { logScale, scaleOf, shortNumber } from '../../../../bench/plot/scale.ts'
 const EXTENT = { from: 200, to: 0 };
 
 describe('scaleOf', () => {
-  it('values close together -> linear from 0, few round ticks that hold them all', () => {
+  it('uses a linear scale from 0 with 3 to 6 ticks for a narrow range of values', () => {
     for (const most of [3, 9.9, 10, 48_800, 0.04]) {
       const { at, ticks } = scaleOf([most / 2, most], EXTENT);
       assert.equal(ticks[0], 0);
@@ -16,7 +16,7 @@ describe('scaleOf', () => {
     }
   });
 
-  it('values far apart -> logarithmic: equal ratios are equal distances', () => {
+  it('uses a logarithmic scale for a wide range of values', () => {
     const { at, ticks } = scaleOf([20, 50_000, 1000], EXTENT);
     assert.deepEqual(ticks, [100, 1000, 10_000]);
     assert.deepEqual([at(20), at(50_000)], [200, 0]);
@@ -25,7 +25,7 @@ describe('scaleOf', () => {
 });
 
 describe('logScale', () => {
-  it('few powers of ten -> closer ticks; one value -> in the middle', () => {
+  it('adds ticks between powers of ten for a narrow range, and centres a single value', () => {
     assert.deepEqual(logScale(20, 600, EXTENT).ticks, [30, 100, 300]);
     assert.deepEqual(logScale(4, 30, EXTENT).ticks, [5, 10, 20]);
     assert.equal(logScale(7, 7, EXTENT).at(7), 100);
@@ -33,7 +33,7 @@ describe('logScale', () => {
 });
 
 describe('shortNumber', () => {
-  it('three digits that matter, thousands and millions by a letter', () => {
+  it('formats with three significant digits and a k or M suffix', () => {
     const texts = [0, 0.0415, 9.96, 999, 1000, 48_812, 5_000_000].map(shortNumber);
     assert.deepEqual(texts, ['0', '0.0415', '9.96', '999', '1k', '48.8k', '5M']);
   });

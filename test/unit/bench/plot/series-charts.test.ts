@@ -17,7 +17,7 @@ function resultAt(value: number, perSecond: readonly [number, number], series = 
 const OTHERS = [{ workload: 'put', unit: 'requests', servers: [] }, { kills: 3 }];
 
 describe('seriesCharts', () => {
-  it('a series in any order, beside other results -> a chart for each figure', () => {
+  it('draws one chart per metric with sorted points, and ignores unrelated results', () => {
     const results = [resultAt(16_384, [500, 700]), ...OTHERS, resultAt(16, [900, 1500])];
     const charts = seriesCharts(results);
     assert.deepEqual(
@@ -29,14 +29,14 @@ describe('seriesCharts', () => {
     assert.match(throughput.content, />etcd 750<[^]*|>etcd-ts 850</);
   });
 
-  it('a point that was run twice -> the last one counts', () => {
+  it('uses the last result of a point that was measured twice', () => {
     const results = [resultAt(16, [1, 1]), resultAt(16, [900, 1500])];
     assert.deepEqual(seriesOf(results), [[results[1]]]);
   });
 });
 
 describe('seriesText', () => {
-  it('a row for each point, with the ratio within rounds', () => {
+  it('prints a row for each point, with the per-round ratio between the servers', () => {
     const [points = assert.fail()] = seriesOf([
       resultAt(10, [100, 200], 'connections'),
       resultAt(1, [400, 400], 'connections'),
@@ -49,7 +49,7 @@ describe('seriesText', () => {
     assert.match(lines[4] ?? '', /^10 +550 \(100-1000\) +600 \(200-1000\) +1.50 \(1.00-2.00\)$/);
   });
 
-  it('clusters, and what was measured right after the start -> tables of their own', () => {
+  it("prints separate tables for each member's CPU time and for cold-start results", () => {
     const { first: _, ...window } = loadFigures({ operations: 40, perSecond: 7 });
     const rounds = [loadFigures({ memberCpuUs: [30, 20, 10], first: window })];
     const point = { series: 'clients', value: 4 };

@@ -4,7 +4,7 @@ import { BusyProcesses, runnable } from '../../../../bench/run/busy-processes.ts
 import { cpuUs } from '../../../../bench/run/process-metrics.ts';
 
 describe('BusyProcesses', () => {
-  it('some -> they take time of the cores until they are ended, and are gone then', async () => {
+  it('starts processes that consume CPU, and end() terminates them', async () => {
     const processes = await BusyProcesses.start(2);
     const { pids } = processes;
     assert.equal(pids.length, 2);

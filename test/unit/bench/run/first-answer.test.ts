@@ -4,7 +4,7 @@ import { BenchError } from '../../../../bench/bench-error.ts';
 import { firstAnswer } from '../../../../bench/run/first-answer.ts';
 
 describe('firstAnswer', () => {
-  it('a process that does not serve at once -> asked until it does, the time from its start', async () => {
+  it('retries until a starting server responds, and returns the elapsed time', async () => {
     let starts = 0;
     let tries = 0;
     const ask = async (): Promise<string> => {
@@ -17,7 +17,7 @@ describe('firstAnswer', () => {
     assert.ok(ms > 0);
   });
 
-  it('an error of another kind -> thrown', async () => {
+  it('rethrows an unexpected error instead of retrying', async () => {
     const ask = (): Promise<never> => Promise.reject(new TypeError('ours'));
     await assert.rejects(firstAnswer({ spawn: () => undefined }, ask), TypeError);
   });

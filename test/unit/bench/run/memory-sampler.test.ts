@@ -6,7 +6,7 @@ import { residentBytes } from '../../../../bench/run/process-metrics.ts';
 const NO_PROCESS = 2 ** 30;
 
 describe('MemorySampler', () => {
-  it('a member that starts and exits -> 0 before, its RssAnon until the next reset', (t) => {
+  it('reports 0 before a member starts, and keeps its RssAnon after it exits until reset', (t) => {
     const member = { pid: NO_PROCESS };
     const sampler = new MemorySampler([member]);
     t.after(() => sampler.close());

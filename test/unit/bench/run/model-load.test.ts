@@ -28,7 +28,7 @@ async function run(store: Pick<SmallStore, 'table' | 'keys'>, action?: PhaseActi
 }
 
 describe('underModelLoad', () => {
-  it('a correct store -> latencies of writes, gets and events, and the expected keys', async () => {
+  it('reports write, get and event latencies, and the key count of the store', async () => {
     const store = new SmallStore();
     const { phases, doubtful, keys } = await run(store);
     assert.deepEqual([doubtful, keys], [0, store.keys]);

@@ -16,7 +16,7 @@ const refuses = (...argv: string[]): void => {
 const OF_CLUSTERS = ['failover', 'starved-leases', 'faults', 'pauses'];
 
 describe('parseOptions', () => {
-  it('nothing -> every workload of a server alone, real etcd first, a serious number of requests', () => {
+  it('defaults to the single-member workloads, etcd before etcd-ts, and at least 100,000 requests', () => {
     const options = parseOptions([]);
     const names = WORKLOADS.filter((workload) => !isRealSize(workload))
       .map(({ name }) => name)
@@ -26,7 +26,7 @@ describe('parseOptions', () => {
     assert.ok(options.keys >= 100_000 && options.total >= 100_000 && options.rounds >= 3);
   });
 
-  it('everything given -> taken over', () => {
+  it('parses explicit flags into their options', () => {
     const argv = '--workloads txn,put --servers trivial --conns 1 --streams=2 --value-size 1024';
     const options = parseOptions([...argv.split(' '), '--endpoint', 'h:1', '--pid', '7', '--pin']);
     assert.deepEqual(options.workloads, ['txn', 'put']);
@@ -38,7 +38,7 @@ describe('parseOptions', () => {
     assert.equal(options.pin, true);
   });
 
-  it('a server that runs already -> no no-op workload, and memory only with its pid', () => {
+  it('--endpoint excludes no-op workloads, and memory workloads unless --pid is given', () => {
     const names = (...argv: string[]): readonly string[] =>
       parseOptions(['--endpoint', 'h:1', ...argv]).workloads;
     const some = names();
@@ -51,12 +51,12 @@ describe('parseOptions', () => {
     refuses('--endpoint', 'h:1', '--workloads', 'idle-connections');
   });
 
-  it('clients -> on the connections together, or so many on each', () => {
+  it('the client count is --clients, or else --conns times --streams', () => {
     assert.equal(parseOptions(['--conns', '7', '--streams', '3']).clients, 21);
     assert.equal(parseOptions(['--conns', '7', '--clients', '3']).clients, 3);
   });
 
-  it('TLS -> everything but what speaks plain text', () => {
+  it('--tls, --auth and --endpoint exclude the workloads that do not support them', () => {
     const { workloads } = parseOptions(['--tls', '--members', '3']);
     assert.ok(workloads.includes('put') && !workloads.includes('failover'));
     assert.ok(!parseOptions(['--tls']).workloads.includes('no-op'));
@@ -68,13 +68,13 @@ describe('parseOptions', () => {
     refuses('--workloads', 'kubernetes', '--endpoint', 'h:1');
   });
 
-  it('flags of the servers -> one by one', () => {
+  it('splits --server-flags into separate arguments', () => {
     assert.deepEqual(parseOptions([]).serverFlags, []);
     const { serverFlags } = parseOptions(['--server-flags=--quota-backend-bytes=1  --pre-vote']);
     assert.deepEqual(serverFlags, ['--quota-backend-bytes=1', '--pre-vote']);
   });
 
-  it('clusters -> workloads on a store, and failover if one can be missed', () => {
+  it('--members selects cluster workloads, and failover only if the quorum survives a failure', () => {
     const three = parseOptions(['--members', '3']).workloads;
     assert.ok(three.includes('put') && three.includes('failover'));
     assert.ok(!three.includes('no-op') && !three.includes('watch-streams'));
@@ -86,7 +86,7 @@ describe('parseOptions', () => {
     }
   });
 
-  it('members to load -> one after the other, of clusters, by loads that can do with one', () => {
+  it('--to takes a list of roles, and requires a cluster and a workload that can target one member', () => {
     const options = parseOptions(['--members', '3', '--to', 'leader,all']);
     assert.deepEqual(options.to, ['leader', 'all']);
     assert.ok(options.workloads.includes('put') && !options.workloads.includes('catch-up'));
@@ -136,7 +136,7 @@ describe('parseOptions', () => {
     refuses('--nodes', '5000', '--compaction-interval-ms', '1800000');
   });
 
-  it('what cannot be -> BENCH_OPTIONS', () => {
+  it('rejects invalid values and conflicting flags with BENCH_OPTIONS', () => {
     refuses('--workloads', 'put,nothing');
     refuses('--servers', 'zookeeper');
     refuses('--transports', 'http/3');

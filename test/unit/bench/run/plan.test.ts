@@ -10,7 +10,7 @@ import { OBJECTS_MAX } from '../../../../bench/workloads/registry.ts';
 const plan = (text: string) => planOf(parseOptions(text === '' ? [] : text.split(' ')));
 
 describe('planOf', () => {
-  it('workloads -> each once, with the options as they are', () => {
+  it('plans each selected workload once, without overriding options', () => {
     assert.deepEqual(
       plan('--workloads range,put').map(({ workload, change }) => [workload.name, change]),
       [
@@ -20,13 +20,13 @@ describe('planOf', () => {
     );
   });
 
-  it('logins -> on servers with auth, and no more than these do in some seconds', () => {
+  it('the login workload enables auth, and is capped at LOGINS_MAX requests', () => {
     const [login] = plan('--workloads login');
     assert.deepEqual(login?.change, { hasAuth: true, total: LOGINS_MAX, warmUp: 100 });
     assert.equal(plan('--workloads login --total 5')[0]?.change.total, 5);
   });
 
-  it('a kube-apiserver -> a client for each connection, objects of their size', () => {
+  it('the kubernetes workload sets its clients and value size, and is capped at OBJECTS_MAX', () => {
     const [step] = plan('--workloads kubernetes');
     const expected = { clients: 10, valueBytes: 1024, total: OBJECTS_MAX, warmUp: 5000 };
     assert.deepEqual(step?.change, expected);
@@ -46,11 +46,11 @@ describe('planOf', () => {
     assert.equal(plan('--nodes 5000 --members 5')[0]?.change.members, 5);
   });
 
-  it('starts -> on no more keys than a small server has', () => {
+  it('the start workload is capped at 10,000 keys', () => {
     assert.deepEqual(plan('--workloads start')[0]?.change, { keys: 10_000 });
   });
 
-  it('every series -> its workloads at its points, none of which asks for what cannot be', () => {
+  it('every --series plans each of its workloads at each of its points', () => {
     for (const { name, workloads, points } of SERIES) {
       const steps = plan(`--series ${name}`);
       const places = steps.map(({ workload, point }) => `${workload.name} ${point?.value}`);
@@ -59,7 +59,7 @@ describe('planOf', () => {
     }
   });
 
-  it('points and workloads that are given -> in place of those of the series', () => {
+  it('--points and --workloads override the defaults of a series', () => {
     const steps = plan('--series connections --points 1,7 --workloads txn');
     assert.deepEqual(
       steps.map(({ workload, change }) => [workload.name, change.connections]),
@@ -70,7 +70,7 @@ describe('planOf', () => {
     );
   });
 
-  it('few clients -> a connection each, and windows that end; the first operations apart', () => {
+  it('--series clients uses one connection per client, scales the total, and measures the cold start', () => {
     const changes = plan('--series clients --workloads put').map(({ change }) => change);
     assert.deepEqual(
       changes.map(({ clients, connections, total, first }) => [clients, connections, total, first]),
@@ -85,7 +85,7 @@ describe('planOf', () => {
     assert.equal(plan('--series clients --endpoint h:1')[0]?.change.first, 0);
   });
 
-  it('members to load -> all workloads for each choice', () => {
+  it('--to plans every workload for each target role', () => {
     const steps = plan('--members 3 --to follower,all --workloads put,range');
     assert.deepEqual(
       steps.map(({ workload, change }) => [workload.name, change.role]),
@@ -98,21 +98,21 @@ describe('planOf', () => {
     );
   });
 
-  it('expensive points -> fewer operations, cheap ones -> as many as without a series', () => {
+  it('scales the operation count down for large values, and the warm-up up for many connections', () => {
     const totals = plan('--series value-size --workloads put').map(({ change }) => change.total);
     assert.deepEqual(totals, [100_000, 100_000, 65_536, 1024]);
     const warmUps = plan('--series connections --warm-up 500').map(({ change }) => change.warmUp);
     assert.deepEqual(warmUps.slice(0, 5), [500, 500, 500, 1000, 10_000]);
   });
 
-  it('a point that cannot be -> BENCH_OPTIONS before anything is started', () => {
+  it('rejects an invalid --points value with BENCH_OPTIONS', () => {
     assert.throws(
       () => plan('--series keys --points 1000000,10'),
       (error) => error instanceof BenchError && error.code === 'BENCH_OPTIONS',
     );
   });
 
-  it("etcd's own tool -> its clients, connections, totals and sizes", () => {
+  it("--official uses the clients, connections, totals and sizes of etcd's benchmark", () => {
     const steps = plan('--official').map(({ workload, change }) => {
       const { connections, clients, total, keyBytes, valueBytes } = change;
       return [workload.name, connections, clients, total, keyBytes, valueBytes];

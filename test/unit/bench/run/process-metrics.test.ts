@@ -27,7 +27,7 @@ describe('process metrics', () => {
     }
   });
 
-  it('CPU time of a busy process -> what the process itself measures', () => {
+  it('cpuUs agrees with process.cpuUsage', () => {
     const before = cpuUs(process.pid);
     const own = process.cpuUsage();
     for (let spent = 0; spent < 100_000; ) {
@@ -39,18 +39,18 @@ describe('process metrics', () => {
     assert.ok(difference <= 40_000, `differs by ${difference} us`);
   });
 
-  it('open files -> the limit that a shell of ours has, too', () => {
+  it('openFilesMax agrees with ulimit -n', () => {
     const limit = execFileSync('sh', ['-c', 'ulimit -n'], { encoding: 'utf8' }).trim();
     const max = limit === 'unlimited' ? Number.POSITIVE_INFINITY : Number(limit);
     assert.equal(openFilesMax(process.pid), max);
   });
 
-  it('resident memory -> what the process itself measures', () => {
+  it('residentBytes agrees with process.memoryUsage.rss', () => {
     const ratio = residentBytes(process.pid) / process.memoryUsage.rss();
     assert.ok(ratio > 0.8 && ratio < 1.25, `ratio ${ratio}`);
   });
 
-  it('the peak of the memory -> what was held since it was forgotten', async (t) => {
+  it('peakResidentBytes reflects an allocation made after a reset', async (t) => {
     // In a process of its own: this one may free what other tests have left at any moment.
     const bytes = 64 << 20;
     const script = `process.stdin.on('data', () => console.log(Buffer.alloc(${bytes}, 1)[0])); console.log(0)`;

@@ -21,12 +21,12 @@ describe('real-size parameters', () => {
     assert.deepEqual([compactionIntervalMs, durationMs], [300_000, 660_000]);
   });
 
-  it('--data-scale and --object-size -> the number of objects follows both', () => {
+  it('derives the object count from --data-scale and --object-size', () => {
     const objects = objectsOf('large-member', options('--data-scale 10 --object-size 5000'));
     assert.deepEqual(objects, { count: 4_400_000, valueBytes: 5000 });
   });
 
-  it('a compaction interval -> the duration follows it, unless it is given', () => {
+  it('derives the duration from the compaction interval, unless --duration-ms is given', () => {
     assert.equal(steadyLoadOf(options('--compaction-interval-ms 500')).durationMs, 2000);
     assert.equal(modelLoadOf(options('--compaction-interval-ms 500')).durationMs, 1100);
     assert.equal(modelLoadOf(options('--duration-ms 7')).durationMs, 7);

@@ -23,7 +23,7 @@ function run(faults: Faults = {}) {
 }
 
 describe('runCatchUp', () => {
-  it('two rounds -> in each all watchers get what they missed, and no more', async () => {
+  it('reports latencies before and while watchers catch up, for each round', async () => {
     const result = await run();
     assert.equal(result.events, 5);
     const rounds = result.servers[0]?.rounds ?? [];
@@ -35,7 +35,7 @@ describe('runCatchUp', () => {
     assert.match(resultText(result), /^catch-up, 20 x 5 events +small\nseconds until/);
   });
 
-  it('an event twice -> BENCH_ANSWER', async () => {
+  it('fails with BENCH_ANSWER on a duplicate event', async () => {
     await assert.rejects(
       run({ repeatEvent: 50 }),
       (error) => error instanceof BenchError && error.code === 'BENCH_ANSWER',

@@ -23,7 +23,7 @@ function run(store: SmallStore) {
 }
 
 describe('runCompaction', () => {
-  it('compacts all that was written before, under the load', async () => {
+  it('compacts all preloaded revisions under load, and reports latencies and database sizes', async () => {
     const store = new SmallStore();
     const result = await run(store);
     assert.equal(store.compactedAt, 201);

@@ -6,7 +6,7 @@ import { WORKLOADS } from '../../../../bench/workloads/index.ts';
 import { SmallStore, serveStore } from '../../../support/bench/small-store.ts';
 
 describe('runFailover', () => {
-  it('a server that is no cluster -> BENCH_OPTIONS, and it is ended', async () => {
+  it('rejects a single server with BENCH_OPTIONS, and stops it', async () => {
     const workload = WORKLOADS.find(({ kind }) => kind === 'failover');
     assert.ok(workload?.kind === 'failover');
     let isOver = false;

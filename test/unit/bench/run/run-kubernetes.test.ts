@@ -34,7 +34,7 @@ const failsWith = (faults: Faults, text: RegExp): Promise<void> =>
   );
 
 describe('runKubernetes', () => {
-  it('a store that is right -> figures of all phases, and none of its objects is left', async () => {
+  it('reports results for every phase, and deletes all objects that it created', async () => {
     const store = new SmallStore();
     const result = await run(store);
     assert.equal(store.keys, OPTIONS.keys);
@@ -46,7 +46,7 @@ describe('runKubernetes', () => {
     assert.match(resultText(result), /^kubernetes, 4504 objects +small\ncreate: per second +\d/);
   });
 
-  it('two rounds after a warm-up -> all on the same server', async () => {
+  it('runs the warm-up and both rounds on the same server', async () => {
     const result = await run(new SmallStore(), { ...OPTIONS, total: 20, warmUp: 5, rounds: 2 });
     assert.equal(result.servers[0]?.rounds.length, 2);
   });

@@ -35,7 +35,7 @@ const fails = (code: BenchError['code'], text: RegExp) => (error: unknown) =>
 
 describe('runMemoryWorkload', () => {
   for (const { name, unit } of MEMORY_WORKLOADS) {
-    it(`${name}: two servers, two rounds -> the ${unit} of each, one server at a time`, async () => {
+    it(`${name}: measures the memory of ${unit} in each round, running one server at a time`, async () => {
       let alive = 0;
       const start = async (): Promise<Server> => {
         assert.equal(alive++, 0);
@@ -59,19 +59,19 @@ describe('runMemoryWorkload', () => {
     });
   }
 
-  it('a watch stream that gives no right event -> BENCH_ANSWER', async () => {
+  it('fails with BENCH_ANSWER on a duplicate watch event, and includes the server log', async () => {
     const starts = [() => serve({ repeatEvent: 100 })];
     const wrong = fails('BENCH_ANSWER', /^small: .*\nthe last line of its log$/);
     await assert.rejects(run('watch-streams', starts), wrong);
   });
 
-  it('more connections than files -> BENCH_OPTIONS, with nothing started', async () => {
+  it('rejects more connections than the open file limit before starting a server', async () => {
     const options = { ...OPTIONS, idleConnections: 2 ** 31 };
     const refused = fails('BENCH_OPTIONS', /^the load may have \d+ files open, .*: raise/);
     await assert.rejects(run('idle-connections', [() => assert.fail()], options), refused);
   });
 
-  it('the memory of a process that is not known -> BENCH_OPTIONS', async () => {
+  it("fails with BENCH_OPTIONS if the server's PID is unknown", async () => {
     const start = async (): Promise<Server> => ({ ...(await serve()), pids: [] });
     await assert.rejects(run('watch-streams', [start]), fails('BENCH_OPTIONS', /unknown process/));
   });

@@ -13,7 +13,7 @@ const OPTIONS: RestartOptions = {
 };
 
 describe('runRestart', () => {
-  it('a server that we have not started -> BENCH_OPTIONS, and it is ended', async () => {
+  it('rejects an externally started server with BENCH_OPTIONS, and disposes of it', async () => {
     const workload = WORKLOADS.find(({ kind }) => kind === 'restart');
     assert.ok(workload?.kind === 'restart');
     let isOver = false;

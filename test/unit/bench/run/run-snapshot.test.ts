@@ -30,7 +30,7 @@ const fails = (code: BenchError['code'], text: RegExp) => (error: unknown) =>
   error instanceof BenchError && error.code === code && text.test(error.message);
 
 describe('runSnapshot', () => {
-  it('two servers -> puts without and with snapshots, of both kinds of load, and what a file is', async () => {
+  it('reports the snapshot size, and put latencies with and without snapshots, for paced and closed loops', async () => {
     const result = await run();
     for (const { rounds } of result.servers) {
       const [figures = assert.fail()] = rounds;
@@ -46,11 +46,11 @@ describe('runSnapshot', () => {
     );
   });
 
-  it('a digest of something else -> BENCH_ANSWER', async () => {
+  it('fails with BENCH_ANSWER if the snapshot digest is wrong', async () => {
     await assert.rejects(run({ spoilDigest: 1 }), fails('BENCH_ANSWER', /digest/));
   });
 
-  it('a process that is not known -> BENCH_OPTIONS', async () => {
+  it("fails with BENCH_OPTIONS if the server's PID is unknown", async () => {
     await assert.rejects(run({}, false), fails('BENCH_OPTIONS', /unknown process/));
   });
 });

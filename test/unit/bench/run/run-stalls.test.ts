@@ -28,7 +28,7 @@ async function run(faults: Faults = {}) {
 }
 
 describe('runStalls', () => {
-  it('one thing after the other, each with what the load saw of it', async () => {
+  it('runs each maintenance phase, and reports the request latencies during it', async () => {
     const { store, result } = await run();
     // All keys in batches of a hundred, and the updates; more have come by then.
     assert.ok((store.compactedAt ?? 0) > 1 + SMALL_LOAD.keys / 100 + OPTIONS.revisions);
@@ -42,7 +42,7 @@ describe('runStalls', () => {
     assert.match(resultText(result), /^stalls, 200 keys +small\nquiet: seconds /);
   });
 
-  it('a put that is refused -> the load goes on; one that is lost -> BENCH_REVISION', async () => {
+  it('tolerates a rejected put, but fails with BENCH_REVISION on a lost put', async () => {
     await run({ failPut: OPTIONS.revisions + 30 });
     await assert.rejects(
       run({ losePut: OPTIONS.revisions + 30 }),

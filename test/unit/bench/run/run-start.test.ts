@@ -33,14 +33,14 @@ async function undying(): Promise<Server> {
 }
 
 describe('runStart', () => {
-  it('a put on each of both folders -> the time that it took', async () => {
+  it('measures the time to the first put, with an empty and with a populated data directory', async () => {
     const result = await run(undying);
     const [round] = result.servers[0]?.rounds ?? [];
     assert.ok(round !== undefined && round.emptyMs > 0 && round.filledMs > 0);
     assert.match(resultText(result), /^start, 200 keys +small\nms on an empty folder +\d/);
   });
 
-  it('a server that we have not started -> BENCH_OPTIONS', async () => {
+  it('rejects an externally started server with BENCH_OPTIONS', async () => {
     await assert.rejects(
       run(() => serveStore(new SmallStore())),
       (error) => error instanceof BenchError && error.code === 'BENCH_OPTIONS',

@@ -6,7 +6,7 @@ import { WORKLOADS } from '../../../../bench/workloads/index.ts';
 import { SmallStore, serveStore } from '../../../support/bench/small-store.ts';
 
 describe('runStarvedLeases', () => {
-  it('a store that has lost one lease -> counted, beside what the machine was like', async () => {
+  it('reports the number of lost leases and of runnable processes', async () => {
     const workload = WORKLOADS.find(({ kind }) => kind === 'starved-leases');
     assert.ok(workload?.kind === 'starved-leases');
     const start = () => serveStore(new SmallStore({ expireLease: 7 }));

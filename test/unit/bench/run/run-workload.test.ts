@@ -55,7 +55,7 @@ async function failsWith(name: string, faults: Faults, code: BenchErrorCode): Pr
 
 describe('runWorkload', () => {
   for (const { name, unit } of STORE_WORKLOADS) {
-    it(`${name}: a store that is right -> all ${unit} counted`, async () => {
+    it(`${name}: counts all ${unit}, and reports throughput and latency`, async () => {
       const result = await run(name, [new SmallStore()]);
       const figures = result.servers[0]?.rounds[0];
       assert.ok(figures);
@@ -65,7 +65,7 @@ describe('runWorkload', () => {
     });
   }
 
-  it('two servers, three rounds -> figures of both, and their ratio', async () => {
+  it('reports every round of two servers, and the ratio between them', async () => {
     const result = await run('range', [new SmallStore(), new SmallStore()], 3);
     assert.deepEqual(
       result.servers.map(({ rounds }) => rounds.length),
@@ -74,7 +74,7 @@ describe('runWorkload', () => {
     assert.match(resultText(result), /^range, requests +small +small +small \/ small\n/);
   });
 
-  it('the first operations apart -> on a server of its own in each round', async () => {
+  it('--first measures the first operations separately, on a fresh server in each round', async () => {
     let servers = 0;
     const start = async (): Promise<Server> => {
       servers++;
@@ -87,13 +87,13 @@ describe('runWorkload', () => {
     assert.match(resultText(result), /\nfirst 40: per second +\d+ /);
   });
 
-  it('two members with one store -> their requests together are counted', async () => {
+  it('counts the requests to all members of a cluster together', async () => {
     const store = new SmallStore();
     const result = await runWorkload(PUT, OPTIONS, [() => togetherOf([store, store])]);
     assert.equal(result.servers[0]?.rounds[0]?.operations, 500);
   });
 
-  it('two members of which each keeps its half to itself -> BENCH_REVISION', async () => {
+  it('fails with BENCH_REVISION if members do not replicate their writes', async () => {
     const starts = [() => togetherOf([new SmallStore(), new SmallStore()])];
     await assert.rejects(
       runWorkload(PUT, OPTIONS, starts),
@@ -101,16 +101,16 @@ describe('runWorkload', () => {
     );
   });
 
-  it('one failing status among 500 -> BENCH_STATUS', async () => {
+  it('fails with BENCH_STATUS if even one of 500 requests fails', async () => {
     await failsWith('put', { failPut: 400 }, 'BENCH_STATUS');
     await failsWith('mix-1-4', { failPut: 50 }, 'BENCH_STATUS');
   });
 
-  it('a write acknowledged but not done -> BENCH_REVISION', async () => {
+  it('fails with BENCH_REVISION if an acknowledged write is lost', async () => {
     await failsWith('put', { losePut: 333 }, 'BENCH_REVISION');
   });
 
-  it('a value of another size -> BENCH_ANSWER', async () => {
+  it('fails with BENCH_ANSWER if a value has the wrong size', async () => {
     await failsWith('range', { shortenValue: 100 }, 'BENCH_ANSWER');
   });
 
@@ -118,11 +118,11 @@ describe('runWorkload', () => {
     await failsWith('lease-keep-alive', { expireLease: 100 }, 'BENCH_ANSWER');
   });
 
-  it('an event twice -> BENCH_ANSWER', async () => {
+  it('fails with BENCH_ANSWER on a duplicate event', async () => {
     await failsWith('watch-one-key', { repeatEvent: 100 }, 'BENCH_ANSWER');
   });
 
-  it('a server that does not start -> the ones before it are stopped', async () => {
+  it('stops the servers already started if a later server fails to start', async () => {
     const workload = STORE_WORKLOADS[0];
     assert.ok(workload);
     let disposed = 0;

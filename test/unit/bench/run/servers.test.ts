@@ -6,7 +6,7 @@ import { UNARY_WORKLOADS } from '../../../../bench/workloads/unary.ts';
 import { SMALL_LOAD } from '../../../support/bench/small-load.ts';
 
 describe('startServer', () => {
-  it('the trivial server, plain and over TLS -> a load is answered, its process known', async () => {
+  it('starts the trivial server with and without TLS; it serves puts and its RSS is measured', async () => {
     const put = UNARY_WORKLOADS.find(({ name }) => name === 'put');
     assert.ok(put);
     const window = { total: 200, warmUp: 0, settleMs: 0, rounds: 1 };

@@ -24,7 +24,7 @@ describe('StopMeter', () => {
     return new StopMeter({ host: '127.0.0.1', port });
   };
 
-  it('the longest since the last look: of the loop, and of the syncs by their bucket', async () => {
+  it('reports the longest event loop delay and fsync since the previous poll', async () => {
     const stops = meter();
     text = metrics('0.5', [100, 103, 104, 104]);
     await stops.look();
@@ -35,7 +35,7 @@ describe('StopMeter', () => {
     assert.deepEqual(await stops.look(), { loopMs: 0, syncMs: undefined });
   });
 
-  it('a server without an event loop, without metrics, or that is gone -> undefined', async () => {
+  it('reports undefined if a metric is missing or the server is unreachable', async () => {
     text = metrics(undefined, [1, 1, 1, 1]);
     assert.deepEqual(await meter().look(), { loopMs: undefined, syncMs: 1 });
     text = 'not here';

@@ -4,7 +4,7 @@ import { threadCpuUs } from '../../../../bench/run/process-metrics.ts';
 import { THREAD_ROWS } from '../../../../bench/run/window-rows.ts';
 import { loadFigures } from '../../../support/bench/load-figures.ts';
 
-it('THREAD_ROWS: the limit grows with the cores until the busiest thread is full', () => {
+it('THREAD_ROWS: extrapolated throughput grows with the CPU count until the busiest thread saturates', () => {
   const figures = loadFigures({ memberCpuUs: [40, 20], threadCpuUs: [4, 3] });
   assert.deepEqual(
     THREAD_ROWS.map(({ of }) => of(figures)),
@@ -12,7 +12,7 @@ it('THREAD_ROWS: the limit grows with the cores until the busiest thread is full
   );
 });
 
-it('threadCpuUs: this process has several threads, and its main one has worked', () => {
+it('threadCpuUs lists several threads, with non-zero CPU time for the main thread', () => {
   const threads = threadCpuUs(process.pid);
   assert.ok(threads.size > 1 && (threads.get(String(process.pid)) ?? 0) > 0);
 });

@@ -16,7 +16,7 @@ function summary(nodes: number, scale: Partial<ModelScale> = {}) {
 }
 
 describe('kubernetesModel', () => {
-  it('the three columns -> their rates and data volumes', () => {
+  it('returns the reference rates and data sizes for 5,000, 30,000 and 100,000 nodes', () => {
     assert.deepEqual(
       [5000, 30_000, 100_000].map((nodes) => summary(nodes)),
       [
@@ -48,27 +48,27 @@ describe('kubernetesModel', () => {
     );
   });
 
-  it('between two columns -> linear', () => {
+  it('interpolates linearly between the reference cluster sizes', () => {
     const { writes, apiServers, pods, nodeBytes } = summary(17_500);
     assert.deepEqual([writes, apiServers, pods, nodeBytes], [4008, 4, 225_000, 15_000]);
     assert.equal(summary(65_000).pods, 600_000);
   });
 
-  it('outside of the columns -> proportional, with the nearest node size and API servers', () => {
+  it('scales proportionally outside the reference sizes, except for node size and API server count', () => {
     const { writes, apiServers, pods, nodeBytes } = summary(500);
     assert.deepEqual([writes, apiServers, pods, nodeBytes], [162, 3, 15_000, 10_000]);
     const large = summary(200_000);
     assert.deepEqual([large.writes, large.apiServers, large.pods], [31_667, 10, 1_800_000]);
   });
 
-  it('scales -> change the data and the rates independently', () => {
+  it('dataScale and rateScale change the data size and the rates independently', () => {
     const full = summary(5000);
     assert.deepEqual(summary(5000, { dataScale: 0.5 }), { ...full, pods: 75_000, gigabytes: 1.2 });
     assert.deepEqual(summary(5000, { rateScale: 0.5 }), { ...full, writes: 808, gets: 90 });
     assert.equal(kubernetesModel({ nodes: 5000, dataScale: 1, rateScale: 0.5 }).progressMs, 2000);
   });
 
-  it('resources -> 60 that are watched, followed by events', () => {
+  it('lists 60 watched resources, followed by events', () => {
     const { resources } = kubernetesModel({ nodes: 5000, dataScale: 1, rateScale: 1 });
     assert.deepEqual([resources.length, resources.findIndex(({ isEvents }) => isEvents)], [61, 60]);
   });

@@ -54,13 +54,13 @@ function increment<Key>(counts: Map<Key, number>, key: Key): void {
 }
 
 describe('ModelRequests', () => {
-  it('the preload -> every object once', () => {
+  it('the preload creates every object once', () => {
     const { requests, modRevisions } = new Store();
     const count = MODEL.resources.reduce((sum, resource) => sum + resource.count, 0);
     assert.deepEqual([modRevisions.size, requests.keys], [count, count]);
   });
 
-  it('three seconds of writes -> the mix of the model, and a new lease per 1,000 events', () => {
+  it('generates the write mix of the model, with a new lease per 1,000 events', () => {
     const store = new Store();
     for (let write = 0; write < 4850; write++) store.apply(store.requests.write(performance.now()));
     assert.deepEqual(Object.fromEntries(store.counts), {
@@ -82,7 +82,7 @@ describe('ModelRequests', () => {
     assert.equal(store.requests.keys, store.modRevisions.size);
   });
 
-  it('a minute later -> a new lease', () => {
+  it('grants a new lease for events after a minute', () => {
     const store = new Store();
     const dueAtMs = performance.now() + 60_000;
     for (let write = 0; write < 20; write++) store.apply(store.requests.write(dueAtMs));
@@ -98,7 +98,7 @@ describe('ModelRequests', () => {
     assert.equal(store.requests.keys, store.modRevisions.size);
   });
 
-  it('a put -> its value has the time when it was due', () => {
+  it('embeds the scheduled send time of a put in its value', () => {
     const [operation] = TxnRequest.decode(new Store().requests.write(12.5).body).success;
     assert.equal(dueAtMsOf(operation?.requestPut?.value ?? assert.fail()), 12.5);
   });

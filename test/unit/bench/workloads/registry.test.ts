@@ -48,7 +48,7 @@ function transactionOf(set: RequestSet): [Compare, RequestOp] {
 }
 
 describe('Registry', () => {
-  it('an object -> created if it is not there, then updated and deleted if it is as it was', () => {
+  it('guards the create, update and delete of an object with a mod revision comparison', () => {
     const written: number[][] = [];
     const registry = new Registry(20, values, (...write) => void written.push(write));
     const puts = registry.puts();
@@ -64,7 +64,7 @@ describe('Registry', () => {
     assert.deepEqual([deletion.modRevision, deleted?.key], [77, created.key]);
   });
 
-  it('events -> their own prefix, so many of them to a lease', () => {
+  it('puts events under /registry/events/, with LEASE_OBJECTS events per lease', () => {
     const events = new Registry(LEASE_OBJECTS + 1, values, () => undefined).events(500);
     const leases = [0, LEASE_OBJECTS - 1, LEASE_OBJECTS].map((index) => {
       const put = TxnRequest.decode(bodyOf(events, index)).success[0]?.requestPut;
@@ -74,7 +74,7 @@ describe('Registry', () => {
     assert.deepEqual(leases, [500n, 500n, 501n]);
   });
 
-  it('lists -> first pages as things are, the others from the next key on at that revision', () => {
+  it('lists the first page at the current revision, and later pages from the next key at a fixed revision', () => {
     const pages = new Registry(OBJECTS, values, () => undefined).pages(42);
     assert.equal(pages.length, 18);
     const first = RangeRequest.decode(bodyOf(pages, 0));

@@ -35,7 +35,7 @@ function bodies(build: BuildRequest): Uint8Array[] {
 const distinct = (parts: readonly Uint8Array[]): number => new Set(parts.map(latin1)).size;
 
 describe('requests', () => {
-  it('each kind -> as many distinct requests as keys, over all keys', () => {
+  it('each request builder generates one distinct request per key', () => {
     const kinds = [
       putRequests(space),
       rangeRequests(space, false),
@@ -63,7 +63,7 @@ describe('requests', () => {
     }
   });
 
-  it('batches -> every present key once', () => {
+  it('batchRequests puts every key exactly once', () => {
     const batches = new RequestSet(17, batchRequests(space, 30));
     assert.equal(batches.length, Math.ceil(KEYS / 30));
     const keys = Array.from({ length: 17 }, (_, at) =>
@@ -82,7 +82,7 @@ describe('requests', () => {
     assert.deepEqual(writes, [1, 0, 0, 0, 0, 1, 0, 0, 0, 0]);
   });
 
-  it('values -> little for a compressor to find', async () => {
+  it('generates values that are nearly incompressible', async () => {
     const { deflateRawSync } = await import('node:zlib');
     const values = Buffer.concat(Array.from({ length: KEYS }, (_, at) => space.value(at)));
     assert.ok(deflateRawSync(values).length > 0.9 * values.length);

@@ -46,7 +46,7 @@ const gone = (count: number): string[] => Array.from({ length: count }, () => GO
 const EMPTY = 1084519789;
 
 describe("HashKV: matches etcd's values", () => {
-  it('an empty store', async () => {
+  it('an empty store has the same hash as in etcd', async () => {
     const harness = await StoreHarness.open();
     assert.deepEqual(await hashes(harness, 0), [`${EMPTY}/-1/1`]);
     await harness.close();

@@ -212,7 +212,7 @@ describe('watch catch-up: concurrent operations', () => {
     );
   });
 
-  it('one pass at a time', async () => {
+  it('does not start a second catch-up pass while one is in progress', async () => {
     const bench = new WatchBench(undefined, 3);
     bench.store.memoryFrom = 100;
     const client = bench.client();

@@ -51,7 +51,7 @@ describe('event batch', () => {
     assert.equal(batchOf(2, 2, 3, 5, 5).revisions, 3);
   });
 
-  it('filterFor: all events, those from the next revision on, or none', () => {
+  it("filterFor keeps only the events that match a watcher's next revision and filters", () => {
     const batch = batchOf(2, 3, 3, 4);
     assert.equal(batch.filterFor(watcherOf(0n, 2)), batch);
     assert.deepEqual(batch.filterFor(watcherOf(0n, 3))?.events, batch.events.slice(1));
@@ -62,7 +62,7 @@ describe('event batch', () => {
     assert.deepEqual(withoutDeletes?.events, batch.events);
   });
 
-  it('response: the same id -> the same bytes; another -> only the id differs', () => {
+  it('response reuses the encoded bytes for the same watch ID, and changes only the ID for others', () => {
     const batch = batchOf(2, 3);
     const at = header(9);
     const ids = [0n, 1n, 300n, -(2n ** 63n), 0n, 300n];

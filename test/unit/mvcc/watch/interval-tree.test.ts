@@ -44,7 +44,7 @@ describe('interval tree', () => {
     assert.deepEqual(stabbed(tree, '\xff'), []);
   });
 
-  it('get: one start with several ends -> each its own value', () => {
+  it('get distinguishes intervals with the same start and different ends', () => {
     const tree = treeOf([
       ['a', 'b'],
       ['a', undefined],

@@ -253,7 +253,7 @@ describe('watch stream: events', () => {
     for (const other of others) assert.equal(other, first);
   });
 
-  it('same watch id and first event, but fewer events -> a response of its own', () => {
+  it('watchers with the same ID and first event do not share a response if their events differ', () => {
     const bench = new WatchBench();
     const wide = bench.client();
     wide.create({ key: 'a', rangeEnd: 'c' });

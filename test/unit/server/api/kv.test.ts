@@ -118,7 +118,7 @@ describe('kv service', () => {
 });
 
 describe('kv service: compaction', () => {
-  it('API-I6: both kinds remove history from disk; a physical one responds only afterwards', async () => {
+  it('API-I6: logical and physical compactions remove history from disk; a physical one responds only afterwards', async () => {
     const sim = await started();
     for (let i = 0; i < 60; i++) await written(sim, 'a', String(i));
     await sim.pass(1000);

@@ -38,7 +38,7 @@ describe('backups: restarts', () => {
     assert.equal(await valueAt(files), '6');
   });
 
-  it('BACKUP-I13: each start crashes before its snapshot is verified -> three snapshots, until one start lasts', async () => {
+  it('BACKUP-I13: a crash loop uploads at most three unverified snapshots', async () => {
     const files: Files = new Map();
     const inner = memoryStore(files);
     const store: BackupStore = {

@@ -136,7 +136,7 @@ describe('run etcdutl: commands', () => {
     assert.deepEqual(await run('snapshot -w=xx status x'), { code: 1, out: '', err });
   });
 
-  it('status and hashkv in every format', async () => {
+  it('snapshot status and hashkv print their results in every output format', async () => {
     const files = new MemoryFileSystem();
     files.open('/db', 'create').write(writtenInPlace({ key: {}, meta: {} }), 0);
     const printed = async (command: string, format: string): Promise<string> => {

@@ -24,7 +24,7 @@ describe('ids', () => {
     assert.equal(clusterId([2n, 2n ** 63n, 1n]), clusterId([1n, 2n, 2n ** 63n]));
   });
 
-  it('hexId: no padding, 64 bits', () => {
+  it('hexId formats an ID as unsigned 64-bit hex, without padding', () => {
     assert.equal(hexId(0x0fn), 'f');
     assert.equal(hexId(-1n), 'ffffffffffffffff');
   });

@@ -8,7 +8,7 @@ const CLIENT_URL = { scheme: 'http', host: 'localhost', port: 2379, text: 'http:
 const PEER_URL = { scheme: 'http', host: 'localhost', port: 2380, text: 'http://localhost:2380' };
 
 describe('config', () => {
-  it("CFG-I5: no flags -> etcd 3.6's defaults, with zeros replaced", async () => {
+  it('CFG-I5: without flags, uses the effective defaults of etcd 3.6', async () => {
     const { config, notices } = await load({});
     assert.deepEqual(config, {
       name: 'default',

@@ -45,7 +45,7 @@ describe('discoveryConfig', () => {
     await assert.rejects(discoveryOf('--discovery-cert=c'), { code: 'CONFIG_INVALID' });
   });
 
-  it('user and password, in one flag or in two', async () => {
+  it('reads the password from --discovery-user or --discovery-password', async () => {
     const user = { name: 'a', password: 'b:c' };
     assert.deepEqual((await discoveryOf('--discovery-user=a:b:c')).user, user);
     const two = ['--discovery-user=a', '--discovery-password=b:c'];

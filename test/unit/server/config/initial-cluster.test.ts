@@ -231,7 +231,7 @@ describe('initial-cluster: members from a discovery service', () => {
       urlTexts(peerUrls).join(),
     ]);
 
-  it('members with one URL or several', () => {
+  it('parses members with one or several peer URLs', () => {
     assert.deepEqual(textsOf('b=http://b:1,b=http://b:2', 'a=http://a:1'), [
       ['b', 'http://b:1,http://b:2'],
       ['a', 'http://a:1'],

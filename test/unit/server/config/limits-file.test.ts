@@ -45,7 +45,7 @@ describe('limits file', () => {
     }
   });
 
-  it('BOM, CRLF, document marks, anchors and merge keys', async () => {
+  it('accepts a BOM, CRLF, document markers, anchors and merge keys', async () => {
     const rules = ['- &a {name: a, user: x, bytes-per-second: 1}', '- {<<: *a, name: b}'];
     const text = ['\ufeff%YAML 1.1', '---', 'limits:', ...rules, '---', '# nothing', ''];
     const [first, second] = await read(text.join('\r\n'));

@@ -25,7 +25,7 @@ const CONTAINER = {
 };
 
 describe('memory budget', () => {
-  it('sizes in the spellings of Go and Kubernetes', () => {
+  it('parses sizes in Go and Kubernetes notation', () => {
     const texts = ['512MiB', '512Mi', '1.5Gi', '2G', '2 GB', '4096', '4096B', '1kib', ' 1Ti\r'];
     const bytes = [512 * MIB, 512 * MIB, 1.5 * GIB, 2e9, 2e9, 4096, 4096, 1024, 1024 * GIB];
     assert.deepEqual(texts.map(readByteSize), bytes);

@@ -126,7 +126,7 @@ describe('member metrics', () => {
     });
   });
 
-  it('the store: puts, ranges, keys, revisions; a request that fails to apply', async () => {
+  it('exports the put, range and key counts and the revision, and does not count a failed put', async () => {
     await withMember(async (sim, scrape) => {
       await written(sim, 'a', '123');
       await written(sim, 'b', '1');
@@ -150,7 +150,7 @@ describe('member metrics', () => {
     });
   });
 
-  it('a compaction: rows removed, when it ended, how long it took', async () => {
+  it('exports the removed key count, end time and duration of a compaction', async () => {
     await withMember(async (sim, scrape) => {
       for (const value of ['1', '2', '3']) await written(sim, 'a', value);
       const request = CompactionRequest.create({ revision: 4, physical: true });
@@ -193,7 +193,7 @@ describe('member metrics', () => {
     });
   });
 
-  it('leases: granted, revoked, and those that expired', async () => {
+  it('counts granted, revoked and expired leases', async () => {
     await withMember(async (sim, scrape) => {
       const request = LeaseGrantRequest.create({ TTL: 5 });
       const path = '/etcdserverpb.Lease/LeaseGrant';

@@ -23,7 +23,7 @@ async function pair(t: TestContext) {
 }
 
 describe('the peer transport in a failover', () => {
-  it('PEER-I11: a bound proposal reaches a peer that has the feature, by stream and by POST', async (t) => {
+  it('PEER-I11: a term-bound proposal reaches a peer that supports failover, by stream and by POST', async (t) => {
     const { a, b } = await pair(t);
     const bound = () =>
       b.events.messages.filter(({ type, term }) => type === MessageType.MsgProp && term === 1);
@@ -39,7 +39,7 @@ describe('the peer transport in a failover', () => {
     await until(() => bound().length === 2, 'the POST');
   });
 
-  it('PEER-I11: a peer without the feature gets a bound proposal neither on its stream nor at /raft', async (t) => {
+  it('PEER-I11: a term-bound proposal is sent neither on the stream nor to /raft of a peer without failover support', async (t) => {
     const posts: unknown[] = [];
     const { a, b } = await pair(t);
     b.server.on(

@@ -22,7 +22,7 @@ describe('dns-resolver: search domains of resolv.conf', () => {
     ],
   ];
   for (const [settings, name, expected] of cases) {
-    it(`${JSON.stringify(settings.slice(0, 40))}, ${name.slice(0, 10)}`, () => {
+    it(`with ${JSON.stringify(settings.slice(0, 40))}, lists the names to query for ${name.slice(0, 10)}`, () => {
       assert.deepEqual(searchedNames(name, settings), expected);
     });
   }

@@ -25,7 +25,7 @@ describe('collections near the memory limit', () => {
     assert.deepEqual(collections(700, 'minor'), { minor: 0, major: 0 });
   });
 
-  it('buffers that die young -> no full collection', () => {
+  it('short-lived buffers trigger no full garbage collection', () => {
     assert.deepEqual(collections(1000, 'minor'), { minor: 30, major: 0 });
   });
 

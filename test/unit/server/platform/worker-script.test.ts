@@ -19,7 +19,7 @@ function install(t: TestContext) {
 }
 
 describe('worker script', () => {
-  it('the same version installed again -> starts', async (t) => {
+  it('the worker starts after its script is reinstalled with the same content', async (t) => {
     const { path, script } = install(t);
     rmSync(path);
     writeFileSync(path, SOURCE);

@@ -54,7 +54,7 @@ async function twoProxies(namespace = '') {
 
 describe('proxy: leased keys', () => {
   for (const namespace of ['', 'shop/']) {
-    it(`PROXY-I10 read from memory until any proxy writes, in namespace "${namespace}"`, async () => {
+    it(`PROXY-I10 a leased key is served from the cache until any proxy writes it, in namespace "${namespace}"`, async () => {
       const { bench, one, two, claimed } = await twoProxies(namespace);
       let value = '';
       for (const writer of [two, one, two]) {

@@ -35,7 +35,7 @@ describe('the revision bump of a restore', () => {
     assert.deepEqual(choose([original], 40, BILLION), { bump: BILLION, log: '' });
   });
 
-  it('BACKUP-I14: a second restore, to any point -> above the revisions of the first', () => {
+  it('BACKUP-I14: a second restore to any point raises the bump above the revisions of the first restore', () => {
     for (const revision of [20, 40, 50]) {
       const { bump, log } = choose([original, ...restored], revision, BILLION);
       assert.equal(bump, 2 * BILLION);
@@ -43,7 +43,7 @@ describe('the revision bump of a restore', () => {
     }
   });
 
-  it('BACKUP-I14: several members, restored to the same point with a new token -> above the first', () => {
+  it('BACKUP-I14: restoring several members to the same point with a new cluster token raises the bump', () => {
     assert.equal(choose([original, ...restored], 40, BILLION, 'c').bump, 2 * BILLION);
   });
 
@@ -51,7 +51,7 @@ describe('the revision bump of a restore', () => {
     assert.equal(choose([original], 20, 7).bump, 35);
   });
 
-  it('BACKUP-I14: a member that is restored after its peers started -> their bump, and a warning', () => {
+  it('BACKUP-I14: a member restored after its peers have started keeps their bump, and logs a warning', () => {
     const { bump, log } = choose([original, ...restored], 40, BILLION, 'b');
     assert.equal(bump, BILLION);
     assert.match(log, /may go back.*--bump-revision 2000000000 /);

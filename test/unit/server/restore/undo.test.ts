@@ -65,7 +65,7 @@ async function startCluster() {
 }
 
 describe('undo', () => {
-  it('UNDO-I1, UNDO-I2: with concurrent writers and interruptions, for 60 seeds', async () => {
+  it('UNDO-I1, UNDO-I2: reverts keys without overwriting concurrent writes, even if interrupted (60 seeds)', async () => {
     for (let seed = 1; seed <= 60; seed++) {
       const [cluster, random] = [await startCluster(), new SeededRandom(seed)];
       await cluster.call(LeaseService.methods.LeaseGrant, { ID: 7n, TTL: 9000 });

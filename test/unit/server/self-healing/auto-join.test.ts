@@ -25,7 +25,7 @@ function join(text: string, { isLeader = true, hasLearner = false } = {}) {
 }
 
 describe('auto-join', () => {
-  it('CARE-I12: a listed URL -> added as a learner', async () => {
+  it('CARE-I12: a peer URL in --auto-join-urls is added as a learner', async () => {
     const { added, response } = join(URL);
     assert.equal(await response, 'd4');
     assert.deepEqual(added, [{ id: 0xd4n, peerURLs: [URL], isLearner: true }]);
@@ -45,7 +45,7 @@ describe('auto-join', () => {
     });
   }
 
-  it('the flag is rejected without auto-rejoin, which auto-repair implies', async () => {
+  it('--auto-join-urls requires --auto-rejoin or --auto-repair-interval', async () => {
     await assert.rejects(load({ argv: [`--auto-join-urls=${URL}`] }), /requires --auto-rejoin/);
     for (const flag of ['--auto-rejoin', '--auto-repair-interval=1h']) {
       const { config } = await load({ argv: [`--auto-join-urls=${URL}`, flag] });

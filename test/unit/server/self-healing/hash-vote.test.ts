@@ -82,7 +82,7 @@ describe('hash vote', () => {
     assert.deepEqual([isConfirmed, agreeing], [true, [2n]]);
   });
 
-  it('CARE-I14: a disputed member with an empty keyspace yields to a majority only', async (t) => {
+  it('CARE-I14: a diverged member with an empty keyspace is repaired only from a majority', async (t) => {
     const own = await open(t, { value: 'diverged' });
     const peers = [await open(t), await open(t)];
     assert.deepEqual((await vote(own, peers, ['2'])).donors, [2n, 3n]);

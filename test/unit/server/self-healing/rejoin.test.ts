@@ -142,7 +142,7 @@ async function start(scene: Scene) {
 }
 
 describe('Rejoin: an empty member with auto-rejoin', () => {
-  it('CARE-I5: all peers are empty -> echoes the proposed ID, and awaits the creator', async () => {
+  it('CARE-I5: if all peers are empty, echoes the proposed cluster ID and waits for the first member to bootstrap', async () => {
     const { outcome, log, rejoin } = await start({ a: 'empty', b: 'empty' });
     const report = {
       member: hexId(OLD_ID),
@@ -154,7 +154,7 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     assert.match(log, /waiting for a to create the cluster/);
   });
 
-  it('CARE-I5: a peer has seen an election -> it keeps its ID only in the cluster that it saw proposed', async () => {
+  it('CARE-I5: after a peer has seen an election, keeps its member ID only if it saw that cluster ID proposed', async () => {
     const scene = { a: 'empty', b: 'down', later: { a: {}, b: {} } } as const;
     const expected = await start({ ...scene, cluster: DRAWN });
     assert.deepEqual([expected.outcome, expected.cluster], [OLD_ID, DRAWN]);
@@ -163,19 +163,19 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     assert.equal((await start({ a: {}, b: 'empty', hasLeader: false })).outcome, 'waits');
   });
 
-  it('CARE-I5: no peer has data, and one has bootstrapped -> it takes that cluster ID', async () => {
+  it('CARE-I5: adopts the cluster ID of a peer that has bootstrapped, if no peer has data', async () => {
     const { outcome, cluster } = await start({ a: 'empty', b: UNUSED, cluster: EARLIER });
     assert.deepEqual([outcome, cluster], [OLD_ID, EARLIER]);
     assert.equal((await start({ a: 'empty', b: 'etcd' })).cluster, DERIVED);
     assert.equal((await start({ a: UNUSED, b: UNUSED, clusterOfB: EARLIER })).outcome, 'waits');
   });
 
-  it('CARE-I5: the only running peer has joined, and has received nothing -> it does not bootstrap', async () => {
+  it('CARE-I5: does not bootstrap if the only running peer has joined a cluster but received nothing', async () => {
     const scene = { a: 'empty', b: UNUSED, cluster: EARLIER, isJoining: true } as const;
     assert.equal((await start(scene)).outcome, 'waits');
   });
 
-  it('CARE-I5: a restored peer has seen no election -> it does not bootstrap', async () => {
+  it('CARE-I5: does not bootstrap if a restored peer has not yet seen an election', async () => {
     for (const a of [{ ...UNUSED, hasData: true }, { term: 1 }])
       assert.equal((await start({ a, b: 'empty', hasLeader: false })).outcome, 'waits');
   });
@@ -232,7 +232,7 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     assert.deepEqual([denied.outcome, denied.rejoins], [error, 0]);
   });
 
-  it('fstab names a volume that is not mounted -> it does not report that it is empty', async () => {
+  it('does not report itself as empty while a volume in fstab is unmounted', async () => {
     const disks = { unmounted: () => ['/mnt/etcd'] };
     const { outcome, rejoin } = await start({ a: 'empty', b: 'empty', disks });
     assert.deepEqual([outcome, rejoin.report()], ['waits', undefined]);
@@ -242,7 +242,7 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
 describe('Rejoin: an empty member that the running cluster does not list', () => {
   const scene = { a: {}, b: {}, isUnlisted: true, autoJoinUrls: NAMES.map(urlOf) };
 
-  it('CARE-I12: --auto-join-urls lists it -> it asks to be added, and starts with that ID', async () => {
+  it('CARE-I12: asks to be added and starts with the assigned ID, if its URL is in --auto-join-urls', async () => {
     const { outcome, texts } = await start(scene);
     assert.deepEqual([outcome, [...texts]], [NEW_ID, [`join ${urlOf('c')}`]]);
     const waiting = await start({ ...scene, hasLeader: false });
@@ -250,7 +250,7 @@ describe('Rejoin: an empty member that the running cluster does not list', () =>
     assert.match(waiting.log, /no leader has agreed to add it as a learner/);
   });
 
-  it('CARE-I12: the flag does not list it -> it fails to start', async () => {
+  it('CARE-I12: fails to start if its URL is not in --auto-join-urls', async () => {
     const { outcome, rejoins } = await start({ ...scene, autoJoinUrls: [urlOf('a')] });
     assert.match(String(outcome), /run etcdctl member add/);
     assert.equal(rejoins, 0);

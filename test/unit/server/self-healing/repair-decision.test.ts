@@ -19,7 +19,7 @@ function count(ballots: Ballot[], own: Partial<OwnBallot> = {}) {
 }
 
 describe('countBallots', () => {
-  it('CARE-I1: two independent voters have another hash -> they are donors; one alone is a dissenter', () => {
+  it('CARE-I1: two independent voters that agree on another hash become repair sources; one alone does not', () => {
     assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222)]).donors, [2n, 3n]);
     for (const third of [ballot(3n, 333), ballot(4n, 222)]) {
       const { donors, dissenters, isConfirmed } = count([ballot(2n, 222), third]);
@@ -27,13 +27,13 @@ describe('countBallots', () => {
     }
   });
 
-  it('CARE-I6: a copy neither outvotes a member nor confirms its source', () => {
+  it('CARE-I6: a member whose data was copied from a peer neither outvotes a member nor confirms that peer', () => {
     assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222, { isCopy: true })]).donors, []);
     assert.equal(count([ballot(2n, 222), ballot(3n, 111, { isCopy: true })]).isConfirmed, false);
     assert.equal(count([ballot(2n, 111), ballot(3n, 222)], { isCopy: true }).isConfirmed, false);
   });
 
-  it('CARE-I6: all voters agree -> copies are confirmed, as in a cluster that grew from one member', () => {
+  it('CARE-I6: copied data is confirmed if all voters agree, as in a cluster that grew from one member', () => {
     const copies = [ballot(2n, 111, { isCopy: true }), ballot(3n, 111, { isCopy: true })];
     assert.equal(count(copies).isConfirmed, true);
     assert.equal(count(copies.slice(1)).isConfirmed, false);
@@ -50,14 +50,14 @@ describe('countBallots', () => {
     assert.deepEqual(count(third(222, 'unsupported')).donors, []);
   });
 
-  it('CARE-I7: a majority with a lower applied index or revision -> no donors', () => {
+  it('CARE-I7: a majority with a lower applied index or revision is not used as a repair source', () => {
     for (const report of [{ appliedIndex: 9 }, { revision: 4 }]) {
       const { donors, dissenters } = count([ballot(2n, 222, report), ballot(3n, 222, report)]);
       assert.deepEqual([donors, dissenters], [[], [2n, 3n]]);
     }
   });
 
-  it('CARE-I7: as many entries applied but a lower revision -> a dissenter; fewer entries -> it lags', () => {
+  it('CARE-I7: a peer with a lower revision counts as disagreeing, unless it merely lags', () => {
     assert.deepEqual(count([ballot(2n, undefined, { revision: 4 })]).dissenters, [2n]);
     const lagging = ballot(2n, undefined, { revision: 4, appliedIndex: 9 });
     assert.deepEqual(count([lagging]).dissenters, []);

@@ -24,12 +24,12 @@ function commitOf(entries: Entry[], { voters = [SELF, OTHER], vote = OTHER } = {
 }
 
 describe('last voter', () => {
-  it('STORAGE-I18: a follower has the removal of the only other voter -> it is committed', () => {
+  it('STORAGE-I18: a follower commits a pending entry that removes the only other voter', () => {
     const put = (index: number) => Entry.create({ index, term: 2 });
     assert.equal(commitOf([change(5, ADD, OTHER), put(6), change(7, REMOVE, OTHER), put(8)]), 7);
   });
 
-  it('STORAGE-I18: anything else -> the commit index stays', () => {
+  it("STORAGE-I18: the commit index is unchanged unless a follower's next conf change removes the only other voter", () => {
     const removal = change(6, REMOVE, OTHER);
     assert.equal(commitOf([removal], { voters: [SELF, OTHER, THIRD] }), 5);
     assert.equal(commitOf([removal], { voters: [OTHER, THIRD] }), 5);

@@ -48,7 +48,7 @@ describe('keeping corrupt and diverged data', () => {
     assert.deepEqual(readdirSync(wal), ['damaged', 'damaged.2']);
   });
 
-  it('CARE-I9: a rehearsal leaves everything in place, also when a file cannot be moved', (t) => {
+  it('CARE-I9: rehearseQuarantine leaves all files in place, even if one cannot be moved', (t) => {
     const { wal, fill, tree, files } = setUp(t);
     fill();
     const before = tree();
@@ -61,7 +61,7 @@ describe('keeping corrupt and diverged data', () => {
     assert.deepEqual(tree(), before);
   });
 
-  it('CARE-I8: each saved state gets a new file; one that fails leaves none', async (t) => {
+  it('CARE-I8: quarantineState writes a new file each time, and leaves no file if it fails', async (t) => {
     const { root: dataDir, tree } = setUp(t);
     const save = (text: string) =>
       quarantineState(

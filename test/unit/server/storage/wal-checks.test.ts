@@ -39,7 +39,7 @@ describe('WAL checks: advice for a leftover backend next to a restored WAL', () 
     });
   }
 
-  it('other errors stay as they are', () => {
+  it('withRestoreAdvice returns unrelated errors unchanged', () => {
     const other = new TypeError('x');
     assert.equal(withRestoreAdvice(other, { member: '/m', wal: '/w' }), other);
   });

@@ -68,30 +68,30 @@ function read(key: string, isAllowed: boolean, token: string | undefined = TOKEN
 }
 
 describe('auth check', () => {
-  it('a write that its user may do, done; one that it may not, not done -> accepted', () => {
+  it('accepts a permitted write that was applied, and a forbidden write that was not', () => {
     assert.deepEqual(rules(DONE, put('a', 'ann')), []);
     assert.deepEqual(rules({}, put('b', 'ann')), []);
   });
 
-  it('a write that its user may not do, or may not any more, done -> widened', () => {
+  it('reports auth-widened if a write without a current permission was applied', () => {
     assert.deepEqual(rules(DONE, put('b', 'ann')), ['auth-widened']);
     assert.deepEqual(rules(DONE, put('a', 'bob')), ['auth-widened']);
     assert.deepEqual(rules(DONE, put('a', 'ann', REVISION - 1)), ['auth-widened']);
     assert.deepEqual(rules(DONE, put('a', '', 0)), ['auth-widened']);
   });
 
-  it('a write that its user may do, not done -> narrowed', () => {
+  it('reports auth-narrowed if a permitted write was not applied', () => {
     assert.deepEqual(rules({}, put('a', 'ann')), ['auth-narrowed']);
   });
 
-  it('answers that no moment of the call explains -> broken', () => {
+  it("reports auth-calls if a read is allowed or denied contrary to the user's permissions", () => {
     const good = [read('a', true), read('b', false)];
     assert.deepEqual(rules({ calls: good }), []);
     const bad = [read('b', true), read('a', false), read('a', true, 'another')];
     assert.deepEqual(rules({ calls: bad }), Array(3).fill('auth-calls'));
   });
 
-  it('a token of a user who has another password by now -> good for nothing', () => {
+  it("reports auth-calls if a token is accepted after its user's password has changed", () => {
     const request = { name: 'ann', password: '', hashedPassword: '' };
     const change = logged({ kind: 'authUserChangePassword', request });
     const late = { ...read('a', true), from: 10, to: 11 };
@@ -99,7 +99,7 @@ describe('auth check', () => {
     assert.deepEqual(rules({ calls: [late] }, change), ['auth-calls']);
   });
 
-  it('a login with a password that the user does not have -> broken', () => {
+  it('reports auth-calls if a login succeeds with a wrong password', () => {
     const login = (password: string): AuthCall => ({
       ...read('a', true, undefined),
       asked: { kind: 'login', name: 'ann', password },
@@ -108,7 +108,7 @@ describe('auth check', () => {
     assert.deepEqual(rules({ calls: [login('ann1')] }), ['auth-calls']);
   });
 
-  it('a member that holds other users -> broken', () => {
+  it('reports auth-state if a member stores other users than expected', () => {
     const seen = [{ member: 'm1', index: 9, text: '[]' }];
     assert.deepEqual(rules({ seen }), ['auth-state']);
   });

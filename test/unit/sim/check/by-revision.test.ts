@@ -72,16 +72,16 @@ function searchRules(operations: Operation[]): string[] {
   return checkBySearch(operations, { stepsMax: 1000 }).violations.map(({ rule }) => rule);
 }
 
-describe('by revision: reads', () => {
+describe('checkByRevision: reads', () => {
   const writes = [wrote(1, '1', 2), wrote(3, '2', 3)];
   const truth = history(ONE, TWO);
 
-  it('what was there, at the header or at the revision asked for -> accepted', () => {
+  it('accepts a read that matches the state at its header revision or requested revision', () => {
     const old = read(7, 3, ONE, range(2));
     assert.deepEqual(rules([...writes, read(5, 3, TWO), old], truth), []);
   });
 
-  it('a value that was not there -> result', () => {
+  it('reports a "result" violation if a read does not match the state at its revision', () => {
     assert.deepEqual(rules([...writes, read(5, 3, ONE)], truth), ['result']);
     assert.deepEqual(rules([...writes, read(5, 3, ONE, range(3))], truth), ['result']);
     assert.deepEqual(rules([...writes, read(5, 4, TWO)], truth), ['result']);
@@ -89,7 +89,7 @@ describe('by revision: reads', () => {
     assert.deepEqual(searchRules([...writes, read(5, 3, ONE)]), ['linearizable', 'linearizable']);
   });
 
-  it('an older state than was acknowledged or watched -> real-time, unless serializable', () => {
+  it('reports a "real-time" violation for a stale read, unless it is serializable', () => {
     assert.deepEqual(rules([...writes, read(5, 2, ONE)], truth), ['real-time']);
     assert.deepEqual(rules([...writes, read(5, 2, ONE, range(0, true))], truth), []);
     const unseen = [wrote(1, '1', 2), failed(3, put('2')), read(5, 2, ONE)];
@@ -97,30 +97,30 @@ describe('by revision: reads', () => {
     assert.deepEqual(rules(unseen, truth, [{ at: 4, revision: 3 }]), ['real-time']);
   });
 
-  it('a state from before the write was called -> nobody made it', () => {
+  it('reports a "caused" violation if a value is read before its write was invoked', () => {
     const early = [wrote(1, '1', 2), read(3, 3, TWO), failed(5, put('2'))];
     assert.deepEqual(rules(early, truth), ['caused']);
     assert.deepEqual(searchRules(early), ['linearizable', 'linearizable']);
   });
 });
 
-describe('by revision: writes', () => {
-  it('an acknowledged write that is not in history -> durable', () => {
+describe('checkByRevision: writes', () => {
+  it('reports a "durable" violation if an acknowledged write is missing from the history', () => {
     const lost = [wrote(1, '1', 2), wrote(3, '2', 3)];
     assert.deepEqual(rules(lost, history(ONE)), ['durable']);
   });
 
-  it('two writes with one revision -> one of them is lost', () => {
+  it('reports a lost write if two writes are acknowledged with the same revision', () => {
     const both = [wrote(1, '1', 2), wrote(3, '2', 2)];
     assert.deepEqual(rules(both, history(ONE)), ['durable', 'real-time', 'one-cause']);
   });
 
-  it('a write before what was seen when it was called -> real-time', () => {
+  it('reports a "real-time" violation if a later write gets a lower revision', () => {
     const swapped = [wrote(1, '2', 3), wrote(3, '1', 2)];
     assert.deepEqual(rules(swapped, history(ONE, TWO)), ['real-time']);
   });
 
-  it('an unknown write -> once or never', () => {
+  it('allows a write with an unknown outcome to take effect at most once', () => {
     const unknown = [wrote(1, '1', 2), failed(3, put('2'))];
     assert.deepEqual(rules(unknown, history(ONE)), []);
     assert.deepEqual(rules(unknown, history(ONE, TWO)), []);
@@ -128,7 +128,7 @@ describe('by revision: writes', () => {
     assert.deepEqual(rules(unknown, history(ONE, TWO, again)), ['once', 'caused']);
   });
 
-  it('unknown deletes -> each explains one revision at most', () => {
+  it('attributes at most one revision to each delete with an unknown outcome', () => {
     const remove: Request = { kind: 'delete', span: ALL_KEYS };
     const truth = history(ONE, undefined, row('3', 4), undefined);
     const writes = [wrote(1, '1', 2), wrote(5, '3', 4)];
@@ -136,7 +136,7 @@ describe('by revision: writes', () => {
     assert.deepEqual(rules([...writes, failed(3, remove)], truth), ['caused']);
   });
 
-  it('a refused write that took effect -> caused', () => {
+  it('reports a "caused" violation if a rejected write took effect', () => {
     const refused: Outcome = {
       kind: 'refused',
       returned: 4,
@@ -147,7 +147,7 @@ describe('by revision: writes', () => {
     assert.deepEqual(rules(operations, history(ONE, TWO)), ['caused']);
   });
 
-  it('a txn that is answered by the wrong branch, or applied by half -> violation', () => {
+  it('reports a txn that takes the wrong branch or is only partly applied', () => {
     const txn: Request = {
       kind: 'txn',
       compares: [{ key: 'a', target: 'value', relation: '=', operand: '1' }],
@@ -172,7 +172,7 @@ describe('by revision: writes', () => {
   });
 });
 
-describe('by revision: leases', () => {
+describe('checkByRevision: leases', () => {
   const grant = op(1, { kind: 'grant', lease: 7n, ttlSeconds: 5 }, 1, { kind: 'grant' });
   const writes = ['a', 'b'].map((key, i) => {
     const request: Request = { kind: 'put', key, value: key, lease: 7n };
@@ -181,14 +181,14 @@ describe('by revision: leases', () => {
   const rows = ['a', 'b'].map((key, i) => [{ key, row: row(key, 2 + i, { lease: 7n }) }]);
   const removal = (key: string): Change => ({ key, row: undefined });
 
-  it('all keys of a lease go at once -> it expired', () => {
+  it('treats the deletion of all keys of a lease in one revision as its expiry', () => {
     const truth = timeline(...rows, [removal('a'), removal('b')]);
     const { violations, causes } = checkByRevision([grant, ...writes], truth);
     assert.deepEqual(violations, []);
     assert.equal(causes.get(4)?.kind, 'expiry');
   });
 
-  it('only some of them go, or one after another, or there was no grant -> caused', () => {
+  it('reports an expiry that is partial, spans revisions, or is of a lease never granted', () => {
     const first = timeline(...rows, [removal('a')]);
     assert.deepEqual(rules([grant, ...writes], first), ['caused']);
     const split = timeline(...rows, [removal('a')], [removal('b')]);
@@ -197,12 +197,12 @@ describe('by revision: leases', () => {
     assert.deepEqual(rules(writes, truth), ['caused']);
   });
 
-  it('a revocation that leaves keys -> result', () => {
+  it('reports a "result" violation if a revocation does not delete the keys of the lease', () => {
     const revoked = op(9, { kind: 'revoke', lease: 7n }, 3, { kind: 'revoke' });
     assert.deepEqual(rules([grant, ...writes, revoked], timeline(...rows)), ['result']);
   });
 
-  it('a revocation of a lease whose keys another deletes at its revision -> accepted', () => {
+  it("accepts a revocation at the revision in which another request deleted the lease's keys", () => {
     const remove: Request = { kind: 'delete', span: ALL_KEYS };
     const deleted = op(7, remove, 4, { kind: 'delete', deleted: 2, previous: undefined });
     const revoked = op(9, { kind: 'revoke', lease: 7n }, 4, { kind: 'revoke' });
@@ -211,7 +211,7 @@ describe('by revision: leases', () => {
   });
 });
 
-describe('by revision: the history itself', () => {
+describe('checkByRevision: malformed histories', () => {
   for (const [what, truth, rule] of [
     [
       'a gap',
@@ -223,12 +223,12 @@ describe('by revision: the history itself', () => {
     ['a wrong creation', history(ONE, { ...TWO, createRevision: 3 }), 'history'],
     ['a deletion of nothing', history(undefined), 'history'],
   ] as const) {
-    it(`${what} -> ${rule}`, () => {
+    it(`reports a "${rule}" violation for ${what}`, () => {
       assert.ok(rules([], truth).includes(rule));
     });
   }
 
-  it('a key that changes twice at once -> history', () => {
+  it('reports a "history" violation if a key changes twice in one revision', () => {
     const change = { key: 'a', row: ONE };
     assert.ok(rules([failed(1, put('1'))], timeline([change, change])).includes('history'));
   });
@@ -240,21 +240,21 @@ describe('compactions', () => {
     failed(called, request, { kind: 'refused', returned: called + 1, error });
   const problems = (...operations: Operation[]): number => checkCompactions(operations).length;
 
-  it('a range below an answered compaction -> has to fail, unless serializable', () => {
+  it('requires a range below an acknowledged compaction to fail, unless it is serializable', () => {
     assert.equal(problems(compacted, read(3, 9, undefined, range(4))), 1);
     assert.equal(problems(compacted, read(3, 9, undefined, range(5))), 0);
     assert.equal(problems(compacted, read(3, 9, undefined, range(4, true))), 0);
     assert.equal(problems(compacted, refused(3, range(4), COMPACTED)), 0);
   });
 
-  it('refused as compacted what nobody compacted -> violation', () => {
+  it('reports a "compacted" error for a revision that was not compacted', () => {
     assert.equal(problems(compacted, refused(3, range(5), COMPACTED)), 1);
     assert.equal(problems(refused(3, range(4), COMPACTED)), 1);
     assert.equal(problems(compacted, refused(3, { kind: 'compact', revision: 5 }, COMPACTED)), 0);
     assert.equal(problems(compacted, refused(3, { kind: 'compact', revision: 6 }, COMPACTED)), 1);
   });
 
-  it('refused as future what was seen -> violation, unless serializable', () => {
+  it('reports a "future revision" error for a known revision, unless the read is serializable', () => {
     assert.equal(problems(compacted, refused(3, range(9), FUTURE_REVISION)), 1);
     assert.equal(problems(compacted, refused(3, range(10), FUTURE_REVISION)), 0);
     assert.equal(problems(compacted, refused(3, range(9, true), FUTURE_REVISION)), 0);

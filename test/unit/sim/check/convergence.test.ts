@@ -5,7 +5,7 @@ import { allOf, hasCaughtUp, hasOneLeader } from '../../../sim/check/convergence
 const member = { name: 'a', term: 2, leader: 'a', appliedIndex: 9, revision: 5 };
 const settled = allOf(hasOneLeader, hasCaughtUp);
 
-it('convergence: one leader, all caught up -> nothing to wait for', () => {
+it('a cluster has converged if it has one leader and all members have caught up', () => {
   assert.equal(settled([member, { ...member, name: 'b' }]), undefined);
 });
 
@@ -14,11 +14,11 @@ for (const [why, other] of [
   [/in term 3/, { term: 3 }],
   [/b is at 8 of 9/, { appliedIndex: 8 }],
 ] as const) {
-  it(`convergence: ${why.source} -> waits for it`, () => {
+  it(`a cluster that has not converged reports the reason: ${why.source}`, () => {
     assert.match(settled([member, { ...member, name: 'b', ...other }]) ?? '', why);
   });
 }
 
-it('convergence: nobody leads -> waits', () => {
+it('a cluster without a leader has not converged', () => {
   assert.equal(settled([{ ...member, leader: undefined }]), 'there is no leader');
 });

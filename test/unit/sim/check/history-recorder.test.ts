@@ -5,7 +5,7 @@ import { HistoryRecorder } from '../../../sim/check/history-recorder.ts';
 import { matched } from '../../../sim/check/matching.ts';
 import { isDefiniteFailure } from '../../../sim/check/refusal.ts';
 
-it('recorder: events in one order, what is open is unknown, by call', () => {
+it('HistoryRecorder lists operations in call order, and pending ones have an unknown outcome', () => {
   const recorder = new HistoryRecorder();
   const first = recorder.call(1, { kind: 'revoke', lease: 1n });
   const second = recorder.call(2, { kind: 'revoke', lease: 2n });
@@ -24,13 +24,13 @@ it('recorder: events in one order, what is open is unknown, by call', () => {
   assert.equal(recorder.history()[0]?.outcome.kind, 'refused');
 });
 
-it('matching: as many places as possible, no candidate twice', () => {
+it('matched finds a maximum matching that uses no candidate twice', () => {
   assert.deepEqual(matched([['x', 'y'], ['x']]), ['y', 'x']);
   assert.deepEqual(matched([['x'], ['x']]), ['x', undefined]);
   assert.deepEqual(matched([['x', 'y'], ['y', 'z'], ['x']]), ['y', 'z', 'x']);
 });
 
-it('refusals: what was checked is definite, what may be in the log is not', () => {
+it('isDefiniteFailure is true only for errors after which the write cannot have been applied', () => {
   for (const text of ['requested lease not found', 'request is too large', 'too many requests']) {
     assert.equal(isDefiniteFailure(`etcdserver: ${text}`), true);
   }

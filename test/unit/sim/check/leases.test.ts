@@ -23,37 +23,37 @@ function rules(facts: LeaseFact[], bounds = {}): string[] {
 }
 
 describe('lease check', () => {
-  it('gone in time -> accepted', () => {
+  it('accepts a lease that expires on time', () => {
     assert.deepEqual(rules([granted, fact('gone', 5100)]), []);
     assert.deepEqual(rules([granted, fact('gone', 6200)]), []);
     assert.deepEqual(rules([granted, kept, fact('gone', 9500)]), []);
   });
 
-  it('gone, or said to be, before its time -> early', () => {
+  it('reports lease-early if a lease expires or is not found before its TTL has elapsed', () => {
     assert.deepEqual(rules([granted, fact('gone', 5099)]), ['lease-early']);
     assert.deepEqual(rules([granted, fact('missing', 5099)]), ['lease-early']);
     assert.deepEqual(rules([granted, kept, fact('gone', 7999)]), ['lease-early']);
     assert.deepEqual(rules([granted, fact('gone', 5000)], { earlyMs: 100 }), []);
   });
 
-  it('renewed when it was gone -> early', () => {
+  it('reports lease-early if a lease is renewed after it has expired', () => {
     const late: LeaseFact = { ...granted, sentMs: 6000, answeredMs: 6100 };
     assert.deepEqual(rules([granted, fact('gone', 5500), late]), ['lease-early']);
   });
 
-  it('gone early because somebody revokes it -> accepted; if he asks later -> early', () => {
+  it('accepts the early deletion of a lease only if a revoke request was sent before it', () => {
     const revoking = (sentMs: number): LeaseFact => ({ lease: 1n, kind: 'revoking', sentMs });
     assert.deepEqual(rules([granted, revoking(300), fact('gone', 400)]), []);
     assert.deepEqual(rules([granted, revoking(500), fact('gone', 400)]), ['lease-early']);
   });
 
-  it('there too long -> late, whether it goes or stays', () => {
+  it('reports lease-late if a lease outlives its TTL by more than the tolerance', () => {
     assert.deepEqual(rules([granted, fact('gone', 6201)]), ['lease-late']);
     assert.deepEqual(rules([granted, fact('alive', 6201)]), ['lease-late']);
     assert.deepEqual(rules([granted, fact('missing', 9000)]), []);
   });
 
-  it('a keep-alive that may have arrived, or an election -> lives longer, not shorter', () => {
+  it('allows, but does not require, a later expiry after an election or an unacknowledged keep-alive', () => {
     const maybe: LeaseFact = { lease: 1n, kind: 'maybeRenewed', untilMs: 4000, ttlMs: 5000 };
     assert.deepEqual(rules([granted, maybe, fact('gone', 10_000)]), []);
     assert.deepEqual(rules([granted, maybe, fact('gone', 5100)]), []);
@@ -70,14 +70,14 @@ describe('lease check', () => {
     assert.deepEqual(rules([granted, fact('revoked', 3001), kept]), []);
   });
 
-  it('expired, although its holder sends renewals in time -> lost', () => {
+  it('reports lease-lost if a lease expires although its holder renews it in time', () => {
     const held = [granted, fact('held', 200)];
     assert.deepEqual(rules(held), []);
     assert.deepEqual(rules([...held, fact('gone', 5100)]), ['lease-lost']);
     assert.deepEqual(rules([...held, fact('missing', 5100)]), ['lease-lost']);
   });
 
-  it('leases are apart', () => {
+  it('checks each lease independently of the others', () => {
     const other: LeaseFact = { ...granted, lease: 2n };
     assert.deepEqual(rules([other, { lease: 1n, kind: 'missing', atMs: 300 }]), []);
   });
@@ -94,14 +94,14 @@ describe('lease keys', () => {
     outcome: { kind: 'answered', returned: 2, revision: 3, result: { kind: 'revoke' } },
   } as const;
 
-  it('a revoked lease has keys no more -> accepted, else a violation', () => {
+  it('reports a violation if a revoked lease still has keys', () => {
     assert.deepEqual(checkLeaseKeys([revoked], new Timeline([put, gone])), []);
     assert.equal(checkLeaseKeys([revoked], new Timeline([put])).length, 1);
     const back = { revision: 4, changes: [{ key: 'a', row: { ...row, modRevision: 4 } }] };
     assert.equal(checkLeaseKeys([revoked], new Timeline([put, gone, back])).length, 1);
   });
 
-  it('an expiry -> a fact with its time', () => {
+  it('expiryFacts records each lease expiry with the time of its revision', () => {
     const causes = new Map([[3, { kind: 'expiry', lease: 1n, keys: new Set(['a']) } as const]]);
     assert.deepEqual(
       expiryFacts(causes, (revision) => revision * 10),

@@ -11,7 +11,7 @@ function rules(observe: (facts: RaftFacts) => void): string[] {
   return facts.violations.map(({ rule }) => rule);
 }
 
-describe('raft facts', () => {
+describe('raft safety checks', () => {
   it('election safety: two leaders of one term -> violation, one leader twice -> none', () => {
     assert.deepEqual(
       rules((facts) => {
@@ -30,7 +30,7 @@ describe('raft facts', () => {
     );
   });
 
-  it('log matching: one index and term with two contents, or two pasts -> violation', () => {
+  it('log matching: reports entries with the same index and term but different data or predecessors', () => {
     assert.deepEqual(
       rules((facts) => {
         facts.logged('a', entry(2, 1), 1);
@@ -53,7 +53,7 @@ describe('raft facts', () => {
     }
   });
 
-  it('commits own term: a leader raises its commit index to an older entry -> violation', () => {
+  it('reports a leader that advances its commit index to an entry of an older term', () => {
     assert.deepEqual(
       rules((facts) => facts.committed('a', 2, 7, 2)),
       [],
@@ -89,7 +89,7 @@ describe('raft facts', () => {
     assert.deepEqual(twice(true, 3), []);
   });
 
-  it('leader completeness: a leader without what earlier terms applied -> violation', () => {
+  it('leader completeness: reports a leader that lacks an entry applied in an earlier term', () => {
     const lead = (term: number, log: { firstIndex: number; has?: number }): string[] =>
       rules((facts) => {
         facts.applied('a', entry(1, 1), 2);

@@ -19,7 +19,7 @@ const STATE: ReplicaState = {
 };
 
 describe('replicas', () => {
-  it('hashes: equal or of other revisions -> accepted, different -> violation', () => {
+  it('checkHashes reports different hashes only at the same revision and compact revision', () => {
     const hash = { member: 'm1', revision: 5, compactRevision: 2, hash: 77 };
     const other = { ...hash, member: 'm2' };
     assert.deepEqual(checkHashes([hash, other]), []);
@@ -28,7 +28,7 @@ describe('replicas', () => {
     assert.equal(checkHashes([hash, { ...other, hash: 78 }]).length, 1);
   });
 
-  it('settled states: equal to each other and to the truth -> accepted', () => {
+  it('checkReplicas accepts replicas that match each other and the history', () => {
     assert.deepEqual(checkReplicas([STATE, { ...STATE, member: 'm2' }], TIMELINE), []);
   });
 
@@ -38,7 +38,7 @@ describe('replicas', () => {
     ['with other leases', { leases: [] }],
     ['compacted elsewhere', { compactRevision: 2 }],
   ] as const) {
-    it(`settled states: one ${what} -> violation`, () => {
+    it(`checkReplicas reports the replica that differs: ${what}`, () => {
       const odd: ReplicaState = { ...STATE, member: 'm2', ...difference };
       const found = checkReplicas([STATE, odd], TIMELINE);
       assert.equal(found.length, 1);
@@ -46,12 +46,12 @@ describe('replicas', () => {
     });
   }
 
-  it('settled states: equal, but not the truth -> violation', () => {
+  it('checkReplicas reports replicas that match each other but not the history', () => {
     const wrong = { ...STATE, rows: [] };
     assert.equal(checkReplicas([wrong, { ...wrong, member: 'm2' }], TIMELINE).length, 2);
   });
 
-  it('steps: by one or none -> accepted, a gap or a step back -> violation', () => {
+  it('RevisionSteps reports a member whose revision skips a value or decreases', () => {
     const steps = new RevisionSteps();
     for (const revision of [2, 3, 3, 4]) steps.applied('m1', revision);
     steps.restored('m1', 2);

@@ -24,7 +24,7 @@ function verdict(...operations: SearchOperation<Step>[]): string {
   return search(REGISTER, operations, 10_000).verdict;
 }
 
-describe('search', () => {
+describe('linearizability search', () => {
   it('a write seen after its return -> linearizable', () => {
     assert.equal(verdict(at(1, 2, { write: 1 }), at(3, 4, { read: 1 })), 'linearizable');
   });
@@ -39,7 +39,7 @@ describe('search', () => {
     assert.equal(verdict(write, at(2, 3, { read: 1 }), at(4, 5, { read: 0 })), 'violated');
   });
 
-  it('an unknown write -> seen late, or never, or gone again only by another write', () => {
+  it('a write with an unknown outcome may take effect late or never, but cannot be undone', () => {
     const unknown = at(1, Infinity, { write: 1 });
     const late = [at(2, 3, { read: 0 }), at(4, 5, { read: 1 })] as const;
     assert.equal(verdict(unknown, ...late), 'linearizable');
@@ -47,7 +47,7 @@ describe('search', () => {
     assert.equal(verdict(unknown, ...late, at(6, 7, { read: 0 })), 'violated');
   });
 
-  it('two unknown writes alike -> each happens once', () => {
+  it('two identical writes with unknown outcomes each take effect at most once', () => {
     const unknown = [at(1, Infinity, { write: 1 }), at(2, Infinity, { write: 1 })] as const;
     const reset = (from: number): SearchOperation<Step>[] => [
       at(from, from + 1, { read: 1 }),
@@ -57,11 +57,11 @@ describe('search', () => {
     assert.equal(verdict(...unknown, ...reset(10), ...reset(20), ...reset(30)), 'violated');
   });
 
-  it('an unknown write before its call -> violated', () => {
+  it('reports a violation if a value is read before its write was invoked', () => {
     assert.equal(verdict(at(1, 2, { read: 1 }), at(3, Infinity, { write: 1 })), 'violated');
   });
 
-  it('hints that mislead -> the same verdicts', () => {
+  it('misleading ordering hints do not change the result', () => {
     const operations = [
       { ...at(1, 9, { write: 1 }), hint: 9 },
       { ...at(2, 9, { write: 2 }), hint: 1 },
@@ -73,14 +73,14 @@ describe('search', () => {
     assert.equal(verdict(...operations, at(10, 11, { read: 0 })), 'violated');
   });
 
-  it('too few steps -> undecided, never linearizable', () => {
+  it('returns "undecided" if the step limit is reached', () => {
     const operations = Array.from({ length: 12 }, (_, i) => at(i, 100, { write: i }));
     const stale = [...operations, at(200, 201, { read: 77 })];
     assert.equal(search(REGISTER, stale, 500).verdict, 'undecided');
     assert.equal(search(REGISTER, stale, 500_000).verdict, 'violated');
   });
 
-  it('what is stuck is named', () => {
+  it('returns the operation that cannot be linearized', () => {
     const stale = at(3, 4, { read: 0 });
     assert.equal(search(REGISTER, [at(1, 2, { write: 1 }), stale], 100).stuck, stale);
   });

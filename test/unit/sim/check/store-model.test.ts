@@ -22,7 +22,7 @@ const VIEW = new MapView(
 );
 
 describe('store model', () => {
-  it('put: over a key -> next version, created when it was, previous shown', () => {
+  it('a put on an existing key increments its version, keeps its create revision and returns the old value', () => {
     const { changes, result } = applied(VIEW, { kind: 'put', key: 'a', value: 'z', lease: 4n }, 9);
     const after = row('z', { modRevision: 9, version: 4, lease: 4n });
     assert.deepEqual(changes, [{ key: 'a', row: after }]);
@@ -32,7 +32,7 @@ describe('store model', () => {
     });
   });
 
-  it('delete: of a span -> each key in order, none for nothing', () => {
+  it('a range delete removes the keys in order, and changes nothing if none matches', () => {
     const { changes, result } = applied(VIEW, { kind: 'delete', span: ALL_KEYS }, 9);
     assert.deepEqual(changes, [
       { key: 'a', row: undefined },
@@ -42,13 +42,13 @@ describe('store model', () => {
     assert.deepEqual(applied(VIEW, { kind: 'delete', span: oneKey('c') }, 9).changes, []);
   });
 
-  it('revoke: the keys of that lease go', () => {
+  it('a revocation deletes the keys attached to the lease', () => {
     assert.deepEqual(applied(VIEW, { kind: 'revoke', lease: 7n }, 9).changes, [
       { key: 'b', row: undefined },
     ]);
   });
 
-  it('txn: later parts see earlier ones', () => {
+  it('an operation in a txn sees the writes of earlier operations', () => {
     const request: Request = {
       kind: 'txn',
       compares: [],
@@ -84,7 +84,7 @@ describe('store model', () => {
     });
   }
 
-  it('span: one key, an end, no end', () => {
+  it('a single-key span includes only its key, and ALL_KEYS includes even the empty key', () => {
     assert.equal(isOneKey(oneKey('a')), true);
     assert.equal(isOneKey({ from: 'a', end: 'b' }), false);
     assert.deepEqual(

@@ -87,28 +87,28 @@ function rulesOf(
 }
 
 describe('watch check: one session', () => {
-  it('all that happened, in any grouping of whole revisions -> accepted', () => {
+  it('accepts a complete event sequence, however whole revisions are batched', () => {
     assert.deepEqual(rulesOf([events(2), events(3, 4), bookmark(4), events(5, 6)]), []);
     assert.deepEqual(rulesOf([events(2, 3), bookmark(3)]), []);
     assert.equal(checkSession(session([events(2, 3)]), TRUTH).next, 4);
     assert.equal(checkSession(session([events(2, 3, 4), bookmark(4)]), TRUTH).next, 5);
   });
 
-  it('a revision is left out -> reliable', () => {
+  it('reports a "reliable" violation if a revision is skipped', () => {
     assert.deepEqual(rulesOf([events(2), events(4)]), ['reliable']);
   });
 
-  it('events in the wrong order -> reliable', () => {
+  it('reports a "reliable" violation if events are out of order', () => {
     assert.deepEqual(rulesOf([events(3), events(2)]), ['reliable']);
     const swapped = { ...events(3), events: eventsAt(3).reverse() };
     assert.deepEqual(rulesOf([events(2), swapped]), ['reliable']);
   });
 
-  it('an event twice -> unique', () => {
+  it('reports a "unique" violation for a duplicate event', () => {
     assert.deepEqual(rulesOf([events(2), events(2)]), ['unique']);
   });
 
-  it('a revision in two responses -> atomic, but not as fragments that were asked for', () => {
+  it('reports an "atomic" violation if a revision is split, unless into requested fragments', () => {
     const [first, second] = eventsAt(3).map((event) => ({ ...events(), events: [event] }));
     assert.ok(first !== undefined && second !== undefined);
     assert.deepEqual(rulesOf([events(2), first, second]), ['atomic']);
@@ -121,7 +121,7 @@ describe('watch check: one session', () => {
     assert.equal(checkSession(session([events(2), fragment], asking), TRUTH).next, 3);
   });
 
-  it('an event that never happened, or shows another row -> true', () => {
+  it('reports an event that is not in the history, or has a wrong key-value', () => {
     const wrong = eventsAt(2).map((event) => ({ ...event, revision: 3 }));
     assert.deepEqual(rulesOf([{ ...events(), events: wrong }]), ['true']);
     const [event] = eventsAt(2);
@@ -130,16 +130,16 @@ describe('watch check: one session', () => {
     assert.deepEqual(rulesOf([{ ...events(), events: [forged] }]), ['true']);
   });
 
-  it('a bookmark before its events, or behind them -> bookmarkable, ordered', () => {
+  it('reports a progress notification that is ahead of the delivered events, or lags them', () => {
     assert.deepEqual(rulesOf([events(2), bookmark(3), events(3)]), ['bookmarkable']);
     assert.deepEqual(rulesOf([events(2, 3), bookmark(2)]), ['ordered']);
   });
 
-  it('a header that is older than its events -> ordered', () => {
+  it('reports an "ordered" violation if a header revision is lower than that of its events', () => {
     assert.deepEqual(rulesOf([{ ...events(2, 3), revision: 2 }]), ['ordered']);
   });
 
-  it('a wrong, missing or unwanted previous key -> previous', () => {
+  it('reports a wrong, missing or unrequested prev_kv', () => {
     const change = (previous: WatchEvent['previous']): WatchResponse => ({
       ...events(),
       events: eventsAt(5).map((event) => ({ ...event, previous })),
@@ -151,7 +151,7 @@ describe('watch check: one session', () => {
     assert.deepEqual(rulesOf([events(2, 3)], { asksPrevious: false }), ['previous']);
   });
 
-  it('a previous key that may be compacted -> accepted without', () => {
+  it('accepts a missing prev_kv if it may have been compacted', () => {
     const bare = eventsAt(3).map((event) => ({ ...event, previous: undefined }));
     const late = session([{ ...events(), events: bare }], { startRevision: 3 });
     const compactions = new Compactions([COMPACTED_AT_4]);
@@ -159,7 +159,7 @@ describe('watch check: one session', () => {
     assert.deepEqual(rules(checkSession(late, { ...TRUTH, compactions }).violations), []);
   });
 
-  it('filters, spans and a start that is left to the server -> what they let through', () => {
+  it('expects only the events that match the filter, key range and implicit start revision', () => {
     assert.deepEqual(
       expectedEvents({ span: ALL_KEYS, sees: 'deletes' }, TIMELINE, 2).map(({ key }) => key),
       ['b'],
@@ -174,7 +174,7 @@ describe('watch check: one session', () => {
     assert.deepEqual(rulesOf([], { ...fields, responses: [created, ofA(2)] }), ['true']);
   });
 
-  it('canceled for a compaction that overtook it -> accepted, for one that did not -> canceled', () => {
+  it('accepts a cancellation for compaction only if the watcher lags the compact revision', () => {
     const canceled: WatchResponse = { kind: 'canceled', at: 12, revision: 0, compactRevision: 4 };
     const compactions = new Compactions([COMPACTED_AT_4]);
     const check = (responses: WatchResponse[], truth = { ...TRUTH, compactions }): string[] =>
@@ -185,7 +185,7 @@ describe('watch check: one session', () => {
     assert.deepEqual(check([events(2), canceled, events(3)]), ['canceled']);
   });
 
-  it('what it has seen is a sighting', () => {
+  it('sightingsOf returns the time and header revision of each response', () => {
     assert.deepEqual(sightingsOf(session([events(2)])), [
       { at: 9, revision: 1 },
       { at: 10, revision: 6 },
@@ -193,20 +193,20 @@ describe('watch check: one session', () => {
   });
 });
 
-describe('watch check: a subscription', () => {
+describe('watch check: across reconnections', () => {
   const first = session([events(2, 3)]);
   const second = session([events(4, 5, 6)], { startRevision: 4 });
 
-  it('goes on where it was, and sees all -> accepted', () => {
+  it('accepts a watch that resumes at the next revision and receives all events', () => {
     assert.deepEqual(checkSubscription([first, second], TRUTH, 6), []);
   });
 
-  it('goes on elsewhere -> resumable', () => {
+  it('reports a "resumable" violation if a resumed watch skips a revision', () => {
     const skipping = session([events(5, 6)], { startRevision: 5 });
     assert.deepEqual(rules(checkSubscription([first, skipping], TRUTH)), ['resumable']);
   });
 
-  it('is never sent the rest -> reliable', () => {
+  it('reports a "reliable" violation if the last events are never delivered', () => {
     assert.deepEqual(rules(checkSubscription([first], TRUTH, 6)), ['reliable']);
     assert.deepEqual(rules(checkSubscription([first], TRUTH, 3)), []);
     const silent = session([], { startRevision: 0, responses: [] });

@@ -18,18 +18,18 @@ function cellsOf(name: string): string[] {
 }
 
 describe(FLAGS_PAGE, () => {
-  it('is up to date', () => {
+  it('the generated flags page is up to date', () => {
     assert.ok(readFileSync(join(ROOT, FLAGS_PAGE), 'utf8') === flagsPage(), 'run npm run generate');
   });
 
-  it('has a row of four cells for every flag', () => {
+  it('the flags page has a row of four cells for every flag', () => {
     assert.deepEqual(
       FLAG_NAMES.filter((name) => cellsOf(name).length !== 4),
       [],
     );
   });
 
-  it('gives the variable, the default, and a YAML key that differs from the name', () => {
+  it("the flags page lists each flag's environment variable, default and differing YAML key", () => {
     const [, variable, fallback, description = ''] = cellsOf('auto-tls');
     assert.deepEqual([variable, fallback], ['`ETCD_AUTO_TLS`', '`false`']);
     assert.match(
@@ -38,7 +38,7 @@ describe(FLAGS_PAGE, () => {
     );
   });
 
-  it('sets as code what Markdown would take for markup', () => {
+  it('the flags page puts text that looks like markup in backticks', () => {
     assert.match(cellsOf('data-dir')[3] ?? '', / `<name>\.etcd` /);
   });
 });

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { propertyName, serviceName, typeName } from '../../../../tools/codegen/names.ts';
 
 describe('names in generated code', () => {
-  it('propertyName: camel case, acronyms at the start stay', () => {
+  it('propertyName converts to camel case, and keeps leading acronyms', () => {
     const names = {
       range_end: 'rangeEnd',
       member_ID: 'memberID',
@@ -19,13 +19,13 @@ describe('names in generated code', () => {
     }
   });
 
-  it('typeName: the last part, unless another package has the same', () => {
+  it('typeName uses the unqualified name, with a prefix if it collides across packages', () => {
     assert.equal(typeName('etcdserverpb.RangeRequest.SortOrder'), 'SortOrder');
     assert.equal(typeName('raftpb.Snapshot'), 'Snapshot');
     assert.equal(typeName('walpb.Snapshot'), 'WalSnapshot');
   });
 
-  it('serviceName: apart from a message of the same name', () => {
+  it('serviceName appends "Service", to avoid a collision with a message name', () => {
     assert.equal(serviceName('etcdserverpb.Lease'), 'LeaseService');
   });
 });

@@ -98,7 +98,7 @@ for (const via of ['leader', 'follower'] as const) {
       assert.equal(await renew(sim, endpoint), 0);
     });
 
-    it("leadership moves while LeaseTimeToLive waits for apply -> the new leader's response", async (t) => {
+    it("LeaseTimeToLive returns the new leader's response if leadership moves while it waits for apply", async (t) => {
       const { sim, leader, other, [via]: endpoint } = await start();
       const { member } = leader.process;
       const lookups = t.mock.method(member.lessor, 'timeToLive').mock;

@@ -82,7 +82,7 @@ for (const [type, algorithm, signatureError] of KEY_TYPES) {
 
     const versions = type === 'RSA' ? (['TLSv1.2', 'TLSv1.3'] as const) : (['TLSv1.3'] as const);
     for (const maxVersion of versions) {
-      it(`TLS-I3: client chains over ${maxVersion}, one TLS record at a time`, async () => {
+      it(`TLS-I3: accepts and rejects the same client chains as Go over ${maxVersion}, sent one TLS record at a time`, async () => {
         const found: Record<string, string | undefined> = {};
         const expected: Record<string, string | undefined> = {};
         let seconds = 0;
@@ -109,7 +109,7 @@ for (const [type, algorithm, signatureError] of KEY_TYPES) {
       });
     }
 
-    it('TLS-I5: server chains of dialled peers', async () => {
+    it('TLS-I5: accepts and rejects the same server chains as Go when dialling a peer', async () => {
       const found: Record<string, string | undefined> = {};
       const expected: Record<string, string | undefined> = {};
       for (const [name, chain] of Object.entries(chains)) {

@@ -50,7 +50,7 @@ describe('http remote cluster', () => {
     ]);
   });
 
-  it('/version', async () => {
+  it('parses the server and cluster versions from /version', async () => {
     const body = '{"etcdserver":"3.5.30","etcdcluster":"3.5.0"}';
     const versions = await withServer(responding(body), (remote, url) =>
       remote.versions(url, 1000),

@@ -21,7 +21,7 @@ function recorded(style: Partial<LogStyle> = {}) {
 const STAMP = zapTime(NOON_MS);
 
 describe('logger: json', () => {
-  it('level, ts, caller, msg, then the fields, in one line', () => {
+  it('writes one line with level, ts, caller and msg, followed by the fields', () => {
     const { logger, lines } = recorded();
     logger.info('ready to serve', { address: '127.0.0.1:2379', 'took-ms': 1.5, ok: true });
     assert.deepEqual(lines, [
