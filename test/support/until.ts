@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 /** Only a failing test waits this long, so it is far above what a busy machine needs. */
-const TIMEOUT_MS = 60_000;
+export const TIMEOUT_MS = 60_000;
 const POLL_MS_MAX = 250;
 
 /**

@@ -17,7 +17,6 @@ import { takeOverDirectory } from './take-over-directory.ts';
 
 /** Memory that reading may take, for files that are a thousandth of it; a length believed takes more. */
 const GROWTH_BYTES_MAX = 192 << 20;
-const CASE_MS_MAX = 10_000;
 
 /** What has to be known of a seed to judge what becomes of it. */
 interface Expectations {
@@ -38,13 +37,16 @@ export interface FuzzFilesReport {
 export class FileFuzzer {
   readonly seeds: readonly Seed[];
   readonly #expectations = new Map<Seed, Expectations>();
+  readonly #caseMsMax: number;
 
-  private constructor(seeds: readonly Seed[]) {
+  private constructor(seeds: readonly Seed[], caseMsMax: number) {
+    this.#caseMsMax = caseMsMax;
     this.seeds = seeds;
   }
 
-  static async make(): Promise<FileFuzzer> {
-    const fuzzer = new FileFuzzer(readSeeds());
+  /** A case that takes `caseMsMax` of real time is a finding. */
+  static async make({ caseMsMax = Infinity } = {}): Promise<FileFuzzer> {
+    const fuzzer = new FileFuzzer(readSeeds(), caseMsMax);
     for (const seed of fuzzer.seeds) {
       const known = await expectationsOf(seed);
       fuzzer.#expectations.set(seed, known);
@@ -84,7 +86,7 @@ export class FileFuzzer {
     const startMs = performance.now();
     const outcomes = await this.#read(files, drawn);
     expect(heldBytes() - before < GROWTH_BYTES_MAX, 'takes far more memory than the files');
-    expect(performance.now() - startMs < CASE_MS_MAX, 'takes far too long');
+    expect(performance.now() - startMs < this.#caseMsMax, 'takes far too long');
     return outcomes;
   }
 

@@ -19,7 +19,7 @@ export async function fuzzFiles(args: string[]): Promise<void> {
     },
   });
   const seed = Number(values.seed ?? Date.now() % 0x1_0000_0000);
-  const fuzzer = await FileFuzzer.make();
+  const fuzzer = await FileFuzzer.make({ caseMsMax: 10_000 });
   if (values.case !== undefined) {
     const drawn = drawCase(seed, Number(values.case), fuzzer.seeds);
     console.log(describeCase(drawn));

@@ -1,6 +1,8 @@
 /** Time that moves only when a test says so, and turns of the real event loop. */
+
 import type { Clock } from '../../../src/base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../../src/base/ports/scheduler.ts';
+import { TIMEOUT_MS } from '../until.ts';
 
 interface Task {
   dueMs: number;
@@ -60,9 +62,9 @@ export class ManualTime implements Clock, Scheduler {
   }
 }
 
-/** Resolves when `isSo` holds: what real sockets have to bring about. Rejects after some seconds. */
+/** Polls `isSo` in every turn, for conditions that depend on real sockets. */
 export async function until(isSo: () => boolean, what: string): Promise<void> {
-  const endMs = Date.now() + 5000;
+  const endMs = Date.now() + TIMEOUT_MS;
   while (!isSo()) {
     if (Date.now() > endMs) throw new TypeError(`never came: ${what}`);
     await new Promise((resolve) => setImmediate(resolve));
