@@ -43,7 +43,7 @@ async function readWindow(
 ): Promise<Partial<BackupResponse>> {
   const listedMs = ports.member.clock.wallMs();
   const store = openStore(location);
-  const catalog = await loadCatalog(store).finally(() => store.close());
+  const catalog = await loadCatalog(store).finally(() => void store.close());
   const history = ownHistory(historiesOf(catalog), ports);
   const [oldest, newest] = [history?.snapshots[0], history?.snapshots.at(-1)];
   const end = history && endOf(history);
