@@ -50,4 +50,4 @@ jobs:
 
       # Root is for system packages, network namespaces and mounts. Ubuntu's chromium is a snap.
       - name: Run the gate
-        run: sudo env "PATH=$PATH" "ETCD_BIN_DIR=$ETCD_BIN_DIR" CHROMIUM=/usr/bin/google-chrome .ci/run ${{ matrix.steps }}
+        run: sudo env "PATH=$PATH" "ETCD_BIN_DIR=$ETCD_BIN_DIR" CHROMIUM=/usr/bin/google-chrome .ci/run ${{ matrix.steps || '--all' }}
