@@ -12,12 +12,12 @@ jobs:
   ci:
     name: etcd ${{ matrix.etcd }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 60
+    timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { etcd: v3.7.1, steps: "" }
+          - { etcd: v3.7.1, steps: --all }
           - { etcd: v3.6.14, steps: --live }
           - { etcd: v3.5.30, steps: --live }
     steps:
@@ -50,4 +50,4 @@ jobs:
 
       # Root is for system packages, network namespaces and mounts. Ubuntu's chromium is a snap.
       - name: Run the gate
-        run: sudo env "PATH=$PATH" "ETCD_BIN_DIR=$ETCD_BIN_DIR" CHROMIUM=/usr/bin/google-chrome .ci/run ${{ matrix.steps || '--all' }}
+        run: sudo env "PATH=$PATH" "ETCD_BIN_DIR=$ETCD_BIN_DIR" CHROMIUM=/usr/bin/google-chrome .ci/run ${{ matrix.steps }}
