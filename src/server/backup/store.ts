@@ -27,7 +27,7 @@ export interface BackupStore {
   read(name: string): AsyncIterable<Uint8Array>;
   /** Succeeds if the file does not exist. */
   remove(name: string): Promise<void>;
-  /** Resolves when the calls in flight have completed or failed. Never rejects. */
+  /** Never rejects. A store from `openStore` also waits for its calls in flight. */
   close(): Promise<void>;
 }
 
