@@ -88,8 +88,8 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'transfers-without-quorum',
-    file: STALLED_LEADER,
-    text: '2 * votes <= others.length + 1',
+    file: 'src/server/member/peers/successor.ts',
+    text: '2 * votes <= voters',
     replacement: 'false',
     breaks: 'a stalled leader steps down although no successor can be elected',
   },

@@ -6,7 +6,9 @@
  * `sync-ms`.
  */
 import { goDurationText } from '../../base/go-duration.ts';
+import type { MemberId } from '../../base/ids.ts';
 import { nameOf } from '../cluster/member.ts';
+import { chooseSuccessor, connectedVoters } from '../member/peers/successor.ts';
 import { transferLeadership } from '../member/tasks/async-calls.ts';
 import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 import type { TaskPorts } from '../member/tasks/task-ports.ts';
@@ -118,27 +120,25 @@ export class SlowDisk implements PeriodicTask {
   async #moveLeader(took: string): Promise<void> {
     const { member, peers, callPeer, logger } = this.#ports;
     const committed = member.raft.committedIndex;
-    const asked = member.cluster.members
-      .filter(({ id, isLearner }) => !isLearner && id !== member.raft.id)
-      .filter(({ id }) => peers.activeSince(id) !== undefined)
-      .map(async (voter) => ({
-        voter,
-        ms: await callPeer(voter, 'sync-ms', '').then(Number, () => Infinity),
-      }));
-    const [best] = (await Promise.all(asked))
-      .filter(
-        ({ voter, ms }) =>
-          ms < this.#thresholdMs / 2 && (member.raft.matchOf(voter.id) ?? 0) >= committed,
-      )
-      .sort((a, b) => a.ms - b.ms);
+    const reported = new Map<MemberId, number>();
+    await Promise.all(
+      connectedVoters(member, peers).map(async (voter) =>
+        reported.set(voter.id, await callPeer(voter, 'sync-ms', '').then(Number, () => Infinity)),
+      ),
+    );
+    const latencyMs = (id: MemberId): number => reported.get(id) ?? Infinity;
+    const best = chooseSuccessor(member, peers, {
+      accepts: (id, match) => match >= committed && latencyMs(id) < this.#thresholdMs / 2,
+      latencyMs,
+    });
     if (best === undefined)
       throw new RepairError(
         'no up-to-date voter reports an fsync latency below half of --slow-disk-threshold',
       );
-    const fields = { to: nameOf(best.voter), took, 'takes-there': goDurationText(best.ms) };
+    const fields = { to: nameOf(best), took, 'takes-there': goDurationText(latencyMs(best.id)) };
     logger.warn('transferring leadership, since WAL fsync is slow on this member', fields);
     this.#cooldownUntilMs = member.clock.monotonicMs() + COOLDOWN_MS;
-    await transferLeadership(member, best.voter.id);
+    await transferLeadership(member, best.id);
     this.#transfers++;
   }
 }

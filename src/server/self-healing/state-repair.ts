@@ -16,6 +16,7 @@
 import type { MemberId } from '../../base/ids.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
+import { chooseSuccessor } from '../member/peers/successor.ts';
 import { transferLeadership } from '../member/tasks/async-calls.ts';
 import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 import type { TaskPorts } from '../member/tasks/task-ports.ts';
@@ -342,7 +343,7 @@ export class StateRepair implements PeriodicTask {
    */
   async #stepDown(): Promise<void> {
     const { member, peers, logger } = this.#ports;
-    const to = this.#donors.find((id) => peers.activeSince(id) !== undefined);
+    const to = chooseSuccessor(member, peers, { accepts: (id) => this.#donors.includes(id) })?.id;
     if (!member.raft.isLeader || to === undefined) return;
     member.raft.resync.cancel();
     await transferLeadership(member, to).catch((error: unknown) =>

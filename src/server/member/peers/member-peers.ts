@@ -21,6 +21,7 @@ import type { Leadership } from './leadership.ts';
 import { PeerLinks } from './peer-links.ts';
 import type { PromoteAtLeader, ReconfigurationDone } from './reconfiguration.ts';
 import type { Removal } from './removal.ts';
+import { chooseSuccessor } from './successor.ts';
 
 /** The member, as {@link MemberPeers} needs it. */
 export interface PeersOwner {
@@ -100,8 +101,8 @@ export class MemberPeers {
    * the latest after an election timeout, when raft aborts the transfer.
    */
   async handOver(): Promise<void> {
-    const to = this.#owner.raft.isLeader ? this.#successor() : undefined;
-    if (to === undefined) return;
+    const to = chooseSuccessor(this.#owner, this.#ports.transport)?.id;
+    if (to === undefined || !this.#owner.raft.isLeader) return;
     await new Promise<void>((resolve) => {
       const timer = this.#ports.scheduler.after(this.#electionTimeoutMs, resolve);
       this.moveLeader(to, () => {
@@ -137,24 +138,6 @@ export class MemberPeers {
     this.atLeader.stop();
     this.leaderWait.release();
     this.#transfers.stop();
-  }
-
-  /** Prefers a voter in state `replicate`: one that needs a snapshot cannot catch up in time. */
-  #successor(): MemberId | undefined {
-    const { cluster, raft } = this.#owner;
-    const voters = cluster.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
-    const following = voters.filter((id) => raft.status.progressOf(id)?.state === 'replicate');
-    return this.#longestConnected(following) ?? this.#longestConnected(voters);
-  }
-
-  #longestConnected(ids: readonly MemberId[]): MemberId | undefined {
-    let longest: { readonly id: MemberId; readonly sinceMs: number } | undefined;
-    for (const id of ids) {
-      const sinceMs = this.#ports.transport.activeSince(id);
-      if (sinceMs === undefined || sinceMs >= (longest?.sinceMs ?? Infinity)) continue;
-      longest = { id, sinceMs };
-    }
-    return longest?.id;
   }
 
   #promote(id: MemberId, token: string | undefined, done: ReconfigurationDone): void {

@@ -7,11 +7,11 @@
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
-import type { Cluster } from '../../cluster/cluster.ts';
 import { type ClusterMember, nameOf } from '../../cluster/member.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import type { MemberNode } from '../node/member-node.ts';
 import type { TransferDone } from '../peers/leader-transfer.ts';
+import { chooseSuccessor, connectedVoters, type LeaderView } from '../peers/successor.ts';
 import type { CallPeer } from '../tasks/task-ports.ts';
 import { type Stall, type StallDetectorOptions, stallFields } from './stall-detector.ts';
 
@@ -26,8 +26,8 @@ const RETRY_TIMEOUTS_MAX = 32;
 
 export interface StalledLeaderPorts {
   readonly member: {
-    readonly raft: Pick<MemberNode, 'id' | 'isLeader' | 'lastIndex' | 'matchOf' | 'status'>;
-    readonly cluster: Pick<Cluster, 'members'>;
+    readonly raft: Pick<MemberNode, 'isLeader' | 'lastIndex' | 'status'>;
+    readonly cluster: LeaderView['cluster'];
     moveLeader(to: MemberId, done: TransferDone): void;
   };
   readonly peers: Pick<PeerActivity, 'activeSince'>;
@@ -53,7 +53,7 @@ export class StalledLeader {
   readonly #electionTicks: number;
   readonly #electionTimeoutMs: number;
   readonly #ports: StalledLeaderPorts;
-  /** The last index of the raft log at each tick of the past election timeout, oldest first. */
+  /** The last index of the raft log at each tick of the lag that a voter may have, oldest first. */
   readonly #lastIndexes: LogIndex[] = [];
   #episode: Episode | undefined;
 
@@ -67,7 +67,9 @@ export class StalledLeader {
   tick(stall: Stall | undefined): void {
     const { raft } = this.#ports.member;
     this.#lastIndexes.push(raft.lastIndex);
-    if (this.#lastIndexes.length > this.#electionTicks) this.#lastIndexes.shift();
+    // An entry waits for two syncs of a voter: the one in flight, and its own.
+    const lagTicks = (2 * (this.#episode?.ticks ?? 0)) / WAIT_RATIO_MIN;
+    this.#lastIndexes.splice(0, this.#lastIndexes.length - this.#electionTicks - lagTicks);
     if (stall === undefined || !raft.isLeader) {
       this.#episode = undefined;
       return;
@@ -85,13 +87,8 @@ export class StalledLeader {
     if (successor !== undefined) this.#transfer(successor, stall, episode);
   }
 
-  get #otherVoters(): ClusterMember[] {
-    const { cluster, raft } = this.#ports.member;
-    return cluster.members.filter(({ id, isLearner }) => !isLearner && id !== raft.id);
-  }
-
   #askVoters({ waitsMs }: Episode): void {
-    for (const voter of this.#otherVoters) {
+    for (const voter of connectedVoters(this.#ports.member, this.#ports.peers)) {
       this.#ports.callPeer(voter, 'wait-ms', '').then(
         (text) => waitsMs.set(voter.id, Number(text)),
         () => waitsMs.delete(voter.id),
@@ -104,25 +101,16 @@ export class StalledLeader {
     // etcd does not serve `wait-ms`. Such a voter qualifies once the others had time to respond.
     const unknownMs = episode.ticks > this.#electionTicks ? this.#electionTimeoutMs / 2 : Infinity;
     const waitMs = (id: MemberId): number => episode.waitsMs.get(id) ?? unknownMs;
-    const match = (id: MemberId): LogIndex => member.raft.matchOf(id) ?? 0;
-    const waitMsMax = Math.min(stall.durationMs / WAIT_RATIO_MIN, this.#electionTimeoutMs - 1);
-    const others = this.#otherVoters;
-    const healthy = others.filter(
-      ({ id }) =>
-        peers.activeSince(id) !== undefined &&
-        match(id) >= (this.#lastIndexes[0] ?? 0) &&
-        waitMs(id) <= waitMsMax,
-    );
+    const waitMsMax = stall.durationMs / WAIT_RATIO_MIN;
     // Voting needs a WAL write. An idle WAL may be on the hung disk, so require recent progress.
     const canVote =
       stall.stage !== 'WAL' && member.raft.status.persistedIndex > episode.persistedIndex;
-    const votes = healthy.length + Number(canVote);
-    if (2 * votes <= others.length + 1) return undefined;
-    const lastTry = (id: MemberId): number => episode.tried.lastIndexOf(id);
-    return healthy.sort(
-      ({ id: a }, { id: b }) =>
-        lastTry(a) - lastTry(b) || waitMs(a) - waitMs(b) || match(b) - match(a),
-    )[0];
+    return chooseSuccessor(member, peers, {
+      accepts: (id, match) => match >= (this.#lastIndexes[0] ?? 0) && waitMs(id) <= waitMsMax,
+      latencyMs: waitMs,
+      quorum: canVote ? 'with leader' : 'without leader',
+      tried: episode.tried,
+    });
   }
 
   #transfer(to: ClusterMember, stall: Stall, episode: Episode): void {

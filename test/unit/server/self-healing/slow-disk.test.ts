@@ -15,8 +15,7 @@ function leaderWithFollowers(...othersMs: [number, number]) {
       isLeader: true,
       committedIndex: 1,
       lastIndex: 1,
-      status: { persistedIndex: 1 },
-      matchOf: () => 1,
+      status: { id: 2n, persistedIndex: 1, progressOf: () => ({ match: 1 }) },
     },
     moveLeader: (to: bigint, done: () => void) => [moves.push(to), done()],
   };

@@ -8,6 +8,8 @@ import { RecordingLogger } from '../../../../support/recording-logger.ts';
 interface Peer {
   waitMs?: number;
   match?: number;
+  /** Entries by which it follows a log that grows by one at each tick. */
+  lag?: number;
   isEtcd?: boolean;
   isDown?: boolean;
   isLearner?: boolean;
@@ -20,12 +22,14 @@ async function attempts(peers: Peer[], stage: Stage = 'WAL', isIdle = false): Pr
     return { id: BigInt(at + 1), isLearner, name: '', peerURLs: [], clientURLs: [] };
   });
   const raft = {
-    id: 1n,
     isLeader: true,
     lastIndex: 100,
-    matchOf: (id: bigint) => peer(id).match ?? 100,
-    status: { transferee: 0n, persistedIndex: 1 } as RaftStatusView,
+    status: { id: 1n, transferee: 0n, persistedIndex: 1 } as RaftStatusView,
   };
+  const progressOf = (id: bigint) => ({
+    match: peer(id).match ?? raft.lastIndex - (peer(id).lag ?? 0),
+  });
+  Object.assign(raft.status, { progressOf });
   const seen: string[] = [];
   let durationMs = 1000;
   const leader = new StalledLeader(
@@ -45,6 +49,7 @@ async function attempts(peers: Peer[], stage: Stage = 'WAL', isIdle = false): Pr
     },
   );
   for (; durationMs <= 10_000; durationMs += 100) {
+    raft.lastIndex++;
     leader.tick({ stage, durationMs });
     if (!isIdle) Object.assign(raft.status, { persistedIndex: 2 });
     await Promise.resolve();
@@ -65,11 +70,18 @@ describe('stalled leader', () => {
     assert.equal((await attempts([{ waitMs: 700 }, { waitMs: 600 }]))[0], '3 at 2800');
   });
 
+  it('NODE-I33: the longer the stall, the slower and further behind a needed voter may be', async () => {
+    const first = async (slow: Peer) => (await attempts([slow, {}]))[0];
+    assert.equal(await first({ waitMs: 600, lag: 12 }), '3 at 2400');
+    assert.equal(await first({ waitMs: 2000, lag: 40 }), '3 at 8000');
+    assert.equal(await first({ lag: 40 }), '3 at 7100');
+  });
+
   it('NODE-I33: etcd members become transfer targets one election timeout later', async () => {
     assert.equal((await attempts([{ isEtcd: true }, { isEtcd: true }]))[0], '2 at 2000');
   });
 
-  for (const unfit of [{ waitMs: 1000 }, { match: 99 }, { isDown: true }, { isLearner: true }]) {
+  for (const unfit of [{ waitMs: 2600 }, { match: 99 }, { isDown: true }, { isLearner: true }]) {
     it(`NODE-I33: one of two peers is ${JSON.stringify(unfit)} -> a transfer only if the leader's WAL makes progress`, async () => {
       assert.deepEqual(await attempts([unfit, {}]), []);
       assert.deepEqual(await attempts([unfit, {}], 'backend', true), []);
