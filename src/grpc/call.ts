@@ -36,8 +36,6 @@ export interface Call {
   charge?: (bytes: number) => void;
   /** Whether the call was completed by a disconnect, cancellation, deadline or abort. */
   readonly cancelled: boolean;
-  /** Set if the server itself has submitted this call a second time. */
-  isRepeat?: boolean;
   /** Calls `listener` once on cancellation, or now if already cancelled. One listener per call. */
   onCancel(listener: () => void): void;
   /** Calls `listener` once when the call completes, for any reason. One listener per call. */

@@ -72,6 +72,11 @@ export function propose(
   return { kind: 'appended', index, term: state.term };
 }
 
+export function acceptsProposals(state: RaftState): boolean {
+  const { role, leader } = state;
+  return role.name === 'leader' ? dropReason(state, role) === undefined : leader !== NO_MEMBER;
+}
+
 /** Proposes a configuration change. Only one may be pending at a time. */
 export function proposeConfChange(state: RaftState, change: ConfChange): ProposeOutcome {
   const { role } = state;

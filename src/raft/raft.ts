@@ -22,10 +22,12 @@ import { configurationOf, confStateOf } from './configuration.ts';
 import { campaign, countOwnVote, forgetLeader, tick } from './election.ts';
 import type { EntryId } from './entry-buffer.ts';
 import { RaftError } from './errors.ts';
+import { broadcastHeartbeat } from './heartbeat.ts';
 import { applyConfChange, maybeLeaveJoint } from './membership.ts';
 import type { RaftOptions, RaftPorts } from './options.ts';
 import type { ProgressState } from './progress.ts';
 import {
+  acceptsProposals,
   appendQueuedConfChanges,
   type ProposeOutcome,
   propose,
@@ -136,6 +138,11 @@ export class Raft {
     return propose(this.#state, payloads, isBound);
   }
 
+  /** Whether {@link propose} would append or forward its entries now. */
+  get acceptsProposals(): boolean {
+    return acceptsProposals(this.#state);
+  }
+
   proposeConfChange(change: ConfChange): ProposeOutcome {
     return proposeConfChange(this.#state, change);
   }
@@ -180,6 +187,12 @@ export class Raft {
     const { role } = this.#state;
     assert(role.name === 'leader', 'only a leader sends heartbeats');
     return role.reads.nextNumber();
+  }
+
+  /** Sends this leader's heartbeats now, in addition to those of its ticks. */
+  sendHeartbeats(): void {
+    const { role } = this.#state;
+    if (role.name === 'leader') broadcastHeartbeat(this.#state, role);
   }
 
   /** The highest heartbeat number of this term that a quorum has echoed; 0 unless leader. */

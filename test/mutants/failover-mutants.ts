@@ -2,16 +2,19 @@
 import type { Edit, Mutant } from './mutant.ts';
 
 const NODE = 'src/server/member/node';
-const LOST = `${NODE}/lost-proposals.ts`;
-const PENDING = `${NODE}/pending-proposals.ts`;
+const WRITE = 'src/server/member/writes/write.ts';
+const WRITES = 'src/server/member/writes/writes.ts';
 const RAFT = 'src/raft/proposals.ts';
 const THREAD_PUTS = 'src/server/api/relayed/thread-puts.ts';
 const TERM_CHECK = 'if (isBound && message.term !== state.term) return;';
 
+/** For a mutant that looks for lost writes in each turn, which must not schedule the next one. */
+const NO_WAKE: Edit = { file: WRITES, text: 'this.#ports.events.work.emit();', replacement: '' };
+
 /** Runs `statement` in each turn, before lost writes are proposed. */
 function beforeOffer(statement: string): Edit {
-  const text = 'lost.offerTo(raft,';
-  return { file: `${NODE}/member-node.ts`, text, replacement: `${statement} ${text}` };
+  const text = 'ports.events.stepped.on(() => {';
+  return { file: WRITES, text, replacement: `${text} ${statement}` };
 }
 
 const REPETITIONS: readonly Mutant[] = [
@@ -34,71 +37,78 @@ const REPETITIONS: readonly Mutant[] = [
   },
   {
     name: 'repeats-before-applying',
-    ...beforeOffer('lost.termStarted(raft.term);'),
+    ...beforeOffer('this.#requeueLost(ports.raft.term);'),
+    moreEdits: [NO_WAKE],
     breaks: 'a write is repeated as soon as a later term is known',
   },
   {
     name: 'repeats-in-same-term',
-    file: LOST,
-    text: 'write.boundTerm >= term',
-    replacement: 'write.boundTerm > term',
+    file: WRITES,
+    text: 'write.term < term',
+    replacement: 'write.term <= term',
     breaks: 'a write is repeated when the first entry of its own term is applied',
   },
   {
     name: 'repeats-own-entry-early',
-    ...beforeOffer('lost.termStarted(raft.term, true);'),
+    ...beforeOffer('this.#requeueLost(ports.raft.term, true);'),
     moreEdits: [
+      NO_WAKE,
       {
-        file: LOST,
-        text: 'termStarted(term: Term)',
-        replacement: 'termStarted(term: Term, isEarly)',
+        file: WRITES,
+        text: '#requeueLost(term: Term)',
+        replacement: '#requeueLost(term: Term, isEarly)',
       },
       {
-        file: LOST,
-        text: 'write.boundTerm >= term',
-        replacement: 'write.boundTerm >= term || (isEarly && write.entryTerm !== write.boundTerm)',
+        file: WRITES,
+        text: 'write.term < term',
+        replacement: 'write.term < term && (!isEarly || write.isOwn)',
+      },
+      {
+        file: WRITES,
+        text: 'write.term = outcome.term;',
+        replacement: "write.term = outcome.term; write.isOwn = outcome.kind === 'appended';",
       },
     ],
     breaks: 'a deposed leader repeats an entry that its successor may still commit',
   },
   {
     name: 'repeats-after-snapshot',
-    file: 'src/server/member/member.ts',
-    text: 'this.#parts.lost.entriesSkipped();',
-    replacement: '',
+    file: WRITES,
+    text: "write.enter('unprovable');",
+    replacement: ';',
     breaks: 'a write that a snapshot includes is repeated',
   },
   {
     name: 'repeats-outgrown',
-    file: 'src/server/member/assemble-member.ts',
-    text: 'lost.applied(request.id);',
-    replacement: '',
+    file: 'src/server/member/state/apply-events.ts',
+    text: 'const respond = writes.applied(id);',
+    replacement: 'const respond = (outcome) => writes.applied(id)?.(outcome);',
     breaks: 'an applied write that waits for the NOSPACE alarm is repeated',
   },
   {
     name: 'repeats-unbound',
-    file: PENDING,
-    text: 'boundTerm = outcome.term',
-    replacement: 'boundTerm = raft.term',
+    file: WRITES,
+    text: 'outcome.term !== 0 && ',
+    replacement: '',
     breaks: 'a write that went to a leader without the feature is repeated',
   },
   {
     name: 'binds-for-any-peer',
-    file: `${NODE}/member-node.ts`,
-    text: 'transport.supportsFailover(raft.leader)',
+    file: WRITES,
+    text: 'supportsFailover(raft.leader)',
     replacement: 'true',
     breaks: 'a leader without the feature gets a bound proposal, and ignores its term',
   },
   {
     name: 'repeats-cancelled',
-    file: LOST,
-    text: '!isCallOver(call)',
-    replacement: 'call.timeoutMs !== 0',
+    file: WRITE,
+    text: 'isCallOver(call))',
+    replacement: 'call.timeoutMs === 0)',
     breaks: 'the write of a cancelled call is repeated',
   },
   {
     name: 'repeats-past-deadline',
-    file: `${NODE}/local-proposals.ts`,
+    file: WRITE,
     text: ' || timeoutMs === 0',
     replacement: '',
     breaks: 'a write is repeated between its deadline and the cancellation of its call',
@@ -106,51 +116,49 @@ const REPETITIONS: readonly Mutant[] = [
   {
     name: 'thread-repeats-cancelled',
     file: THREAD_PUTS,
-    text: ' || isCallOver(call)',
-    replacement: '',
+    text: 'if (isCallOver(call))',
+    replacement: 'if (false)',
     breaks: 'a connection thread repeats the put of a call that is over',
   },
   {
     name: 'thread-repeats-unproven',
-    file: THREAD_PUTS,
-    text: 'result.message !== LOST || ',
-    replacement: '',
+    file: 'src/server/api/relayed/put-bundle.ts',
+    text: "outcome.error.code === 'SERVER_WRITE_LOST'",
+    replacement: 'true',
     breaks: 'a connection thread repeats a put whose outcome is unknown, under a new request ID',
   },
   {
     name: 'repeats-own-write',
-    file: LOST,
-    text: ' || write.call === undefined',
+    file: WRITES,
+    text: 'writes[0]?.call !== undefined && ',
     replacement: '',
     moreEdits: [
       {
-        file: LOST,
-        text: 'call !== undefined && !isCallOver(call)',
-        replacement: '!isCallOver(call ?? {})',
+        file: WRITES,
+        text: 'write.call !== undefined',
+        replacement: "write.kind !== 'leaseRevoke'",
       },
-      { file: PENDING, text: 'canBind && this.#hasCall(0)', replacement: 'canBind' },
     ],
     breaks: 'a write of the member itself, such as an alarm, is repeated',
   },
   {
     name: 'repeats-leader-decision',
-    file: `${NODE}/proposals.ts`,
-    text: 'waiters.join(new LocalRequest(',
-    replacement:
-      '((write) => waiters.join(Object.assign(write, { call: {}, boundTerm: target.term })))(new LocalRequest(',
+    file: WRITES,
+    text: 'write.call !== undefined',
+    replacement: "(write.call !== undefined || write.kind === 'leaseRevoke')",
     breaks: 'a deposed leader repeats a lease expiry',
   },
   {
     name: 'repeats-conf-change',
     file: `${NODE}/conf-change-proposals.ts`,
-    text: 'this.#inFlightId = id;',
-    replacement: '[this.#inFlightId, this.last, this.term] = [id, change, raft.term];',
+    text: 'next.isProposed = true;',
+    replacement: '[next.isProposed, next.term] = [true, raft.term];',
     moreEdits: [
       {
         file: `${NODE}/conf-change-proposals.ts`,
-        text: 'while (!this.#waiters',
+        text: 'for (let next = this.#queue[0]; next?.isProposed',
         replacement:
-          'if (this.#waiters.has(this.#inFlightId) && raft.termOf(raft.appliedIndex) > this.term) this.#tryPropose({ change: this.last, refusal() {} }, raft); while (!this.#waiters',
+          'if (raft.termOf(raft.appliedIndex) > this.#queue[0]?.term) this.#queue[0].isProposed = false; for (let next = this.#queue[0]; next?.isProposed',
       },
     ],
     breaks: 'a membership change is repeated in a later term',
@@ -166,25 +174,18 @@ const LIVENESS: readonly Mutant[] = [
     breaks: "one follower's firewall deposes a healthy leader",
   },
   {
-    name: 'revokes-before-predecessors',
-    file: 'src/server/api/lease.ts',
-    text: 'member.leadership.afterPredecessors(() => done(outcome))',
-    replacement: 'done(outcome)',
-    breaks: 'a leader that was falsely reported gone renews a lease after its revocation',
-  },
-  {
     name: 'reads-not-retried',
     file: `${NODE}/reads.ts`,
     text: 'this.failedRounds++;',
     replacement:
-      "this.#fail(this.#rounds.pop().reads, new ServerError('SERVER_LEADER_CHANGED', 'leader changed'));",
+      "this.#fail(this.#rounds.pop().reads, new ServerError('SERVER_TIMEOUT', 'request timed out'));",
     breaks: 'a read fails at a leader change',
   },
   {
     name: 'writes-not-repeated',
-    file: 'src/server/member/assemble-member.ts',
-    text: 'lost.termStarted(term);',
-    replacement: '',
+    file: WRITES,
+    text: 'this.#requeueLost(term)',
+    replacement: 'term',
     breaks: 'a write that went to a failed leader times out',
   },
 ];

@@ -2,8 +2,7 @@
 import type { Edit, Mutant } from './mutant.ts';
 
 const TIMERS = 'src/server/member/timers.ts';
-const LEASE_API = 'src/server/api/lease.ts';
-const PEER_SERVICES = 'src/server/peer/serve/peer-services.ts';
+const LEASES = 'src/server/member/leases/leases.ts';
 const STALLED_LEADER = 'src/server/member/stall/stalled-leader.ts';
 
 const NO_TRANSFER: Edit = {
@@ -13,16 +12,16 @@ const NO_TRANSFER: Edit = {
 };
 const CLOCK_IGNORES_STALL: Edit = {
   file: TIMERS,
-  text: ' && !stalls.blocksApply',
-  replacement: '',
+  text: '!stalls.blocksApply',
+  replacement: 'true',
 };
-const FORWARDED_WAITS: Edit = {
-  file: PEER_SERVICES,
-  text: 'member.unappliedLeases.has(id)',
+const ALWAYS_WAITS: Edit = {
+  file: LEASES,
+  text: 'this.#unapplied.has(id)',
   replacement: 'true',
 };
 const NO_EXTENSION: Edit = {
-  file: PEER_SERVICES,
+  file: LEASES,
   text: 'member.lessor.extend(id, clock.monotonicMs());',
   replacement: '',
 };
@@ -31,7 +30,7 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'hung-leader-revokes',
     ...NO_TRANSFER,
-    moreEdits: [CLOCK_IGNORES_STALL, FORWARDED_WAITS, NO_EXTENSION],
+    moreEdits: [CLOCK_IGNORES_STALL, ALWAYS_WAITS, NO_EXTENSION],
     breaks: 'a leader with a hung disk serves no forwarded renewal, and revokes the leases',
   },
   {
@@ -41,35 +40,28 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'renews-revoked',
-    file: LEASE_API,
-    text: '!this.#member.unappliedLeases.has(ID)',
-    replacement: 'this.#member.lessor.exists(ID)',
+    ...ALWAYS_WAITS,
+    replacement: '!this.#ports.member.lessor.exists(id)',
     breaks: 'a leader renews a lease whose revocation it has committed, but not applied',
   },
   {
-    name: 'renews-revoked-forwarded',
-    ...FORWARDED_WAITS,
-    replacement: '!member.lessor.exists(id)',
-    breaks: 'a forwarded renewal overtakes a committed revocation',
-  },
-  {
     name: 'renews-unconfirmed',
-    file: 'src/server/member/peers/leadership.ts',
-    text: 'clock.monotonicMs() < this.#confirmedUntilMs',
+    file: 'src/server/member/leases/leader-confirmation.ts',
+    text: 'this.#ports.raft.isSoleVoter',
     replacement: 'true',
     breaks: 'a leader that is cut off renews a lease that its successor has revoked',
   },
   {
     name: 'renewal-waits-for-disk',
-    ...FORWARDED_WAITS,
+    ...ALWAYS_WAITS,
     moreEdits: [NO_EXTENSION],
     breaks: 'a lease expires while its renewal waits for the slow disk of the leader',
   },
   {
     name: 'lease-clock-ignores-quorum',
-    file: TIMERS,
-    text: 'leadership.tick() &&',
-    replacement: '(leadership.tick(), true) &&',
+    file: LEASES,
+    text: 'this.#confirmation.tick() &&',
+    replacement: '(this.#confirmation.tick(), true) &&',
     breaks: 'a leader that receives nothing revokes the leases whose renewals it misses',
   },
   {

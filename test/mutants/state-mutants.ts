@@ -4,9 +4,9 @@ import type { Mutant } from './mutant.ts';
 export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'proposes-twice',
-    file: 'src/server/member/node/pending-proposals.ts',
-    text: 'const outcome = raft.propose(batch,',
-    replacement: 'raft.propose([...batch]); const outcome = raft.propose(batch,',
+    file: 'src/server/member/writes/writes.ts',
+    text: 'const outcome = raft.propose(',
+    replacement: 'raft.propose(writes.map(({ data }) => data)); const outcome = raft.propose(',
     breaks: 'a request that may have been taken is proposed once more',
   },
   {
@@ -39,8 +39,8 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'expires-without-leading',
-    file: 'src/server/member/assemble-member.ts',
-    text: "  if (role !== 'leader') member.lessor.demote();\n",
+    file: 'src/server/member/leases/leases.ts',
+    text: "if (role !== 'leader') ports.member.lessor.demote();",
     replacement: '',
     breaks: 'leases expire by the clock of a member that leads no more',
   },

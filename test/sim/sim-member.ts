@@ -9,6 +9,7 @@ import type { FileErrorCode } from '../../src/base/ports/file-system.ts';
 import type { Logger } from '../../src/base/ports/logger.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
 import type { MessageCodec } from '../../src/pb/index.ts';
+import type { Raft } from '../../src/raft/index.ts';
 import { clusterId, memberId } from '../../src/server/cluster/ids.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../src/server/config/memory-plan.ts';
 import type { Member } from '../../src/server/member/member.ts';
@@ -53,6 +54,7 @@ export const OPTIONS_DEFAULT: MemberOptions = {
   compactHashCheckTimeMs: 0,
   maxRequestBytes: 1_572_864,
   priorityRequest: false,
+  fastLeaseKeepAlive: true,
   quotaBackendBytes: 2 * 1024 ** 3,
   backendBatchIntervalMs: 100,
   backendBatchLimit: 50,
@@ -229,6 +231,12 @@ export class SimMember {
   /** The nth call from now that writes to a file or to the backend fails. */
   failDiskCall(nth: number, code: FileErrorCode): void {
     this.files.failCall(nth, code);
+  }
+
+  /** Appends an entry for which no write waits. The member must lead. */
+  appendEntry(data: Uint8Array): void {
+    (this.member.raft.status as Raft).propose([data]);
+    this.member.raft.wake();
   }
 
   checkInvariants(): void {

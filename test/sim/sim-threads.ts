@@ -12,7 +12,7 @@ import { PutRequest } from '../../src/pb/index.ts';
 import { Callers } from '../../src/server/api/callers.ts';
 import { ClientRequests } from '../../src/server/api/client-requests.ts';
 import {
-  MainThreadMethod,
+  PUT_PATH,
   withMainThreadMethods,
 } from '../../src/server/api/relayed/main-thread-methods.ts';
 import { ThreadReads } from '../../src/server/api/relayed/thread-reads.ts';
@@ -34,7 +34,7 @@ const RING_BYTES = 4096;
 export class SimThreads {
   readonly table: ServiceTable;
   readonly #threads: { reads: ThreadReads; table: ServiceTable }[];
-  /** The values of the puts that a thread repeated, although their calls were over. */
+  /** The values of the puts that a thread forwarded, although their calls were over. */
   readonly latePuts: Set<string> = new Set();
   readonly requests = new ClientRequests();
 
@@ -68,7 +68,7 @@ export class SimThreads {
   }
 
   #observePuts(table: ServiceTable): void {
-    const method = table.get(MainThreadMethod.REPEATED_PUT);
+    const method = table.get(PUT_PATH);
     assert(method?.kind === 'unary', 'Put is a unary method');
     const forward = method.handler;
     const handler: typeof forward = (call, bytes) => {

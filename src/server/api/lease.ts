@@ -22,7 +22,6 @@ import {
 } from '../../pb/index.ts';
 import { keyDenial, leaseDenial } from '../apply/key-permissions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
-import type { LeaderRequest } from '../member/peers/leader-requests.ts';
 import { type Callers, checkAuthenticated } from './callers.ts';
 import { decoded, responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { encodeTimeToLive } from './lease-keys.ts';
@@ -37,20 +36,8 @@ export const SLICE_LEASES = 4096;
 /** What etcd reports for an unknown lease. */
 const NO_LEASE: LeaseInfo = { remainingTtlS: -1, grantedTtlS: 0, keys: [] };
 
-export interface LeaseOptions {
-  /**
-   * The feature gate `FastLeaseKeepAlive`: a renewal waits for unapplied entries only if they grant
-   * or revoke its lease.
-   */
-  readonly fastLeaseKeepAlive: boolean;
-}
-
-export function leaseService(
-  options: LeaseOptions,
-  member: MemberView,
-  callers: Callers,
-): ServiceEntry[] {
-  const service = { options, member, callers };
+export function leaseService(member: MemberView, callers: Callers): ServiceEntry[] {
+  const service = { member, callers };
   return [
     unary('/etcdserverpb.Lease/LeaseGrant', LeaseGrantRequest, (call, request) =>
       grant(call, request, service),
@@ -70,7 +57,6 @@ export function leaseService(
 }
 
 interface Service {
-  readonly options: LeaseOptions;
   readonly member: MemberView;
   readonly callers: Callers;
 }
@@ -92,13 +78,8 @@ function revoke(call: UnaryCall, request: LeaseRevokeRequest, service: Service):
     response.header = completeHeader(member, response.header);
     return LeaseRevokeResponse.encode(response);
   });
-  // No renewal may succeed after the response, even at a leader that has just been replaced.
-  const respond: typeof done = (outcome) => {
-    if (outcome.error !== undefined && !isNotFound(outcome.error)) done(outcome);
-    else member.leadership.afterPredecessors(() => done(outcome));
-  };
   authorizeLease(call, request.ID, service, (identity) =>
-    member.propose('leaseRevoke', request, respond, { identity, call }),
+    member.propose('leaseRevoke', request, done, { identity, call }),
   );
 }
 
@@ -135,14 +116,7 @@ function fetchTimeToLive(
   member: MemberView,
   { identity, checkAccess }: { readonly identity: Identity; readonly checkAccess: () => boolean },
 ): void {
-  const { clock, atLeader } = member;
-  const leaderRequest: LeaderRequest<LeaseInfo | undefined> = {
-    caller: call,
-    here: () => member.lessor.timeToLive(ID, clock.monotonicMs(), keys),
-    isReady: () => !keys && !member.unappliedLeases.has(ID),
-    there: (leader, peerURLs) => leader.timeToLive(peerURLs, ID, keys),
-  };
-  atLeader.ask(leaderRequest, (result) => {
+  member.leases.timeToLive(ID, keys, call, (result) => {
     if (result.error !== undefined) {
       call.fail(unexpectedFailure(result.error, member));
       return;
@@ -243,17 +217,7 @@ class KeepAliveStream {
   }
 
   #renew(keepAlive: KeepAlive): void {
-    const { ID } = keepAlive;
-    const { clock, atLeader } = this.#member;
-    const { fastLeaseKeepAlive } = this.#service.options;
-    const leaderRequest: LeaderRequest<number> = {
-      caller: this.#call,
-      before: (done) => this.#member.leaseCheckpoints.reset(ID, done),
-      here: () => this.#member.lessor.renew(ID, clock.monotonicMs()),
-      isReady: () => fastLeaseKeepAlive && !this.#member.unappliedLeases.has(ID),
-      there: (leader, peerURLs) => leader.renew(peerURLs, ID),
-    };
-    atLeader.ask(leaderRequest, ({ value, error }) => {
+    this.#member.leases.renew(keepAlive.ID, this.#call, ({ value, error }) => {
       if (error !== undefined && !isNotFound(error)) {
         this.#call.fail(unexpectedFailure(error, this.#member));
         return;
@@ -261,7 +225,6 @@ class KeepAliveStream {
       keepAlive.ttlS = value ?? 0;
       this.#respondInOrder();
     });
-    if (keepAlive.ttlS === undefined) this.#member.lessor.extend(ID, clock.monotonicMs());
   }
 
   #respondInOrder(): void {

@@ -1,13 +1,13 @@
 /** In-process calls that the server makes to its own services on behalf of a client's call. */
 import { joined, type MaybeChunked } from '../../base/chunks.ts';
 import { type Call, RpcError, type RpcFailure, type UnaryCall } from '../../grpc/index.ts';
-import { isCallOver } from '../member/node/local-proposals.ts';
+import { isCallOver, type WriteCall } from '../member/writes/write.ts';
 import { mappedFailures } from './rpc-errors.ts';
 
 /** The handler sees the metadata and certificate of the client's call, but no deadline. */
 export abstract class LocalCall implements Call {
   readonly timeoutMs: number | undefined = undefined;
-  readonly #caller: Call;
+  readonly #caller: Call & WriteCall;
   #cancelListener: (() => void) | undefined;
   #isOver = false;
   cancelled = false;
@@ -21,8 +21,8 @@ export abstract class LocalCall implements Call {
    * Prevents proposal retries once the client's call is over. That includes the cleanup of a
    * cancelled Lock, where a late retry could delete the key of a newer call.
    */
-  get isAbandoned(): boolean {
-    return isCallOver(this.#caller);
+  get forbidsRetry(): boolean {
+    return isCallOver(this.#caller) || this.#caller.forbidsRetry === true;
   }
 
   get origin(): object | undefined {

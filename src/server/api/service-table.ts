@@ -18,7 +18,7 @@ import { clusterService } from './cluster.ts';
 import { electionService } from './election.ts';
 import { healthService } from './health.ts';
 import { kvService } from './kv.ts';
-import { type LeaseOptions, leaseService } from './lease.ts';
+import { leaseService } from './lease.ts';
 import { lockService } from './lock.ts';
 import { maintenanceService } from './maintenance.ts';
 import type { OpenCalls, StreamAudit } from './open-calls.ts';
@@ -27,7 +27,7 @@ import { reflectionService } from './reflection.ts';
 import { snapshotService } from './snapshot.ts';
 import { watchService } from './watch.ts';
 
-export interface ServiceOptions extends AdmissionOptions, CallerOptions, LeaseOptions {
+export interface ServiceOptions extends AdmissionOptions, CallerOptions {
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
   readonly watchProgressNotifyIntervalMs: number;
@@ -60,7 +60,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
     new Map([
       ...kvService(options, member, callers),
       rangeStreamMethod(options, member, callers),
-      ...leaseService(options, member, callers),
+      ...leaseService(member, callers),
       ...clusterService(member),
       ...maintenanceService(member, callers),
       ...snapshotService(member),

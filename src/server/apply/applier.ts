@@ -80,20 +80,19 @@ export class Applier {
   }
 
   /**
-   * Applies the next entry. `nowMs` is monotonic time and affects no replicated state. If this
-   * member proposed the entry, passing `localRequest` saves decoding it.
+   * Applies the next entry. `nowMs` is monotonic time and affects no replicated state.
    *
    * Returns the remaining steps of an entry that covers too many keys for one event loop turn. They
    * must all run before the next entry is applied.
    */
-  apply(entry: Entry, nowMs: number, localRequest?: LoggedRequest): Steps | undefined {
+  apply(entry: Entry, nowMs: number): Steps | undefined {
     const { buffer } = this.#ports;
     assert(entry.index > buffer.appliedIndex, 'entries are applied once and in order');
     if (entry.type !== EntryType.EntryNormal) this.#applyConfChangeEntry(entry);
     else if (entry.data === undefined || entry.data.length === 0) {
       this.#ports.events.termStarted(entry.term);
     } else {
-      const request = localRequest ?? decodeEntryWith(entry, requestOf);
+      const request = decodeEntryWith(entry, requestOf);
       if (request !== undefined) return this.#applyNormal(request, entry, nowMs);
     }
     buffer.setApplied(entry.index, entry.term);

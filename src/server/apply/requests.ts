@@ -153,3 +153,17 @@ export type LoggedRequest = AnyRequest & {
 export type Outcome<K extends RequestKind = RequestKind> =
   | { readonly error: CodedError<string> }
   | { readonly error?: undefined; readonly response: ResponseOf[K] };
+
+const DATA_WRITES: ReadonlySet<RequestKind> = new Set<RequestKind>([
+  'put',
+  'txn',
+  'deleteRange',
+  'leaseGrant',
+  'leaseRevoke',
+  'leaseCheckpoint',
+]);
+
+/** Whether a request changes only keys and leases, and so no input to the admission of calls. */
+export function isDataWrite({ kind }: AnyRequest): boolean {
+  return DATA_WRITES.has(kind);
+}

@@ -61,7 +61,7 @@ export class LogArchive {
     this.recent = new RecentEntries(member.memory.shares.backupBuffer);
     this.#intervalMs = intervalMs;
     this.#ports = ports;
-    member.observers.push({ entry: (entry) => this.#record(entry, member.store.currentRevision) });
+    member.events.entryApplied.on((entry) => this.#record(entry, member.store.currentRevision));
   }
 
   /**

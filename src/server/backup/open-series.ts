@@ -4,8 +4,8 @@
  */
 import type { Random } from '../../base/ports/random.ts';
 import { hexId } from '../cluster/member.ts';
+import type { TaskPorts } from '../member/task-ports.ts';
 import { awaitReadIndex } from '../member/tasks/async-calls.ts';
-import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import { endOf, MANIFEST, seriesName } from './catalog.ts';
 import { chooseSeries, type SeriesChoice } from './choose-series.ts';
 import { hashRecipients } from './encryption.ts';

@@ -7,7 +7,7 @@ import { goDurationText } from '../../base/go-duration.ts';
 import { humanBytes } from '../../base/human-bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { BackupConfig } from '../config/backup-config.ts';
-import type { TaskPorts } from '../member/tasks/task-ports.ts';
+import type { TaskPorts } from '../member/task-ports.ts';
 import { appendChecksum } from '../snapshot/append-checksum.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { BackupError } from './backup-error.ts';

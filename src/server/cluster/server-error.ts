@@ -12,7 +12,7 @@ export type ServerErrorCode =
   | 'SERVER_NO_LEADER'
   | 'SERVER_NOT_LEADER'
   | 'SERVER_BAD_LEADER_TRANSFEREE'
-  | 'SERVER_LEADER_CHANGED'
+  | 'SERVER_WRITE_LOST'
   | 'SERVER_REQUEST_TOO_LARGE'
   | 'SERVER_TOO_MANY_REQUESTS'
   | 'SERVER_CORRUPT'
@@ -36,4 +36,8 @@ export class ServerError extends CodedError<ServerErrorCode> {
 /** For queued work that is dropped because its client no longer waits. */
 export function callCancelled(): ServerError {
   return new ServerError('SERVER_CANCELLED', 'the call was cancelled');
+}
+
+export function serverStopped(): ServerError {
+  return new ServerError('SERVER_STOPPED', 'server stopped');
 }

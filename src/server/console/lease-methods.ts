@@ -44,11 +44,11 @@ function* readableLeases(identity: Identity, member: MemberView): Steps<LeaseId[
  */
 export function leaseEndOf(logged: LoggedRequest, member: Member): LeaseEnd | undefined {
   if (logged.kind !== 'leaseRevoke') return undefined;
-  const { cluster, raft, auth, tasks } = member;
+  const { cluster, raft, auth, leases } = member;
   if (logged.identity.username !== auth.root.username) return 'revocation';
   const isFrom = (id: bigint): boolean => BigInt.asUintN(16, id) === logged.id >> 48n;
   if (isFrom(cluster.localId))
-    return tasks.expiringLeases.has(logged.request.ID) ? 'expiry' : 'revocation';
+    return leases.expiring.has(logged.request.ID) ? 'expiry' : 'revocation';
   // An entry from before the last election may be an expiry that the previous leader proposed.
   const isSettled = member.clock.monotonicMs() - raft.leaderKnownSinceMs > 10_000;
   return isSettled && !isFrom(raft.leader) ? 'revocation' : 'unknown';

@@ -56,7 +56,7 @@ function readings({ member, disk, connections }: SeriesSources): Record<string, 
     memory: () => residentBytes() ?? Number.NaN,
     connections,
     watchers: () => member.hub.counts().watchers,
-    pending: () => member.requests.pending,
+    pending: () => member.writes.pending,
     elections: () => raft.leaderChanges,
   };
 }

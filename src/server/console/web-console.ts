@@ -106,10 +106,8 @@ export class WebConsole {
       serversFor: (visit) => this.#servers[gate.trusts(visit) ? 1 : 0],
     });
     describeInAuditLog(ConsoleService);
-    member.observers.push({
-      applied: () => this.#closeUntrustedCalls(),
-      replaced: () => this.#closeUntrustedCalls(),
-    });
+    member.events.requestApplied.on(() => this.#closeUntrustedCalls());
+    member.events.stateReplaced.on(() => this.#closeUntrustedCalls());
     // Entries that are replayed at startup must not be recorded with the current time.
     void member.published.then(() => this.#record());
     // A joining member knows whether auth is enabled only once it has published itself.
@@ -179,14 +177,12 @@ export class WebConsole {
     const series = new RecordedSeries(this.#ports);
     const mark = (): void => this.#notes.mark(member.store.currentRevision, clock.wallMs());
     let seen = member.store.currentRevision;
-    member.observers.push({
-      applied: (request) => {
-        if (member.store.currentRevision !== seen)
-          this.#notes.note(++seen, request, clock.wallMs(), leaseEndOf(request, member));
-      },
-      replaced: () => {
-        seen = member.store.currentRevision;
-      },
+    member.events.requestApplied.on((request) => {
+      if (member.store.currentRevision !== seen)
+        this.#notes.note(++seen, request, clock.wallMs(), leaseEndOf(request, member));
+    });
+    member.events.stateReplaced.on(() => {
+      seen = member.store.currentRevision;
     });
     statusHandler.series = series;
     mark();

@@ -1,5 +1,4 @@
 /** A member's options and injected dependencies, such as disk, clock and peer transport. */
-import type { BoundedLog } from '../../base/bounded-log.ts';
 import type { MemberId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -10,27 +9,24 @@ import type {
 } from '../../base/ports/peer-transport.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
-import type { ResponseRoom, WatchHub } from '../../mvcc/index.ts';
+import type { ResponseRoom } from '../../mvcc/index.ts';
 import type { Message } from '../../pb/index.ts';
 import type { RaftOptions } from '../../raft/index.ts';
 import type { LogWriter } from '../../wal/index.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import type { Config } from '../config/config.ts';
 import { urlTexts } from '../config/member-url.ts';
-import type { MemberMeters } from '../meters/member-meters.ts';
 import type { CreateFile, StageState } from '../snapshot/ports.ts';
 import type { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
 import type { TakeSnapshot } from '../snapshot/state-snapshot.ts';
 import type { DatabaseFile } from '../storage/database-file.ts';
 import type { EtcdDbFiles } from '../storage/etcd-db-files.ts';
-import type { OpenedStorage } from '../storage/open-storage.ts';
 import type { RemoteHashes } from './corruption/peer-hashes.ts';
+import type { CallPeer } from './peers/call-peer.ts';
 import type { LeaderRequests } from './peers/leader-requests.ts';
 import type { Spooling } from './response-gate.ts';
 import type { LogSnapshotOptions } from './state/log-snapshots.ts';
 import type { MemberState, StateSettings } from './state/member-state.ts';
-import type { RestoreState } from './state/state-restorer.ts';
-import type { CallPeer } from './tasks/task-ports.ts';
 import type { FetchPeerVersions } from './tasks/version-monitor.ts';
 
 export type ReplicationBounds = Partial<
@@ -52,6 +48,7 @@ type ConfiguredOptions = Pick<
   | 'compactHashCheckTimeMs'
   | 'maxRequestBytes'
   | 'priorityRequest'
+  | 'fastLeaseKeepAlive'
   | 'authTokenTtlMs'
   | 'quotaBackendBytes'
   | 'backendBatchIntervalMs'
@@ -115,17 +112,6 @@ export interface SnapshotStorage {
   /** Throws FILE_NO_SPACE unless the file system of `path` has space for `bytes`. */
   readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
   readonly stage: StageState;
-}
-
-/** The components that {@link Member.start} creates before it constructs the member. */
-export interface RestoredParts {
-  /** Logs the warnings about slow applies. */
-  readonly slowApplies: BoundedLog;
-  readonly storage: OpenedStorage;
-  readonly state: MemberState;
-  readonly hub: WatchHub;
-  readonly meters: MemberMeters;
-  readonly restore: RestoreState;
 }
 
 /** The callbacks from the peer transport to the member. */

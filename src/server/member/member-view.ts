@@ -13,15 +13,12 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import type { HealthConditions } from './health-conditions.ts';
-import type { Requester } from './node/local-proposals.ts';
+import type { Leases } from './leases/leases.ts';
 import type { WaitingRead } from './node/reads.ts';
-import type { UnappliedLeases } from './node/unapplied-leases.ts';
-import type { LeaderRequestHandler } from './peers/leader-requests.ts';
 import type { TransferDone } from './peers/leader-transfer.ts';
-import type { Leadership } from './peers/leadership.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { StallDetector } from './stall/stall-detector.ts';
-import type { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
+import type { Requester } from './writes/writes.ts';
 
 /** This member's view of the raft term, leader and log indexes. */
 export interface RaftStatus {
@@ -46,13 +43,8 @@ export interface MemberView {
   readonly clock: Clock;
   readonly meters: MemberMeters;
   readonly reconfiguration: Reconfiguration;
-  /** The leader must call `reset` before it renews a lease. */
-  readonly leaseCheckpoints: Pick<LeaseCheckpoints, 'reset'>;
-  readonly leadership: Pick<Leadership, 'confirm' | 'afterPredecessors'>;
-  readonly unappliedLeases: Pick<UnappliedLeases, 'has'>;
+  readonly leases: Leases;
   readonly stalls: Pick<StallDetector, 'stall' | 'recentWaitMs'>;
-  /** Runs a leader-only request locally, or forwards it to the leader. */
-  readonly atLeader: Pick<LeaderRequestHandler, 'ask'>;
   /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
   moveLeader(to: MemberId, done: TransferDone): void;
   /**

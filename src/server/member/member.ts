@@ -1,6 +1,6 @@
 /** One running member: its start, its stop, and its interface to the rest of the server. */
 
-import type { AuthStore, Identity } from '../../auth/index.ts';
+import type { AuthStore } from '../../auth/index.ts';
 import { BoundedLog } from '../../base/bounded-log.ts';
 import type { LeaseId, MemberId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -8,11 +8,12 @@ import type { SnapshotExchange } from '../../base/ports/peer-transport.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 import type { Lessor } from '../../lease/index.ts';
 import type { Store, WatchHub } from '../../mvcc/index.ts';
-import type { Entry, Message } from '../../pb/index.ts';
+import type { Message } from '../../pb/index.ts';
 import type { Row } from '../../v2/index.ts';
-import type { LoggedRequest, Outcome, RequestKind, RequestOf } from '../apply/requests.ts';
+import type { Outcome, RequestKind, RequestOf } from '../apply/requests.ts';
 import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { requestTimeoutMs } from '../config/config.ts';
 import type { MemoryPlan } from '../config/memory-plan.ts';
 import { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
@@ -21,18 +22,15 @@ import { removePendingV2Rows } from '../storage/pending-v2-import.ts';
 import { assembleMember, type MemberParts } from './assemble-member.ts';
 import { isFatal } from './fatal-errors.ts';
 import type { HealthConditions } from './health-conditions.ts';
-import type { MemberOptions, MemberPorts, RestoredParts } from './member-options.ts';
+import type { Leases } from './leases/leases.ts';
+import { MemberEvents } from './member-events.ts';
+import type { MemberOptions, MemberPorts } from './member-options.ts';
 import type { MemberView } from './member-view.ts';
 import { guardedScheduler } from './node/guarded.ts';
-import type { Requester } from './node/local-proposals.ts';
 import type { MemberNode } from './node/member-node.ts';
-import type { MemberRequests } from './node/member-requests.ts';
 import type { WaitingRead } from './node/reads.ts';
 import { warningOfSlowEntries } from './node/slow-applies.ts';
-import type { UnappliedLeases } from './node/unapplied-leases.ts';
-import type { LeaderRequestHandler } from './peers/leader-requests.ts';
 import type { TransferDone } from './peers/leader-transfer.ts';
-import type { Leadership } from './peers/leadership.ts';
 import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
@@ -43,22 +41,13 @@ import type { Closing, CurrentState } from './state/current-state.ts';
 import { defragmentAtStart } from './state/defragmentation.ts';
 import type { Quota } from './state/quota.ts';
 import { SharedState } from './state/shared-state.ts';
-import { stateRestorer, watchHubOf } from './state/state-restorer.ts';
+import { type RestoredParts, stateRestorer, watchHubOf } from './state/state-restorer.ts';
 import type { StateSize } from './state/state-size.ts';
 import type { WatchCatchUp } from './state/watch-catch-up.ts';
-import type { LeaseCheckpoints } from './tasks/lease-checkpoints.ts';
-import type { MemberTasks } from './tasks/member-tasks.ts';
+import { MemberTasks } from './tasks/member-tasks.ts';
+import { Publisher } from './tasks/publisher.ts';
 import { startTimers } from './timers.ts';
-
-/** Is notified of changes to the state machine, and must not modify it. */
-export interface StateObserver {
-  /** Called after a request is applied, before its response is sent. */
-  applied?(request: LoggedRequest): void;
-  /** An entry of any kind was applied. */
-  entry?(entry: Entry): void;
-  /** An installed snapshot has replaced the state. */
-  replaced?(): void;
-}
+import type { Requester, Writes } from './writes/writes.ts';
 
 export class Member implements MemberView {
   readonly clock: Clock;
@@ -66,9 +55,8 @@ export class Member implements MemberView {
   readonly memory: MemoryPlan;
   readonly spooling: MemberPorts['spooling'];
   readonly raft: MemberNode;
-  readonly requests: MemberRequests;
-  readonly leadership: Leadership;
-  readonly unappliedLeases: UnappliedLeases;
+  readonly writes: Writes;
+  readonly leases: Leases;
   readonly stalls: StallDetector;
   readonly stalledLeader: StalledLeader;
   readonly peers: MemberPeers;
@@ -76,10 +64,11 @@ export class Member implements MemberView {
   readonly quota: Quota;
   readonly reconfiguration: Reconfiguration;
   readonly tasks: MemberTasks;
-  readonly leaseCheckpoints: LeaseCheckpoints;
-  readonly shared: SharedState = new SharedState(this);
+  readonly shared: SharedState;
   readonly conditions: HealthConditions = {};
-  readonly observers: StateObserver[] = [];
+  /** Listeners outside the member must not modify its state. */
+  readonly events: MemberEvents = new MemberEvents();
+  readonly #publisher: Publisher;
   readonly #parts: MemberParts;
   readonly #state: CurrentState;
   readonly #logger: MemberPorts['logger'];
@@ -143,21 +132,38 @@ export class Member implements MemberView {
     this.#slowApplies = restoredParts.slowApplies;
     const fatal = (error: unknown): void => this.fatal(error);
     const scheduler = guardedScheduler(ports.scheduler, fatal);
-    const parts = assembleMember(this, options, restoredParts, { ...ports, scheduler, fatal });
+    const { events, conditions } = this;
+    const guarded = { ...ports, scheduler, fatal, events };
+    const parts = assembleMember(options, restoredParts, {
+      ...guarded,
+      conditions,
+      end: (error) => this.#end(error),
+      onCorruption: (error) => this.reportCorruption(error),
+    });
     this.#parts = parts;
     this.#state = parts.state;
     this.raft = parts.raft;
-    this.requests = parts.requests;
-    this.leadership = parts.leadership;
-    this.unappliedLeases = parts.unappliedLeases;
+    this.writes = parts.writes;
+    this.leases = parts.leases;
     this.stalls = parts.stalls;
     this.stalledLeader = parts.stalledLeader;
     this.peers = parts.peers;
     this.removal = parts.removal;
     this.quota = parts.quota;
     this.reconfiguration = parts.reconfiguration;
-    this.tasks = parts.tasks;
-    this.leaseCheckpoints = parts.leaseCheckpoints;
+    // The `MemberView` is complete now. What follows uses it as the services do.
+    this.shared = new SharedState(this, events);
+    const publisher = new Publisher({ requestTimeoutMs: requestTimeoutMs(options) }, this, guarded);
+    events.stateReplaced.on(() => publisher.stateReplaced());
+    this.#publisher = publisher;
+    const { state } = parts;
+    this.tasks = new MemberTasks(options, this, {
+      ...guarded,
+      onSettled: () => publisher.versionSettled(),
+      forceSnapshot: () => state.machine.forceSnapshot(),
+      onTakenOver: () => void publisher.published.then(() => state.startCopies()),
+      checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
+    });
   }
 
   // Getters, because installing a snapshot can replace the whole state in any turn.
@@ -166,23 +172,23 @@ export class Member implements MemberView {
   }
 
   get lessor(): Lessor {
-    return this.#state.machine.state.lessor;
+    return this.#state.lessor;
   }
 
   get cluster(): Cluster {
-    return this.#state.machine.state.cluster;
+    return this.#state.cluster;
   }
 
   get alarms(): Alarms {
-    return this.#state.machine.state.alarms;
+    return this.#state.alarms;
   }
 
   get auth(): AuthStore {
-    return this.#state.machine.state.auth;
+    return this.#state.auth;
   }
 
   get size(): StateSize {
-    return this.#state.machine.state.size;
+    return this.#state.size;
   }
 
   get hub(): WatchHub {
@@ -200,11 +206,7 @@ export class Member implements MemberView {
 
   /** Resolves when the cluster knows this member's name and URLs: from then on it may serve. */
   get published(): Promise<void> {
-    return this.#parts.publisher.published;
-  }
-
-  get atLeader(): LeaderRequestHandler {
-    return this.peers.atLeader;
+    return this.#publisher.published;
   }
 
   moveLeader(to: MemberId, done: TransferDone): void {
@@ -233,7 +235,7 @@ export class Member implements MemberView {
   }
 
   newLeaseId(): LeaseId {
-    return this.requests.newLeaseId();
+    return this.#parts.ids.nextLease();
   }
 
   propose<K extends RequestKind>(
@@ -242,33 +244,15 @@ export class Member implements MemberView {
     done: (outcome: Outcome<K>) => void,
     requester?: Requester,
   ): void {
-    this.requests.propose(kind, request, done, requester);
-  }
-
-  proposeInternal<K extends RequestKind>(
-    kind: K,
-    request: RequestOf[K],
-    done: (outcome: Outcome<K>) => void,
-    identity?: Identity,
-  ): void {
-    this.requests.proposeInternal(kind, request, done, identity);
+    this.writes.propose(kind, request, done, requester);
   }
 
   linearizable(read: WaitingRead): void {
-    this.requests.linearizable(read);
+    this.raft.linearizable(read);
   }
 
   whenApplied(read: WaitingRead): void {
-    this.requests.whenApplied(read);
-  }
-
-  /** Must be called when an installed snapshot has replaced the state. */
-  stateReplaced(): void {
-    this.#parts.lost.entriesSkipped();
-    this.shared.replaced();
-    for (const observer of this.observers) observer.replaced?.();
-    this.peers.changed();
-    this.#parts.publisher.stateReplaced();
+    this.raft.whenApplied(read);
   }
 
   /**
@@ -279,7 +263,7 @@ export class Member implements MemberView {
     if (this.#isStopped) return;
     this.#hasFailed = true;
     this.#state.machine.abandon();
-    this.end(error);
+    this.#end(error);
   }
 
   /**
@@ -300,7 +284,7 @@ export class Member implements MemberView {
   }
 
   /** Halts the member and reports `error` to its owner, which must then call {@link stop}. */
-  end(error: unknown): void {
+  #end(error: unknown): void {
     try {
       this.#halt();
     } finally {
@@ -327,26 +311,27 @@ export class Member implements MemberView {
 
   #run(options: MemberOptions, { scheduler, others }: MemberPorts): void {
     const guarded = guardedScheduler(scheduler, (error) => this.fatal(error));
-    this.#tickAdvance = startTimers(this, options, { ...this.#parts, scheduler: guarded });
+    const { periodic } = this.tasks;
+    this.#tickAdvance = startTimers(this.#parts, options, { periodic, scheduler: guarded });
     this.peers.connect(others);
     this.tasks.start();
     this.raft.wake();
-    this.#parts.publisher.publish(options.attributes);
+    this.#publisher.publish(options.attributes);
   }
 
   #halt(): void {
     this.#isStopped = true;
     this.shared.stop();
-    this.requests.rejectNew();
     this.#tickAdvance?.cancel();
-    this.#parts.publisher.stop();
+    this.#publisher.stop();
     this.tasks.stop();
     this.raft.stop();
     this.#state.halt();
     this.removal.stop();
     this.peers.stop();
-    this.leadership.stop();
-    this.requests.end();
+    this.leases.stop();
+    this.#parts.confChanges.stop();
+    this.writes.stop();
     this.#slowApplies.flush();
   }
 }

@@ -23,7 +23,7 @@ import {
 /** The parts of a member that these series read. */
 export type ServerFacts = Pick<
   Member,
-  'raft' | 'cluster' | 'alarms' | 'quota' | 'meters' | 'requests'
+  'raft' | 'cluster' | 'alarms' | 'quota' | 'meters' | 'writes'
 >;
 
 export function serverSeries(member: ServerFacts): SeriesGroup {
@@ -235,7 +235,7 @@ function proposalSeries(member: ServerFacts): NumberSeries[] {
     gauge(
       'etcd_server_proposals_pending',
       'The current number of pending proposals to commit.',
-      () => member.requests.pending,
+      () => member.writes.pending,
     ),
     counter(
       'etcd_server_proposals_failed_total',

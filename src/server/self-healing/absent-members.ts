@@ -6,8 +6,8 @@
 import { goDurationText } from '../../base/go-duration.ts';
 import type { MemberId } from '../../base/ids.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
+import type { TaskPorts } from '../member/task-ports.ts';
 import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
-import type { TaskPorts } from '../member/tasks/task-ports.ts';
 
 export interface Absence {
   readonly member: ClusterMember;

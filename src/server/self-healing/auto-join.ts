@@ -6,8 +6,8 @@
  * so the leader accepts only URLs that its own flag lists.
  */
 import { hexId } from '../cluster/member.ts';
+import type { TaskPorts } from '../member/task-ports.ts';
 import { awaitReadIndex, reconfigure } from '../member/tasks/async-calls.ts';
-import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import { RepairError } from './repair-error.ts';
 
 export function mayJoin(peerUrls: readonly string[], autoJoinUrls: readonly string[]): boolean {

@@ -9,7 +9,7 @@
 import type { LogIndex, Revision, Term } from '../../base/ids.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
-import type { CallPeer } from '../member/tasks/task-ports.ts';
+import type { CallPeer } from '../member/peers/call-peer.ts';
 import { type ProvenanceRecord, parseLike } from './provenance.ts';
 
 /** The response of a running member. The inherited fields come from its provenance record. */

@@ -5,7 +5,7 @@
  */
 import type { ClusterId, MemberId } from '../../base/ids.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
-import type { CallPeer } from '../member/tasks/task-ports.ts';
+import type { CallPeer } from '../member/peers/call-peer.ts';
 import { type FoundCluster, firstResponse, type RemoteCluster } from '../storage/remote-cluster.ts';
 import { type MemberReport, requestEmptyReport, requestReport } from './member-report.ts';
 

@@ -9,8 +9,8 @@
 import { retry } from '../../base/retry.ts';
 import { hexId } from '../cluster/member.ts';
 import { replacementBlocker } from '../cluster/quorum-rules.ts';
+import type { TaskPorts } from '../member/task-ports.ts';
 import { awaitReadIndex, reconfigure, sleep } from '../member/tasks/async-calls.ts';
-import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import { type Provenance, parseLike } from './provenance.ts';
 import { RepairError } from './repair-error.ts';
 

@@ -22,8 +22,8 @@ import { ServerError } from '../cluster/server-error.ts';
 import { type Config, electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import { type InitialCluster, initialClusterOf } from '../config/initial-cluster.ts';
 import { urlTexts } from '../config/member-url.ts';
+import type { TaskPorts } from '../member/task-ports.ts';
 import { sleep } from '../member/tasks/async-calls.ts';
-import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import {
   type BootstrapPlan,
   type BootstrapPorts,

@@ -9,9 +9,9 @@ import { goDurationText } from '../../base/go-duration.ts';
 import type { MemberId } from '../../base/ids.ts';
 import { nameOf } from '../cluster/member.ts';
 import { chooseSuccessor, connectedVoters } from '../member/peers/successor.ts';
+import type { TaskPorts } from '../member/task-ports.ts';
 import { transferLeadership } from '../member/tasks/async-calls.ts';
 import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
-import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import { RepairError } from './repair-error.ts';
 
 /** Consecutive samples at or above the threshold that make a disk slow: two seconds of writing. */

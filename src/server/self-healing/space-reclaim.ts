@@ -11,10 +11,10 @@ import { MvccError } from '../../mvcc/index.ts';
 import { AlarmType, CompactionRequest } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
 import { sizeFields } from '../member/state/state-size.ts';
+import type { TaskPorts } from '../member/task-ports.ts';
 import { disarmAlarm, propose } from '../member/tasks/async-calls.ts';
 import { LargestPrefixes, type PrefixShare, prefixText } from '../member/tasks/largest-prefixes.ts';
 import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
-import type { TaskPorts } from '../member/tasks/task-ports.ts';
 
 /** Fraction of the quota at which reclaiming starts. */
 const RECLAIM_FROM = 0.8;

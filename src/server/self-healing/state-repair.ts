@@ -17,9 +17,9 @@ import type { MemberId } from '../../base/ids.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
 import { chooseSuccessor } from '../member/peers/successor.ts';
+import type { TaskPorts } from '../member/task-ports.ts';
 import { transferLeadership } from '../member/tasks/async-calls.ts';
 import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
-import type { TaskPorts } from '../member/tasks/task-ports.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { type HashVote, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
 import { RepairError } from './repair-error.ts';
@@ -82,15 +82,13 @@ export class StateRepair implements PeriodicTask {
     const { member, provenance } = ports;
     this.#autoRepairIntervalMs = intervalMs;
     this.#ports = ports;
-    member.observers.push({
-      // Any installed snapshot, raft's too, makes the last result obsolete. `isOutvoted` stays set
-      // until a comparison confirms the new state.
-      replaced: () => {
-        this.#donors = [];
-        this.#saving = undefined;
-        this.#dueMs = -Infinity;
-        member.raft.resync.cancel();
-      },
+    // Any installed snapshot, raft's too, makes the last result obsolete. `isOutvoted` stays set
+    // until a comparison confirms the new state.
+    member.events.stateReplaced.on(() => {
+      this.#donors = [];
+      this.#saving = undefined;
+      this.#dueMs = -Infinity;
+      member.raft.resync.cancel();
     });
     provenance.admitSnapshot = () => this.#admitSnapshot();
     this.#updateServing();

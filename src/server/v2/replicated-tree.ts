@@ -20,7 +20,6 @@ import {
 } from '../../v2/index.ts';
 import { spaceCost } from '../apply/space-cost.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import type { Member } from '../member/member.ts';
 import type { MemberView } from '../member/member-view.ts';
 import { proposeAsRoot, transaction, unguarded } from './transaction.ts';
 import { TreeFollower } from './tree-follower.ts';
@@ -45,7 +44,7 @@ interface WaitingWrite {
 }
 
 export interface ReplicatedTreePorts {
-  readonly member: MemberView & Pick<Member, 'proposeInternal'> & { readonly hub: WatchHub };
+  readonly member: MemberView & { readonly hub: WatchHub };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   /** Creates an empty replica. */

@@ -12,10 +12,9 @@ import {
 } from '../../pb/index.ts';
 import { INDEX_KEY, type TreeChanges } from '../../v2/index.ts';
 import type { Outcome } from '../apply/requests.ts';
-import type { Member } from '../member/member.ts';
 import type { MemberView } from '../member/member-view.ts';
 
-export type Proposer = Pick<MemberView, 'auth'> & Pick<Member, 'proposeInternal'>;
+export type Proposer = Pick<MemberView, 'auth' | 'propose'>;
 
 /** Proposes as the v3 root user. The v2 API has its own users, and has already checked access. */
 export function proposeAsRoot(
@@ -24,12 +23,8 @@ export function proposeAsRoot(
   done: (outcome: Outcome<'txn'>) => void,
 ): void {
   const { isEnabled, revision } = member.auth;
-  member.proposeInternal(
-    'txn',
-    request,
-    done,
-    isEnabled ? { username: 'root', revision } : undefined,
-  );
+  const identity = isEnabled ? { username: 'root', revision } : undefined;
+  member.propose('txn', request, done, { identity, isInternal: true });
 }
 
 /**

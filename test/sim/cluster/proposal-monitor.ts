@@ -10,17 +10,25 @@ import { type ProposeOutcome, Raft } from '../../../src/raft/index.ts';
 import { decodeEntry } from '../../../src/server/apply/entry-data.ts';
 import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
 import type { Member } from '../../../src/server/member/member.ts';
-import { LocalRequest } from '../../../src/server/member/node/local-proposals.ts';
+import { Waiters } from '../../../src/server/member/writes/waiters.ts';
+import type { Write } from '../../../src/server/member/writes/write.ts';
 import { isFreshValue } from '../clients/workload-state.ts';
 import { Figures } from './figures.ts';
 import type { SimMachine } from './sim-machine.ts';
+
+/** Every write that a member has admitted, by the entry data that it gives to raft. */
+const WRITES = new WeakMap<Uint8Array, Write>();
+const add = Reflect.get(Waiters.prototype, 'add') as Waiters<Write>['add'];
+Waiters.prototype.add = function (write: Write) {
+  if (write.data !== undefined) WRITES.set(write.data, write);
+  add.call(this, write);
+};
 
 export class ProposalMonitor {
   readonly figures: Figures = new Figures();
   readonly #failed: (text: string) => void;
   /** By request ID: the term to which the latest copy is bound, or 0. */
   readonly #terms = new Map<bigint, Term>();
-  readonly #writes = new Map<bigint, LocalRequest>();
   /** The latest request ID of each put: connection threads repeat a put under a new ID. */
   readonly #idsByContent = new Map<string, bigint>();
   /** Request IDs, and the contents of puts. */
@@ -33,11 +41,6 @@ export class ProposalMonitor {
   observe(machine: SimMachine, member: Member): void {
     const raft = member.raft.status;
     assert(raft instanceof Raft);
-    const queue = member.raft.propose.bind(member.raft);
-    member.raft.propose = (data, request) => {
-      if (request instanceof LocalRequest) this.#writes.set(request.id, request as LocalRequest);
-      queue(data, request);
-    };
     const propose = raft.propose.bind(raft);
     raft.propose = (payloads, isBound) => {
       const outcome = propose(payloads, isBound);
@@ -88,7 +91,13 @@ export class ProposalMonitor {
     const previous = this.#idsByContent.get(content ?? '') ?? id;
     if (this.#terms.has(previous)) {
       this.figures.add(`proposals repeated${previous === id ? '' : ' by a thread'}`, 1);
-      const violation = this.#missingProof(previous, raft) ?? this.#missingCall(machine, logged);
+      const isLate =
+        previous !== id &&
+        kind === 'put' &&
+        machine.process.threads?.latePuts.has(latin1(logged.request.value)) === true;
+      const violation =
+        this.#missingProof(previous, raft) ??
+        (isLate ? 'whose call was over on its thread' : missingCall(WRITES.get(data)));
       if (violation !== undefined) this.#failed(`${machine.name} repeats a ${kind} ${violation}`);
     }
     this.#terms.set(id, outcome.term);
@@ -103,15 +112,12 @@ export class ProposalMonitor {
     const appliedTerm = raft.termOf(raft.appliedIndex) ?? raft.term;
     return appliedTerm > bound ? undefined : `of term ${bound} before applying a later term`;
   }
+}
 
-  #missingCall({ process }: SimMachine, { id, kind, request }: LoggedRequest): string | undefined {
-    if (kind === 'put' && process.threads?.latePuts.has(latin1(request.value)) === true)
-      return 'whose call was over on its thread';
-    const write = this.#writes.get(id);
-    if (write?.call === undefined) return 'that no client has requested';
-    if (write.call.cancelled) return 'whose call is cancelled';
-    return write.call.timeoutMs === 0 || !write.isWaiting ? 'after its deadline' : undefined;
-  }
+function missingCall(write: Write | undefined): string | undefined {
+  if (write?.call === undefined) return 'that no client has requested';
+  if (write.call.cancelled) return 'whose call is cancelled';
+  return write.call.timeoutMs === 0 || write.state === 'done' ? 'after its deadline' : undefined;
 }
 
 /** Identifies a put whose value no other request writes. */

@@ -226,10 +226,7 @@ export class SafetyMonitor {
     this.installed++;
     this.#events.installed(machine);
     if (machine.isPublished)
-      this.proposals.figures.add(
-        'proposals waiting at a snapshot',
-        watched.member.requests.pending,
-      );
+      this.proposals.figures.add('proposals waiting at a snapshot', watched.member.writes.pending);
     for (const index of log.keys()) if (index <= applied) log.delete(index);
     watched.firstIndex = applied + 1;
     watched.applied = applied;

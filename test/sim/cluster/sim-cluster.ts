@@ -314,9 +314,9 @@ async function configOf(machine: SimMachine, { initial, state }: InitialCluster)
 }
 
 /** Hides the calls behind writes, so that the member does not repeat even its own entries. */
-function disableRepetition({ requests }: Member): void {
-  const propose = requests.propose.bind(requests);
-  requests.propose = (kind, request, done, requester) =>
+function disableRepetition({ writes }: Member): void {
+  const propose = writes.propose.bind(writes);
+  writes.propose = (kind, request, done, requester) =>
     propose(kind, request, done, { identity: requester?.identity });
 }
 

@@ -110,7 +110,7 @@ export class Round {
   /** The leader is cut off between proposing a lease expiry and sending it. */
   async #loseExpiry(): Promise<void> {
     const { cluster, patient, electionMs, figures } = this.#context;
-    const isProposing = (): boolean => (this.#leader.member?.requests.pending ?? 0) > 0;
+    const isProposing = (): boolean => (this.#leader.member?.writes.pending ?? 0) > 0;
     patient.grant(this.#follower);
     await cluster.pass(electionMs);
     await cluster.stepUntil(isProposing, EXPIRY_MS_MAX);
@@ -123,11 +123,13 @@ export class Round {
     const { cluster, patient, electionMs, figures } = this.#context;
     const { member } = this.#follower;
     if (member === undefined) return;
-    const { pending } = member.requests;
+    const { pending } = member.writes;
     patient.put(this.#follower);
-    await cluster.stepUntil(() => member.requests.pending > pending, electionMs);
+    await cluster.stepUntil(() => member.writes.pending > pending, electionMs);
     member.quota.bytes = 1;
-    const isRaising = (): boolean => member.requests.pending > pending + 1;
+    const { currentRevision } = member.store;
+    const isRaising = (): boolean =>
+      member.store.currentRevision > currentRevision && member.writes.pending > pending;
     await cluster.stepUntil(isRaising, electionMs);
     figures.add('failovers while a write awaits its alarm', Number(isRaising()));
     await this.#depose('kill');

@@ -1,7 +1,7 @@
 /** How long the clients of healthy members may have to wait. */
 import { electionTimeoutMs, requestTimeoutMs } from '../../../src/server/config/config.ts';
+import { EXPIRY_LOOP_MS } from '../../../src/server/member/leases/lease-expiry.ts';
 import { leaseTtlSMin, type MemberOptions } from '../../../src/server/member/member-options.ts';
-import { EXPIRY_LOOP_MS } from '../../../src/server/member/tasks/lease-expiry.ts';
 
 /**
  * Election timeouts until a failed leader is replaced: two until CheckQuorum fires or a stalled

@@ -12,8 +12,8 @@ import type {
   PeerHash,
   RemoteHashes,
 } from '../../../src/server/member/corruption/peer-hashes.ts';
+import type { CallPeer } from '../../../src/server/member/peers/call-peer.ts';
 import type { LeaderRequests } from '../../../src/server/member/peers/leader-requests.ts';
-import type { CallPeer } from '../../../src/server/member/tasks/task-ports.ts';
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
 import type { FoundCluster, RemoteCluster } from '../../../src/server/storage/remote-cluster.ts';
 import type { Fate, Host, SimNetwork } from './sim-network.ts';

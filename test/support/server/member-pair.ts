@@ -48,6 +48,7 @@ const OPTIONS: Omit<MemberOptions, 'attributes'> = {
   strictReconfigCheck: false,
   maxLearners: 3,
   priorityRequest: false,
+  fastLeaseKeepAlive: true,
   maxRequestBytes: 1_572_864,
   quotaBackendBytes: 2 * 1024 ** 3,
   backendBatchIntervalMs: 100,

@@ -17,7 +17,6 @@ export const SERVICE_OPTIONS: ServiceOptions = {
   trustsCommonNames: true,
   maxTxnOps: 128,
   maxRequestBytes: 1_572_864,
-  fastLeaseKeepAlive: true,
   watchProgressNotifyIntervalMs: 600_000,
 };
 

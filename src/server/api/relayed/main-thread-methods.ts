@@ -40,8 +40,6 @@ export const MainThreadMethod = {
   PERMISSIONS: 'permissions',
   /** A bundle of puts; `put-bundle.ts` has the format. */
   PUTS: 'puts',
-  /** The retry of a bundled put that was lost in a leader change. */
-  REPEATED_PUT: 'repeated put',
 } as const;
 
 export type UnaryHandler = (call: UnaryCall, request: Uint8Array) => void;
@@ -82,18 +80,12 @@ export function withMainThreadMethods(
       call.reply(AuthRoleGetResponse.encode({ header, perm }));
     });
   };
-  const put = unaryHandler(table, PUT_PATH);
-  const repeatedPut: UnaryHandler = (call, request) => {
-    call.isRepeat = true;
-    put(call, request);
-  };
   const bundle: UnaryHandler = (call, request) => proposePuts(call, request, puts);
   return new Map<string, RelayedMethod>([
     ...table,
     [MainThreadMethod.BARRIER, { kind: 'unary', handler: barrier, isShared: true }],
     [MainThreadMethod.MISSED_RANGE, { kind: 'unary', handler: missedRange }],
     [MainThreadMethod.PERMISSIONS, { kind: 'unary', handler: permissions }],
-    [MainThreadMethod.REPEATED_PUT, { kind: 'unary', handler: repeatedPut }],
     [MainThreadMethod.PUTS, { kind: 'unary', handler: bundle, isShared: true }],
   ]);
 }

@@ -4,8 +4,8 @@
  * put becomes its own raft entry, and succeeds or fails on its own.
  *
  * - Request: the encoded PutRequests, each prefixed by its length as a varint.
- * - Response: the raft term, then for each put its revision, or 0 and its length-prefixed JSON
- *   failure.
+ * - Response: the raft term, then for each put its revision, or 0 and, as length-prefixed JSON,
+ *   its failure or `"lost"`.
  * - An empty response means that no put was proposed, and the thread must forward each one alone.
  */
 import type { Identity } from '../../../auth/index.ts';
@@ -18,6 +18,7 @@ import { PutRequest, Reader, Writer } from '../../../pb/index.ts';
 import { keyDenial } from '../../apply/key-permissions.ts';
 import type { Outcome } from '../../apply/requests.ts';
 import type { Member } from '../../member/member.ts';
+import type { WriteCall } from '../../member/writes/write.ts';
 import type { Admission } from '../admission.ts';
 import type { Callers } from '../callers.ts';
 import { rpcFailure } from '../rpc-errors.ts';
@@ -29,13 +30,11 @@ export interface PutBundlePorts {
   readonly admission: Admission;
 }
 
-/**
- * Only the thread knows which calls are cancelled. So a lost put fails with SERVER_LEADER_CHANGED,
- * and the thread forwards it again.
- */
-const NO_RETRY = { cancelled: false, isAbandoned: true };
+/** Only the thread knows whether the call of a lost put is over, so it decides on the retry. */
+const BUNDLED: WriteCall = { cancelled: false, forbidsRetry: true };
 
-type PutResult = Revision | RpcFailure;
+/** `lost`: the put is proven not to be applied, now or later. */
+type PutResult = Revision | RpcFailure | 'lost';
 
 /** Fills its buffer from the end, so both encoders write their fields in reverse order. */
 const writer = new Writer();
@@ -70,14 +69,14 @@ function proposeAll(
   member: Member,
 ): void {
   const results = requests.map((): PutResult => 0);
-  const requester = { identity, call: NO_RETRY };
+  const requester = { identity, call: BUNDLED };
   let left = requests.length;
   requests.forEach((request, at) => {
     const done = (outcome: Outcome<'put'>): void => {
-      results[at] =
-        outcome.error === undefined
-          ? (outcome.response.header?.revision ?? member.store.currentRevision)
-          : rpcFailure(outcome.error);
+      if (outcome.error === undefined)
+        results[at] = outcome.response.header?.revision ?? member.store.currentRevision;
+      else if (outcome.error.code === 'SERVER_WRITE_LOST') results[at] = 'lost';
+      else results[at] = rpcFailure(outcome.error);
       if (--left === 0) call.reply(encodeResults(member.raft.term, results));
     };
     member.propose('put', request, done, requester);
@@ -108,7 +107,8 @@ function admitAll(
 function encodeResults(term: Term, results: PutResult[]): Uint8Array {
   writer.reset();
   for (const result of results.reverse()) {
-    if (typeof result !== 'number')
+    if (result === 'lost') writer.bytes(jsonBytes(result));
+    else if (typeof result !== 'number')
       writer.bytes(jsonBytes({ code: result.code, message: result.message }));
     writer.uint64Counter(typeof result === 'number' ? result : 0);
   }
@@ -123,7 +123,7 @@ export function decodeResults(response: Uint8Array): { term: Term; results: PutR
   const results: PutResult[] = [];
   while (!reader.done) {
     const revision = reader.uint64Counter();
-    results.push(revision > 0 ? revision : (fromJsonBytes(reader.bytes()) as RpcFailure));
+    results.push(revision > 0 ? revision : (fromJsonBytes(reader.bytes()) as PutResult));
   }
   return { term, results };
 }

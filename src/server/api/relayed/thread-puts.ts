@@ -7,8 +7,8 @@ import { defined } from '../../../base/assert.ts';
 import { RpcError, type RpcFailure, type UnaryCall } from '../../../grpc/index.ts';
 import { checkPutRequest } from '../../../mvcc/index.ts';
 import { PutRequest, PutResponse } from '../../../pb/index.ts';
-import { isCallOver } from '../../member/node/local-proposals.ts';
 import { SharedStatus } from '../../member/state/shared-state.ts';
+import { isCallOver } from '../../member/writes/write.ts';
 import { Admission } from '../admission.ts';
 import type { AdmissionOptions } from '../admission-checks.ts';
 import { decoded } from '../decoded-request.ts';
@@ -31,9 +31,6 @@ const BUNDLE_BYTES = 32_768;
 /** Limit for bundled puts in flight. More are forwarded alone, under `FORWARDED_BYTES_MAX`. */
 const PUTS_IN_FLIGHT_LIMIT = 16_384;
 
-/** The failure of a bundled put that is proven not to be applied. */
-const LOST = failureOf('SERVER_LEADER_CHANGED').message;
-
 /** Consecutive puts with the same credentials, possibly from different connections. */
 interface Bundle {
   /**
@@ -52,7 +49,6 @@ export class ThreadPuts {
   readonly #status: SharedStatus;
   readonly #admission: Admission;
   readonly #forwardPut: UnaryHandler;
-  readonly #repeatPut: UnaryHandler;
   readonly #forwardBundle: UnaryHandler;
   /** The bundle that is still accepting puts. */
   #openBundle: Bundle | undefined;
@@ -64,7 +60,6 @@ export class ThreadPuts {
     this.#ports = ports;
     this.#status = new SharedStatus(ports.member.status);
     this.#admission = new Admission(PUT_PATH, options);
-    this.#repeatPut = unaryHandler(ports.main.table, MainThreadMethod.REPEATED_PUT);
     this.#forwardPut = unaryHandler(ports.main.table, PUT_PATH);
     this.#forwardBundle = unaryHandler(ports.main.table, MainThreadMethod.PUTS);
   }
@@ -143,10 +138,11 @@ export class ThreadPuts {
     calls.forEach((call, at) => {
       const result = defined(results[at], 'each put has a result');
       call.user = first.user;
-      if (typeof result !== 'number') {
-        if (result.message !== LOST || isCallOver(call)) return call.fail(result);
-        return this.#repeatPut(call, requests[at] as Uint8Array);
+      if (result === 'lost') {
+        if (isCallOver(call)) return call.fail(failureOf('SERVER_WRITE_LOST'));
+        return this.#forwardPut(call, requests[at] as Uint8Array);
       }
+      if (typeof result !== 'number') return call.fail(result);
       const header = { clusterId, memberId, revision: result, raftTerm };
       call.reply(PutResponse.encode({ header, prevKv: undefined }));
     });

@@ -6,7 +6,6 @@ import type { WatchHub } from '../../../mvcc/index.ts';
 import { Replica, type Row } from '../../../v2/index.ts';
 import { rpcFailure } from '../../api/rpc-errors.ts';
 import type { Passwords } from '../../authn/passwords.ts';
-import type { Member } from '../../member/member.ts';
 import type { MemberView } from '../../member/member-view.ts';
 import { ReplicatedTree } from '../../v2/replicated-tree.ts';
 import { TreeAuth } from '../../v2/tree-auth.ts';
@@ -21,7 +20,6 @@ import { V2Api } from './v2-api.ts';
 
 export interface V2Options {
   readonly member: MemberView &
-    Pick<Member, 'proposeInternal'> &
     StatsPorts['member'] & {
       readonly hub: WatchHub;
       removeImportedV2Rows(rows: readonly Row[]): void;

@@ -1,6 +1,5 @@
 /** The committed entries that are still to be applied. */
 import type { Entry } from '../../../pb/index.ts';
-import type { LocalProposals } from './local-proposals.ts';
 import type { MemberNodePorts } from './ports.ts';
 
 /** Time budget for applying entries and running reads, after which the loop yields to I/O. */
@@ -8,7 +7,6 @@ export const APPLY_SLICE_MS = 5;
 const ENTRIES_PER_CLOCK_READ = 64;
 
 interface ApplyQueuePorts extends Pick<MemberNodePorts, 'clock' | 'entries'> {
-  readonly local: LocalProposals;
   readonly canApply: () => boolean;
 }
 
@@ -34,7 +32,7 @@ export class ApplyQueue {
 
   /** Applies entries for the time slice that began at `startMs`. */
   apply(startMs: number): void {
-    const { clock, local, canApply } = this.#ports;
+    const { clock, canApply } = this.#ports;
     const entries = this.#ports.entries();
     const committed = this.#committed;
     let nowMs = startMs;
@@ -42,10 +40,7 @@ export class ApplyQueue {
     while (at < committed.length && canApply() && nowMs - startMs < APPLY_SLICE_MS) {
       const limit = Math.min(committed.length, at + ENTRIES_PER_CLOCK_READ);
       const end = entries.prefetch(committed, at, limit);
-      while (at < end && canApply()) {
-        const entry = committed[at++] as Entry;
-        entries.apply(entry, nowMs, local.take(entry)?.logged);
-      }
+      while (at < end && canApply()) entries.apply(committed[at++] as Entry, nowMs);
       nowMs = clock.monotonicMs();
     }
     // Under backpressure the queue never becomes empty, and would keep all applied entries alive.

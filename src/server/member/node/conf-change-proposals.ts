@@ -2,14 +2,12 @@
  * Queues membership changes and proposes them one at a time (NODE-I10), because raft accepts no
  * ConfChange while an earlier one is unapplied. The head of the queue is offered in every turn.
  */
-import { assert } from '../../../base/assert.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { ConfChange } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
-import { ServerError } from '../../cluster/server-error.ts';
+import { ServerError, serverStopped } from '../../cluster/server-error.ts';
 import type { RequestIds } from './request-ids.ts';
 import { neverTaken } from './timeout-error.ts';
-import { Waiters } from './waiters.ts';
 
 /** Limit for the queue; further changes fail with SERVER_TOO_MANY_REQUESTS. */
 export const CONF_CHANGES_WAITING_MAX = 1000;
@@ -30,6 +28,10 @@ export interface ProposedChange {
 interface QueuedChange {
   readonly change: ConfChange;
   readonly validate: () => Error | undefined;
+  readonly startMs: number;
+  readonly done: ConfChangeDone;
+  /** Whether raft has accepted it. It then blocks the queue until it is applied or times out. */
+  isProposed: boolean;
 }
 
 export interface ConfChangePorts {
@@ -41,72 +43,69 @@ export interface ConfChangePorts {
 
 export class ConfChangeProposals {
   readonly #ports: ConfChangePorts;
-  readonly #waiters: Waiters<Error | undefined>;
+  readonly #timeoutMs: number;
   readonly #queue: QueuedChange[] = [];
-  /** The last change that raft accepted. It blocks the queue until it is applied or times out. */
-  #inFlightId = 0n;
+  #isStopped = false;
 
   constructor(options: { readonly requestTimeoutMs: number }, ports: ConfChangePorts) {
-    this.#waiters = new Waiters(options.requestTimeoutMs);
+    this.#timeoutMs = options.requestTimeoutMs;
     this.#ports = ports;
   }
 
   /** Queues a change. Its request timeout starts now, and includes the time in the queue. */
   propose({ change, validate }: ProposedChange, done: ConfChangeDone): void {
-    if (this.#queue.length >= CONF_CHANGES_WAITING_MAX) {
-      done(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
-      return;
-    }
+    if (this.#isStopped) return done(serverStopped());
+    if (this.#queue.length >= CONF_CHANGES_WAITING_MAX)
+      return done(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
     const { ids, clock, wake } = this.#ports;
-    const id = ids.next();
-    this.#waiters.add(id, clock.monotonicMs(), done);
-    this.#queue.push({ change: { ...change, id }, validate });
+    const startMs = clock.monotonicMs();
+    this.#queue.push({
+      change: { ...change, id: ids.next() },
+      validate,
+      startMs,
+      done,
+      isProposed: false,
+    });
     wake();
   }
 
   /** Proposes the next valid change, unless one is in flight. */
   offerTo(raft: Pick<Raft, 'proposeConfChange'>): void {
-    while (!this.#waiters.has(this.#inFlightId)) {
-      const next = this.#queue[0];
-      if (next === undefined || !this.#tryPropose(next, raft)) return;
-      this.#queue.shift();
+    for (let next = this.#queue[0]; next?.isProposed === false; next = this.#queue[0]) {
+      const error = next.validate();
+      const outcome = error === undefined ? raft.proposeConfChange(next.change) : undefined;
+      if (outcome === undefined) this.#completeFirst(error);
+      else if (outcome.kind !== 'dropped') next.isProposed = true;
+      else if (outcome.reason === 'last-voter') this.#completeFirst(noVoterLeft());
+      else return;
     }
   }
 
   /** To be called when change `id` is applied; with `error` if applying rejected it. */
   settle(id: bigint, error: Error | undefined): void {
-    this.#waiters.settle(id, error);
+    if (this.#queue[0]?.change.id === id) this.#completeFirst(error);
     if (this.#queue.length > 0) this.#ports.wake();
   }
 
   /** Times out overdue changes. `error` is used for those that raft has accepted. */
   expire(error: (startMs: number) => Error): void {
-    this.#waiters.expire(this.#ports.clock.monotonicMs(), ({ startMs, id }) =>
-      this.#queue.some(({ change }) => change.id === id) ? neverTaken() : error(startMs),
-    );
+    const dueMs = this.#ports.clock.monotonicMs() - this.#timeoutMs;
+    for (
+      let next = this.#queue[0];
+      next !== undefined && next.startMs <= dueMs;
+      next = this.#queue[0]
+    )
+      this.#completeFirst(next.isProposed ? error(next.startMs) : neverTaken());
   }
 
-  /** Fails all changes with SERVER_STOPPED. */
+  /** Fails all changes with SERVER_STOPPED, and rejects further ones. */
   stop(): void {
-    this.#waiters.settleAll(() => new ServerError('SERVER_STOPPED', 'server stopped'));
+    this.#isStopped = true;
+    while (this.#queue.length > 0) this.#completeFirst(serverStopped());
   }
 
-  checkInvariants(): void {
-    assert(this.#queue.length <= CONF_CHANGES_WAITING_MAX, 'the queue is bounded');
-  }
-
-  /** Proposes or rejects a change. Returns false if raft dropped it and it must stay queued. */
-  #tryPropose({ change, validate }: QueuedChange, raft: Pick<Raft, 'proposeConfChange'>): boolean {
-    const { id } = change;
-    // It timed out in the queue. The caller has its error, so it must not be proposed.
-    if (!this.#waiters.has(id)) return true;
-    const error = validate();
-    const outcome = error === undefined ? raft.proposeConfChange(change) : undefined;
-    if (error !== undefined) this.#waiters.settle(id, error);
-    else if (outcome?.kind !== 'dropped') this.#inFlightId = id;
-    else if (outcome.reason === 'last-voter') this.#waiters.settle(id, noVoterLeft());
-    else return false;
-    return true;
+  #completeFirst(error: Error | undefined): void {
+    this.#queue.shift()?.done(error);
   }
 }
 

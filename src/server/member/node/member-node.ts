@@ -18,15 +18,15 @@ import {
 } from '../../../pb/index.ts';
 import { NO_MEMBER, type Ready, type SoftState, type VolatileReady } from '../../../raft/index.ts';
 import { encodeBatch, LOG_COMMANDS_MAX, type WalBatch } from '../../../wal/index.ts';
-import { ServerError } from '../../cluster/server-error.ts';
+import { isDataWrite } from '../../apply/requests.ts';
+import { hexId } from '../../cluster/member.ts';
+import { serverStopped } from '../../cluster/server-error.ts';
 import { LateHeartbeatDetector } from '../peers/late-heartbeat-detector.ts';
 import { APPLY_SLICE_MS, ApplyQueue } from './apply-queue.ts';
 import { CommitBroadcastTimer } from './commit-broadcast-timer.ts';
 import { guarded } from './guarded.ts';
-import { LocalProposals } from './local-proposals.ts';
 import { MembershipCommit } from './membership-commit.ts';
 import { MessagesAfterPersist } from './messages-after-persist.ts';
-import { PendingProposals, type WaitingRequest } from './pending-proposals.ts';
 import type { MemberNodeOptions, MemberNodePorts } from './ports.ts';
 import { QuickElection } from './quick-election.ts';
 import type { RaftStatusView } from './raft-status-view.ts';
@@ -56,8 +56,6 @@ export class MemberNode {
   readonly #quickElection: QuickElection;
   readonly #reads: LinearizableReads;
   readonly #appliedReads = new AppliedReads();
-  readonly #pending = new PendingProposals();
-  readonly #local = new LocalProposals();
   readonly #afterPersist: MessagesAfterPersist;
   readonly #heartbeats: LateHeartbeatDetector;
   readonly #commitBroadcast: CommitBroadcastTimer;
@@ -67,7 +65,7 @@ export class MemberNode {
   readonly #received: Message[] = [];
   #isTurnScheduled = false;
   #isStopped = false;
-  /** Set by `broadcastCommit`: raft has MsgApps that must be sent before client responses are. */
+  /** Set by `#broadcastCommit`: raft has MsgApps that must be sent before client responses are. */
   #mustSendCommit = false;
   #knownLeader: MemberId = NO_MEMBER;
   #leaderLostMs = -Infinity;
@@ -87,11 +85,22 @@ export class MemberNode {
       requestReadIndex: () => this.#requestReadIndex(),
     });
     const canApply = (): boolean => this.#canApply;
-    this.#committed = new ApplyQueue({ ...ports, local: this.#local, canApply });
+    this.#committed = new ApplyQueue({ ...ports, canApply });
     this.resync = new StateResync({ ...ports, wake: () => this.wake() });
     this.#afterPersist = new MessagesAfterPersist(ports.transport);
     this.#heartbeats = new LateHeartbeatDetector(options.heartbeatIntervalMs, ports);
     this.#commitBroadcast = new CommitBroadcastTimer({ ...ports, wake: () => this.wake() });
+    const { events } = ports;
+    events.work.on(() => this.wake());
+    events.reconfigured.on(() => this.#broadcastCommit());
+    events.requestApplied.on((request) => {
+      if (!isDataWrite(request)) this.#broadcastCommit();
+    });
+    // A new leader holds ReadIndex requests until its first commit, or drops them.
+    events.termStarted.on(() => {
+      this.#reads.retry(ports.clock.monotonicMs());
+      this.wake();
+    });
   }
 
   get id(): MemberId {
@@ -160,33 +169,6 @@ export class MemberNode {
     return this.#reads;
   }
 
-  /**
-   * Queues an entry for the next turn's batch. It stays queued while raft drops proposals (see
-   * {@link PendingProposals}), until {@link sweep} removes it after the request timeout.
-   */
-  propose(data: Uint8Array, request: WaitingRequest): void {
-    if (this.#isStopped) return;
-    (request.call?.isRepeat === true ? this.#ports.lost : this.#pending).add(data, request);
-    this.wake();
-  }
-
-  /**
-   * Appends an entry at once, ahead of the queue, and never forwards or retries it. Returns false
-   * if the node is stopped, this member is not leader, or raft drops the proposal.
-   */
-  proposeAsLeader(data: Uint8Array): boolean {
-    const { raft } = this.#ports;
-    if (this.#isStopped || raft.role !== 'leader') return false;
-    if (raft.propose([data]).kind === 'dropped') return false;
-    this.wake();
-    return true;
-  }
-
-  /** Size of the proposals that raft has not accepted yet. */
-  get queuedBytes(): number {
-    return this.#pending.bytes;
-  }
-
   /** Queues peer messages for the next turn, and takes ownership of them. */
   received(messages: readonly Message[]): void {
     if (this.#isStopped) return;
@@ -229,10 +211,10 @@ export class MemberNode {
   }
 
   /**
-   * Sends a deferred commit index to the followers before the client gets its response. To be
-   * called while applying an entry that the client may rely on at another member, such as a login.
+   * Sends a deferred commit index to the followers before the client gets its response, for
+   * an entry that the client may rely on at another member right away, such as a login.
    */
-  broadcastCommit(): void {
+  #broadcastCommit(): void {
     const { raft } = this.#ports;
     if (!raft.hasUnsentCommit) return;
     raft.broadcastCommit();
@@ -245,20 +227,16 @@ export class MemberNode {
     this.wake();
   }
 
-  /** Retries ReadIndex for the unconfirmed round. Called when a term's first entry is applied. */
-  retryReadIndex(): void {
-    this.#reads.retry(this.#ports.clock.monotonicMs());
-    this.wake();
-  }
-
   /** Runs `read` after a ReadIndex that starts after this call is confirmed and applied. */
   linearizable(read: WaitingRead): void {
+    if (this.#isStopped) return read.fail(serverStopped());
     this.#reads.add(read);
     this.wake();
   }
 
   /** Runs `read` once the current local commit index is applied. Involves no ReadIndex. */
   whenApplied(read: WaitingRead): void {
+    if (this.#isStopped) return read.fail(serverStopped());
     const { raft, clock } = this.#ports;
     const { appliedIndex: applied, commitIndex: index } = raft;
     this.#appliedReads.add(read, { index, applied, nowMs: clock.monotonicMs() });
@@ -271,17 +249,13 @@ export class MemberNode {
     this.wake();
   }
 
-  /**
-   * Times out reads and queued proposals at the monotonic time `nowMs`, and retries an overdue
-   * ReadIndex. Returns the request IDs of the dropped proposals, which the caller must fail.
-   */
-  sweep(nowMs: number): readonly bigint[] {
-    const neverTaken = this.#pending.dropOverdue(nowMs - this.#options.requestTimeoutMs);
+  /** Times out reads, and retries an overdue ReadIndex. To be called periodically. */
+  sweep(): void {
+    const nowMs = this.#ports.clock.monotonicMs();
     this.#reads.expire(nowMs);
     this.#appliedReads.expire(nowMs);
     this.#reads.retryIfOverdue(nowMs);
     this.wake();
-    return neverTaken;
   }
 
   /** Schedules a turn, unless one is scheduled. To be called whenever the loop may have work. */
@@ -296,14 +270,13 @@ export class MemberNode {
 
   checkInvariants(): void {
     this.#ports.raft.checkInvariants();
-    this.#local.checkInvariants();
   }
 
-  /** Stops the loop and fails all waiting reads. `MemberRequests.end` fails the writes. */
+  /** Stops the loop and fails all waiting reads. */
   stop(): void {
     this.#isStopped = true;
     this.#quickElection.stop();
-    const error = new ServerError('SERVER_STOPPED', 'server stopped');
+    const error = serverStopped();
     this.#reads.failAll(error);
     this.#appliedReads.failAll(error);
   }
@@ -311,17 +284,14 @@ export class MemberNode {
   /** Gives raft all input since the last turn; messages first, since they may change the leader. */
   #turn(): void {
     if (this.#isStopped) return;
-    const { raft, confChanges, clock, transport, lost } = this.#ports;
+    const { raft, clock, events } = this.#ports;
     for (const message of this.#received.splice(0)) {
       // Held during a leadership transfer: raft would drop it, unnoticed if the transfer fails.
       const mustWait = message.type === MessageType.MsgProp && raft.transferee !== NO_MEMBER;
       if (mustWait) this.#received.push(message);
       else raft.step(message);
     }
-    const canBind = transport.supportsFailover(raft.leader);
-    lost.offerTo(raft, this.#local, canBind);
-    this.#pending.offerTo(raft, this.#local, canBind);
-    confChanges.offerTo(raft);
+    events.stepped.emit();
     if (this.#reads.canStartRound) this.#reads.startRound(clock.monotonicMs());
     this.#advance();
   }
@@ -463,7 +433,15 @@ export class MemberNode {
       if (state.role === 'leader') this.leaderSinceMs = nowMs;
       this.#reads.leaderChanged(nowMs);
     }
-    this.#ports.onSoftState(state, previous);
+    const { events, logger } = this.#ports;
+    events.roleChanged.emit(state);
+    logger.info('raft role changed', {
+      'local-member-id': hexId(this.id),
+      role: state.role,
+      leader: hexId(state.leader),
+      term: this.term,
+    });
+    if (isNew) logger.info(leaderChangeMessage(this, previous));
   }
 
   /** The only voter needs no other votes, so it does not wait for the election timeout. */
@@ -497,4 +475,14 @@ export class MemberNode {
     this.#appliedReads.applied(raft.appliedIndex);
     if (this.#hasReady) this.wake();
   }
+}
+
+/** The message that etcd's raft logs when the leader changes. */
+function leaderChangeMessage({ id, leader, term }: MemberNode, previous: MemberId): string {
+  const [self, next, last] = [id, leader, previous].map(hexId);
+  const change =
+    (leader === NO_MEMBER && `lost leader ${last}`) ||
+    (previous === NO_MEMBER && `elected leader ${next}`) ||
+    `changed leader from ${last} to ${next}`;
+  return `raft.node: ${self} ${change} at term ${term}`;
 }

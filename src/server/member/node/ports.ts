@@ -1,24 +1,22 @@
 /** The dependencies of `MemberNode`: raft, the WAL, the state machine, the transport and time. */
-import type { LogIndex, MemberId } from '../../../base/ids.ts';
+import type { LogIndex } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { PeerTransport } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { Entry, Message, SnapshotMetadata } from '../../../pb/index.ts';
-import type { Raft, SoftState } from '../../../raft/index.ts';
+import type { Raft } from '../../../raft/index.ts';
 import type { LogWriter } from '../../../wal/index.ts';
-import type { LoggedRequest } from '../../apply/requests.ts';
-import type { LostProposals } from './lost-proposals.ts';
+import type { MemberEvents } from '../member-events.ts';
 import type { RequestIds } from './request-ids.ts';
 
 /** The state machine, as the Ready loop sees it. */
 export interface EntrySink {
   /**
-   * Applies the next committed entry and calls `raft.applied`. `known` is the request that the
-   * entry encodes, if this member appended the entry as leader; it saves decoding the entry. An
-   * entry that deletes many keys is finished in later turns.
+   * Applies the next committed entry and calls `raft.applied`. An entry that deletes many keys is
+   * finished in later turns.
    */
-  apply(entry: Entry, nowMs: number, known: LoggedRequest | undefined): void;
+  apply(entry: Entry, nowMs: number): void;
   /**
    * Announces the next entries to apply, `entries[start, end)`. If they need values that are on the
    * disk, {@link hasRoom} is false until the thread pool has read them. Returns the end of
@@ -57,14 +55,10 @@ export interface MemberNodePorts {
   readonly transport: Pick<PeerTransport<Message>, 'send' | 'supportsFailover'>;
   /** The source of ReadIndex request contexts, which must differ between members. */
   readonly ids: RequestIds;
-  /** The queue of membership changes; offered to raft in every turn. */
-  readonly confChanges: { offerTo(raft: Raft): void };
-  readonly lost: Pick<LostProposals, 'add' | 'offerTo'>;
+  readonly events: MemberEvents;
   readonly scheduler: Scheduler;
   readonly clock: Clock;
   readonly logger: Logger;
-  /** Called when the role or the leader changes. `previous` is the leader before, or 0. */
-  readonly onSoftState: (state: SoftState, previous: MemberId) => void;
   /** Called on an unrecoverable error, such as a failed WAL write. The callee stops this node. */
   readonly fatal: (error: unknown) => void;
 }

@@ -11,9 +11,7 @@ import type { Caller } from '../../../mvcc/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
-import { callCancelled, ServerError } from '../../cluster/server-error.ts';
-import type { WaitingRead } from '../node/reads.ts';
-import type { Leadership } from './leadership.ts';
+import { callCancelled, ServerError, serverStopped } from '../../cluster/server-error.ts';
 
 /** Delay before a retry, for example after a leader change or a connection failure. */
 const RETRY_MS = 50;
@@ -53,21 +51,13 @@ export type LeaderResult<T> =
   | { readonly value: T; readonly error?: undefined }
   | { readonly value?: undefined; readonly error: Error };
 
+export type LeaderDone<T> = (result: LeaderResult<T>) => void;
+
 export interface LeaderRequest<T> {
   /** The request is not retried after the caller has cancelled. */
   readonly caller?: Caller;
-  /**
-   * Serves the request locally, on the leader. Throws LEASE_NOT_PRIMARY if a new leader has not
-   * applied all entries of earlier terms yet; the request is then retried.
-   */
-  readonly here?: () => T;
-  /** Runs on the leader before `here`, and calls `done` once. An error causes a retry. */
-  readonly before?: (done: (error?: Error) => void) => void;
-  /**
-   * Whether `here` depends on no unapplied entry, and can run at once. Otherwise, and by default,
-   * it waits until the current commit index is applied.
-   */
-  readonly isReady?: () => boolean;
+  /** Serves the request on the leader. After LEASE_NOT_PRIMARY, the request is retried. */
+  readonly here?: (done: LeaderDone<T>) => void;
   /** Forwards the request to the leader. */
   readonly there: (leader: LeaderRequests, peerURLs: readonly string[]) => Promise<T>;
 }
@@ -77,10 +67,6 @@ export interface LeaderRequestHandlerPorts {
   readonly member: { readonly cluster: Cluster };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  /** Confirms that this member still leads before it serves a request locally. */
-  readonly leadership: Pick<Leadership, 'confirm'>;
-  /** Runs `read` once all currently committed entries are applied. */
-  readonly whenApplied: (read: WaitingRead) => void;
   /** Forwards requests to the leader. Undefined only in unit tests. */
   readonly requests: LeaderRequests | undefined;
 }
@@ -102,7 +88,7 @@ export class LeaderRequestHandler {
    * SERVER_NO_LEADER if no leader is known and the last attempt was not forwarded, else
    * SERVER_TIMEOUT.
    */
-  ask<T>(request: LeaderRequest<T>, done: (result: LeaderResult<T>) => void): void {
+  ask<T>(request: LeaderRequest<T>, done: LeaderDone<T>): void {
     const deadlineMs = this.#ports.clock.monotonicMs() + this.#timeoutMs;
     this.#try(request, done, { deadlineMs, wasForwarded: false });
   }
@@ -125,10 +111,10 @@ export class LeaderRequestHandler {
 
   #try<T>(
     request: LeaderRequest<T>,
-    done: (result: LeaderResult<T>) => void,
+    done: LeaderDone<T>,
     { deadlineMs, wasForwarded }: Progress,
   ): void {
-    const { raft, clock, scheduler, leadership, whenApplied } = this.#ports;
+    const { raft, clock, scheduler } = this.#ports;
     const retry = (isForwarded = false): void => {
       const progress = { deadlineMs, wasForwarded: isForwarded };
       scheduler.after(RETRY_MS, () => {
@@ -136,26 +122,19 @@ export class LeaderRequestHandler {
         else this.#try(request, done, progress);
       });
     };
-    const { here, before, isReady } = request;
+    const { here } = request;
     if (this.#isStopped) {
-      done({ error: new ServerError('SERVER_STOPPED', 'server stopped') });
+      done({ error: serverStopped() });
       return;
     }
     if (clock.monotonicMs() >= deadlineMs) {
       done({ error: this.#timeoutError(wasForwarded) });
     } else if (raft.isLeader && here !== undefined) {
-      // The wait for apply times out about when a stalled leader steps down: retry in that case.
-      const fail = (error: ServerError): void => (raft.isLeader ? done({ error }) : retry());
-      const serveOrRetry = (error?: Error): void => {
-        if (error === undefined) serveLocally(here, { done, retry });
-        else retry();
-      };
-      const serve = (): void => (before === undefined ? serveOrRetry() : before(serveOrRetry));
-      const run = (): void => {
-        if (isReady?.() === true) serve();
-        else whenApplied({ run: serve, fail });
-      };
-      leadership.confirm({ run, fail: () => retry() });
+      here((result) => {
+        const { error } = result;
+        if (error instanceof CodedError && error.code === 'LEASE_NOT_PRIMARY') retry();
+        else done(result);
+      });
     } else {
       this.#forward(request, { done, retry });
     }
@@ -196,22 +175,9 @@ interface Progress {
 
 /** Each attempt calls exactly one of these. */
 interface AttemptCallbacks<T> {
-  readonly done: (result: LeaderResult<T>) => void;
+  readonly done: LeaderDone<T>;
   /** Schedules a retry. `isForwarded`: this attempt was forwarded, and got no response. */
   readonly retry: (isForwarded?: boolean) => void;
-}
-
-function serveLocally<T>(here: () => T, { done, retry }: AttemptCallbacks<T>): void {
-  let value: T;
-  try {
-    value = here();
-  } catch (error) {
-    // A new leader still has entries of earlier terms to apply, or leadership was lost.
-    if (error instanceof CodedError && error.code === 'LEASE_NOT_PRIMARY') retry();
-    else done({ error: error as Error });
-    return;
-  }
-  done({ value });
 }
 
 function isFinalError(error: unknown): error is CodedError<string> {

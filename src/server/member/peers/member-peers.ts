@@ -7,33 +7,26 @@ import { type Message, MessageType } from '../../../pb/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
-import { ServerError } from '../../cluster/server-error.ts';
+import { type ServerError, serverStopped } from '../../cluster/server-error.ts';
+import type { MemberEvents } from '../member-events.ts';
 import type { PeerCallbacks } from '../member-options.ts';
 import { guarded } from '../node/guarded.ts';
 import type { MemberNode } from '../node/member-node.ts';
-import type { WaitingRead } from '../node/reads.ts';
 import { timeoutError } from '../node/timeout-error.ts';
 import type { StallDetector } from '../stall/stall-detector.ts';
 import { LeaderRequestHandler, type LeaderRequests } from './leader-requests.ts';
 import { LeaderTransfers, type TransferDone } from './leader-transfer.ts';
 import { LeaderWait } from './leader-wait.ts';
-import type { Leadership } from './leadership.ts';
 import { PeerLinks } from './peer-links.ts';
 import type { PromoteAtLeader, ReconfigurationDone } from './reconfiguration.ts';
 import type { Removal } from './removal.ts';
 import { chooseSuccessor } from './successor.ts';
 
-/** The member, as {@link MemberPeers} needs it. */
-export interface PeersOwner {
-  readonly raft: MemberNode;
-  readonly cluster: Cluster;
-  readonly clock: Clock;
-  readonly leadership: Leadership;
-  /** Runs `read` once all currently committed entries are applied. */
-  whenApplied(read: WaitingRead): void;
-}
-
 export interface MemberPeersPorts {
+  readonly raft: MemberNode;
+  readonly member: { readonly cluster: Cluster };
+  readonly events: MemberEvents;
+  readonly clock: Clock;
   readonly transport: PeerTransport<Message>;
   readonly scheduler: Scheduler;
   /** Forwards requests to the leader. Undefined only in unit tests. */
@@ -46,7 +39,6 @@ export class MemberPeers {
   /** Forwards a learner promotion to the leader. Undefined without `ports.requests`. */
   readonly promoteAtLeader: PromoteAtLeader | undefined;
   readonly #electionTimeoutMs: number;
-  readonly #owner: PeersOwner;
   readonly #ports: MemberPeersPorts;
   readonly #links: PeerLinks;
   readonly #transfers: LeaderTransfers;
@@ -54,30 +46,33 @@ export class MemberPeers {
 
   constructor(
     options: { readonly requestTimeoutMs: number; readonly electionTimeoutMs: number },
-    owner: PeersOwner,
     ports: MemberPeersPorts,
   ) {
-    const { raft, clock, leadership } = owner;
     this.#electionTimeoutMs = options.electionTimeoutMs;
-    this.#owner = owner;
     this.#ports = ports;
-    const whenApplied = (read: WaitingRead): void => owner.whenApplied(read);
-    const member = owner;
-    this.atLeader = new LeaderRequestHandler(options, {
-      ...ports,
-      member,
-      raft,
-      clock,
-      leadership,
-      whenApplied,
-    });
+    this.atLeader = new LeaderRequestHandler(options, ports);
     this.promoteAtLeader =
       ports.requests === undefined
         ? undefined
         : (id, token, done) => this.#promote(id, token, done);
-    this.leaderWait = new LeaderWait({ raft, clock, scheduler: ports.scheduler });
-    this.#links = new PeerLinks(owner, ports.transport);
-    this.#transfers = new LeaderTransfers(options, { raft, clock });
+    this.leaderWait = new LeaderWait(ports);
+    this.#links = new PeerLinks(ports.member, ports.transport);
+    this.#transfers = new LeaderTransfers(options, ports);
+    ports.events.reconfigured.on(() => this.#links.sync());
+    ports.events.stateReplaced.on(() => this.#links.sync());
+    ports.events.roleChanged.on(({ leader }) => {
+      this.#transfers.leaderIs(leader);
+      this.atLeader.leaderIs(leader);
+      if (leader !== NO_MEMBER) this.leaderWait.leaderElected();
+    });
+  }
+
+  get raft(): MemberNode {
+    return this.#ports.raft;
+  }
+
+  get cluster(): Cluster {
+    return this.#ports.member.cluster;
   }
 
   /** Connects to all members, and to `others`, whose conf changes may not be applied yet. */
@@ -85,14 +80,9 @@ export class MemberPeers {
     this.#links.begin(others);
   }
 
-  /** Must be called after a membership change, to update the peer connections. */
-  changed(): void {
-    this.#links.sync();
-  }
-
   /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
   moveLeader(to: MemberId, done: TransferDone): void {
-    if (this.#isStopped) done(new ServerError('SERVER_STOPPED', 'server stopped'));
+    if (this.#isStopped) done(serverStopped());
     else this.#transfers.begin(to, done);
   }
 
@@ -101,8 +91,8 @@ export class MemberPeers {
    * the latest after an election timeout, when raft aborts the transfer.
    */
   async handOver(): Promise<void> {
-    const to = chooseSuccessor(this.#owner, this.#ports.transport)?.id;
-    if (to === undefined || !this.#owner.raft.isLeader) return;
+    const to = chooseSuccessor(this, this.#ports.transport)?.id;
+    if (to === undefined || !this.raft.isLeader) return;
     await new Promise<void>((resolve) => {
       const timer = this.#ports.scheduler.after(this.#electionTimeoutMs, resolve);
       this.moveLeader(to, () => {
@@ -114,18 +104,11 @@ export class MemberPeers {
 
   /** The error for a request that began at `startMs` and has timed out. */
   timeoutError(startMs: number): ServerError {
-    const { raft, cluster } = this.#owner;
+    const { raft, cluster } = this;
     const { leader, leaderSinceMs } = raft;
     const { transport: peers } = this.#ports;
     const electionTimeoutMs = this.#electionTimeoutMs;
     return timeoutError(startMs, { leader, leaderSinceMs, electionTimeoutMs, cluster, peers });
-  }
-
-  /** Must be called when the leader changes; `leader` is 0 if there is none. */
-  leaderIs(leader: MemberId): void {
-    this.#transfers.leaderIs(leader);
-    this.atLeader.leaderIs(leader);
-    if (leader !== NO_MEMBER) this.leaderWait.leaderElected();
   }
 
   /** Fails the leadership transfers that have timed out. */
@@ -151,30 +134,36 @@ export class MemberPeers {
 
 /** The callbacks from the peer transport to a member. An exception in an event handler is fatal. */
 export function peerCallbacks(
-  member: {
+  {
+    raft,
+    member,
+    removal,
+    stalls,
+    fatal,
+  }: {
     readonly raft: MemberNode;
-    readonly cluster: Cluster;
+    readonly member: { readonly cluster: Cluster };
     readonly removal: Removal;
     readonly stalls: Pick<StallDetector, 'stall'>;
-    fatal(error: unknown): void;
+    readonly fatal: (error: unknown) => void;
   },
   snapshots: SnapshotExchange<Message>,
 ): PeerCallbacks {
-  const guard = (event: () => void): void => guarded(event, (error) => member.fatal(error));
+  const guard = (event: () => void): void => guarded(event, fatal);
   // A follower with a working WAL and a hung backend would keep all further entries in memory.
   const acceptable = (messages: readonly Message[]): readonly Message[] =>
-    member.stalls.stall?.stage === 'apply' && member.raft.status.isLogFull
+    stalls.stall?.stage === 'apply' && raft.status.isLogFull
       ? messages.filter(({ type }) => type !== MessageType.MsgApp)
       : messages;
   return {
     isRemoved: (id) => member.cluster.isRemoved(id),
     snapshots,
     events: {
-      received: (messages) => guard(() => member.raft.received(acceptable(messages))),
-      unreachable: (id) => guard(() => member.raft.unreachable(id)),
-      gone: (id) => guard(() => member.raft.peerGone(id)),
-      snapshotSent: (id, isSaved) => guard(() => member.raft.snapshotSent(id, isSaved)),
-      removed: () => guard(() => member.removal.reportedByPeer()),
+      received: (messages) => guard(() => raft.received(acceptable(messages))),
+      unreachable: (id) => guard(() => raft.unreachable(id)),
+      gone: (id) => guard(() => raft.peerGone(id)),
+      snapshotSent: (id, isSaved) => guard(() => raft.snapshotSent(id, isSaved)),
+      removed: () => guard(() => removal.reportedByPeer()),
       becameActive: () => undefined,
     },
   };

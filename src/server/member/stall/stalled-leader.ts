@@ -10,9 +10,9 @@ import { NO_MEMBER } from '../../../raft/index.ts';
 import { type ClusterMember, nameOf } from '../../cluster/member.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import type { MemberNode } from '../node/member-node.ts';
+import type { CallPeer } from '../peers/call-peer.ts';
 import type { TransferDone } from '../peers/leader-transfer.ts';
 import { chooseSuccessor, connectedVoters, type LeaderView } from '../peers/successor.ts';
-import type { CallPeer } from '../tasks/task-ports.ts';
 import { type Stall, type StallDetectorOptions, stallFields } from './stall-detector.ts';
 
 /** A voter is healthier if the stall has lasted this many times its own longest recent wait. */

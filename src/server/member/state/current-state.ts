@@ -22,7 +22,7 @@ import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
 import type { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
 import { closeStorage } from '../../storage/open-storage.ts';
 import { isFatal } from '../fatal-errors.ts';
-import type { MemberOptions, RestoredParts, SnapshotStorage } from '../member-options.ts';
+import type { MemberOptions, SnapshotStorage } from '../member-options.ts';
 import { DatabaseCopies, type DatabaseCopiesPorts } from './database-copies.ts';
 import { defragmentBackend } from './defragmentation.ts';
 import {
@@ -31,6 +31,7 @@ import {
 } from './member-snapshot-installer.ts';
 import type { MemberState } from './member-state.ts';
 import { StateMachine, type StateMachinePorts } from './state-machine.ts';
+import type { RestoredParts } from './state-restorer.ts';
 import { WatchCatchUp } from './watch-catch-up.ts';
 
 export interface CurrentStatePorts
@@ -96,6 +97,26 @@ export class CurrentState {
 
   get machine(): StateMachine {
     return this.#machine;
+  }
+
+  get lessor(): MemberState['lessor'] {
+    return this.#machine.state.lessor;
+  }
+
+  get cluster(): MemberState['cluster'] {
+    return this.#machine.state.cluster;
+  }
+
+  get alarms(): MemberState['alarms'] {
+    return this.#machine.state.alarms;
+  }
+
+  get auth(): MemberState['auth'] {
+    return this.#machine.state.auth;
+  }
+
+  get size(): MemberState['size'] {
+    return this.#machine.state.size;
   }
 
   /** A snapshot that includes all entries applied so far. The caller must close it. */

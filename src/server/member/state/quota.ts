@@ -6,43 +6,43 @@ import { humanBytes } from '../../../base/human-bytes.ts';
 import type { MemberId } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../../pb/index.ts';
-import type { Outcome } from '../../apply/requests.ts';
 import type { SpaceCheck } from '../../apply/space-cost.ts';
 import type { Alarms } from '../../cluster/alarms.ts';
+import type { Writes } from '../writes/writes.ts';
 
 /** A larger quota logs a warning, as in etcd: restarts and snapshots slow down with the size. */
 const QUOTA_BYTES_RECOMMENDED = 8 * 1024 ** 3;
 
-/** The part of a member that {@link Quota} needs. */
-export interface QuotaMember {
-  readonly cluster: { readonly localId: MemberId };
-  readonly size: { readonly totalBytes: number };
-  readonly alarms: Pick<Alarms, 'has'>;
-  propose(kind: 'alarm', request: AlarmRequest, done: (outcome: Outcome<'alarm'>) => void): void;
+export interface QuotaPorts {
+  readonly state: () => {
+    readonly cluster: { readonly localId: MemberId };
+    readonly size: { readonly totalBytes: number };
+    readonly alarms: Pick<Alarms, 'has'>;
+  };
+  readonly writes: Pick<Writes, 'propose'>;
+  readonly logger: Logger;
 }
 
 export class Quota implements SpaceCheck {
   /** Negative for no quota. A reload may change it. */
   bytes: number;
-  readonly #member: QuotaMember;
-  readonly #logger: Logger;
+  readonly #ports: QuotaPorts;
 
   /** Also logs the quota, or that there is none. */
-  constructor(bytes: number, member: QuotaMember, logger: Logger) {
+  constructor(bytes: number, ports: QuotaPorts) {
     this.bytes = bytes;
-    this.#member = member;
-    this.#logger = logger;
-    logQuota(bytes, logger);
+    this.#ports = ports;
+    logQuota(bytes, ports.logger);
   }
 
   /** Whether a request that adds `cost` bytes fits within the quota. */
   hasRoomFor(cost: number): boolean {
-    return cost === 0 || this.bytes < 0 || this.#member.size.totalBytes + cost < this.bytes;
+    return cost === 0 || this.bytes < 0 || this.#ports.state().size.totalBytes + cost < this.bytes;
   }
 
   /** Raises this member's NOSPACE alarm; `done` is called when that is applied, or has failed. */
   raiseAlarm(done: () => void): void {
-    const { alarms, cluster } = this.#member;
+    const { alarms, cluster } = this.#ports.state();
     if (alarms.has(cluster.localId, AlarmType.NOSPACE)) {
       done();
       return;
@@ -52,14 +52,14 @@ export class Quota implements SpaceCheck {
       memberID: cluster.localId,
       alarm: AlarmType.NOSPACE,
     });
-    this.#member.propose('alarm', request, () => done());
+    this.#ports.writes.propose('alarm', request, () => done());
   }
 
   /**
    * Raises the alarm for a request that was beyond the quota when it was applied, and took effect.
    */
   raiseAlarmAfterApply(done: () => void): void {
-    this.#logger.warn('message exceeded backend quota; raising alarm', {
+    this.#ports.logger.warn('message exceeded backend quota; raising alarm', {
       'quota-size-bytes': this.bytes,
       'quota-size': humanBytes(this.bytes),
     });

@@ -2,6 +2,8 @@
 import type { ClusterId, MemberId, Term } from '../../../base/ids.ts';
 import { type SharedRowsMemory, SharedRowsWriter } from '../../../mvcc/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
+import { isDataWrite } from '../../apply/requests.ts';
+import type { MemberEvents } from '../member-events.ts';
 import type { MemberView } from '../member-view.ts';
 
 /** Each is one bit of the status word, in this order. The epoch takes the bits above them. */
@@ -101,8 +103,14 @@ export class SharedState implements MemberStatus {
   /** The auth revision of the current epoch; 0 while auth is disabled. */
   #authRevision = 0;
 
-  constructor(member: MemberView) {
+  constructor(member: MemberView, events: MemberEvents) {
     this.#member = member;
+    for (const event of [events.roleChanged, events.termStarted, events.reconfigured])
+      event.on(() => this.changed());
+    events.requestApplied.on((request) => {
+      if (!isDataWrite(request)) this.changed();
+    });
+    events.stateReplaced.on(() => this.#replaced());
   }
 
   get hasClusterVersion(): boolean {
@@ -142,7 +150,7 @@ export class SharedState implements MemberStatus {
   open(ringBytes?: number): SharedMember {
     if (this.#rows === undefined) {
       this.#rows = new SharedRowsWriter(ringBytes);
-      this.replaced();
+      this.#replaced();
     }
     const { id: clusterId, localId: memberId } = this.#member.cluster;
     return { clusterId, memberId, rows: this.#rows.memory, status: this.#memory };
@@ -157,8 +165,7 @@ export class SharedState implements MemberStatus {
     this.#status.store(this, this.#epoch, raft.term);
   }
 
-  /** Must be called when a snapshot has replaced the state machine. */
-  replaced(): void {
+  #replaced(): void {
     // Fast paths are closed during the swap, or rows of one state could be served under the
     // permissions of the other.
     this.#status.store(STOPPED, this.#epoch, this.#member.raft.term);

@@ -12,7 +12,6 @@ import type { Raft } from '../../../raft/index.ts';
 import type { LogWriter } from '../../../wal/index.ts';
 import { Applier, type ApplyEvents } from '../../apply/applier.ts';
 import { predictReads } from '../../apply/predict-reads.ts';
-import type { LoggedRequest } from '../../apply/requests.ts';
 import type { SpaceCheck } from '../../apply/space-cost.ts';
 import type { StateSnapshot, TakeSnapshot } from '../../snapshot/state-snapshot.ts';
 import { guarded } from '../node/guarded.ts';
@@ -125,8 +124,8 @@ export class StateMachine implements EntrySink {
     );
   }
 
-  apply(entry: Entry, nowMs: number, known: LoggedRequest | undefined): void {
-    const steps = this.#applier.apply(entry, nowMs, known);
+  apply(entry: Entry, nowMs: number): void {
+    const steps = this.#applier.apply(entry, nowMs);
     if (steps === undefined) return this.#afterApply(entry);
     this.#suspended = { entry, steps };
     this.#resumeLater();

@@ -1,10 +1,13 @@
 /** Loads a member's state into memory: at startup, and for each installed snapshot. */
 import { SimpleTokens } from '../../../auth/index.ts';
+import type { BoundedLog } from '../../../base/bounded-log.ts';
 import type { ClusterId, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { WatchHub, type WatchHubOptions } from '../../../mvcc/index.ts';
+import type { MemberMeters } from '../../meters/member-meters.ts';
+import type { OpenedStorage } from '../../storage/open-storage.ts';
 import type { OpenState } from '../../storage/recover-state.ts';
 import { leaseTtlSMin, type MemberOptions } from '../member-options.ts';
 import {
@@ -36,6 +39,17 @@ export interface StateRestorerPorts {
 
 /** Loads an opened backend into memory. `previous` is the state that it will replace, if any. */
 export type RestoreState = (opened: OpenState, previous?: MemberState) => Promise<MemberState>;
+
+/** The components that `Member.start` creates before it constructs the member. */
+export interface RestoredParts {
+  /** Logs the warnings about slow applies. */
+  readonly slowApplies: BoundedLog;
+  readonly storage: OpenedStorage;
+  readonly state: MemberState;
+  readonly hub: WatchHub;
+  readonly meters: MemberMeters;
+  readonly restore: RestoreState;
+}
 
 /** All states that the returned function loads share one set of simple auth tokens. */
 export function stateRestorer(

@@ -7,6 +7,7 @@ import {
   CorruptionMonitor,
   type CorruptionMonitorPorts,
 } from '../corruption/corruption-monitor.ts';
+import type { MemberEvents } from '../member-events.ts';
 import type { MemberOptions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import { AutoCompaction } from './auto-compaction.ts';
@@ -17,15 +18,13 @@ import { QuotaWatch } from './quota-watch.ts';
 import { Scrub } from './scrub.ts';
 
 export type MemberTasksPorts = Omit<MemberVersioningPorts & CorruptionMonitorPorts, 'periodic'> &
-  TakeoverCleanupPorts & { readonly clock: Clock };
+  TakeoverCleanupPorts & { readonly clock: Clock; readonly events: MemberEvents };
 
 export class MemberTasks {
   /** Also runs the member's essential tasks (`timers.ts`), so that {@link stop} stops them all. */
   readonly periodic: PeriodicTasks;
   readonly versions: MemberVersioning;
   readonly scrub: Scrub;
-  /** Expired leases for which this member has a revocation proposal in flight. */
-  readonly expiringLeases = new Set<bigint>();
   readonly #cleanup: TakeoverCleanup;
   readonly #tasks: { start(): void }[];
 
@@ -33,6 +32,10 @@ export class MemberTasks {
     this.periodic = new PeriodicTasks({ ...basePorts, member });
     const ports = { ...basePorts, member, periodic: this.periodic };
     this.versions = new MemberVersioning(options, member, ports);
+    ports.events.versionSet.on((previous) => this.versions.versionSet(previous));
+    ports.events.termStarted.on((term) => {
+      if (member.raft.isLeader && term === member.raft.term) this.versions.run();
+    });
     this.scrub = new Scrub(options.scrubIntervalMs ?? 0, ports);
     this.#cleanup = new TakeoverCleanup(ports);
     this.#tasks = [

@@ -9,7 +9,7 @@ import { RpcError } from '../../../grpc/index.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { requestPeer } from '../../client/peer-request.ts';
 import { type ClusterMember, hexId } from '../../cluster/member.ts';
-import type { CallPeer } from '../../member/tasks/task-ports.ts';
+import type { CallPeer } from '../../member/peers/call-peer.ts';
 
 export const EXTENSION_PREFIX = '/etcd-ts/';
 

@@ -1,6 +1,6 @@
 /** The member's services, other than raft, that the peer port exposes to other members. */
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
-import { LeaseError, type LeaseInfo } from '../../../lease/index.ts';
+import type { LeaseInfo } from '../../../lease/index.ts';
 import type { Caller, Store } from '../../../mvcc/index.ts';
 import { MvccError } from '../../../mvcc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
@@ -8,6 +8,7 @@ import type { VersionView } from '../../http/responses.ts';
 import type { PeerHash } from '../../member/corruption/peer-hashes.ts';
 import { isFatal } from '../../member/fatal-errors.ts';
 import type { MemberView } from '../../member/member-view.ts';
+import type { LeaderDone } from '../../member/peers/leader-requests.ts';
 
 export interface PeerServices {
   readonly version: VersionView;
@@ -67,7 +68,7 @@ export interface PeerLeases {
 
 /** Implements the peer services for a local member. */
 export function memberServices(member: MemberView, version: VersionView): PeerServices {
-  const { clock, reconfiguration } = member;
+  const { leases, reconfiguration } = member;
   return {
     version,
     membership: {
@@ -82,20 +83,9 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
     },
     hashes: { hashAt: (revision, caller) => hashAt(member, revision, caller) },
     leases: {
-      renew: async (id) => {
-        member.lessor.extend(id, clock.monotonicMs());
-        await awaitLease(member, id, false);
-        await new Promise<void>((resolve, reject) => {
-          member.leaseCheckpoints.reset(id, (error) =>
-            error === undefined ? resolve() : reject(error),
-          );
-        });
-        return member.lessor.renew(id, clock.monotonicMs());
-      },
-      timeToLive: async (id, { withKeys }) => {
-        await awaitLease(member, id, withKeys);
-        return member.lessor.timeToLive(id, clock.monotonicMs(), withKeys);
-      },
+      renew: (id) => promised((done) => leases.renewAsLeader(id, done)),
+      timeToLive: (id, { withKeys }) =>
+        promised((done) => leases.timeToLiveAsLeader(id, withKeys, done)),
       visitKeys: (keys, visit) => member.store.visitKeys(keys, visit),
     },
     recentWaitMs: () => member.stalls.recentWaitMs,
@@ -110,14 +100,11 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
   };
 }
 
-/** Resolves when this member is a confirmed leader, and has applied the lease's committed changes. */
-function awaitLease(member: MemberView, id: LeaseId, withKeys: boolean): Promise<void> {
-  return new Promise((run, fail) => {
-    member.leadership.confirm({
-      run: () =>
-        withKeys || member.unappliedLeases.has(id) ? member.whenApplied({ run, fail }) : run(),
-      fail: () => fail(new LeaseError('LEASE_NOT_PRIMARY', 'this member is not the leader')),
-    });
+function promised<T>(request: (done: LeaderDone<T>) => void): Promise<T> {
+  return new Promise((resolve, reject) => {
+    request((result) =>
+      result.error === undefined ? resolve(result.value) : reject(result.error),
+    );
   });
 }
 

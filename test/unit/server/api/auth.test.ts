@@ -125,13 +125,10 @@ describe('auth service: logins', () => {
 
   it('API-I16: only password hashes reach the raft log; over 72 bytes -> rejected', async () => {
     const users = await usersMember();
-    const { raft } = users.sim.member;
-    const propose = raft.propose.bind(raft);
     const entries: string[] = [];
-    raft.propose = (data, request) => {
-      entries.push(Buffer.from(data).toString('latin1'));
-      propose(data, request);
-    };
+    users.sim.member.events.entryApplied.on(({ data = [] }) =>
+      entries.push(Buffer.from(data).toString('latin1')),
+    );
     users.as('root');
     const long = { name: 'long', password: 'ä'.repeat(37) };
     const tooLong = 'bcrypt: password length exceeds 72 bytes';

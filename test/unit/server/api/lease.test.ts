@@ -13,18 +13,12 @@ import {
   LeaseTimeToLiveResponse,
   PutResponse,
 } from '../../../../src/pb/index.ts';
-import { Callers } from '../../../../src/server/api/callers.ts';
-import {
-  KEEP_ALIVES_WAITING_MAX,
-  leaseService,
-  SLICE_LEASES,
-} from '../../../../src/server/api/lease.ts';
-import { ServerError } from '../../../../src/server/cluster/server-error.ts';
-import type { WaitingRead } from '../../../../src/server/member/node/reads.ts';
+import { KEEP_ALIVES_WAITING_MAX, SLICE_LEASES } from '../../../../src/server/api/lease.ts';
+import { LeaderConfirmation } from '../../../../src/server/member/leases/leader-confirmation.ts';
 import { memberServices } from '../../../../src/server/peer/serve/peer-services.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { usersMember } from '../../../support/auth/sim-users.ts';
-import { FakeBidiCall, type FakeUnaryCall } from '../../../support/server/fake-calls.ts';
+import type { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';
 
 const grantCall = (sim: SimMember, ID: bigint, TTL: number): FakeUnaryCall =>
@@ -158,8 +152,10 @@ describe('lease service', () => {
     const { sim } = users.as('u');
     // As on a follower that has not applied the lease yet.
     const value = { remainingTtlS: 5, grantedTtlS: 10, keys: [Buffer.from('u')] };
-    t.mock.method(sim.member.atLeader, 'ask', (_: unknown, done: (response: object) => void) =>
-      done({ value }),
+    t.mock.method(
+      sim.member.peers.atLeader,
+      'ask',
+      (_: unknown, done: (response: object) => void) => done({ value }),
     );
     assert.equal(await users.told(timeToLive(sim, 7n, true)), 'OK');
     value.keys.push(Buffer.from('x'));
@@ -168,8 +164,9 @@ describe('lease service', () => {
 
   it('a paused leader -> confirms that it leads before it serves a forwarded request', async (t) => {
     const sim = await started();
-    const deposed = new ServerError('SERVER_NOT_LEADER', 'not leader');
-    t.mock.method(sim.member.leadership, 'confirm', (read: WaitingRead) => read.fail(deposed));
+    t.mock.method(LeaderConfirmation.prototype, 'confirm', (done: (leads: boolean) => void) =>
+      done(false),
+    );
     const version = { clusterVersion: undefined, storageVersion: undefined };
     await assert.rejects(memberServices(sim.member, version).leases.renew(7n), {
       code: 'LEASE_NOT_PRIMARY',
@@ -290,26 +287,33 @@ describe('keep-alive stream', () => {
     const sim = await started(1, { backendBatchLimit: 5 });
     await grant(sim, 7n, 10);
     await stallApply(sim);
-    const openStream = (fastLeaseKeepAlive: boolean): FakeBidiCall => {
-      const callers = new Callers({ trustsCommonNames: false }, sim.member);
-      const table = new Map(leaseService({ fastLeaseKeepAlive }, sim.member, callers));
-      const method = table.get('/etcdserverpb.Lease/LeaseKeepAlive');
-      const stream = new FakeBidiCall();
-      if (method?.kind === 'bidi') method.handler(stream);
-      return stream;
-    };
-    const [fast, slow] = [openStream(true), openStream(false)];
-    for (const stream of [fast, slow]) stream.receive(keepAlive(7n));
+    const fast = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
+    fast.receive(keepAlive(7n));
     const [response] = fast.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes));
     assert.deepEqual([response?.ID, response?.TTL], [7n, 10]);
     await commit(sim, 'leaseGrant', { ID: 8n, TTL: 20 });
     fast.receive(keepAlive(8n));
     fast.receive(keepAlive(7n));
-    assert.deepEqual([fast.sent, slow.sent], [[], []]);
+    assert.deepEqual(fast.sent, []);
     await resumeApply(sim);
-    await sim.until(() => fast.sent.length === 2 && slow.sent.length === 1);
+    await sim.until(() => fast.sent.length === 2);
     const ttls = fast.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes).TTL);
     assert.deepEqual(ttls, [20, 10]);
+  });
+
+  it('without FastLeaseKeepAlive, direct and forwarded renewals wait for all committed entries', async () => {
+    const sim = await started(1, { backendBatchLimit: 5, fastLeaseKeepAlive: false });
+    await grant(sim, 7n, 10);
+    await stallApply(sim);
+    const stream = sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive');
+    stream.receive(keepAlive(7n));
+    const forwarded: number[] = [];
+    const { leases } = memberServices(sim.member, { clusterVersion: '', storageVersion: '' });
+    void leases.renew(7n).then((ttlS) => forwarded.push(ttlS));
+    await sim.pass(100);
+    assert.deepEqual([stream.sent.length, forwarded.length], [0, 0]);
+    await resumeApply(sim);
+    await sim.until(() => stream.sent.length === 1 && forwarded[0] === 10);
   });
 
   it('NODE-I30: a committed, unapplied revocation -> only renewals of that lease wait, and fail', async () => {
@@ -328,23 +332,11 @@ describe('keep-alive stream', () => {
     assert.deepEqual([...ttls, await forwarded], [0, 0]);
   });
 
-  it('NODE-I30: a revocation is acknowledged only after earlier leaders have stopped renewing', async (t) => {
-    const sim = await started();
-    await grant(sim, 7n, 10);
-    const held: (() => void)[] = [];
-    t.mock.method(sim.member.leadership, 'afterPredecessors', (run: () => void) => held.push(run));
-    const call = sim.unary('/etcdserverpb.Lease/LeaseRevoke', LeaseRevokeRequest, { ID: 7n });
-    await sim.until(() => !sim.member.lessor.exists(7n));
-    assert.equal(call.isOver, false);
-    held[0]?.();
-    assert.equal(call.isOver, true);
-  });
-
   it('NODE-I31: a renewal that has to wait, direct or forwarded -> extends its lease on arrival', async (t) => {
     const sim = await started();
     for (const id of [7n, 8n, 9n]) await grant(sim, id, 10);
     await sim.pass(8000);
-    t.mock.method(sim.member.leadership, 'confirm', () => undefined);
+    t.mock.method(LeaderConfirmation.prototype, 'confirm', () => undefined);
     sim.bidi('/etcdserverpb.Lease/LeaseKeepAlive').receive(keepAlive(7n));
     void memberServices(sim.member, { clusterVersion: '', storageVersion: '' }).leases.renew(8n);
     await sim.pass(5000);

@@ -117,7 +117,7 @@ describe('reads in a connection thread', () => {
       assert.ok((await inThread('x', { serializable: true })) > 0);
       isValid = false;
       if (event === 'a reload') limits.use([]);
-      else member.shared.replaced();
+      else member.events.stateReplaced.emit();
       assert.equal(await inThread('x', { serializable: true }), 0);
     });
   }

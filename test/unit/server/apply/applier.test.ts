@@ -26,7 +26,7 @@ async function setUp() {
       const before = raft.appliedIndex;
       const header = RequestHeader.create({ ID: 1n });
       const request = InternalRaftRequest.create({ header, ...fields });
-      raft.propose(InternalRaftRequest.encode(request), { id: 1n, startMs: 0 });
+      sim.appendEntry(InternalRaftRequest.encode(request));
       await sim.until(() => raft.appliedIndex > before);
       return raft.appliedIndex - before;
     },
@@ -117,7 +117,7 @@ describe('applier', () => {
     await apply({ clusterVersionSet: { ver: '3.7.0' } });
     assert.deepEqual(sim.fatals, []);
     const request = InternalRaftRequest.create({ clusterVersionSet: { ver: '3.8.0' } });
-    sim.member.raft.propose(InternalRaftRequest.encode(request), { id: 1n, startMs: 0 });
+    sim.appendEntry(InternalRaftRequest.encode(request));
     await sim.until(() => sim.fatals.length > 0);
     const downgradeError = {
       code: 'SERVER_START_REFUSED',

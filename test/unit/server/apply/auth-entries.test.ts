@@ -29,7 +29,7 @@ async function setUp() {
     const before = member.raft.appliedIndex;
     const header = RequestHeader.create({ ID: 1n, username, authRevision: revision });
     const request = InternalRaftRequest.create({ header, ...fields });
-    member.raft.propose(InternalRaftRequest.encode(request), { id: 1n, startMs: 0 });
+    sim.appendEntry(InternalRaftRequest.encode(request));
     await sim.until(() => member.raft.appliedIndex > before || sim.fatals.length > 0);
     return member.raft.appliedIndex;
   };

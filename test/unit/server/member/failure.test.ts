@@ -94,7 +94,7 @@ describe('member: bugs', () => {
     await sim.start();
     const request = InternalRaftRequest.create({ range: RangeRequest.create({}) });
     const entry = InternalRaftRequest.encode(request);
-    sim.member.raft.propose(entry, { id: 1n, startMs: 0 });
+    sim.appendEntry(entry);
     const next = put(sim, 'a', '1');
     await sim.until(() => sim.fatals.length > 0);
     await sim.pass(1000);

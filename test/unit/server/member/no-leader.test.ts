@@ -165,7 +165,7 @@ describe('without a leader', () => {
     const sim = await startWithoutQuorum({ leads: false });
     await timeCall(sim, PUT);
     assert.equal(sim.member.meters.failedProposals, 1);
-    assert.equal(sim.member.raft.queuedBytes, 0);
+    assert.equal(sim.member.writes.queuedBytes, 0);
     await sim.stop();
   });
 });
@@ -197,8 +197,6 @@ describe('a leader that has lost its quorum, but has not stepped down yet', () =
 
   it('LeaseTimeToLive with unconfirmed leadership -> "no leader", not a stale TTL', async () => {
     const sim = await startWithoutQuorum({ leads: true });
-    // A quorum's last confirmation is valid for half an election timeout.
-    await sim.pass(500);
     assert.ok(sim.member.raft.isLeader);
     assert.equal((await timeCall(sim, TIME_TO_LIVE)).status, NO_LEADER);
     await sim.stop();

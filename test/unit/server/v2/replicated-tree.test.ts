@@ -12,8 +12,8 @@ import { setting } from '../../../support/v2/requests.ts';
 function treeOf({ member, scheduler }: SimMember, localId: bigint, delayMs: number) {
   const own = {
     cluster: { localId },
-    proposeInternal: (...args: Parameters<Member['proposeInternal']>) =>
-      scheduler.after(delayMs, () => member.proposeInternal(...args)),
+    propose: (...args: Parameters<Member['propose']>) =>
+      scheduler.after(delayMs, () => member.propose(...args)),
     linearizable: (...args: Parameters<Member['linearizable']>) =>
       scheduler.after(delayMs, () => member.linearizable(...args)),
   };

@@ -44,7 +44,6 @@ function setUp() {
     );
   const offer = (): void => {
     proposals.offerTo(raft);
-    proposals.checkInvariants();
   };
   const at = (ms: number): void => {
     nowMs = ms;

@@ -3,7 +3,6 @@ import { describe, it } from 'node:test';
 import { CodedError } from '../../../../../src/base/coded-error.ts';
 import { LeaseError } from '../../../../../src/lease/index.ts';
 import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import {
   type LeaderRequest,
   LeaderRequestHandler,
@@ -25,7 +24,6 @@ function follower() {
     cluster.add({ id, peerURLs, isLearner: false, name: '', clientURLs: [] });
   }
   const raft = { isLeader: false, leader: 2n, term: 2 };
-  const leads = { confirmed: true };
   const pending: (() => void)[] = [];
   const abortLeaseRequests = (): void => {
     for (const abort of pending.splice(0)) abort();
@@ -37,11 +35,6 @@ function follower() {
       member: { cluster },
       clock: scheduler,
       scheduler,
-      leadership: {
-        confirm: (read) =>
-          leads.confirmed ? read.run() : read.fail(new ServerError('SERVER_NOT_LEADER', '')),
-      },
-      whenApplied: (read) => read.run(),
       requests: { abortLeaseRequests } as LeaderRequests,
     },
   );
@@ -62,12 +55,10 @@ function follower() {
       await new Promise(setImmediate);
     }
   };
-  return { raft, leads, pending, handler, results, ask, pass };
+  return { raft, pending, handler, results, ask, pass };
 }
 
-const notPrimary = (): never => {
-  throw new LeaseError('LEASE_NOT_PRIMARY', 'not yet');
-};
+const NOT_PRIMARY = { error: new LeaseError('LEASE_NOT_PRIMARY', 'not yet') };
 
 describe('requests that only the leader can serve', () => {
   it("on a follower -> forwarded to the leader's peer URLs; its result or error is returned", async () => {
@@ -106,7 +97,10 @@ describe('requests that only the leader can serve', () => {
     raft.isLeader = true;
     raft.leader = 1n;
     let tries = 0;
-    ask({ here: () => (++tries < 3 ? notPrimary() : 'here'), there: () => assert.fail() });
+    ask({
+      here: (done) => done(++tries < 3 ? NOT_PRIMARY : { value: 'here' }),
+      there: () => assert.fail(),
+    });
     assert.deepEqual(results, []);
     await pass(200);
     assert.deepEqual([results, tries], [['here'], 3]);
@@ -155,10 +149,9 @@ describe('requests that only the leader can serve', () => {
   });
 
   it('NODE-I13: the member turns out to have lost leadership -> the request goes to the new leader', async () => {
-    const { raft, leads, results, ask, pass } = follower();
+    const { raft, results, ask, pass } = follower();
     Object.assign(raft, { isLeader: true, leader: 1n });
-    leads.confirmed = false;
-    ask({ here: () => 'here', there: () => Promise.resolve('there') });
+    ask({ here: (done) => done(NOT_PRIMARY), there: () => Promise.resolve('there') });
     assert.deepEqual(results, []);
     Object.assign(raft, { isLeader: false, leader: 2n });
     await pass(100);
@@ -169,7 +162,7 @@ describe('requests that only the leader can serve', () => {
     const { raft, pending, handler, results, ask, pass } = follower();
     handler.leaderIs(2n);
     ask({
-      here: () => 'here',
+      here: (done) => done({ value: 'here' }),
       there: () => new Promise((_, reject) => pending.push(() => reject(new TypeError('aborted')))),
     });
     handler.leaderIs(0n);

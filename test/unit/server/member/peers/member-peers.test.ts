@@ -4,12 +4,9 @@ import { describe, it } from 'node:test';
 import { Message, MessageType } from '../../../../../src/pb/index.ts';
 import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
 import type { ServerError } from '../../../../../src/server/cluster/server-error.ts';
+import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
 import type { LeaderRequests } from '../../../../../src/server/member/peers/leader-requests.ts';
-import {
-  MemberPeers,
-  type PeersOwner,
-  peerCallbacks,
-} from '../../../../../src/server/member/peers/member-peers.ts';
+import { MemberPeers, peerCallbacks } from '../../../../../src/server/member/peers/member-peers.ts';
 import type { ReconfigurationDone } from '../../../../../src/server/member/peers/reconfiguration.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
@@ -45,17 +42,15 @@ function setUp(requests?: LeaderRequests) {
     leaderSinceMs: 0,
     transferLeadership: (to: bigint) => transfers.push(to),
   };
-  const owner = {
-    raft,
-    cluster,
-    clock: scheduler,
-    leadership: { confirm: ({ run }: { run: () => void }) => run() },
-    whenApplied: ({ run }: { run: () => void }) => run(),
-  };
+  const events = new MemberEvents();
+  const leaderIs = (leader: bigint): void => events.roleChanged.emit({ role: 'follower', leader });
   const peers = new MemberPeers(
     { requestTimeoutMs: 7000, electionTimeoutMs: 1000 },
-    owner as unknown as PeersOwner,
     {
+      raft: raft as never,
+      member: { cluster },
+      events,
+      clock: scheduler,
       scheduler,
       requests,
       transport: {
@@ -81,6 +76,8 @@ function setUp(requests?: LeaderRequests) {
     void peers.handOver().then(() => handedOver.push(`after ${scheduler.monotonicMs()} ms`));
   return {
     peers,
+    events,
+    leaderIs,
     cluster,
     raft,
     active,
@@ -95,15 +92,15 @@ function setUp(requests?: LeaderRequests) {
 
 describe('member peers: leadership transfer before a stop', () => {
   it('picks the longest-connected voter, and resolves when that voter leads', async () => {
-    const { peers, active, transfers, handOver, handedOver, pass } = setUp();
+    const { leaderIs, active, transfers, handOver, handedOver, pass } = setUp();
     active.set(2n, 50).set(3n, 20).set(4n, 10);
     handOver();
     await pass(100);
     assert.deepEqual([transfers, handedOver], [[3n], []]);
-    peers.leaderIs(2n);
+    leaderIs(2n);
     await pass(100);
     assert.deepEqual(handedOver, []);
-    peers.leaderIs(3n);
+    leaderIs(3n);
     await pass(0);
     assert.deepEqual(handedOver, ['after 200 ms']);
   });
@@ -145,7 +142,7 @@ describe('member peers: leadership transfer before a stop', () => {
 
 describe('member peers', () => {
   it('moveLeader completes when the target leads, on a timeout, or on a stop', async () => {
-    const { peers, transfers, pass } = setUp();
+    const { peers, leaderIs, transfers, pass } = setUp();
     const ends: string[] = [];
     const done =
       (name: string) =>
@@ -153,7 +150,7 @@ describe('member peers', () => {
         void ends.push(`${name} ${error?.code ?? 'leads'}`);
     peers.moveLeader(1n, done('itself'));
     peers.moveLeader(2n, done('two'));
-    peers.leaderIs(2n);
+    leaderIs(2n);
     peers.moveLeader(3n, done('three'));
     await pass(6999);
     peers.expire();
@@ -177,10 +174,10 @@ describe('member peers', () => {
   });
 
   it('connects to every other member, and disconnects from removed members', () => {
-    const { peers, cluster, connected } = setUp();
+    const { peers, events, cluster, connected } = setUp();
     peers.connect([member(7n)]);
     cluster.remove(3n);
-    peers.changed();
+    events.reconfigured.emit();
     assert.deepEqual(connected, ['+7', '+2', '+3', '+4', '-3']);
   });
 
@@ -247,7 +244,7 @@ describe('transport events', () => {
           throw new TypeError('a bug');
         },
       },
-      cluster: { isRemoved: (id: bigint) => id === 3n },
+      member: { cluster: { isRemoved: (id: bigint) => id === 3n } },
       stalls: {},
       removal: { reportedByPeer: () => calls.push('removed') },
       fatal: (error: unknown) => fatals.push(error),

@@ -88,20 +88,20 @@ for (const via of ['leader', 'follower'] as const) {
       await sim.settled(
         new Promise((done) => member.propose('leaseCheckpoint', { checkpoints }, done)),
       );
-      const reset = member.leaseCheckpoints.reset.bind(member.leaseCheckpoints);
-      const revokeFirst: typeof reset = (id, done) => {
-        // Appended at once, so that the checkpoint cannot overtake it.
-        member.requests.proposals.proposeAsLeader('leaseRevoke', { ID }, () => {});
-        reset(id, done);
+      const propose = member.writes.proposeAsLeader.bind(member.writes);
+      const revokeFirst: typeof propose = (kind, request, done) => {
+        assert.equal(kind, 'leaseCheckpoint');
+        propose('leaseRevoke', { ID }, () => {});
+        propose(kind, request, done);
       };
-      t.mock.method(member.leaseCheckpoints, 'reset', revokeFirst, { times: 1 });
+      t.mock.method(member.writes, 'proposeAsLeader', revokeFirst, { times: 1 });
       assert.equal(await renew(sim, endpoint), 0);
     });
 
     it("LeaseTimeToLive returns the new leader's response if leadership moves while it waits for apply", async (t) => {
       const { sim, leader, other, [via]: endpoint } = await start();
       const { member } = leader.process;
-      const lookups = t.mock.method(member.lessor, 'timeToLive').mock;
+      const lookups = t.mock.method(other.process.member.lessor, 'timeToLive').mock;
       await hangWal(sim, leader);
       const method = endpoint.process.services.get('/etcdserverpb.Lease/LeaseTimeToLive');
       assert.ok(method?.kind === 'unary');
@@ -110,7 +110,7 @@ for (const via of ['leader', 'follower'] as const) {
       await sim.pass(100);
       member.moveLeader(other.process.member.cluster.localId, () => {});
       await sim.run(() => !member.raft.isLeader, WAIT_MS, 'the transfer');
-      assert.equal(lookups.callCount(), 0);
+      assert.equal(call.isOver, false);
       leader.hangDisk(false);
       await sim.run(() => lookups.callCount() === 1 && call.isOver, WAIT_MS, 'the late lookup');
 

@@ -6,7 +6,7 @@ import type { LeaseId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Lessor } from '../../../lease/index.ts';
 import type { LeaseCheckpoint } from '../../../pb/index.ts';
-import type { Proposals } from '../node/proposals.ts';
+import type { Writes } from '../writes/writes.ts';
 
 /** Maximum number of checkpoints in one raft entry, as in etcd. */
 const CHECKPOINTS_PER_ENTRY = 1000;
@@ -16,7 +16,7 @@ const ENTRIES_PER_LOOP = 500;
 export interface LeaseCheckpointsPorts {
   readonly member: { readonly lessor: Lessor };
   readonly clock: Clock;
-  readonly proposals: Pick<Proposals, 'proposeAsLeader'>;
+  readonly writes: Pick<Writes, 'proposeAsLeader'>;
 }
 
 export class LeaseCheckpoints {
@@ -62,7 +62,7 @@ export class LeaseCheckpoints {
   }
 
   #propose(checkpoints: LeaseCheckpoint[], done: (error?: Error) => void): void {
-    const { proposals } = this.#ports;
-    proposals.proposeAsLeader('leaseCheckpoint', { checkpoints }, ({ error }) => done(error));
+    const { writes } = this.#ports;
+    writes.proposeAsLeader('leaseCheckpoint', { checkpoints }, ({ error }) => done(error));
   }
 }

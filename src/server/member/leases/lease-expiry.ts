@@ -1,11 +1,7 @@
 /** Revokes expired leases. The leader proposes the revocations, at a bounded rate. */
-import type { AuthStore } from '../../../auth/index.ts';
 import type { LeaseId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Lessor } from '../../../lease/index.ts';
-import type { Outcome } from '../../apply/requests.ts';
-import type { MemberMeters } from '../../meters/member-meters.ts';
-import type { Proposals } from '../node/proposals.ts';
 
 /** Maximum number of expired leases that one `loop` call picks up, as in etcd. */
 const EXPIRED_PER_LOOP = 500;
@@ -27,23 +23,6 @@ export interface LeaseExpiryPorts {
   readonly clock: Clock;
   /** Proposes to revoke a lease; `done` is called when that has been applied or has failed. */
   revoke(lease: LeaseId, done: () => void): void;
-}
-
-/** Returns a function that proposes a revocation as root, and counts it if it succeeds. */
-export function revocation(
-  member: {
-    readonly auth: Pick<AuthStore, 'root'>;
-    readonly meters: Pick<MemberMeters, 'expiredLeases'>;
-  },
-  proposals: Pick<Proposals, 'proposeAsLeader'>,
-): LeaseExpiryPorts['revoke'] {
-  return (ID, done) => {
-    const revoked = ({ error }: Outcome): void => {
-      if (error === undefined) member.meters.expiredLeases++;
-      done();
-    };
-    proposals.proposeAsLeader('leaseRevoke', { ID }, revoked, member.auth.root);
-  };
 }
 
 export class LeaseExpiry {

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { defined } from '../../../../../src/base/assert.ts';
 import { type CheckpointMode, Lessor } from '../../../../../src/lease/index.ts';
 import type { LeaseCheckpoint } from '../../../../../src/pb/index.ts';
-import { LeaseCheckpoints } from '../../../../../src/server/member/tasks/lease-checkpoints.ts';
+import { LeaseCheckpoints } from '../../../../../src/server/member/leases/lease-checkpoints.ts';
 import { SimCluster } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
@@ -25,7 +25,7 @@ function setUp(leases: number) {
   const checkpoints = new LeaseCheckpoints({
     member: { lessor },
     clock: { monotonicMs: () => INTERVAL_MS, wallMs: () => 0 },
-    proposals: {
+    writes: {
       proposeAsLeader: (_, request, done) => {
         const proposed = (request as { checkpoints: LeaseCheckpoint[] }).checkpoints;
         waiting.push({

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Lessor } from '../../../../../src/lease/index.ts';
-import { LeaseExpiry } from '../../../../../src/server/member/tasks/lease-expiry.ts';
+import { LeaseExpiry } from '../../../../../src/server/member/leases/lease-expiry.ts';
 import { keyOfSlot } from '../../../../support/lease/key-slots.ts';
 
 /** A leader with `leases` leases, all expired, and the revocations that it proposes. */

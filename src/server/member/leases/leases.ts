@@ -1,0 +1,190 @@
+/**
+ * The part of leases that is not replicated: renewals, remaining TTLs and expiry, all of which are
+ * up to the leader. The client port and the peer port both call this class.
+ */
+import type { AuthStore } from '../../../auth/index.ts';
+import type { LeaseId, Term } from '../../../base/ids.ts';
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { LeaseError, type LeaseInfo, type Lessor } from '../../../lease/index.ts';
+import type { Caller } from '../../../mvcc/index.ts';
+import type { Raft } from '../../../raft/index.ts';
+import type { MemberMeters } from '../../meters/member-meters.ts';
+import type { MemberEvents } from '../member-events.ts';
+import type { WaitingRead } from '../node/reads.ts';
+import type { LeaderDone, LeaderRequestHandler } from '../peers/leader-requests.ts';
+import type { Writes } from '../writes/writes.ts';
+import { LeaderConfirmation } from './leader-confirmation.ts';
+import { LeaseCheckpoints } from './lease-checkpoints.ts';
+import { LeaseExpiry } from './lease-expiry.ts';
+import { UnappliedLeases } from './unapplied-leases.ts';
+
+/**
+ * A leader's lease clock stops this many ticks after it last could serve all renewals: when it is
+ * paused, cut off or stalled. Ticks and heartbeat responses that are merely late do not stop it.
+ */
+const LEASE_CLOCK_TICKS = 3;
+
+export interface LeasesOptions {
+  readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+  /** The feature gate: a renewal waits only for unapplied entries that grant or revoke its lease. */
+  readonly fastLeaseKeepAlive: boolean;
+}
+
+export interface LeasesPorts {
+  readonly member: { readonly lessor: Lessor; readonly auth: Pick<AuthStore, 'root'> };
+  readonly raft: Raft;
+  readonly events: MemberEvents;
+  readonly writes: Pick<Writes, 'proposeAsLeader'>;
+  readonly atLeader: Pick<LeaderRequestHandler, 'ask'>;
+  /** Runs `read` once all currently committed entries are applied. */
+  readonly whenApplied: (read: WaitingRead) => void;
+  readonly meters: Pick<MemberMeters, 'expiredLeases'>;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+}
+
+export class Leases {
+  /** Expired leases for which this member has a revocation in flight. */
+  readonly expiring = new Set<LeaseId>();
+  readonly #options: LeasesOptions;
+  readonly #ports: LeasesPorts;
+  readonly #confirmation: LeaderConfirmation;
+  readonly #unapplied: UnappliedLeases;
+  readonly #checkpoints: LeaseCheckpoints;
+  readonly #expiry: LeaseExpiry;
+
+  constructor(options: LeasesOptions, ports: LeasesPorts) {
+    this.#options = options;
+    this.#ports = ports;
+    this.#confirmation = new LeaderConfirmation(ports);
+    this.#unapplied = new UnappliedLeases(ports.raft);
+    this.#checkpoints = new LeaseCheckpoints(ports);
+    this.#expiry = new LeaseExpiry({ ...ports, revoke: (id, done) => this.#revoke(id, done) });
+    ports.events.termStarted.on((term) => this.#promote(term));
+    ports.events.roleChanged.on(({ role }) => {
+      if (role !== 'leader') ports.member.lessor.demote();
+    });
+  }
+
+  /** Renews a lease at the leader. The result is its TTL; 0 or LEASE_NOT_FOUND if it is gone. */
+  renew(id: LeaseId, caller: Caller, done: LeaderDone<number>): void {
+    this.#ports.atLeader.ask(
+      {
+        caller,
+        here: (served) => this.renewAsLeader(id, served),
+        there: (leader, peerURLs) => leader.renew(peerURLs, id),
+      },
+      done,
+    );
+  }
+
+  /** Looks a lease up at the leader. The result is undefined if it does not exist. */
+  timeToLive(
+    id: LeaseId,
+    withKeys: boolean,
+    caller: Caller,
+    done: LeaderDone<LeaseInfo | undefined>,
+  ): void {
+    this.#ports.atLeader.ask(
+      {
+        caller,
+        here: (served) => this.timeToLiveAsLeader(id, withKeys, served),
+        there: (leader, peerURLs) => leader.timeToLive(peerURLs, id, withKeys),
+      },
+      done,
+    );
+  }
+
+  /** Like {@link renew}, but fails with LEASE_NOT_PRIMARY instead of forwarding the request. */
+  renewAsLeader(id: LeaseId, done: LeaderDone<number>): void {
+    const { member, clock } = this.#ports;
+    // The lease must not expire while its renewal waits.
+    member.lessor.extend(id, clock.monotonicMs());
+    this.#whenCurrent(id, !this.#options.fastLeaseKeepAlive, done, () =>
+      this.#checkpoints.reset(id, (error) => {
+        if (error !== undefined || !member.lessor.isPrimary) done({ error: notPrimary() });
+        else done({ value: member.lessor.renew(id, clock.monotonicMs()) });
+      }),
+    );
+  }
+
+  /** Like {@link timeToLive}, but fails with LEASE_NOT_PRIMARY instead of forwarding the request. */
+  timeToLiveAsLeader(
+    id: LeaseId,
+    withKeys: boolean,
+    done: LeaderDone<LeaseInfo | undefined>,
+  ): void {
+    const { member, clock } = this.#ports;
+    this.#whenCurrent(id, withKeys, done, () => {
+      if (!member.lessor.isPrimary) done({ error: notPrimary() });
+      else done({ value: member.lessor.timeToLive(id, clock.monotonicMs(), withKeys) });
+    });
+  }
+
+  /** To be called before each tick of raft. `canApply` is false while a stall blocks apply. */
+  tick(canApply: boolean): void {
+    const { member, raft, clock } = this.#ports;
+    const canRenew = this.#confirmation.tick() && canApply;
+    if (!canRenew && raft.role === 'leader') return;
+    const durationMs = LEASE_CLOCK_TICKS * this.#options.heartbeatIntervalMs;
+    member.lessor.clock.run(clock.monotonicMs(), durationMs);
+  }
+
+  /** Proposes the revocations and checkpoints that are due. To be called periodically. */
+  expire(): void {
+    // Deferred past this turn's I/O: after a pause, keep-alives wait in the leader's sockets, and
+    // must renew their leases before those are found expired.
+    this.#ports.scheduler.defer(() => {
+      this.#expiry.loop();
+      this.#checkpoints.loop();
+    });
+  }
+
+  stop(): void {
+    this.#confirmation.stop();
+  }
+
+  /**
+   * Calls `serve` once this member is confirmed as the leader, and has applied every committed
+   * grant and revocation of the lease or, with `needsAll`, every committed entry (NODE-I30).
+   */
+  #whenCurrent(id: LeaseId, needsAll: boolean, done: LeaderDone<never>, serve: () => void): void {
+    const { raft, whenApplied } = this.#ports;
+    this.#confirmation.confirm((isLeader) => {
+      if (!isLeader) return done({ error: notPrimary() });
+      if (!needsAll && !this.#unapplied.has(id)) return serve();
+      // This wait times out about when a stalled leader steps down. Its successor can serve then.
+      const fail = (error: Error): void =>
+        done({ error: raft.role === 'leader' ? error : notPrimary() });
+      whenApplied({ run: serve, fail });
+    });
+  }
+
+  /** A leader may expire leases once it has applied all entries of earlier terms. */
+  #promote(term: Term): void {
+    const { member, raft, clock, scheduler } = this.#ports;
+    if (raft.role !== 'leader' || term !== raft.term) return;
+    member.lessor.promote(clock.monotonicMs(), this.#options.electionTimeoutMs);
+    const resume = (): void => {
+      if (member.lessor.continuePromotion()) scheduler.defer(resume);
+    };
+    resume();
+  }
+
+  #revoke(ID: LeaseId, done: () => void): void {
+    const { member, writes, meters } = this.#ports;
+    this.expiring.add(ID);
+    const revoked = ({ error }: { readonly error?: Error | undefined }): void => {
+      if (error === undefined) meters.expiredLeases++;
+      this.expiring.delete(ID);
+      done();
+    };
+    writes.proposeAsLeader('leaseRevoke', { ID }, revoked, member.auth.root);
+  }
+}
+
+function notPrimary(): LeaseError {
+  return new LeaseError('LEASE_NOT_PRIMARY', 'this member is not the leader');
+}

@@ -1,0 +1,41 @@
+/**
+ * What happens inside a member. A part subscribes to the events that it needs, so it depends
+ * neither on the part that emits them nor on the whole member. Listeners run synchronously.
+ */
+import type { Term } from '../../base/ids.ts';
+import type { Entry } from '../../pb/index.ts';
+import type { SoftState } from '../../raft/index.ts';
+import type { LoggedRequest } from '../apply/requests.ts';
+
+export class Signal<Value = void> {
+  readonly #listeners: ((value: Value) => void)[] = [];
+
+  on(listener: (value: Value) => void): void {
+    this.#listeners.push(listener);
+  }
+
+  emit(value: Value): void {
+    for (const listener of this.#listeners) listener(value);
+  }
+}
+
+export class MemberEvents {
+  /** The Ready loop has work, and must schedule a turn. */
+  readonly work: Signal = new Signal();
+  /** Raft has stepped the messages of this turn. What a listener gives it now shares their Ready. */
+  readonly stepped: Signal = new Signal();
+  /** This member's role or its leader has changed. */
+  readonly roleChanged: Signal<SoftState> = new Signal();
+  /** A request is applied, and its response is not sent yet. */
+  readonly requestApplied: Signal<LoggedRequest> = new Signal();
+  /** An entry of any kind is applied. */
+  readonly entryApplied: Signal<Entry> = new Signal();
+  /** The first entry of this term is applied, and thus every entry of earlier terms. */
+  readonly termStarted: Signal<Term> = new Signal();
+  /** A membership change is applied, and its response is not sent yet. */
+  readonly reconfigured: Signal = new Signal();
+  /** The cluster version is set. The value is the previous one, if any. */
+  readonly versionSet: Signal<string | undefined> = new Signal();
+  /** An installed snapshot has replaced the state. */
+  readonly stateReplaced: Signal = new Signal();
+}

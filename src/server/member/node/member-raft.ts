@@ -1,0 +1,36 @@
+/** Restores raft from the WAL, with the backend's consistent index as its applied index. */
+import { defined } from '../../../base/assert.ts';
+import { RAFT_DEFAULTS, Raft, type SnapshotSource } from '../../../raft/index.ts';
+import { withLastRemovalCommitted } from '../../storage/last-voter.ts';
+import type { OpenedStorage } from '../../storage/open-storage.ts';
+import type { MemberOptions, MemberPorts } from '../member-options.ts';
+
+export function memberRaft(
+  { electionTicks, preVote, replication, memory }: MemberOptions,
+  storage: OpenedStorage,
+  { random, logger }: Pick<MemberPorts, 'random' | 'logger'>,
+): Raft {
+  // Describes the applied state. The snapshot that is sent a moment later may be newer.
+  const source: SnapshotSource = {
+    newest: () => {
+      const { appliedIndex: index, confState } = raft;
+      const term = defined(raft.termOf(index), 'the log goes back to what is applied');
+      return index === 0 ? undefined : { index, term, confState };
+    },
+  };
+  const applied = storage.meta.consistentIndex;
+  const raft = new Raft(
+    {
+      ...RAFT_DEFAULTS,
+      defersCommit: true,
+      unappliedBytesMax: memory.shares.requestQueue,
+      ...replication,
+      id: storage.member,
+      electionTicks,
+      preVote,
+    },
+    { ...storage, applied, hardState: withLastRemovalCommitted(storage, applied) },
+    { random, logger, snapshots: source },
+  );
+  return raft;
+}

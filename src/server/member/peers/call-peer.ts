@@ -1,0 +1,14 @@
+import type { ClusterMember } from '../../cluster/member.ts';
+
+/** Peer requests that only etcd-ts serves. The names are on the wire, and must not change. */
+export type ExtensionRpc =
+  | 'sync-ms'
+  | 'wait-ms'
+  | 'archived'
+  | 'send-state'
+  | 'join'
+  | 'rejoin'
+  | 'report';
+
+/** Sends a short text to a peer, and resolves to the text of its response. */
+export type CallPeer = (member: ClusterMember, rpc: ExtensionRpc, text: string) => Promise<string>;

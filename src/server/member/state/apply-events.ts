@@ -1,0 +1,45 @@
+/** Passes the results of applied entries to the callers that wait for them, and to listeners. */
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { ApplyEvents } from '../../apply/applier.ts';
+import { ServerError } from '../../cluster/server-error.ts';
+import type { MemberMeters } from '../../meters/member-meters.ts';
+import type { MemberEvents } from '../member-events.ts';
+import type { ConfChangeProposals } from '../node/conf-change-proposals.ts';
+import type { Removal } from '../peers/removal.ts';
+import type { Writes } from '../writes/writes.ts';
+import type { Quota } from './quota.ts';
+
+export interface ApplyEventsPorts {
+  readonly events: MemberEvents;
+  readonly writes: Writes;
+  readonly confChanges: ConfChangeProposals;
+  readonly quota: Quota;
+  readonly removal: Removal;
+  readonly meters: MemberMeters;
+  readonly clock: Clock;
+}
+
+export function applyEvents(ports: ApplyEventsPorts): ApplyEvents {
+  const { events, writes, confChanges, quota, removal, meters, clock } = ports;
+  return {
+    isAwaited: ({ id }) => writes.isAwaited(id),
+    applied: (request, outcome, sinceMs) => {
+      meters.applies.ended(request, outcome, { sinceMs, nowMs: clock.monotonicMs() });
+      events.requestApplied.emit(request);
+    },
+    settled: ({ id }, outcome) => writes.applied(id)?.(outcome),
+    quotaExceeded: ({ id }) => {
+      const respond = writes.applied(id);
+      quota.raiseAlarmAfterApply(() =>
+        respond?.({ error: new ServerError('SERVER_NO_SPACE', 'database space exceeded') }),
+      );
+    },
+    termStarted: (term) => events.termStarted.emit(term),
+    reconfigured: (id, error) => {
+      events.reconfigured.emit();
+      confChanges.settle(id, error);
+    },
+    versionSet: (previous) => events.versionSet.emit(previous),
+    removed: () => removal.applied(),
+  };
+}

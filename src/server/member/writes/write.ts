@@ -1,0 +1,73 @@
+/** One write of this member, and the states that it passes through (decision 0025). */
+import { assert } from '../../../base/assert.ts';
+import type { Term } from '../../../base/ids.ts';
+import type { Outcome, RequestKind } from '../../apply/requests.ts';
+import { Waiter } from './waiters.ts';
+
+/**
+ * - `queued`: it has never left this member.
+ * - `proposed`: raft has accepted it, and it can commit only in {@link Write.term}.
+ * - `unprovable`: it may commit in any term, or may be in a snapshot. It is never proposed again.
+ * - `lost`: it was proposed, can no longer commit, and waits to be proposed again.
+ * - `done`: its outcome is decided.
+ */
+export type WriteState = 'queued' | 'proposed' | 'unprovable' | 'lost' | 'done';
+
+/** Only `queued` and `lost` lead to a proposal, so at most one copy of a write can commit. */
+const TRANSITIONS: Readonly<Record<WriteState, readonly WriteState[]>> = {
+  queued: ['proposed', 'unprovable', 'done'],
+  proposed: ['lost', 'unprovable', 'done'],
+  unprovable: ['done'],
+  lost: ['proposed', 'unprovable', 'done'],
+  done: [],
+};
+
+/** The client call that made a write. */
+export interface WriteCall {
+  readonly cancelled: boolean;
+  /** The time until its deadline, which can pass before `cancelled` is set. */
+  readonly timeoutMs?: number | undefined;
+  /** If true, a lost write is not proposed again, but fails with SERVER_WRITE_LOST. */
+  readonly forbidsRetry?: boolean;
+}
+
+export function isCallOver({ cancelled, timeoutMs }: WriteCall): boolean {
+  return cancelled || timeoutMs === 0;
+}
+
+export class Write extends Waiter {
+  readonly kind: RequestKind;
+  /** The encoded InternalRaftRequest. */
+  readonly data: Uint8Array;
+  /** Undefined for the member's own writes. */
+  readonly call: WriteCall | undefined;
+  readonly done: (outcome: Outcome) => void;
+  /** The term of the latest proposal. Meaningful only in state `proposed`. */
+  term: Term = 0;
+  #state: WriteState = 'queued';
+
+  constructor(fields: Pick<Write, 'id' | 'startMs' | 'kind' | 'data' | 'call' | 'done'>) {
+    super(fields.id, fields.startMs);
+    this.kind = fields.kind;
+    this.data = fields.data;
+    this.call = fields.call;
+    this.done = fields.done;
+  }
+
+  get state(): WriteState {
+    return this.#state;
+  }
+
+  /** Whether a write in the queue may still be proposed. */
+  get isWanted(): boolean {
+    const { state, call } = this;
+    if (state === 'done' || (call !== undefined && isCallOver(call))) return false;
+    return state === 'queued' || call?.forbidsRetry !== true;
+  }
+
+  enter(next: WriteState): void {
+    if (!TRANSITIONS[this.#state].includes(next))
+      assert(false, `a write cannot go from ${this.#state} to ${next}`);
+    this.#state = next;
+  }
+}

@@ -1,0 +1,289 @@
+/**
+ * Owns each write of this member from its admission to its response, like etcd's
+ * `processInternalRaftRequestOnce`. Only this class changes the state of a write (`write.ts`).
+ */
+import { type Identity, NOBODY } from '../../../auth/index.ts';
+import { assert } from '../../../base/assert.ts';
+import { ByteArena } from '../../../base/byte-arena.ts';
+import type { MemberId, Term } from '../../../base/ids.ts';
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { Raft } from '../../../raft/index.ts';
+import { encodeEntryData } from '../../apply/entry-data.ts';
+import type { Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
+import { ServerError, serverStopped } from '../../cluster/server-error.ts';
+import type { MemberMeters } from '../../meters/member-meters.ts';
+import type { MemberEvents } from '../member-events.ts';
+import type { RequestIds } from '../node/request-ids.ts';
+import { neverTaken } from '../node/timeout-error.ts';
+import { Waiters } from './waiters.ts';
+import { Write, type WriteCall } from './write.ts';
+
+/** Limit for commit index minus applied index; etcd's `maxGapBetweenApplyAndCommitIndex`. */
+export const UNAPPLIED_ENTRIES_MAX = 5000;
+/** The same for LeaseRevoke with `PriorityRequest`, so that leases expire despite an overload. */
+export const UNAPPLIED_REVOCATIONS_MAX: number = 2 * UNAPPLIED_ENTRIES_MAX;
+/** Limit for the writes that wait for their outcome. */
+export const REQUESTS_IN_FLIGHT_MAX = 200_000;
+/** Limit for the bytes of the queue, which grows while raft accepts no proposals. */
+export const QUEUED_BYTES_MAX: number = 64 * 1024 * 1024;
+/** Limit for the entries in one MsgProp to the leader. A larger entry is sent alone. */
+export const FORWARD_BYTES_MAX: number = 1024 * 1024;
+
+/** On whose behalf a write is proposed. The member's own writes have no `call`. */
+export interface Requester {
+  readonly identity?: Identity | undefined;
+  readonly call?: WriteCall;
+  /** Exempts a request that the server has built itself from `--max-request-bytes`. */
+  readonly isInternal?: boolean;
+}
+
+export interface WritesOptions {
+  readonly requestTimeoutMs: number;
+  /** `--max-request-bytes`, compared with the size of the encoded InternalRaftRequest. */
+  readonly maxRequestBytes: number;
+  readonly priorityRequest: boolean;
+  /** Lowers {@link QUEUED_BYTES_MAX}. */
+  readonly queuedBytesMax: number;
+}
+
+export interface WritesPorts {
+  readonly raft: Pick<
+    Raft,
+    'role' | 'leader' | 'commitIndex' | 'appliedIndex' | 'acceptsProposals' | 'propose'
+  >;
+  /** Whether the peer appends a bound proposal only in its term (RAFT-I14). */
+  readonly supportsFailover: (peer: MemberId) => boolean;
+  readonly events: MemberEvents;
+  readonly ids: RequestIds;
+  readonly clock: Clock;
+  readonly meters: Pick<MemberMeters, 'failedProposals' | 'requests' | 'applies'>;
+}
+
+type Done<K extends RequestKind> = (outcome: Outcome<K>) => void;
+
+export class Writes {
+  /** The size of the writes in the queue. */
+  queuedBytes = 0;
+  readonly #options: WritesOptions;
+  readonly #ports: WritesPorts;
+  /** All writes that are not `done`. */
+  readonly #waiters = new Waiters<Write>();
+  /** Entries share large buffers: one ArrayBuffer per entry would slow every garbage collection. */
+  readonly #entries = new ByteArena();
+  /** The writes that are `lost` or `queued`, and those that have completed since. */
+  #queue: Write[] = [];
+  #isStopped = false;
+
+  constructor(options: WritesOptions, ports: WritesPorts) {
+    this.#options = options;
+    this.#ports = ports;
+    ports.events.stepped.on(() => {
+      if (this.#queue.length > 0 && ports.raft.acceptsProposals)
+        this.#drainQueue((wanted) => this.#proposeAll(wanted));
+    });
+    ports.events.termStarted.on((term) => this.#requeueLost(term));
+    ports.events.stateReplaced.on(() => {
+      // The snapshot may include any write that has left.
+      for (const write of this.#waiters) if (write.state === 'proposed') write.enter('unprovable');
+    });
+  }
+
+  /** Number of writes that wait for their outcome. */
+  get pending(): number {
+    return this.#waiters.size;
+  }
+
+  /**
+   * Queues `request` for this turn's batch. `done` is called once: synchronously if the request is
+   * rejected, otherwise with the outcome of applying it, or with an error.
+   */
+  propose<K extends RequestKind>(
+    kind: K,
+    request: RequestOf[K],
+    done: Done<K>,
+    requester: Requester = {},
+  ): void {
+    const write = this.#admit(kind, request, done, requester);
+    if (write instanceof Write) this.#enqueue(write);
+    else done({ error: write });
+  }
+
+  /**
+   * Proposes a decision that only the leader may make, such as a lease expiry. It is appended at
+   * once or fails with SERVER_NOT_LEADER, since the next leader may have renewed the lease.
+   */
+  proposeAsLeader<K extends RequestKind>(
+    kind: K,
+    request: RequestOf[K],
+    done: Done<K>,
+    identity?: Identity,
+  ): void {
+    const { raft } = this.#ports;
+    if (raft.role !== 'leader' || !raft.acceptsProposals)
+      return done({ error: new ServerError('SERVER_NOT_LEADER', 'not leader') });
+    const write = this.#admit(kind, request, done, { identity });
+    if (write instanceof Write) this.#proposeBatch([write]);
+    else done({ error: write });
+  }
+
+  isAwaited(id: bigint): boolean {
+    return this.#waiters.find(id) !== undefined;
+  }
+
+  /**
+   * To be called for every applied request. If it waits on this member, it is now `done`, and the
+   * caller must pass its outcome to the returned function.
+   */
+  applied(id: bigint): ((outcome: Outcome) => void) | undefined {
+    const write = this.#waiters.find(id);
+    if (write !== undefined) this.#finish(write, this.#ports.meters.applies.endedMs);
+    return write?.done;
+  }
+
+  /**
+   * Fails the writes that have timed out, and drops unwanted ones from the queue. `timeoutError`
+   * explains the timeout of a write that raft has accepted. To be called periodically.
+   */
+  sweep(timeoutError: (startMs: number) => ServerError): void {
+    const dueMs = this.#ports.clock.monotonicMs() - this.#options.requestTimeoutMs;
+    for (let write = this.#waiters.oldest; write !== undefined; write = this.#waiters.oldest) {
+      if (write.startMs > dueMs) break;
+      this.#fail(write, write.state === 'queued' ? neverTaken() : timeoutError(write.startMs));
+    }
+    this.#drainQueue((wanted) => {
+      for (const write of wanted) this.#enqueue(write);
+    });
+  }
+
+  /** Fails all writes with SERVER_STOPPED, and rejects further ones. */
+  stop(): void {
+    this.#isStopped = true;
+    for (let write = this.#waiters.oldest; write !== undefined; write = this.#waiters.oldest) {
+      this.#finish(write, this.#ports.clock.monotonicMs());
+      write.done({ error: serverStopped() });
+    }
+  }
+
+  /** Returns a new write in state `queued`, or the error that rejects the request. */
+  #admit<K extends RequestKind>(
+    kind: K,
+    request: RequestOf[K],
+    done: Done<K>,
+    { identity = NOBODY, call, isInternal }: Requester,
+  ): Write | ServerError {
+    const { ids, clock, events } = this.#ports;
+    if (this.#isStopped) return serverStopped();
+    if (this.#isBusy(kind)) return new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
+    const id = ids.next();
+    const header = { ID: id, username: identity.username, authRevision: identity.revision };
+    const encoded = encodeEntryData(header, kind, request);
+    if (encoded.length > this.#options.maxRequestBytes && isInternal !== true)
+      return new ServerError('SERVER_REQUEST_TOO_LARGE', 'request is too large');
+    const data = this.#entries.copy(encoded);
+    const startMs = clock.monotonicMs();
+    // The cast is safe: the entry with this ID holds a request of `kind`.
+    const write = new Write({ id, startMs, kind, data, call, done: done as Done<RequestKind> });
+    this.#waiters.add(write);
+    events.work.emit();
+    return write;
+  }
+
+  #isBusy(kind: RequestKind): boolean {
+    const { commitIndex, appliedIndex } = this.#ports.raft;
+    const hasPriority = this.#options.priorityRequest && kind === 'leaseRevoke';
+    return (
+      commitIndex - appliedIndex >
+        (hasPriority ? UNAPPLIED_REVOCATIONS_MAX : UNAPPLIED_ENTRIES_MAX) ||
+      this.#waiters.size >= REQUESTS_IN_FLIGHT_MAX ||
+      this.queuedBytes >= Math.min(QUEUED_BYTES_MAX, this.#options.queuedBytesMax)
+    );
+  }
+
+  /**
+   * Every entry of the terms before `term` is applied, so a write that is still bound to one of
+   * them can never commit.
+   */
+  #requeueLost(term: Term): void {
+    const lost = [...this.#waiters].filter(
+      (write) => write.state === 'proposed' && write.term < term,
+    );
+    for (const write of lost) {
+      write.enter('lost');
+      this.queuedBytes += write.data.length;
+    }
+    this.#queue = [...lost, ...this.#queue];
+    this.#ports.events.work.emit();
+  }
+
+  #enqueue(write: Write): void {
+    this.#queue.push(write);
+    this.queuedBytes += write.data.length;
+  }
+
+  /**
+   * Empties the queue, and passes the writes that are still wanted to `use`. The others fail only
+   * afterwards, since their callbacks may propose further writes.
+   */
+  #drainQueue(use: (wanted: readonly Write[]) => void): void {
+    const queue = this.#queue;
+    this.#queue = [];
+    this.queuedBytes = 0;
+    const wanted: Write[] = [];
+    const unwanted: Write[] = [];
+    for (const write of queue) (write.isWanted ? wanted : unwanted).push(write);
+    use(wanted);
+    for (const write of unwanted) {
+      if (write.state === 'queued') this.#fail(write, neverTaken());
+      else if (write.state === 'lost')
+        this.#fail(write, new ServerError('SERVER_WRITE_LOST', 'leader changed'));
+    }
+  }
+
+  /**
+   * A leader appends all writes as one batch. A follower splits them into MsgProps, each of which
+   * holds only clients' writes or only its own.
+   */
+  #proposeAll(writes: readonly Write[]): void {
+    const isFollower = this.#ports.raft.role !== 'leader';
+    let start = 0;
+    let bytes = 0;
+    for (const [at, { data, call }] of writes.entries()) {
+      bytes += data.length;
+      const isSameOrigin = (call === undefined) === (writes[start]?.call === undefined);
+      if (!isFollower || at === start || (bytes <= FORWARD_BYTES_MAX && isSameOrigin)) continue;
+      this.#proposeBatch(writes.slice(start, at));
+      start = at;
+      bytes = data.length;
+    }
+    if (start < writes.length) this.#proposeBatch(writes.slice(start));
+  }
+
+  /** Only a client's write is bound to the term, and only if the leader honours that. */
+  #proposeBatch(writes: readonly Write[]): void {
+    const { raft, supportsFailover } = this.#ports;
+    const isBound = writes[0]?.call !== undefined && supportsFailover(raft.leader);
+    const outcome = raft.propose(
+      writes.map(({ data }) => data),
+      isBound,
+    );
+    assert(outcome.kind !== 'dropped', 'raft accepts proposals');
+    for (const write of writes) {
+      write.term = outcome.term;
+      write.enter(outcome.term !== 0 && write.call !== undefined ? 'proposed' : 'unprovable');
+    }
+  }
+
+  #fail(write: Write, error: ServerError): void {
+    const { meters, clock } = this.#ports;
+    if (error.code !== 'SERVER_WRITE_LOST') meters.failedProposals++;
+    this.#finish(write, clock.monotonicMs());
+    write.done({ error });
+  }
+
+  /** As in etcd, the metric of durations counts a request as a success if raft accepted it. */
+  #finish(write: Write, nowMs: number): void {
+    this.#ports.meters.requests.ended(write.kind, write.state !== 'queued', nowMs - write.startMs);
+    this.#waiters.remove(write);
+    write.enter('done');
+  }
+}
