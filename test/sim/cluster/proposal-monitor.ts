@@ -91,10 +91,7 @@ export class ProposalMonitor {
     const previous = this.#idsByContent.get(content ?? '') ?? id;
     if (this.#terms.has(previous)) {
       this.figures.add(`proposals repeated${previous === id ? '' : ' by a thread'}`, 1);
-      const isLate =
-        previous !== id &&
-        kind === 'put' &&
-        machine.process.threads?.latePuts.has(latin1(logged.request.value)) === true;
+      const isLate = previous !== id && wasOverOnThread(machine, logged);
       const violation =
         this.#missingProof(previous, raft) ??
         (isLate ? 'whose call was over on its thread' : missingCall(WRITES.get(data)));
@@ -112,6 +109,10 @@ export class ProposalMonitor {
     const appliedTerm = raft.termOf(raft.appliedIndex) ?? raft.term;
     return appliedTerm > bound ? undefined : `of term ${bound} before applying a later term`;
   }
+}
+
+function wasOverOnThread({ process }: SimMachine, { kind, request }: LoggedRequest): boolean {
+  return kind === 'put' && process.threads?.latePuts.has(latin1(request.value)) === true;
 }
 
 function missingCall(write: Write | undefined): string | undefined {
