@@ -91,10 +91,10 @@ export class ProposalMonitor {
     const previous = this.#idsByContent.get(content ?? '') ?? id;
     if (this.#terms.has(previous)) {
       this.figures.add(`proposals repeated${previous === id ? '' : ' by a thread'}`, 1);
-      const isLate = previous !== id && wasOverOnThread(machine, logged);
       const violation =
         this.#missingProof(previous, raft) ??
-        (isLate ? 'whose call was over on its thread' : missingCall(WRITES.get(data)));
+        lateOnThread(machine, logged, previous) ??
+        missingCall(WRITES.get(data));
       if (violation !== undefined) this.#failed(`${machine.name} repeats a ${kind} ${violation}`);
     }
     this.#terms.set(id, outcome.term);
@@ -111,8 +111,17 @@ export class ProposalMonitor {
   }
 }
 
-function wasOverOnThread({ process }: SimMachine, { kind, request }: LoggedRequest): boolean {
-  return kind === 'put' && process.threads?.latePuts.has(latin1(request.value)) === true;
+/** A thread repeats a put under a new request ID. */
+function lateOnThread(
+  { process }: SimMachine,
+  { id, kind, request }: LoggedRequest,
+  previous: bigint,
+): string | undefined {
+  const isLate =
+    id !== previous &&
+    kind === 'put' &&
+    process.threads?.latePuts.has(latin1(request.value)) === true;
+  return isLate ? 'whose call was over on its thread' : undefined;
 }
 
 function missingCall(write: Write | undefined): string | undefined {
