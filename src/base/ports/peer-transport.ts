@@ -45,7 +45,7 @@ export interface PeerEvents<Message> {
   received(messages: readonly Message[]): void;
   /** A message to `id` was lost. */
   unreachable(id: MemberId): void;
-  /** All streams from `id` have closed, and it refuses connections. Fires once per outage. */
+  /** `id` seems to have exited: all streams, both ways, have closed, and a dial has failed. Once. */
   gone(id: MemberId): void;
   /** A snapshot transfer to `id` has finished; `isSaved` is false if it failed. */
   snapshotSent(id: MemberId, isSaved: boolean): void;

@@ -30,8 +30,10 @@ export class PeerStatus {
   readonly #counters: PeerCounters;
   readonly #ports: PeerStatusPorts;
   #activeSinceMs: number | undefined;
-  #openReaders = 0;
-  #mayReportGone = false;
+  /** Open streams, whichever side has dialled them. */
+  #openStreams = 0;
+  /** What has happened since a stream last opened. `absent` also holds before the first one. */
+  #presence: 'connected' | 'dial failed' | 'absent' = 'absent';
 
   constructor(id: MemberId, counters: PeerCounters, ports: PeerStatusPorts) {
     this.#id = id;
@@ -72,25 +74,36 @@ export class PeerStatus {
     this.#ports.boundedLog.warn('peer became inactive (message send to peer failed)', fields);
   }
 
-  readerOpened(): void {
-    this.#openReaders++;
-    this.#mayReportGone = true;
+  streamOpened(): void {
+    this.#openStreams++;
+    this.#presence = 'connected';
   }
 
-  readerClosed(): void {
-    this.#openReaders--;
+  streamClosed(): void {
+    this.#openStreams--;
+    this.#reportIfGone();
   }
 
-  /** Reports only the first refusal: a leader behind a firewall may still POST its heartbeats. */
-  dialRefused(): void {
-    if (this.#openReaders > 0 || !this.#mayReportGone) return;
-    this.#mayReportGone = false;
-    this.#ports.gone(this.#id);
+  /** A dial has failed for another reason than a timeout. */
+  dialFailed(): void {
+    if (this.#presence === 'connected') this.#presence = 'dial failed';
+    this.#reportIfGone();
   }
 
   /** Marks a removed peer as inactive, without counting or logging a failure. */
   forget(): void {
     this.#activeSinceMs = undefined;
     this.#counters.isActive = false;
+    this.#presence = 'absent';
+  }
+
+  /**
+   * A proxy in front of the peer can fail alone, but only the peer's exit also closes the streams
+   * that it has dialled. Reports once: a leader behind a firewall may still POST its heartbeats.
+   */
+  #reportIfGone(): void {
+    if (this.#openStreams > 0 || this.#presence !== 'dial failed') return;
+    this.#presence = 'absent';
+    this.#ports.gone(this.#id);
   }
 }

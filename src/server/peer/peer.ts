@@ -82,11 +82,12 @@ export class Peer {
   }
 
   async stop(): Promise<void> {
+    // First, so that closing the streams does not report the peer gone.
+    this.#view.status.forget();
     for (const reader of this.#readers) reader.stop();
     for (const writer of Object.values(this.#writers)) writer.stop();
     this.#prober.stop();
     this.#pipeline.stop();
-    this.#view.status.forget();
     this.#view.boundedLog.flush();
     await this.#snapshots.stop();
   }

@@ -79,6 +79,8 @@ export class StreamWriter {
 
   /** Switches to a new connection, and closes the previous one, if any. */
   attach(sink: StreamSink): void {
+    // First, so that the peer is never without a stream in between.
+    this.#peer.status.streamOpened();
     if (this.#detach('end')) {
       this.#warn('closed TCP streaming connection with remote peer');
     }
@@ -181,6 +183,7 @@ export class StreamWriter {
     this.#queuedBytes = 0;
     if (how === 'end') connection.sink.end();
     else connection.sink.destroy();
+    this.#peer.status.streamClosed();
     return true;
   }
 

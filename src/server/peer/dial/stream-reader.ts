@@ -154,7 +154,7 @@ export class StreamReader {
   #onDialFailed(url: MemberUrl, error: unknown): void {
     if (this.#isStopped) return;
     this.#picker.unreachable(url);
-    if (isConnectionRefused(error)) this.#peer.status.dialRefused();
+    if (!isTimeout(error)) this.#peer.status.dialFailed();
     if (error !== undefined) {
       const reason = reasonOf(error);
       this.#peer.status.deactivate({ action: 'dial', source: STREAM_NAME[this.#kind], reason });
@@ -166,8 +166,8 @@ export class StreamReader {
     const { status, counters } = this.#peer;
     const decoder = this.#newDecoder();
     status.supportsFailover = announcesFailover(response);
-    status.readerOpened();
-    response.once('close', () => status.readerClosed());
+    status.streamOpened();
+    response.once('close', () => status.streamClosed());
     status.activate();
     this.#log.info('established TCP streaming connection with remote peer', this.#fields());
     response.on('data', (chunk: Buffer) => {
@@ -227,10 +227,9 @@ function tryDecode(decoder: StreamDecoder, chunk: Uint8Array): Message[] | PeerE
   }
 }
 
-/** Whether nothing listens at the address. A host name with several addresses has an error for each. */
-function isConnectionRefused(error: unknown): boolean {
-  const { code, errors = [] } = (error ?? {}) as { code?: string; errors?: unknown[] };
-  return code === 'ECONNREFUSED' || errors.some(isConnectionRefused);
+/** Silence says nothing about the peer's process: it may be paused, or cut off. */
+function isTimeout(error: unknown): boolean {
+  return error instanceof PeerError && error.code === 'PEER_UNREACHABLE';
 }
 
 function header(response: IncomingMessage, name: string): string | undefined {

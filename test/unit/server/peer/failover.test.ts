@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
+import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { describe, it, type TestContext } from 'node:test';
 import { Message, MessageType } from '../../../../src/pb/index.ts';
@@ -20,6 +22,30 @@ async function pair(t: TestContext) {
   const streams = () => a.logger.lines.filter(({ message }) => message.startsWith('established'));
   await until(() => streams().length === 4, 'all streams');
   return { a, b, time };
+}
+
+function redialUntil(time: ManualTime, what: string, condition: () => boolean): Promise<unknown> {
+  return until(() => {
+    time.advance(10);
+    return condition();
+  }, what);
+}
+
+function failedDials({ logger }: TestMember): number {
+  return logger.lines.filter(({ fields }) => String(fields?.['error']).includes('to dial')).length;
+}
+
+async function failRedials(member: TestMember, time: ManualTime): Promise<void> {
+  const before = failedDials(member);
+  await redialUntil(time, 'failed redials', () => failedDials(member) > before + 6);
+}
+
+/** Resolves to the URL of a listener that has no member behind it. */
+async function sidecar(t: TestContext, onConnection: (socket: Socket) => void): Promise<string> {
+  const server = createServer((socket) => onConnection(socket.on('error', () => undefined)));
+  t.after(() => void server.close());
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 describe('the peer transport in a failover', () => {
@@ -54,26 +80,64 @@ describe('the peer transport in a failover', () => {
     assert.deepEqual([posts, sink.readableLength], [['/etcd-ts/proposal'], 0]);
   });
 
-  it('PEER-I12: a peer is reported gone once when it refuses the redial, and not for a reset', async (t) => {
+  it('PEER-I12: all connections are reset, and the redials succeed -> the peer is not gone', async (t) => {
     const { a, b, time } = await pair(t);
-    const redialUntil = (what: string, condition: () => boolean) =>
-      until(() => {
-        time.advance(10);
-        return condition();
-      }, what);
+    for (const { server } of [a, b]) server.closeAllConnections();
     let dials = 0;
     b.server.on(
       'request',
       ({ url }: IncomingMessage) => (dials += Number(url?.includes('stream'))),
     );
-    b.server.closeAllConnections();
-    await redialUntil('new streams', () => dials >= 2);
+    await redialUntil(time, 'new streams', () => dials >= 2);
     assert.deepEqual(a.events.gonePeers, []);
+  });
+
+  it('PEER-I12: redials fail -> the peer is gone only when its own streams close too', async (t) => {
+    const { a, b, time } = await pair(t);
     await b.stopServing();
-    const refusals = () =>
-      a.logger.lines.filter((line) => String(line.fields?.['error']).includes('to dial'));
-    const before = refusals().length;
-    await redialUntil('repeated refusals', () => refusals().length > before + 6);
+    await failRedials(a, time);
+    assert.deepEqual(a.events.gonePeers, []);
+    await b.transport.stop();
+    await until(() => a.events.gonePeers.length > 0, 'the report, without another dial');
+    await failRedials(a, time);
+    assert.deepEqual(a.events.gonePeers, [B]);
+  });
+
+  for (const [name, onConnection] of Object.entries<(socket: Socket) => void>({
+    'closes the connection': (socket) => socket.destroy(),
+    'responds with 503': (socket) =>
+      socket.resume().end('HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n'),
+  })) {
+    it(`PEER-I12: all streams have closed, and a sidecar ${name} -> the peer is gone`, async (t) => {
+      const { a, b, time } = await pair(t);
+      a.transport.updatePeer(B, [await sidecar(t, onConnection)]);
+      await b.stop();
+      await redialUntil(time, 'the report', () => a.events.gonePeers.length > 0);
+    });
+  }
+
+  it('PEER-I12: all streams have closed, and the redials time out -> the peer is not gone', async (t) => {
+    const { a, b, time } = await pair(t);
+    a.transport.updatePeer(B, [await sidecar(t, (socket) => socket.resume())]);
+    await b.stop();
+    await until(() => {
+      time.advance(500);
+      return failedDials(a) > 2;
+    }, 'timeouts');
+    assert.deepEqual(a.events.gonePeers, []);
+  });
+
+  it('PEER-I12: a peer that cannot be dialled replaces its stream, or is removed -> it is not gone', async (t) => {
+    const { a, b, time } = await pair(t);
+    await b.stop();
+    await redialUntil(time, 'the report', () => a.events.gonePeers.length > 0);
+    for (let times = 0; times < 2; times++) {
+      a.transport.attach(B, 'message', new PassThrough(), true);
+      await failRedials(a, time);
+    }
+    a.transport.removePeer(B);
+    time.advance(10);
+    await new Promise(setImmediate);
     assert.deepEqual(a.events.gonePeers, [B]);
   });
 });
