@@ -15,7 +15,13 @@ import { Progress } from './progress.ts';
 import { isQuorum, voteResult } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
 import { ReadOnlyQueue } from './read-only-queue.ts';
-import { type CandidateRole, type LeaderRole, NO_MEMBER, type PreCandidateRole } from './role.ts';
+import {
+  type CandidateRole,
+  type LeaderRole,
+  NO_MEMBER,
+  type PreCandidateRole,
+  type Role,
+} from './role.ts';
 
 /** Context of a vote request that results from a leadership transfer. */
 const CAMPAIGN_TRANSFER: Uint8Array = utf8Bytes('CampaignTransfer');
@@ -27,10 +33,7 @@ const CAMPAIGN_TRANSFER: Uint8Array = utf8Bytes('CampaignTransfer');
 export function becomeFollower(state: RaftState, term: Term, leader: MemberId): void {
   assert(term >= state.term, 'terms never go back');
   const isTransition = term > state.term || state.role.name !== 'follower';
-  if (term > state.term) {
-    state.term = term;
-    state.vote = NO_MEMBER;
-  }
+  if (term > state.term) enterTerm(state, term, NO_MEMBER);
   // A follower that only sees a higher term keeps its election timer. Otherwise a candidate that
   // cannot win could repeatedly delay one that can (§5.2 resets the timer only for messages from
   // the leader and for granted votes).
@@ -38,6 +41,13 @@ export function becomeFollower(state: RaftState, term: Term, leader: MemberId): 
     state.resetRandomizedElectionTimeout();
   state.role = { name: 'follower', leader };
   if (isTransition) logTransition(state, 'became follower');
+}
+
+function enterTerm(state: RaftState, term: Term, vote: MemberId): void {
+  state.term = term;
+  state.vote = vote;
+  state.hasForgottenLeader = false;
+  state.hasWithdrawn = false;
 }
 
 /** Logs a role transition in etcd's exact wording, which log alerting rules match. */
@@ -54,6 +64,8 @@ export function tick(state: RaftState): void {
     tickLeader(state, state.role);
     return;
   }
+  // Otherwise a disk that is slower than the timeout would abandon each vote before it is sent.
+  if (state.leader === NO_MEMBER && !state.isVoteDurable) return;
   state.electionElapsedTicks += 1;
   if (state.electionElapsedTicks >= state.electionTimeoutTicks) campaign(state);
 }
@@ -113,6 +125,7 @@ export function campaign(state: RaftState): boolean {
 export function forgetLeader(state: RaftState): boolean {
   if (state.role.name !== 'follower' || !state.isVoter || !state.options.preVote) return false;
   state.role.leader = NO_MEMBER;
+  state.hasForgottenLeader = true;
   state.hasWithdrawn = false;
   return true;
 }
@@ -143,15 +156,19 @@ function startPreVote(state: RaftState): void {
     startElection(state, undefined);
     return;
   }
-  state.role = { name: 'pre-candidate', votes };
+  state.role = { name: 'pre-candidate', votes, candidacy: candidacyOf(state.role) };
   state.resetRandomizedElectionTimeout();
   logTransition(state, 'became pre-candidate');
   requestVotes(state, { type: MessageType.MsgPreVote, term: state.term + 1 });
 }
 
+function candidacyOf(role: Role): CandidateRole | undefined {
+  if (role.name === 'pre-candidate') return role.candidacy;
+  return role.name === 'candidate' ? role : undefined;
+}
+
 function startElection(state: RaftState, context: Uint8Array | undefined): void {
-  state.term += 1;
-  state.vote = state.id;
+  enterTerm(state, state.term + 1, state.id);
   state.role = { name: 'candidate', votes: new Map() };
   state.resetRandomizedElectionTimeout();
   logTransition(state, 'became candidate');
@@ -173,12 +190,9 @@ export function countOwnVote(state: RaftState, candidate: CandidateRole): void {
   if (state.durable.term === state.term) countVote(state, candidate, state.id, true);
 }
 
-export function handleVoteResponse(
-  state: RaftState,
-  candidate: CandidateRole,
-  response: Message,
-): void {
-  countVote(state, candidate, response.from, !response.reject);
+export function handleVoteResponse(state: RaftState, response: Message): void {
+  const candidate = candidacyOf(state.role);
+  if (candidate !== undefined) countVote(state, candidate, response.from, !response.reject);
 }
 
 function countVote(
@@ -261,8 +275,13 @@ export function inLease(state: RaftState): boolean {
   return state.options.checkQuorum && state.isLeaderAlive;
 }
 
-/** Whether a vote request results from a leadership transfer, which overrides the lease. */
-export function isTransferVote(request: Message): boolean {
+/**
+ * Whether a vote request overrides the lease. A leadership transfer's does. So does any after this
+ * member forgot its leader: the candidate's term will depose that leader although it is back, and
+ * nobody could be elected until the lease ran out.
+ */
+export function overridesLease(state: RaftState, request: Message): boolean {
+  if (request.type === MessageType.MsgVote && state.hasForgottenLeader) return true;
   return request.context !== undefined && equalBytes(request.context, CAMPAIGN_TRANSFER);
 }
 

@@ -37,6 +37,8 @@ export class RaftState {
    */
   electionElapsedTicks = 0;
   heartbeatElapsedTicks = 0;
+  /** Whether this member has forgotten the leader of `term`, even if it has followed it since. */
+  hasForgottenLeader = false;
   hasWithdrawn = false;
   electionTimeoutTicks: number;
   messages: Message[] = [];
@@ -85,6 +87,10 @@ export class RaftState {
 
   get isVoter(): boolean {
     return isVoter(this.configuration, this.id);
+  }
+
+  get isVoteDurable(): boolean {
+    return this.durable.term === this.term && this.durable.vote === this.vote;
   }
 
   /** Whether a leader is known, and was active within the minimum election timeout. */

@@ -117,9 +117,14 @@ export class Raft {
     return forgetLeader(this.#state);
   }
 
-  /** Whether this member has granted a pre-vote to a lower ID since {@link forgetLeader}. */
+  /** Whether it has granted a pre-vote to a lower ID in this term, since {@link forgetLeader}. */
   get hasWithdrawn(): boolean {
     return this.#state.hasWithdrawn;
+  }
+
+  /** Whether the term and vote are on disk. Until then, no vote or request for one is sent. */
+  get isVoteDurable(): boolean {
+    return this.#state.isVoteDurable;
   }
 
   /**

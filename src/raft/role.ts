@@ -26,6 +26,8 @@ export interface PreCandidateRole {
    * persisted.
    */
   readonly votes: Map<MemberId, boolean>;
+  /** Its undecided candidacy in the current term, which votes from slow disks can still win. */
+  readonly candidacy: CandidateRole | undefined;
 }
 
 export interface CandidateRole {

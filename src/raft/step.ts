@@ -7,7 +7,7 @@ import {
   handleVoteRequest,
   handleVoteResponse,
   inLease,
-  isTransferVote,
+  overridesLease,
 } from './election.ts';
 import { RaftError } from './errors.ts';
 import { handleAppend, handleSnapshot } from './follower.ts';
@@ -52,7 +52,7 @@ export function step(state: RaftState, message: Message): void {
     return;
   }
   if (message.term > state.term) {
-    if (isVoteRequest(message.type) && inLease(state) && !isTransferVote(message)) {
+    if (isVoteRequest(message.type) && inLease(state) && !overridesLease(state, message)) {
       ignore(state, message);
       return;
     }
@@ -167,6 +167,9 @@ function handle(state: RaftState, message: Message): void {
     case MessageType.MsgPreVote:
       handleVoteRequest(state, message);
       break;
+    case MessageType.MsgVoteResp:
+      handleVoteResponse(state, message);
+      break;
     case MessageType.MsgTransferLeader:
       handleTransferLeader(state, message);
       break;
@@ -181,11 +184,10 @@ function handleByRole(state: RaftState, message: Message): void {
     case 'leader':
       handleAsLeader(state, role, message);
       break;
-    case 'candidate':
-      if (message.type === MessageType.MsgVoteResp) handleVoteResponse(state, role, message);
-      break;
     case 'pre-candidate':
       if (message.type === MessageType.MsgPreVoteResp) handlePreVoteResponse(state, role, message);
+      break;
+    case 'candidate':
       break;
     case 'follower':
       if (message.type === MessageType.MsgTimeoutNow) handleTimeoutNow(state);

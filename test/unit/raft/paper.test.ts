@@ -64,6 +64,7 @@ describe('§5.2 leader election', () => {
         ticks++;
       }
       waits.push(ticks);
+      member.settle();
     }
     assert.deepEqual(waits, [10, 19, 14]);
   });

@@ -2,6 +2,7 @@
  * Starts an election without waiting for the election timeout, when the leader's process is gone
  * (decision 0025). Voters take turns by ID, which avoids split votes. They repeat their pre-votes,
  * since the others may notice later, and only a voter with the longest log may be able to win.
+ * A later term does not end the attempt, since its votes can split; a leader in that term does.
  */
 import type { MemberId } from '../../../base/ids.ts';
 import type { Timer } from '../../../base/ports/scheduler.ts';
@@ -38,12 +39,17 @@ export class QuickElection {
     const { term } = raft;
     const voters = raft.confState.voters.filter((id) => id !== gone);
     const rank = voters.filter((id) => id < raft.id).length;
+    let previousTerm = term;
     const campaign = (): void => {
-      if (raft.term !== term || raft.leader !== NO_MEMBER || clock.monotonicMs() >= this.untilMs)
-        return;
-      // A grant of its earlier pre-vote may still be in flight, and would count for a new one.
-      if (raft.hasWithdrawn) return;
-      if (raft.campaign()) wake();
+      const isRaised = raft.term > term;
+      const hasLeader = raft.leader !== NO_MEMBER;
+      if ((isRaised && hasLeader) || clock.monotonicMs() >= this.untilMs) return;
+      // A new term's candidate gets a whole round, and no competition from its own voters.
+      const hasVoted = isRaised && raft.vote !== NO_MEMBER && raft.vote !== raft.id;
+      const isElecting = raft.term !== previousTerm || !raft.isVoteDurable || hasVoted;
+      previousTerm = raft.term;
+      // After a withdrawal, a grant of its earlier pre-vote may be in flight, and would count again.
+      if (!hasLeader && !isElecting && !raft.hasWithdrawn && raft.campaign()) wake();
       this.#timer = scheduler.after(voters.length * STAGGER * heartbeatIntervalMs, campaign);
     };
     this.stop();
