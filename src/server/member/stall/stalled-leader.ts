@@ -18,15 +18,15 @@ import { type Stall, type StallDetectorOptions, stallFields } from './stall-dete
 /** A voter is healthier if the stall has lasted this many times its own longest recent wait. */
 const WAIT_RATIO_MIN = 4;
 /**
- * Election timeouts between transfer attempts. Each attempt blocks proposals for one election
- * timeout, so the delay doubles with each failure.
+ * Election timeouts between transfer attempts. Each attempt blocks proposals for an election
+ * timeout or more, so the delay doubles with each failure.
  */
 const RETRY_TIMEOUTS_MIN = 2;
 const RETRY_TIMEOUTS_MAX = 32;
 
 export interface StalledLeaderPorts {
   readonly member: {
-    readonly raft: Pick<MemberNode, 'isLeader' | 'lastIndex' | 'status'>;
+    readonly raft: Pick<MemberNode, 'isLeader' | 'lastIndex' | 'status' | 'transferLeadership'>;
     readonly cluster: LeaderView['cluster'];
     moveLeader(to: MemberId, done: TransferDone): void;
   };
@@ -39,6 +39,8 @@ export interface StalledLeaderPorts {
 interface Episode {
   ticks: number;
   retryTick: number;
+  /** The duration of the stall by which the latest transferee should have the whole log. */
+  caughtUpMs: number;
   /** The WAL's last synced index when the stall was detected. */
   readonly persistedIndex: LogIndex;
   /** The latest responses to `wait-ms`. */
@@ -77,12 +79,19 @@ export class StalledLeader {
     const episode = (this.#episode ??= {
       ticks: 0,
       retryTick: 0,
+      caughtUpMs: 0,
       persistedIndex: raft.status.persistedIndex,
       waitsMs: new Map(),
       tried: [],
     });
     if (episode.ticks++ % this.#electionTicks === 0) this.#askVoters(episode);
-    if (episode.ticks < episode.retryTick || raft.status.transferee !== NO_MEMBER) return;
+    const { id, transferee } = raft.status;
+    if (transferee === episode.tried.at(-1) && stall.durationMs < episode.caughtUpMs) {
+      // Restart it: raft would abort it after an election timeout, and accept entries again.
+      if (episode.ticks % (this.#electionTicks >> 1) === 0)
+        for (const to of [id, transferee]) raft.transferLeadership(to);
+    }
+    if (episode.ticks < episode.retryTick || transferee !== NO_MEMBER) return;
     const successor = this.#chooseSuccessor(stall, episode);
     if (successor !== undefined) this.#transfer(successor, stall, episode);
   }
@@ -117,6 +126,7 @@ export class StalledLeader {
     const { member, logger } = this.#ports;
     const timeouts = Math.min(RETRY_TIMEOUTS_MIN * 2 ** episode.tried.length, RETRY_TIMEOUTS_MAX);
     episode.retryTick = episode.ticks + timeouts * this.#electionTicks;
+    episode.caughtUpMs = stall.durationMs + 2 * (episode.waitsMs.get(to.id) ?? 0);
     episode.tried.push(to.id);
     const fields = { to: nameOf(to), ...stallFields(stall) };
     logger.warn('transferring leadership, since this member is stalled', fields);

@@ -17,6 +17,7 @@ interface Peer {
 
 /** The transfers that leader 1 attempts in a 10 s stall; all fail. `peers` have IDs from 2. */
 async function attempts(peers: Peer[], stage: Stage = 'WAL', isIdle = false): Promise<string[]> {
+  let abortMs = 0;
   const peer = (id: bigint) => peers[Number(id) - 2] ?? {};
   const members = [{}, ...peers].map(({ isLearner = false }: Peer, at) => {
     return { id: BigInt(at + 1), isLearner, name: '', peerURLs: [], clientURLs: [] };
@@ -24,6 +25,11 @@ async function attempts(peers: Peer[], stage: Stage = 'WAL', isIdle = false): Pr
   const raft = {
     isLeader: true,
     lastIndex: 100,
+    transferLeadership(to: bigint) {
+      if (to === raft.status.transferee) return;
+      Object.assign(raft.status, { transferee: to === 1n ? 0n : to });
+      abortMs = durationMs + 1000;
+    },
     status: { id: 1n, transferee: 0n, persistedIndex: 1 } as RaftStatusView,
   };
   const progressOf = (id: bigint) => ({
@@ -38,7 +44,7 @@ async function attempts(peers: Peer[], stage: Stage = 'WAL', isIdle = false): Pr
       member: {
         raft,
         cluster: { members },
-        moveLeader: (to) => seen.push(`${to} at ${durationMs}`),
+        moveLeader: (to) => [seen.push(`${to} at ${durationMs}`), raft.transferLeadership(to)],
       },
       peers: { activeSince: (id) => (peer(id).isDown === true ? undefined : 0) },
       callPeer: async ({ id }) => {
@@ -50,6 +56,7 @@ async function attempts(peers: Peer[], stage: Stage = 'WAL', isIdle = false): Pr
   );
   for (; durationMs <= 10_000; durationMs += 100) {
     raft.lastIndex++;
+    if (durationMs === abortMs) raft.transferLeadership(1n);
     leader.tick({ stage, durationMs });
     if (!isIdle) Object.assign(raft.status, { persistedIndex: 2 });
     await Promise.resolve();
@@ -75,6 +82,13 @@ describe('stalled leader', () => {
     assert.equal(await first({ waitMs: 600, lag: 12 }), '3 at 2400');
     assert.equal(await first({ waitMs: 2000, lag: 40 }), '3 at 8000');
     assert.equal(await first({ lag: 40 }), '3 at 7100');
+  });
+
+  it('NODE-I33: a transfer to a slow voter lasts for two of its syncs, and then times out', async () => {
+    assert.deepEqual(await attempts([{ waitMs: 1500 }, { waitMs: 1500 }]), [
+      '2 at 6000',
+      '3 at 9900',
+    ]);
   });
 
   it('NODE-I33: etcd members become transfer targets one election timeout later', async () => {
