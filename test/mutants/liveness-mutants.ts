@@ -3,6 +3,7 @@ import type { Edit, Mutant } from './mutant.ts';
 
 const TIMERS = 'src/server/member/timers.ts';
 const LEASES = 'src/server/member/leases/leases.ts';
+const CONFIRMATION = 'src/server/member/leases/leader-confirmation.ts';
 const STALLED_LEADER = 'src/server/member/stall/stalled-leader.ts';
 
 const NO_TRANSFER: Edit = {
@@ -46,10 +47,32 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'renews-unconfirmed',
-    file: 'src/server/member/leases/leader-confirmation.ts',
+    file: CONFIRMATION,
     text: 'this.#ports.raft.isSoleVoter',
     replacement: 'true',
     breaks: 'a leader that is cut off renews a lease that its successor has revoked',
+  },
+  {
+    name: 'trusts-last-confirmation',
+    file: CONFIRMATION,
+    text: 'this.#ports.raft.isSoleVoter',
+    replacement: 'this.#ports.raft.isSoleVoter || this.wasConfirmed',
+    moreEdits: [
+      {
+        file: CONFIRMATION,
+        text: 'return this.#confirmedAtTick > previous;',
+        replacement: 'return (this.wasConfirmed = this.#confirmedAtTick > previous);',
+      },
+    ],
+    breaks:
+      'a leader that was replaced since its last tick renews a lease whose lock has passed on',
+  },
+  {
+    name: 'joins-earlier-round',
+    file: CONFIRMATION,
+    text: 'this.#nextRound.push(done);',
+    replacement: '(this.#round?.calls ?? this.#nextRound).push(done);',
+    breaks: 'a lease call is confirmed by heartbeats that were sent before it arrived',
   },
   {
     name: 'renewal-waits-for-disk',
@@ -98,6 +121,28 @@ const MUTANTS: readonly Mutant[] = [
     text: 'this.#ports.requests?.abortLeaseRequests();',
     replacement: '',
     breaks: 'a forwarded renewal keeps waiting for the leader of an earlier term',
+  },
+  {
+    name: 'gone-behind-proxy',
+    file: 'src/server/peer/peer-status.ts',
+    text: 'this.#openStreams > 0',
+    replacement: 'this.#openStreams > 2',
+    breaks: 'a proxy restart deposes a leader, although the two streams that it dialled stay open',
+  },
+  {
+    name: 'stays-beside-slow-voter',
+    file: STALLED_LEADER,
+    text: 'stall.durationMs / WAIT_RATIO_MIN',
+    replacement: 'Math.min(stall.durationMs / WAIT_RATIO_MIN, this.#electionTimeoutMs - 1)',
+    breaks: 'a hung leader stays for good if its successor needs the vote of a slow member',
+  },
+  {
+    name: 'quick-election-stops',
+    file: 'src/server/member/node/quick-election.ts',
+    text: '(isRaised && hasLeader)',
+    replacement: 'isRaised',
+    breaks:
+      'nobody leads for an election timeout if the first campaign fails after raising the term',
   },
 ];
 

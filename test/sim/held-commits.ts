@@ -20,8 +20,10 @@ export interface HeldCommitsPorts {
 export class HeldCommits {
   /** While true, no commit is scheduled. To resume, reset it and call `plan`. */
   isPaused = false;
-  /** If set, it replaces the random delays: a commit takes one sync of this duration. */
+  /** If set, it replaces the random delays: a commit takes `syncsPerCommit` of this duration. */
   drawSyncMs: (() => number) | undefined;
+  /** The real backend also syncs row files and their directory. */
+  syncsPerCommit = 1;
   readonly backend: MemoryBackend;
   readonly #ports: HeldCommitsPorts;
   #isPlanned = false;
@@ -44,7 +46,7 @@ export class HeldCommits {
       this.plan();
     };
     if (this.drawSyncMs !== undefined) {
-      scheduler.after(this.drawSyncMs(), () => {
+      scheduler.after(this.syncsPerCommit * this.drawSyncMs(), () => {
         if (this.#step('commit')) this.#step('answer commit');
         done();
       });

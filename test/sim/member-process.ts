@@ -121,9 +121,10 @@ export class MemberProcess {
   }
 
   /** From now on, each sync of the WAL and of the backend takes a time within these bounds. */
-  setSyncLatency(msMin: number, msMax: number): void {
+  setSyncLatency(msMin: number, msMax: number, syncsPerCommit = 1): void {
     this.#drawSyncMs = () => msMin + ((msMax - msMin) * this.#ports.random.below(1000)) / 1000;
     for (const disk of [this.log, ...this.#commits]) disk.drawSyncMs = this.#drawSyncMs;
+    for (const commits of this.#commits) commits.syncsPerCommit = syncsPerCommit;
   }
 
   get log(): SimLogWriter {

@@ -20,7 +20,7 @@ export type LeaseFact = { readonly lease: bigint } & (
     }
   /** Somebody asks for its end, whatever comes of it. */
   | { readonly kind: 'revoking'; readonly sentMs: number }
-  /** Its revocation was acknowledged then. */
+  /** A client saw the effect of its revocation then. */
   | { readonly kind: 'revoked'; readonly atMs: number }
   /** Its holder renews it in time, from then until the run ends. */
   | { readonly kind: 'held'; readonly atMs: number }
@@ -57,7 +57,7 @@ export function checkLeases(facts: readonly LeaseFact[], bounds: LeaseBounds): V
   ]);
 }
 
-/** A renewal that starts after an acknowledged revocation must fail. */
+/** A renewal that starts after any client has seen the revocation must fail. */
 function checkRevoked(facts: readonly LeaseFact[]): Violation[] {
   const revoked = facts.find((fact) => fact.kind === 'revoked');
   if (revoked === undefined) return [];

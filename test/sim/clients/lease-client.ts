@@ -5,7 +5,7 @@
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '../../../src/pb/index.ts';
 import type { LeaseFact } from '../check/leases.ts';
 import type { ClientStream } from '../network/client-connection.ts';
-import { probeRevoked } from './revocation-probe.ts';
+import { probeRevoked } from './lease-probes.ts';
 import { SimClient } from './sim-client.ts';
 
 const TTL_S_MIN = 2;

@@ -2,6 +2,8 @@
 import { electionTimeoutMs, requestTimeoutMs } from '../../../src/server/config/config.ts';
 import { EXPIRY_LOOP_MS } from '../../../src/server/member/leases/lease-expiry.ts';
 import { leaseTtlSMin, type MemberOptions } from '../../../src/server/member/member-options.ts';
+import { CLOCK_RATE_MAX } from '../cluster/simulation.ts';
+import type { Scenario } from './scenarios.ts';
 
 /**
  * Election timeouts until a failed leader is replaced: two until CheckQuorum fires or a stalled
@@ -18,6 +20,9 @@ const LEGACY_GRACE_TIMEOUTS = FAILOVER_TIMEOUTS;
 /** A write waits for the sync in progress and for its own, in the WAL and in a full backend. */
 const SYNCS_PER_WRITE = 4;
 
+/** A stalled leader stays until its stall is this many times the wait of its successor's voters. */
+const STALL_PER_WAIT = 4;
+
 export interface Bounds {
   readonly electionMs: number;
   /** From an election until every follower knows the leader: one heartbeat. */
@@ -27,20 +32,32 @@ export interface Bounds {
   /** For a request during a failover, and for a renewal, which may wait for a sick leader's disk. */
   readonly failoverMs: number;
   readonly graceMs: number;
+  /**
+   * A renewal of a lease that a stalled leader cannot apply waits for the successor. If that needs a
+   * slow voter, the renewal may time out until this long after the fault.
+   */
+  readonly slowFailoverMs: number;
+  /** For an election after a leader's exit: less than any election timer takes. */
+  readonly quickElectionMs: number;
   /** From the end of a lease's TTL to its revocation, or to an election that restarts the TTL. */
   readonly expiryMs: number;
   /** The TTLs that clients choose from; often the shortest that members grant. */
   readonly ttlsS: readonly number[];
   readonly ttlMsMax: number;
+  /** The earliest that a member times a request out, by the simulation's clock. */
+  readonly requestTimeoutMs: number;
   /** Clients wait for longer than members do, so that each failure is a member's. */
   readonly clientTimeoutMs: number;
 }
 
-/** `syncMs`: the longest sync of the members whose clients are checked. */
-export function boundsOf(options: MemberOptions, syncMs: number, hasLegacy: boolean): Bounds {
+export function boundsOf(
+  options: MemberOptions,
+  { syncMs, successorWaitMs = 0 }: Scenario,
+  hasLegacy: boolean,
+): Bounds {
   const electionMs = electionTimeoutMs(options);
   const diskMs = SYNCS_PER_WRITE * syncMs;
-  const failoverMs = FAILOVER_TIMEOUTS * electionMs + diskMs;
+  const failoverMs = FAILOVER_TIMEOUTS * electionMs + diskMs + STALL_PER_WAIT * successorWaitMs;
   const ttlsS = [0, 0, 1, 2].map((moreS) => leaseTtlSMin(options) + moreS);
   return {
     ttlsS,
@@ -49,9 +66,12 @@ export function boundsOf(options: MemberOptions, syncMs: number, hasLegacy: bool
     announceMs: options.heartbeatIntervalMs,
     steadyMs: electionMs + diskMs,
     failoverMs,
+    slowFailoverMs: successorWaitMs > 0 ? failoverMs : 0,
     graceMs: hasLegacy ? LEGACY_GRACE_TIMEOUTS * electionMs : 0,
+    quickElectionMs: hasLegacy ? failoverMs : electionMs - options.heartbeatIntervalMs,
     // A new leader adds an election timeout to each lease, and may fail just before its expiry.
     expiryMs: electionMs + EXPIRY_LOOP_MS + failoverMs,
+    requestTimeoutMs: requestTimeoutMs(options) / CLOCK_RATE_MAX,
     clientTimeoutMs: requestTimeoutMs(options) + electionMs,
   };
 }

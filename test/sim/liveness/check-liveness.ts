@@ -1,4 +1,5 @@
 /** Checks a liveness run at its end, for liveness and for safety. */
+import type { Violation } from '../check/history.ts';
 import type { HistoryRecorder } from '../check/history-recorder.ts';
 import type { LeaseFact } from '../check/leases.ts';
 import { checkRun, type LeaseRecord } from '../cluster/check-run.ts';
@@ -22,10 +23,22 @@ export function checkLiveness(
     const text = `elections at ${seen.electionsMs.map(Math.round).join(', ')}; ${electionsMax} allowed`;
     found.unshift({ rule: 'leadership-circles', text });
   }
+  found.push(...checkQuickElection(seen, bounds));
   const leases = leaseRecordOf(seen, bounds, nowMs);
   const { revisions } = cluster.monitor;
   const { violation } = checkRun({ recorder, revisions, watchers: [], leases, found });
   if (violation !== undefined) throw new SimulationError(violation);
+}
+
+function checkQuickElection(
+  { quickElectionMs: fromMs, electionsMs }: Observations,
+  { quickElectionMs }: Bounds,
+): Violation[] {
+  if (fromMs === undefined) return [];
+  const tookMs = (electionsMs.find((ms) => ms >= fromMs) ?? Infinity) - fromMs;
+  if (tookMs <= quickElectionMs) return [];
+  const text = `no leader for ${Math.round(tookMs)} ms from ${fromMs.toFixed(3)}; ${quickElectionMs} allowed`;
+  return [{ rule: 'election-slow', text }];
 }
 
 function leaseRecordOf(seen: Observations, bounds: Bounds, atMs: number): LeaseRecord {

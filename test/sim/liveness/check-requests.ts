@@ -18,15 +18,20 @@ export function checkRequests(seen: Observations, bounds: Bounds, nowMs: number)
   });
 }
 
-/** Whether the request met an outage, or is a write whose loss its member cannot prove. */
+/** Whether the request met an outage or a slow failover, or is a write whose loss its member cannot prove. */
 export function mayFail(
   { kind, member, sentMs, outcome }: TimedRequest,
   { outage, electionsMs, disruptionsMs, transfersMs, installs, muted }: Observations,
-  { announceMs, electionMs, graceMs }: Bounds,
+  { announceMs, electionMs, graceMs, requestTimeoutMs, slowFailoverMs }: Bounds,
 ): boolean {
   const endMs = outcome?.atMs ?? Infinity;
   if (outage !== undefined && sentMs < outage.untilMs && endMs >= outage.fromMs) return true;
-  if (kind === 'renewal' || kind === 'range') return false;
+  if (kind === 'range') return false;
+  if (kind === 'renewal')
+    return (
+      endMs - sentMs >= requestTimeoutMs &&
+      disruptionsMs.some((ms) => ms < endMs && endMs < ms + slowFailoverMs)
+    );
   if (installs.some((at) => at.member === member && sentMs < at.atMs && at.atMs < endMs))
     return true;
   // The network has dropped its proposal in a term that does not end.

@@ -34,6 +34,29 @@ const BURST_PERMILLE: Readonly<Record<ScenarioName, number>> = {
   'all disks slow': 0,
   'stalled majority': 300,
   'one firewall': 0,
+  'two faults': 0,
+  'proxy restarts': 0,
+  'replaced leader': 0,
+  'killed candidate': 0,
+};
+
+const MEMBERS: Readonly<Partial<Record<ScenarioName, readonly number[]>>> = {
+  'stalled majority': [1, 3, 3, 5],
+  'killed candidate': [5],
+};
+
+/** By the remainder of the seed, divided by 20. All other seeds have a sick minority. */
+const SCENARIO_OF_SEED: Readonly<Record<number, ScenarioName>> = {
+  0: 'stalled majority',
+  2: 'one firewall',
+  3: 'two faults',
+  5: 'all disks slow',
+  7: 'replaced leader',
+  10: 'stalled majority',
+  12: 'proxy restarts',
+  13: 'two faults',
+  15: 'all disks slow',
+  17: 'killed candidate',
 };
 
 /** Runs the liveness simulation of a seed. Rejects with SimulationError on a violation. */
@@ -47,16 +70,18 @@ export async function simulateLiveness(given: SimulationOptions): Promise<Simula
     // Without PreVote, a member that cannot receive disrupts every leader, as in etcd.
     preVote: name !== 'one firewall' || given.seed % 40 >= 20,
   };
-  const drawn = random.pick(name === 'stalled majority' ? [1, 3, 3, 5] : [3, 3, 5]);
+  const drawn = random.pick(MEMBERS[name] ?? [3, 3, 5]);
+  let onElected: (() => void) | undefined;
   const context = await startCluster(
     { ...given, members: given.members ?? drawn },
     options,
     random,
+    () => onElected?.(),
   );
   const { cluster, figures, electionMs } = context;
   const scenario = SCENARIOS[name](context);
   const hasLegacy = cluster.hosts.some(({ transport }) => transport?.isLegacy === true);
-  const bounds = boundsOf(options, scenario.syncMs, hasLegacy);
+  const bounds = boundsOf(options, scenario, hasLegacy);
   const workload = new Workload({ served: scenario.served, bounds }, context);
   const isIdle = !hasBurst && random.chance(250);
   const title = `scenario ${name}${isIdle ? ', nearly idle' : ''}${hasBurst ? ', with a burst' : ''}`;
@@ -65,6 +90,7 @@ export async function simulateLiveness(given: SimulationOptions): Promise<Simula
   );
 
   workload.prepare();
+  onElected = () => workload.elected();
   await cluster.pass(electionMs / 4);
   if (!isIdle) workload.start();
   await cluster.pass(random.upTo(electionMs));
@@ -81,9 +107,8 @@ export async function simulateLiveness(given: SimulationOptions): Promise<Simula
 }
 
 function scenarioOf({ seed, members }: SimulationOptions): ScenarioName {
-  if (seed % 10 === 0 || members === 1) return 'stalled majority';
-  if (seed % 20 === 2) return 'one firewall';
-  return seed % 10 === 5 ? 'all disks slow' : 'sick minority';
+  if (members === 1) return 'stalled majority';
+  return SCENARIO_OF_SEED[seed % 20] ?? 'sick minority';
 }
 
 function drawOptions(random: SeededRandom, isScaledDown: boolean): MemberOptions {
@@ -104,9 +129,10 @@ async function startCluster(
   { seed, members, threads, print }: SimulationOptions & { readonly members: number },
   options: MemberOptions,
   random: SeededRandom,
+  onElected: () => void,
 ): Promise<ScenarioContext> {
   const seen = new Observations();
-  const events = recordEvents(seen, () => cluster.time.nowMs);
+  const events = recordEvents(seen, () => cluster.time.nowMs, onElected);
   const clusterOptions = {
     founders: members,
     threads,
@@ -124,7 +150,11 @@ async function startCluster(
   return { cluster, random, seen, figures: new Figures(), electionMs: electionTimeoutMs(options) };
 }
 
-function recordEvents(seen: Observations, nowMs: () => number): SimClusterEvents {
+function recordEvents(
+  seen: Observations,
+  nowMs: () => number,
+  onElected: () => void,
+): SimClusterEvents {
   return {
     applied: (_, { kind, request }) => {
       if (kind === 'leaseGrant') {
@@ -136,7 +166,10 @@ function recordEvents(seen: Observations, nowMs: () => number): SimClusterEvents
         seen.abandoned.delete(request.ID);
       }
     },
-    elected: () => seen.electionsMs.push(nowMs()),
+    elected: () => {
+      seen.electionsMs.push(nowMs());
+      onElected();
+    },
     installed: ({ name }) => seen.installs.push({ member: name, atMs: nowMs() }),
     snapshotSaved: () => undefined,
     ended: () => undefined,
@@ -190,6 +223,7 @@ function addFigures({ cluster, seen, figures }: ScenarioContext, bounds: Bounds)
       1,
     );
   }
+  for (const { observer } of seen.sightings) figures.add(`revocations seen by ${observer}`, 1);
   for (const kind of ['held', 'revoked', 'gone']) {
     const leases = seen.leases.filter((fact) => fact.kind === kind).map(({ lease }) => lease);
     figures.add(`leases ${kind}`, new Set(leases).size);

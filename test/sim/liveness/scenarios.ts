@@ -5,7 +5,7 @@ import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Observations } from './observations.ts';
-import { SICKNESSES, sicken } from './sickness.ts';
+import { raiseFirewalls, SICKNESSES, sicken } from './sickness.ts';
 
 export const HEALTHY_SYNC_MS_MIN = 0.5;
 export const HEALTHY_SYNC_MS_MAX = 10;
@@ -13,6 +13,9 @@ export const HEALTHY_SYNC_MS_MAX = 10;
 const VOTING_MS = 3 * HEALTHY_SYNC_MS_MAX;
 /** Longer than every timeout and TTL. */
 const STALL_MS = 15_000;
+/** Of a slow member: its commits then exceed the election timeout, although its votes do not. */
+const SYNCS_PER_COMMIT = 2;
+const HANGS = ['hung disk', 'hung disk', 'hung WAL', 'hung backend'] as const;
 
 export interface ScenarioContext {
   readonly cluster: SimCluster;
@@ -27,13 +30,23 @@ export interface Scenario {
   readonly served: readonly SimMachine[];
   /** The longest sync of those members. */
   readonly syncMs: number;
+  /** The longest wait for a disk among the voters that a stalled leader's successor needs. */
+  readonly successorWaitMs?: number;
   /** With more leader changes than this, leadership circles. */
   readonly electionsMax: number;
   /** Runs the cluster until the last fault is injected. */
   inject(): Promise<void>;
 }
 
-export type ScenarioName = 'sick minority' | 'all disks slow' | 'stalled majority' | 'one firewall';
+export type ScenarioName =
+  | 'sick minority'
+  | 'all disks slow'
+  | 'stalled majority'
+  | 'one firewall'
+  | 'two faults'
+  | 'proxy restarts'
+  | 'replaced leader'
+  | 'killed candidate';
 
 /** Each plans the faults of a cluster that has a leader. */
 export const SCENARIOS: Readonly<Record<ScenarioName, (context: ScenarioContext) => Scenario>> = {
@@ -41,6 +54,10 @@ export const SCENARIOS: Readonly<Record<ScenarioName, (context: ScenarioContext)
   'all disks slow': planSlowDisks,
   'stalled majority': planStalledMajority,
   'one firewall': planFirewall,
+  'two faults': planTwoFaults,
+  'proxy restarts': planProxyRestarts,
+  'replaced leader': planReplacedLeader,
+  'killed candidate': planKilledCandidate,
 };
 
 function planSickMinority(context: ScenarioContext): Scenario {
@@ -90,7 +107,7 @@ function planStalledMajority(context: ScenarioContext): Scenario {
   const { machines, time } = cluster;
   const quorum = (machines.length >> 1) + 1;
   const stalled = pickMembers(context, random.chance(750) ? quorum : machines.length);
-  const sickness = random.pick(['hung disk', 'hung disk', 'hung WAL', 'hung backend'] as const);
+  const sickness = random.pick(HANGS);
   return {
     served: machines,
     syncMs: HEALTHY_SYNC_MS_MAX,
@@ -115,17 +132,131 @@ function planFirewall({ cluster, random, electionMs }: ScenarioContext): Scenari
     syncMs: HEALTHY_SYNC_MS_MAX,
     electionsMax: 0,
     async inject() {
-      const leader = defined(cluster.leaders[0], 'a healthy cluster has a leader');
+      const leader = leaderOf(cluster);
       const follower = random.pick(cluster.machines.filter((machine) => machine !== leader));
       for (let times = 0; times < 4; times++) {
         cluster.network.healAll();
         await cluster.pass(random.upTo(electionMs));
-        cluster.trace.note(`fault: ${follower.name} cannot dial ${leader.name}`);
+        cluster.trace.note(`fault: ${follower.name} and ${leader.name} cannot dial each other`);
         cluster.network.raiseFirewall(follower.host, leader.host);
+        cluster.network.raiseFirewall(leader.host, follower.host);
         await cluster.pass(electionMs / 2);
       }
     },
   };
+}
+
+/** A minority is sick, and each quorum of the others includes a member with slow syncs. */
+function planTwoFaults(context: ScenarioContext): Scenario {
+  const { cluster, random, seen, figures, electionMs } = context;
+  const { machines } = cluster;
+  const minority = machines.length >> 1;
+  const sick = new Set(random.chance(800) ? [leaderOf(cluster)] : []);
+  const count = 1 + random.below(minority);
+  while (sick.size < count) sick.add(random.pick(machines));
+  const served = machines.filter((machine) => !sick.has(machine));
+  const slow = new Set<SimMachine>();
+  while (slow.size + sick.size <= minority) slow.add(random.pick(served));
+  // A vote that takes longer than the election timeout elects nobody.
+  const syncMs = electionMs * (0.4 + random.upTo(0.45));
+  return {
+    served,
+    syncMs,
+    successorWaitMs: SYNCS_PER_COMMIT * syncMs,
+    electionsMax: 2 * sick.size + slow.size,
+    async inject() {
+      seen.disruptionsMs.push(cluster.time.nowMs);
+      for (const { name, process } of slow) {
+        cluster.trace.note(`fault: ${name}: syncs take up to ${Math.round(syncMs)} ms`);
+        process.setSyncLatency(0.8 * syncMs, syncMs, SYNCS_PER_COMMIT);
+      }
+      await cluster.pass(random.upTo(2 * electionMs));
+      seen.disruptionsMs.push(cluster.time.nowMs);
+      for (const machine of sick) {
+        const sickness = random.pick(random.chance(600) ? HANGS : SICKNESSES);
+        figures.add(`fault ${sickness}, beside slow syncs`, 1);
+        sicken(machine, sickness, context);
+      }
+    },
+  };
+}
+
+/** The connections to one member's peer port are reset, again and again. Those it dialled stay. */
+function planProxyRestarts({ cluster, random, electionMs }: ScenarioContext): Scenario {
+  return {
+    served: cluster.machines,
+    syncMs: HEALTHY_SYNC_MS_MAX,
+    electionsMax: 0,
+    async inject() {
+      const { network, hosts } = cluster;
+      for (let times = 0; times < 6; times++) {
+        const { host } = random.chance(750) ? leaderOf(cluster) : random.pick(cluster.machines);
+        cluster.trace.note(`fault: the proxy of ${host.name} restarts`);
+        for (const peer of hosts) if (peer !== host) network.raiseFirewall(peer, host);
+        await cluster.pass(random.upTo(electionMs / 2));
+        network.healAll();
+        // The streams reopen before another member's proxy restarts.
+        await cluster.pass(electionMs / 2 + random.upTo(electionMs));
+      }
+    },
+  };
+}
+
+/** The leader is reported as gone, and replaced long before it notices. Its clients still reach it. */
+function planReplacedLeader({ cluster, random, seen, electionMs }: ScenarioContext): Scenario {
+  const leader = leaderOf(cluster);
+  const served = cluster.machines.filter((machine) => machine !== leader);
+  return {
+    served,
+    syncMs: HEALTHY_SYNC_MS_MAX,
+    electionsMax: 2,
+    async inject() {
+      seen.disruptionsMs.push(cluster.time.nowMs);
+      // Responses to its earlier heartbeats then reach it after its successor's election.
+      const delayMs = random.pick([0, 0.4 * electionMs]);
+      for (const { host } of served) cluster.network.setExtraDelay(host, leader.host, delayMs);
+      await cluster.pass(random.upTo(electionMs));
+      // This starts a heartbeat round, which must not confirm the lease calls that arrive later.
+      leader.process.member.leases.timeToLiveAsLeader(1n, false, () => undefined);
+      await cluster.pass(VOTING_MS);
+      cluster.trace.note(`fault: ${leader.name}: firewall, after delays of ${delayMs} ms`);
+      seen.disruptionsMs.push(cluster.time.nowMs);
+      raiseFirewalls(leader, cluster, true);
+    },
+  };
+}
+
+/** The leader is killed, and then its first successor, whose campaign has just raised the term. */
+function planKilledCandidate(context: ScenarioContext): Scenario {
+  const { cluster, seen, electionMs } = context;
+  const leader = leaderOf(cluster);
+  const idOf = ({ process }: SimMachine): bigint => process.member.raft.id;
+  const followers = cluster.machines.filter((machine) => machine !== leader);
+  // The lowest ID campaigns first. Three members cannot afford to lose it.
+  const [first, ...others] = followers.toSorted((a, b) => Number(idOf(a) - idOf(b)));
+  const candidate = others.length >= 3 ? first : undefined;
+  const served = followers.filter((machine) => machine !== candidate);
+  return {
+    served,
+    syncMs: HEALTHY_SYNC_MS_MAX,
+    electionsMax: 2,
+    async inject() {
+      const { term } = leader.process.member.raft;
+      seen.disruptionsMs.push(cluster.time.nowMs);
+      sicken(leader, 'kill', context);
+      if (candidate !== undefined) {
+        const isRaised = (): boolean => served.some((m) => m.process.member.raft.term > term);
+        await cluster.stepUntil(isRaised, 2 * electionMs);
+        seen.disruptionsMs.push(cluster.time.nowMs);
+        sicken(candidate, 'kill', context);
+      }
+      if (cluster.leaders.length === 0) seen.quickElectionMs = cluster.time.nowMs;
+    },
+  };
+}
+
+function leaderOf({ leaders }: SimCluster): SimMachine {
+  return defined(leaders[0], 'a healthy cluster has a leader');
 }
 
 /** Often includes the leader. */
@@ -140,7 +271,7 @@ async function startTransfer(
   { cluster, random, seen }: ScenarioContext,
   sick: readonly SimMachine[],
 ): Promise<void> {
-  const leader = defined(cluster.leaders[0], 'a healthy cluster has a leader');
+  const leader = leaderOf(cluster);
   const followers = cluster.machines.filter((machine) => machine !== leader);
   const target = random.pick(sick.includes(leader) ? followers : sick);
   cluster.trace.note(`operator: transfers leadership from ${leader.name} to ${target.name}`);
@@ -154,7 +285,7 @@ async function startTransfer(
 async function startElection(context: ScenarioContext): Promise<void> {
   const { cluster, seen, electionMs } = context;
   seen.disruptionsMs.push(cluster.time.nowMs);
-  const leader = defined(cluster.leaders[0], 'a healthy cluster has a leader');
+  const leader = leaderOf(cluster);
   sicken(leader, 'cannot send', context);
   await awaitCampaign(context, 4 * electionMs);
   const [fromMs] = seen.electionsMs;

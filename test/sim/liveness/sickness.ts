@@ -28,13 +28,14 @@ export const SICKNESSES = [
 export type Sickness = (typeof SICKNESSES)[number];
 
 /** All peers report the running member as gone. */
-function raiseFirewalls(
+export function raiseFirewalls(
   { host }: SimMachine,
   { hosts, network }: SimCluster,
   isCut: boolean,
 ): void {
   for (const peer of hosts.filter((other) => other !== host)) {
     network.raiseFirewall(peer, host);
+    network.raiseFirewall(host, peer);
     if (!isCut) continue;
     network.cut(peer, host, 'refused');
     network.cut(host, peer, 'silent');

@@ -2,7 +2,7 @@
  * A client of one healthy member. It sends on a schedule without waiting for responses, so that a
  * lost request does not hide what happens until its timeout.
  */
-import type { Request } from '../check/history.ts';
+import type { Request, Result } from '../check/history.ts';
 import { type ClientOptions, type ClientPorts, SimClient } from '../clients/sim-client.ts';
 import { ClientConnection } from '../network/client-connection.ts';
 import type { Host } from '../network/sim-network.ts';
@@ -46,12 +46,16 @@ export abstract class TimedClient extends SimClient {
     return timed;
   }
 
-  protected send(request: Request, onSuccess?: () => void): void {
+  protected send(
+    request: Request,
+    onSuccess?: (response: { readonly revision: number; readonly result: Result }) => void,
+  ): TimedRequest {
     const timed = this.begin(request.kind);
     this.perform(request, (response) => {
       timed.outcome = { atMs: this.nowMs, isSuccess: response !== undefined };
-      if (response !== undefined) onSuccess?.();
+      if (response !== undefined) onSuccess?.(response);
     });
+    return timed;
   }
 
   protected grant(ttlSeconds: number, onSuccess: (granted: GrantedLease) => void): void {

@@ -9,6 +9,7 @@ import { BurstClient } from './burst-client.ts';
 import { KeyClient, PUT_PERMILLE } from './key-client.ts';
 import { LeaseHolder } from './lease-holder.ts';
 import { LeaseRevoker } from './lease-revoker.ts';
+import { LockWaiter } from './lock-waiter.ts';
 import type { ScenarioContext } from './scenarios.ts';
 import type { TimedClient, TimedClientPorts } from './timed-client.ts';
 
@@ -52,7 +53,12 @@ export class Workload {
   prepare(): void {
     for (const holder of this.#holders) holder.hold();
     if (this.#context.random.chance(600)) this.#holders[0]?.abandon();
-    this.#revoker.prepare();
+    this.#revoker.prepare(this.#options.served.map((machine) => this.#add(LockWaiter, machine, 0)));
+  }
+
+  /** To be called at each election, while the previous leader may not know of it. */
+  elected(): void {
+    this.#revoker.host.time.defer(() => this.#revoker.changeLeases());
   }
 
   /** Grants one lease to hold, and one to abandon. */

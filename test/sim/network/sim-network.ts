@@ -152,11 +152,12 @@ export class SimNetwork {
 
   /**
    * Resets the streams that `from` has dialled to `to`, and refuses new ones. Unless the link is cut
-   * too, messages still cross, on the connections that `to` dials.
+   * too, messages still cross, on the other connections.
    */
   raiseFirewall(from: Host, to: Host): void {
     this.#link(from, to).hasFirewall = true;
-    from.time.arrive(0, () => from.transport?.streamsClosed(to));
+    from.time.arrive(0, () => from.transport?.streamsClosed(to, ['dialled']));
+    to.time.arrive(0, () => to.transport?.streamsClosed(from, ['accepted']));
   }
 
   refusesDials(from: Host, to: Host): boolean {

@@ -14,6 +14,7 @@ import { Message, MessageType } from '../../../src/pb/index.ts';
 import { DIAL_RETRY_MS } from '../../../src/server/peer/dial/stream-reader.ts';
 import { isBoundProposal } from '../../../src/server/peer/wire/bound-proposals.ts';
 import type { Host, SimNetwork } from './sim-network.ts';
+import { SimStreams, STREAM_SIDES, type StreamSide } from './sim-streams.ts';
 import { IncomingSnapshot, sendSnapshot } from './snapshot-transfer.ts';
 
 export interface SimPeerIdentity {
@@ -38,8 +39,7 @@ interface Peer {
   activeSinceMs: number | undefined;
   heardMs: number;
   greetedMs: number;
-  /** The streams from the peer. They are `closed` from their loss until it is reported as `gone`. */
-  streams: 'none' | 'open' | 'closed';
+  readonly streams: SimStreams;
   /** As announced on the latest stream, which may be that of an earlier process. */
   supportsFailover: boolean;
 }
@@ -101,36 +101,40 @@ export class SimPeerTransport implements PeerTransport<Message> {
     }
   }
 
-  streamsClosed(from: Host): void {
-    const {
-      network: { random },
-      host,
-    } = this.#ports;
+  streamsClosed(from: Host, sides: readonly StreamSide[] = STREAM_SIDES): void {
+    const { network, host } = this.#ports;
+    const { random } = network;
     for (const [id, peer] of this.#peers) {
-      if (peer.host !== from || peer.streams !== 'open') continue;
-      peer.streams = 'closed';
+      if (peer.host !== from) continue;
+      const closed = sides.filter((side) => peer.streams.close(side));
+      if (!closed.includes('dialled')) continue;
       host.time.after(random.upTo(random.pick([2, DIAL_RETRY_MS])), () => this.#redial(id, peer));
     }
   }
 
-  /** Reports the first refusal. A dial that succeeds is modelled by the greetings. */
+  /** A dial that succeeds is modelled by the greetings. */
   #redial(id: MemberId, peer: Peer): void {
-    const { network, host, events } = this.#ports;
+    const { network, host } = this.#ports;
     const target = peer.host;
     if (target === undefined) return;
     const { life } = host.time;
     const refused = (): void => {
-      if (this.#peers.get(id) !== peer || peer.streams !== 'closed' || this.isLegacy) return;
-      peer.streams = 'none';
-      const when = target.transport === undefined ? 'after an exit' : 'while running';
-      network.figures.add(`peers reported gone ${when}`, 1);
-      network.trace.note(`${host.name} reports ${target.name} gone ${when}`);
-      events.gone(id);
+      if (this.#peers.get(id) === peer) peer.streams.dialFailed();
     };
     if (network.refusesDials(host, target)) return host.time.defer(refused);
     network.post(host, target, () => {
       if (target.transport === undefined) network.post(target, host, refused, { life });
     });
+  }
+
+  #reportGone(id: MemberId): void {
+    const { network, host, events } = this.#ports;
+    const target = this.#peers.get(id)?.host;
+    if (target === undefined || this.isLegacy) return;
+    const when = target.transport === undefined ? 'after an exit' : 'while running';
+    network.figures.add(`peers reported gone ${when}`, 1);
+    network.trace.note(`${host.name} reports ${target.name} gone ${when}`);
+    events.gone(id);
   }
 
   addPeer(id: MemberId, urls: readonly string[]): void {
@@ -142,7 +146,7 @@ export class SimPeerTransport implements PeerTransport<Message> {
       activeSinceMs: undefined,
       heardMs: 0,
       greetedMs: 0,
-      streams: 'none',
+      streams: new SimStreams(id, this.#ports.host.time, () => this.#reportGone(id)),
       supportsFailover: false,
     };
     this.#peers.set(id, peer);
@@ -257,9 +261,9 @@ export class SimPeerTransport implements PeerTransport<Message> {
     for (const [id, peer] of this.#peers) {
       if (peer.activeSinceMs !== undefined && nowMs - peer.heardMs >= SILENCE_MS) {
         peer.activeSinceMs = undefined;
-        if (peer.streams === 'open') peer.streams = 'closed';
+        for (const side of STREAM_SIDES) peer.streams.close(side);
       }
-      if (peer.streams === 'closed') this.#redial(id, peer);
+      if (peer.streams.isRedialling) this.#redial(id, peer);
       const isDue = peer.activeSinceMs === undefined || nowMs - peer.greetedMs >= GREETING_MS;
       if (isDue) this.#greet(peer);
     }
@@ -281,7 +285,9 @@ export class SimPeerTransport implements PeerTransport<Message> {
     const nowMs = this.#ports.host.time.monotonicMs();
     peer.heardMs = nowMs;
     if (host.transport !== undefined) {
-      if (!this.#ports.network.refusesDials(this.#ports.host, host)) peer.streams = 'open';
+      const { network, host: own } = this.#ports;
+      if (!network.refusesDials(own, host)) peer.streams.open('dialled');
+      if (!network.refusesDials(host, own)) peer.streams.open('accepted');
       peer.supportsFailover = !this.isLegacy && !host.transport.isLegacy;
       if (peer.supportsFailover) this.#announcers.add(id);
     }

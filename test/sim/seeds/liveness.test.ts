@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Figures } from '../cluster/figures.ts';
 import { simulateLiveness } from '../liveness/liveness-simulation.ts';
+import { OBSERVERS } from '../liveness/lock.ts';
 
 describe('simulated clusters during a fault (npm run sim -- --liveness)', () => {
   it('with a faulty minority or slow or stalled disks, requests complete and only abandoned leases expire', async () => {
@@ -18,6 +19,9 @@ describe('simulated clusters during a fault (npm run sim -- --liveness)', () => 
     }
     for (const name of ['leader changes', 'leases held', 'leases revoked']) {
       assert.ok(figures.of(name) > 20, name);
+    }
+    for (const observer of OBSERVERS) {
+      assert.ok(figures.of(`revocations seen by ${observer}`) > 20, observer);
     }
   });
 
