@@ -112,7 +112,7 @@ const MUTANTS: readonly Mutant[] = [
     name: 'full-wal-queue-silences',
     file: 'src/server/member/node/member-node.ts',
     text: 'raft.volatileReady()',
-    replacement: 'false',
+    replacement: 'undefined',
     breaks: 'a leader with a full WAL queue sends no heartbeats',
   },
   {
