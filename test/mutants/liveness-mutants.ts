@@ -4,6 +4,7 @@ import type { Edit, Mutant } from './mutant.ts';
 const TIMERS = 'src/server/member/timers.ts';
 const LEASES = 'src/server/member/leases/leases.ts';
 const CONFIRMATION = 'src/server/member/leases/leader-confirmation.ts';
+const QUICK_ELECTION = 'src/server/member/node/quick-election.ts';
 const STALLED_LEADER = 'src/server/member/stall/stalled-leader.ts';
 
 const NO_TRANSFER: Edit = {
@@ -138,11 +139,18 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'quick-election-stops',
-    file: 'src/server/member/node/quick-election.ts',
+    file: QUICK_ELECTION,
     text: '(isRaised && hasLeader)',
     replacement: 'isRaised',
     breaks:
       'nobody leads for an election timeout if the first campaign fails after raising the term',
+  },
+  {
+    name: 'waits-for-gone-candidate',
+    file: QUICK_ELECTION,
+    text: ' && !this.#gone.has(vote)',
+    replacement: '',
+    breaks: 'the voters of a candidate that has exited wait for their election timers',
   },
 ];
 

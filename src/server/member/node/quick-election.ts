@@ -24,6 +24,8 @@ export class QuickElection {
   untilMs: number = -Infinity;
   readonly #options: MemberNodeOptions;
   readonly #ports: QuickElectionPorts;
+  /** The peers that were reported gone since the latest attempt began. */
+  readonly #gone = new Set<MemberId>();
   #timer: Timer | undefined;
 
   constructor(options: MemberNodeOptions, ports: QuickElectionPorts) {
@@ -31,10 +33,12 @@ export class QuickElection {
     this.#ports = ports;
   }
 
-  /** Does nothing unless `gone` is this voter's leader, and PreVote is enabled. */
+  /** Starts an attempt only if `gone` is this voter's leader, and PreVote is enabled. */
   peerGone(gone: MemberId): void {
     const { raft, scheduler, clock, wake } = this.#ports;
+    this.#gone.add(gone);
     if (gone !== raft.leader || !raft.forgetLeader()) return;
+    this.#gone.clear();
     const { heartbeatIntervalMs, electionTimeoutMs } = this.#options;
     const { term } = raft;
     const voters = raft.confState.voters.filter((id) => id !== gone);
@@ -44,8 +48,9 @@ export class QuickElection {
       const isRaised = raft.term > term;
       const hasLeader = raft.leader !== NO_MEMBER;
       if ((isRaised && hasLeader) || clock.monotonicMs() >= this.untilMs) return;
-      // A new term's candidate gets a whole round, and no competition from its own voters.
-      const hasVoted = isRaised && raft.vote !== NO_MEMBER && raft.vote !== raft.id;
+      // A new term's candidate gets a whole round and, unless it is gone, no competition from its voters.
+      const { vote } = raft;
+      const hasVoted = isRaised && vote !== NO_MEMBER && vote !== raft.id && !this.#gone.has(vote);
       const isElecting = raft.term !== previousTerm || !raft.isVoteDurable || hasVoted;
       previousTerm = raft.term;
       // After a withdrawal, a grant of its earlier pre-vote may be in flight, and would count again.
