@@ -93,6 +93,15 @@ describe('a disk that hangs', { skip: freezableDiskSkipReason() }, () => {
     });
   }
 
+  it("NODE-I33: the leader's, beside a follower with syncs of 1.2 s -> the other follower leads", async (t) => {
+    const { cluster, followers, writers, freeze } = await start(t, 3, 1, {
+      syncDelayMs: [5, 1200, 5],
+    });
+    await writers.untilAcknowledged(5);
+    freeze();
+    assert.equal(await cluster.leader(followers), followers[1]);
+  });
+
   for (const [sick, size] of [
     [1, 1],
     [2, 3],
