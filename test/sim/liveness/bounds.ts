@@ -23,6 +23,12 @@ const SYNCS_PER_WRITE = 4;
 /** A stalled leader stays until its stall is this many times the wait of its successor's voters. */
 const STALL_PER_WAIT = 4;
 
+/**
+ * Four voters take turns in a round of two heartbeat intervals. A candidate that lacks a vote waits
+ * out one whole round, and campaigns again in the next. One more interval covers the votes.
+ */
+const QUICK_ELECTION_HEARTBEATS = 2 * 2 + 1;
+
 export interface Bounds {
   readonly electionMs: number;
   /** From an election until every follower knows the leader: one heartbeat. */
@@ -37,7 +43,7 @@ export interface Bounds {
    * slow voter, the renewal may time out until this long after the fault.
    */
   readonly slowFailoverMs: number;
-  /** For an election after a leader's exit: less than any election timer takes. */
+  /** For an election after a leader's exit, which waits for no election timer. */
   readonly quickElectionMs: number;
   /** From the end of a lease's TTL to its revocation, or to an election that restarts the TTL. */
   readonly expiryMs: number;
@@ -68,7 +74,9 @@ export function boundsOf(
     failoverMs,
     slowFailoverMs: successorWaitMs > 0 ? failoverMs : 0,
     graceMs: hasLegacy ? LEGACY_GRACE_TIMEOUTS * electionMs : 0,
-    quickElectionMs: hasLegacy ? failoverMs : electionMs - options.heartbeatIntervalMs,
+    quickElectionMs: hasLegacy
+      ? failoverMs
+      : QUICK_ELECTION_HEARTBEATS * options.heartbeatIntervalMs,
     // A new leader adds an election timeout to each lease, and may fail just before its expiry.
     expiryMs: electionMs + EXPIRY_LOOP_MS + failoverMs,
     requestTimeoutMs: requestTimeoutMs(options) / CLOCK_RATE_MAX,
