@@ -36,6 +36,11 @@ export interface Call {
   charge?: (bytes: number) => void;
   /** Whether the call was completed by a disconnect, cancellation, deadline or abort. */
   readonly cancelled: boolean;
+  /**
+   * Set by admission if the client would retry this call on another endpoint. `bundle` is a call
+   * that stands for several, which a connection thread would submit again one by one.
+   */
+  redirect?: 'call' | 'login' | 'lease' | 'watch' | 'bundle' | undefined;
   /** Calls `listener` once on cancellation, or now if already cancelled. One listener per call. */
   onCancel(listener: () => void): void;
   /** Calls `listener` once when the call completes, for any reason. One listener per call. */

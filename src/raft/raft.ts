@@ -307,6 +307,11 @@ export class Raft {
     return this.#state.leader;
   }
 
+  /** On a follower: the ticks since the last append, heartbeat or snapshot from its leader. */
+  get ticksSinceContact(): number {
+    return this.#state.electionElapsedTicks;
+  }
+
   /** The target of this leader's leadership transfer; 0 if none is in progress. */
   get transferee(): MemberId {
     const { role } = this.#state;

@@ -123,7 +123,7 @@ const REPETITIONS: readonly Mutant[] = [
   {
     name: 'thread-repeats-unproven',
     file: 'src/server/api/relayed/put-bundle.ts',
-    text: "outcome.error.code === 'SERVER_WRITE_LOST'",
+    text: 'NOT_APPLIED.has(outcome.error.code)',
     replacement: 'true',
     breaks: 'a connection thread repeats a put whose outcome is unknown, under a new request ID',
   },
@@ -135,8 +135,8 @@ const REPETITIONS: readonly Mutant[] = [
     moreEdits: [
       {
         file: WRITES,
-        text: 'write.call !== undefined',
-        replacement: "write.kind !== 'leaseRevoke'",
+        text: 'write.call !== undefined ?',
+        replacement: "write.kind !== 'leaseRevoke' ?",
       },
     ],
     breaks: 'a write of the member itself, such as an alarm, is repeated',
@@ -144,8 +144,8 @@ const REPETITIONS: readonly Mutant[] = [
   {
     name: 'repeats-leader-decision',
     file: WRITES,
-    text: 'write.call !== undefined',
-    replacement: "(write.call !== undefined || write.kind === 'leaseRevoke')",
+    text: 'write.call !== undefined ?',
+    replacement: "(write.call !== undefined || write.kind === 'leaseRevoke') ?",
     breaks: 'a deposed leader repeats a lease expiry',
   },
   {

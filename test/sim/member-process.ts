@@ -65,6 +65,7 @@ export type ClusterPorts = Partial<
     | 'others'
     | 'atLeader'
     | 'callPeer'
+    | 'readAtPeer'
     | 'fetchPeerVersions'
     | 'remoteHashes'
     | 'snapshotStorage'

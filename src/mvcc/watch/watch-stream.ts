@@ -105,6 +105,10 @@ export class WatchStream implements StreamPort {
     return this.#sink.sendMany !== undefined;
   }
 
+  get size(): number {
+    return this.#watchers.size;
+  }
+
   /** Watchers that hold an ID, including those cancelled by compaction. */
   get watchers(): Iterable<Watcher> {
     return this.#watchers.values();
@@ -148,6 +152,27 @@ export class WatchStream implements StreamPort {
     }
   }
 
+  /**
+   * Called before the server ends the stream, for the client to resume it on another member. Sends
+   * a progress notification to each watcher that expects them, or that would otherwise resume at a
+   * compacted revision or receive an event from before its creation.
+   */
+  prepareResumption(): void {
+    this.#commits.release();
+    const history = this.#history();
+    for (const watcher of this.#watchers.values()) {
+      const { options, resumeRevision } = watcher;
+      if (!this.#isUpToDate(watcher) || resumeRevision > this.#groups.revision) continue;
+      const needsProgress =
+        options.notifiesProgress ||
+        resumeRevision <= history.compactRevision ||
+        (resumeRevision < watcher.next &&
+          options.startRevision === 0 &&
+          history.unchangedUntil(watchedKeys(options), resumeRevision) === resumeRevision);
+      if (needsProgress) this.#sendControl({ watchId: watcher.id });
+    }
+  }
+
   /** Closes all watchers without sending a response. The stream must not be used again. */
   close(): void {
     this.#isClosed = true;
@@ -159,12 +184,14 @@ export class WatchStream implements StreamPort {
   deliver(watcher: Watcher, revision: Revision, batch: EventBatch | EncodedEvents): void {
     // Send all fragments of a response, even if the sink applies backpressure in between.
     for (const response of this.#encoder.events(revision, watcher, batch)) this.#send(response);
+    if (watcher.state === 'synced') watcher.resumeRevision = revision + 1;
     this.#countDelivery(watcher, batch.count, 1);
   }
 
   deliverCoalesced(watcher: Watcher, coalesced: CoalescedEvents): void {
     assert(this.#sink.sendMany !== undefined, 'watch stream: a run for a sink that takes none');
     if (!this.#sink.sendMany(coalesced.responses(watcher, this.#encoder))) this.#markFull();
+    watcher.resumeRevision = (coalesced.batches.at(-1) as EventBatch).firstRevision + 1;
     this.#countDelivery(watcher, coalesced.events, coalesced.batches.length);
   }
 
@@ -196,6 +223,7 @@ export class WatchStream implements StreamPort {
 
   #add(id: WatchId, options: WatcherOptions): void {
     const watcher = new Watcher(id, options, this, this.#firstNeeded(options));
+    watcher.resumeRevision = options.startRevision || this.#groups.revision;
     this.#watchers.set(id, watcher);
     this.#sendControl({ watchId: id, created: true });
     this.#groups.regroup(watcher);

@@ -69,6 +69,8 @@ export class Watcher {
   state: WatcherState = 'closed';
   /** The lowest revision that the watcher still needs. */
   next: Revision;
+  /** The revision from which etcd's Go client would resume it, or an earlier one. */
+  resumeRevision: Revision = 0;
   /** Orders unsynced watchers by when they became unsynced. */
   ticket = 0;
   /** True when no event went out since the last tick of the progress interval. */

@@ -2086,6 +2086,8 @@ export interface MemberFacts {
   isRepairing: boolean;
   isBackupFailing: boolean;
   backupError: string;
+  /** Why the member redirects its clients: `cut-off`, `lagging` or `disk`. Empty if it does not. */
+  redirectReason: string;
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -2101,8 +2103,9 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'is_repairing', name: 'isRepairing', number: 8, kind: 'bool', presence: 'implicit' },
     { protoName: 'is_backup_failing', name: 'isBackupFailing', number: 9, kind: 'bool', presence: 'implicit' },
     { protoName: 'backup_error', name: 'backupError', number: 10, kind: 'string', presence: 'implicit' },
+    { protoName: 'redirect_reason', name: 'redirectReason', number: 11, kind: 'string', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '' }),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '' }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -2118,10 +2121,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '' };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '' };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -2171,6 +2174,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         m.backupError = r.string();
         break;
       }
+      case 90: {
+        m.redirectReason = r.string();
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -2178,6 +2185,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  if (m.redirectReason !== '') {
+    w.string(m.redirectReason);
+    w.tag(90);
+  }
   if (m.backupError !== '') {
     w.string(m.backupError);
     w.tag(82);

@@ -10,6 +10,8 @@ import { type ClientRequests, versionOf } from './client-requests.ts';
 import { decoded, operationOf } from './decoded-request.ts';
 import type { Method } from './methods.ts';
 import type { OpenCalls, StreamAudit } from './open-calls.ts';
+import { followsRedirects, isLocalRead } from './redirect/eligibility.ts';
+import type { Redirector } from './redirect/redirector.ts';
 import { writesReservedKeys } from './reserved-keys.ts';
 import { failureOf } from './rpc-errors.ts';
 
@@ -35,6 +37,7 @@ export interface AdmissionPorts {
   readonly quota: Pick<Quota, 'hasRoomFor' | 'raiseAlarm'>;
   readonly limits: { enforce(pending: PendingCall): void };
   readonly leaderWait: Pick<LeaderWait, 'add'>;
+  readonly redirector: Pick<Redirector, 'reject'>;
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
   /** Notified when a stream opens. For a stream rejected before that, only its end is logged. */
@@ -92,6 +95,25 @@ const clientVersion: Check = {
     requests.count(isStream(method) ? 'stream' : 'unary', call.metadata('client-api-version')),
 };
 
+/** Precedes `requireLeader`, whose error the Go client does not retry for writes and watches. */
+const redirect: Check = {
+  appliesTo: (method) => method.redirect !== undefined,
+  passes: (status, call) => !status.isRedirecting || !followsRedirects(call),
+  enforce: ({ call, request, method, resume }, ports) => {
+    // A watch stream is told apart from others by its first message, so its handler decides.
+    const isExempt = method.redirect === 'watch' || isLocalRead(method, request);
+    if (!isExempt && ports.redirector.reject(call, method, request)) return;
+    redirect.record?.(ports, call, method);
+    resume();
+  },
+  record: ({ calls }, call, method) => {
+    if (!followsRedirects(call)) return;
+    call.redirect = method.redirect;
+    // It waits for the leader outside the queues of writes and reads. Streams are tracked anyway.
+    if (method.redirect === 'lease' && !isStream(method)) calls.add(call, { leader: false });
+  },
+};
+
 const requireLeader: Check = {
   appliesTo: () => true,
   passes: (status, call) => status.hasLeader || !requiresLeader(call),
@@ -147,6 +169,7 @@ export const CLIENT_CHECKS: readonly Check[] = [
   repair,
   learner,
   clientVersion,
+  redirect,
   requireLeader,
 ];
 

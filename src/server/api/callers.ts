@@ -66,6 +66,7 @@ export class Callers {
     if (index === undefined || index <= raft.appliedIndex)
       return done(this.#tokenIdentity(call, token));
     this.#member.linearizable({
+      call,
       run: () => done(this.#tokenIdentity(call, token)),
       fail: done,
     });
@@ -94,6 +95,7 @@ export class Callers {
     this.identify(call, (identity) => {
       if (authorize(identity) === undefined) return next(identity);
       this.#member.linearizable({
+        call,
         run: () => this.#admit(call, authorize, next),
         fail: (error) => call.fail(rpcFailure(error)),
       });

@@ -55,7 +55,7 @@ function memberList(call: UnaryCall, request: MemberListRequest, member: MemberV
     call.reply(MemberListResponse.encode({ header: header(member), members }));
   };
   if (request.linearizable) {
-    member.linearizable({ run, fail: (error) => call.fail(rpcFailure(error)) });
+    member.linearizable({ call, run, fail: (error) => call.fail(rpcFailure(error)) });
   } else {
     run();
   }

@@ -8,37 +8,51 @@ import {
   HealthListResponse,
   ServingStatus,
 } from '../../pb/index.ts';
+import type { Member } from '../member/member.ts';
 import { decoded, type ServiceEntry, unary } from './decoded-request.ts';
 
 /** The service name that stands for the whole server, the only one that etcd reports on. */
 const WHOLE_SERVER = '';
 
-/** The status is always SERVING, since the client listeners open only when the member can serve. */
-export function healthService(): ServiceEntry[] {
+/**
+ * The client listeners open only when the member can serve. It is NOT_SERVING only while it
+ * redirects and a peer has confirmed that it serves, so a load balancer always keeps some member.
+ */
+export function healthService({
+  redirection,
+  events,
+}: Pick<Member, 'redirection' | 'events'>): ServiceEntry[] {
+  const watches = new Set<ServerStreamCall>();
+  let status: ServingStatus = ServingStatus.SERVING;
+  events.redirectionChanged.on(() => {
+    const previous = status;
+    status =
+      redirection.cause?.verdict === 'confirmed'
+        ? ServingStatus.NOT_SERVING
+        : ServingStatus.SERVING;
+    if (status !== previous) for (const call of watches) call.send(encodeStatus(status));
+  });
+  const watch = (call: ServerStreamCall, bytes: Uint8Array): void => {
+    const request = decoded(HealthCheckRequest, bytes, 'stream');
+    if (request instanceof RpcError) return call.fail(request);
+    const isKnown = request.service === WHOLE_SERVER;
+    call.send(encodeStatus(isKnown ? status : ServingStatus.SERVICE_UNKNOWN));
+    if (isKnown) watches.add(call);
+    call.onCancel(() => watches.delete(call));
+  };
   const path = (method: string): string => `/grpc.health.v1.Health/${method}`;
   return [
     unary(path('Check'), HealthCheckRequest, (call, { service }) => {
-      if (service === WHOLE_SERVER) call.reply(encodeStatus(ServingStatus.SERVING));
+      if (service === WHOLE_SERVER) call.reply(encodeStatus(status));
       else call.fail({ code: 'NotFound', message: 'unknown service' });
     }),
     unary(path('List'), HealthListRequest, (call) => {
-      const value = HealthCheckResponse.create({ status: ServingStatus.SERVING });
+      const value = HealthCheckResponse.create({ status });
       const statuses = [HealthListEntry.create({ key: WHOLE_SERVER, value })];
       call.reply(HealthListResponse.encode({ statuses }));
     }),
     [path('Watch'), { kind: 'server-stream', handler: watch }],
   ];
-}
-
-/** Sends the status once and keeps the stream open; the status never changes. */
-function watch(call: ServerStreamCall, bytes: Uint8Array): void {
-  const request = decoded(HealthCheckRequest, bytes, 'stream');
-  if (request instanceof RpcError) {
-    call.fail(request);
-    return;
-  }
-  const isKnown = request.service === WHOLE_SERVER;
-  call.send(encodeStatus(isKnown ? ServingStatus.SERVING : ServingStatus.SERVICE_UNKNOWN));
 }
 
 function encodeStatus(status: ServingStatus): Uint8Array {

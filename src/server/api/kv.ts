@@ -174,7 +174,7 @@ class KvService {
       if (!call.cancelled) this.#callers.identify(call, read);
     };
     if (serializable) run();
-    else this.#member.linearizable({ run, fail: (error) => call.fail(rpcFailure(error)) });
+    else this.#member.linearizable({ call, run, fail: (error) => call.fail(rpcFailure(error)) });
   }
 
   /** Fails the call if the caller lacks a permission for `request`. */

@@ -35,6 +35,7 @@ export class Login {
   /** Checks the password, and calls `done` with the token, or fails the call. */
   run(call: UnaryCall, request: AuthenticateRequest, done: Done): void {
     this.#member.linearizable({
+      call,
       run: () => void this.#check(call, request, done),
       fail: (error) => call.fail(rpcFailure(error)),
     });

@@ -157,7 +157,10 @@ function status(member: MemberView): StatusResponse {
     errors: [
       ...noLeader,
       ...alarms.list(AlarmType.NONE).map(alarmText),
-      ...UNREADY_CONDITIONS.flatMap((name) => member.conditions[name] ?? []),
+      // Without a quorum, the list must be etcd's, though the member may then redirect.
+      ...UNREADY_CONDITIONS.filter((name) => name !== 'redirect').flatMap(
+        (name) => member.conditions[name] ?? [],
+      ),
     ],
     isLearner: cluster.isLearner,
     storageVersion: cluster.storageVersion ?? '',

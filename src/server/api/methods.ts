@@ -39,6 +39,8 @@ interface MethodPolicy {
   readonly learner?: 'always' | 'serializable';
   /** Whether a member with a diverged backend still serves it. */
   readonly duringRepair?: true;
+  /** Whether a member that cannot serve it [redirects](redirect/README.md) it, and as which kind. */
+  readonly redirect?: 'call' | 'login' | 'lease' | 'watch';
   /** Its routes in the JSON gateway, below `/v3/`. */
   readonly http: readonly string[];
   /** Whether the console's port offers it. `--console-access=read-only` allows only `read`. */
@@ -60,16 +62,25 @@ export const METHODS: readonly Method[] = [
       rateLimited: true,
       operation: 'range',
       learner: 'serializable',
+      redirect: 'call',
       http: ['kv/range'],
       console: 'read',
       proxy: 'retry',
     },
     RangeStream: { access: 'handler', rateLimited: true, operation: 'range', http: [] },
-    Put: { access: 'handler', rateLimited: true, operation: 'put', quota: true, http: ['kv/put'] },
+    Put: {
+      access: 'handler',
+      rateLimited: true,
+      operation: 'put',
+      quota: true,
+      redirect: 'call',
+      http: ['kv/put'],
+    },
     DeleteRange: {
       access: 'handler',
       rateLimited: true,
       operation: 'deleteRange',
+      redirect: 'call',
       http: ['kv/deleterange'],
     },
     Txn: {
@@ -77,13 +88,26 @@ export const METHODS: readonly Method[] = [
       rateLimited: true,
       operation: 'txn',
       quota: true,
+      redirect: 'call',
       http: ['kv/txn'],
       console: 'write',
     },
-    Compact: { access: 'root', rateLimited: false, http: ['kv/compaction'], console: 'write' },
+    Compact: {
+      access: 'root',
+      rateLimited: false,
+      redirect: 'call',
+      http: ['kv/compaction'],
+      console: 'write',
+    },
   }),
   ...rows(WatchService, {
-    Watch: { access: 'handler', rateLimited: true, http: ['watch'], console: 'read' },
+    Watch: {
+      access: 'handler',
+      rateLimited: true,
+      redirect: 'watch',
+      http: ['watch'],
+      console: 'read',
+    },
   }),
   ...rows(LeaseService, {
     LeaseGrant: {
@@ -91,24 +115,28 @@ export const METHODS: readonly Method[] = [
       rateLimited: true,
       operation: 'leaseGrant',
       quota: true,
+      redirect: 'call',
       http: ['lease/grant'],
       console: 'write',
     },
     LeaseRevoke: {
       access: 'handler',
       rateLimited: false,
+      redirect: 'call',
       http: ['lease/revoke', 'kv/lease/revoke'],
       console: 'write',
     },
     LeaseKeepAlive: {
       access: 'handler',
       rateLimited: false,
+      redirect: 'lease',
       http: ['lease/keepalive'],
       console: 'write',
     },
     LeaseTimeToLive: {
       access: 'handler',
       rateLimited: true,
+      redirect: 'lease',
       http: ['lease/timetolive', 'kv/lease/timetolive'],
       console: 'read',
       proxy: 'retry',
@@ -134,6 +162,7 @@ export const METHODS: readonly Method[] = [
       access: 'user',
       rateLimited: false,
       duringRepair: true,
+      redirect: 'call',
       http: ['cluster/member/list'],
       proxy: 'retry',
     },
@@ -191,6 +220,7 @@ export const METHODS: readonly Method[] = [
     Authenticate: {
       access: 'anyone',
       rateLimited: false,
+      redirect: 'login',
       http: ['auth/authenticate'],
       console: 'read',
     },
@@ -286,7 +316,7 @@ export const METHODS: readonly Method[] = [
   ...rows(HealthService, {
     Check: { access: 'anyone', rateLimited: false, http: [] },
     List: { access: 'anyone', rateLimited: false, http: [] },
-    Watch: { access: 'anyone', rateLimited: false, http: [] },
+    Watch: { access: 'anyone', rateLimited: false, redirect: 'watch', http: [] },
   }),
   ...rows(ServerReflectionService, {
     ServerReflectionInfo: { access: 'anyone', rateLimited: false, learner: 'always', http: [] },

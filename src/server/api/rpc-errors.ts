@@ -83,6 +83,8 @@ const TABLE: Record<MappedCode, Row> = {
   SERVER_NO_LEADER: ['Unavailable', 'etcdserver: no leader'],
   SERVER_NOT_LEADER: ['FailedPrecondition', 'etcdserver: not leader'],
   SERVER_BAD_LEADER_TRANSFEREE: ['FailedPrecondition', 'etcdserver: bad leader transferee'],
+  // grpc-go's text, and one of two after which etcd's Go client sends a write again.
+  SERVER_REDIRECTED: ['Unavailable', 'there is no connection available'],
   SERVER_WRITE_LOST: ['Unavailable', 'etcdserver: leader changed'],
   SERVER_REQUEST_TOO_LARGE: ['InvalidArgument', 'etcdserver: request is too large'],
   SERVER_TOO_MANY_REQUESTS: ['Unknown', 'etcdserver: too many requests'],

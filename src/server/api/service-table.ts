@@ -23,6 +23,7 @@ import { lockService } from './lock.ts';
 import { maintenanceService } from './maintenance.ts';
 import type { OpenCalls, StreamAudit } from './open-calls.ts';
 import { rangeStreamMethod } from './range-stream.ts';
+import { Redirector } from './redirect/redirector.ts';
 import { reflectionService } from './reflection.ts';
 import { snapshotService } from './snapshot.ts';
 import { watchService } from './watch.ts';
@@ -49,8 +50,10 @@ export interface ServicePorts {
 export function serviceTable(options: ServiceOptions, ports: ServicePorts): ServiceTable {
   const { member } = ports;
   const callers = new Callers(options, member);
+  const redirector = new Redirector(member, ports.calls);
   const admission = {
     ...ports,
+    redirector,
     callers,
     status: member.shared,
     quota: member.quota,
@@ -66,6 +69,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
       ...snapshotService(member),
       ...watchService(options, {
         ...ports,
+        redirector,
         hub: member.hub,
         meters: member.meters.watches,
         callers,
@@ -73,7 +77,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
         catchUp: () => member.catchUp.kick(),
       }),
       ...authService(member, { ...ports, callers, signedTokens: options.signedTokens }),
-      ...healthService(),
+      ...healthService(member),
       ...reflectionService(),
     ]),
     REQUEST_CHECKS,

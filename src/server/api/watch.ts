@@ -10,8 +10,10 @@ import { type WatchCreateRequest, WatchRequest } from '../../pb/index.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
 import type { Callers } from './callers.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
+import { methodAt } from './methods.ts';
 import type { StreamAudit } from './open-calls.ts';
-import { rpcFailure } from './rpc-errors.ts';
+import type { MovableWatch, Redirector } from './redirect/redirector.ts';
+import { failureOf, rpcFailure } from './rpc-errors.ts';
 
 export interface WatchServiceOptions {
   /** Interval of progress notifications for an idle watcher with `progress_notify`. */
@@ -23,6 +25,7 @@ export interface WatchServicePorts {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly callers: Callers;
+  readonly redirector: Pick<Redirector, 'watches' | 'reject'>;
   /** A function, because installing a snapshot replaces the auth store. */
   readonly auth: () => AuthStore;
   readonly streams?: Pick<StreamAudit, 'watched'> | undefined;
@@ -31,16 +34,18 @@ export interface WatchServicePorts {
   readonly meters: WatchMeters;
 }
 
+const WATCH_PATH = '/etcdserverpb.Watch/Watch';
+
 export function watchService(
   options: WatchServiceOptions,
   ports: WatchServicePorts,
 ): ServiceEntry[] {
   const handler = (call: BidiCall): void => new WatchCall(call, options, ports).serve();
-  return [['/etcdserverpb.Watch/Watch', { kind: 'bidi', handler }]];
+  return [[WATCH_PATH, { kind: 'bidi', handler }]];
 }
 
 /** One Watch stream. It stays open after the client half-closes, to keep delivering events. */
-class WatchCall {
+class WatchCall implements MovableWatch {
   readonly #call: BidiCall;
   readonly #ports: WatchServicePorts;
   readonly #stream: WatchStream;
@@ -50,6 +55,7 @@ class WatchCall {
   /** A create request waits for its caller's identity. No further request is read meanwhile. */
   #isAuthenticating = false;
   #isClosed = false;
+  #hasRequests = false;
   /** Created for the first spooled response. */
   #sender: SpooledSender | undefined;
   /** Set during backpressure. Called on drain, to record the wait in the metrics. */
@@ -82,6 +88,20 @@ class WatchCall {
     this.#call.onCancel(() => this.#close());
   }
 
+  get call(): BidiCall {
+    return this.#call;
+  }
+
+  get watchers(): number {
+    return this.#sender?.isBusy === true ? 0 : this.#stream.size;
+  }
+
+  redirect(): void {
+    this.#stream.prepareResumption();
+    this.#call.fail(failureOf('SERVER_REDIRECTED'));
+    this.#close();
+  }
+
   #send(response: SpoolableMessage): boolean {
     if (this.#sender?.isBusy !== true && isInMemory(response)) return this.#call.send(response);
     this.#sender ??= new SpooledSender(this.#call, {
@@ -99,11 +119,18 @@ class WatchCall {
 
   #close(): void {
     this.#isClosed = true;
+    this.#ports.redirector.watches.delete(this);
     this.#progress.cancel();
     this.#stream.close();
   }
 
   #accept(bytes: Uint8Array): void {
+    if (!this.#hasRequests && this.#call.redirect !== undefined) {
+      const { redirector } = this.#ports;
+      if (redirector.reject(this.#call, methodAt(WATCH_PATH), bytes)) return this.#close();
+      redirector.watches.add(this);
+    }
+    this.#hasRequests = true;
     const request = decoded(WatchRequest, bytes, 'stream');
     if (request instanceof RpcError) {
       this.#call.fail(request);

@@ -134,6 +134,8 @@ export interface Config {
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
   readonly fastLeaseKeepAlive: boolean;
+  /** A member that cannot serve sends its clients to other members. */
+  readonly redirectClients: boolean;
   /** Whether leases are still revoked while the apply backlog makes other requests fail. */
   readonly priorityRequest: boolean;
   /** How the remaining TTL of long leases is kept across leader changes; undefined if it is not. */
@@ -351,6 +353,7 @@ function limits(values: FlagValues) {
   return {
     maxTxnOps: values['max-txn-ops'],
     maxRequestBytes: values['max-request-bytes'],
+    redirectClients: gateEnabled(values['feature-gates'], 'RedirectClients'),
     fastLeaseKeepAlive: gateEnabled(values['feature-gates'], 'FastLeaseKeepAlive'),
     priorityRequest: gateEnabled(values['feature-gates'], 'PriorityRequest'),
     leaseCheckpoints: leaseCheckpoints(values['feature-gates']),

@@ -1,4 +1,4 @@
-/** etcd 3.6's feature gates, and the implemented ones of 3.7: `--feature-gates=A=true,B=false`. */
+/** etcd 3.6's feature gates, the implemented ones of 3.7, and `RedirectClients`: `--feature-gates=A=true,B=false`. */
 import { ConfigError } from './errors.ts';
 import { quoted, readBoolean } from './go-values.ts';
 
@@ -16,6 +16,7 @@ const GATES = {
   LeaseCheckpoint: { stage: 'alpha', enabled: false, isBuilt: true },
   LeaseCheckpointPersist: { stage: 'alpha', enabled: false, isBuilt: true },
   PriorityRequest: { stage: 'alpha', enabled: false, isBuilt: true },
+  RedirectClients: { stage: 'beta', enabled: true, isBuilt: true },
   SetMemberLocalAddr: { stage: 'alpha', enabled: false },
   StopGRPCServiceOnDefrag: { stage: 'alpha', enabled: false },
   TxnModeWriteWithSharedBuffer: { stage: 'beta', enabled: true },

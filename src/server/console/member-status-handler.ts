@@ -85,6 +85,7 @@ export class MemberStatusHandler {
       syncP99Us: Math.round(1e6 * deltaQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),
       tasks: [...store.tasks, ...this.downloads],
       isRepairing: conditions.state !== undefined,
+      redirectReason: this.#member.redirection.cause?.trouble ?? '',
       isBackupFailing: conditions.backup !== undefined,
       backupError: conditions.backup ?? '',
     };

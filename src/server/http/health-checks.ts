@@ -75,6 +75,7 @@ async function runCheck(name: CheckName, probe: HealthProbe): Promise<string | u
     case 'space':
     case 'state':
     case 'stall':
+    case 'redirect':
       return probe.conditions?.[name];
     case 'started':
       return probe.isStarting === true ? 'the client port is not served yet' : undefined;

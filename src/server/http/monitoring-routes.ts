@@ -41,6 +41,8 @@ function checkRoutes(type: keyof typeof CHECKS, probe: HealthProbe): readonly Ro
     );
     // As in etcd, a probe that needs no quorum can pass before startup completes.
     const needsQuorum = type === 'readyz' && !excluded.includes('linearizable_read');
+    // A member also redirects when it merely finds no quorum, which such a probe must not notice.
+    if (!needsQuorum) excluded.push('redirect');
     const starting = needsQuorum && probe.isStarting === true ? ['started' as const] : [];
     const names = [...CHECKS[type], ...failing, ...starting].filter(
       (name) => !excluded.includes(name),

@@ -18,6 +18,8 @@ import { RequestIds } from './node/request-ids.ts';
 import { MemberPeers, peerCallbacks } from './peers/member-peers.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
+import { Redirection } from './redirection/redirection.ts';
+import { SelfCheck } from './redirection/self-check.ts';
 import { StallDetector } from './stall/stall-detector.ts';
 import { StalledLeader } from './stall/stalled-leader.ts';
 import { applyEvents } from './state/apply-events.ts';
@@ -36,6 +38,7 @@ interface LogParts {
   readonly removal: Removal;
   readonly raft: MemberNode;
   readonly stalls: StallDetector;
+  readonly selfCheck: SelfCheck;
   readonly transport: PeerTransport<Message>;
 }
 
@@ -43,6 +46,7 @@ interface LogParts {
 export interface MemberParts extends LogParts {
   readonly peers: MemberPeers;
   readonly leases: Leases;
+  readonly redirection: Redirection;
   readonly reconfiguration: Reconfiguration;
   readonly stalledLeader: StalledLeader;
 }
@@ -87,7 +91,8 @@ export function assembleMember(
     },
   );
   const stalledLeader = new StalledLeader(options, { ...common, member: peers });
-  return { ...parts, peers, leases, reconfiguration, stalledLeader };
+  const redirection = new Redirection(options, { ...common, selfCheck: parts.selfCheck });
+  return { ...parts, peers, leases, redirection, reconfiguration, stalledLeader };
 }
 
 function logParts(
@@ -106,7 +111,7 @@ function logParts(
   };
   const writes = new Writes(
     { ...options, queuedBytesMax: options.memory.shares.requestQueue },
-    { ...ports, ...sender, raft: engine, ids, meters },
+    { ...ports, ...sender, raft: engine, ids, meters, isCutOff: () => selfCheck.isCutOff },
   );
   const confChanges = new ConfChangeProposals(options, { ids, clock, wake });
   events.stepped.on(() => confChanges.offerTo(engine));
@@ -141,8 +146,16 @@ function logParts(
     backend: state.machine.backendPosition,
   });
   const stalls = new StallDetector(options, { ...ports, positions });
+  const selfCheck: SelfCheck = new SelfCheck(options, {
+    raft: engine,
+    events,
+    ping: () => raft.ping(),
+    hasCalls: () => writes.pending > 0 || raft.hasReads,
+    diskWaitTicks: () => stalls.waitTicks,
+    isNearLimit: () => false,
+  });
   const transport = ports.connect(
     peerCallbacks({ ...ports, raft, member: state, removal, stalls }, state.snapshots.exchange),
   );
-  return { ids, writes, confChanges, quota, state, removal, raft, stalls, transport };
+  return { ids, writes, confChanges, quota, state, removal, raft, stalls, selfCheck, transport };
 }

@@ -5,9 +5,9 @@
 
 /**
  * The conditions that fail `/readyz`: `space` (NOSPACE is active), `state` (the state has or may
- * have diverged) and `stall` (a disk hangs). With `state`, the member also rejects clients.
+ * have diverged), `stall` (a disk hangs) and `redirect` (clients are sent elsewhere). With `state`, the member also rejects clients.
  */
-export const UNREADY_CONDITIONS = ['space', 'state', 'stall'] as const;
+export const UNREADY_CONDITIONS = ['space', 'state', 'stall', 'redirect'] as const;
 
 /** The others are warnings: an absent member, slow WAL fsyncs, a failing backup. */
 export type HealthCondition = (typeof UNREADY_CONDITIONS)[number] | 'members' | 'disk' | 'backup';

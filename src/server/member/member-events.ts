@@ -2,7 +2,7 @@
  * What happens inside a member. A part subscribes to the events that it needs, so it depends
  * neither on the part that emits them nor on the whole member. Listeners run synchronously.
  */
-import type { Term } from '../../base/ids.ts';
+import type { LogIndex, Term } from '../../base/ids.ts';
 import type { Entry } from '../../pb/index.ts';
 import type { SoftState } from '../../raft/index.ts';
 import type { LoggedRequest } from '../apply/requests.ts';
@@ -26,6 +26,8 @@ export class MemberEvents {
   readonly stepped: Signal = new Signal();
   /** This member's role or its leader has changed. */
   readonly roleChanged: Signal<SoftState> = new Signal();
+  /** The leader has responded to a ReadIndex request, with this index. */
+  readonly readIndexConfirmed: Signal<LogIndex> = new Signal();
   /** A request is applied, and its response is not sent yet. */
   readonly requestApplied: Signal<LoggedRequest> = new Signal();
   /** An entry of any kind is applied. */
@@ -38,4 +40,8 @@ export class MemberEvents {
   readonly versionSet: Signal<string | undefined> = new Signal();
   /** An installed snapshot has replaced the state. */
   readonly stateReplaced: Signal = new Signal();
+  /** The member has begun or ceased to redirect its clients, or does so for another cause. */
+  readonly redirectionChanged: Signal = new Signal();
+  /** Emitted at each tick while the member redirects its clients. */
+  readonly redirecting: Signal = new Signal();
 }

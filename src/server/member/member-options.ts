@@ -24,6 +24,7 @@ import type { EtcdDbFiles } from '../storage/etcd-db-files.ts';
 import type { RemoteHashes } from './corruption/peer-hashes.ts';
 import type { CallPeer } from './peers/call-peer.ts';
 import type { LeaderRequests } from './peers/leader-requests.ts';
+import type { PeerProbesPorts } from './redirection/peer-probes.ts';
 import type { Spooling } from './response-gate.ts';
 import type { LogSnapshotOptions } from './state/log-snapshots.ts';
 import type { MemberState, StateSettings } from './state/member-state.ts';
@@ -48,6 +49,7 @@ type ConfiguredOptions = Pick<
   | 'compactHashCheckTimeMs'
   | 'maxRequestBytes'
   | 'priorityRequest'
+  | 'redirectClients'
   | 'fastLeaseKeepAlive'
   | 'authTokenTtlMs'
   | 'quotaBackendBytes'
@@ -84,6 +86,7 @@ export interface MemberPorts {
   /** Forwards a follower's lease and promotion requests to the leader. */
   readonly atLeader: LeaderRequests;
   readonly callPeer: CallPeer;
+  readonly readAtPeer: PeerProbesPorts['readAtPeer'];
   readonly snapshotStorage: SnapshotStorage;
   readonly takeSnapshot: TakeSnapshot;
   /** The database files that etcd left in the data directory, if any. Removed after takeover. */

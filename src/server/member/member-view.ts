@@ -17,6 +17,7 @@ import type { Leases } from './leases/leases.ts';
 import type { WaitingRead } from './node/reads.ts';
 import type { TransferDone } from './peers/leader-transfer.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
+import type { Redirection } from './redirection/redirection.ts';
 import type { StallDetector } from './stall/stall-detector.ts';
 import type { Requester } from './writes/writes.ts';
 
@@ -44,6 +45,7 @@ export interface MemberView {
   readonly meters: MemberMeters;
   readonly reconfiguration: Reconfiguration;
   readonly leases: Leases;
+  readonly redirection: Pick<Redirection, 'cause'>;
   readonly stalls: Pick<StallDetector, 'stall' | 'recentWaitMs'>;
   /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
   moveLeader(to: MemberId, done: TransferDone): void;

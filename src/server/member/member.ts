@@ -34,6 +34,7 @@ import type { TransferDone } from './peers/leader-transfer.ts';
 import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
+import type { Redirection } from './redirection/redirection.ts';
 import type { StallDetector } from './stall/stall-detector.ts';
 import type { StalledLeader } from './stall/stalled-leader.ts';
 import { CompactionLog } from './state/compaction-report.ts';
@@ -57,6 +58,7 @@ export class Member implements MemberView {
   readonly raft: MemberNode;
   readonly writes: Writes;
   readonly leases: Leases;
+  readonly redirection: Redirection;
   readonly stalls: StallDetector;
   readonly stalledLeader: StalledLeader;
   readonly peers: MemberPeers;
@@ -145,6 +147,7 @@ export class Member implements MemberView {
     this.raft = parts.raft;
     this.writes = parts.writes;
     this.leases = parts.leases;
+    this.redirection = parts.redirection;
     this.stalls = parts.stalls;
     this.stalledLeader = parts.stalledLeader;
     this.peers = parts.peers;
@@ -317,6 +320,7 @@ export class Member implements MemberView {
     this.tasks.start();
     this.raft.wake();
     this.#publisher.publish(options.attributes);
+    void this.published.then(() => this.redirection.start());
   }
 
   #halt(): void {

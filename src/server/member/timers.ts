@@ -25,20 +25,12 @@ const TICKS_LEFT = 2;
  * {@link advanceElectionTicks}, if that is enabled.
  */
 export function startTimers(
-  {
-    raft,
-    writes,
-    confChanges,
-    leases,
-    peers,
-    stalls,
-    stalledLeader,
-    state,
-    transport,
-  }: MemberParts,
+  parts: MemberParts,
   options: MemberOptions,
   { scheduler, periodic }: { readonly scheduler: Scheduler; readonly periodic: PeriodicTasks },
 ): Timer | undefined {
+  const { raft, writes, confChanges, leases, peers, state, transport } = parts;
+  const { stalls, stalledLeader, selfCheck, redirection } = parts;
   const every = (intervalMs: number, purpose: string, run: () => void): void =>
     periodic.atFixedRate({ purpose, intervalMs, isEssential: true, run });
 
@@ -46,6 +38,8 @@ export function startTimers(
     stalls.tick();
     stalledLeader.tick(stalls.stall);
     leases.tick(!stalls.blocksApply);
+    selfCheck.tick();
+    redirection.tick();
     raft.tick();
   });
   every(SWEEP_MS, 'time out requests', () => {

@@ -5,6 +5,7 @@ import { hexId } from '../cluster/member.ts';
 import { minorText } from '../cluster/versions.ts';
 import type { GatedFeature } from '../config/feature-gates.ts';
 import type { Member } from '../member/member.ts';
+import { TROUBLE_KINDS } from '../member/redirection/self-check.ts';
 import type { HealthCheckCounts, HealthMeters } from '../meters/health-meters.ts';
 import type { LabelledHistogram } from '../meters/labelled-histogram.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
@@ -23,7 +24,7 @@ import {
 /** The parts of a member that these series read. */
 export type ServerFacts = Pick<
   Member,
-  'raft' | 'cluster' | 'alarms' | 'quota' | 'meters' | 'writes'
+  'raft' | 'cluster' | 'alarms' | 'quota' | 'meters' | 'writes' | 'redirection'
 >;
 
 export function serverSeries(member: ServerFacts): SeriesGroup {
@@ -32,6 +33,7 @@ export function serverSeries(member: ServerFacts): SeriesGroup {
     series: [
       ...identitySeries(member),
       ...leaderSeries(member),
+      ...redirectionSeries(member),
       ...promotionSeries(member),
       ...proposalSeries(member),
       gauge(
@@ -119,6 +121,26 @@ function leaderSeries(member: ServerFacts): NumberSeries[] {
       'etcd_server_heartbeat_send_failures_total',
       'The total number of leader heartbeat send failures (likely overloaded from slow disk).',
       () => raft.lateHeartbeats,
+    ),
+  ];
+}
+
+function redirectionSeries({ redirection }: ServerFacts): NumberSeries[] {
+  return [
+    {
+      type: 'gauge',
+      name: 'etcd_ts_redirecting',
+      help: '1 while this member sends its clients to other members for this reason, otherwise 0.',
+      read: () =>
+        TROUBLE_KINDS.map((reason) => ({
+          labels: { reason },
+          value: Number(redirection.cause?.trouble === reason),
+        })),
+    },
+    counter(
+      'etcd_ts_redirected_calls_total',
+      'Total number of calls and streams that were sent to other members.',
+      () => redirection.redirectedCalls,
     ),
   ];
 }

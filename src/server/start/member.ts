@@ -3,7 +3,8 @@ import { resolve } from 'node:path';
 import { defined } from '../../base/assert.ts';
 import { writeStateInThread } from '../backend/database-thread.ts';
 import { takeSnapshotInThread } from '../backend/snapshot-thread.ts';
-import { type Config, requestTimeoutMs } from '../config/config.ts';
+import type { ClusterMember } from '../cluster/member.ts';
+import { type Config, electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import { Member } from '../member/member.ts';
 import { memberOptions } from '../member/member-options.ts';
 import { ResponseGate } from '../member/response-gate.ts';
@@ -46,6 +47,8 @@ export async function startMember(stored: Stored): Promise<Joined> {
     random: realRandom,
     others: stored.others,
     callPeer: peerClients.extensionRpc.callText,
+    readAtPeer: ({ peerURLs }: ClusterMember) =>
+      peerClients.remoteCluster.servesRead(peerURLs, electionTimeoutMs(config)),
     fetchPeerVersions: peerVersionFetcher(peerClients.remoteCluster, requestTimeoutMs(config)),
     responses: new ResponseGate(stored.listeners.clientBuffers, time, disk.spooling),
     fatal: attempt.fail,

@@ -13,7 +13,11 @@ import type { BackupStore } from '../../../src/server/backup/store.ts';
 import { entriesBeforeSnapshot } from '../../../src/server/backup/stored-entries.ts';
 import { ServerError } from '../../../src/server/cluster/server-error.ts';
 import type { BackupConfig } from '../../../src/server/config/backup-config.ts';
-import { type Config, requestTimeoutMs } from '../../../src/server/config/config.ts';
+import {
+  type Config,
+  electionTimeoutMs,
+  requestTimeoutMs,
+} from '../../../src/server/config/config.ts';
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
 import type { Member } from '../../../src/server/member/member.ts';
@@ -297,6 +301,7 @@ export class SimMachine {
       snapshotStorage: { ...opened, createFile: memoryGrowingFiles(this.disks.files) },
       atLeader: questions,
       callPeer,
+      readAtPeer: (peer) => questions.servesRead(peer.peerURLs, electionTimeoutMs(options)),
       fetchPeerVersions: peerVersionFetcher(questions, requestTimeoutMs(options)),
       remoteHashes: questions,
     });

@@ -70,8 +70,11 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
     }));
   }
 
-  isDowngrading(peerURL: string, timeoutMs: number): Promise<boolean> {
-    return this.#ask([peerURL], timeoutMs, ({ downgradeEnabled }) => downgradeEnabled());
+  servesRead(peerURLs: readonly string[], timeoutMs: number): Promise<boolean> {
+    return this.#ask(peerURLs, timeoutMs, ({ downgradeEnabled }) => downgradeEnabled()).then(
+      () => true,
+      () => false,
+    );
   }
 
   hashAt(peerURL: string, asked: HashRequest): Promise<PeerHash> {

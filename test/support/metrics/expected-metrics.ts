@@ -156,6 +156,8 @@ export const OWN: Readonly<Record<string, SeriesShape>> = {
   etcd_ts_memory_share_bytes: ['gauge', 'consumer'],
   etcd_ts_memory_spooled_bytes: ['gauge'],
   etcd_ts_memory_used_bytes: ['gauge', 'consumer'],
+  etcd_ts_redirected_calls_total: ['counter'],
+  etcd_ts_redirecting: ['gauge', 'reason'],
   etcd_ts_scrub_passes_total: ['counter', 'result'],
   nodejs_eventloop_lag_max_seconds: ['gauge'],
   nodejs_eventloop_lag_mean_seconds: ['gauge'],

@@ -49,6 +49,7 @@ const OPTIONS: Omit<MemberOptions, 'attributes'> = {
   maxLearners: 3,
   priorityRequest: false,
   fastLeaseKeepAlive: true,
+  redirectClients: true,
   maxRequestBytes: 1_572_864,
   quotaBackendBytes: 2 * 1024 ** 3,
   backendBatchIntervalMs: 100,

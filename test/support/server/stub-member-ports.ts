@@ -43,6 +43,7 @@ export function stubMemberPorts(
       promote: rejectPeerRequest,
       abortLeaseRequests: () => undefined,
     },
+    readAtPeer: () => Promise.resolve(false),
     callPeer: rejectPeerRequest,
     fetchPeerVersions: NO_VERSIONS,
     remoteHashes: { hashAt: rejectPeerRequest },

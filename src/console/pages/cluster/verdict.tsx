@@ -91,12 +91,14 @@ function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding
   const charts = [t.seeCharts, () => go('charts', { item: idText(member.id) })] as const;
   const behind = member.behind > FAR_BEHIND && warn(t.findings.behind(name, member.behind), charts);
   if (member.facts === undefined) return [behind];
-  const { size, quota, syncP99Us, isRepairing, isBackupFailing, backupError } = member.facts;
+  const { size, quota, syncP99Us, isRepairing, redirectReason, isBackupFailing, backupError } =
+    member.facts;
   return [
     size / quota > NEARLY_FULL &&
       alarms.length === 0 &&
       warn(t.findings.nearlyFull(name, size / quota), reclaim()),
     isRepairing && warn(t.findings.repairing(name)),
+    redirectReason !== '' && warn(t.findings.redirecting(name, redirectReason)),
     isBackupFailing && warn([...t.findings.noBackup(name), backupError]),
     behind,
     syncP99Us > SLOW_SYNC_US && warn(t.findings.slowDisk(name, syncP99Us / 1000), charts),

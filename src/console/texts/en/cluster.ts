@@ -53,6 +53,11 @@ export const cluster = {
       `${name} is ${count(n)} raft entries behind`,
       'Its clients wait, or read stale data. Check its disk and its network.',
     ],
+    redirecting: (name: string, reason: string) => [
+      `${name} is redirecting its clients to other members`,
+      { disk: 'Its disk does not keep up.', lagging: 'It lags behind the leader.' }[reason] ??
+        'It is cut off from the leader or the quorum.',
+    ],
     repairing: (name: string) => [
       `${name} is repairing diverged data`,
       'It rejects clients until the repair is complete.',

@@ -46,6 +46,11 @@ export const cluster: typeof english = {
       `${name} 落后 ${count(n)} 条日志`,
       '它的客户端需要等待或会读到旧数据。请检查它的磁盘和网络。',
     ],
+    redirecting: (name, reason) => [
+      `${name} 正在将客户端重定向到其他成员`,
+      { disk: '它的磁盘跟不上写入。', lagging: '它落后于领导者。' }[reason] ??
+        '它与领导者或多数成员失去了联系。',
+    ],
     repairing: (name) => [`${name} 正在修复不一致的数据`, '修复完成之前，它会拒绝客户端请求。'],
     noBackup: (name) => [`${name} 上的备份失败`, '最近的写入可能无法恢复。'],
     slowDisk: (name, ms) => [

@@ -31,7 +31,8 @@ export const PUT_PATH: string = KVService.methods.Put.path;
 export const MainThreadMethod = {
   /**
    * A read barrier: responds with an empty message once a ReadIndex that began after the call is
-   * applied. The shared rows then include every write that was acknowledged before the call.
+   * applied. The shared rows then include every write that was acknowledged before the call. Any
+   * other response means that the member redirects, and that each read must be forwarded.
    */
   BARRIER: 'barrier',
   /** A single-key Range that missed the shared rows. Also adds the key to them, for later reads. */
@@ -64,8 +65,12 @@ export function withMainThreadMethods(
   const puts = { member, callers, admission: new Admission(PUT_PATH, options) };
   const barrier: UnaryHandler = (call) =>
     member.linearizable({
+      call: { redirect: 'bundle' },
       run: () => call.reply(EMPTY_BYTES),
-      fail: (error) => call.fail(rpcFailure(error)),
+      fail: (error) =>
+        error.code === 'SERVER_REDIRECTED'
+          ? call.reply(Uint8Array.of(1))
+          : call.fail(rpcFailure(error)),
     });
   const missedRange: UnaryHandler = (call, request) => {
     member.store.shareRow(RangeRequest.decode(request).key);

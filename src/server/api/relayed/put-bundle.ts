@@ -17,6 +17,7 @@ import type { RpcFailure, UnaryCall } from '../../../grpc/index.ts';
 import { PutRequest, Reader, Writer } from '../../../pb/index.ts';
 import { keyDenial } from '../../apply/key-permissions.ts';
 import type { Outcome } from '../../apply/requests.ts';
+import type { ServerErrorCode } from '../../cluster/server-error.ts';
 import type { Member } from '../../member/member.ts';
 import type { WriteCall } from '../../member/writes/write.ts';
 import type { Admission } from '../admission.ts';
@@ -31,7 +32,12 @@ export interface PutBundlePorts {
 }
 
 /** Only the thread knows whether the call of a lost put is over, so it decides on the retry. */
-const BUNDLED: WriteCall = { cancelled: false, forbidsRetry: true };
+const BUNDLED: WriteCall = { cancelled: false, forbidsRetry: true, redirect: 'bundle' };
+
+const NOT_APPLIED: ReadonlySet<string> = new Set<ServerErrorCode>([
+  'SERVER_WRITE_LOST',
+  'SERVER_REDIRECTED',
+]);
 
 /** `lost`: the put is proven not to be applied, now or later. */
 type PutResult = Revision | RpcFailure | 'lost';
@@ -75,7 +81,7 @@ function proposeAll(
     const done = (outcome: Outcome<'put'>): void => {
       if (outcome.error === undefined)
         results[at] = outcome.response.header?.revision ?? member.store.currentRevision;
-      else if (outcome.error.code === 'SERVER_WRITE_LOST') results[at] = 'lost';
+      else if (NOT_APPLIED.has(outcome.error.code)) results[at] = 'lost';
       else results[at] = rpcFailure(outcome.error);
       if (--left === 0) call.reply(encodeResults(member.raft.term, results));
     };

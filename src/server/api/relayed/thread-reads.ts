@@ -110,8 +110,9 @@ export class ThreadReads {
     const barrier = new LocalUnaryCall(first, (outcome) => {
       this.#waiting -= reads.length;
       for (const read of reads) {
-        if (outcome instanceof Uint8Array) this.#respond(read);
-        else this.#fail(read, outcome);
+        if (!(outcome instanceof Uint8Array)) this.#fail(read, outcome);
+        else if (outcome.length === 0 || read.call.cancelled) this.#respond(read);
+        else this.#main.range(read.call, read.bytes);
       }
     });
     this.#main.barrier(barrier, EMPTY_BYTES);

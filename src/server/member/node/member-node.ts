@@ -19,8 +19,7 @@ import {
 import { NO_MEMBER, type Ready, type SoftState, type VolatileReady } from '../../../raft/index.ts';
 import { encodeBatch, LOG_COMMANDS_MAX, type WalBatch } from '../../../wal/index.ts';
 import { isDataWrite } from '../../apply/requests.ts';
-import { hexId } from '../../cluster/member.ts';
-import { serverStopped } from '../../cluster/server-error.ts';
+import { type ServerError, serverStopped } from '../../cluster/server-error.ts';
 import { LateHeartbeatDetector } from '../peers/late-heartbeat-detector.ts';
 import { APPLY_SLICE_MS, ApplyQueue } from './apply-queue.ts';
 import { CommitBroadcastTimer } from './commit-broadcast-timer.ts';
@@ -33,10 +32,12 @@ import type { RaftStatusView } from './raft-status-view.ts';
 import {
   AppliedReads,
   LinearizableReads,
+  type RedirectableCall,
   readContext,
   readContextId,
   type WaitingRead,
 } from './reads.ts';
+import { logRoleChange } from './role-log.ts';
 import { StateResync } from './state-resync.ts';
 
 /**
@@ -234,6 +235,21 @@ export class MemberNode {
     this.wake();
   }
 
+  get hasReads(): boolean {
+    return this.#reads.hasReads;
+  }
+
+  /** Fails the linearizable reads of matching calls. */
+  rejectReads(matches: (call: RedirectableCall) => boolean, error: ServerError): void {
+    this.#reads.failWhere(({ call }) => call !== undefined && matches(call), error);
+  }
+
+  /** Sends a ReadIndex request for which no read waits. */
+  ping(): void {
+    this.#requestReadIndex();
+    this.wake();
+  }
+
   /** Runs `read` once the current local commit index is applied. Involves no ReadIndex. */
   whenApplied(read: WaitingRead): void {
     if (this.#isStopped) return read.fail(serverStopped());
@@ -277,7 +293,7 @@ export class MemberNode {
     this.#isStopped = true;
     this.#quickElection.stop();
     const error = serverStopped();
-    this.#reads.failAll(error);
+    this.#reads.failWhere(() => true, error);
     this.#appliedReads.failAll(error);
   }
 
@@ -362,8 +378,10 @@ export class MemberNode {
       this.#heartbeats.sent(messages);
       this.#ports.transport.send(messages);
     }
-    for (const { context, index } of readStates)
+    for (const { context, index } of readStates) {
       this.#reads.confirmed(readContextId(context), index);
+      this.#ports.events.readIndexConfirmed.emit(index);
+    }
   }
 
   /** Encodes `entries` together with the unwritten HardState, which the caller must now write. */
@@ -433,15 +451,8 @@ export class MemberNode {
       if (state.role === 'leader') this.leaderSinceMs = nowMs;
       this.#reads.leaderChanged(nowMs);
     }
-    const { events, logger } = this.#ports;
-    events.roleChanged.emit(state);
-    logger.info('raft role changed', {
-      'local-member-id': hexId(this.id),
-      role: state.role,
-      leader: hexId(state.leader),
-      term: this.term,
-    });
-    if (isNew) logger.info(leaderChangeMessage(this, previous));
+    this.#ports.events.roleChanged.emit(state);
+    logRoleChange(this.#ports.logger, { ...state, id: this.id, term: this.term }, previous);
   }
 
   /** The only voter needs no other votes, so it does not wait for the election timeout. */
@@ -475,14 +486,4 @@ export class MemberNode {
     this.#appliedReads.applied(raft.appliedIndex);
     if (this.#hasReady) this.wake();
   }
-}
-
-/** The message that etcd's raft logs when the leader changes. */
-function leaderChangeMessage({ id, leader, term }: MemberNode, previous: MemberId): string {
-  const [self, next, last] = [id, leader, previous].map(hexId);
-  const change =
-    (leader === NO_MEMBER && `lost leader ${last}`) ||
-    (previous === NO_MEMBER && `elected leader ${next}`) ||
-    `changed leader from ${last} to ${next}`;
-  return `raft.node: ${self} ${change} at term ${term}`;
 }

@@ -14,6 +14,7 @@ import { goDurationText } from '../../../base/go-duration.ts';
 import { uint64Of } from '../../../base/halves.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
+import type { Call } from '../../../grpc/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 
 /** Limit for the waiting reads of each class below; more fail with SERVER_TOO_MANY_REQUESTS. */
@@ -24,8 +25,13 @@ const RETRY_MS = 500;
 
 const READS_PER_CLOCK_READ = 4;
 
+/** What decides whether a waiting call is sent to another member. */
+export type RedirectableCall = Partial<Pick<Call, 'redirect' | 'origin' | 'peer'>>;
+
 /** A waiting read. Exactly one of its methods is called, once, possibly synchronously. */
 export interface WaitingRead {
+  /** The client's call, if the read may be failed in order to redirect it. */
+  readonly call?: RedirectableCall;
   /** Performs the read and responds. Called when the required index is applied. */
   run(): void;
   fail(error: ServerError): void;
@@ -44,7 +50,7 @@ interface Round {
    */
   readonly requestIds: bigint[];
   readonly deadlineMs: number;
-  readonly reads: readonly WaitingRead[];
+  reads: readonly WaitingRead[];
   /** How many of `reads` have run. A large round can take several turns. */
   ran: number;
   /** When the ReadIndex request was last sent. */
@@ -84,6 +90,10 @@ export class LinearizableReads {
   /** Whether reads are waiting for a round, and no round is unconfirmed. */
   get canStartRound(): boolean {
     return this.#nextRound.length > 0 && this.#unconfirmed === undefined;
+  }
+
+  get hasReads(): boolean {
+    return this.#waiting > 0;
   }
 
   /** Adds a read to the next round. */
@@ -179,10 +189,21 @@ export class LinearizableReads {
     this.retry(nowMs);
   }
 
-  /** Fails all reads, at shutdown. */
-  failAll(error: ServerError): void {
-    for (const { reads, ran } of this.#rounds.splice(0)) this.#fail(reads.slice(ran), error);
-    this.#fail(this.#nextRound.splice(0), error);
+  /** Fails the matching reads. A round that has none left is forgotten. */
+  failWhere(matches: (read: WaitingRead) => boolean, error: ServerError): void {
+    const failed: WaitingRead[] = [];
+    const keeps = (read: WaitingRead): boolean => {
+      const fails = matches(read);
+      if (fails) failed.push(read);
+      return !fails;
+    };
+    for (const round of this.#rounds.splice(0)) {
+      round.reads = round.reads.slice(round.ran).filter(keeps);
+      round.ran = 0;
+      if (round.reads.length > 0) this.#rounds.push(round);
+    }
+    this.#nextRound = this.#nextRound.filter(keeps);
+    this.#fail(failed, error);
   }
 
   #timedOut({ requestIds }: Round): void {

@@ -70,6 +70,11 @@ export class StallDetector {
     );
   }
 
+  /** For how many ticks the slowest stage has made no progress. */
+  get waitTicks(): number {
+    return this.#recentTicks.at(-1) ?? 0;
+  }
+
   /** Whether committed entries cannot be applied. */
   get blocksApply(): boolean {
     return this.stall !== undefined && this.stall.stage !== 'backend';

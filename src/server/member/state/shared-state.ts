@@ -13,6 +13,7 @@ const FLAGS = [
   'hasRateLimits',
   'isAuthEnabled',
   'isLearner',
+  'isRedirecting',
   'isRepairing',
   'isStopped',
 ] as const;
@@ -105,7 +106,12 @@ export class SharedState implements MemberStatus {
 
   constructor(member: MemberView, events: MemberEvents) {
     this.#member = member;
-    for (const event of [events.roleChanged, events.termStarted, events.reconfigured])
+    for (const event of [
+      events.roleChanged,
+      events.termStarted,
+      events.reconfigured,
+      events.redirectionChanged,
+    ])
       event.on(() => this.changed());
     events.requestApplied.on((request) => {
       if (!isDataWrite(request)) this.changed();
@@ -127,6 +133,10 @@ export class SharedState implements MemberStatus {
 
   get isLearner(): boolean {
     return this.#member.cluster.isLearner;
+  }
+
+  get isRedirecting(): boolean {
+    return this.#member.conditions.redirect !== undefined;
   }
 
   get isRepairing(): boolean {

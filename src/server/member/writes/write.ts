@@ -2,6 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import type { Term } from '../../../base/ids.ts';
 import type { Outcome, RequestKind } from '../../apply/requests.ts';
+import type { RedirectableCall } from '../node/reads.ts';
 import { Waiter } from './waiters.ts';
 
 /**
@@ -23,7 +24,7 @@ const TRANSITIONS: Readonly<Record<WriteState, readonly WriteState[]>> = {
 };
 
 /** The client call that made a write. */
-export interface WriteCall {
+export interface WriteCall extends RedirectableCall {
   readonly cancelled: boolean;
   /** The time until its deadline, which can pass before `cancelled` is set. */
   readonly timeoutMs?: number | undefined;

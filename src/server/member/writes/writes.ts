@@ -53,6 +53,8 @@ export interface WritesPorts {
   >;
   /** Whether the peer appends a bound proposal only in its term (RAFT-I14). */
   readonly supportsFailover: (peer: MemberId) => boolean;
+  /** While true, writes stay in the queue, where it is certain that they have had no effect. */
+  readonly isCutOff: () => boolean;
   readonly events: MemberEvents;
   readonly ids: RequestIds;
   readonly clock: Clock;
@@ -78,7 +80,7 @@ export class Writes {
     this.#options = options;
     this.#ports = ports;
     ports.events.stepped.on(() => {
-      if (this.#queue.length > 0 && ports.raft.acceptsProposals)
+      if (this.#queue.length > 0 && ports.raft.acceptsProposals && !ports.isCutOff())
         this.#drainQueue((wanted) => this.#proposeAll(wanted));
     });
     ports.events.termStarted.on((term) => this.#requeueLost(term));
@@ -153,6 +155,14 @@ export class Writes {
     this.#drainQueue((wanted) => {
       for (const write of wanted) this.#enqueue(write);
     });
+  }
+
+  /** Fails the writes of matching calls that are `queued` or `lost`, and so can never be applied. */
+  rejectUnsent(matches: (call: WriteCall) => boolean, error: ServerError): void {
+    for (const write of this.#queue) {
+      const isUnsent = write.state === 'queued' || write.state === 'lost';
+      if (isUnsent && write.call !== undefined && matches(write.call)) this.#fail(write, error);
+    }
   }
 
   /** Fails all writes with SERVER_STOPPED, and rejects further ones. */

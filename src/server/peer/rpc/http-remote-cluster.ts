@@ -8,7 +8,11 @@ import { requestPeer } from '../../client/peer-request.ts';
 import { parseMembers } from '../../cluster/member.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { MemberVersions } from '../../cluster/versions.ts';
-import type { FoundCluster, RemoteCluster } from '../../storage/remote-cluster.ts';
+import {
+  type FoundCluster,
+  firstResponse,
+  type RemoteCluster,
+} from '../../storage/remote-cluster.ts';
 
 interface TextResponse {
   readonly body: string;
@@ -47,6 +51,15 @@ export class HttpRemoteCluster implements RemoteCluster {
       throw invalidResponse(`the response of ${peerURL}/version has no server or cluster version`);
     }
     return { server, cluster };
+  }
+
+  /**
+   * Whether the peer serves a linearizable read in time. Every version of etcd and etcd-ts makes one
+   * for this path.
+   */
+  async servesRead(peerURLs: readonly string[], timeoutMs: number): Promise<boolean> {
+    const get = (peerURL: string) => this.#get(peerURL, '/downgrade/enabled', timeoutMs);
+    return (await firstResponse(peerURLs, get)) !== undefined;
   }
 
   /** Aborts the requests in flight, and rejects all later ones. */

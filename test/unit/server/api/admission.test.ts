@@ -59,6 +59,7 @@ function setUp() {
     get isLearner() {
       return state.isLearner;
     },
+    isRedirecting: false,
     isRepairing: false,
     isAuthEnabled: false,
     isStopped: false,
@@ -72,6 +73,7 @@ function setUp() {
     callers: { admitRoot: unused, admitUser: unused },
     quota: { hasRoomFor: unused, raiseAlarm: unused },
     limits: { enforce: unused },
+    redirector: { reject: unused },
     leaderWait: {
       add: (done: () => void) => (state.isElecting ? waiting.push(done) : done()),
     },

@@ -54,6 +54,7 @@ const ETCD: Record<MappedCode, [string, string]> = {
   SERVER_NO_LEADER: ['Unavailable', 'etcdserver: no leader'],
   SERVER_NOT_LEADER: ['FailedPrecondition', 'etcdserver: not leader'],
   SERVER_BAD_LEADER_TRANSFEREE: ['FailedPrecondition', 'etcdserver: bad leader transferee'],
+  SERVER_REDIRECTED: ['Unavailable', 'there is no connection available'],
   SERVER_WRITE_LOST: ['Unavailable', 'etcdserver: leader changed'],
   SERVER_REQUEST_TOO_LARGE: ['InvalidArgument', 'etcdserver: request is too large'],
   SERVER_TOO_MANY_REQUESTS: ['Unknown', 'etcdserver: too many requests'],

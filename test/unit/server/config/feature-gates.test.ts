@@ -11,7 +11,7 @@ import {
 describe('feature-gates', () => {
   it('by default, only the beta gates are enabled', () => {
     const on = FEATURE_GATES.filter((gate) => gateEnabled({}, gate));
-    assert.deepEqual(on, ['FastLeaseKeepAlive', 'TxnModeWriteWithSharedBuffer']);
+    assert.deepEqual(on, ['FastLeaseKeepAlive', 'RedirectClients', 'TxnModeWriteWithSharedBuffer']);
     assert.deepEqual(unimplementedGates({}), []);
   });
 

@@ -67,8 +67,11 @@ describe('install: a snapshot from the leader', () => {
         [receivedSnapshots.seconds.count, receivedSnapshotSyncs.seconds.count],
         [1, 1],
       );
-      await writeMany(pair, 30);
-      await assertEqual(pair);
+      // A learner does not slow the leader down, and must stay within its five catch-up entries.
+      for (let round = 0; round < 10; round++) {
+        await writeMany(pair, 3);
+        await assertEqual(pair);
+      }
       await pair.pass(1000);
       assert.deepEqual(follower.disks.files.list(KV), ['2', 'current']);
       const others = follower.disks.files.list(SNAP).filter((name) => !name.endsWith('.snap'));

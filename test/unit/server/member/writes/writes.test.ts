@@ -37,6 +37,7 @@ function setUp(options: Partial<WritesOptions> = {}, canBind = true) {
     commitIndex: 0,
     appliedIndex: 0,
     acceptsProposals: true,
+    isCutOff: false,
     propose(payloads: readonly Uint8Array[], isBound = false): ProposeOutcome {
       batches.push(payloads.map((data) => InternalRaftRequest.decode(data)));
       if (raft.role === 'leader') return { kind: 'appended', index: 1, term: raft.term };
@@ -51,6 +52,7 @@ function setUp(options: Partial<WritesOptions> = {}, canBind = true) {
     {
       raft,
       events,
+      isCutOff: () => raft.isCutOff,
       supportsFailover: () => canBind,
       ids: new RequestIds(0xabcdn, 1),
       clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
@@ -205,6 +207,22 @@ describe('writes: the queue', () => {
     turn();
     sweepAt(13_000);
     assert.deepEqual([sizes(batches), codes.at(-1)], [[[20]], 'SERVER_TIMEOUT']);
+  });
+
+  it('API-I23: cut off -> writes stay queued, and only those that cannot commit are rejected', () => {
+    const { raft, events, writes, codes, put, turn } = forwarded();
+    events.termStarted.emit((raft.term = 3));
+    raft.isCutOff = true;
+    put();
+    put(1, {});
+    assert.equal(turn(), 1);
+    const reject = () => writes.rejectUnsent(() => true, new ServerError('SERVER_REDIRECTED', ''));
+    reject();
+    raft.isCutOff = false;
+    put();
+    assert.equal(turn(), 3);
+    reject();
+    assert.deepEqual(codes, ['SERVER_REDIRECTED', 'SERVER_REDIRECTED']);
   });
 
   it('API-I22: a sweep drops cancelled writes, but not the cleanup of a lock call', () => {
