@@ -40,6 +40,13 @@ export class Reader {
     this.#end = end;
   }
 
+  /** Reads a message that wraps others, each of which may be as deep as if it were read alone. */
+  static ofEnvelope(bytes: Uint8Array): Reader {
+    const reader = new Reader(bytes);
+    reader.#depth = -1;
+    return reader;
+  }
+
   /** True when the innermost message or packed field has been read to its end. */
   get done(): boolean {
     return this.#at === this.#end;

@@ -99,7 +99,8 @@ export function decodeEntry(data: Uint8Array): LoggedRequest | undefined {
  * InternalRaftRequest, which has a field for every kind of request. Returns undefined otherwise.
  */
 function decodeFastPath(data: Uint8Array): LoggedRequest | undefined {
-  const reader = new Reader(data);
+  // A request that the API could decode must be decodable here, or its entry stops every member.
+  const reader = Reader.ofEnvelope(data);
   let header: RequestHeader | undefined;
   let found: AnyRequest | undefined;
   while (!reader.done) {
@@ -172,7 +173,7 @@ function identityOf({ username, authRevision }: RequestHeader): Identity {
 export function decodeRequest(data: Uint8Array): InternalRaftRequest | V2Request {
   let request: InternalRaftRequest;
   try {
-    request = InternalRaftRequest.decode(data);
+    request = InternalRaftRequest.decodeFrom(Reader.ofEnvelope(data));
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return V2Request.decode(data);

@@ -3,12 +3,19 @@ import { describe, it } from 'node:test';
 import { NOBODY } from '../../../../src/auth/index.ts';
 import {
   InternalRaftRequest,
-  type PutRequest,
+  MESSAGE_DEPTH_MAX,
+  PutRequest,
   RangeRequest,
   RequestHeader,
+  RequestOp,
+  TxnRequest,
   V2Request,
 } from '../../../../src/pb/index.ts';
-import { decodeEntry, encodeEntryData } from '../../../../src/server/apply/entry-data.ts';
+import {
+  decodeEntry,
+  decodeRequest,
+  encodeEntryData,
+} from '../../../../src/server/apply/entry-data.ts';
 
 /** Entries from a WAL of etcd 3.5.30. */
 const ETCD_ATTRIBUTES =
@@ -98,6 +105,23 @@ describe('entry data', () => {
       assert.equal(decodeEntry(V2Request.encode(V2Request.create(fields))), undefined);
     });
   }
+
+  it('the deepest txn that a client can send is decoded from its entry too', () => {
+    const txnOf = (op: Partial<RequestOp>) =>
+      TxnRequest.create({ success: [RequestOp.create(op)] });
+    let txn = txnOf({ requestPut: PutRequest.create({ key: Uint8Array.of(1) }) });
+    for (let depth = 2; depth < MESSAGE_DEPTH_MAX; depth += 2) txn = txnOf({ requestTxn: txn });
+    const sent = TxnRequest.encode(txn);
+    const deeper = TxnRequest.encode(txnOf({ requestTxn: txn }));
+    assert.throws(() => TxnRequest.decode(deeper), { code: 'WIRE_DEPTH' });
+
+    const header = RequestHeader.create({ ID: 1n });
+    const data = encodeEntryData(header, 'txn', TxnRequest.decode(sent)).slice();
+    const found = decodeEntry(data);
+    assert.ok(found?.kind === 'txn');
+    assert.deepEqual(TxnRequest.encode(found.request), sent);
+    assert.ok('txn' in decodeRequest(data));
+  });
 
   it('data that is neither a v2 nor a v3 request -> WireError', () => {
     assert.throws(() => decodeEntry(Uint8Array.of(0xff, 0xff)), { name: 'WireError' });
