@@ -41,4 +41,5 @@ export {
   type WatchHubOptions,
   type WatchStream,
 } from './watch/index.ts';
+export type { UntilSynced } from './write-buffer.ts';
 export { WriteBuffer } from './write-buffer.ts';

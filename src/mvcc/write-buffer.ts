@@ -44,6 +44,12 @@ const BOUNDS_DEFAULT: WriteBufferBounds = {
   keptBytesMax: KEPT_BYTES_MAX,
 };
 
+/**
+ * Resolves when the WAL has synced the entries up to `index`; undefined if it already has. Rejects
+ * if it never will.
+ */
+export type UntilSynced = (index: LogIndex) => Promise<void> | undefined;
+
 /** The buffer's initial state, from `loadMeta`. */
 export type WriteBufferStart = Pick<
   BackendMeta,
@@ -81,6 +87,7 @@ export class WriteBuffer implements BucketWriter {
   readonly #bounds: WriteBufferBounds;
   readonly #marker: BatchMarker;
   readonly #rows: RecentRows;
+  readonly #untilSynced: UntilSynced | undefined;
 
   /** The batch being filled. */
   #batch: BackendBatch;
@@ -99,6 +106,7 @@ export class WriteBuffer implements BucketWriter {
   /** The commit that follows the one in flight; its batch is not cut yet. */
   #following: Promise<void> | undefined;
   #isAbandoned = false;
+  #isAwaitingWal = false;
   /** Set from {@link hold} until {@link release}. */
   #held: { readonly released: Promise<void>; readonly release: () => void } | undefined;
 
@@ -106,11 +114,14 @@ export class WriteBuffer implements BucketWriter {
   readonly #putKey = new Uint8Array(REVISION_KEY_BYTES);
   readonly #tombstoneKey = new Uint8Array(REVISION_KEY_BYTES + 1);
 
+  /** `untilSynced` is needed if entries can be applied before the WAL has them. */
   constructor(
     start: WriteBufferStart,
     backend: Backend,
     bounds: WriteBufferBounds = BOUNDS_DEFAULT,
+    untilSynced?: UntilSynced,
   ) {
+    this.#untilSynced = untilSynced;
     this.#backend = backend;
     this.#bounds = bounds;
     this.#marker = new BatchMarker(start.batch);
@@ -257,6 +268,18 @@ export class WriteBuffer implements BucketWriter {
     return this.#committing !== undefined;
   }
 
+  /** Whether the commit in flight has not started to write, since the WAL lacks its entries. */
+  get isAwaitingWal(): boolean {
+    return this.#isAwaitingWal;
+  }
+
+  /** Whether more than half of the way to {@link isBlocked} is used. */
+  get isHalfBlocked(): boolean {
+    const { backendBatchLimit, batchBytesMax } = this.#bounds;
+    const isHalfFull = 2 * this.operations > backendBatchLimit || 2 * this.bytes > batchBytesMax;
+    return this.isCommitting && isHalfFull;
+  }
+
   /** Both generations are at their bound: apply no entry until the commit in flight has ended. */
   get isBlocked(): boolean {
     return this.#committing !== undefined && this.isFull;
@@ -312,6 +335,11 @@ export class WriteBuffer implements BucketWriter {
     if (this.#isAbandoned) throw new BackendError('BACKEND_CLOSED', 'write buffer is closed');
     if (this.operations > 0 || this.#appliedIndex > this.#durableIndex) {
       const generation = this.#cut();
+      // The batch is cut first: under load, the WAL may never catch up with the applied index.
+      const synced = this.#untilSynced?.(generation.index);
+      this.#isAwaitingWal = synced !== undefined;
+      if (synced !== undefined) await synced;
+      this.#isAwaitingWal = false;
       await generation.batch.commit();
       this.#markDurable(generation);
     }

@@ -1,7 +1,8 @@
 /** The follower's side of log replication (Raft §5.3) and of snapshots (§7). */
 import type { LogIndex, MemberId } from '../base/ids.ts';
-import { type Message, MessageType, Snapshot } from '../pb/index.ts';
+import { type Entry, type Message, MessageType, Snapshot } from '../pb/index.ts';
 import { configurationOf, membersOf } from './configuration.ts';
+import type { RaftLog } from './raft-log.ts';
 import type { RaftState } from './raft-state.ts';
 
 /**
@@ -11,27 +12,40 @@ import type { RaftState } from './raft-state.ts';
  */
 export function handleAppend(state: RaftState, message: Message): void {
   const { log } = state;
-  const { from: to, index, logTerm } = message;
-  if (index < log.commit) {
-    // A stale message: the log up to the commit index matches every leader's log.
-    acknowledge(state, to, log.commit);
-    return;
-  }
-  const lastNewIndex = log.maybeAppend({ index, term: logTerm }, message.entries);
+  const { from: to, index, logTerm, entries } = message;
+  // The log up to the commit index matches every leader's log, and may be compacted.
+  const committed = Math.max(0, log.commit - index);
+  const lastNewIndex =
+    committed === 0
+      ? log.maybeAppend({ index, term: logTerm }, entries)
+      : appendUncommitted(log, entries.slice(committed - 1));
   if (lastNewIndex === undefined) {
     const hint = log.findConflictByTerm(index, logTerm);
-    state.send({
-      type: MessageType.MsgAppResp,
-      to,
-      index,
-      reject: true,
-      rejectHint: hint.index,
-      logTerm: hint.term,
-    });
+    const rejection = { to, index, reject: true, rejectHint: hint.index, logTerm: hint.term };
+    if (state.isWalLate) state.respondEarly(rejection);
+    else state.send({ type: MessageType.MsgAppResp, ...rejection });
     return;
   }
   log.commitTo(Math.min(message.commit, lastNewIndex));
   acknowledge(state, to, lastNewIndex);
+  if (state.isWalLate && log.mayRunAhead && !log.isInstalling) sendReceipt(state, to, lastNewIndex);
+}
+
+/** Appends the rest of an append that starts before the commit index, from that index on. */
+function appendUncommitted(log: RaftLog, [last, ...rest]: readonly Entry[]): LogIndex | undefined {
+  return last === undefined || rest.length === 0 ? log.commit : log.maybeAppend(last, rest);
+}
+
+/**
+ * Keeps entries coming while the acknowledgement waits for a late WAL. Any leader stops probing at
+ * this response. etcd-ts also reads `received` from the field that only rejections use otherwise.
+ *
+ * It acknowledges only what is both persisted and committed. The term may be unpersisted, so after
+ * a crash an earlier leader could still overwrite an uncommitted entry.
+ */
+function sendReceipt(state: RaftState, to: MemberId, received: LogIndex): void {
+  const { persisted, commit } = state.log;
+  state.respondEarly({ to, index: Math.min(persisted, commit), rejectHint: received });
 }
 
 /**

@@ -15,5 +15,6 @@ export { type MemberProgress, Raft, type RaftBoot } from './raft.ts';
 export type { ReadState } from './read-only-queue.ts';
 export type { ReadOutcome } from './reads.ts';
 export type { Ready, SoftState, VolatileReady } from './ready.ts';
+export { newestMessages } from './ready.ts';
 export { NO_MEMBER, type RoleName } from './role.ts';
 export type { TransferOutcome } from './transfer.ts';

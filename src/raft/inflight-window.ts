@@ -57,6 +57,28 @@ export class InflightWindow {
     }
   }
 
+  /**
+   * Once half of `messagesMax` is used, counts neighbouring appends that end at or before `index`
+   * as one. The merged ones stay small, since each is freed only as a whole.
+   */
+  mergeTo(index: LogIndex): void {
+    const { messagesMax, bytesMax } = this.#limits;
+    if (2 * this.#count < messagesMax) return;
+    const mergedBytesMax = (8 * bytesMax) / messagesMax;
+    const slot = (nth: number): number => (this.#start + nth) % messagesMax;
+    let last = 0;
+    for (let nth = 1; nth < this.#count; nth++) {
+      const end = this.#indexes[slot(nth)] as number;
+      const bytes = this.#sizes[slot(nth)] as number;
+      const mergedBytes = bytes + (this.#sizes[slot(last)] as number);
+      const isMerged = end <= index && mergedBytes <= mergedBytesMax;
+      if (!isMerged) last++;
+      this.#indexes[slot(last)] = end;
+      this.#sizes[slot(last)] = isMerged ? mergedBytes : bytes;
+    }
+    this.#count = last + 1;
+  }
+
   clear(): void {
     this.#start = 0;
     this.#count = 0;

@@ -38,6 +38,11 @@ export interface RaftOptions {
    */
   readonly unappliedBytesMax: number;
   /**
+   * While its unpersisted entries are below this size, a member runs ahead of its WAL: it applies
+   * committed entries at once, and asks its leader for more (RAFT-I15). 0 disables both.
+   */
+  readonly aheadBytesMax: number;
+  /**
    * Whether a leader may defer a new commit index, and piggyback it on the next append. With one
    * write at a time, commit-only messages would otherwise be half of all messages. Followers that
    * are waiting for the commit get it at once; for the others, the caller must eventually call
@@ -61,6 +66,7 @@ export const RAFT_DEFAULTS: Omit<RaftOptions, 'id'> = {
   inflightBytesMax: 64 * 1024 * 1024,
   readyBytesMax: 16 * 1024 * 1024,
   unappliedBytesMax: 256 * 1024 * 1024,
+  aheadBytesMax: 0,
   defersCommit: false,
   pendingReadsMax: 65_536,
 };

@@ -131,6 +131,19 @@ export class Progress {
   }
 
   /**
+   * Handles a receipt: the follower has the log up to `index`, but has not synced it. That ends
+   * probing and makes room for more appends, whose total size stays bounded. `match` is unchanged.
+   */
+  received(index: LogIndex): void {
+    if (this.#state === 'probe') {
+      this.#resetState('replicate', Math.max(index, this.#match) + 1);
+    } else if (this.#state === 'replicate') {
+      this.#window.mergeTo(index);
+      this.#isFlowPaused = this.#window.isFull;
+    }
+  }
+
+  /**
    * Handles the rejection of an append whose previous index was `rejected`. `hint` is the highest
    * index at which the logs can still match. Returns false if the rejection is stale.
    */

@@ -1,15 +1,19 @@
 /**
  * The raft log of one member, and its cursors.
  *
- *     base <= applied <= applying <= min(commit, persisted)
- *     persisted <= handedOut <= last,   commit <= last
+ *     base <= applied <= applying <= commit <= last
+ *     base <= persisted <= handedOut <= last
  *
  * - `handedOut`: the last entry that a Ready has returned for writing to the WAL.
  * - `persisted`: the last entry that the WAL has synced.
  * - `applying`: the last entry that a Ready has returned for applying.
  * - `applied`: the last entry that the state machine has applied.
  *
- * After `restore`, `applied < base` until the snapshot is installed. No entry is applied meanwhile.
+ * A committed entry is on the disks of a quorum, so it may be applied before it is persisted here,
+ * unless it changes the configuration.
+ *
+ * After `restore`, `persisted < base` until the snapshot is synced, and `applied < base` until it is
+ * installed. No entry is applied meanwhile.
  */
 import { assert } from '../base/assert.ts';
 import type { LogIndex, Term } from '../base/ids.ts';
@@ -32,13 +36,17 @@ export class RaftLog {
   #applying: LogIndex;
   #applied: LogIndex;
   #unappliedBytes: number;
+  #unpersistedBytes = 0;
+  readonly #aheadBytesMax: number;
 
   /** `entries` follow `base` and are persisted; base <= applied <= commit <= last. */
   constructor(
     base: EntryId,
     entries: readonly Entry[],
     { applied, commit }: { applied: LogIndex; commit: LogIndex },
+    aheadBytesMax = 0,
   ) {
+    this.#aheadBytesMax = aheadBytesMax;
     this.#buffer = new EntryBuffer(base);
     for (const entry of entries) this.#buffer.push(entry);
     this.#handedOut = this.lastIndex;
@@ -99,11 +107,28 @@ export class RaftLog {
   }
 
   get hasApplicable(): boolean {
-    return !this.isInstalling && this.#applying < this.#applicable;
+    return !this.isInstalling && this.#isApplicable(this.#applying + 1);
   }
 
-  get #applicable(): LogIndex {
-    return Math.min(this.#commit, this.#persisted);
+  /** Whether the entries after `persisted` are below `aheadBytesMax`. */
+  get mayRunAhead(): boolean {
+    return this.#unpersistedBytes < this.#aheadBytesMax;
+  }
+
+  /** Whether more than half of `aheadBytesMax` is used, or a configuration change is unpersisted. */
+  get isNearAheadLimit(): boolean {
+    if (2 * this.#unpersistedBytes > this.#aheadBytesMax) return true;
+    return this.#hasConfChange(this.#firstUnpersisted, this.lastIndex);
+  }
+
+  get #firstUnpersisted(): LogIndex {
+    return Math.max(this.#persisted, this.#buffer.base.index) + 1;
+  }
+
+  #isApplicable(index: LogIndex): boolean {
+    if (index > this.#commit) return false;
+    if (index <= this.#persisted) return true;
+    return this.mayRunAhead && this.#buffer.at(index)?.type === EntryType.EntryNormal;
   }
 
   /** Term of the entry at `index`; undefined if it is compacted or beyond the end of the log. */
@@ -130,6 +155,7 @@ export class RaftLog {
   push(entry: Entry): void {
     this.#buffer.push(entry);
     this.#unappliedBytes += entryBytes(entry);
+    this.#unpersistedBytes += entryBytes(entry);
   }
 
   /**
@@ -155,7 +181,9 @@ export class RaftLog {
         `the leader sent an entry that conflicts with committed entry ${index}`,
       );
     }
-    this.#unappliedBytes -= this.#buffer.truncateFrom(index);
+    const droppedBytes = this.#buffer.truncateFrom(index);
+    this.#unappliedBytes -= droppedBytes;
+    this.#unpersistedBytes = Math.max(0, this.#unpersistedBytes - droppedBytes);
     this.#handedOut = Math.min(this.#handedOut, index - 1);
     this.#persisted = Math.min(this.#persisted, index - 1);
     // An in-flight write of the truncated entries makes only the entries before them durable.
@@ -171,6 +199,7 @@ export class RaftLog {
     assert(!this.isInstalling, 'one snapshot is installed at a time');
     this.#buffer = new EntryBuffer(base);
     this.#unappliedBytes = 0;
+    this.#unpersistedBytes = 0;
     this.#applying = this.#applied;
     this.#handedOut = Math.min(this.#handedOut, this.#commit);
     this.#persisted = Math.min(this.#persisted, this.#commit);
@@ -225,14 +254,19 @@ export class RaftLog {
       0,
       pending < 0 ? this.#inflightWrites.length : pending,
     );
+    const first = this.#firstUnpersisted;
     for (const write of done) this.#persisted = Math.max(this.#persisted, write.index);
+    for (let index = first; index <= this.#persisted; index++)
+      this.#unpersistedBytes -= entryBytes(this.#buffer.at(index) as Entry);
   }
 
-  /** Takes committed and persisted entries to apply, at most `bytesMax` but at least one. */
+  /** Takes committed entries to apply, at most `bytesMax` but at least one. */
   takeApplicable(bytesMax: number): Entry[] {
     if (!this.hasApplicable) return [];
     const from = this.#applying + 1;
-    const end = this.#buffer.sliceEnd(from, this.#applicable + 1, bytesMax);
+    const endMax = this.#buffer.sliceEnd(from, this.#commit + 1, bytesMax);
+    let end = from + 1;
+    while (end < endMax && this.#isApplicable(end)) end++;
     this.#applying = end - 1;
     return this.#buffer.slice(from, end);
   }
@@ -264,7 +298,7 @@ export class RaftLog {
 
   /** Whether {@link takeApplicable} has a configuration change to return. */
   get hasApplicableConfChange(): boolean {
-    return this.#hasConfChange(this.#applying + 1, this.#applicable);
+    return this.#hasConfChange(this.#applying + 1, Math.min(this.#commit, this.#persisted));
   }
 
   #hasConfChange(first: LogIndex, last: LogIndex): boolean {
@@ -274,18 +308,23 @@ export class RaftLog {
     return false;
   }
 
-  /** Discards the entries up to and including `index`, which must be applied. */
+  /** Discards the persisted entries up to and including `index`, which must be applied. */
   compactTo(index: LogIndex): void {
     if (index <= this.#buffer.base.index) return;
     assert(index <= this.#applied, 'only applied entries are compacted');
-    this.#buffer.compactTo(index);
+    this.#buffer.compactTo(Math.min(index, this.#persisted));
   }
 
   checkInvariants(): void {
     this.#buffer.checkInvariants();
     assert(this.#applied <= this.#applying, 'applied <= applying');
     assert(this.#applying <= this.#commit, 'applying <= commit');
-    assert(this.#applying <= this.#persisted, 'applying <= persisted');
+    assert(
+      !this.#hasConfChange(this.#firstUnpersisted, this.#applying),
+      'a configuration change is persisted before it is applied',
+    );
+    const unpersisted = this.#buffer.slice(this.#firstUnpersisted, this.lastIndex + 1);
+    assert(this.#unpersistedBytes === totalBytes(unpersisted), 'unpersistedBytes is their sum');
     assert(this.#persisted <= this.#handedOut, 'persisted <= handedOut');
     assert(this.#handedOut <= this.lastIndex, 'handedOut <= last');
     assert(this.#commit <= this.lastIndex, 'commit <= last');

@@ -3,7 +3,7 @@
  * (step, election, replication, follower, ...) are functions that operate on it.
  */
 import { assert } from '../base/assert.ts';
-import type { MemberId, Term } from '../base/ids.ts';
+import type { LogIndex, MemberId, Term } from '../base/ids.ts';
 import { Message, MessageType, type Snapshot } from '../pb/index.ts';
 import { type Configuration, isVoter, membersOf } from './configuration.ts';
 import type { InflightLimits } from './inflight-window.ts';
@@ -49,6 +49,10 @@ export class RaftState {
    * RaftLog.isInstalling}.
    */
   snapshot: Snapshot | undefined;
+  /** Whether, at the last tick, the WAL had not synced what it was due at the tick before. */
+  isWalLate = false;
+  #dueIndex: LogIndex = 0;
+  #dueTerm: Term = 0;
 
   constructor(
     options: RaftOptions,
@@ -98,6 +102,16 @@ export class RaftState {
     return this.leader !== NO_MEMBER && this.electionElapsedTicks < this.options.electionTicks;
   }
 
+  /** Updates {@link isWalLate}. To be called at each tick. */
+  checkWal(): void {
+    const { log, durable, options } = this;
+    const isLate =
+      log.persisted < Math.min(this.#dueIndex, log.lastIndex) || durable.term < this.#dueTerm;
+    this.isWalLate = isLate && options.aheadBytesMax > 0;
+    this.#dueIndex = log.lastIndex;
+    this.#dueTerm = this.term;
+  }
+
   /** Restarts the election timer with a new random timeout, which makes split votes rare (§5.2). */
   resetRandomizedElectionTimeout(): void {
     const { electionTicks } = this.options;
@@ -129,6 +143,12 @@ export class RaftState {
       default:
         this.messages.push(full);
     }
+  }
+
+  /** Queues a MsgAppResp that vouches for nothing unpersisted, and so need not wait (RAFT-I15). */
+  respondEarly(response: Partial<Message> & { to: MemberId }): void {
+    const { id: from, term } = this;
+    this.messages.push(Message.create({ ...response, type: MessageType.MsgAppResp, from, term }));
   }
 
   /**

@@ -84,7 +84,7 @@ export class Raft {
     checkBoot(boot);
     // Commit-only changes of the HardState are not synced, so it may lag behind what was applied.
     const commit = Math.max(hardState.commit, applied);
-    const log = new RaftLog(snapshot, entries, { applied, commit });
+    const log = new RaftLog(snapshot, entries, { applied, commit }, options.aheadBytesMax);
     // A torn write can leave entries of a term whose HardState is lost; no vote was cast in it.
     const term = Math.max(hardState.term, log.last.term);
     const configuration = configurationOf(boot.confState);
@@ -95,6 +95,7 @@ export class Raft {
 
   /** Advances the logical clock by one tick, which drives elections and heartbeats. */
   tick(): void {
+    this.#state.checkWal();
     tick(this.#state);
     // A leadership transfer may have been aborted, and an idle leader applies no further entry.
     appendQueuedConfChanges(this.#state);
@@ -278,8 +279,8 @@ export class Raft {
   }
 
   /**
-   * Discards the entries up to and including `index`, which must be applied. A follower that still
-   * needs one of them gets a snapshot.
+   * Discards the persisted entries up to and including `index`, which must be applied. A follower
+   * that still needs one of them gets a snapshot.
    */
   compact(index: LogIndex): void {
     this.#state.log.compactTo(index);
@@ -368,6 +369,11 @@ export class Raft {
   /** Whether the unapplied entries have reached `unappliedBytesMax`. Only a leader enforces that. */
   get isLogFull(): boolean {
     return this.#state.log.unappliedBytes >= this.#state.options.unappliedBytesMax;
+  }
+
+  /** Whether this member may soon have to wait for its WAL before it applies further entries. */
+  get isNearAheadLimit(): boolean {
+    return this.#state.log.isNearAheadLimit;
   }
 
   /** Memory used by the log, in bytes. Call {@link compact} to bound it. */

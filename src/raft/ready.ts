@@ -19,8 +19,9 @@ export interface SoftState {
  *    at its index and discards all later ones. With `mustSync`, the write must be synced.
  * 2. **Send** `messages` at once, before or during the write. Send `messagesAfterPersist` when this
  *    Ready *and all earlier ones* are persisted, even if this one has nothing to write.
- * 3. **Apply** `committedEntries` in order, at any time: they are already persisted. Call
- *    `applyConfChange` for each one that is not a normal entry.
+ * 3. **Apply** `committedEntries` in order, at any time. Call `applyConfChange` for each one that is
+ *    not a normal entry. With `aheadBytesMax`, normal entries may be unpersisted: their effects must
+ *    not become durable until `persistedIndex` reaches them.
  * 4. **Advance**: call `persisted(number)` after the sync, and `applied(index)` after applying.
  *
  * A **snapshot** replaces the log and the state machine. It is persisted once a restart would
@@ -45,7 +46,7 @@ export interface Ready {
   readonly entries: readonly Entry[];
   readonly messages: readonly Message[];
   readonly messagesAfterPersist: readonly Message[];
-  /** Only entries that are persisted locally, even if the commit index is higher. */
+  /** May end before the commit index, at an entry that has to be persisted first. */
   readonly committedEntries: readonly Entry[];
   readonly readStates: readonly ReadState[];
   /** Present if it changed since the previous Ready. */
@@ -53,7 +54,17 @@ export interface Ready {
 }
 
 /** The parts of a {@link Ready} that do not depend on its write. */
-export type VolatileReady = Pick<Ready, 'messages' | 'readStates' | 'softState'>;
+export type VolatileReady = Pick<
+  Ready,
+  'messages' | 'committedEntries' | 'readStates' | 'softState'
+>;
+
+/** The last message of each type to each member. Others would pile up while a write hangs. */
+export function newestMessages(messages: readonly Message[]): Message[] {
+  return messages.filter(
+    ({ type, to }, at) => at === messages.findLastIndex((m) => m.type === type && m.to === to),
+  );
+}
 
 /** Builds Readys from a RaftState, and tracks which of them are persisted. */
 export class ReadyBuilder {
@@ -110,9 +121,12 @@ export class ReadyBuilder {
   }
 
   takeVolatile(): VolatileReady {
+    const state = this.#state;
+    state.messagesAfterPersist = newestMessages(state.messagesAfterPersist);
     return {
-      messages: this.#state.messages.splice(0),
-      readStates: this.#state.readStates.splice(0),
+      messages: state.messages.splice(0),
+      committedEntries: state.log.takeApplicable(state.options.readyBytesMax),
+      readStates: state.readStates.splice(0),
       softState: this.#takeSoftState(),
     };
   }

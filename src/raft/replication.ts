@@ -54,12 +54,15 @@ export function handleAppendResponse(
     }
     return false;
   }
-  if (!progress.maybeUpdate(response.index)) return false;
-  if (progress.match + 1 >= state.log.firstIndex) progress.abortSnapshot();
+  const isReceipt = response.rejectHint > 0 && response.rejectHint <= state.log.lastIndex;
+  if (isReceipt) progress.received(response.rejectHint);
+  const isUpdated = progress.maybeUpdate(response.index);
+  if (!isUpdated && !isReceipt) return false;
+  if (isUpdated && progress.match + 1 >= state.log.firstIndex) progress.abortSnapshot();
   if (advanceCommit(state, leader)) announceCommit(state, leader);
   else if (!canDeferCommit(state, progress)) maybeSendCommit(state, response.from, progress);
   sendBacklog(state, response.from, progress);
-  return true;
+  return isUpdated;
 }
 
 /**

@@ -61,9 +61,9 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'install-not-logged',
-    file: 'src/server/member/node/member-node.ts',
-    text: '    this.#ports.log.saveSnapshot(snapshot, (error) => {\n',
-    replacement: '    this.#ports.log.append(encodeBatch([], undefined), (error) => {\n',
+    file: 'src/server/member/node/node-wal.ts',
+    text: 'log.saveSnapshot(ready.snapshot, ',
+    replacement: 'log.append(encodeBatch([], undefined), ',
     breaks: 'the WAL does not restart at the index of an installed snapshot',
   },
   {

@@ -89,16 +89,23 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'applies-uncommitted',
     file: 'src/raft/raft-log.ts',
-    text: 'return Math.min(this.#commit, this.#persisted);',
-    replacement: 'return this.#persisted;',
+    text: 'if (index > this.#commit) return false;',
+    replacement: 'if (index > this.lastIndex) return false;',
+    moreEdits: [
+      {
+        file: 'src/raft/raft-log.ts',
+        text: 'sliceEnd(from, this.#commit + 1, bytesMax)',
+        replacement: 'sliceEnd(from, this.lastIndex + 1, bytesMax)',
+      },
+    ],
     breaks: 'applies, and answers, what is not committed',
   },
   {
     name: 'applies-unsynced',
     file: 'src/raft/raft-log.ts',
-    text: 'return Math.min(this.#commit, this.#persisted);',
-    replacement: 'return this.#commit;',
-    breaks: 'applies what its own log may lose',
+    text: ' && this.#buffer.at(index)?.type === EntryType.EntryNormal;',
+    replacement: ';',
+    breaks: 'applies a membership change that its own log may lose',
   },
   {
     name: 'learners-commit',

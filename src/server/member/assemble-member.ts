@@ -145,14 +145,16 @@ function logParts(
     apply: state.machine.applyPosition,
     backend: state.machine.backendPosition,
   });
-  const stalls = new StallDetector(options, { ...ports, positions });
+  const backlogPosition = () =>
+    raft.appliedIndex < raft.lastIndex ? raft.appliedIndex : undefined;
+  const stalls = new StallDetector(options, { ...ports, positions, backlogPosition });
   const selfCheck: SelfCheck = new SelfCheck(options, {
     raft: engine,
     events,
     ping: () => raft.ping(),
     hasCalls: () => writes.pending > 0 || raft.hasReads,
     diskWaitTicks: () => stalls.waitTicks,
-    isNearLimit: () => false,
+    isNearLimit: () => raft.isNearAheadLimit || state.machine.isNearLimit,
   });
   const transport = ports.connect(
     peerCallbacks({ ...ports, raft, member: state, removal, stalls }, state.snapshots.exchange),

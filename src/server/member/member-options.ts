@@ -31,7 +31,7 @@ import type { MemberState, StateSettings } from './state/member-state.ts';
 import type { FetchPeerVersions } from './tasks/version-monitor.ts';
 
 export type ReplicationBounds = Partial<
-  Pick<RaftOptions, 'appendBytesMax' | 'inflightMessagesMax' | 'readyBytesMax'>
+  Pick<RaftOptions, 'appendBytesMax' | 'inflightMessagesMax' | 'readyBytesMax' | 'aheadBytesMax'>
 >;
 
 /** The settings of a member have the names and meanings that they have in {@link Config}. */

@@ -13,6 +13,7 @@ import type { Row } from '../../v2/index.ts';
 import type { Outcome, RequestKind, RequestOf } from '../apply/requests.ts';
 import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
+import { serverStopped } from '../cluster/server-error.ts';
 import { requestTimeoutMs } from '../config/config.ts';
 import type { MemoryPlan } from '../config/memory-plan.ts';
 import { MemberMeters } from '../meters/member-meters.ts';
@@ -104,6 +105,8 @@ export class Member implements MemberView {
     const restore = stateRestorer(options, storage, {
       ...ports,
       hub,
+      // No entry is applied before the `Member` exists.
+      untilSynced: (index) => started?.raft.wal.untilSynced(index),
       compactions: new CompactionLog({ ...ports, meters: meters.compactions }),
       fatal: (error) => (started ?? ports).fatal(error),
     });
@@ -304,10 +307,14 @@ export class Member implements MemberView {
     writeDbAtStopTimeoutMs = 0,
   }: Partial<Pick<Closing, 'writeDbAtStopTimeoutMs'>> = {}): Promise<void> {
     if (!this.#isStopped) {
-      this.raft.writeCommit();
+      this.raft.wal.writeCommit();
       this.#halt();
     }
     this.spooling.files.closeAll();
+    if (this.#stopping === undefined) {
+      if (this.#hasFailed) this.raft.wal.abort(serverStopped());
+      else this.raft.wal.drain();
+    }
     this.#stopping ??= this.#state.close({ flushes: !this.#hasFailed, writeDbAtStopTimeoutMs });
     return this.#stopping;
   }

@@ -1,10 +1,15 @@
 /**
  * Holds what members tell one another against what is on their disks: a vote, or the answer to an
  * append, must not speak of anything that a power loss could still take back. And what a log has
- * once said to be on disk, the next life has to find there.
+ * once said to be on disk, the next life has to find there. A backend must never hold an entry that
+ * the synced WAL lacks.
  */
+
+import { readU64Be } from '../../../src/base/bytes.ts';
 import type { LogIndex, MemberId, Term } from '../../../src/base/ids.ts';
-import { HardState, type Message, MessageType } from '../../../src/pb/index.ts';
+import { Bucket } from '../../../src/base/ports/backend.ts';
+import { MetaKey } from '../../../src/mvcc/backend/meta.ts';
+import { Entry, HardState, type Message, MessageType, Snapshot } from '../../../src/pb/index.ts';
 import { NO_MEMBER } from '../../../src/raft/index.ts';
 import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 import { visitBatch } from '../../../src/wal/batch.ts';
@@ -17,6 +22,9 @@ interface Durable {
   term: Term;
   vote: MemberId;
   lastIndex: LogIndex;
+  /** The terms of the entries, by index. Those after `lastIndex` are void. */
+  readonly terms: Map<LogIndex, Term>;
+  snapshotIndex: LogIndex;
   /** End of a write in flight that replaces a conflicting tail with a shorter one. */
   truncatedTo?: LogIndex | undefined;
 }
@@ -34,7 +42,8 @@ export class PromiseMonitor {
   started(machine: SimMachine, { member, hardState, entries, snapshot }: OpenedStorage): void {
     const { term, vote } = hardState;
     const lastIndex = entries.at(-1)?.index ?? snapshot.index;
-    const found = { term, vote, lastIndex };
+    const terms = new Map(entries.map((entry) => [entry.index, entry.term]));
+    const found = { term, vote, lastIndex, terms, snapshotIndex: snapshot.index };
     // A machine whose disk was wiped may come back as another member, which has promised nothing.
     const before = this.#members.has(member) ? this.#durable.get(machine) : undefined;
     this.#members.add(member);
@@ -55,11 +64,18 @@ export class PromiseMonitor {
   /** The member is about to hear that `command` is done. */
   logged(machine: SimMachine, command: LogCommand): void {
     const durable = this.#durable.get(machine);
-    if (durable === undefined || command.kind !== 'append') return;
+    if (durable === undefined) return;
+    if (command.kind === 'snapshot')
+      durable.snapshotIndex = Snapshot.decode(command.bytes).metadata.index;
+    if (command.kind !== 'append') return;
     const { batch } = command;
     if (batch.lastIndex > 0) durable.lastIndex = batch.lastIndex;
     if (batch.lastIndex === durable.truncatedTo) durable.truncatedTo = undefined;
     visitBatch(batch, (type, data) => {
+      if (type === RecordType.entry) {
+        const { index, term } = Entry.decode(data);
+        durable.terms.set(index, term);
+      }
       if (type !== RecordType.state) return;
       const { term, vote, commit } = HardState.decode(data);
       durable.term = term;
@@ -69,11 +85,26 @@ export class PromiseMonitor {
     });
   }
 
+  /** To be called after every step (NODE-I1). */
+  checkBackends(): void {
+    for (const [machine, durable] of this.#durable) {
+      if (machine.member === undefined || machine.isForeign || machine.isStopping) continue;
+      const { backend } = machine.process;
+      const counter = (key: Uint8Array): number =>
+        readU64Be(backend.getSync(Bucket.meta, key) ?? new Uint8Array(8), 0);
+      const [index, term] = [counter(MetaKey.consistentIndex), counter(MetaKey.term)];
+      const isLogged = index <= durable.snapshotIndex || durable.terms.get(index) === term;
+      if (isLogged && index <= durable.lastIndex) continue;
+      const text = `${machine.name} has committed ${index}/${term} to its backend`;
+      this.#failed(`ahead of the WAL: ${text}, but its disk has ${held(durable)}`);
+    }
+  }
+
   sends(machine: SimMachine, messages: readonly Message[]): void {
     const durable = this.#durable.get(machine);
     if (durable === undefined) return;
     for (const message of messages) {
-      if (isCovered(message, durable)) continue;
+      if (isCovered(message, durable, machine.member?.raft.committedIndex ?? 0)) continue;
       const { type, index, term, to } = message;
       const said = `${type} to ${to} in term ${term} up to ${index}`;
       this.#failed(`promise: ${machine.name} says ${said}, but its disk has ${held(durable)}`);
@@ -92,12 +123,18 @@ function isKept(before: Durable, found: Durable): boolean {
   return isVoteKept && found.lastIndex >= (before.truncatedTo ?? before.lastIndex);
 }
 
-function isCovered(message: Message, { term, vote, lastIndex }: Durable): boolean {
+function isCovered(
+  message: Message,
+  { term, vote, lastIndex }: Durable,
+  commit: LogIndex,
+): boolean {
   if (message.reject) return true;
   switch (message.type) {
     case MessageType.MsgVoteResp:
       return term > message.term || (term === message.term && vote === message.to);
     case MessageType.MsgAppResp:
+      // Until the term is on disk, an earlier leader can replace any entry that is not committed.
+      if (message.term > term && message.index > commit) return false;
       // A leader of a later term may have replaced the entries before the answer left. Then they
       // were never on a majority: one of it would have had to vote for that leader.
       return message.index <= lastIndex || message.term < term;

@@ -112,6 +112,11 @@ export class SafetyMonitor {
     this.#byId.set(member.raft.id, watched);
     this.#facts.restored(machine.name, applied);
     this.#tap(machine, member);
+    member.events.entryApplied.on((entry) => {
+      // Only a full WAL queue keeps an entry from being appended before it is applied.
+      if (!member.raft.wal.hasRoom && log.get(entry.index)?.term !== entry.term)
+        this.#logged(watched, logEntry(entry, Entry.encode(entry)));
+    });
     this.proposals.observe(machine, member);
     this.#reads.observe(member, {
       voters: () => [watched.voters, votersOf(member)],

@@ -181,6 +181,7 @@ export class SimCluster {
       this.time.runNext();
       await promisesSettled();
       this.monitor.look();
+      this.#promises.checkBackends();
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#steps % STEPS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
     }

@@ -316,6 +316,7 @@ function replicationOf(random: SeededRandom): ReplicationBounds {
     appendBytesMax: 1 + random.below(500),
     inflightMessagesMax: 1 + random.below(8),
     readyBytesMax: 1 + random.below(1000),
+    aheadBytesMax: 1 + random.below(5000),
   };
 }
 

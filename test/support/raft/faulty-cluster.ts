@@ -86,6 +86,7 @@ export class FaultyCluster {
           inflightMessagesMax: 3,
           inflightBytesMax: 200,
           readyBytesMax: 100,
+          aheadBytesMax: (seed % 3) * 200,
           random: seededRandom(seed + Number(id)),
           ...options,
         }),

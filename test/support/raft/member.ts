@@ -40,6 +40,7 @@ const shortest: Random = { below: () => 0 };
 export class Member {
   readonly id: bigint;
   readonly disk: Disk;
+  readonly runsAhead: boolean;
   raft: Raft;
   /** Sent and not collected by the test yet. */
   outbox: Message[] = [];
@@ -60,6 +61,7 @@ export class Member {
   constructor({ disk, voters, learners, random, ...options }: MemberOptions) {
     this.id = options.id;
     this.#options = { ...RAFT_DEFAULTS, preVote: false, checkQuorum: false, ...options };
+    this.runsAhead = this.#options.aheadBytesMax > 0;
     this.#random = random ?? shortest;
     const confState = ConfState.create({
       voters: [...(voters ?? [])],
@@ -142,9 +144,9 @@ export class Member {
     this.raft.applied(batch.at(-1)?.index ?? 0);
   }
 
-  /** Syncs the state machine, as a backend batch does. */
+  /** Syncs the state machine, as a backend batch does: never ahead of the WAL. */
   checkpoint(): void {
-    if (this.raft.isInstalling) return;
+    if (this.raft.isInstalling || this.raft.appliedIndex > this.raft.persistedIndex) return;
     const { appliedIndex: index, confState } = this.raft;
     const term = this.raft.termOf(index) ?? 0;
     this.disk.checkpoint = { index, term, confState, digest: this.digest };

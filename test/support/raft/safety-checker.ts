@@ -3,7 +3,7 @@
  * leaders and reads, and compares every member with that history.
  */
 import assert from 'node:assert/strict';
-import type { Entry } from '../../../src/pb/index.ts';
+import { type Entry, EntryType } from '../../../src/pb/index.ts';
 import type { EntryId } from '../../../src/raft/index.ts';
 import type { Member } from './member.ts';
 
@@ -75,6 +75,8 @@ export class SafetyChecker {
       const known = this.#applied.get(entry.index);
       if (known !== undefined) assert.deepEqual(entry, known, `applied at ${entry.index}`);
       this.#applied.set(entry.index, entry);
+      assert.ok(entry.index <= member.raft.commitIndex, 'RAFT-I3: what is applied is committed');
+      if (member.runsAhead && entry.type === EntryType.EntryNormal) continue;
       assert.ok(entry.index <= member.disk.lastIndex, 'RAFT-I3: what is applied is on disk');
     }
     const { digest, raft } = member;

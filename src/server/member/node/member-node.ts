@@ -8,16 +8,14 @@
 
 import { defined } from '../../../base/assert.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
+import { type Message, MessageType, type SnapshotMetadata } from '../../../pb/index.ts';
 import {
-  type Entry,
-  type HardState,
-  type Message,
-  MessageType,
-  type Snapshot,
-  type SnapshotMetadata,
-} from '../../../pb/index.ts';
-import { NO_MEMBER, type Ready, type SoftState, type VolatileReady } from '../../../raft/index.ts';
-import { encodeBatch, LOG_COMMANDS_MAX, type WalBatch } from '../../../wal/index.ts';
+  NO_MEMBER,
+  RAFT_DEFAULTS,
+  type Ready,
+  type SoftState,
+  type VolatileReady,
+} from '../../../raft/index.ts';
 import { isDataWrite } from '../../apply/requests.ts';
 import { type ServerError, serverStopped } from '../../cluster/server-error.ts';
 import { LateHeartbeatDetector } from '../peers/late-heartbeat-detector.ts';
@@ -26,6 +24,7 @@ import { CommitBroadcastTimer } from './commit-broadcast-timer.ts';
 import { guarded } from './guarded.ts';
 import { MembershipCommit } from './membership-commit.ts';
 import { MessagesAfterPersist } from './messages-after-persist.ts';
+import { NodeWal } from './node-wal.ts';
 import type { MemberNodeOptions, MemberNodePorts } from './ports.ts';
 import { QuickElection } from './quick-election.ts';
 import type { RaftStatusView } from './raft-status-view.ts';
@@ -52,6 +51,7 @@ export class MemberNode {
   /** Monotonic time at which this member learned of the current leader. */
   leaderKnownSinceMs = 0;
   readonly resync: StateResync;
+  readonly wal: NodeWal;
   readonly #ports: MemberNodePorts;
   readonly #options: MemberNodeOptions;
   readonly #quickElection: QuickElection;
@@ -70,15 +70,11 @@ export class MemberNode {
   #mustSendCommit = false;
   #knownLeader: MemberId = NO_MEMBER;
   #leaderLostMs = -Infinity;
-  /**
-   * A HardState in which only the commit index changed, held for the next entries or tick. Writing
-   * each one at once would double the WAL writes and the wake-ups of both threads.
-   */
-  #unwrittenHardState: HardState | undefined;
 
   constructor(options: MemberNodeOptions, ports: MemberNodePorts) {
     this.#ports = ports;
     this.#options = options;
+    this.wal = new NodeWal(ports);
     this.#quickElection = new QuickElection(options, { ...ports, wake: () => this.wake() });
     this.#membership = new MembershipCommit(ports.raft.commitIndex);
     this.#reads = new LinearizableReads(options.requestTimeoutMs, {
@@ -158,6 +154,15 @@ export class MemberNode {
   /** Changes with each completed sync of the WAL; undefined if none is outstanding. */
   get walPosition(): number | undefined {
     return this.#afterPersist.writingAfter;
+  }
+
+  /** Whether more than half of what lets raft receive and apply entries ahead of the WAL is used. */
+  get isNearAheadLimit(): boolean {
+    const { raft, transport } = this.#ports;
+    if (raft.isNearAheadLimit || this.#membership.isSyncing) return true;
+    if (this.isLeader || transport.supportsFailover(raft.leader)) return false;
+    // etcd ignores receipts, and stops at its limit of in-flight appends. Each may hold one entry.
+    return 2 * (raft.lastIndex - raft.persistedIndex) > RAFT_DEFAULTS.inflightMessagesMax;
   }
 
   /** `etcd_server_heartbeat_send_failures_total`. */
@@ -261,7 +266,7 @@ export class MemberNode {
   /** Advances raft's logical clock; called once per heartbeat interval. */
   tick(): void {
     this.#ports.raft.tick();
-    this.writeCommit();
+    this.wal.writeCommit();
     this.wake();
   }
 
@@ -323,9 +328,13 @@ export class MemberNode {
   #advance(): void {
     const { raft } = this.#ports;
     while (this.#hasReady) this.#handle(raft.ready());
-    // With a full WAL queue, heartbeats, reads and a leadership transfer must still proceed.
+    // With a full WAL queue, heartbeats, reads, apply and a leadership transfer must still proceed.
     const volatile = this.#membership.isSyncing ? undefined : raft.volatileReady();
-    if (volatile !== undefined) this.#handleVolatile(volatile);
+    if (volatile !== undefined) {
+      this.#handleVolatile(volatile);
+      // `readyBytesMax` may have left some behind.
+      if (volatile.committedEntries.length > 0) this.wake();
+    }
     this.#commitBroadcast.check();
     this.#applySlice();
     this.resync.check();
@@ -343,35 +352,27 @@ export class MemberNode {
    * Each completed write of a Ready calls `#advance`, which resumes the loop.
    */
   get #hasReady(): boolean {
-    const { raft, log } = this.#ports;
     if (this.#membership.isSyncing) return false;
-    return raft.hasReady() && log.pending < LOG_COMMANDS_MAX / 2;
+    return this.#ports.raft.hasReady() && this.wal.hasRoom;
   }
 
   /** Starts the I/O of one Ready and queues its committed entries. Never waits for the disk. */
   #handle(taken: Ready): void {
-    const { log } = this.#ports;
     const ready = this.#membership.guard(taken);
     const { snapshot } = ready;
-    if (snapshot !== undefined) this.#saveSnapshot(snapshot);
+    // The leader's snapshot supersedes all unapplied entries.
+    if (snapshot !== undefined) this.#committed.clear();
     this.#handleVolatile(ready);
     this.#afterPersist.add(ready, ready.mustSync);
-    // Without `mustSync` only the commit index changed, which raft relearns after a crash.
-    this.#unwrittenHardState = ready.hardState ?? this.#unwrittenHardState;
-    if (ready.mustSync) {
-      const batch = this.#takeBatch(ready.entries);
-      // The WAL does not sync for a commit index alone, so a membership change has to force it.
-      log.append(this.#membership.isSyncing ? { ...batch, mustSync: true } : batch, (error) => {
-        this.#onPersisted(ready.number, error);
-        if (snapshot !== undefined) this.#install(snapshot.metadata);
-      });
-    }
     // A Ready without a write is never reported as persisted: raft would conclude that all earlier
     // Readys are durable, while one of them may still be in flight (NODE-I1).
-    for (const entry of ready.committedEntries) this.#committed.push(entry);
+    this.wal.write(ready, this.#membership.isSyncing, (error) => {
+      this.#onPersisted(ready.number, error);
+      if (snapshot !== undefined) this.#install(snapshot.metadata);
+    });
   }
 
-  #handleVolatile({ softState, messages, readStates }: VolatileReady): void {
+  #handleVolatile({ softState, messages, committedEntries, readStates }: VolatileReady): void {
     if (softState !== undefined) this.#handleSoftState(softState);
     // These do not depend on the write: a leader replicates while it syncs (Raft thesis §10.2.1).
     if (messages.length > 0) {
@@ -382,33 +383,7 @@ export class MemberNode {
       this.#reads.confirmed(readContextId(context), index);
       this.#ports.events.readIndexConfirmed.emit(index);
     }
-  }
-
-  /** Encodes `entries` together with the unwritten HardState, which the caller must now write. */
-  #takeBatch(entries: readonly Entry[]): WalBatch {
-    const state = this.#unwrittenHardState;
-    this.#unwrittenHardState = undefined;
-    return encodeBatch(entries, state);
-  }
-
-  /**
-   * Writes a commit index that no entries have carried to the WAL. Called on every tick and before
-   * a stop, so that the WAL of an idle or stopped member has the current commit index.
-   */
-  writeCommit(): void {
-    const { log, fatal } = this.#ports;
-    if (this.#unwrittenHardState === undefined || log.pending >= LOG_COMMANDS_MAX / 2) return;
-    log.append(this.#takeBatch([]), (error) => {
-      if (error !== undefined && !this.#isStopped) fatal(error);
-    });
-  }
-
-  /** Restarts the WAL at the leader's snapshot, which supersedes all unapplied entries. */
-  #saveSnapshot(snapshot: Snapshot): void {
-    this.#committed.clear();
-    this.#ports.log.saveSnapshot(snapshot, (error) => {
-      if (error !== undefined) this.#ports.fatal(error);
-    });
+    for (const entry of committedEntries) this.#committed.push(entry);
   }
 
   /** Swaps in the snapshot's database. Only valid once the snapshot's Ready is durable. */
@@ -433,6 +408,7 @@ export class MemberNode {
     guarded(() => {
       this.#membership.persisted(number);
       raft.persisted(number);
+      this.wal.synced();
       this.#afterPersist.persisted(number);
       this.#advance();
     }, fatal);

@@ -5,6 +5,9 @@ import { withLastRemovalCommitted } from '../../storage/last-voter.ts';
 import type { OpenedStorage } from '../../storage/open-storage.ts';
 import type { MemberOptions, MemberPorts } from '../member-options.ts';
 
+/** Of the raft log's memory share. Unsynced entries are also held by the WAL queue and the state. */
+const AHEAD_SHARE = 1 / 4;
+
 export function memberRaft(
   { electionTicks, preVote, replication, memory }: MemberOptions,
   storage: OpenedStorage,
@@ -24,6 +27,7 @@ export function memberRaft(
       ...RAFT_DEFAULTS,
       defersCommit: true,
       unappliedBytesMax: memory.shares.requestQueue,
+      aheadBytesMax: AHEAD_SHARE * memory.shares.raftLog,
       ...replication,
       id: storage.member,
       electionTicks,

@@ -5,7 +5,7 @@
  */
 import type { PeerTransport } from '../../../base/ports/peer-transport.ts';
 import type { Message } from '../../../pb/index.ts';
-import type { Ready } from '../../../raft/index.ts';
+import { newestMessages, type Ready } from '../../../raft/index.ts';
 
 interface HeldMessages {
   /** The number of the Ready that must be durable first. */
@@ -43,7 +43,8 @@ export class MessagesAfterPersist {
     if (messages.length === 0) return;
     const last = this.#held.at(-1);
     if (this.#lastWrite <= this.#persisted) this.#transport.send(messages);
-    else if (last?.write === this.#lastWrite) last.messages = supersede(last.messages, messages);
+    else if (last?.write === this.#lastWrite)
+      last.messages = newestMessages([...last.messages, ...messages]);
     else this.#held.push({ write: this.#lastWrite, messages });
   }
 
@@ -57,12 +58,4 @@ export class MessagesAfterPersist {
     }
     if (due.length > 0) this.#transport.send(due);
   }
-}
-
-/** Drops repeated responses, which would otherwise pile up for as long as a write hangs. */
-function supersede(older: readonly Message[], newer: readonly Message[]): Message[] {
-  const kept = older.filter(
-    (old) => !newer.some(({ type, to }) => type === old.type && to === old.to),
-  );
-  return [...kept, ...newer];
 }

@@ -6,8 +6,8 @@
  * 3. The follower applies entries up to exactly that index, then swaps the backend (`check`).
  *
  * The applied index is the same before and after the swap, so raft is not involved and the member
- * keeps voting and acknowledging entries. The WAL already holds that index, so no crash can leave
- * the backend ahead of the WAL.
+ * keeps voting and acknowledging entries. The swap waits until the WAL has synced that index, so
+ * no crash can leave the backend ahead of the WAL.
  */
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import { Message, MessageType, Snapshot, type SnapshotMetadata } from '../../../pb/index.ts';
@@ -87,6 +87,7 @@ export class StateResync {
       return end();
     // An entry that began before applying was paused may still advance the applied index.
     if (raft.appliedIndex < target.index || !entries().hasRoom) return;
+    if (raft.persistedIndex < target.index) return;
     this.#phase = { name: 'installing' };
     states.install(target, end);
   }

@@ -144,15 +144,15 @@ export function peerCallbacks(
     readonly raft: MemberNode;
     readonly member: { readonly cluster: Cluster };
     readonly removal: Removal;
-    readonly stalls: Pick<StallDetector, 'stall'>;
+    readonly stalls: Pick<StallDetector, 'blocksApply'>;
     readonly fatal: (error: unknown) => void;
   },
   snapshots: SnapshotExchange<Message>,
 ): PeerCallbacks {
   const guard = (event: () => void): void => guarded(event, fatal);
-  // A follower with a working WAL and a hung backend would keep all further entries in memory.
+  // A follower that cannot apply would keep all further entries in memory.
   const acceptable = (messages: readonly Message[]): readonly Message[] =>
-    stalls.stall?.stage === 'apply' && raft.status.isLogFull
+    stalls.blocksApply && raft.status.isLogFull
       ? messages.filter(({ type }) => type !== MessageType.MsgApp)
       : messages;
   return {

@@ -36,6 +36,8 @@ export interface StallDetectorOptions {
 
 export interface StallDetectorPorts {
   readonly positions: () => Readonly<Record<Stage, StagePosition>>;
+  /** The applied index; undefined if the raft log has no later entry. */
+  readonly backlogPosition: () => StagePosition;
   readonly conditions: HealthConditions;
   readonly logger: Logger;
 }
@@ -53,6 +55,9 @@ export class StallDetector {
   /** The longest wait at each of the recent ticks. */
   readonly #recentTicks: number[] = [];
   #untilLogMs = 0;
+  #backlogPosition: StagePosition;
+  /** Whether entries have waited since the previous tick, and none was applied. */
+  #isBacklogStuck = false;
 
   constructor(options: StallDetectorOptions, ports: StallDetectorPorts) {
     this.#options = options;
@@ -75,14 +80,18 @@ export class StallDetector {
     return this.#recentTicks.at(-1) ?? 0;
   }
 
-  /** Whether committed entries cannot be applied. */
+  /** Whether a stall keeps entries from being applied. Apply can run ahead of a stalled WAL. */
   get blocksApply(): boolean {
-    return this.stall !== undefined && this.stall.stage !== 'backend';
+    const stage = this.stall?.stage;
+    return stage === 'apply' || (stage === 'WAL' && this.#isBacklogStuck);
   }
 
   /** To be called at each tick of raft. */
   tick(): void {
     const { electionTicks, heartbeatIntervalMs } = this.#options;
+    const backlog = this.#ports.backlogPosition();
+    this.#isBacklogStuck = backlog !== undefined && backlog === this.#backlogPosition;
+    this.#backlogPosition = backlog;
     const positions = this.#ports.positions();
     for (const wait of this.#waits) {
       const position = positions[wait.stage];

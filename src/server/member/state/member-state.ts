@@ -13,6 +13,7 @@ import {
   STORE_OPTIONS_DEFAULT,
   Store,
   type StoreOptions,
+  type UntilSynced,
   ValueCache,
   WriteBuffer,
 } from '../../../mvcc/index.ts';
@@ -51,6 +52,8 @@ export interface MemberStatePorts {
   /** The watch hub, notified of every key change. The caller attaches it to the restored store. */
   readonly hub: ChangeSink;
   readonly responses?: ResponseRoom | undefined;
+  /** Delays each backend commit. Offline tools have no WAL to wait for. */
+  readonly untilSynced?: UntilSynced;
   /** Auth tokens. They survive when a received snapshot replaces the state. */
   readonly tokens: Tokens;
   /** The state being replaced, if any. Its counters carry over, so that metrics never decrease. */
@@ -79,11 +82,12 @@ export async function restoreMemberState(
 ): Promise<MemberState> {
   const { backend, previous } = ports;
   const { memory = MEMORY_PLAN_DEFAULT } = options;
-  const buffer = new WriteBuffer(meta, backend, {
+  const bounds = {
     ...options,
     batchBytesMax: memory.shares.writeBuffer,
     keptBytesMax: memory.shares.writeBuffer,
-  });
+  };
+  const buffer = new WriteBuffer(meta, backend, bounds, ports.untilSynced);
   const { leaseTtlSMin: ttlSMin, leaseCheckpoints: checkpoints } = options;
   const index = new KeyIndex();
   const keyOf = (slot: number): Uint8Array => index.key(slot);

@@ -82,22 +82,28 @@ export class StateMachine implements EntrySink {
     return !this.state.buffer.isBlocked && !this.#isPrefetching && this.#suspended === undefined;
   }
 
+  /** Whether a commit is in flight, and more than half of the space for further entries is used. */
+  get isNearLimit(): boolean {
+    return this.state.buffer.isHalfBlocked;
+  }
+
   /**
    * Changes whenever apply makes progress; undefined unless apply is waiting for the disk. That
    * excludes a suspended entry, whose wait for a spool is bounded.
    */
   get applyPosition(): number | undefined {
     const { buffer, store } = this.state;
-    const { appliedIndex, commitIndex } = this.#ports.raft;
+    const { appliedIndex, commitIndex, persistedIndex } = this.#ports.raft;
     if (this.hasRoom || this.#suspended !== undefined || appliedIndex === commitIndex)
       return undefined;
-    return appliedIndex + buffer.bytesFlushed + store.prefetchedValues;
+    const walProgress = buffer.isAwaitingWal ? persistedIndex : 0;
+    return appliedIndex + buffer.bytesFlushed + store.prefetchedValues + walProgress;
   }
 
-  /** Changes with each completed backend commit; undefined if none is in flight. */
+  /** Changes with each completed backend commit; undefined if none is being written. */
   get backendPosition(): number | undefined {
     const { buffer } = this.state;
-    return buffer.isCommitting ? buffer.bytesFlushed : undefined;
+    return buffer.isCommitting && !buffer.isAwaitingWal ? buffer.bytesFlushed : undefined;
   }
 
   prefetch(entries: readonly Entry[], start: number, end: number): number {

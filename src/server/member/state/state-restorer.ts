@@ -5,7 +5,7 @@ import type { ClusterId, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import { WatchHub, type WatchHubOptions } from '../../../mvcc/index.ts';
+import { type UntilSynced, WatchHub, type WatchHubOptions } from '../../../mvcc/index.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import type { OpenedStorage } from '../../storage/open-storage.ts';
 import type { OpenState } from '../../storage/recover-state.ts';
@@ -34,6 +34,7 @@ export interface StateRestorerPorts {
   /** Is notified of every key change, and outlives snapshot installs. */
   readonly hub: WatchHub;
   readonly responses?: MemberStatePorts['responses'];
+  readonly untilSynced: UntilSynced;
   readonly fatal: (error: unknown) => void;
 }
 

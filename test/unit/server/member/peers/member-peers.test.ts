@@ -217,19 +217,16 @@ describe('member peers', () => {
 describe('transport events', () => {
   it('NODE-I35: appends are dropped while apply is stalled and the raft log is full', () => {
     const types = [MessageType.MsgApp, MessageType.MsgHeartbeat];
-    const delivered = (stall: object | undefined, isLogFull: boolean) => {
+    const delivered = (blocksApply: boolean, isLogFull: boolean) => {
       let seen: Message[] = [];
       const raft = { status: { isLogFull }, received: (messages: Message[]) => (seen = messages) };
-      peerCallbacks({ raft, stalls: { stall } } as never, {} as never).events.received(
+      peerCallbacks({ raft, stalls: { blocksApply } } as never, {} as never).events.received(
         types.map((type) => Message.create({ type })),
       );
       return seen.map(({ type }) => type);
     };
-    assert.deepEqual(delivered({ stage: 'apply' }, true), [MessageType.MsgHeartbeat]);
-    assert.deepEqual(
-      [delivered({ stage: 'apply' }, false), delivered(undefined, true)],
-      [types, types],
-    );
+    assert.deepEqual(delivered(true, true), [MessageType.MsgHeartbeat]);
+    assert.deepEqual([delivered(true, false), delivered(false, true)], [types, types]);
   });
 
   it('events are passed to the member; an exception in a handler is fatal', () => {

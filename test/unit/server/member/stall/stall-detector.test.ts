@@ -4,14 +4,14 @@ import type { HealthConditions } from '../../../../../src/server/member/health-c
 import { StallDetector } from '../../../../../src/server/member/stall/stall-detector.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
-function setUp() {
+function setUp(backlogPosition: () => number | undefined = () => 1) {
   let busy = {};
   const conditions: HealthConditions = {};
   const logger = new RecordingLogger();
   const positions = () => ({ WAL: undefined, apply: undefined, backend: undefined, ...busy });
   const detector = new StallDetector(
     { heartbeatIntervalMs: 100, electionTicks: 10 },
-    { positions, conditions, logger },
+    { positions, backlogPosition, conditions, logger },
   );
   const tick = (count: number, stages = {}) => {
     busy = stages;
@@ -41,6 +41,15 @@ describe('stall detector', () => {
       assert.equal(tick(1, { [stage]: 6 }), undefined);
     });
   }
+
+  it('a stalled WAL does not block apply while entries are applied, or none waits', () => {
+    let applied = 0;
+    for (const backlogPosition of [() => applied++, () => undefined]) {
+      const { detector, tick } = setUp(backlogPosition);
+      assert.equal(tick(11, { WAL: 5 }), 'WAL has made no progress for 1s');
+      assert.equal(detector.blocksApply, false);
+    }
+  });
 
   it('logs a stall every five seconds, and its end', () => {
     const { logger, tick } = setUp();

@@ -23,7 +23,10 @@ const WAIT_MS = 20_000;
 async function start(founders = 3, leaseCheckpoints?: 'scheduled') {
   const sim = new SimCluster(
     new SeededRandom(1),
-    { founders, members: { ...OPTIONS_DEFAULT, leaseCheckpoints } },
+    {
+      founders,
+      members: { ...OPTIONS_DEFAULT, leaseCheckpoints, replication: { aheadBytesMax: 1 } },
+    },
     { events: { applied: () => {}, snapshotSaved: () => {}, ended: () => {} } },
   );
   sim.found(() => ({ rate: 1, wallOffsetMs: 0 }));
@@ -40,7 +43,7 @@ async function start(founders = 3, leaseCheckpoints?: 'scheduled') {
   return { sim, leader, follower, other };
 }
 
-/** Hangs the leader's WAL during a put, which the followers commit without it. */
+/** Hangs the leader's WAL during a put, which the followers commit and the leader cannot apply. */
 async function hangWal(sim: SimCluster, leader: SimMachine): Promise<void> {
   const { member } = leader.process;
   leader.hangDisk(true);

@@ -1,0 +1,118 @@
+/**
+ * The Ready loop's use of the WAL, and the owner of the rule that nothing durable gets ahead of it
+ * (NODE-I1). Entries may be applied before they are synced, so every backend commit first waits for
+ * {@link NodeWal.untilSynced}. Log snapshots, exports, snapshots for peers, compaction and
+ * defragmentation all work from committed batches, and so inherit the rule.
+ */
+import type { LogIndex } from '../../../base/ids.ts';
+import type { Entry, HardState } from '../../../pb/index.ts';
+import type { Ready } from '../../../raft/index.ts';
+import { encodeBatch, LOG_COMMANDS_MAX, type LogDone, type WalBatch } from '../../../wal/index.ts';
+import type { MemberNodePorts } from './ports.ts';
+
+type NodeWalPorts = Pick<MemberNodePorts, 'raft' | 'log' | 'fatal'>;
+
+interface Waiter {
+  readonly index: LogIndex;
+  readonly resolve: () => void;
+  readonly reject: (error: Error) => void;
+}
+
+export class NodeWal {
+  readonly #ports: NodeWalPorts;
+  /** At most one for each write buffer. */
+  readonly #waiters: Waiter[] = [];
+  /**
+   * A HardState in which only the commit index changed, held for the next entries or tick. Writing
+   * each one at once would double the WAL writes and the wake-ups of both threads.
+   */
+  #unwrittenHardState: HardState | undefined;
+  /** The index that {@link drain} has synced. Raft learns of no write after the node has stopped. */
+  #drainedIndex: LogIndex = 0;
+  #failure: Error | undefined;
+
+  constructor(ports: NodeWalPorts) {
+    this.#ports = ports;
+  }
+
+  /** Backpressure: false while the WAL writer's queue is half full. */
+  get hasRoom(): boolean {
+    return this.#ports.log.pending < LOG_COMMANDS_MAX / 2;
+  }
+
+  /** Not cached: raft lowers it when a new leader overwrites synced entries. */
+  get #syncedIndex(): LogIndex {
+    return Math.max(this.#ports.raft.persistedIndex, this.#drainedIndex);
+  }
+
+  /**
+   * Starts the write of `ready`, and calls `done` when it is durable. Without `mustSync` only the
+   * commit index changed, which raft relearns after a crash: nothing is written, and `done` is not
+   * called. `isForced` syncs even a commit index alone.
+   */
+  write(ready: Ready, isForced: boolean, done: LogDone): void {
+    const { log, fatal } = this.#ports;
+    if (ready.snapshot !== undefined) {
+      log.saveSnapshot(ready.snapshot, (error) => {
+        if (error !== undefined) fatal(error);
+      });
+    }
+    this.#unwrittenHardState = ready.hardState ?? this.#unwrittenHardState;
+    if (!ready.mustSync && !isForced) return;
+    const batch = this.#takeBatch(ready.entries);
+    log.append(isForced ? { ...batch, mustSync: true } : batch, done);
+  }
+
+  /**
+   * Writes a commit index that no entries have carried to the WAL. Called on every tick and before
+   * a stop, so that the WAL of an idle or stopped member has the current commit index.
+   */
+  writeCommit(): void {
+    const { log, fatal } = this.#ports;
+    if (this.#unwrittenHardState === undefined || !this.hasRoom) return;
+    log.append(this.#takeBatch([]), (error) => {
+      if (error !== undefined) fatal(error);
+    });
+  }
+
+  /** Resolves when the committed entry `index` is synced; undefined if it already is. */
+  untilSynced(index: LogIndex): Promise<void> | undefined {
+    if (index <= this.#syncedIndex) return undefined;
+    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+    return new Promise((resolve, reject) => this.#waiters.push({ index, resolve, reject }));
+  }
+
+  /** To be called after raft has been told of a completed write. */
+  synced(): void {
+    if (this.#waiters.length === 0) return;
+    for (const waiter of this.#waiters.splice(0)) {
+      if (waiter.index <= this.#syncedIndex) waiter.resolve();
+      else this.#waiters.push(waiter);
+    }
+  }
+
+  /** After the node has stopped: syncs all that may be applied, for the last backend commit. */
+  drain(): void {
+    const { raft } = this.#ports;
+    const { commitIndex } = raft;
+    if (commitIndex <= raft.persistedIndex) return;
+    this.write(raft.ready(), true, (error) => {
+      if (error !== undefined) return this.abort(error);
+      this.#drainedIndex = commitIndex;
+      this.synced();
+    });
+  }
+
+  /** After the node has stopped: fails every wait for an entry that is not synced. */
+  abort(error: Error): void {
+    this.#failure = error;
+    for (const { reject } of this.#waiters.splice(0)) reject(error);
+  }
+
+  /** Encodes `entries` together with the unwritten HardState, which the caller must now write. */
+  #takeBatch(entries: readonly Entry[]): WalBatch {
+    const state = this.#unwrittenHardState;
+    this.#unwrittenHardState = undefined;
+    return encodeBatch(entries, state);
+  }
+}
