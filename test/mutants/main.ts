@@ -65,11 +65,12 @@ async function passesWithoutMutant(mutant: Mutant, { seed }: Failure): Promise<b
 }
 
 function seedsOf(
-  { isAboutAuth, isAboutFailover, isAboutLiveness, needsOperator }: Mutant,
+  { isAboutAuth, isAboutFailover, isAboutLiveness, isAboutRedirection, needsOperator }: Mutant,
   first: number,
   end: number,
 ): Seeds {
   if (isAboutFailover === true) return { from: first, to: end, kind: 'failover' };
+  if (isAboutRedirection === true) return { from: first, to: end, kind: 'redirect' };
   if (isAboutLiveness === true) return { from: first, to: end, kind: 'liveness' };
   const kind = isAboutAuth === true ? 'auth' : 'plain';
   return { from: first, to: end, kind: needsOperator === true ? 'operator' : kind };

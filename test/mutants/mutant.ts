@@ -30,6 +30,8 @@ export interface Mutant extends Edit {
   readonly isAboutLiveness?: boolean;
   /** It shows in runs in which leaders fail with writes in flight. */
   readonly isAboutFailover?: boolean;
+  /** It shows in runs whose clients rotate over all members. */
+  readonly isAboutRedirection?: boolean;
   /** It shows in this test instead of a simulation. */
   readonly test?: MutantTest;
 }

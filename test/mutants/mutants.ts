@@ -4,6 +4,7 @@ import { FAILOVER_MUTANTS } from './failover-mutants.ts';
 import { LIVENESS_MUTANTS } from './liveness-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
+import { REDIRECT_MUTANTS } from './redirect-mutants.ts';
 import { REPAIR_MUTANTS } from './repair-mutants.ts';
 import { STATE_MUTANTS } from './state-mutants.ts';
 import { SYNC_MUTANTS } from './sync-mutants.ts';
@@ -20,4 +21,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...BACKUP_MUTANTS,
   ...LIVENESS_MUTANTS,
   ...FAILOVER_MUTANTS,
+  ...REDIRECT_MUTANTS,
 ];

@@ -17,7 +17,7 @@ export interface Seeds {
   readonly from: number;
   /** Not among them. */
   readonly to: number;
-  readonly kind: 'plain' | 'auth' | 'operator' | 'liveness' | 'failover';
+  readonly kind: 'plain' | 'auth' | 'operator' | 'liveness' | 'failover' | 'redirect';
 }
 
 /** The first failure of the build in `folder`; undefined when all seeds pass. */

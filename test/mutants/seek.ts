@@ -7,6 +7,7 @@ import { simulateOperator } from '../sim/cluster/operator-simulation.ts';
 import { simulate } from '../sim/cluster/simulation.ts';
 import { simulateFailover } from '../sim/failover/failover-simulation.ts';
 import { simulateLiveness } from '../sim/liveness/liveness-simulation.ts';
+import { simulateRedirection } from '../sim/redirect/redirect-simulation.ts';
 
 /** What the parent is told. */
 export type SeekReport =
@@ -19,6 +20,7 @@ const RUNS = new Map([
   ['operator', simulateOperator],
   ['liveness', simulateLiveness],
   ['failover', simulateFailover],
+  ['redirect', simulateRedirection],
 ]);
 const run = RUNS.get(process.argv[4] ?? '') ?? simulate;
 

@@ -8,6 +8,7 @@ import { simulateSelfHealing } from './cluster/self-healing-simulation.ts';
 import { simulate } from './cluster/simulation.ts';
 import { simulateFailover } from './failover/failover-simulation.ts';
 import { simulateLiveness } from './liveness/liveness-simulation.ts';
+import { simulateRedirection } from './redirect/redirect-simulation.ts';
 
 const { values } = parseArgs({
   options: {
@@ -22,6 +23,7 @@ const { values } = parseArgs({
     operator: { type: 'boolean', default: false },
     liveness: { type: 'boolean', default: false },
     failover: { type: 'boolean', default: false },
+    redirect: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
   },
@@ -39,6 +41,7 @@ if (values['self-healing']) run = simulateSelfHealing;
 if (values.operator) run = simulateOperator;
 if (values.liveness) run = simulateLiveness;
 if (values.failover) run = simulateFailover;
+if (values.redirect) run = simulateRedirection;
 
 /** Of the seed that runs now: what nobody catches must name it. */
 let current = first;
@@ -58,7 +61,9 @@ for (let seed = first; seed < first + count; seed++) {
     if (count === 1) console.log(`seed ${seed}: trace ${report.digest}`);
   } catch (error) {
     failures.push(seed);
-    const kind = (['compare', 'auth', 'self-healing', 'operator', 'liveness', 'failover'] as const)
+    const kind = (
+      ['compare', 'auth', 'self-healing', 'operator', 'liveness', 'failover', 'redirect'] as const
+    )
       .map((name) => (values[name] ? ` --${name}` : ''))
       .join('');
     console.error(

@@ -36,6 +36,7 @@ export type CallOutcome =
   | { readonly kind: 'refused' };
 
 export interface StreamListener {
+  readonly headers?: WireCall['headers'];
   message(bytes: Uint8Array): void;
   /** Called once, when nothing comes any more. */
   ended(failure: RpcFailure | undefined): void;
@@ -110,6 +111,7 @@ export class ClientConnection {
     this.#toServer((serving) => {
       const window = 1 + this.#network.random.below(STREAM_WINDOW_MAX);
       call = new RemoteBidiCall(window, {
+        headers: listener.headers,
         message: (bytes) => {
           this.#toClient(() => {
             if (!this.#streams.has(listener)) return;
@@ -208,7 +210,7 @@ export class ClientConnection {
   }
 
   #serve(call: FakeUnaryCall | FakeBidiCall, handle: () => void): void {
-    this.#served.add(call);
+    this.#served.add(Object.assign(call, { peer: `${this.#client.name}:1` }));
     try {
       handle();
     } catch (error) {
@@ -249,7 +251,7 @@ class RemoteBidiCall extends FakeBidiCall {
 
   /** `window`: so many messages on their way are too many, until the client has got one of them. */
   constructor(window: number, listener: StreamListener) {
-    super();
+    super(listener.headers);
     this.sendMax = window;
     this.#listener = listener;
   }

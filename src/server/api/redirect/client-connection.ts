@@ -6,6 +6,8 @@
 
 /** With three endpoints, one retry in three comes back by chance, and this many in a row hardly ever. */
 const RETURNS_MAX = 12;
+/** Fewer strand a connection again, since a call has only 100 attempts for all members together. */
+const RETURNS_AGAIN_MAX = 4;
 /** Deadlines are compared at this resolution. */
 const DEADLINE_STEP_MS = 100;
 /** Returns must span this time, which equal calls that have the same deadline by chance do not. */
@@ -57,11 +59,12 @@ export class ClientConnection {
         : `${content} ${Math.floor((nowMs + timeoutMs) / DEADLINE_STEP_MS)}`;
     const forgetMs =
       nowMs + REMEMBERED_MS[timeoutMs === undefined ? 'withoutDeadline' : 'withDeadline'];
+    const returnsMax = this.#firstStrandedMs === undefined ? RETURNS_MAX : RETURNS_AGAIN_MAX;
     const rejected = this.#rejected.get(key);
     if (rejected === undefined) {
       if (this.#rejected.size < REMEMBERED_MAX)
         this.#rejected.set(key, { firstMs: nowMs, returns: 0, forgetMs });
-    } else if (++rejected.returns >= RETURNS_MAX && nowMs - rejected.firstMs >= RETURNS_MS_MIN) {
+    } else if (++rejected.returns >= returnsMax && nowMs - rejected.firstMs >= RETURNS_MS_MIN) {
       this.#strand(nowMs);
       return false;
     } else rejected.forgetMs = forgetMs;

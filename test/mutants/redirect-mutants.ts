@@ -1,0 +1,86 @@
+/** The conditions of decision 0026: when a member redirects, and which calls. */
+import type { Mutant } from './mutant.ts';
+
+const WRITES = 'src/server/member/writes/writes.ts';
+const PROBES = 'src/server/member/redirection/peer-probes.ts';
+const CONNECTION = 'src/server/api/redirect/client-connection.ts';
+const REDIRECTOR = 'src/server/api/redirect/redirector.ts';
+
+const MUTANTS: readonly Mutant[] = [
+  {
+    name: 'redirects-sent-writes',
+    file: WRITES,
+    text: "for (const write of this.#queue) {\n      const isUnsent = write.state === 'queued' || write.state === 'lost';",
+    replacement:
+      "for (const write of [...this.#waiters]) {\n      const isUnsent = write.state !== 'done';",
+    breaks: 'a write that has left is rejected, and its retry applies it a second time',
+  },
+  {
+    name: 'proposes-redirected',
+    file: WRITES,
+    text: 'matches(write.call)) this.#fail(write, error);',
+    replacement: 'matches(write.call)) write.done({ error });',
+    breaks: 'a rejected write stays in the queue, and is proposed when the link is back',
+  },
+  {
+    name: 'forwards-into-silence',
+    file: WRITES,
+    text: '!ports.isCutOff()',
+    replacement: 'true',
+    breaks: 'writes enter a dead link until the election timeout',
+  },
+  {
+    name: 'keeps-waiting-reads',
+    file: REDIRECTOR,
+    text: 'raft.rejectReads(leaves, error);',
+    replacement: '',
+    breaks: 'the reads from before the redirection time out',
+  },
+  {
+    name: 'keeps-watches',
+    file: REDIRECTOR,
+    text: 'watch.redirect();',
+    replacement: '',
+    breaks: 'the watches of a member that is cut off stay silent',
+  },
+  {
+    name: 'keeps-keep-alives',
+    file: REDIRECTOR,
+    text: "this.#applies('lease')",
+    replacement: 'false',
+    breaks: 'a lease expires, since its keep-alive stream stays at a member that is cut off',
+  },
+  {
+    name: 'redirects-unconfirmed',
+    file: PROBES,
+    text: "isQuorum('silent') || isQuorum('refused')",
+    replacement: 'true',
+    breaks: 'the followers of a paused leader send their clients to it',
+  },
+  {
+    name: 'redirects-to-equally-slow',
+    file: PROBES,
+    text: 'WAIT_RATIO_MIN * Math.max(ticks, delayTicks) <= trouble.ticks',
+    replacement: 'true',
+    breaks: 'all members redirect when all disks hang',
+  },
+  {
+    name: 'never-stranded',
+    file: CONNECTION,
+    text: '++rejected.returns >= returnsMax',
+    replacement: 'false',
+    breaks: 'a client with one endpoint retries until it has no attempts left',
+  },
+  {
+    name: 'ends-all-watches-at-once',
+    file: CONNECTION,
+    text: 'if (nowMs < this.#watchesDueMs) return false;',
+    replacement: '',
+    breaks: 'the watches of a client with one endpoint are ended again and again',
+  },
+];
+
+export const REDIRECT_MUTANTS: readonly Mutant[] = MUTANTS.map((mutant) => ({
+  ...mutant,
+  isAboutRedirection: true,
+}));
