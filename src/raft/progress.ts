@@ -39,6 +39,8 @@ export class Progress {
    * committed.
    */
   #proposedIndex: LogIndex = 0;
+  /** In `replicate`: the index of the latest receipt, or 0. */
+  #receivedIndex: LogIndex = 0;
 
   /**
    * `next` starts as a guess: the leader assumes that the follower's log ends where its own does.
@@ -141,6 +143,7 @@ export class Progress {
       this.#window.mergeTo(index);
       this.#isFlowPaused = this.#window.isFull;
     }
+    if (this.#state === 'replicate') this.#receivedIndex = Math.min(index, this.#next - 1);
   }
 
   /**
@@ -151,7 +154,7 @@ export class Progress {
     switch (this.#state) {
       case 'replicate':
         if (rejected <= this.#match) return false;
-        this.#resetState('probe', this.#match + 1);
+        this.#becomeProbe();
         return true;
       case 'probe':
         if (rejected !== this.#next - 1) return false;
@@ -175,7 +178,12 @@ export class Progress {
    * too.
    */
   reportUnreachable(): void {
-    if (this.#state === 'replicate') this.#resetState('probe', this.#match + 1);
+    if (this.#state === 'replicate') this.#becomeProbe();
+  }
+
+  /** During a long hang of the follower's WAL, the entries after `match` may be compacted. */
+  #becomeProbe(): void {
+    this.#resetState('probe', Math.max(this.#match, this.#receivedIndex) + 1);
   }
 
   /** Records that a snapshot at `index` is in flight. */
@@ -211,6 +219,7 @@ export class Progress {
     this.#next = next;
     this.#isFlowPaused = false;
     this.#hasProbed = false;
+    this.#receivedIndex = 0;
     this.#window.clear();
     this.#sentCommit = Math.min(this.#sentCommit, next - 1);
     this.checkInvariants();
