@@ -300,7 +300,7 @@ export class Member implements MemberView {
 
   /**
    * Stops raft, flushes the applied state and closes all files. Rejects if the backend or the WAL
-   * cannot be written; acknowledged writes are already in the WAL, and are not lost. A positive
+   * cannot be written; acknowledged writes are in the WALs of a quorum, and are not lost. A positive
    * `writeDbAtStopTimeoutMs` also writes `member/snap/db` for etcd, within that time.
    */
   stop({
