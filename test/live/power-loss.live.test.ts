@@ -34,11 +34,20 @@ class Rack {
   #serial = 0;
   #clients: Promise<unknown> | undefined;
 
-  static async start(t: TestContext, size: number, flags: string[] = []): Promise<Rack> {
+  /** `walDisk` holds the WAL of the first member, and belongs to the rack from then on. */
+  static async start(
+    t: TestContext,
+    size: number,
+    flags: string[] = [],
+    walDisk?: FreezableDisk,
+  ): Promise<Rack> {
     const disks = Array.from({ length: size }, () => new FreezableDisk());
     const folders = disks.map(({ folder }) => folder);
-    const starting = LiveCluster.start(size, { folders, flags: [...FLAGS, ...flags] });
+    if (walDisk !== undefined) disks.push(walDisk);
+    const memberFlags = [walDisk === undefined ? [] : [`--wal-dir=${walDisk.folder}/wal`]];
+    const starting = LiveCluster.start(size, { folders, memberFlags, flags: [...FLAGS, ...flags] });
     t.after(async () => {
+      walDisk?.thaw();
       await starting.then((cluster) => cluster.dispose()).catch(() => undefined);
       for (const disk of disks) disk.dispose();
     });
@@ -63,6 +72,7 @@ class Rack {
   async cut(): Promise<void> {
     for (const member of this.members) member.signal('SIGSTOP');
     for (const disk of this.#disks) disk.cutPower();
+    for (const disk of this.#disks) disk.thaw();
     for (const member of this.members) await member.kill();
     await this.#clients;
     for (const disk of this.#disks) disk.powerOn();
@@ -151,6 +161,26 @@ describe(`power loss (SEED=${SEED})`, { skip: freezableDiskSkipReason() }, () =>
     t.diagnostic(
       `${CUTS} cuts, ${interrupted} within a snapshot install, ${rack.puts} acknowledged puts`,
     );
+  });
+
+  it('three members lose no acknowledged write to power cuts while one is ahead of its hung WAL', async (t) => {
+    const walDisk = new FreezableDisk();
+    const rack = await Rack.start(t, 3, [], walDisk);
+    const [ahead] = rack.members as [MemberProcess];
+    for (let cut = 0; cut < CUTS; cut++) {
+      await rack.load();
+      // Its backend is on another disk, and could take the puts that it acknowledges from now on.
+      walDisk.freeze();
+      const puts = rack.puts + 20;
+      await until('puts are acknowledged during the hang', () => rack.puts > puts);
+      await until('the WAL is stalled', () => ahead.log.includes('"stage":"WAL"'));
+      if (cut % 3 === 1) ahead.signal('SIGTERM');
+      if (cut % 3 === 2) walDisk.thaw();
+      await sleep(rack.random.below(300));
+      await rack.cut();
+      await rack.verify();
+    }
+    t.diagnostic(`${CUTS} cuts, ${rack.puts} acknowledged puts`);
   });
 
   it('control: with --unsafe-no-fsync, a power cut does lose writes', async (t) => {

@@ -1,3 +1,4 @@
+import { AHEAD_MUTANTS } from './ahead-mutants.ts';
 import { BACKUP_MUTANTS } from './backup-mutants.ts';
 import { DISK_MUTANTS } from './disk-mutants.ts';
 import { FAILOVER_MUTANTS } from './failover-mutants.ts';
@@ -15,6 +16,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...RAFT_MUTANTS,
   ...DISK_MUTANTS,
   ...SYNC_MUTANTS,
+  ...AHEAD_MUTANTS,
   ...STATE_MUTANTS,
   ...REPAIR_MUTANTS,
   ...UNDO_MUTANTS,

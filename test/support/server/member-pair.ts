@@ -137,6 +137,7 @@ export class PairMember {
   #loseConnection: () => void = () => undefined;
   #backends: MemoryBackend[] = [];
   #member: Member | undefined;
+  #log: SimLogWriter | undefined;
   #table: ServiceTable = new Map();
 
   constructor(pair: MemberPair, identity: typeof LEADER) {
@@ -147,6 +148,10 @@ export class PairMember {
 
   get member(): Member {
     return defined(this.#member, 'the member runs');
+  }
+
+  get log(): SimLogWriter {
+    return defined(this.#log, 'the log is open');
   }
 
   /** The backend that it was started on. */
@@ -204,6 +209,7 @@ export class PairMember {
       segmentBytes: 8192,
     });
     const log = new SimLogWriter({ session, scheduler: life, random, onPowerLoss });
+    this.#log = log;
     const initialMembers = this.identity === LEADER ? [LEADER] : undefined;
     const begun = opened.isNew ? bootstrap(opened, { ...identity, initialMembers }, log) : opened;
     const storage = await this.#pair.settled(Promise.resolve(begun));
