@@ -25,6 +25,7 @@ interface Durable {
   /** The terms of the entries, by index. Those after `lastIndex` are void. */
   readonly terms: Map<LogIndex, Term>;
   snapshotIndex: LogIndex;
+  checkedCalls?: number;
   /** End of a write in flight that replaces a conflicting tail with a shorter one. */
   truncatedTo?: LogIndex | undefined;
 }
@@ -89,6 +90,9 @@ export class PromiseMonitor {
   checkBackends(): void {
     for (const [machine, durable] of this.#durable) {
       if (machine.member === undefined || machine.isForeign || machine.isStopping) continue;
+      // Each commit counts as a disk call.
+      if (machine.disks.files.calls === durable.checkedCalls) continue;
+      durable.checkedCalls = machine.disks.files.calls;
       const { backend } = machine.process;
       const counter = (key: Uint8Array): number =>
         readU64Be(backend.getSync(Bucket.meta, key) ?? new Uint8Array(8), 0);

@@ -72,18 +72,16 @@ describe('a member whose WAL hangs', () => {
     });
   }
 
-  it('NODE-I1: a new leader overwrites synced entries -> the backend waits for the new ones', async () => {
+  it('NODE-I1: a new leader overwrites synced entries -> the backend waits for the new ones', async (t) => {
     const { sim, leader } = await start();
     const { member } = leader.process;
-    const { transport } = leader.host;
-    const send = defined(transport, 'it is connected').send;
-    Object.assign(transport ?? {}, { send: () => {} });
+    const { mock } = t.mock.method(defined(leader.host.transport, 'a transport'), 'send', () => {});
     for (let n = 0; n < 20; n++) member.propose('put', PutRequest.create({ key: KEY }), () => {});
     await sim.pass(100);
     const { persistedIndex } = member.raft.status;
     leader.hangDisk(true);
     await sim.run(() => sim.leaders.some((other) => other !== leader), WAIT_MS, 'an election');
-    Object.assign(transport ?? {}, { send });
+    mock.restore();
     await sim.run(() => leadOf(leader) > 0, WAIT_MS, "the new leader's entry");
     assert.ok(member.raft.appliedIndex < persistedIndex);
     await sim.pass(1000);
