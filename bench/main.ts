@@ -11,6 +11,7 @@ import {
   type Result,
   resultText,
 } from './run/report.ts';
+import { runAllEndpoints } from './run/run-all-endpoints.ts';
 import { runCatchUp } from './run/run-catch-up.ts';
 import { runClusterRecovery } from './run/run-cluster-recovery.ts';
 import { runClusterSteady } from './run/run-cluster-steady.ts';
@@ -39,6 +40,7 @@ const running = new Set<Server>();
 /** The workloads that are defined by the options alone. */
 const RUNS = {
   faults: runFaults,
+  'all-endpoints': runAllEndpoints,
   pauses: runPauses,
   'cluster-steady': runClusterSteady,
   'cluster-recovery': runClusterRecovery,

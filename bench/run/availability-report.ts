@@ -1,8 +1,13 @@
-/** The conditions and tables of the `pauses` and `faults` workloads. */
+/** The conditions and tables of the `pauses`, `faults` and `all-endpoints` workloads. */
 import { failuresOf, type Sample } from '../load/timeline.ts';
 import { summarize } from '../statistics.ts';
 import type { BenchOptions } from './options.ts';
 import { objectsOf, pausesLoadOf } from './real-size.ts';
+import {
+  ALL_ENDPOINTS_VALUE_BYTES,
+  type AllEndpointsResult,
+  type AllEndpointsTrial,
+} from './run-all-endpoints.ts';
 import { FAULT_PUTS_PER_SECOND, type FaultsResult, type FaultTrial } from './run-faults.ts';
 import type { PausesFigures, PausesResult } from './run-pauses.ts';
 import { type Figure, type ServerRounds, tableText } from './table.ts';
@@ -13,6 +18,17 @@ const FAULT_FIGURES: readonly Figure<FaultTrial>[] = [
   { title: 'slowest request ms', digits: 0, of: slowestMs },
   { title: 'p50 ms', digits: 1, of: (trial) => summarize(latenciesOf(trial)).median },
   { title: 'elections', digits: 0, of: ({ elections }) => elections },
+];
+
+const ALL_ENDPOINTS_FIGURES: readonly Figure<AllEndpointsTrial>[] = [
+  { title: 'calls', digits: 0, of: ({ calls }) => calls },
+  { title: 'failed calls', digits: 1, of: (trial) => trial.failedPuts + trial.failedGets },
+  { title: 'failed puts', digits: 1, of: ({ failedPuts }) => failedPuts },
+  { title: 'failed gets', digits: 1, of: ({ failedGets }) => failedGets },
+  { title: 'slowest successful call ms', digits: 0, of: ({ slowestCallMs }) => slowestCallMs },
+  { title: 'slowest event ms', digits: 0, of: ({ slowestEventMs }) => slowestEventMs },
+  { title: 'wrong events', digits: 1, of: ({ wrongEvents }) => wrongEvents },
+  { title: 'lost leases', digits: 1, of: ({ lostLeases }) => lostLeases },
 ];
 
 const PAUSES_FIGURES: readonly Figure<PausesFigures>[] = [
@@ -33,6 +49,15 @@ export function faultsLoadText({ rounds }: BenchOptions): string {
   ].join(' ');
 }
 
+export function allEndpointsLoadText(options: BenchOptions): string {
+  const { objectBytes = ALL_ENDPOINTS_VALUE_BYTES, faultMs, rounds, parallel } = options;
+  return [
+    `etcd's Go client with all endpoints: 20 puts of ${objectBytes} bytes and 20 linearizable gets per`,
+    `second, 6 watches and 3 leases, through a fault of ${faultMs / 1000} s; ${rounds} trials,`,
+    `${Math.min(parallel, rounds)} of each server at a time. Medians (least-greatest).`,
+  ].join(' ');
+}
+
 export function pausesLoadText(options: BenchOptions): string {
   const { perSecond, compactionIntervalMs } = pausesLoadOf(options);
   const { count, valueBytes } = objectsOf('pauses', options);
@@ -46,6 +71,11 @@ export function pausesLoadText(options: BenchOptions): string {
 export function faultsText({ workload, fault, servers }: FaultsResult): string {
   const table = tableText(`${workload}, ${fault}`, servers, FAULT_FIGURES);
   return [table, ...errorLines(servers, ({ samples }) => samples)].join('\n');
+}
+
+export function allEndpointsText({ scenario, servers }: AllEndpointsResult): string {
+  const table = tableText(scenario, servers, ALL_ENDPOINTS_FIGURES);
+  return [table, ...errorLines(servers, ({ failures }) => failures)].join('\n');
 }
 
 export function pausesText({ workload, durationMs, servers }: PausesResult): string {
@@ -82,7 +112,7 @@ function pauseRows(part: 'overall' | 'outside', prefix: string): Figure<PausesFi
 /** One line for each server and distinct error, with its count over all rounds. */
 function errorLines<Round>(
   servers: readonly ServerRounds<Round>[],
-  samplesOf: (round: Round) => readonly Sample[],
+  samplesOf: (round: Round) => readonly Pick<Sample, 'error'>[],
 ): string[] {
   return servers.flatMap(({ server, rounds }) => {
     const counts = new Map<string, number>();

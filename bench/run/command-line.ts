@@ -3,6 +3,7 @@ import yargs from 'yargs';
 import { BenchError } from '../bench-error.ts';
 import { WORKLOADS } from '../workloads/index.ts';
 import { FAULTS } from './faults.ts';
+import { SCENARIOS } from './run-all-endpoints.ts';
 import { SERIES } from './series.ts';
 
 const COLUMNS = 100;
@@ -70,6 +71,17 @@ export function parseCommandLine(argv: readonly string[]) {
       pace: { type: 'number', default: 2000, describe: 'paced requests per second' },
       kills: { type: 'number', default: 10, describe: 'of each cluster, by failover' },
       faults: { type: 'string', default: FAULTS.join(), describe: 'of the faults workload' },
+      scenarios: { type: 'string', default: SCENARIOS.join(), describe: 'of all-endpoints' },
+      'fault-ms': {
+        type: 'number',
+        default: 12_000,
+        describe: 'length of a fault in all-endpoints',
+      },
+      parallel: {
+        type: 'number',
+        default: 1,
+        describe: 'concurrent trials per server in all-endpoints',
+      },
       busy: { type: 'number', default: 40, describe: 'processes beside starved-leases' },
       'busy-ms': { type: 'number', default: 30_000, describe: 'how long they run' },
       'phase-ms': {
@@ -111,7 +123,8 @@ export function parseCommandLine(argv: readonly string[]) {
       },
       'object-size': {
         type: 'number',
-        describe: 'bytes of a value in pauses and the real-size workloads, except kubernetes-model',
+        describe:
+          'bytes of a value in all-endpoints, pauses and the real-size workloads, except kubernetes-model',
       },
       'compaction-interval-ms': {
         type: 'number',

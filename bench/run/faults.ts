@@ -1,10 +1,13 @@
-/** The faults of the `faults` workload, and what a cluster must be started with to suffer them. */
+/** The faults of `faults` and `all-endpoints`, and what a cluster must be started with to suffer them. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { FreezableDisk, freezableDiskSkipReason } from '../../test/support/freezable-disk.ts';
 import type { ClusterOptions } from '../../test/support/live-cluster.ts';
 import type { MemberProcess } from '../../test/support/processes.ts';
 import { networkSkipReason, SwitchedNetwork } from '../../test/support/switched-network.ts';
 import { BenchError } from '../bench-error.ts';
 
+/** Those of the `faults` workload. */
 export const FAULTS = [
   'kill',
   'pause',
@@ -13,7 +16,7 @@ export const FAULTS = [
   'slow-disk',
   'rolling-restart',
 ] as const;
-export type FaultName = (typeof FAULTS)[number];
+export type FaultName = (typeof FAULTS)[number] | 'crash' | 'stop' | 'cut-link' | 'slowing-disk';
 
 /** A fault of one of three members. Faults of the disk and the network hit the first member only. */
 export interface Fault {
@@ -31,6 +34,10 @@ export function prepareFault(name: FaultName, syncDelayMs: number): Fault {
   switch (name) {
     case 'kill':
       return { inject: (member) => member.kill(), repair: (member) => member.restart() };
+    case 'crash':
+      return { inject: (member) => member.kill() };
+    case 'stop':
+      return { inject: async (member) => void (await member.stop()) };
     case 'pause':
       return {
         inject: (member) => member.signal('SIGSTOP'),
@@ -40,10 +47,13 @@ export function prepareFault(name: FaultName, syncDelayMs: number): Fault {
       checkPrerequisite(name, freezableDiskSkipReason());
       return prepareHungDisk();
     case 'cut-off':
+    case 'cut-link':
       checkPrerequisite(name, networkSkipReason());
-      return prepareCutOff();
+      return prepareCut(name === 'cut-off' ? [1, 2] : [1]);
     case 'slow-disk':
       return { clusterOptions: { syncDelayMs: [SLOW_SYNC_MS, syncDelayMs, syncDelayMs] } };
+    case 'slowing-disk':
+      return prepareSlowingDisk();
     case 'rolling-restart':
       return {
         async inject(member) {
@@ -73,12 +83,29 @@ function prepareHungDisk(): Fault {
   };
 }
 
-function prepareCutOff(): Fault {
+/** Attaches strace to a running member. It exits with the member at the latest. */
+function prepareSlowingDisk(): Fault {
+  let tracer: ChildProcess | undefined;
+  return {
+    inject({ pid }) {
+      const delay = `inject=fsync,fdatasync:delay_enter=${SLOW_SYNC_MS * 1000}`;
+      const args = ['-f', '-e', 'trace=fsync,fdatasync', '-e', delay, '-p', String(pid)];
+      tracer = spawn('strace', args, { stdio: 'ignore' });
+    },
+    async repair() {
+      if (tracer?.kill() !== true)
+        throw new BenchError('BENCH_OPTIONS', 'strace failed to attach to a member; it needs root');
+      await once(tracer, 'exit');
+    },
+  };
+}
+
+function prepareCut(peers: readonly number[]): Fault {
   const network = new SwitchedNetwork(3);
   const release = releaseOnce(() => network.dispose());
   return {
     clusterOptions: { places: network.places },
-    inject: () => network.split([0], [1, 2]),
+    inject: () => network.split([0], peers),
     repair: () => network.heal(),
     dispose: (disposeCluster) => disposeCluster().finally(release),
   };

@@ -67,8 +67,41 @@ export async function concurrentRounds<Figures>(
 ): Promise<ServerRounds<Figures>[]> {
   const runs = starts.map((start) => interleavedRounds([start], options));
   // Every server is disposed of before a failure is thrown.
-  await Promise.allSettled(runs);
-  return (await Promise.all(runs)).flat();
+  return (await settled(runs)).flat();
+}
+
+/**
+ * A new server for each measurement, and `parallel` rounds of all servers at the same time. No
+ * server starts or stops during a measurement, since that takes much more CPU than a light load.
+ */
+export async function batchedRounds<Figures>(
+  starts: readonly (() => Promise<Server>)[],
+  options: { rounds: number; parallel: number; measure: (server: Server) => Promise<Figures> },
+): Promise<ServerRounds<Figures>[]> {
+  const columns: { server: string; version: string | undefined; rounds: Figures[] }[] = [];
+  for (let left = options.rounds; left > 0; left -= options.parallel) {
+    const batch = Array.from({ length: Math.min(left, options.parallel) }, () => starts).flat();
+    const servers: Server[] = [];
+    try {
+      await settled(batch.map(async (start, at) => (servers[at] = await start())));
+      await settled(
+        servers.map(async (server, at) => {
+          const { name, version } = server;
+          const column = (columns[at % starts.length] ??= { server: name, version, rounds: [] });
+          column.rounds.push(await blaming(server, () => options.measure(server)));
+        }),
+      );
+    } finally {
+      await Promise.all(servers.flatMap((server) => server.dispose()));
+    }
+  }
+  return columns;
+}
+
+/** Like `Promise.all`, but a failure waits for the others. */
+async function settled<T>(promises: readonly Promise<T>[]): Promise<T[]> {
+  await Promise.allSettled(promises);
+  return Promise.all(promises);
 }
 
 function inOrder<T>(candidates: readonly T[], round: number): readonly T[] {

@@ -63,6 +63,8 @@ const LEAST: readonly (readonly [NumberOption, number])[] = [
   ['rounds', 1],
   ['pace', 1],
   ['kills', 1],
+  ['faultMs', 1],
+  ['parallel', 1],
   ['busy', 0],
   ['busyMs', 1],
   ['phaseMs', 1],

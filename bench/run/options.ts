@@ -9,6 +9,7 @@ import { ROLES, type Role } from './members.ts';
 import { checkOptions, checkServers } from './option-checks.ts';
 import { type Circumstances, isPossible } from './possible-workloads.ts';
 import type { RealSizeOptions } from './real-size.ts';
+import { type AllEndpointsOptions, SCENARIOS } from './run-all-endpoints.ts';
 import type { CatchUpOptions } from './run-catch-up.ts';
 import type { FailoverOptions } from './run-failover.ts';
 import type { FaultsOptions } from './run-faults.ts';
@@ -34,6 +35,7 @@ export interface BenchOptions
     CatchUpOptions,
     FailoverOptions,
     FaultsOptions,
+    AllEndpointsOptions,
     RealSizeOptions,
     RestartOptions,
     SnapshotOptions,
@@ -100,6 +102,9 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     pace: given.pace,
     kills: given.kills,
     faults: list(given.faults, FAULTS, 'fault'),
+    scenarios: list(given.scenarios, SCENARIOS, 'scenario'),
+    faultMs: given['fault-ms'],
+    parallel: given.parallel,
     syncDelayMs: given['sync-delay'],
     busy: given.busy,
     busyMs: given['busy-ms'],

@@ -6,6 +6,7 @@ import { OBJECT_BYTES, OBJECTS_MAX } from '../workloads/registry.ts';
 import type { RealSizeWorkload, Workload } from '../workloads/workload.ts';
 import { checkOptions } from './option-checks.ts';
 import type { BenchOptions } from './options.ts';
+import { SCENARIO_FAULTS } from './run-all-endpoints.ts';
 import { STARVED_LEASES } from './run-starved-leases.ts';
 import { SERIES } from './series.ts';
 
@@ -58,7 +59,7 @@ function realSizeOf({ kind }: RealSizeWorkload, options: BenchOptions): Partial<
 function changeOf(workload: Workload, options: BenchOptions): Partial<BenchOptions> {
   if (isRealSize(workload)) return realSizeOf(workload, options);
   const { kind } = workload;
-  if (kind === 'faults') return { members: 3 };
+  if (kind === 'faults' || kind === 'all-endpoints') return { members: 3 };
   if (kind === 'pauses') return { members: Math.max(3, options.members) };
   if (kind === 'login') return loginsOf(options);
   if (kind === 'starved-leases') return { clients: STARVED_LEASES, connections: STARVED_LEASES };
@@ -69,13 +70,21 @@ function changeOf(workload: Workload, options: BenchOptions): Partial<BenchOptio
 /** Throws BENCH_OPTIONS for a point that cannot be. */
 export function planOf(options: BenchOptions): Step[] {
   const steps = stepsOf(options).flatMap((step) =>
-    step.workload.kind === 'faults'
-      ? options.faults.map((fault) => ({ ...step, change: { ...step.change, fault } }))
-      : [step],
+    variantsOf(step.workload, options).map((variant) => ({
+      ...step,
+      change: { ...step.change, ...variant },
+    })),
   );
   return options.to.flatMap((role) =>
     role === 'all' ? steps : steps.map((step) => ({ ...step, change: { ...step.change, role } })),
   );
+}
+
+/** A workload with faults has a step for each. */
+function variantsOf({ kind }: Workload, options: BenchOptions): Partial<BenchOptions>[] {
+  if (kind === 'faults') return options.faults.map((fault) => ({ fault }));
+  if (kind !== 'all-endpoints') return [{}];
+  return options.scenarios.map((scenario) => ({ scenario, fault: SCENARIO_FAULTS[scenario] }));
 }
 
 function stepsOf(options: BenchOptions): Step[] {

@@ -45,6 +45,7 @@ const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
   // Its clients speak plain text.
   failover: ['running', 'small', 'oneLoaded', 'tls', 'auth'],
   faults: [...REAL_SIZE, 'tls'],
+  'all-endpoints': [...REAL_SIZE, 'tls'],
   pauses: REAL_SIZE,
   'cluster-steady': REAL_SIZE,
   'cluster-recovery': REAL_SIZE,

@@ -3,9 +3,17 @@ import { cpus, loadavg } from 'node:os';
 import type { PaceFigures } from '../load/stretch.ts';
 import { isRealSize } from '../workloads/index.ts';
 import type { Workload } from '../workloads/workload.ts';
-import { faultsLoadText, faultsText, pausesLoadText, pausesText } from './availability-report.ts';
+import {
+  allEndpointsLoadText,
+  allEndpointsText,
+  faultsLoadText,
+  faultsText,
+  pausesLoadText,
+  pausesText,
+} from './availability-report.ts';
 import type { BenchOptions } from './options.ts';
 import { type RealSizeResult, realSizeLoadText, realSizeText } from './real-size-report.ts';
+import type { AllEndpointsResult } from './run-all-endpoints.ts';
 import type { CatchUpFigures, CatchUpResult } from './run-catch-up.ts';
 import type { CompactionFigures, CompactionResult } from './run-compaction.ts';
 import type { FailoverFigures, FailoverResult } from './run-failover.ts';
@@ -171,6 +179,7 @@ export function conditionsText(workload: Workload, options: BenchOptions): strin
   const { syncDelayMs } = options;
   const delay = syncDelayMs > 0 ? `Each disk sync is delayed by ${syncDelayMs} ms. ` : '';
   if (workload.kind === 'faults') return delay + faultsLoadText(options);
+  if (workload.kind === 'all-endpoints') return delay + allEndpointsLoadText(options);
   if (workload.kind === 'pauses') return delay + pausesLoadText(options);
   return delay + (isRealSize(workload) ? realSizeLoadText(workload, options) : loadText(options));
 }
@@ -195,6 +204,7 @@ export type Result =
   | CompactionResult
   | FailoverResult
   | FaultsResult
+  | AllEndpointsResult
   | PausesResult
   | StarvedLeasesResult
   | StartResult
@@ -206,6 +216,7 @@ export type Result =
 
 export function resultText(result: Result): string {
   if ('liveBytes' in result) return realSizeText(result);
+  if ('scenario' in result) return allEndpointsText(result);
   if ('fault' in result) return faultsText(result);
   if ('durationMs' in result) return pausesText(result);
   if ('revisions' in result) return compactionText(result);

@@ -121,7 +121,8 @@ async function startStore(
     throw new BenchError('BENCH_OPTIONS', 'no etcd in ETCD_BIN_DIR or on the PATH');
   }
   const { members, syncDelayMs = 0 } = options;
-  const needsStrace = syncDelayMs > 0 || options.fault === 'slow-disk';
+  const needsStrace =
+    syncDelayMs > 0 || options.fault === 'slow-disk' || options.fault === 'slowing-disk';
   if (needsStrace && spawnSync('strace', ['-V']).status !== 0) {
     throw new BenchError('BENCH_OPTIONS', 'delaying syncs needs strace on the PATH');
   }

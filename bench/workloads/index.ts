@@ -91,6 +91,13 @@ const FAULTS: AvailabilityWorkload = {
   unit: 'requests',
 };
 
+const ALL_ENDPOINTS: AvailabilityWorkload = {
+  kind: 'all-endpoints',
+  name: 'all-endpoints',
+  about: "3 members in each of --scenarios: what etcd's Go client with all endpoints sees",
+  unit: 'requests',
+};
+
 const PAUSES: AvailabilityWorkload = {
   kind: 'pauses',
   name: 'pauses',
@@ -123,7 +130,7 @@ export function isRealSize(workload: Workload): workload is RealSizeWorkload {
 
 /** False for the workloads that write gigabytes or need root. */
 export function runsByDefault(workload: Workload): boolean {
-  return !isRealSize(workload) && workload !== FAULTS && workload !== PAUSES;
+  return !isRealSize(workload) && ![FAULTS, ALL_ENDPOINTS, PAUSES].some((one) => one === workload);
 }
 
 export const WORKLOADS: readonly Workload[] = [
@@ -143,6 +150,7 @@ export const WORKLOADS: readonly Workload[] = [
   STALLS,
   CATCH_UP,
   FAULTS,
+  ALL_ENDPOINTS,
   PAUSES,
   ...REAL_SIZE_WORKLOADS,
 ];

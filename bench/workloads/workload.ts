@@ -131,7 +131,7 @@ export interface RealSizeWorkload extends Described {
 
 /** How long a cluster leaves its clients waiting: during maintenance, or when a member fails. */
 export interface AvailabilityWorkload extends Described {
-  readonly kind: 'pauses' | 'faults';
+  readonly kind: 'pauses' | 'faults' | 'all-endpoints';
 }
 
 export type Workload =

@@ -91,7 +91,8 @@ export class SwitchedNetwork {
 
   #connect(host: number): void {
     const namespace = this.#namespace(host);
-    const port = `${this.#bridge}${host}`;
+    // At most 15 characters, and not the name of a later bridge.
+    const port = `v${namespace.slice('ets'.length)}`;
     ip('netns', 'add', namespace);
     ip('link', 'add', port, 'type', 'veth', 'peer', 'name', 'eth0', 'netns', namespace);
     ip('link', 'set', port, 'master', this.#bridge, 'up');

@@ -13,7 +13,7 @@ const refuses = (...argv: string[]): void => {
   );
 };
 
-const OF_CLUSTERS = ['failover', 'starved-leases', 'faults', 'pauses'];
+const OF_CLUSTERS = ['failover', 'starved-leases', 'faults', 'all-endpoints', 'pauses'];
 
 describe('parseOptions', () => {
   it('defaults to the single-member workloads, etcd before etcd-ts, and at least 100,000 requests', () => {

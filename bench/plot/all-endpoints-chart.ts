@@ -1,0 +1,78 @@
+/** The `all-endpoints` results as bars: a row for each scenario, and a panel for each figure. */
+import type { AllEndpointsResult, AllEndpointsTrial } from '../run/run-all-endpoints.ts';
+import { type Summary, summarize } from '../statistics.ts';
+import { COLOURS, GREY, round, text } from './line-chart.ts';
+import { shortNumber } from './scale.ts';
+import type { PlotFile } from './series-charts.ts';
+
+const PANELS: readonly (readonly [string, (trial: AllEndpointsTrial) => number])[] = [
+  ['failed calls', ({ failedPuts, failedGets }) => failedPuts + failedGets],
+  ['slowest success, s', ({ slowestCallMs }) => Math.round(slowestCallMs / 10) / 100],
+  ['slowest event, s', ({ slowestEventMs }) => Math.round(slowestEventMs / 10) / 100],
+  ['lost leases', ({ lostLeases }) => lostLeases],
+];
+const TITLE = 'A Go client with all endpoints, while one of three members fails';
+const LEFT = 170;
+const TOP = 74;
+const PANEL_WIDTH = 160;
+const BAR_LENGTH_MAX = 112;
+const BAR_PITCH = 13;
+const ROW_GAP = 10;
+
+/** A chart of the last result of each scenario, if there is any. */
+export function allEndpointsCharts(results: readonly object[]): PlotFile[] {
+  const own = results.filter((one): one is AllEndpointsResult => 'scenario' in one);
+  const rows = [...new Map(own.map((result) => [result.scenario, result])).values()];
+  return rows.length === 0 ? [] : [{ name: 'all-endpoints.svg', content: chart(rows) }];
+}
+
+function chart(rows: readonly AllEndpointsResult[]): string {
+  const names = [...new Set(rows.flatMap(({ servers }) => servers.map(({ server }) => server)))];
+  const colourOf = (name: string): string => COLOURS[names.indexOf(name)] ?? GREY;
+  const bars = Math.max(...rows.map(({ servers }) => servers.length));
+  const rowY = (row: number): number => TOP + row * (bars * BAR_PITCH + ROW_GAP);
+  const [width, height] = [LEFT + PANELS.length * PANEL_WIDTH, rowY(rows.length) + 16];
+  const panels = PANELS.flatMap(([title, of], panel) => {
+    const x = LEFT + panel * PANEL_WIDTH;
+    const cells = rows.flatMap(({ servers }, row) =>
+      servers.map(({ server, rounds }, at) => ({
+        y: rowY(row) + at * BAR_PITCH,
+        colour: colourOf(server),
+        value: summarize(rounds.map(of)),
+      })),
+    );
+    const unit = BAR_LENGTH_MAX / Math.max(1, ...cells.map(({ value }) => value.max));
+    return [
+      text({ x, y: TOP - 14 }, title, 'font-weight="600"'),
+      ...cells.map((cell) => bar({ ...cell, x, unit })),
+    ];
+  });
+  return [
+    `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}"` +
+      ` viewBox="0 0 ${width} ${height}" role="img" aria-label="${TITLE}"` +
+      ` font-family="system-ui, sans-serif" font-size="12" fill="${GREY}">`,
+    text({ x: 8, y: 20 }, TITLE, 'font-weight="600" font-size="14"'),
+    ...names.map((name, at) =>
+      text({ x: 8 + at * 90, y: 40 }, name, `fill="${colourOf(name)}" font-weight="600"`),
+    ),
+    ...rows.map(({ scenario }, row) =>
+      text({ x: 8, y: rowY(row) + ((bars - 1) * BAR_PITCH) / 2 + 4 }, scenario, ''),
+    ),
+    ...panels,
+    text({ x: LEFT, y: height - 8 }, 'bars: medians; lines: all trials', 'font-style="italic"'),
+    '</svg>',
+    '',
+  ].join('\n');
+}
+
+/** `unit` is the length of the value 1. */
+function bar(cell: { x: number; y: number; unit: number; colour: string; value: Summary }): string {
+  const { x, y, unit, colour, value } = cell;
+  const at = (amount: number): string => round(x + amount * unit);
+  const label = { x: x + value.max * unit + 4, y: y + 4 };
+  return [
+    `<path d="M${x} ${y}H${at(value.median)}" stroke="${colour}" stroke-width="10" stroke-opacity="0.6"/>`,
+    `<path d="M${at(value.min)} ${y}H${at(value.max)}" stroke="${colour}" stroke-width="1.5"/>`,
+    text(label, shortNumber(value.median), `fill="${colour}" font-size="11"`),
+  ].join('');
+}
