@@ -63,6 +63,8 @@ const WARM_UP_MS = 1500;
 const JITTER_MS = 2000;
 const RECOVERY_MS = 3000;
 
+let builtClient: Promise<string> | undefined;
+
 /** Throws BenchError. */
 export async function runAllEndpoints(
   options: AllEndpointsOptions,
@@ -70,17 +72,18 @@ export async function runAllEndpoints(
 ): Promise<AllEndpointsResult> {
   const { scenario, rounds, parallel } = options;
   assert(scenario !== undefined, 'the plan names a scenario');
+  const program = await (builtClient ??= buildClient());
+  const measure = (server: Server) => runTrial(server, program, { ...options, scenario });
+  const servers = await batchedRounds(starts, { rounds, parallel, measure });
+  return { workload: 'all-endpoints', scenario, servers };
+}
+
+function buildClient(): Promise<string> {
   const missing = goSkipReason();
   if (missing !== false) throw new BenchError('BENCH_OPTIONS', `all-endpoints ${missing}`);
   const folder = temporaryFolder();
-  try {
-    const program = await buildGoClient(folder, 'steady');
-    const measure = (server: Server) => runTrial(server, program, { ...options, scenario });
-    const servers = await batchedRounds(starts, { rounds, parallel, measure });
-    return { workload: 'all-endpoints', scenario, servers };
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
+  process.once('exit', () => rmSync(folder, { recursive: true }));
+  return buildGoClient(folder, 'steady');
 }
 
 async function runTrial(
