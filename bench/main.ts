@@ -36,6 +36,8 @@ import type { AvailabilityWorkload, RealSizeWorkload, Workload } from './workloa
 
 /** Servers to be stopped when we are. */
 const running = new Set<Server>();
+/** Settles when no server is starting. A server can be stopped only after that. */
+let started: Promise<unknown> = Promise.resolve();
 
 /** The workloads that are defined by the options alone. */
 const RUNS = {
@@ -114,6 +116,7 @@ function startsOf(workload: Workload, options: BenchOptions): (() => Promise<Ser
 }
 
 async function remembered(starting: Promise<Server>): Promise<Server> {
+  started = Promise.allSettled([started, starting]).then(() => undefined);
   const server = await starting;
   const entry: Server = {
     ...server,
@@ -128,7 +131,9 @@ async function remembered(starting: Promise<Server>): Promise<Server> {
 
 function stopOn(signal: NodeJS.Signals): void {
   process.once(signal, () => {
-    void Promise.all([...running].map((server) => server.dispose())).then(() => process.exit(1));
+    void started
+      .then(() => Promise.all([...running].map((server) => server.dispose())))
+      .then(() => process.exit(1));
   });
 }
 

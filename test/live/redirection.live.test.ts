@@ -15,6 +15,8 @@ import { Authority } from '../support/tls/certificates.ts';
 import { TlsFiles } from '../support/tls/tls-files.ts';
 import { until } from '../support/until.ts';
 
+/** Members judge their peers in ticks, and a busy machine must not make a healthy peer look slow. */
+const SLOW_TICKS = '--heartbeat-interval=300';
 const LEASE_TTL_S = 10;
 /** Of the client: two watches and a lease at each member. */
 const [WATCHES, LEASES] = [6, 3];
@@ -34,7 +36,7 @@ interface Scene {
 }
 
 async function startScene(options: ClusterOptions, fault: Pick<Scene, 'inject' | 'repair'>) {
-  const flags = [STABLE_LEADER, ...(options.flags ?? [])];
+  const flags = [STABLE_LEADER, SLOW_TICKS, ...(options.flags ?? [])];
   const cluster = await LiveCluster.start(3, { ...options, flags });
   const [sick, healthy] = cluster.members as [MemberProcess, MemberProcess];
   return { cluster, sick, healthy, ...fault };
@@ -97,7 +99,12 @@ async function checkAllEndpoints(t: TestContext, scene: Scene, signals: RegExp, 
   const endpoints = cluster.members.map((member) => member.secureEndpoint ?? member.endpoint);
   const args = ['-timeout=30s', `-ttl=${LEASE_TTL_S}`, ...flags, ...endpoints];
   const client = new SteadyGoClient(steady, args);
-  t.after(() => client.kill());
+  t.after(() => {
+    client.kill();
+    for (const { log } of cluster.members)
+      for (const line of log.match(/^.*"msg":"(stopped )?redirecting.*$/gm) ?? [])
+        t.diagnostic(line);
+  });
   await client.untilSending();
 
   scene.inject();
