@@ -2,8 +2,10 @@
 import type { Fault } from './faults.ts';
 import type { SeenCall, SeenEvent, Workload } from './workload.ts';
 
-/** A member notices a dead link within four ticks; one more allows for a call's way to it. */
-const DEAD_LINK_MS = 500;
+/** A member notices a dead link within three ticks of the first write that waits on it. */
+const DEAD_LINK_MS = 350;
+/** Without any call, a member that still hears its leader notices after its idle ping. */
+const UNNOTICED_MS_MAX = 1300;
 /** For a call or event: from its start, or from an election that it had to wait for. */
 const DELAY_MS_MAX: Readonly<Record<string, number>> = { disk: 1500, link: 1500 };
 
@@ -49,8 +51,11 @@ export function checkUnnoticed(
   if (limitMs === undefined) return [];
   const isLate = (sentMs: number, endMs = Infinity): boolean =>
     endMs > Math.max(sentMs, kind === 'link' ? electionMs : 0) + limitMs;
+  const firstMs =
+    calls.find((call) => call.key !== undefined && !hasSucceeded(call))?.sentMs ?? faultMs;
+  const noticedMs = Math.min(Math.max(firstMs, faultMs) + DEAD_LINK_MS, faultMs + UNNOTICED_MS_MAX);
   const mayFail = ({ key, sentMs }: SeenCall): boolean =>
-    kind === 'link' && key !== undefined && Math.abs(sentMs - faultMs) < DEAD_LINK_MS;
+    kind === 'link' && key !== undefined && sentMs > faultMs - DEAD_LINK_MS && sentMs < noticedMs;
   const checked = calls.filter((call) => !mayFail(call));
   const sentMs = new Map(checked.map((call) => [call.key, call.sentMs]));
   const isLateEvent = ({ key, atMs }: SeenEvent): boolean =>

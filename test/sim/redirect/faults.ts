@@ -77,6 +77,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'slow disk': each('disk', slow),
   'all disks slow': each('no better', slow, all),
   'all disks hung': each('no better', hang, all),
+  'all backends hung': each('no better', (machine, isOn) => machine.hangBackend(isOn), all),
   'paused leader': each(
     'no better',
     ({ host }, isOn) => (isOn ? host.time.pause() : host.time.resume()),
