@@ -93,6 +93,29 @@ describe('a disk that hangs', { skip: freezableDiskSkipReason() }, () => {
     });
   }
 
+  for (const others of ['etcd-ts', 'etcd'] as const) {
+    it(`RAFT-I15: the member serves its own clients, under one ${others} leader after the other`, {
+      skip: others === 'etcd' && liveSkipReason('etcd'),
+    }, async (t) => {
+      const kind = ['etcd-ts', others, others] as const;
+      const { cluster, leader: sick, followers, freeze, thaw } = await start(t, 3, 1, { kind });
+      const key = Buffer.from('own');
+      const serve = async (): Promise<void> => {
+        for (let serial = 0; serial < 50; serial++) {
+          await KV.put(cluster.client(sick), key, Buffer.from(String(serial)));
+          assert.equal(await KV.get(cluster.client(sick), key), String(serial));
+        }
+      };
+      freeze();
+      const successor = await cluster.leader(followers);
+      await serve();
+      await cluster.moveLeader(followers.find((member) => member !== successor) ?? assert.fail());
+      await serve();
+      thaw();
+      await until('it is ready again', async () => (await get(sick, '/readyz')).ok);
+    });
+  }
+
   it("NODE-I33: the leader's, beside a follower with syncs of 1.2 s -> the other follower leads", async (t) => {
     const { cluster, followers, writers, freeze } = await start(t, 3, 1, {
       syncDelayMs: [5, 1200, 5],
