@@ -24,7 +24,9 @@ const COMPILED = [
   'test/support',
   'test/mutants',
   'test/crash',
+  'test/unit/raft',
   'test/unit/server/backend',
+  'test/unit/server/member/node',
 ];
 
 export class MutantBuild {
