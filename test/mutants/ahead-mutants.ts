@@ -30,9 +30,8 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   {
     name: 'overwritten-entries-count',
     file: NODE_WAL,
-    text: 'return Math.max(this.#ports.raft.persistedIndex, this.#drainedIndex);',
-    replacement:
-      'return (this.#drainedIndex = Math.max(this.#ports.raft.persistedIndex, this.#drainedIndex));',
+    text: 'if (this.#waiters.length === 0) return;',
+    replacement: 'this.#drainedIndex = this.#syncedIndex;',
     breaks: 'takes an overwritten entry in the WAL for the one that it has applied',
     test: inCluster('overwrites'),
   },
