@@ -125,7 +125,15 @@ function installTests(format: SnapshotFormat): void {
       assert.ok(follower.fatals.length <= 1, `call ${nth}`);
       follower.losePower(new SeededRandom(nth));
       follower.fatals.length = 0;
-      await install(pair);
+      follower.logger.lines.length = 0;
+      await follower.start();
+      await pair.caughtUp();
+      // A delayed rejection can cause a second snapshot. Raft ignores it, and a start removes it.
+      if (follower.logger.lines.some(({ message }) => message === 'ignored a snapshot')) {
+        await follower.stop();
+        await follower.start();
+      }
+      await pair.until(() => isTidy(follower.disks));
       await assertEqual(pair);
     }
     assert.ok(fatals > 10, String(fatals));
