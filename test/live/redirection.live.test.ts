@@ -17,7 +17,8 @@ import { until } from '../support/until.ts';
 
 /** Members judge their peers in ticks, and a busy machine must not make a healthy peer look slow. */
 const SLOW_TICKS = '--heartbeat-interval=300';
-const LEASE_TTL_S = 10;
+/** The client gives up a lease after a TTL without a response, so it must outlast a split vote. */
+const LEASE_TTL_S = 30;
 /** Of the client: two watches and a lease at each member. */
 const [WATCHES, LEASES] = [6, 3];
 /** Puts, and as many gets, that must succeed while the member redirects. */
@@ -222,7 +223,9 @@ describe("etcd's Go client and a member that cannot serve", {
 
   it('one endpoint, cut off: local reads are served, and a put waits out 5 s', cuts, async (t) => {
     const program = await buildGoClient(folder, 'one-endpoint');
-    const scene = await startCutScene(t, new SwitchedNetwork(3));
+    // Requests time out after 25 s. After the partition, TCP may take as long again to retransmit.
+    const flags = ['--election-timeout=10000'];
+    const scene = await startCutScene(t, new SwitchedNetwork(3), { flags });
     const { cluster, sick } = scene;
     await cluster.moveLeader(scene.healthy);
     for (const value of ['first', 'second'])
