@@ -223,9 +223,7 @@ describe("etcd's Go client and a member that cannot serve", {
 
   it('one endpoint, cut off: local reads are served, and a put waits out 5 s', cuts, async (t) => {
     const program = await buildGoClient(folder, 'one-endpoint');
-    // Requests time out after 25 s. After the partition, TCP may take as long again to retransmit.
-    const flags = ['--election-timeout=10000'];
-    const scene = await startCutScene(t, new SwitchedNetwork(3), { flags });
+    const scene = await startCutScene(t, new SwitchedNetwork(3));
     const { cluster, sick } = scene;
     await cluster.moveLeader(scene.healthy);
     for (const value of ['first', 'second'])

@@ -60,7 +60,7 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'redirects-to-equally-slow',
     file: PROBES,
-    text: 'WAIT_RATIO_MIN * Math.max(ticks, delayTicks) <= trouble.ticks',
+    text: 'WAIT_RATIO_MIN * waitTicks <= trouble.ticks',
     replacement: 'true',
     breaks: 'all members redirect when all disks hang',
   },

@@ -54,7 +54,9 @@ async function runChecks({ type, names }: CheckGroup, probe: HealthProbe): Promi
     if (name === 'started' && !isHealthy) continue;
     // The read would wait for the disk until it times out.
     if (name === 'linearizable_read' && isStalled) continue;
-    const failure = await runCheck(name, probe);
+    // A member that redirects knows that the read would time out.
+    const isKnown = name === 'linearizable_read' && names.includes('redirect');
+    const failure = await runCheck(isKnown ? 'redirect' : name, probe);
     probe.meters.checked({ type, name }, failure === undefined);
     if (failure !== undefined) isHealthy = false;
     lines += failure === undefined ? `[+]${name} ok\n` : `[-]${name} failed: ${failure}\n`;

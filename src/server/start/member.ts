@@ -4,9 +4,10 @@ import { defined } from '../../base/assert.ts';
 import { writeStateInThread } from '../backend/database-thread.ts';
 import { takeSnapshotInThread } from '../backend/snapshot-thread.ts';
 import type { ClusterMember } from '../cluster/member.ts';
-import { type Config, electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
+import { type Config, requestTimeoutMs } from '../config/config.ts';
 import { Member } from '../member/member.ts';
 import { memberOptions } from '../member/member-options.ts';
+import { peerReadTimeoutMs } from '../member/redirection/peer-probes.ts';
 import { ResponseGate } from '../member/response-gate.ts';
 import { peerVersionFetcher } from '../member/tasks/version-monitor.ts';
 import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
@@ -48,7 +49,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
     others: stored.others,
     callPeer: peerClients.extensionRpc.callText,
     readAtPeer: ({ peerURLs }: ClusterMember) =>
-      peerClients.remoteCluster.servesRead(peerURLs, electionTimeoutMs(config)),
+      peerClients.remoteCluster.servesRead(peerURLs, peerReadTimeoutMs(config)),
     fetchPeerVersions: peerVersionFetcher(peerClients.remoteCluster, requestTimeoutMs(config)),
     responses: new ResponseGate(stored.listeners.clientBuffers, time, disk.spooling),
     fatal: attempt.fail,

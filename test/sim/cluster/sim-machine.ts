@@ -13,11 +13,7 @@ import type { BackupStore } from '../../../src/server/backup/store.ts';
 import { entriesBeforeSnapshot } from '../../../src/server/backup/stored-entries.ts';
 import { ServerError } from '../../../src/server/cluster/server-error.ts';
 import type { BackupConfig } from '../../../src/server/config/backup-config.ts';
-import {
-  type Config,
-  electionTimeoutMs,
-  requestTimeoutMs,
-} from '../../../src/server/config/config.ts';
+import { type Config, requestTimeoutMs } from '../../../src/server/config/config.ts';
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
 import type { Member } from '../../../src/server/member/member.ts';
@@ -25,6 +21,7 @@ import {
   type MemberOptions,
   type PeerCallbacks,
 } from '../../../src/server/member/member-options.ts';
+import { peerReadTimeoutMs } from '../../../src/server/member/redirection/peer-probes.ts';
 import { peerVersionFetcher } from '../../../src/server/member/tasks/version-monitor.ts';
 import { memberServices } from '../../../src/server/peer/serve/peer-services.ts';
 import { Provenance } from '../../../src/server/self-healing/provenance.ts';
@@ -301,7 +298,7 @@ export class SimMachine {
       snapshotStorage: { ...opened, createFile: memoryGrowingFiles(this.disks.files) },
       atLeader: questions,
       callPeer,
-      readAtPeer: (peer) => questions.servesRead(peer.peerURLs, electionTimeoutMs(options)),
+      readAtPeer: (peer) => questions.servesRead(peer.peerURLs, peerReadTimeoutMs(options)),
       fetchPeerVersions: peerVersionFetcher(questions, requestTimeoutMs(options)),
       remoteHashes: questions,
     });

@@ -7,7 +7,13 @@ import { TimedClient } from './timed-client.ts';
 export class LockWaiter extends TimedClient {
   /** Calls `onFree` when a response shows the lock as free. Stops early if `isOver` holds. */
   wait(lock: Lock, isOver: () => boolean, onFree: (observer: Observer) => void): void {
-    const observer = this.ports.random.pick(['txn', 'read', 'serializable read'] as const);
+    // A serializable read is drawn more often, since it is seldom the first to see a revocation.
+    const observer = this.ports.random.pick([
+      'txn',
+      'read',
+      'serializable read',
+      'serializable read',
+    ] as const);
     const poll = (delayMs: number): void => {
       if (isOver()) return;
       this.send(requestOf(lock, observer), ({ revision, result }) => {

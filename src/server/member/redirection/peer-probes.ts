@@ -6,6 +6,7 @@
 import type { MemberId } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
+import { electionTimeoutMs } from '../../config/config.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 import type { Trouble } from './self-check.ts';
 
@@ -13,7 +14,7 @@ import type { Trouble } from './self-check.ts';
 const SILENT_TICKS = 5;
 /** One read may complete just as an election ends, a moment before this member learns of it. */
 const READS_MIN = 2;
-/** A peer is healthier than a slow member if that has waited this many times as long. */
+/** A peer is healthier if this member has waited this many times as long. */
 const WAIT_RATIO_MIN = 3;
 
 /**
@@ -26,6 +27,11 @@ export interface PeerProbesPorts {
   readonly callPeer: CallPeer;
   /** Resolves to whether the peer has served a linearizable read. Never rejects. */
   readonly readAtPeer: (peer: ClusterMember) => Promise<boolean>;
+}
+
+/** Long enough for an overloaded peer. While the read waits, the peer counts as reachable. */
+export function peerReadTimeoutMs(options: Parameters<typeof electionTimeoutMs>[0]): number {
+  return 2 * electionTimeoutMs(options);
 }
 
 interface Probe {
@@ -53,9 +59,10 @@ export class PeerProbes {
   tick(trouble: Trouble, voters: readonly ClusterMember[]): Verdict | undefined {
     const probes = voters.map((voter) => this.#advance(voter));
     const serves = ({ reads, ticks, delayTicks }: Probe): boolean => {
-      if (reads < READS_MIN || ticks >= SILENT_TICKS) return false;
-      if (trouble.kind === 'cut-off') return delayTicks < Infinity;
-      return WAIT_RATIO_MIN * Math.max(ticks, delayTicks) <= trouble.ticks;
+      if (reads < READS_MIN || delayTicks === Infinity) return false;
+      // Even a peer with a slow disk is better than a member that is cut off.
+      const waitTicks = trouble.kind === 'cut-off' ? ticks : Math.max(ticks, delayTicks);
+      return WAIT_RATIO_MIN * waitTicks <= trouble.ticks;
     };
     if (probes.some(serves)) return 'confirmed';
     // A partition or a firewall treats all peers alike. A mix of both is rather a paused member

@@ -10,7 +10,7 @@ import { PeerProbes, type PeerProbesPorts, type Verdict } from './peer-probes.ts
 import type { SelfCheck, TroubleKind } from './self-check.ts';
 
 /** While the trouble lasts, a verdict outlasts its evidence by this many ticks, so as not to flap. */
-const LINGER_TICKS = 5;
+const LINGER_TICKS = 20;
 
 const TROUBLE_TEXTS: Readonly<Record<TroubleKind, string>> = {
   'cut-off': 'it is cut off from the leader or the quorum',
@@ -42,6 +42,8 @@ export class Redirection {
   /** Exists during a trouble. */
   #probes: PeerProbes | undefined;
   #lingerTicks = 0;
+  /** The troubles that were logged since redirection began. They can alternate under load. */
+  readonly #logged = new Set<TroubleKind>();
   #isStarted = false;
 
   constructor(options: RedirectionOptions, ports: RedirectionPorts) {
@@ -87,7 +89,12 @@ export class Redirection {
     const { conditions, logger } = this.#ports;
     const { cause } = this;
     conditions.redirect = cause && `redirecting clients: ${TROUBLE_TEXTS[cause.trouble]}`;
-    if (cause === undefined) return logger.info('stopped redirecting clients');
+    if (cause === undefined) {
+      this.#logged.clear();
+      return logger.info('stopped redirecting clients');
+    }
+    if (this.#logged.has(cause.trouble)) return;
+    this.#logged.add(cause.trouble);
     logger.warn('redirecting clients to other members', {
       reason: cause.trouble,
       'peer-confirmed': cause.verdict === 'confirmed',

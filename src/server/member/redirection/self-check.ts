@@ -68,10 +68,8 @@ export class SelfCheck {
     this.#idlePingTicks = options.electionTicks;
     ports.events.readIndexConfirmed.on((index) => this.#confirmed(index));
     ports.events.roleChanged.on(({ leader }) => {
-      if (leader === NO_MEMBER || this.#unansweredTick === undefined) return;
-      // Writes that were held back go to the new leader at once.
-      this.#unansweredTick = this.#tick;
-      ports.ping();
+      // Hearing from a leader does not show that messages reach it, so held writes wait for this.
+      if (leader !== NO_MEMBER && this.#unansweredTick !== undefined) ports.ping();
     });
   }
 

@@ -133,6 +133,18 @@ describe('redirection: a member that is cut off', () => {
     });
   }
 
+  it('the leader is heard again before it can be reached -> a held write stays until it can', async () => {
+    const { sim, leader, sick, isolate } = await start();
+    isolate(sick);
+    await sim.run(() => sick.process.member.raft.leader === 0n, 3000, 'the leader is lost');
+    const held = put(sick, 'held', {});
+    sim.network.heal(leader.host, sick.host);
+    await sim.run(() => sick.process.member.raft.leader !== 0n, 1000, 'a heartbeat');
+    await sim.pass(500);
+    isolate(sick, false);
+    await sim.run(() => held.response !== undefined, 2000, 'the put');
+  });
+
   it('API-I23: a step of a Lock call is never redirected, since earlier steps may have had an effect', async () => {
     const { sim, sick, isolate, redirects } = await start();
     isolate(sick);
