@@ -12,6 +12,8 @@ const RETURNS_AGAIN_MAX = 4;
 const DEADLINE_STEP_MS = 100;
 /** Returns must span this time, which equal calls that have the same deadline by chance do not. */
 const RETURNS_MS_MIN = 2 * DEADLINE_STEP_MS;
+/** Closer returns count as one, since they may be a burst of equal calls. The client backs off for 25 ms. */
+const RETURN_INTERVAL_MS_MIN = 20;
 /** How long a rejected call is remembered. Without a deadline, a new call may look like its return. */
 const REMEMBERED_MS = { withDeadline: 2000, withoutDeadline: 400 };
 /** Limit for the remembered calls. A few are enough to detect a stranded connection. */
@@ -28,6 +30,8 @@ const TRIAL_MS_MAX = 2000;
 interface Rejected {
   readonly firstMs: number;
   returns: number;
+  /** When it was first rejected, or last counted as a return. */
+  countedMs: number;
   forgetMs: number;
 }
 
@@ -63,11 +67,15 @@ export class ClientConnection {
     const rejected = this.#rejected.get(key);
     if (rejected === undefined) {
       if (this.#rejected.size < REMEMBERED_MAX)
-        this.#rejected.set(key, { firstMs: nowMs, returns: 0, forgetMs });
-    } else if (++rejected.returns >= returnsMax && nowMs - rejected.firstMs >= RETURNS_MS_MIN) {
-      this.#strand(nowMs);
-      return false;
-    } else rejected.forgetMs = forgetMs;
+        this.#rejected.set(key, { firstMs: nowMs, returns: 0, countedMs: nowMs, forgetMs });
+    } else if (nowMs - rejected.countedMs >= RETURN_INTERVAL_MS_MIN) {
+      if (++rejected.returns >= returnsMax && nowMs - rejected.firstMs >= RETURNS_MS_MIN) {
+        this.#strand(nowMs);
+        return false;
+      }
+      rejected.countedMs = nowMs;
+      rejected.forgetMs = forgetMs;
+    }
     if (opensWatch && nowMs < (this.#trialMs ?? -Infinity) + TRIAL_MS_MAX)
       this.#watchesDueMs = nowMs + RESUMED_MS;
     return true;

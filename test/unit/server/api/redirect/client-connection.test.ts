@@ -44,6 +44,12 @@ describe('a client connection of a redirecting member', () => {
     }
   });
 
+  it('a burst of equal calls, of which one comes back late -> all rejected', () => {
+    const connection = new ClientConnection();
+    for (const nowMs of [...Array(100).keys(), 250])
+      assert.ok(connection.rejects({ ...PUT, timeoutMs: 5000 - nowMs }, nowMs));
+  });
+
   it('a call with a deadline comes back slowly, among very many others -> still recognized', () => {
     const connection = new ClientConnection();
     for (let round = 0; round <= 12; round++) {
