@@ -61,7 +61,7 @@ async function startCutScene(
 /** The status of `/readyz`, and its line for the check `redirect`. */
 async function readinessOf({ endpoint }: MemberProcess): Promise<string> {
   const response = await fetch(`http://${endpoint}/readyz`);
-  return `${response.status} ${/^.*redirect.*$/m.exec(await response.text())?.[0] ?? ''}`.trim();
+  return `${response.status} ${/^...redirect .*$/m.exec(await response.text())?.[0] ?? ''}`.trim();
 }
 
 /** Waits until the reason in the metric and the gRPC health status match `pattern`. */

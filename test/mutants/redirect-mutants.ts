@@ -25,8 +25,8 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'forwards-into-silence',
     file: WRITES,
-    text: '!ports.isCutOff()',
-    replacement: 'true',
+    text: 'ports.isCutOff()',
+    replacement: 'false',
     breaks: 'writes enter a dead link until the election timeout',
   },
   {

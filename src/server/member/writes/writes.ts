@@ -74,14 +74,17 @@ export class Writes {
   readonly #entries = new ByteArena();
   /** The writes that are `lost` or `queued`, and those that have completed since. */
   #queue: Write[] = [];
+  /** When the queue was last held back although raft would have accepted it. */
+  #heldMs = -Infinity;
   #isStopped = false;
 
   constructor(options: WritesOptions, ports: WritesPorts) {
     this.#options = options;
     this.#ports = ports;
     ports.events.stepped.on(() => {
-      if (this.#queue.length > 0 && ports.raft.acceptsProposals && !ports.isCutOff())
-        this.#drainQueue((wanted) => this.#proposeAll(wanted));
+      if (this.#queue.length === 0 || !ports.raft.acceptsProposals) return;
+      if (ports.isCutOff()) this.#heldMs = ports.clock.monotonicMs();
+      else this.#drainQueue((wanted) => this.#proposeAll(wanted));
     });
     ports.events.termStarted.on((term) => this.#requeueLost(term));
     ports.events.stateReplaced.on(() => {
@@ -150,7 +153,9 @@ export class Writes {
     const dueMs = this.#ports.clock.monotonicMs() - this.#options.requestTimeoutMs;
     for (let write = this.#waiters.oldest; write !== undefined; write = this.#waiters.oldest) {
       if (write.startMs > dueMs) break;
-      this.#fail(write, write.state === 'queued' ? neverTaken() : timeoutError(write.startMs));
+      // A write that was held back fails as it would have in the dead link, which is etcd's error.
+      const isNeverTaken = write.state === 'queued' && write.startMs > this.#heldMs;
+      this.#fail(write, isNeverTaken ? neverTaken() : timeoutError(write.startMs));
     }
     this.#drainQueue((wanted) => {
       for (const write of wanted) this.#enqueue(write);

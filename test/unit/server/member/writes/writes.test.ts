@@ -225,6 +225,19 @@ describe('writes: the queue', () => {
     assert.deepEqual(codes, ['SERVER_REDIRECTED', 'SERVER_REDIRECTED']);
   });
 
+  it("NODE-I5: held back while a leader is known -> times out with etcd's error for a forwarded write", () => {
+    const { raft, codes, put, turn, sweepAt } = setUp();
+    raft.isCutOff = true;
+    put();
+    turn();
+    raft.acceptsProposals = false;
+    sweepAt(1000);
+    put();
+    turn();
+    sweepAt(8000);
+    assert.deepEqual(codes, ['SERVER_TIMEOUT', 'SERVER_NEVER_TAKEN']);
+  });
+
   it('API-I22: a sweep drops cancelled writes, but not the cleanup of a lock call', () => {
     const { codes, put, turn, sweepAt } = setUp();
     const lock = new FakeUnaryCall();
