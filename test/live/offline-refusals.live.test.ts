@@ -93,6 +93,9 @@ for (const next of ['migrate', 'etcd-ts']) {
     t.after(() => member.dispose());
     await member.stop();
     await member.restart();
+    await until('the export after the start', () =>
+      /removed the database file.*wrote the database file/s.test(member.log),
+    );
     const client = grpcClient(member.endpoint);
     t.after(() => client.close());
     for (let at = 0; at < 50; at++) await call(client, PUT, { key: `k${at}` });
