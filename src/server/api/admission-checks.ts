@@ -100,7 +100,7 @@ const redirect: Check = {
   appliesTo: (method) => method.redirect !== undefined,
   passes: (status, call) => !status.isRedirecting || !followsRedirects(call),
   enforce: ({ call, request, method, resume }, ports) => {
-    // A watch stream is told apart from others by its first message, so its handler decides.
+    // A watch stream is identified by its first request, so its handler decides.
     const isExempt = method.redirect === 'watch' || isLocalRead(method, request);
     if (!isExempt && ports.redirector.reject(call, method, request)) return;
     redirect.record?.(ports, call, method);

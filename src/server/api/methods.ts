@@ -316,7 +316,7 @@ export const METHODS: readonly Method[] = [
   ...rows(HealthService, {
     Check: { access: 'anyone', rateLimited: false, http: [] },
     List: { access: 'anyone', rateLimited: false, http: [] },
-    Watch: { access: 'anyone', rateLimited: false, redirect: 'watch', http: [] },
+    Watch: { access: 'anyone', rateLimited: false, http: [] },
   }),
   ...rows(ServerReflectionService, {
     ServerReflectionInfo: { access: 'anyone', rateLimited: false, learner: 'always', http: [] },

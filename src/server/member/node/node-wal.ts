@@ -82,7 +82,7 @@ export class NodeWal {
     return new Promise((resolve, reject) => this.#waiters.push({ index, resolve, reject }));
   }
 
-  /** To be called after raft has been told of a completed write. */
+  /** To be called after a completed write is reported to raft. */
   synced(): void {
     if (this.#waiters.length === 0) return;
     for (const waiter of this.#waiters.splice(0)) {
