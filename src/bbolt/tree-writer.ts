@@ -2,9 +2,13 @@
  * Bulk-loads a B+tree bottom-up from sorted rows. A node is written as soon as the next row does
  * not fit, so only one node per level is in memory. The layout depends only on the sizes of keys
  * and values.
+ *
+ * A leaf consists of one or more whole leaves of `EtcdLayout`. Joining leaves never takes more
+ * pages, so the tree is no larger than etcd's, whatever the sizes of the rows.
  */
 import { defined } from '../base/assert.ts';
 import { copyBytes } from '../base/bytes.ts';
+import { EtcdLayout, FILL } from './etcd-layout.ts';
 import { type DraftKind, NodeDraft } from './node-draft.ts';
 
 /** Receives the finished nodes of a tree. */
@@ -13,10 +17,10 @@ export interface NodeOutput {
   write(node: NodeDraft): number;
 }
 
-/** The page fill factor. It leaves space for growth, like etcd's FillPercent for bucket `key`. */
-const FILL = 0.9;
-/** Maximum pages of a leaf that accepts extra rows to reduce its padding; see `#leafMayGrowTo`. */
+/** Leaves are joined up to about this many pages, to reduce their padding; see `#leafMayGrowTo`. */
 const PACKED_LEAF_PAGES = 16;
+/** A leaf of this many pages always ends. That bounds the memory, and costs at most one page. */
+const HUGE_LEAF_PAGES = 128;
 /** bbolt's minimum: it would collapse a branch with a single child. */
 const BRANCH_CHILDREN_MIN = 2;
 
@@ -31,6 +35,7 @@ export class TreeWriter {
   readonly #pageBytes: number;
   readonly #fillBytes: number;
   readonly #kind: DraftKind;
+  readonly #etcdLayout: EtcdLayout;
   #leaf: NodeDraft;
   /** The unfinished branch node on each level of the tree, lowest level first. */
   readonly #levels: BranchLevel[] = [];
@@ -40,14 +45,16 @@ export class TreeWriter {
     this.#pageBytes = options.pageBytes;
     this.#fillBytes = Math.floor(options.pageBytes * FILL);
     this.#kind = options.kind;
+    this.#etcdLayout = new EtcdLayout(options.pageBytes);
     this.#leaf = new NodeDraft(options.kind);
   }
 
   /** Adds a row. Keeps the buffers until the row's leaf is written. */
   put(key: Uint8Array, value: Uint8Array): void {
+    const isBoundary = this.#etcdLayout.add(key.length, value.length);
     if (
-      this.#leaf.count > 0 &&
-      !this.#leafMayGrowTo(this.#leaf.bytesWith(key.length, value.length))
+      (isBoundary && !this.#leafMayGrowTo(this.#leaf.bytesWith(key.length, value.length))) ||
+      this.#leaf.bytes >= HUGE_LEAF_PAGES * this.#pageBytes
     ) {
       this.#addChild(0, this.#leaf.firstKey, this.#output.write(this.#leaf));
       this.#leaf = new NodeDraft(this.#kind);
@@ -75,11 +82,11 @@ export class TreeWriter {
   }
 
   /**
-   * Whether the leaf may grow to `bytes`. A leaf with overflow pages keeps accepting rows while
-   * much of it is padding; otherwise a 4 kB value would occupy twice its size.
+   * Whether the leaf may grow to `bytes`, with a row at which etcd would begin a new leaf. A leaf
+   * with overflow pages does so while much of it is padding; otherwise 4 kB values would occupy one
+   * and a half times their size.
    */
   #leafMayGrowTo(bytes: number): boolean {
-    if (bytes <= this.#fillBytes) return true;
     const used = this.#leaf.bytes;
     const allocated = Math.ceil(used / this.#pageBytes) * this.#pageBytes;
     const isPadded = used > this.#pageBytes && used < FILL * allocated;

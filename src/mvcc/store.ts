@@ -10,7 +10,7 @@
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
-import { BackendError, Bucket } from '../base/ports/backend.ts';
+import { BackendError, type BackendRow, Bucket } from '../base/ports/backend.ts';
 import type { Steps } from '../base/steps.ts';
 import {
   type CompactionRequest,
@@ -408,9 +408,13 @@ export class Store implements History {
   }
 
   /** One step of a scrub; see `verifyRows`. */
-  async verifyRows(from: Uint8Array, last: Revision): Promise<VerifiedRows | undefined> {
+  async verifyRows(
+    from: Uint8Array,
+    last: Revision,
+    visit?: (row: BackendRow) => void,
+  ): Promise<VerifiedRows | undefined> {
     if (this.#isClosed) throw new BackendError('BACKEND_CLOSED', 'the store is closing');
-    return this.#track(verifyRows(this.#ports.backend, from, last));
+    return this.#track(verifyRows(this.#ports.backend, from, last, visit));
   }
 
   /** Makes {@link close} wait for `read`. */

@@ -48,6 +48,7 @@ const FAULTS: Record<string, Record<string, string>> = {
   EtcdTsMemberRepaired: { etcd_ts_state_repairs_total: RISING },
   EtcdTsMemberAbsent: { etcd_ts_member_absent_seconds: steady(400) },
   EtcdTsDiskSlow: { etcd_ts_disk_slow: steady(1) },
+  EtcdTsRollbackNearQuota: { etcd_ts_rollback_db_size_bytes: steady(85) },
   EtcdTsKeyIndexLarge: { 'etcd_ts_memory_used_bytes,consumer="key_index"': steady(50) },
   EtcdTsEventLoopLagging: { nodejs_eventloop_lag_p99_seconds: steady(1) },
   EtcdTsClientsRateLimited: { etcd_ts_limit_refusals_total: RISING },

@@ -2088,6 +2088,8 @@ export interface MemberFacts {
   backupError: string;
   /** Why the member redirects its clients: `cut-off`, `lagging` or `disk`. Empty if it does not. */
   redirectReason: string;
+  /** The estimated database size on etcd; 0 outside a trial period. */
+  rollbackSize: number;
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -2104,8 +2106,9 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'is_backup_failing', name: 'isBackupFailing', number: 9, kind: 'bool', presence: 'implicit' },
     { protoName: 'backup_error', name: 'backupError', number: 10, kind: 'string', presence: 'implicit' },
     { protoName: 'redirect_reason', name: 'redirectReason', number: 11, kind: 'string', presence: 'implicit' },
+    { protoName: 'rollback_size', name: 'rollbackSize', number: 12, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '' }),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0 }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -2121,10 +2124,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '' };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0 };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -2178,6 +2181,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         m.redirectReason = r.string();
         break;
       }
+      case 96: {
+        m.rollbackSize = r.int64Counter();
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -2185,6 +2192,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  if (m.rollbackSize !== 0) {
+    w.int64Counter(m.rollbackSize);
+    w.tag(96);
+  }
   if (m.redirectReason !== '') {
     w.string(m.redirectReason);
     w.tag(90);

@@ -18,6 +18,7 @@ import { ServerError } from '../cluster/server-error.ts';
 import type { Config } from '../config/config.ts';
 import type { MemberView } from '../member/member-view.ts';
 import { transferLeadership } from '../member/tasks/async-calls.ts';
+import type { MemberTasks } from '../member/tasks/member-tasks.ts';
 import { DISK_BOUNDS_S } from '../meters/disk-meters.ts';
 import { deltaQuantile } from '../meters/histogram-delta.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
@@ -34,17 +35,19 @@ export type StatusRpc = 'facts' | 'series' | 'origin' | 'defragment' | 'hand-ove
 /** While a console keeps polling, the fsync p99 covers the last one to two of these periods. */
 const DISK_PERIOD_MS = 60_000;
 
+type ReportedMember = MemberView & { readonly tasks: Pick<MemberTasks, 'rollbackSize'> };
+
 export class MemberStatusHandler {
   /** Undefined if this member does not serve a console. */
   series: RecordedSeries | undefined;
   readonly downloads = new Set<Task>();
   readonly #config: Config;
-  readonly #member: MemberView;
+  readonly #member: ReportedMember;
   readonly #disk: DiskMeters;
   /** Two readings of the WAL fsync histogram, and when the newer one was taken. */
   #syncs = { older: [] as number[], newer: [] as number[], sinceMs: -Infinity };
 
-  constructor(config: Config, member: MemberView, disk: DiskMeters) {
+  constructor(config: Config, member: ReportedMember, disk: DiskMeters) {
     this.#config = config;
     this.#member = member;
     this.#disk = disk;
@@ -80,6 +83,7 @@ export class MemberStatusHandler {
       version: ETCD_VERSION,
       size: size.totalBytes,
       sizeInUse: Math.round(size.inUseBytes),
+      rollbackSize: this.#member.tasks.rollbackSize?.bytes ?? 0,
       quota: quota.bytes,
       applied: raft.appliedIndex,
       syncP99Us: Math.round(1e6 * deltaQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),

@@ -23,6 +23,14 @@ export function scrubSeries(passes: Readonly<Record<string, number>>): NumberSer
   };
 }
 
+export function rollbackSizeSeries(size: { readonly bytes: number } | undefined): NumberSeries {
+  return gauge(
+    'etcd_ts_rollback_db_size_bytes',
+    'Estimated size of the database on etcd, after a defragmentation. Exported only with --max-cluster-version.',
+    () => size?.bytes,
+  );
+}
+
 export function diskSeries({ wal, backend }: DiskMeters): SeriesGroup {
   return {
     series: [

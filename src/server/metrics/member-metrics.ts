@@ -3,7 +3,7 @@ import type { CallCounters, ServiceTable } from '../../grpc/index.ts';
 import type { ClientRequests } from '../api/client-requests.ts';
 import type { GatedFeature } from '../config/feature-gates.ts';
 import type { Member } from '../member/member.ts';
-import { type DiskMeters, diskSeries, scrubSeries } from './disk-series.ts';
+import { type DiskMeters, diskSeries, rollbackSizeSeries, scrubSeries } from './disk-series.ts';
 import { goSeries } from './go-series.ts';
 import { clientRequestSeries, grpcSeries } from './grpc-series.ts';
 import { memorySeries } from './memory-series.ts';
@@ -32,6 +32,7 @@ export function memberMetrics(sources: MetricsSources): MetricsPage {
   return new MetricsPage([
     serverSeries(member),
     { series: [featureSeries(sources.features), scrubSeries(member.tasks.scrub.passes)] },
+    { series: [rollbackSizeSeries(member.tasks.rollbackSize)] },
     mvccSeries(member),
     memorySeries(member.memory, member),
     diskSeries(disk),

@@ -158,6 +158,7 @@ export const OWN: Readonly<Record<string, SeriesShape>> = {
   etcd_ts_memory_used_bytes: ['gauge', 'consumer'],
   etcd_ts_redirected_calls_total: ['counter'],
   etcd_ts_redirecting: ['gauge', 'reason'],
+  etcd_ts_rollback_db_size_bytes: ['gauge'],
   etcd_ts_scrub_passes_total: ['counter', 'result'],
   nodejs_eventloop_lag_max_seconds: ['gauge'],
   nodejs_eventloop_lag_mean_seconds: ['gauge'],
@@ -186,6 +187,7 @@ export const SHOWN_LATER: readonly string[] = [
   'etcd_server_healthcheck',
   'etcd_server_healthchecks_total',
   'etcd_server_learner_promote_failures',
+  'etcd_ts_rollback_db_size_bytes',
 ];
 
 /** What a single member of an older line does not serve yet, and what 3.5 still does. */

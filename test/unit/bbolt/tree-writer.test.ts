@@ -58,10 +58,10 @@ describe('tree writer', () => {
     );
   });
 
-  it('BBOLT-I6 a row larger than a page starts a leaf, and later rows fill its padding', () => {
+  it('BBOLT-I6 later rows fill the padding of a leaf with overflow pages', () => {
     const rows = [10, 5000, 20, 30, 100_000].map((valueBytes, n) => ({ key: `${n}`, valueBytes }));
     const counts = nodesOf(rows).map((node) => `${node.kind} ${node.count}`);
-    assert.deepEqual(counts, ['rows 1', 'rows 3', 'rows 1', 'branch 3']);
+    assert.deepEqual(counts, ['rows 4', 'rows 1', 'branch 2']);
   });
 
   it('BBOLT-I6 values of any length above a page -> little padding', () => {
@@ -72,10 +72,20 @@ describe('tree writer', () => {
     }
   });
 
+  it('BBOLT-I9 two rows that just fit into a page -> one leaf, as in etcd', () => {
+    const leaves = nodesOf(numbered(100, 2016)).filter((node) => node.kind === 'rows');
+    assert.deepEqual(new Set(leaves.map((leaf) => leaf.bytes)), new Set([PAGE_BYTES]));
+  });
+
+  it('a huge row -> its leaf takes no second row', () => {
+    const counts = nodesOf(numbered(2, 1 << 20)).map((node) => `${node.kind} ${node.count}`);
+    assert.deepEqual(counts, ['rows 1', 'rows 1', 'branch 2']);
+  });
+
   it('BBOLT-I6 no branch has one child only, however many leaves there are', () => {
     // A branch entry takes 200 bytes, so that 18 fill a page.
     for (let leaves = 2; leaves < 400; leaves++) {
-      const branches = nodesOf(numbered(leaves, 3000, 184)).filter((n) => n.kind === 'branch');
+      const branches = nodesOf(numbered(2 * leaves, 1700, 184)).filter((n) => n.kind === 'branch');
       assert.ok(
         branches.every((branch) => branch.count >= 2),
         `${leaves} leaves`,
@@ -88,7 +98,7 @@ describe('tree writer', () => {
   });
 
   it('BBOLT-I6 keys larger than a page -> two children per branch, with overflow pages', () => {
-    const branches = nodesOf(numbered(8, 1, 20_000)).filter((node) => node.kind === 'branch');
+    const branches = nodesOf(numbered(16, 1, 20_000)).filter((node) => node.kind === 'branch');
     assert.deepEqual(
       branches.map((branch) => branch.count),
       [2, 2, 2, 2, 2, 2, 2],

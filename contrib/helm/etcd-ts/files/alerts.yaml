@@ -83,6 +83,14 @@ groups:
         annotations:
           summary: WAL fsync latency is above --slow-disk-threshold.
           description: Clients of {{ $labels.instance }} wait for its disk.
+      - alert: EtcdTsRollbackNearQuota
+        expr: etcd_ts_rollback_db_size_bytes / etcd_server_quota_backend_bytes > 0.8
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: After a rollback to etcd, the database would be near its quota or above it.
+          description: On etcd, {{ $labels.instance }} would use {{ $value | humanizePercentage }} of the quota. Compact, delete keys, or raise the quota.
       - alert: EtcdTsKeyIndexLarge
         expr: >-
           etcd_ts_memory_used_bytes{consumer="key_index"} / ignoring (consumer) etcd_ts_memory_budget_bytes > 0.4

@@ -93,10 +93,15 @@ function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding
   if (member.facts === undefined) return [behind];
   const { size, quota, syncP99Us, isRepairing, redirectReason, isBackupFailing, backupError } =
     member.facts;
+  const rollbackShare = member.facts.rollbackSize / quota;
   return [
     size / quota > NEARLY_FULL &&
       alarms.length === 0 &&
       warn(t.findings.nearlyFull(name, size / quota), reclaim()),
+    quota > 0 &&
+      size / quota <= NEARLY_FULL &&
+      rollbackShare > NEARLY_FULL &&
+      warn(t.findings.nearlyFullOnEtcd(name, rollbackShare), reclaim()),
     isRepairing && warn(t.findings.repairing(name)),
     redirectReason !== '' && warn(t.findings.redirecting(name, redirectReason)),
     isBackupFailing && warn([...t.findings.noBackup(name), backupError]),

@@ -49,6 +49,10 @@ export const cluster = {
       `${name} has used ${percent(share)} of its quota`,
       'When it reaches the quota, the whole cluster rejects writes.',
     ],
+    nearlyFullOnEtcd: (name: string, share: number) => [
+      `After a rollback to etcd, ${name} would use ${percent(share)} of its quota`,
+      'etcd needs more space for the same data. Reclaim space or raise the quota before you roll back.',
+    ],
     behind: (name: string, n: number) => [
       `${name} is ${count(n)} raft entries behind`,
       'Its clients wait, or read stale data. Check its disk and its network.',

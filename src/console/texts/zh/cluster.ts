@@ -42,6 +42,10 @@ export const cluster: typeof english = {
       `${name} 已使用 ${percent(share)} 的配额`,
       '达到配额后，整个集群将拒绝写入。',
     ],
+    nearlyFullOnEtcd: (name, share) => [
+      `回滚到 etcd 后，${name} 将使用 ${percent(share)} 的配额`,
+      '同样的数据在 etcd 中占用更多空间。回滚前请回收空间或调大配额。',
+    ],
     behind: (name, n) => [
       `${name} 落后 ${count(n)} 条日志`,
       '它的客户端需要等待或会读到旧数据。请检查它的磁盘和网络。',

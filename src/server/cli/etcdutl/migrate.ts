@@ -8,6 +8,7 @@ import {
   type MigratePorts,
   migrateOwn,
 } from '../../offline/export/migrate-own.ts';
+import { reportQuota } from '../../offline/export/report-quota.ts';
 import { layoutOf } from '../../offline/open-data-dir.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
@@ -47,6 +48,7 @@ async function run({ flags, ports, logger }: CommandCall): Promise<void> {
   const unlock = ports.lockWal?.(paths.wal, logger);
   try {
     await migrate(options, { ...ports, logger });
+    reportQuota(paths.database, { ...ports, logger });
   } finally {
     unlock?.();
   }

@@ -15,6 +15,7 @@ import { IndexSizeWatch } from './index-size-watch.ts';
 import { MemberVersioning, type MemberVersioningPorts } from './member-versioning.ts';
 import { PeriodicTasks } from './periodic-tasks.ts';
 import { QuotaWatch } from './quota-watch.ts';
+import { RollbackSize } from './rollback-size.ts';
 import { Scrub } from './scrub.ts';
 
 export type MemberTasksPorts = Omit<MemberVersioningPorts & CorruptionMonitorPorts, 'periodic'> &
@@ -25,6 +26,9 @@ export class MemberTasks {
   readonly periodic: PeriodicTasks;
   readonly versions: MemberVersioning;
   readonly scrub: Scrub;
+  /** Undefined outside a trial period. */
+  readonly rollbackSize: RollbackSize | undefined;
+  readonly #quotaWatch: QuotaWatch;
   readonly #cleanup: TakeoverCleanup;
   readonly #tasks: { start(): void }[];
 
@@ -38,6 +42,9 @@ export class MemberTasks {
     });
     this.scrub = new Scrub(options.scrubIntervalMs ?? 0, ports);
     this.#cleanup = new TakeoverCleanup(ports);
+    this.rollbackSize =
+      options.maxClusterVersion === undefined ? undefined : new RollbackSize(ports);
+    this.#quotaWatch = new QuotaWatch({ ...ports, rollbackSize: this.rollbackSize });
     this.#tasks = [
       this.versions,
       new CorruptionMonitor(
@@ -45,11 +52,12 @@ export class MemberTasks {
         member,
         ports,
       ),
-      new QuotaWatch(ports),
+      this.#quotaWatch,
       new IndexSizeWatch(options.memory, ports),
       this.scrub,
       this.#cleanup,
     ];
+    if (this.rollbackSize !== undefined) this.#tasks.push(this.rollbackSize);
     const { autoCompactionRetention } = options;
     if (autoCompactionRetention !== undefined) {
       this.#tasks.push(new AutoCompaction(autoCompactionRetention, ports));
@@ -61,6 +69,8 @@ export class MemberTasks {
   }
 
   stop(): void {
+    // etcd may be the next to start on this directory.
+    if (!this.periodic.isStopped) this.#quotaWatch.checkRollback();
     this.periodic.stop();
     this.#cleanup.stop();
   }

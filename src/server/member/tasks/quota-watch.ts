@@ -25,14 +25,35 @@ type QuotaWatched = Pick<MemberView, 'size' | 'quota'> & {
 
 export interface QuotaWatchPorts {
   readonly member: QuotaWatched;
+  /** The database size on etcd; undefined outside a trial period. */
+  readonly rollbackSize?: { readonly bytes: number } | undefined;
   readonly periodic: PeriodicTasks;
   readonly logger: Logger;
 }
 
+/** Remembers which thresholds have been reported for one size. */
+class Thresholds {
+  readonly #warned = new Set<number>();
+
+  /** The highest threshold that `bytes` has newly reached, if any. */
+  crossed(bytes: number, quotaBytes: number): number | undefined {
+    if (quotaBytes < 0) return undefined;
+    const percent = (bytes / quotaBytes) * 100;
+    let crossed: number | undefined;
+    for (const threshold of WARNING_PERCENTS) {
+      if (percent < threshold - HYSTERESIS_PERCENT) this.#warned.delete(threshold);
+      if (percent < threshold || this.#warned.has(threshold)) continue;
+      this.#warned.add(threshold);
+      crossed = threshold;
+    }
+    return crossed;
+  }
+}
+
 export class QuotaWatch {
   readonly #ports: QuotaWatchPorts;
-  /** The thresholds that have already been reported. */
-  readonly #warned = new Set<number>();
+  readonly #own = new Thresholds();
+  readonly #onEtcd = new Thresholds();
 
   constructor(ports: QuotaWatchPorts) {
     this.#ports = ports;
@@ -47,17 +68,28 @@ export class QuotaWatch {
     this.#ports.periodic.atFixedRate(task, { runsNow: true });
   }
 
+  /** During a trial period, warns if the database would approach the quota on etcd. */
+  checkRollback(): void {
+    const { member, rollbackSize, logger } = this.#ports;
+    if (rollbackSize === undefined) return;
+    const { bytes } = rollbackSize;
+    const crossed = this.#onEtcd.crossed(bytes, member.quota.bytes);
+    if (crossed === undefined) return;
+    logger.warn(
+      `after a rollback to etcd, the database size would reach ${crossed} % of the quota`,
+      {
+        'rollback-db-size-bytes': bytes,
+        'rollback-db-size': humanBytes(bytes),
+        ...sizeFields(member.size, member.quota.bytes),
+        hint: 'before a rollback, compact, delete keys, or raise --quota-backend-bytes on all members',
+      },
+    );
+  }
+
   #run(): Promise<void> | void {
+    this.checkRollback();
     const { quota, size } = this.#ports.member;
-    if (quota.bytes < 0) return;
-    const percent = (size.totalBytes / quota.bytes) * 100;
-    let crossed: number | undefined;
-    for (const threshold of WARNING_PERCENTS) {
-      if (percent < threshold - HYSTERESIS_PERCENT) this.#warned.delete(threshold);
-      if (percent < threshold || this.#warned.has(threshold)) continue;
-      this.#warned.add(threshold);
-      crossed = threshold;
-    }
+    const crossed = this.#own.crossed(size.totalBytes, quota.bytes);
     if (crossed !== undefined) return this.#warn(crossed);
   }
 

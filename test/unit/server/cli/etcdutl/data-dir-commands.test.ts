@@ -15,6 +15,9 @@ async function stoppedMemberDisks(): Promise<SimDisks> {
 
 const portsOf = (disks: SimDisks): Partial<OfflinePorts> => stoppedPorts(disks);
 
+const QUOTA_LINE =
+  /^.*etcd needs --quota-backend-bytes=1048576 or more.*"file-size-bytes": [1-9].*\n/m;
+
 describe('etcdutl-ts migrate', () => {
   it("an invalid target version -> etcdutl's error and exit code", async () => {
     for (const [version, text] of [
@@ -38,7 +41,8 @@ describe('etcdutl-ts migrate', () => {
     const ports = portsOf(await stoppedMemberDisks());
     const migrate = async (words: string): Promise<[number, string]> => {
       const { code, err } = await run(`migrate --data-dir /data --target-version ${words}`, ports);
-      return [code, err.replaceAll(/^\S+Z\t(\w+)\t\S+\t/gm, '$1 ')];
+      assert.equal(QUOTA_LINE.test(err), code === 0, err);
+      return [code, err.replace(QUOTA_LINE, '').replaceAll(/^\S+Z\t(\w+)\t\S+\t/gm, '$1 ')];
     };
     const [code, log] = await migrate('3.7');
     assert.equal(code, 0);
@@ -80,7 +84,7 @@ describe('etcdutl-ts migrate', () => {
     assert.notEqual(disks.files.stat(PATHS.kv), undefined);
     const { code, err } = await run(`${line} --force`, portsOf(disks));
     assert.equal(code, 0);
-    assert.match(err, /forcefully set storage version\t\{"storage-version": "3\.8"\}\n$/);
+    assert.match(err, /forcefully set storage version\t\{"storage-version": "3\.8"\}\n/);
   });
 });
 

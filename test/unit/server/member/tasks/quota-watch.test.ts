@@ -21,7 +21,11 @@ interface Fixture {
   walkEnd: Promise<void>;
 }
 
-function setUp(start: Partial<Fixture> = {}, quotaBackendBytes = QUOTA) {
+function setUp(
+  start: Partial<Fixture> = {},
+  quotaBackendBytes = QUOTA,
+  rollbackSize?: { bytes: number },
+) {
   const scheduler = new SimScheduler(new SeededRandom(1));
   const logger = new RecordingLogger();
   const fixture: Fixture = {
@@ -49,7 +53,7 @@ function setUp(start: Partial<Fixture> = {}, quotaBackendBytes = QUOTA) {
     },
   } as unknown as QuotaWatchPorts['member'];
   const periodic = periodicTasks(scheduler, logger);
-  const watch = new QuotaWatch({ member, periodic, logger });
+  const watch = new QuotaWatch({ member, periodic, logger, rollbackSize });
   const pass = async (ms: number): Promise<void> => {
     const endMs = scheduler.monotonicMs() + ms;
     scheduler.after(ms, () => undefined);
@@ -83,6 +87,18 @@ describe('quota watch: thresholds', () => {
     watch.start();
     assert.deepEqual(await warningsAt(79, 80, 85, 94, 95, 99, 120, 120), ['80 %', '95 %']);
     assert.equal(fixture.walks, 2);
+    periodic.stop();
+  });
+
+  it('a trial period -> the size on etcd has warnings of its own, also between two checks', async () => {
+    const rollbackSize = { bytes: 0.8 * QUOTA };
+    const { watch, periodic, logger, warningsAt } = setUp({}, QUOTA, rollbackSize);
+    watch.start();
+    assert.match(logger.lines[0]?.message ?? '', /^after a rollback to etcd.* 80 %/);
+    assert.deepEqual(await warningsAt(50, 80), ['80 %']);
+    rollbackSize.bytes = QUOTA;
+    watch.checkRollback();
+    assert.match(logger.lines.at(-1)?.message ?? '', /^after a rollback to etcd.* 95 %/);
     periodic.stop();
   });
 
