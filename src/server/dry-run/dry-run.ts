@@ -15,6 +15,10 @@ Checks whether etcd-ts would start with these flags, the ETCD_* variables and th
 Run it as the member's user; etcd may be running. Exits with 1 if there is an error, and else with 0.
 `;
 
+const SIDECAR_WARNING =
+  "tools: Gardener's etcd-backup-restore (etcd-druid) is unsupported. member/snap/db is missing after " +
+  'a crash, and that sidecar then deletes the data directory. Remove any tool that checks this file before a start';
+
 /** `host.argv` has the member's flags. */
 export async function dryRun(host: CommandHost): Promise<Ending> {
   const report = new Report(host.print);
@@ -43,6 +47,8 @@ async function checkMember({ config, notices }: RunInvocation, report: Report): 
     checkDataDir(config.dataDir, new ReadOnlyFiles());
     return config.v2Proxy.mode === 'off' ? checkData(config, report) : undefined;
   });
+  // A sidecar cannot be detected from here, and the cost of missing one is the member's data.
+  if (config.v2Proxy.mode === 'off') report.warn(SIDECAR_WARNING);
   checkVersion(data?.membership.version, config, report);
   if (data !== undefined && prepared !== undefined && data.membership.members.length > 1)
     await checkPeers(data.membership.members, prepared.bootstrapPorts.remote, report);
