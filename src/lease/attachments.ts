@@ -88,6 +88,10 @@ export class Attachments<Holder extends KeyHolder> {
     if (holder.head === NO_KEY) holder.extremes = undefined;
   }
 
+  holderOf(slot: number): Holder | undefined {
+    return this.#pages[slot >>> PAGE_SHIFT]?.holder[slot & ROW_MASK];
+  }
+
   detachAll(holder: Holder): void {
     while (holder.head !== NO_KEY) this.detach(holder.head);
   }

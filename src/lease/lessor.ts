@@ -218,6 +218,11 @@ export class Lessor {
     this.#attachments.detach(slot);
   }
 
+  /** 0 for a key without a lease. */
+  leaseOf(slot: number): LeaseId {
+    return this.#attachments.holderOf(slot)?.id ?? 0n;
+  }
+
   /**
    * Restarts the lease's countdown and returns its TTL in seconds; 0 when it is unknown, or
    * expired and about to be revoked. Throws LEASE_NOT_PRIMARY.

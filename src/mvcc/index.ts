@@ -35,7 +35,11 @@ export type { NeededValues } from './txn/needed-values.ts';
 export { isReadTxn, isSerializableTxn } from './txn/txn-request.ts';
 export { ValueCache } from './value-cache.ts';
 export {
+  BacklogMemory,
   type DeliveryObserver,
+  EVENT_ENVELOPE_BYTES,
+  RESPONSE_BYTES_MAX,
+  ResponseBacklog,
   type WatchCounts,
   WatchHub,
   type WatchHubOptions,

@@ -13,6 +13,8 @@ export interface LeaseAttacher {
   attach(lease: LeaseId, slot: number, key: Uint8Array): void;
   /** Does nothing for a key without a lease. */
   detach(slot: number): void;
+  /** The lease to which the key is attached; 0 if there is none. */
+  leaseOf(slot: number): LeaseId;
 }
 
 /** The client of a read. The read stops if it cancels, and is subject to {@link ResponseRoom}. */
@@ -28,6 +30,8 @@ export interface ResponseRoom {
   hasRoomFor(bytes: number): boolean;
   /** Resolves when a response of `bytes` may be sent, or when `isAbandoned` returns true. */
   wait(bytes: number, isAbandoned: () => boolean): Promise<void>;
+  /** The memory that the backlogs of all watch streams may take now. Without it, there are none. */
+  readonly backlogBytesMax?: number;
   /** A new spool, for a response that may become long. Without it, responses stay in memory. */
   readonly spool?: ((isForWrite?: boolean) => Spool) | undefined;
   /** Backpressure: a long write awaits this between slices while its spool has a disk backlog. */

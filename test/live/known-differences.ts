@@ -1,6 +1,7 @@
 /**
  * Where we answer otherwise than a real etcd, with the lines of etcd that it is about, and everything a
- * comparison rewrites before it compares. Any other difference fails.
+ * comparison rewrites before it compares. Any other difference fails. `DIFFERENCES.md` says
+ * what bounds each of them, or which clients were checked.
  *
  * Rewritten for etcdctl: lease ids (`run-script.ts`, withoutIds), remaining seconds and order of the keys of
  * a lease, the duration that `endpoint health` prints, and ids of members that were added, with the order
@@ -14,8 +15,9 @@
  * one stream get the events of one revision (`run-grpc-script.ts`). Steps that 3.5 must not get, since
  * it dies or goes another way, say so where they are (`only36`).
  *
- * Beside 3.5 and 3.6 random scripts leave out two changes of 3.7: `keys_only` tells no lease, and a put
- * that keeps its value misses its lease before its key (`random-script.ts`). AuthStatus, which 3.7 tells
+ * Random scripts (`random-script.ts`) ignore the leases of a `keys_only` range beside 3.7, which omits
+ * them by mistake. Beside 3.5 and 3.6 they leave out a change of 3.7: a put that keeps its value misses
+ * its lease before its key. AuthStatus, which 3.7 tells
  * everybody, is compared for root alone there (`auth-differential.live.test.ts`).
  *
  * Ranges that are sorted have at most 12 rows: etcd's sort is stable only up to there.

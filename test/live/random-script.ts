@@ -15,7 +15,7 @@ export class RandomScript {
   readonly #isFor37: boolean;
   readonly #random: SeededRandom;
 
-  /** `isFor37`: also compares what etcd 3.7 has changed, see `known-differences.ts`. */
+  /** `isFor37`: the oracle is etcd 3.7, which has changed two things, see `known-differences.ts`. */
   constructor(seed: number, isFor37 = false) {
     this.#isFor37 = isFor37;
     this.#random = new SeededRandom(seed);
@@ -27,7 +27,7 @@ export class RandomScript {
 
   #compared(step: CallStep): CallStep {
     const request = typeof step.request === 'function' ? step.request(0) : step.request;
-    const isChanged = !this.#isFor37 && JSON.stringify(request).includes('keysOnly');
+    const isChanged = this.#isFor37 && JSON.stringify(request).includes('keysOnly');
     return isChanged ? { ...step, rewrite: forgetLeases } : step;
   }
 

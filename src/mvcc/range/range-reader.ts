@@ -70,7 +70,7 @@ export class RangeReader {
   ) {
     this.#ports = ports;
     this.#values = values;
-    this.#sources = { index: ports.index, values, revisions, sliceKeysMax };
+    this.#sources = { index: ports.index, leases: ports.leases, values, revisions, sliceKeysMax };
     this.#revisions = revisions;
     this.#pages = new RangeBudget(PAGES_FRACTION * bytesMax);
     this.#lists = new RangeBudget((1 - PAGES_FRACTION) * bytesMax);

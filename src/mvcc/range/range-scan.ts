@@ -16,7 +16,7 @@ import {
   type RevisionPair,
   type Slot,
 } from '../key-index.ts';
-import type { Caller } from '../ports.ts';
+import type { Caller, LeaseAttacher } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { Miss, RowSource, StoredValues } from '../stored-values.ts';
 import { type KeyOrSpan, keyOrSpan } from './key-or-span.ts';
@@ -31,7 +31,7 @@ import {
 } from './range-order.ts';
 import { EncodedRangeResponse } from './range-response.ts';
 import { RowPages } from './row-pages.ts';
-import { valueStart } from './value-field.ts';
+import { valueStart, withoutValue } from './value-field.ts';
 
 /** A slice ends with the row at which its values, in memory or on disk, reach this size. */
 export const SLICE_BYTES_MAX: number = 1024 * 1024;
@@ -66,6 +66,7 @@ export interface RangeQuery {
 
 export interface RangeSources {
   readonly index: KeyIndex;
+  readonly leases: Pick<LeaseAttacher, 'leaseOf'>;
   readonly values: StoredValues;
   readonly revisions: Readonly<RevisionState>;
   /** Keys visited per slice. */
@@ -79,6 +80,7 @@ export interface RangeSources {
  */
 export class RangeScan {
   readonly #index: KeyIndex;
+  readonly #leases: RangeSources['leases'];
   readonly #values: StoredValues;
   readonly #query: RangeQuery;
   readonly #sliceKeysMax: number;
@@ -86,8 +88,8 @@ export class RangeScan {
   readonly rowsMax: number;
   readonly #hasFilter: boolean;
   /**
-   * Whether the index has all fields that the response needs: the request is `keys_only`, and not
-   * sorted by value. As in etcd, such rows have no lease either. Also set until a long sort ends.
+   * Whether the index and the lessor have all fields that the response needs: the request is
+   * `keys_only`, and not sorted by value. Also set until a long sort ends.
    */
   #isIndexOnly: boolean;
   /** The keys still to be scanned; undefined at the end. */
@@ -120,9 +122,10 @@ export class RangeScan {
   #misses: Miss[] = [];
   #missIndexes: number[] = [];
 
-  constructor({ index, values, revisions, sliceKeysMax }: RangeSources, query: RangeQuery) {
+  constructor({ index, leases, values, revisions, sliceKeysMax }: RangeSources, query: RangeQuery) {
     const { request, part } = query;
     this.#index = index;
+    this.#leases = leases;
     this.#values = values;
     this.#query = query;
     this.#sliceKeysMax = sliceKeysMax;
@@ -191,7 +194,7 @@ export class RangeScan {
 
   /** The part of a row that the response needs, copied unless it is safe to retain. */
   #copyOf(row: Uint8Array): Uint8Array {
-    if (this.#isIndexOnly) return copyBytes(row.subarray(0, valueStart(row)));
+    if (this.#isIndexOnly) return withoutValue(row);
     return isLasting(row) ? row : copyBytes(row);
   }
 
@@ -310,7 +313,10 @@ export class RangeScan {
     const createRevision = index.createMain(slot);
     const version = index.version(slot);
     const key = index.key(slot);
-    return KeyValue.encode(KeyValue.create({ key, createRevision, modRevision: main, version }));
+    const lease = this.#leases.leaseOf(slot);
+    return KeyValue.encode(
+      KeyValue.create({ key, createRevision, modRevision: main, version, lease }),
+    );
   }
 
   #takeRow(encoded: Uint8Array): void {
@@ -368,7 +374,6 @@ export class RangeScan {
   #addToResponse(row: Uint8Array, follow: number): void {
     const { limit, keysOnly } = this.#query.request;
     if (limit > 0 && this.#rows.length === limit) this.#hasMore = true;
-    else if (this.#isIndexOnly) this.#rows.addHead(row, follow);
     else if (keysOnly) this.#rows.addWithoutValue(row, follow);
     else this.#rows.add(row, follow);
   }

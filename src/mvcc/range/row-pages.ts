@@ -72,13 +72,6 @@ export class RowPages {
     this.#copy(row, end, row.length, follow);
   }
 
-  /** Adds the fields of an encoded KeyValue that precede the value: all but value and lease. */
-  addHead(row: Uint8Array, follow: number): void {
-    const end = valueStart(row);
-    this.#begin(end, { reserved: end, follow });
-    this.#copy(row, 0, end, follow);
-  }
-
   /** Passes the rows added so far to `spool`, unless the response is still short. */
   offerTo(spool: Spool | undefined): void {
     if (spool === undefined || this.bytes <= SHORT_RESPONSE_BYTES) return;

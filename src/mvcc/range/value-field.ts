@@ -18,6 +18,16 @@ export function valueEnd(row: Uint8Array, start: number): number {
   return row[start] === VALUE_TAG ? fieldEnd(row, start) : start;
 }
 
+/** A copy of the row with all fields but the value. */
+export function withoutValue(row: Uint8Array): Uint8Array {
+  const start = valueStart(row);
+  const end = valueEnd(row, start);
+  const copy = new Uint8Array(row.length - (end - start));
+  copy.set(row.subarray(0, start));
+  if (end < row.length) copy.set(row.subarray(end), start);
+  return copy;
+}
+
 function fieldEnd(row: Uint8Array, start: number): number {
   let at = start + 1;
   let length = 0;

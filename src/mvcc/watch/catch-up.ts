@@ -34,7 +34,7 @@ interface Page {
   readonly rows: readonly HistoryRow[];
   /** Where the next read starts. `sub` is above 0 inside a long revision. */
   readonly next: RevisionPair;
-  /** Whether the rows are a part of a long revision. The pass ends with that revision. */
+  /** Whether the rows are a part of a long revision. It gets a pass of its own. */
   readonly isLong: boolean;
 }
 
@@ -167,6 +167,9 @@ export class CatchUpPass {
     return whenReady(values, (prevKvs) => {
       assert(prevKvs.length > 0 || lookups.length === 0, 'watch: no prev_kv was looked up');
       const after = this.#add(page, matches, prevKvs) ?? { name: 'collecting', page, at: end };
+      const large = page.isLong ? page.rows[0]?.main : this.#events.tooLarge;
+      if (large !== undefined && this.#events.postpone(large))
+        return { name: 'delivering', end: large };
       return page.isLong || this.#events.isOversized ? { name: 'encoding', after } : after;
     });
   }
@@ -217,7 +220,9 @@ export class CatchUpPass {
   /** Returns whether the reader has received a response or become synced. */
   #serve(reader: Watcher, end: Revision): boolean {
     const events = reader.next < end ? this.#events.eventsFor(reader) : undefined;
-    if (events !== undefined) reader.stream.deliver(reader, this.#groups.revision, events);
+    // Many clients resume after the header's revision, so it names only what this response covers.
+    const covered = Math.min(end - 1, this.#groups.revision);
+    if (events !== undefined) reader.stream.deliver(reader, covered, events);
     this.#groups.stopReading(reader, end);
     return events !== undefined || reader.state === 'synced';
   }

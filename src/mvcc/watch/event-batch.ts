@@ -36,6 +36,12 @@ export class EventBatch {
     this.#events.push(event);
   }
 
+  /** Removes the events of `revision`, which must be the last. Has the precondition of {@link add}. */
+  drop(revision: Revision): void {
+    if (this.#events.at(-1)?.revision === revision) this.#revisions--;
+    while (this.#events.at(-1)?.revision === revision) this.#events.pop();
+  }
+
   /** The events that match `watcher`'s filters and next revision; undefined if there are none. */
   filterFor(watcher: Watcher): EventBatch | undefined {
     const first = this.firstRevision;

@@ -15,6 +15,13 @@ import { type WatcherIndex, WatcherSet } from './watcher-index.ts';
 
 /** Maximum distinct revisions in a response, as in etcd. Clients rely on moderate message sizes. */
 export const RESPONSE_REVISIONS_MAX = 1000;
+/**
+ * The limit for a response of several revisions. Most gRPC libraries reject a message above 4 MiB by
+ * default. This stays below that in base64 too.
+ */
+export const RESPONSE_BYTES_MAX = 3_000_000;
+/** Counted for each event besides its keys and values: more than its tags, lengths and a header take. */
+export const EVENT_ENVELOPE_BYTES = 72;
 
 /** A row of history that at least one reader watches. */
 export interface Match {
@@ -63,8 +70,13 @@ export class PassEvents {
       }),
   });
   readonly #last = { main: 0, sub: 0 };
-  /** Bytes of the events: each counted once, and once for each reader that receives it. */
-  readonly #bytes = { held: 0, sent: 0 };
+  /** The revision of the first event. */
+  #first = Number.POSITIVE_INFINITY;
+  /**
+   * Bytes of the events: each counted once, once for each reader that receives it, and once with its
+   * envelope. The last is a bound for any reader's response.
+   */
+  readonly #bytes = { held: 0, sent: 0, response: 0 };
 
   constructor(unsynced: WatcherIndex, bytesMax: number) {
     this.#unsynced = unsynced;
@@ -74,8 +86,26 @@ export class PassEvents {
   /** Whether no further revision fits. */
   get isFull(): boolean {
     return (
-      this.#bytes.sent >= this.#bytesMax || this.#batches.revisionsMax >= RESPONSE_REVISIONS_MAX
+      this.#bytes.sent >= this.#bytesMax ||
+      this.#batches.revisionsMax >= RESPONSE_REVISIONS_MAX ||
+      this.#bytes.response >= RESPONSE_BYTES_MAX
     );
+  }
+
+  /** The last revision, if it is too large to share a response with others. */
+  get tooLarge(): Revision | undefined {
+    const isTooLarge = this.#bytes.response > RESPONSE_BYTES_MAX || this.isOversized;
+    return isTooLarge ? this.#last.main : undefined;
+  }
+
+  /**
+   * Leaves `revision` to the next pass, unless this one has no earlier events. Returns whether it
+   * did; then nothing more may be added.
+   */
+  postpone(revision: Revision): boolean {
+    if (this.#first >= revision) return false;
+    for (const batch of this.#batches.byWatcherSet.values()) batch.drop(revision);
+    return true;
   }
 
   /** Whether the last revision exceeds the limit by so much that it must be encoded in slices. */
@@ -126,6 +156,8 @@ export class PassEvents {
     last.main = row.main;
     last.sub = row.sub;
     const event = WatchEvent.fromHistory(row, key, prevKv);
+    this.#first = Math.min(this.#first, row.main);
+    this.#bytes.response += event.bytes + EVENT_ENVELOPE_BYTES;
     this.#bytes.held += event.bytes;
     this.#bytes.sent += event.bytes * readers;
     this.#batches.add(text, event);

@@ -14,16 +14,17 @@ import type { Change, ChangeSink, History, Interest, ResponseRoom } from '../por
 import { CatchUpPass, PASS_BYTES_MAX, SMALL_PASS_BYTES_MAX } from './catch-up.ts';
 import { CommitDelivery } from './commit-delivery.ts';
 import { EventBatches } from './event-batches.ts';
+import { BacklogMemory, type ResponseSink } from './response-backlog.ts';
 import { ResponseEncoder, type ResponseEncoderOptions } from './response-encoder.ts';
 import { WatchEvent } from './watch-event.ts';
-import { type ResponseSink, WatchStream } from './watch-stream.ts';
+import { WatchStream } from './watch-stream.ts';
 import type { Watcher } from './watcher.ts';
 import { type DeliveryObserver, WatcherGroups } from './watcher-groups.ts';
 
 export interface WatchHubOptions extends ResponseEncoderOptions {
   readonly observer?: DeliveryObserver;
   /** Catch-up passes are smaller while the client buffers are full. */
-  readonly responses?: Pick<ResponseRoom, 'hasRoomFor' | 'spool'> | undefined;
+  readonly responses?: Pick<ResponseRoom, 'hasRoomFor' | 'spool' | 'backlogBytesMax'> | undefined;
 }
 
 export interface WatchCounts {
@@ -45,6 +46,7 @@ export class WatchHub implements ChangeSink {
   readonly #encoder: ResponseEncoder;
   readonly #commits: CommitDelivery;
   readonly #responses: WatchHubOptions['responses'];
+  readonly #backlogs = new BacklogMemory(() => this.#responses?.backlogBytesMax ?? 0);
   readonly #streams = new Set<WatchStream>();
   #history: History | undefined;
   #isReading = false;
@@ -78,6 +80,7 @@ export class WatchHub implements ChangeSink {
       groups: this.#groups,
       commits: this.#commits,
       history: () => this.#store(),
+      backlogs: this.#backlogs,
     };
     const stream = new WatchStream(sink, shared, (closed) => this.#streams.delete(closed));
     this.#streams.add(stream);
@@ -165,6 +168,11 @@ export class WatchHub implements ChangeSink {
   /** Events handed to streams so far. */
   get eventsSent(): number {
     return this.#groups.eventsSent;
+  }
+
+  /** The memory of the responses that wait for slow clients. */
+  get backlogBytes(): number {
+    return this.#backlogs.bytes;
   }
 
   /** Counts streams and watchers. Takes time linear in the number of watchers. */

@@ -8,6 +8,7 @@ import type { CoalescedEvents } from './coalesced-events.ts';
 import type { CommitDelivery } from './commit-delivery.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
+import { type BacklogMemory, ResponseBacklog, type ResponseSink } from './response-backlog.ts';
 import type { FramedResponses, ResponseEncoder } from './response-encoder.ts';
 import {
   type StreamPort,
@@ -17,22 +18,6 @@ import {
   watchedKeys,
 } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
-
-/** The destination of a stream's responses. */
-export interface ResponseSink {
-  /**
-   * Sends one encoded WatchResponse, whose bytes may be shared. Returns false to apply backpressure
-   * until {@link WatchStream.drained}. Must not call back into the stream or the hub.
-   */
-  readonly send: (response: SpoolableMessage) => boolean;
-  /**
-   * Like `send`, for several responses. Sinks that get the same responses get the same object.
-   * Events for a sink without this method are not coalesced.
-   */
-  readonly sendMany?: ((responses: FramedResponses) => boolean) | undefined;
-  /** Set by a sink that decodes the responses, so that they must not be spooled. */
-  readonly readsEvents?: boolean;
-}
 
 /** The watch ID of a response that concerns no watcher, or all of them (etcd's InvalidWatchID). */
 const INVALID_WATCH_ID: WatchId = -1n;
@@ -48,13 +33,14 @@ const CancelReason = {
 /**
  * One client's watch stream: handles its requests, and sends its watchers' events in order.
  *
- * Nothing is queued here. While the sink applies backpressure, requests are not accepted, progress
- * notifications are dropped, and events stay in the store until it drains. A client that does not
- * read costs only its watchers and what its sink buffers.
+ * While the sink applies backpressure, responses wait in a {@link ResponseBacklog}. Once that has no
+ * room, the stream is full: requests are not accepted, progress notifications are dropped, and
+ * events stay in the store until the sink drains.
  */
 export class WatchStream implements StreamPort {
   readonly unsynced: Set<Watcher> = new Set();
   readonly #sink: ResponseSink;
+  readonly #backlog: ResponseBacklog;
   readonly #encoder: ResponseEncoder;
   readonly #groups: WatcherGroups;
   readonly #commits: CommitDelivery;
@@ -74,10 +60,12 @@ export class WatchStream implements StreamPort {
       groups: WatcherGroups;
       commits: CommitDelivery;
       history: () => History;
+      backlogs: BacklogMemory;
     },
     onClose: (stream: WatchStream) => void,
   ) {
     this.#sink = sink;
+    this.#backlog = new ResponseBacklog(sink, shared.backlogs);
     this.#encoder = shared.encoder;
     this.#groups = shared.groups;
     this.#commits = shared.commits;
@@ -90,8 +78,8 @@ export class WatchStream implements StreamPort {
   }
 
   /**
-   * Events that wait for the client to read: those of the responses that filled the sink. Later
-   * events stay in the store, and are not counted.
+   * Events that wait for the client to read: those sent since the sink applied backpressure. Events
+   * that stay in the store are not counted.
    */
   get pendingEvents(): number {
     return this.#pendingEvents;
@@ -116,7 +104,7 @@ export class WatchStream implements StreamPort {
 
   /**
    * Handles one request. For a create request, `denial` is the reason if the permission check
-   * failed. Returns false under backpressure: nothing was done, and the caller must retry the
+   * failed. Returns false if the stream is full: nothing was done, and the caller must retry the
    * request after {@link drained}, before any later one. An empty request is ignored.
    */
   handle(request: WatchRequest, denial?: string): boolean {
@@ -134,8 +122,9 @@ export class WatchStream implements StreamPort {
    * hub's next catch-up pass can fill the sink again.
    */
   drained(): void {
-    this.#isFull = false;
-    this.#pendingEvents = 0;
+    this.#backlog.drained();
+    this.#isFull = !this.#backlog.hasRoom(this.size);
+    if (!this.#backlog.isBlocked) this.#pendingEvents = 0;
     this.#groups.queue.update(this);
   }
 
@@ -171,6 +160,7 @@ export class WatchStream implements StreamPort {
           history.unchangedUntil(watchedKeys(options), resumeRevision) === resumeRevision);
       if (needsProgress) this.#sendControl({ watchId: watcher.id });
     }
+    this.#backlog.flush();
   }
 
   /** Closes all watchers without sending a response. The stream must not be used again. */
@@ -178,6 +168,7 @@ export class WatchStream implements StreamPort {
     this.#isClosed = true;
     for (const watcher of this.#watchers.values()) this.#groups.retire(watcher, 'closed');
     this.#watchers.clear();
+    this.#backlog.close();
     this.#onClose(this);
   }
 
@@ -190,7 +181,7 @@ export class WatchStream implements StreamPort {
 
   deliverCoalesced(watcher: Watcher, coalesced: CoalescedEvents): void {
     assert(this.#sink.sendMany !== undefined, 'watch stream: a run for a sink that takes none');
-    if (!this.#sink.sendMany(coalesced.responses(watcher, this.#encoder))) this.#markFull();
+    this.#send(coalesced.responses(watcher, this.#encoder));
     watcher.resumeRevision = (coalesced.batches.at(-1) as EventBatch).firstRevision + 1;
     this.#countDelivery(watcher, coalesced.events, coalesced.batches.length);
   }
@@ -205,7 +196,7 @@ export class WatchStream implements StreamPort {
     watcher.isIdle = false;
     this.#groups.eventsSent += events;
     this.#groups.responsesSent += responses;
-    if (this.#isFull) this.#pendingEvents += events;
+    if (this.#backlog.isBlocked) this.#pendingEvents += events;
   }
 
   #create(request: WatchCreateRequest, denial: string | undefined): void {
@@ -278,11 +269,11 @@ export class WatchStream implements StreamPort {
     this.#send(this.#encoder.control(this.#groups.revision, fields));
   }
 
-  #send(response: SpoolableMessage): void {
-    if (!this.#sink.send(response)) this.#markFull();
-  }
-
-  #markFull(): void {
+  #send(output: SpoolableMessage | FramedResponses): void {
+    // A response that is too large for gRPC closes its stream while it is sent.
+    if (this.#isClosed) return;
+    this.#backlog.send(output);
+    if (this.#backlog.hasRoom(this.size)) return;
     this.#isFull = true;
     this.#groups.queue.update(this);
   }

@@ -20,6 +20,8 @@ export const GATE_WAIT_MS_MAX = 7000;
 export const BACKLOG_WAIT_MS_MAX = 100;
 /** Fraction of `bytesMax` that is the headroom, and that a raised limit leaves free. */
 const HEADROOM_FRACTION = 1 / 4;
+/** Watch backlogs grow only while they and the client buffers take less than this fraction. */
+const BACKLOG_FRACTION = 1 / 4;
 
 /** The bytes that all client connections hold. */
 export interface ClientBuffers {
@@ -81,6 +83,10 @@ export class ResponseGate implements ResponseRoom {
   resize({ ranges, clientBuffers }: ResponseShares): void {
     this.#memoryBytesMax = ranges;
     this.#buffers.bytesMax = clientBuffers;
+  }
+
+  get backlogBytesMax(): number {
+    return BACKLOG_FRACTION * this.#buffers.bytesMax - this.#buffers.bytes;
   }
 
   spoolBacklog(): Promise<void> | undefined {

@@ -3,6 +3,7 @@ import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { ServiceTable } from '../../grpc/index.ts';
+import { BacklogMemory } from '../../mvcc/index.ts';
 import { ClusterService, Event, KeyValue, Member, MemberListResponse } from '../../pb/index.ts';
 import type { ServiceEntry } from '../api/decoded-request.ts';
 import { OpenCalls } from '../api/open-calls.ts';
@@ -19,7 +20,12 @@ import { SharedWatches } from './shared-watches.ts';
 import type { Upstream } from './upstream.ts';
 import { watchService } from './watch-service.ts';
 
+/** Enough for a full backlog of values of 1 MB. */
+const BACKLOG_BYTES_MAX = 128 * 1024 * 1024;
+
 export interface ProxyOptions {
+  /** The memory for responses that wait for slow watch clients. */
+  readonly backlogBytesMax?: number;
   /** Prefix that all keys of clients have in the cluster; may be empty. */
   readonly namespace: string;
   /** Whether ranges never return an older revision than clients have already seen. */
@@ -81,7 +87,12 @@ export class Proxy {
       ...forwardedTable(upstream),
       // Cached responses may be older than what clients have seen, so ordering disables the cache.
       ...(isOrdered ? [] : kvService({ upstream, cache, counters })),
-      watchService({ upstream: direct, watches, calls: this.#calls }),
+      watchService({
+        upstream: direct,
+        watches,
+        calls: this.#calls,
+        backlogs: new BacklogMemory(() => options.backlogBytesMax ?? BACKLOG_BYTES_MAX),
+      }),
       keepAliveService(upstream, this.#calls),
       ...(address === '' ? [] : [memberListService(proxies)]),
     ]);

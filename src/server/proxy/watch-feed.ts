@@ -20,7 +20,7 @@ import {
 import { decoded } from '../api/decoded-request.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import type { Upstream, UpstreamCall } from './upstream.ts';
-import { WatchUpdate, wholeRevisions } from './watch-update.ts';
+import { boundedResponses, WatchUpdate, wholeRevisions } from './watch-update.ts';
 
 /** High-water mark of a feed's buffer. An update that crosses it is kept, and pauses the stream. */
 export const FEED_BYTES_MAX = 256 * 1024;
@@ -204,7 +204,10 @@ export class WatchFeed {
     } else if (!response.created) {
       const [whole, rest] = wholeRevisions([...this.#fragments, response]);
       this.#fragments = rest;
-      if (whole.length > 0) this.#publish(new WatchUpdate(whole, this.#request.fragment));
+      if (whole.length === 0) return;
+      const isFragmented = this.#request.fragment;
+      for (const part of isFragmented ? [whole] : boundedResponses(whole))
+        this.#publish(new WatchUpdate(part, isFragmented));
     }
   }
 

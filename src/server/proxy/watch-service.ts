@@ -1,7 +1,9 @@
 /** The proxy's Watch service. Identical client watchers share one upstream `WatchFeed`. */
 import { compareBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import { joinUnspooled } from '../../base/spool.ts';
 import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
+import { type BacklogMemory, ResponseBacklog } from '../../mvcc/index.ts';
 import {
   KVService,
   type ResponseHeader,
@@ -22,6 +24,7 @@ export interface WatchPorts {
   readonly upstream: Upstream;
   readonly watches: SharedWatches;
   readonly calls: OpenCalls;
+  readonly backlogs: BacklogMemory;
 }
 
 export function watchService(ports: WatchPorts): ServiceEntry {
@@ -51,9 +54,11 @@ class WatchCall {
   readonly metadata: Readonly<Record<string, string>>;
   readonly #call: BidiCall;
   readonly #ports: WatchPorts;
+  readonly #backlog: ResponseBacklog;
   readonly #watchers = new Map<bigint, ClientWatcher>();
   #nextId = 0n;
-  /** The client is slow: nothing is sent, and no request read, until it has caught up. */
+  #isClosed = false;
+  /** The backlog has no room: nothing is sent, and no request read, until the client reads. */
   #isFull = false;
   /** A permission check is in flight. The client's next request waits for its result. */
   #isCheckingAccess = false;
@@ -67,6 +72,10 @@ class WatchCall {
     this.metadata = metadataOf(call);
     this.#call = call;
     this.#ports = ports;
+    this.#backlog = new ResponseBacklog(
+      { send: (response) => call.send(joinUnspooled(response)) },
+      ports.backlogs,
+    );
   }
 
   serve(): void {
@@ -88,7 +97,9 @@ class WatchCall {
 
   send(response: WatchResponse | Uint8Array): void {
     const bytes = response instanceof Uint8Array ? response : WatchResponse.encode(response);
-    if (this.#call.send(bytes)) return;
+    if (this.#isClosed) return;
+    this.#backlog.send(bytes);
+    if (this.#backlog.hasRoom(this.#watchers.size)) return;
     this.#isFull = true;
     this.#call.pause();
   }
@@ -201,7 +212,8 @@ class WatchCall {
   }
 
   #onDrain(): void {
-    this.#isFull = false;
+    this.#backlog.drained();
+    this.#isFull = !this.#backlog.hasRoom(this.#watchers.size);
     for (const watcher of this.#waiting) {
       if (this.#isFull) break;
       // A watcher that hits backpressure again is requeued at the end.
@@ -216,6 +228,8 @@ class WatchCall {
   }
 
   #close(): void {
+    this.#isClosed = true;
+    this.#backlog.close();
     for (const watcher of this.#watchers.values()) watcher.feed?.remove(watcher);
     this.#watchers.clear();
     this.#waiting.clear();

@@ -3,6 +3,7 @@
  * for each of the client watchers that share that upstream watcher.
  */
 import type { Revision } from '../../base/ids.ts';
+import { EVENT_ENVELOPE_BYTES, RESPONSE_BYTES_MAX } from '../../mvcc/index.ts';
 import { Event, KeyValue, type ResponseHeader, WatchResponse } from '../../pb/index.ts';
 
 export class WatchUpdate {
@@ -97,5 +98,42 @@ export function wholeRevisions(
         events: response.events.filter((event) => revisionOf(event) < revision === isWhole),
       }))
       .filter(({ events }) => events.length > 0);
-  return [parts(true), parts(false)];
+  return [covering(parts(true), revision - 1), parts(false)];
+}
+
+/** For responses that more will follow: many clients resume after the revision in the header. */
+function covering(responses: readonly WatchResponse[], revision: Revision): WatchResponse[] {
+  return responses.map((each) => ({
+    ...each,
+    header: { ...(each.header ?? NO_HEADER), revision },
+  }));
+}
+
+/**
+ * Splits responses of whole revisions into groups, each of which may be merged into one message: it
+ * has at most `RESPONSE_BYTES_MAX`, or a single revision.
+ */
+export function boundedResponses(
+  responses: readonly WatchResponse[],
+): (readonly WatchResponse[])[] {
+  const events = responses.flatMap((response) => response.events);
+  const bytesOf = (event: Uint8Array): number => event.length + EVENT_ENVELOPE_BYTES;
+  if (events.reduce((sum, event) => sum + bytesOf(event), 0) <= RESPONSE_BYTES_MAX)
+    return [responses];
+  const last = WatchResponse.create(responses.at(-1));
+  const groups: WatchResponse[][] = [];
+  const group = { start: 0, bytes: 0 };
+  let current = { revision: 0, start: 0, bytes: 0 };
+  for (const [at, event] of events.entries()) {
+    const revision = revisionOf(event);
+    if (revision !== current.revision) current = { revision, start: at, bytes: 0 };
+    current.bytes += bytesOf(event);
+    group.bytes += bytesOf(event);
+    if (group.bytes <= RESPONSE_BYTES_MAX || group.start === current.start) continue;
+    groups.push(
+      covering([{ ...last, events: events.slice(group.start, current.start) }], revision - 1),
+    );
+    [group.start, group.bytes] = [current.start, current.bytes];
+  }
+  return [...groups, [{ ...last, events: events.slice(group.start) }]];
 }

@@ -201,17 +201,26 @@ const FRAGMENTS: GrpcStep[] = [true, false].flatMap((fragment) => [
     del('big/', { rangeEnd: 'big0' }),
     { settle: fragment ? 5 : 4 },
   ),
-  watch(create('big/', { rangeEnd: 'big0', fragment, startRevision: 20 }), {
-    settle: fragment ? 3 : 2,
-  }),
-  // In the second round this exceeds 8 MiB: `watch-split.live.test.ts` asserts the difference.
-  ...(fragment
-    ? [
-        watch(create('big/', { rangeEnd: 'big0', fragment, startRevision: 20, prevKv: true }), {
-          settle: 4,
+  // Longer catch-ups are split differently: `watch-messages.live.test.ts` bounds that.
+  ...[
+    { revisions: 3, prevKv: false },
+    { revisions: 1, prevKv: true },
+  ].map(({ revisions, prevKv }) =>
+    watch(
+      {
+        send: (now) => ({
+          createRequest: {
+            key: 'big/',
+            rangeEnd: 'big0',
+            fragment,
+            prevKv,
+            startRevision: now - revisions + 1,
+          },
         }),
-      ]
-    : []),
+      },
+      { settle: fragment && !prevKv ? 3 : 2 },
+    ),
+  ),
 ]);
 
 const COMPACTED: GrpcStep[] = [

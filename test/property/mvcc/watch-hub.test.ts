@@ -254,9 +254,12 @@ class Run {
     watched.isCanceled ||= response.canceled === true;
     if (events.length === 0) return;
     const revisions = events.map((event) => Number(/@(\d+)/.exec(event)?.[1]));
-    assert.ok((revisions[0] ?? 0) > watched.lastRevision, 'no revision is split');
-    watched.lastRevision = revisions.at(-1) ?? 0;
-    assert.ok(response.revision >= watched.lastRevision);
+    assert.ok(
+      (revisions[0] ?? 0) > watched.lastRevision,
+      'no event is at or below an earlier header',
+    );
+    assert.ok(response.revision >= (revisions.at(-1) ?? 0));
+    watched.lastRevision = response.revision;
     watched.received.push(...events);
     this.#checkPrefix(watched);
   }

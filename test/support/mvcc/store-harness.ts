@@ -62,6 +62,10 @@ export class FakeLessor implements LeaseAttacher {
     this.attached.set(latin1(key), lease);
   }
 
+  leaseOf(slot: number): bigint {
+    return this.attached.get(latin1(this.#index.key(slot))) ?? 0n;
+  }
+
   detach(slot: number): void {
     this.attached.delete(latin1(this.#index.key(slot)));
   }

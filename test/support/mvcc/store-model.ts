@@ -90,14 +90,7 @@ export class StoreModel {
     kvs.sort((a, b) => sign * compareBy(target, a, b));
     const more = limit > 0 && kvs.length > limit;
     if (more) kvs = kvs.slice(0, limit);
-    if (request.keysOnly) {
-      const isSortedByValue = target === SortTarget.VALUE;
-      kvs = kvs.map((kv) => ({
-        ...kv,
-        value: new Uint8Array(0),
-        lease: isSortedByValue ? kv.lease : 0n,
-      }));
-    }
+    if (request.keysOnly) kvs = kvs.map((kv) => ({ ...kv, value: new Uint8Array(0) }));
     return RangeResponse.create({ header, count, more, kvs: kvs.map((kv) => KeyValue.encode(kv)) });
   }
 

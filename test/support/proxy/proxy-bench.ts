@@ -20,6 +20,7 @@ import { MemberUpstream } from './member-upstream.ts';
 export const WATCH: string = WatchService.methods.Watch.path;
 
 const OPTIONS: ProxyOptions = {
+  backlogBytesMax: 0,
   namespace: '',
   isOrdered: false,
   leasingPrefix: '',

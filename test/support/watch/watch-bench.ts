@@ -65,7 +65,10 @@ export class WatchBench {
   readonly hub: WatchHub;
   raftTerm = 3;
 
-  readonly responses: Pick<ResponseRoom, 'hasRoomFor'> & { spool?: () => Spool } = {
+  readonly responses: Pick<ResponseRoom, 'hasRoomFor'> & {
+    spool?: () => Spool;
+    backlogBytesMax?: number;
+  } = {
     hasRoomFor: () => true,
   };
 

@@ -235,9 +235,15 @@ describe('range: order', () => {
 });
 
 describe('range: keys_only', () => {
-  const ROW = { key: Uint8Array.of(0x64), createRevision: 7, modRevision: 7, version: 1 };
+  const ROW = {
+    key: Uint8Array.of(0x64),
+    createRevision: 7,
+    modRevision: 7,
+    version: 1,
+    lease: 1n,
+  };
 
-  it('returns neither value nor lease, also at a past revision', () =>
+  it('returns the lease but no value, also at a past revision', () =>
     withStore((harness) => {
       fill(harness);
       for (const revision of [0, 7]) {
@@ -251,7 +257,7 @@ describe('range: keys_only', () => {
       fill(harness);
       const request = rangeOf('d', '', { keysOnly: true, sortTarget: SortTarget.VALUE });
       const response = ok(read(harness, request));
-      assert.deepEqual(response.kvs, [KeyValue.encode(KeyValue.create({ ...ROW, lease: 1n }))]);
+      assert.deepEqual(response.kvs, [KeyValue.encode(KeyValue.create(ROW))]);
     }));
 
   it('sorted by value -> sorted before values are stripped', () =>

@@ -51,16 +51,6 @@ describe('EncodedRangeResponse', () => {
     }
   });
 
-  it('addHead -> all fields but value and lease', () => {
-    const kvs = rowsWith([300, 0, 70_000]).map((row) => ({ ...KeyValue.decode(row), lease: 7n }));
-    const pages = new RowPages();
-    for (const kv of kvs) pages.addHead(KeyValue.encode(kv), 0);
-    assert.deepEqual(
-      pages.rows(),
-      kvs.map((kv) => KeyValue.encode({ ...kv, value: EMPTY_BYTES, lease: 0n })),
-    );
-  });
-
   it('a large response -> its pages are sent unchanged, and are no larger than needed', () => {
     const pages = new RowPages();
     const kvs = rowsWith(Array.from({ length: 10_000 }, () => 256));

@@ -5,7 +5,10 @@ import {
   SMALL_PASS_BYTES_MAX,
   TURN_WATCHERS_MAX,
 } from '../../../../src/mvcc/watch/catch-up.ts';
-import { RESPONSE_REVISIONS_MAX } from '../../../../src/mvcc/watch/pass-events.ts';
+import {
+  RESPONSE_BYTES_MAX,
+  RESPONSE_REVISIONS_MAX,
+} from '../../../../src/mvcc/watch/pass-events.ts';
 import { FilterType } from '../../../../src/pb/index.ts';
 import { WatchBench } from '../../../support/watch/watch-bench.ts';
 
@@ -104,44 +107,63 @@ describe('watch catch-up: bounds', () => {
       responses.map(({ events = [] }) => events.length),
       [2000, 2000, 1000],
     );
-    assert.ok(responses.every(({ revision }) => revision === bench.store.currentRevision));
+    assert.deepEqual(
+      responses.map(({ revision }) => revision),
+      [1001, 2001, 2501],
+      'each header has the last revision that its response covers',
+    );
   });
 
   it('PASS_BYTES_MAX of changes collected -> the rest comes in the next response', async () => {
     const bench = new WatchBench();
     const value = 'v'.repeat(PASS_BYTES_MAX / 64);
-    for (let i = 0; i < 130; i++) bench.put('k', value);
+    for (let i = 0; i < 66; i++) bench.put('k', value);
     const client = bench.client();
-    client.create({ key: 'k', startRevision: 2 });
-    client.create({ key: 'k', startRevision: 2 });
+    const ids = [0, 1, 2, 3];
+    for (const _ of ids) client.create({ key: 'k', startRevision: 2 });
     client.take();
     await bench.catchUp();
     // The changes count once for each watcher that gets them.
     assert.deepEqual(
       client.take().map(({ id, events = [] }) => [id, events.length]),
-      [32, 32, 32, 32, 2].flatMap((count) => [
-        [0, count],
-        [1, count],
-      ]),
+      [16, 16, 16, 16, 2].flatMap((count) => ids.map((id) => [id, count])),
     );
   });
 
-  it('PASS_BYTES_MAX: large values -> little more than that is read and sent at a time', async () => {
+  it('WATCH-I13 a revision that would exceed RESPONSE_BYTES_MAX begins the next response', async () => {
     const bench = new WatchBench();
-    const value = 'v'.repeat(PASS_BYTES_MAX / 8);
-    for (let i = 0; i < 30; i++) bench.put('k', value);
+    const tenths = [4, 4, 4, 1, 15, 1, 1, 60, 9];
+    for (const size of tenths) bench.put('k', 'v'.repeat((size * RESPONSE_BYTES_MAX) / 10));
     const client = bench.client();
     client.create({ key: 'k', startRevision: 2 });
     client.take();
     await bench.catchUp();
     assert.deepEqual(
-      client.take().map(({ events = [] }) => events.length),
-      [8, 8, 8, 6],
+      client.take().map(({ revision, events = [] }) => [revision, events.length]),
+      [
+        [3, 2],
+        [5, 2],
+        [6, 1],
+        [8, 2],
+        [9, 1],
+        [10, 1],
+      ],
     );
   });
 
+  it('WATCH-I13 the envelopes of tiny events count towards RESPONSE_BYTES_MAX', async () => {
+    const bench = new WatchBench();
+    const writes = Array.from({ length: 250 }, (_, at) => ({ key: `${at}`, value: '' }));
+    for (let i = 0; i < 900; i++) bench.hub.committed(bench.store.commit(writes), []);
+    const client = bench.client();
+    client.create({ ...ALL, startRevision: 2 });
+    await bench.catchUp();
+    const sizes = client.sink.responses.map(({ length }) => length);
+    assert.ok(Math.max(...sizes) <= RESPONSE_BYTES_MAX, sizes.join());
+  });
+
   for (const [hasRoom, bytesMax] of [
-    [true, PASS_BYTES_MAX],
+    [true, RESPONSE_BYTES_MAX - 1000],
     [false, SMALL_PASS_BYTES_MAX],
   ] as const) {
     it(`deletes with prev_kv -> their values count towards a pass of ${bytesMax} bytes`, async () => {
@@ -175,7 +197,7 @@ describe('watch catch-up: bounds', () => {
     await pass;
     await bench.catchUp();
     assert.deepEqual(client.take(), [
-      { id: TURN_WATCHERS_MAX, revision: 3, events: ['put old=x @2'] },
+      { id: TURN_WATCHERS_MAX, revision: 2, events: ['put old=x @2'] },
       { id: TURN_WATCHERS_MAX, revision: 3, events: ['put old=y @3'] },
     ]);
   });

@@ -45,6 +45,16 @@ describe('proxy: slow watchers', () => {
     assert.equal(bench.upstreamWatchers, 1, 'the slow watcher has rejoined the main feed');
   });
 
+  it('a backlog keeps a slow watcher on the shared feed', async () => {
+    const bench = await ProxyBench.start({ backlogBytesMax: Infinity });
+    const slow = await watcher(bench, true);
+    const fast = await watcher(bench, false);
+    const events = await flood(bench, () => fast.read());
+    assert.equal(bench.upstreamWatchers, 1);
+    for (const _ of events) slow.read();
+    assert.deepEqual(slow.events(), events);
+  });
+
   it('all watchers are slow -> they keep sharing one upstream watcher', async () => {
     const bench = await ProxyBench.start();
     const clients = [await watcher(bench, true), await watcher(bench, true)];

@@ -1,0 +1,105 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { BACKLOG_RESPONSES_MAX } from '../../../../src/mvcc/watch/response-backlog.ts';
+import type { ResponseText } from '../../../support/watch/fake-sink.ts';
+import { type Client, WatchBench } from '../../../support/watch/watch-bench.ts';
+
+function benchWith(backlogBytesMax: number): WatchBench {
+  const bench = new WatchBench();
+  bench.responses.backlogBytesMax = backlogBytesMax;
+  return bench;
+}
+
+/** A watcher of `k` whose sink applies backpressure at every response. */
+function slowWatcher(bench: WatchBench, startRevision = 0): Client {
+  const client = bench.client(1);
+  client.create({ key: 'k', startRevision });
+  return client;
+}
+
+async function readAll(bench: WatchBench, client: Client): Promise<ResponseText[]> {
+  const responses: ResponseText[] = [];
+  for (let read = client.drain(); read.length > 0; read = client.drain()) {
+    responses.push(...read);
+    await bench.catchUp();
+  }
+  return responses.slice(1);
+}
+
+function write(bench: WatchBench, count: number, value = 'v'): number[] {
+  return Array.from({ length: count }, () => bench.put('k', value));
+}
+
+const revisionsOf = (responses: ResponseText[]): number[] =>
+  responses.map(({ revision }) => revision);
+
+describe('WATCH-I14 the backlog of a slow stream', () => {
+  it('as many responses as etcd holds -> the watcher survives a compaction', async () => {
+    const bench = benchWith(Infinity);
+    const client = slowWatcher(bench);
+    const revisions = write(bench, BACKLOG_RESPONSES_MAX + 1);
+    bench.compact(bench.put('other', 'v'));
+    assert.equal(bench.hub.counts().pendingEvents, revisions.length);
+    assert.deepEqual(revisionsOf(await readAll(bench, client)), revisions);
+    assert.equal(bench.hub.backlogBytes, 0);
+  });
+
+  it('more than that -> the rest stays in the store, and follows in order', async () => {
+    const bench = benchWith(Infinity);
+    const client = slowWatcher(bench);
+    const revisions = write(bench, 3 * BACKLOG_RESPONSES_MAX);
+    assert.equal(bench.hub.counts().slowWatchers, 1);
+    const events = (await readAll(bench, client)).flatMap((response) => response.events);
+    assert.deepEqual(
+      events,
+      revisions.map((revision) => `put k=v @${revision}`),
+    );
+  });
+
+  it('a catch-up continues into the backlog, and survives a compaction', async () => {
+    const bench = benchWith(Infinity);
+    const revisions = write(bench, 9, 'v'.repeat(1_000_000));
+    const client = slowWatcher(bench, 2);
+    await bench.catchUp();
+    bench.compact(bench.put('other', 'v'));
+    const events = (await readAll(bench, client)).flatMap((response) => response.events);
+    assert.equal(events.length, revisions.length);
+  });
+
+  it('streams share a response, and stop at the memory limit', async () => {
+    const bench = benchWith(100_000);
+    const clients = Array.from({ length: 20 }, () => slowWatcher(bench));
+    write(bench, 9, 'v'.repeat(10_000));
+    assert.equal(bench.hub.counts().slowWatchers, 0);
+    write(bench, 9, 'v'.repeat(10_000));
+    assert.equal(bench.hub.counts().slowWatchers, clients.length);
+    assert.ok(bench.hub.backlogBytes < 111_000, `${bench.hub.backlogBytes} bytes`);
+    for (const client of clients) client.stream.close();
+    assert.equal(bench.hub.backlogBytes, 0);
+  });
+
+  it('coalesced events and control responses keep their order', async () => {
+    const bench = benchWith(Infinity);
+    const client = slowWatcher(bench);
+    slowWatcher(bench);
+    bench.hub.coalesce(() => write(bench, 2));
+    client.requestProgress();
+    write(bench, 1);
+    client.cancel(0n);
+    assert.deepEqual(await readAll(bench, client), [
+      { id: 0, revision: 2, events: ['put k=v @2'] },
+      { id: 0, revision: 3, events: ['put k=v @3'] },
+      { id: -1, revision: 3 },
+      { id: 0, revision: 4, events: ['put k=v @4'] },
+      { id: 0, revision: 4, canceled: true },
+    ]);
+  });
+
+  it('a stream that is redirected gets its backlog first', () => {
+    const bench = benchWith(Infinity);
+    const client = slowWatcher(bench);
+    const revisions = write(bench, 3);
+    client.stream.prepareResumption();
+    assert.deepEqual(revisionsOf(client.take().slice(1)), revisions);
+  });
+});
