@@ -5,7 +5,7 @@ import { skipWithout } from './prerequisites.ts';
 import { run } from './processes.ts';
 
 /** The system's, for which Debian packages grpcio. */
-const PYTHON = '/usr/bin/python3';
+export const PYTHON = '/usr/bin/python3';
 
 export interface PythonCall {
   readonly path: string;
