@@ -29,10 +29,10 @@ function clientOf(t: TestContext, { endpoint }: MemberProcess): FlowClient {
   return client;
 }
 
-/** Writes `keys` values of 10 kB, a hundred in each revision. */
-async function load(client: FlowClient, start: string, keys: number): Promise<void> {
-  for (let from = 0; from < keys; from += 100) {
-    const success = Array.from({ length: Math.min(100, keys - from) }, (_, at) => ({
+/** Writes `keys` values of 10 kB, `batch` in each revision. */
+async function load(client: FlowClient, start: string, keys: number, batch = 100): Promise<void> {
+  for (let from = 0; from < keys; from += batch) {
+    const success = Array.from({ length: Math.min(batch, keys - from) }, (_, at) => ({
       requestPut: { key: `${start}${String(from + at).padStart(6, '0')}`, value: VALUE },
     }));
     assert.equal(await client.call('KV/Txn', { success }), 'ok');
@@ -60,7 +60,8 @@ describe('heavy clients, with more data than the client buffers hold', () => {
   before(async () => {
     member = await MemberProcess.start({ kind: 'etcd-ts', flags: [BUDGET] });
     const client = new FlowClient(member.endpoint);
-    await load(client, '/big/', KEYS);
+    // Three such revisions fill a watch response.
+    await load(client, '/big/', KEYS, 96);
     client.close();
   });
   after(() => member.dispose());
@@ -109,7 +110,8 @@ describe('heavy clients, with more data than the client buffers hold', () => {
 
   it('FLOW-I2: stalled watchers are reset, and new connections can still read', async (t) => {
     const stalled: FlowCall[] = [];
-    for (let count = 0; count < 20; count++) {
+    // Each holds 1.8 MB of one response. Together that exceeds three quarters of the buffers.
+    for (let count = 0; count < 34; count++) {
       const call = await watch(clientOf(t, member), { ...LIST, startRevision: 2 });
       call.stream.pause();
       stalled.push(call);
