@@ -42,8 +42,8 @@ export interface CompactionStep {
 interface Job {
   compactRev: Revision;
   readonly prevCompactRev: Revision;
-  /** Whether to store its hash: only if all earlier compactions had finished when it was queued. */
-  readonly isHashed: boolean;
+  /** Whether it was queued before the previous compaction had finished, or resumes after a crash. */
+  readonly isLate: boolean;
   /** Resolves when the job has finished or is aborted. */
   readonly ended: Promise<void>;
   readonly end: () => void;
@@ -87,16 +87,15 @@ export class Compactor {
 
   /** Queues the removal of the rows that a compaction makes unreachable. Revisions must ascend. */
   enqueue(step: CompactionStep): void {
-    // As in etcd, a compaction's hash is comparable only if the previous compaction had finished.
-    this.#enqueue(step, this.#jobs.length === 0);
+    this.#enqueue(step, this.#jobs.length > 0);
   }
 
   /** Requeues a compaction that a crash interrupted. */
   resume(step: CompactionStep): void {
-    this.#enqueue(step, false);
+    this.#enqueue(step, true);
   }
 
-  #enqueue(step: CompactionStep, isHashed: boolean): void {
+  #enqueue(step: CompactionStep, isLate: boolean): void {
     if (this.#isClosed) return;
     const { compactRev } = step;
     const last = this.#jobs.at(-1);
@@ -105,7 +104,7 @@ export class Compactor {
       last.compactRev = compactRev;
       return;
     }
-    this.#jobs.push(newJob(step, isHashed));
+    this.#jobs.push(newJob(step, isLate));
     this.#running ??= this.#run();
   }
 
@@ -128,6 +127,15 @@ export class Compactor {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#running;
+  }
+
+  /**
+   * Whether the running compaction must not be slowed down for the sake of writes: a client waits
+   * for it, compactions arrive faster than they finish, or the writes need the space that it frees.
+   */
+  get #isUrgent(): boolean {
+    const hasBacklog = this.#jobs.some(({ isLate }) => isLate);
+    return this.#onStall.size > 0 || hasBacklog || this.#ports.backend.isNearQuota === true;
   }
 
   #endsWithoutStall({ ended }: Job): Promise<boolean> {
@@ -165,7 +173,7 @@ export class Compactor {
   }
 
   /** Does one job, unless the store closes meanwhile. */
-  async #compact({ compactRev, prevCompactRev, isHashed }: Job): Promise<void> {
+  async #compact({ compactRev, prevCompactRev, isLate }: Job): Promise<void> {
     const { buffer, compactionObserver } = this.#ports;
     // A range that started before this compaction still needs the uncompacted index.
     while (this.#options.hasReadBelow(compactRev)) {
@@ -183,7 +191,7 @@ export class Compactor {
         intactRuns: this.#stretches?.intactRuns() ?? [],
         batchLimit: this.#options.batchLimit,
         rowBytes: this.#options.rowBytes(),
-        isAwaited: () => this.#onStall.size > 0,
+        isUrgent: () => this.#isUrgent,
         shouldContinue: () => !this.#isClosed,
         onStall: (isStalled) => this.#setStalled(isStalled),
         removed: (bytes) => {
@@ -198,7 +206,8 @@ export class Compactor {
     this.#stretches = pass.stretches;
     buffer.put(Bucket.meta, MetaKey.finishedCompactRev, revisionKey(compactRev, 0));
     const { hash, isComparable } = pass;
-    if (isHashed) this.#hashes.addCompactionHash({ ...span, hash, isComparable });
+    // As in etcd, a compaction's hash is comparable only if the previous compaction had finished.
+    if (!isLate) this.#hashes.addCompactionHash({ ...span, hash, isComparable });
     compactionObserver.ended({ revision: compactRev, removedRows, hash });
   }
 
@@ -234,10 +243,10 @@ export class Compactor {
   }
 }
 
-function newJob(step: CompactionStep, isHashed: boolean): Job {
+function newJob(step: CompactionStep, isLate: boolean): Job {
   let end = (): void => {};
   const ended = new Promise<void>((resolve) => {
     end = resolve;
   });
-  return { ...step, isHashed, ended, end };
+  return { ...step, isLate, ended, end };
 }

@@ -41,8 +41,8 @@ export interface RemovalPassOptions {
   readonly batchLimit: number;
   /** The size of bucket `key`. */
   readonly rowBytes: number;
-  /** Whether a client waits for the pass, which then takes no long pauses. */
-  readonly isAwaited: () => boolean;
+  /** Whether the pass must take no long pauses. Checked before each. */
+  readonly isUrgent: () => boolean;
   /** Checked once per turn. The pass stops if it returns false. */
   readonly shouldContinue: () => boolean;
   /** Called when the pass begins to wait for disk space, and when it resumes. */
@@ -139,7 +139,7 @@ export class RemovalPass {
     const { bytes, appliedIndex } = this.#sinceLongPause;
     if (bytes < Math.max(LONG_PAUSE_BYTES_MIN, this.#options.rowBytes / LONG_PAUSES_MAX))
       return false;
-    return this.#ports.buffer.appliedIndex > appliedIndex && !this.#options.isAwaited();
+    return this.#ports.buffer.appliedIndex > appliedIndex && !this.#options.isUrgent();
   }
 
   async #pause(): Promise<void> {

@@ -125,7 +125,8 @@ async function walkThrough(
       `${kind} has compacted`,
       ({ inUse }) => inUse < full.total / 4,
     );
-    assert.ok(compacted.total > full.total / 2, `${kind} total: ${compacted.total}`);
+    // etcd keeps the freed pages, whereas etcd-ts deletes a file that has no live row.
+    assert.equal(compacted.total > full.total / 2, kind === 'etcd', `total: ${compacted.total}`);
     await ctl('defrag');
     const defragmented = await sizes(client);
     assert.ok(defragmented.total < full.total / 4, `${kind} total: ${defragmented.total}`);

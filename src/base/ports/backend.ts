@@ -136,6 +136,11 @@ export interface BackendCursor<Row = BackendRow> {
   close(): Promise<void>;
 }
 
+/** `--quota-backend-bytes`, which a reload may change. Negative for no quota. */
+export interface BackendQuota {
+  readonly bytes: number;
+}
+
 export interface Backend {
   /** Reads one row synchronously. Used by the apply path on a cache miss. */
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
@@ -180,5 +185,14 @@ export interface Backend {
   sizeBytes(): Promise<number>;
   /** Bytes on disk that removed rows still take, as far as they are known. */
   readonly garbageBytes: number;
+  /**
+   * Rises by the bytes that the backend frees, and falls by those that it copies. Together with the
+   * bytes of new rows, its change keeps a result of {@link sizeBytes} current without I/O.
+   */
+  readonly reclaimedBytes?: number;
+  /** From now on, reclaims the space of removed rows more eagerly as the size nears the quota. */
+  setQuota?(quota: BackendQuota): void;
+  /** Whether the rows take so much of the quota that compacted history must be removed at once. */
+  readonly isNearQuota?: boolean;
   close(): Promise<void>;
 }

@@ -262,8 +262,9 @@ export class LevelBackend implements Backend, SharedStore {
       return this.#sizeBytes;
     }
     let total = 0;
-    // Key files do not count towards the quota: an upgrade that adds them must not raise NOSPACE.
-    for (const name of names.filter((one) => !one.endsWith('.keys'))) {
+    // `PackedBackend` adds the row files. Key files do not count towards the quota: an upgrade that
+    // adds them must not raise NOSPACE.
+    for (const name of names.filter((one) => !/\.(?:keys|rows)$/.test(one))) {
       // A LevelDB compaction may have removed the file since it was listed.
       total += await stat(join(this.#directory, name)).then(
         (file) => file.size,

@@ -42,6 +42,7 @@ const command = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('large') }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('pin') }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('space') }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('quota'), bytes: fc.nat(1_000_000) }) },
   {
     weight: 1,
     arbitrary: fc.record({ kind: fc.constant('compact'), places: fc.tuple(place, place) }),
@@ -66,7 +67,7 @@ class Disk {
   isTight = true;
   readonly options = {
     unsafeNoFsync: true,
-    rowFileBytes: 200_000,
+    rowFileBytes: 60_000,
     freeBytes: () => (this.isTight ? 64 * 2 ** 20 : Infinity),
   };
 }
@@ -112,6 +113,7 @@ class Run {
       await this.#packed.compact({ from, to });
     }
     if (kind === 'space') this.#disk.isTight = !this.#disk.isTight;
+    if (kind === 'quota') this.#packed.setQuota({ bytes });
     if (kind === 'restart') await this.#restart();
   }
 

@@ -103,14 +103,20 @@ describe('compaction: which rows are removed', () => {
     await harness.close();
   });
 
-  it('large rows -> long pauses, but only under writes and while no client waits', async () => {
-    async function pauses({ writes = false, isAwaited = false }): Promise<number> {
+  it('large rows -> long pauses, but only under writes and while nothing waits for the compaction', async () => {
+    async function pauses({
+      writes = false,
+      isAwaited = false,
+      isNearQuota = false,
+      revisions = [2001],
+    }): Promise<number> {
       const harness = await StoreHarness.open();
       for (let i = 0; i < 2000; i++) harness.put(`k${i % 50}`, 'v'.repeat(2000));
-      const { turns, buffer } = harness.now;
+      const { turns, buffer, backend } = harness.now;
+      Object.assign(backend, { isNearQuota });
       await buffer.flush();
       turns.hold();
-      ok(harness.compact(2001));
+      for (const revision of revisions) ok(harness.compact(revision));
       const settled = isAwaited ? harness.store.compactionsSettled() : undefined;
       let steps = 0;
       for (await turn(); harness.store.tasks.length > 0; steps++) {
@@ -123,7 +129,10 @@ describe('compaction: which rows are removed', () => {
     }
     const idle = await pauses({});
     assert.equal(await pauses({ writes: true, isAwaited: true }), idle);
+    assert.equal(await pauses({ writes: true, isNearQuota: true }), idle);
     assert.ok((await pauses({ writes: true })) > idle + 15);
+    const revisions = [1000, 2001];
+    assert.equal(await pauses({ writes: true, revisions }), await pauses({ revisions }));
   });
 
   it('after 500 batches -> each pause overlaps its batch', async () => {

@@ -41,6 +41,8 @@ export class ChunkUpdates {
   readonly updates: ChunkUpdate[] = [];
   /** New chunks from in-place splits, in key order. Their bytes are already on disk. */
   readonly fragments: PlacedChunk[] = [];
+  /** The numbers of the chunks that {@link change} has covered. They must not also move. */
+  readonly changed: Set<number> = new Set();
   /** The file whose last chunks move: it can be truncated after the commit. */
   drainedFile: number | undefined;
   readonly #directory: ChunkDirectory;
@@ -89,6 +91,7 @@ export class ChunkUpdates {
     for (const [at, number] of numbers.entries()) {
       const [key, chunk] = [directory.keyAt(number), chunks[at] as Uint8Array];
       assert(number > (numbers[at - 1] ?? -1), 'chunks move in key order, each once');
+      assert(!this.changed.has(number), 'a chunk does not both change and move');
       let group = groups.at(-1);
       if (group?.next === number && group.bytes + chunk.length <= CHUNK_BYTES) {
         this.updates.push({ key, page: undefined, start: 0, end: 0 });
@@ -129,6 +132,7 @@ export class ChunkUpdates {
         : changes.findIndex(({ key }) => compareBytes(key, firstAdded) >= 0);
     const below = split < 0 ? changes : changes.slice(0, split);
     const targets = this.#targetsOf(below);
+    for (const { number } of targets) this.changed.add(number);
     const builder = new ChunkBuilder(this.#pool);
     const splits = !mayCopy(
       targets.reduce((sum, one) => sum + (this.#addressOf(one)?.length ?? 0), 0),

@@ -14,8 +14,14 @@ import type { RowFiles } from './row-files.ts';
 const STEP_BYTES = 1024 * 1024;
 /** The garbage ratio above which a file is drained, by one step per commit. */
 const GARBAGE_SHARE = 0.5;
-/** The garbage ratio above which a defragmentation drains a file. */
-const GARBAGE_SHARE_ON_DEMAND = 1 / 16;
+/** The garbage ratio above which a file is drained urgently, or by a defragmentation. */
+const GARBAGE_SHARE_MIN = 1 / 16;
+/** Collection is urgent once garbage exceeds this share of the live chunks. */
+const LIVE_SHARE = 1 / 3;
+/** It is also urgent beyond this share of the quota that live chunks leave free. */
+const FREE_QUOTA_SHARE = 1 / 4;
+/** The largest urgent step, in ordinary steps. Its chunks are in memory together. */
+const STEPS_MAX = 16;
 /** How long a defragmentation that is out of space waits for open reads to unpin garbage. */
 const READS_WAIT_MS = 3000;
 const POLL_MS = 20;
@@ -25,6 +31,8 @@ export interface GarbageCollectorPorts {
   readonly files: RowFiles;
   readonly space: BackendSpace;
   readonly stepBytes: number | undefined;
+  /** The backend quota; Infinity if there is none. */
+  readonly quotaBytes: () => number;
   /** Runs `work` between two commits. */
   readonly runExclusive: <T>(work: () => Promise<T>) => Promise<T>;
   /** Commits the updates that `fill` adds. Must be called within `runExclusive`. */
@@ -33,19 +41,44 @@ export interface GarbageCollectorPorts {
 
 export class GarbageCollector {
   readonly #ports: GarbageCollectorPorts;
+  readonly #stepBytes: number;
 
   constructor(ports: GarbageCollectorPorts) {
     this.#ports = ports;
+    this.#stepBytes = ports.stepBytes ?? STEP_BYTES;
   }
 
-  /** Adds one step to a commit, if there is garbage and the step cannot make the commit fail. */
+  /** Whether a commit may copy chunks of that size, and so leave their old bytes as garbage. */
+  mayCopy(bytes: number): boolean {
+    return this.#ports.space.hasPlenty(bytes) && this.#fitsQuota(bytes);
+  }
+
+  #fitsQuota(newGarbageBytes: number): boolean {
+    const { files, quotaBytes } = this.#ports;
+    const allowedBytes = FREE_QUOTA_SHARE * (quotaBytes() - files.liveBytes);
+    return files.closedGarbageBytes + newGarbageBytes <= allowedBytes;
+  }
+
+  /**
+   * Adds one step to a commit, if there is garbage and the step cannot make the commit fail.
+   *
+   * etcd reuses freed pages before its file grows. To match that, an urgent step frees as much as
+   * the commit writes, even from a file with little garbage.
+   */
   async addStep(updates: ChunkUpdates): Promise<void> {
     const { files, space } = this.#ports;
-    const [file] = files.toDrain(GARBAGE_SHARE);
+    const isUrgent = files.closedGarbageBytes > LIVE_SHARE * files.liveBytes || !this.#fitsQuota(0);
+    // A compaction is in progress, and may yet remove the chunks that a step would move.
+    if (updates.changed.size > 0 && !isUrgent) return;
+    const [file] = files.toDrain(isUrgent ? GARBAGE_SHARE_MIN : GARBAGE_SHARE);
     if (file === undefined) return;
     // While an open read pins the garbage of earlier steps, another step would only use more space.
     if (files.isFreeing && !space.hasPlenty(0)) return;
-    const numbers = await this.#nextStep(file, updates.bytes);
+    const share = Math.max(GARBAGE_SHARE_MIN, files.garbageShare(file));
+    const neededBytes = isUrgent ? (updates.bytes * (1 - share)) / share : 0;
+    const stepBytes = Math.min(this.#stepBytes + neededBytes, STEPS_MAX * this.#stepBytes);
+    const step = await this.#nextStep(file, stepBytes, updates.bytes);
+    const numbers = step.filter((number) => !updates.changed.has(number));
     if (numbers.length > 0) await this.#move(file, numbers, updates);
   }
 
@@ -56,9 +89,9 @@ export class GarbageCollector {
   async collect(span: ChunkSpan): Promise<void> {
     const { directory, files, runExclusive } = this.#ports;
     let pending = await runExclusive(async () => {
-      await files.closeLast(GARBAGE_SHARE_ON_DEMAND);
+      await files.closeLast(GARBAGE_SHARE_MIN);
       const inSpan = directory.filesIn(span);
-      return files.toDrain(GARBAGE_SHARE_ON_DEMAND).filter((file) => inSpan.has(file));
+      return files.toDrain(GARBAGE_SHARE_MIN).filter((file) => inSpan.has(file));
     });
     await files.freed();
     // Retry while there is progress: draining one file may free the space that another needs.
@@ -94,14 +127,14 @@ export class GarbageCollector {
     const { directory, files, space, write } = this.#ports;
     // Garbage at the end of the file is freed without a write.
     if (!space.hasPlenty(0)) files.truncate(file, directory.endOf(file));
-    const numbers = await this.#nextStep(file, 0);
+    const numbers = await this.#nextStep(file, this.#stepBytes, 0);
     if (numbers.length > 0) await write((updates) => this.#move(file, numbers, updates));
     return numbers.length > 0;
   }
 
   /** The file's last chunks: at most one step, and only what fits on disk with `otherBytes`. */
-  async #nextStep(file: number, otherBytes: number): Promise<number[]> {
-    const { directory, space, stepBytes = STEP_BYTES } = this.#ports;
+  async #nextStep(file: number, stepBytes: number, otherBytes: number): Promise<number[]> {
+    const { directory, space } = this.#ports;
     let available = (await space.availableBytes(otherBytes + stepBytes)) - otherBytes;
     const numbers: number[] = [];
     let bytes = 0;

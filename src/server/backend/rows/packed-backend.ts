@@ -9,6 +9,7 @@ import {
   type BackendBatch,
   type BackendCursor,
   BackendError,
+  type BackendQuota,
   type BackendSpan,
   type BackendView,
   Bucket,
@@ -62,6 +63,7 @@ export class PackedBackend implements Backend, SharedStore {
   readonly #isShared: boolean;
   /** The threads that have the store open. Each counts as an open read until it is removed. */
   readonly #readers = new Map<StoreReader, OpenRead>();
+  #quota: BackendQuota = { bytes: -1 };
   #isClosed = false;
 
   private constructor(
@@ -73,8 +75,10 @@ export class PackedBackend implements Backend, SharedStore {
     const { meters = new BackendMeters(), onKeyFileError } = options;
     const directory = this.#directory;
     const space = new BackendSpace(dirPath, machine.disk, options);
+    const quotaBytes = (): number => this.#quotaBytes;
     const files = new RowFiles(dirPath, {
       machine,
+      quotaBytes,
       fileBytes: options.rowFileBytes,
       onRemove: (number) => this.#keyFiles.discard(number),
       // Without its key file, the next start reads the corrupt row file and fails as it should.
@@ -94,6 +98,7 @@ export class PackedBackend implements Backend, SharedStore {
       meters,
       space,
       stepBytes: options.drainStepBytes,
+      quotaBytes,
       onAppended: (address, chunk) => this.#keyFiles.onAppended(address, chunk),
     });
     this.#space = space;
@@ -224,14 +229,27 @@ export class PackedBackend implements Backend, SharedStore {
    * Excludes garbage that reads pin, or a defragmentation during a snapshot could raise NOSPACE.
    */
   async sizeBytes(): Promise<number> {
-    // A read may complete after its pinned bytes were measured, so sample them before and after.
-    const before = this.#files.pinnedBytes;
-    const bytes = await this.#entries.sizeBytes();
-    return Math.max(0, bytes - Math.max(before, this.#files.pinnedBytes));
+    return (await this.#entries.sizeBytes()) + this.#files.sizeBytes;
   }
 
   get garbageBytes(): number {
-    return this.#files.garbageBytes - this.#files.pinnedBytes;
+    return this.#files.garbageBytes;
+  }
+
+  get reclaimedBytes(): number {
+    return this.#rows.reclaimedBytes;
+  }
+
+  setQuota(quota: BackendQuota): void {
+    this.#quota = quota;
+  }
+
+  get isNearQuota(): boolean {
+    return this.#files.liveBytes > this.#quotaBytes / 2;
+  }
+
+  get #quotaBytes(): number {
+    return this.#quota.bytes < 0 ? Infinity : this.#quota.bytes;
   }
 
   addReader(reader: StoreReader): string {

@@ -46,6 +46,8 @@ export interface PackedRowsPorts {
   readonly space: BackendSpace;
   /** Replaces the garbage collector's default. */
   readonly stepBytes: number | undefined;
+  /** The backend quota; Infinity if there is none. */
+  readonly quotaBytes: () => number;
   /** Called with each chunk that was appended to a row file, as a view valid during the call. */
   readonly onAppended: (address: ChunkAddress, chunk: Uint8Array) => void;
   /** Measures commits. */
@@ -76,6 +78,8 @@ export class PackedRows {
   #lastKey: Uint8Array = EMPTY_BYTES;
   #isEmpty = true;
   #rewrites = 0;
+  /** The bytes of all new rows that were committed since the store was opened. */
+  #addedBytes = 0;
   /** The tail of the commit queue: settles when the last queued commit has completed. */
   #queueTail: Promise<unknown> = Promise.resolve();
   /**
@@ -125,6 +129,11 @@ export class PackedRows {
     return { replaced, size, rewrites: this.#rewrites, lastChunkKey, isMoving: this.#isMoving };
   }
 
+  /** See `Backend.reclaimedBytes`. */
+  get reclaimedBytes(): number {
+    return this.#addedBytes - this.#ports.files.sizeBytes;
+  }
+
   /** An empty list of changes, to be filled by {@link put} and {@link remove}. */
   changes(): RowChanges {
     return new RowChanges(this.#pool);
@@ -149,18 +158,21 @@ export class PackedRows {
       const updates = new ChunkUpdates(this.#directory, files, this.#pool);
       const { added, others } = changes;
       const startMs = clock.monotonicMs();
-      const mayCopy = (bytes: number): boolean => space.hasPlenty(bytes);
+      const mayCopy = (bytes: number): boolean => this.#collector.mayCopy(bytes);
       const rows = others.length > 0 ? await updates.change(others, added, mayCopy) : added;
       const mergedMs = clock.monotonicMs();
+      const changedBytes = updates.bytes;
       updates.add(rows);
+      const addedBytes = updates.bytes - changedBytes;
       const laidOutMs = clock.monotonicMs();
-      if (others.length === 0) await this.#collector.addStep(updates);
+      await this.#collector.addStep(updates);
       await space.prepareWrite(updates.bytes);
       const movedMs = clock.monotonicMs();
       // Incremented before and after: a view that is opened during the write may see either state.
       const isRewrite = others.some(({ value }) => value !== undefined);
       if (isRewrite) this.#rewrites++;
       await this.#write(updates, batch);
+      this.#addedBytes += addedBytes;
       if (isRewrite) this.#rewrites++;
       const endMs = clock.monotonicMs();
       meters.rebalanceSeconds.observe((mergedMs - startMs + movedMs - laidOutMs) / 1000);

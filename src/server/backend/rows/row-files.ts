@@ -21,6 +21,9 @@ import { RowFile, throwBackendError } from './row-file.ts';
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
 /** The size at which a new file is started. A file's last batch may exceed it. */
 const FILE_BYTES = 64 * 1024 * 1024;
+/** Garbage in the last file is not collected, so a file takes at most this share of the quota. */
+const FILE_QUOTA_SHARE = 1 / 32;
+const FILE_BYTES_MIN = 1024 * 1024;
 /** The size of the reused buffer for synchronous reads. It fits the default request size limit. */
 const SCRATCH_BYTES = 2 * 1024 * 1024;
 
@@ -28,6 +31,8 @@ export interface RowFilesOptions {
   readonly machine: Machine;
   /** Overrides {@link FILE_BYTES}. */
   readonly fileBytes?: number | undefined;
+  /** The backend quota; Infinity if there is none. */
+  readonly quotaBytes?: () => number;
   /** Called with the number of a file that is being removed. */
   readonly onRemove?: (number: number) => Promise<void>;
   /** Called with the number of a file from which a corrupt chunk was read. */
@@ -38,6 +43,8 @@ export interface RowFilesOptions {
 interface CountedFile {
   readonly number: number;
   readonly file: RowFile;
+  /** Its size once pending removals and truncations are done, without an uncommitted append. */
+  keptBytes: number;
   /** The bytes of its live chunks. The rest of the file is garbage. */
   liveBytes: number;
   /** The epoch since which it has no live chunk. It is removed once all earlier reads complete. */
@@ -57,6 +64,8 @@ export class RowFiles {
   readonly #options: RowFilesOptions;
   readonly #files = new Map<number, CountedFile>();
   readonly #corrupt = new Set<number>();
+  /** The sums over all files. */
+  readonly #total = { keptBytes: 0, liveBytes: 0 };
   /** The number of the last file; 0 while there is none, and in a thread that only reads. */
   #last = 0;
   /** Settles when the removals and truncations that have begun are done. */
@@ -80,7 +89,8 @@ export class RowFiles {
     for (const name of await this.machine.disk.background.list(this.#folder)) {
       const number = Number(NAME.exec(name)?.[1] ?? 0);
       if (number === 0) continue;
-      await this.#add(number, 'write');
+      const added = await this.#add(number, 'write');
+      this.#keep(added, added.file.sizeBytes);
       this.#last = Math.max(this.#last, number);
     }
   }
@@ -95,25 +105,31 @@ export class RowFiles {
       'no chunk is added to bytes that are being cut off',
     );
     found.liveBytes += length;
+    this.#total.liveBytes += length;
+    this.#keep(found, Math.max(found.keptBytes, offset + length));
   }
 
   /** Counts a previously live chunk as garbage. */
   discount({ file, length }: ChunkAddress): void {
     const found = defined(this.#files.get(file), 'the file of a live chunk is open');
     found.liveBytes -= length;
+    this.#total.liveBytes -= length;
     assert(found.liveBytes >= 0, 'a chunk is discounted once');
   }
 
   /** Resets the live bytes of all files, so that the chunks can be counted again. */
   discountAll(): void {
     for (const file of this.#files.values()) file.liveBytes = 0;
+    this.#total.liveBytes = 0;
   }
 
   /** Removes the files without live chunks, once the reads in progress have completed. */
   retireEmpty(): void {
     for (const file of this.#files.values()) {
       const isNeeded = file.liveBytes > 0 || file.number >= this.#last;
-      if (!isNeeded) file.retiredAt ??= this.reads.retire();
+      if (isNeeded) continue;
+      file.retiredAt ??= this.reads.retire();
+      this.#keep(file, 0);
     }
     this.#free();
   }
@@ -128,6 +144,7 @@ export class RowFiles {
     assert(number !== this.#last && found.liveBytes <= sizeBytes, 'only garbage is cut off');
     if (sizeBytes >= (found.cuts.at(-1) ?? found.file).sizeBytes) return;
     found.isDraining = true;
+    this.#keep(found, sizeBytes);
     found.cuts.push({ sizeBytes, epoch: this.reads.retire() });
     this.#free();
   }
@@ -200,39 +217,50 @@ export class RowFiles {
     else await this.#syncing;
   }
 
-  /** The bytes in all files that belong to no live chunk. */
-  get garbageBytes(): number {
-    let bytes = 0;
-    for (const { file, liveBytes } of this.#files.values()) bytes += file.sizeBytes - liveBytes;
-    return bytes;
+  /** The size of all files, without reclaimed garbage that stays on disk until a read ends. */
+  get sizeBytes(): number {
+    return this.#total.keptBytes;
   }
 
-  /** The garbage that is already reclaimed, and stays on disk only until a read ends. */
-  get pinnedBytes(): number {
-    let bytes = 0;
-    for (const { file, retiredAt, cuts } of this.#files.values()) {
-      const keptBytes = retiredAt === undefined ? (cuts.at(-1) ?? file).sizeBytes : 0;
-      bytes += Math.max(0, file.sizeBytes - keptBytes);
-    }
-    return bytes;
+  /** The part of {@link sizeBytes} that belongs to live chunks. */
+  get liveBytes(): number {
+    return this.#total.liveBytes;
+  }
+
+  /** The part of {@link sizeBytes} that belongs to no live chunk. */
+  get garbageBytes(): number {
+    return this.sizeBytes - this.liveBytes;
+  }
+
+  /** The part of {@link garbageBytes} that can be collected, which excludes the last file. */
+  get closedGarbageBytes(): number {
+    const { keptBytes = 0, liveBytes = 0 } = this.#files.get(this.#last) ?? {};
+    return this.garbageBytes - (keptBytes - liveBytes);
+  }
+
+  garbageShare(number: number): number {
+    return garbageShareOf(defined(this.#files.get(number), 'the file is open'));
   }
 
   /**
    * The files to drain: first the partly drained files, then those whose garbage ratio exceeds
-   * `share`. Never includes the last file.
+   * `share`, the highest first. Never includes the last file.
    */
   toDrain(share: number): number[] {
     return [...this.#files.values()]
       .filter((file) => file.number !== this.#last && file.liveBytes > 0)
-      .filter((file) => file.isDraining || hasGarbage(file, share))
-      .sort((a, b) => Number(b.isDraining) - Number(a.isDraining))
+      .filter((file) => file.isDraining || garbageShareOf(file) > share)
+      .sort(
+        (a, b) =>
+          Number(b.isDraining) - Number(a.isDraining) || garbageShareOf(b) - garbageShareOf(a),
+      )
       .map(({ number }) => number);
   }
 
   /** Begins a new file if more than `share` of the last is garbage, so that its chunks can move. */
   async closeLast(share: number): Promise<void> {
     const last = this.#files.get(this.#last);
-    if (last === undefined || !hasGarbage(last, share)) return;
+    if (last === undefined || garbageShareOf(last) <= share) return;
     await this.#beginFile().catch((error: unknown) => {
       throw reclaimError(error);
     });
@@ -315,6 +343,15 @@ export class RowFiles {
       assert(end <= (cuts.at(-1) ?? file).sizeBytes, 'row files: no chunk is cut off');
       assert(retiredAt === undefined || bytes === 0, 'row files: a retired file has no chunk');
     }
+    for (const field of ['keptBytes', 'liveBytes'] as const) {
+      const sum = [...this.#files.values()].reduce((bytes, file) => bytes + file[field], 0);
+      assert(sum === this.#total[field], 'row files: the totals are those of the files');
+    }
+  }
+
+  #keep(file: CountedFile, bytes: number): void {
+    this.#total.keptBytes += bytes - file.keptBytes;
+    file.keptBytes = bytes;
   }
 
   /** Makes a new file, which is appended to from now on. */
@@ -332,7 +369,9 @@ export class RowFiles {
   }
 
   async #fileForAppend(): Promise<CountedFile> {
-    const { fileBytes = FILE_BYTES } = this.#options;
+    const shareBytes = FILE_QUOTA_SHARE * (this.#options.quotaBytes?.() ?? Infinity);
+    const { fileBytes = Math.min(FILE_BYTES, Math.max(FILE_BYTES_MIN, shareBytes)) } =
+      this.#options;
     const last = this.#files.get(this.#last);
     if (last !== undefined && last.file.sizeBytes < fileBytes) return last;
     await this.#beginFile();
@@ -341,7 +380,15 @@ export class RowFiles {
 
   async #add(number: number, mode: OpenMode): Promise<CountedFile> {
     const file = await RowFile.open(this.machine, join(this.#folder, `${number}.rows`), mode);
-    const added = { number, file, liveBytes: 0, retiredAt: undefined, cuts: [], isDraining: false };
+    const added = {
+      number,
+      file,
+      keptBytes: 0,
+      liveBytes: 0,
+      retiredAt: undefined,
+      cuts: [],
+      isDraining: false,
+    };
     this.#files.set(number, added);
     return added;
   }
@@ -396,8 +443,8 @@ function isFreeing({ retiredAt, cuts }: CountedFile): boolean {
   return retiredAt !== undefined || cuts.length > 0;
 }
 
-function hasGarbage({ file, liveBytes }: CountedFile, share: number): boolean {
-  return file.sizeBytes - liveBytes > share * file.sizeBytes;
+function garbageShareOf({ keptBytes, liveBytes }: CountedFile): number {
+  return keptBytes === 0 ? 0 : (keptBytes - liveBytes) / keptBytes;
 }
 
 /** Combines a chunk's file and 32-bit offset into one comparable number. */

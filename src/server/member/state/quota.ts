@@ -12,11 +12,16 @@ import type { Writes } from '../writes/writes.ts';
 
 /** A larger quota logs a warning, as in etcd: restarts and snapshots slow down with the size. */
 const QUOTA_BYTES_RECOMMENDED = 8 * 1024 ** 3;
+/**
+ * Removed rows do not count against the quota, up to this share of it: etcd reuses their pages at
+ * once, whereas the backend frees their space during later commits. The limit protects the disk.
+ */
+const GARBAGE_QUOTA_SHARE = 1 / 4;
 
 export interface QuotaPorts {
   readonly state: () => {
     readonly cluster: { readonly localId: MemberId };
-    readonly size: { readonly totalBytes: number };
+    readonly size: { readonly totalBytes: number; readonly inUseBytes: number };
     readonly alarms: Pick<Alarms, 'has'>;
   };
   readonly writes: Pick<Writes, 'propose'>;
@@ -37,7 +42,9 @@ export class Quota implements SpaceCheck {
 
   /** Whether a request that adds `cost` bytes fits within the quota. */
   hasRoomFor(cost: number): boolean {
-    return cost === 0 || this.bytes < 0 || this.#ports.state().size.totalBytes + cost < this.bytes;
+    if (cost === 0 || this.bytes < 0) return true;
+    const { totalBytes, inUseBytes } = this.#ports.state().size;
+    return Math.max(inUseBytes, totalBytes - GARBAGE_QUOTA_SHARE * this.bytes) + cost < this.bytes;
   }
 
   /** Raises this member's NOSPACE alarm; `done` is called when that is applied, or has failed. */

@@ -3,6 +3,7 @@
  * snapshots of it. Installing a snapshot replaces the whole state machine.
  */
 import type { LogIndex } from '../../../base/ids.ts';
+import type { BackendQuota } from '../../../base/ports/backend.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
@@ -34,7 +35,7 @@ export interface StateMachinePorts {
   readonly log: LogWriter;
   readonly scheduler: Scheduler;
   readonly logger: Logger;
-  readonly quota: SpaceCheck;
+  readonly quota: SpaceCheck & BackendQuota;
   readonly events: ApplyEvents;
   /** Called when apply can resume, after {@link EntrySink.hasRoom} was false. */
   readonly resumeApply: () => void;
@@ -61,7 +62,8 @@ export class StateMachine implements EntrySink {
   #prefetchedIndex: LogIndex = 0;
 
   constructor(options: StateMachineOptions, ports: StateMachinePorts) {
-    const { buffer, cluster, size } = ports.state;
+    const { backend, buffer, cluster, size } = ports.state;
+    backend.setQuota?.(ports.quota);
     const fatal = (error: unknown): void => this.#fail(error);
     this.state = ports.state;
     this.#ports = ports;

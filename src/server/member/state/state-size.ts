@@ -1,6 +1,6 @@
 /**
- * The backend's size on disk. Reading it needs no I/O: it is the last periodic measurement plus the
- * bytes written since. See docs/decisions/0005-database-size.md.
+ * The backend's size on disk. Reading it needs no I/O: it is the last periodic measurement, plus the
+ * bytes written and minus the bytes reclaimed since. See docs/decisions/0005-database-size.md.
  */
 import { assert } from '../../../base/assert.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
@@ -9,7 +9,7 @@ import type { LogFields } from '../../../base/ports/logger.ts';
 import type { WriteBuffer } from '../../../mvcc/index.ts';
 
 export interface StateSizePorts {
-  readonly backend: Pick<Backend, 'sizeBytes' | 'garbageBytes'>;
+  readonly backend: Pick<Backend, 'sizeBytes' | 'garbageBytes' | 'reclaimedBytes'>;
   readonly buffer: Pick<WriteBuffer, 'bytes' | 'bytesWritten' | 'bytesFlushed'>;
 }
 
@@ -18,7 +18,7 @@ export class StateSize {
   #measuredBytes = 0;
   /** `buffer.bytesFlushed` when the last measurement began. */
   #flushedBefore = 0;
-  /** Bytes passed to the backend by the end of the last measurement, which may include them. */
+  /** Bytes passed to the backend minus bytes reclaimed, by the end of the last measurement. */
   #coveredBytes = 0;
   /** Whether the last measurement found a change. If so, old files may still be being deleted. */
   #isChanging = true;
@@ -27,9 +27,11 @@ export class StateSize {
     this.#ports = ports;
   }
 
-  /** etcd's `dbSize`: the last measurement plus the bytes written since. */
+  /** etcd's `dbSize`. */
   get totalBytes(): number {
-    return this.#measuredBytes + this.#ports.buffer.bytesWritten - this.#coveredBytes;
+    const { backend, buffer } = this.#ports;
+    const grownBytes = buffer.bytesWritten - (backend.reclaimedBytes ?? 0) - this.#coveredBytes;
+    return Math.max(0, this.#measuredBytes + grownBytes);
   }
 
   /** Size without removed rows (`dbSizeInUse`). */
@@ -51,7 +53,7 @@ export class StateSize {
     this.#measuredBytes = await backend.sizeBytes();
     // A batch whose commit overlaps the measurement may be in the measured files or not. Counting
     // it twice could raise a false NOSPACE alarm, so assume that it is; `refresh` measures again.
-    this.#coveredBytes = buffer.bytesWritten - buffer.bytes;
+    this.#coveredBytes = buffer.bytesWritten - buffer.bytes - (backend.reclaimedBytes ?? 0);
     this.#flushedBefore = flushed;
     this.#isChanging = this.#measuredBytes !== previous;
   }

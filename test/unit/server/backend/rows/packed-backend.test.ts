@@ -15,6 +15,7 @@ import { FileError } from '../../../../../src/base/ports/file-system.ts';
 import { BucketDigests } from '../../../../../src/server/backend/bucket-digests.ts';
 import { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
 import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
+import { SeededRandom } from '../../../../sim/seeded-random.ts';
 
 const VALUE_BYTES = 300;
 
@@ -191,6 +192,54 @@ describe('packed backend', () => {
     assert.ok(bytes < 2.5 * left.length * VALUE_BYTES, `${bytes} bytes for ${left.length} rows`);
     await backend.close();
   });
+
+  // A commit drains one file. Without a quota, each removed row also has its chunk of 8 KiB copied.
+  for (const [quotaBytes, rowsPerCommit, sizeMax] of [
+    [-1, 5, 1.5 * 3_200_000],
+    [4_000_000, 40, 3_800_000],
+  ] as const) {
+    test(`ROWS-I6: every commit replaces random rows, quota ${quotaBytes} -> at most ${sizeMax} bytes for 3.2 MB`, async (t) => {
+      const options = { unsafeNoFsync: true, rowFileBytes: 100_000, drainStepBytes: 40_000 };
+      const directory = await temporaryDirectory(t);
+      const backend = await PackedBackend.open(directory, 'create', options);
+      backend.setQuota({ bytes: quotaBytes });
+      const random = new SeededRandom(1);
+      const live = upTo(10_000);
+      for (let from = 0; from < live.length; from += 200) await write(backend, from, from + 200);
+      const rowBytes = (): number =>
+        readdirSync(directory)
+          .filter((name) => name.endsWith('.rows'))
+          .reduce(
+            (sum, name) =>
+              sum + (statSync(join(directory, name), { throwIfNoEntry: false })?.size ?? 0),
+            0,
+          );
+      const [before, reclaimedBefore] = [rowBytes(), backend.reclaimedBytes];
+      const addedBytes = (rows: number): number => (before / live.length) * rows;
+      let next = live.length;
+      for (let commits = 0; commits < 300; commits++) {
+        const batch = backend.batch();
+        for (const at of new Set(upTo(rowsPerCommit).map(() => random.below(live.length)))) {
+          batch.remove(Bucket.key, keyOf(live[at] as number));
+          batch.put(Bucket.key, keyOf(next), new Uint8Array(VALUE_BYTES).fill(next));
+          live[at] = next++;
+        }
+        await batch.commit();
+        const bytes = addedBytes(next) - (backend.reclaimedBytes - reclaimedBefore);
+        assert.ok(bytes < sizeMax, `${bytes} bytes after ${commits} commits`);
+      }
+      assert.deepEqual(
+        await numbersIn(backend),
+        live.sort((a, b) => a - b),
+      );
+      backend.checkInvariants();
+      await backend.close();
+      assert.equal(
+        rowBytes(),
+        Math.round(addedBytes(next)) - (backend.reclaimedBytes - reclaimedBefore),
+      );
+    });
+  }
 
   test('ROWS-I5: a failed sync -> that commit and all later commits fail, even after the disk recovers', async (t) => {
     const directory = await temporaryDirectory(t);

@@ -19,7 +19,9 @@ import {
   TxnRequest,
 } from '../../../../../src/pb/index.ts';
 import type { Outcome } from '../../../../../src/server/apply/requests.ts';
+import { Quota } from '../../../../../src/server/member/state/quota.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
+import { RecordingLogger } from '../../../../support/recording-logger.ts';
 import type { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 import { answered, put, range, written } from '../../../../support/server/requests.ts';
 
@@ -64,6 +66,16 @@ const alarm = (sim: SimMember, action: number, memberID: bigint): Promise<AlarmR
   );
 
 describe('quota: before a request is proposed', () => {
+  it('removed rows whose space is not freed yet -> they do not count, up to a quarter of the quota', () => {
+    const hasRoom = (totalBytes: number, inUseBytes: number): boolean => {
+      const state = () => ({ size: { totalBytes, inUseBytes } });
+      return new Quota(1000, { state, logger: new RecordingLogger() } as never).hasRoomFor(10);
+    };
+    assert.deepEqual([hasRoom(989, 989), hasRoom(990, 990)], [true, false]);
+    assert.deepEqual([hasRoom(1100, 989), hasRoom(1100, 990)], [true, false]);
+    assert.deepEqual([hasRoom(1239, 0), hasRoom(1240, 0)], [true, false]);
+  });
+
   it('NODE-I8: a put would exceed the quota -> raises NOSPACE, fails, and writes nothing', async () => {
     const sim = await startMember();
     assert.ok((await fillQuota(sim)) >= 8);

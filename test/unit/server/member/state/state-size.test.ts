@@ -10,6 +10,7 @@ function state() {
     buffer: { bytes: 0, bytesWritten: 0, bytesFlushed: 0 },
     backend: {
       garbageBytes: 0,
+      reclaimedBytes: 0,
       sizeBytes: async (): Promise<number> => {
         fake.measured++;
         return fake.diskBytes;
@@ -43,6 +44,17 @@ describe('state size', () => {
     assert.deepEqual(sizes(), [10_500, 10_500]);
     await size.measure();
     assert.deepEqual(sizes(), [10_300, 10_300]);
+  });
+
+  it('the backend copies rows and frees garbage between measurements -> the size in use stays', async () => {
+    const { fake, size, sizes } = state();
+    fake.diskBytes = 10_000;
+    Object.assign(fake.backend, { garbageBytes: 4000, reclaimedBytes: 77 });
+    await size.measure();
+    Object.assign(fake.backend, { garbageBytes: 4500, reclaimedBytes: 77 - 500 });
+    assert.deepEqual(sizes(), [10_500, 6000]);
+    Object.assign(fake.backend, { garbageBytes: 0, reclaimedBytes: 77 + 4000 });
+    assert.deepEqual(sizes(), [6000, 6000]);
   });
 
   it('a batch that is committed during a measurement counts once', async () => {
