@@ -16,12 +16,6 @@ import type { RevisionPair, Slot } from './key-index.ts';
 import { RemovalPass } from './removal-pass.ts';
 import type { StorePorts, StoreTask } from './store-ports.ts';
 
-/**
- * Maximum number of queued compactions. Beyond it, a new compaction replaces the last queued one:
- * its revision is higher, so it removes the same rows and more.
- */
-export const COMPACTIONS_QUEUED_MAX = 64;
-
 export interface CompactorOptions {
   /** Rows scanned between two pauses. */
   readonly batchLimit: number;
@@ -53,7 +47,7 @@ export class Compactor {
   readonly #options: CompactorOptions;
   readonly #ports: StorePorts;
   readonly #hashes: Hashes;
-  /** Compactions by ascending revision. The first one is running. */
+  /** The running compaction, and at most one that waits. */
   readonly #jobs: Job[] = [];
   #pass: RemovalPass | undefined;
   /** The rows that the last compaction of this store has kept. */
@@ -100,7 +94,8 @@ export class Compactor {
     const { compactRev } = step;
     const last = this.#jobs.at(-1);
     assert(last === undefined || last.compactRev < compactRev, 'floors only rise');
-    if (last !== undefined && this.#jobs.length > COMPACTIONS_QUEUED_MAX) {
+    // One pass at the higher revision removes the same rows as two, so no backlog builds up.
+    if (last !== undefined && this.#jobs.length > 1) {
       last.compactRev = compactRev;
       return;
     }
@@ -238,7 +233,7 @@ export class Compactor {
       assert(compactRev > last, 'floors rise along the queue');
       last = compactRev;
     }
-    assert(this.#jobs.length <= COMPACTIONS_QUEUED_MAX + 1, 'the queue is bounded');
+    assert(this.#jobs.length <= 2, 'the queue is bounded');
     assert(this.#jobs.length === 0 || this.#running !== undefined, 'a queued job is worked on');
   }
 }

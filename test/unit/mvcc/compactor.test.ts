@@ -3,7 +3,6 @@ import { describe, it } from 'node:test';
 import { Bucket } from '../../../src/base/ports/backend.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import { readRevisionKey } from '../../../src/mvcc/backend/revision-key.ts';
-import { COMPACTIONS_QUEUED_MAX } from '../../../src/mvcc/compactor.ts';
 import { SCAN_ROWS } from '../../../src/mvcc/hash/row-scan.ts';
 import { codeOf, ok, putOp, rangeOf, rowsOf, txnOf } from '../../support/mvcc/requests.ts';
 import { StoreHarness, turn } from '../../support/mvcc/store-harness.ts';
@@ -194,9 +193,9 @@ describe('compaction: several at a time', () => {
     await harness.close();
   });
 
-  it('more than COMPACTIONS_QUEUED_MAX -> the last queued one is raised to the new revision', async () => {
+  it('a compaction already waits -> it is raised to the new revision', async () => {
     const harness = await StoreHarness.open();
-    const count = COMPACTIONS_QUEUED_MAX + 10;
+    const count = 10;
     for (let i = 0; i < count; i++) harness.put('a', '');
     const { turns } = harness.now;
     turns.hold();
