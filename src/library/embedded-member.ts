@@ -4,6 +4,7 @@ import { endpointOf } from '../server/cli/welcome.ts';
 import { ServerError } from '../server/cluster/server-error.ts';
 import type { RunInvocation } from '../server/config/load-config.ts';
 import { makeLogger, type NamedLogger } from '../server/platform/logging/logger.ts';
+import { keepIdleWalWorkers } from '../server/platform/wal-thread/wal-workers.ts';
 import { Reloader } from '../server/reload/reloader.ts';
 import { Server } from '../server/server.ts';
 import type { EtcdMember, EtcdOptions } from './api.ts';
@@ -109,6 +110,7 @@ export class EmbeddedMember implements EtcdMember {
     await this.#stopped.catch(() => undefined);
     for (const { level, message, fields } of notices) this.#logger[level](message, fields);
     logStart(this.#logger, config, settings);
+    keepIdleWalWorkers();
     const server = await Server.start(config, this.#logger, { signal });
     server.announce();
     reloader.start(server.reloadable);

@@ -2,21 +2,27 @@
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import type { WalErrorCode, WalPosition } from '../../../wal/index.ts';
 
-/** The first message to the thread. Each later one is a LogCommand. */
 export interface WalFiles {
   readonly position: WalPosition;
   readonly snapshotDirectory: string;
 }
 
-/** The thread's `workerData`. */
-export interface WalThreadData {
+export interface WalSettings {
   readonly segmentBytes?: number;
   /** Skips all fsyncs; see NodeFileSystemOptions. */
   readonly unsafeNoFsync?: boolean;
-  /** One Int32: a counter that grows whenever there is work. The thread sleeps until it changes. */
-  readonly sent: SharedArrayBuffer;
+}
+
+/** The message that opens a WAL. Each later one is a LogCommand; after `close`, it may come again. */
+export interface WalOpening extends WalFiles, WalSettings {
   /** The memory of the WalMeters, which the thread writes its measurements to. */
   readonly meters: SharedArrayBuffer;
+}
+
+/** The thread's `workerData`. */
+export interface WalWorkerData {
+  /** One Int32: a counter that grows whenever there is work. The thread sleeps until it changes. */
+  readonly sent: SharedArrayBuffer;
 }
 
 /**

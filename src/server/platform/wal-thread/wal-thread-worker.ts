@@ -10,7 +10,7 @@ import { useHardwareCrc } from '../hardware-crc.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
 import { freeBuffer } from '../transfer-list.ts';
 import { instrumentedFileSystem } from './instrumented-file-system.ts';
-import type { WalFiles, WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
+import type { WalOpening, WalThreadMessage, WalWorkerData } from './wal-thread-messages.ts';
 
 /** How many groups of commands run before the thread yields to its event loop. */
 const GROUPS_PER_TURN = 64;
@@ -23,19 +23,25 @@ const IDLE_STEP_PAUSE_MS = 10;
 assert(parentPort !== null, 'runs as a worker thread');
 useHardwareCrc();
 const port = parentPort;
-const { meters, sent, ...data } = workerData as WalThreadData;
-const sentCount = new Int32Array(sent);
+const sentCount = new Int32Array((workerData as WalWorkerData).sent);
 let hasFailed = false;
-Atomics.wait(sentCount, 0, 0);
-const opened = receiveMessageOnPort(port)?.message as WalFiles;
-const session = guard(() => {
-  const logger = forwardingLogger();
-  const ports = { meters: new WalMeters(meters), logger };
-  const files = instrumentedFileSystem(new NodeFileSystem(data), opened.snapshotDirectory, ports);
-  const onCut = (): void => post({ kind: 'cut' });
-  return new LogSession({ ...data, ...opened, files, logger, checkSpace, onCut });
-});
+let session: LogSession | undefined;
 serve();
+
+/** Undefined if no WAL is to be opened yet. */
+function openSession(): LogSession | undefined {
+  const opening = receiveMessageOnPort(port)?.message as WalOpening | undefined;
+  if (opening === undefined) return undefined;
+  const logger = forwardingLogger();
+  const ports = { meters: new WalMeters(opening.meters), logger };
+  const files = instrumentedFileSystem(
+    new NodeFileSystem(opening),
+    opening.snapshotDirectory,
+    ports,
+  );
+  const onCut = (): void => post({ kind: 'cut' });
+  return new LogSession({ ...opening, files, logger, checkSpace, onCut });
+}
 
 /**
  * Executes commands as they arrive, and preallocates the next segment in steps while idle.
@@ -47,7 +53,8 @@ serve();
 function serve(): void {
   for (let groups = 0; groups < GROUPS_PER_TURN && !hasFailed; ) {
     const count = Atomics.load(sentCount, 0);
-    const commands = receiveCommands();
+    session ??= guard(openSession);
+    const commands = session === undefined ? [] : receiveCommands();
     if (commands.length > 0) {
       groups++;
       guard(() => {
@@ -57,6 +64,7 @@ function serve(): void {
       });
       for (const command of commands)
         if (command.kind === 'append') freeBuffer(command.batch.bytes);
+      if (commands.at(-1)?.kind === 'close') session = undefined;
     } else {
       const pauseMs = guard(() => session?.idle()) === true ? IDLE_STEP_PAUSE_MS : Infinity;
       // Returns immediately if a command has arrived since `count` was read.

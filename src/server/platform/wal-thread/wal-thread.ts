@@ -1,4 +1,4 @@
-import type { TransferListItem, Worker } from 'node:worker_threads';
+import type { TransferListItem } from 'node:worker_threads';
 import { assert } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { Snapshot } from '../../../pb/index.ts';
@@ -14,12 +14,10 @@ import {
 import { WalMeters } from '../../meters/disk-meters.ts';
 import { transferList } from '../transfer-list.ts';
 import type { WalLock } from '../wal-lock.ts';
-import { WorkerScript } from '../worker-script.ts';
-import type { WalFiles, WalThreadData, WalThreadMessage } from './wal-thread-messages.ts';
+import type { WalFiles, WalOpening, WalSettings, WalThreadMessage } from './wal-thread-messages.ts';
+import { releaseWalWorker, takeWalWorker, type WalWorker } from './wal-workers.ts';
 
-const SCRIPT = new WorkerScript(new URL('./wal-thread-worker.js', import.meta.url));
-
-export interface WalThreadOptions extends Omit<WalThreadData, 'meters' | 'sent'> {
+export interface WalThreadOptions extends WalSettings {
   readonly meters?: WalMeters;
   readonly logger: Logger;
   /** Called once on a fatal WAL error, after the callbacks of all pending commands. */
@@ -32,13 +30,12 @@ export interface WalThreadOptions extends Omit<WalThreadData, 'meters' | 'sent'>
  */
 export class WalThread implements LogWriter {
   readonly meters: WalMeters;
-  readonly #worker: Worker;
+  readonly #worker: WalWorker;
+  readonly #settings: WalSettings;
   readonly #logger: Logger;
   readonly #onFatal: (error: WalError) => void;
   /** The callbacks of commands that are not done yet, in the order of the commands. */
   readonly #pending: LogDone[] = [];
-  /** Shared with the thread, which sleeps until this counter changes. */
-  readonly #sent = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
   #lock: WalLock | undefined;
   #failure: WalError | undefined;
   #isOpen = false;
@@ -47,43 +44,31 @@ export class WalThread implements LogWriter {
   #lastIndex = 0;
 
   constructor({ logger, onFatal, meters = new WalMeters(), ...rest }: WalThreadOptions) {
-    const data: WalThreadData = {
-      ...rest,
-      sent: this.#sent.buffer as SharedArrayBuffer,
-      meters: meters.memory,
-    };
     this.meters = meters;
+    this.#settings = rest;
     this.#logger = logger;
     this.#onFatal = onFatal;
-    this.#worker = SCRIPT.start({
-      workerData: data,
-      name: 'wal',
-      // Nothing in this thread outlives a batch, so a small young generation costs no time.
-      resourceLimits: { maxYoungGenerationSizeMb: 3 },
-    });
-    this.#worker.on('message', (message: WalThreadMessage) => this.#receive(message));
-    this.#worker.on('error', (cause) => {
-      this.#fail(new WalError('WAL_FAILED', `wal: thread crashed: ${cause.message}`, { cause }));
-    });
-    this.#worker.on('exit', () => {
-      if (this.#isClosing && this.#pending.length === 0) return;
-      this.#fail(new WalError('WAL_FAILED', 'wal: thread ended'));
-    });
+    this.#worker = takeWalWorker();
+    this.#worker.thread
+      .on('message', this.#receive)
+      .on('error', this.#crashed)
+      .on('exit', this.#exited);
   }
 
   /** Hands the WAL to the thread, once. `lock` follows the newest segments; the caller releases it. */
   open({ position, snapshotDirectory }: WalFiles, lock?: WalLock): void {
     this.#isOpen = true;
     this.#lock = lock;
-    this.#worker.postMessage({ position, snapshotDirectory } satisfies WalFiles);
+    const opening = { ...this.#settings, position, snapshotDirectory, meters: this.meters.memory };
+    this.#worker.thread.postMessage(opening satisfies WalOpening);
     this.#wake();
   }
 
-  /** Terminates the thread if {@link open} was never called. Otherwise use {@link close}. */
+  /** Releases the thread if {@link open} was never called. Otherwise use {@link close}. */
   async stopIfUnused(): Promise<void> {
-    if (this.#isOpen) return;
+    if (this.#isOpen || this.#isClosing || this.#failure !== undefined) return;
     this.#isClosing = true;
-    await this.#worker.terminate();
+    await this.#release();
   }
 
   get pending(): number {
@@ -131,20 +116,21 @@ export class WalThread implements LogWriter {
       return;
     }
     this.#pending.push(done);
-    this.#worker.postMessage(command, transfer);
+    this.#worker.thread.postMessage(command, transfer);
     this.#wake();
   }
 
   #wake(): void {
-    Atomics.add(this.#sent, 0, 1);
-    Atomics.notify(this.#sent, 0);
+    Atomics.add(this.#worker.sent, 0, 1);
+    Atomics.notify(this.#worker.sent, 0);
   }
 
-  #receive(message: WalThreadMessage): void {
+  readonly #receive = (message: WalThreadMessage): void => {
     switch (message.kind) {
       case 'completed':
+        if (this.#failure !== undefined) return;
         for (const done of this.#pending.splice(0, message.count)) done();
-        if (this.#isClosing && this.#pending.length === 0) this.#stop();
+        if (this.#isClosing && this.#pending.length === 0) void this.#release();
         return;
       case 'cut':
         void this.#lock?.follow();
@@ -155,17 +141,25 @@ export class WalThread implements LogWriter {
       case 'log':
         this.#logger[message.level](message.text, message.fields);
     }
-  }
+  };
+
+  readonly #crashed = (cause: Error): void => {
+    this.#fail(new WalError('WAL_FAILED', `wal: thread crashed: ${cause.message}`, { cause }));
+  };
+
+  readonly #exited = (): void => this.#fail(new WalError('WAL_FAILED', 'wal: thread ended'));
 
   #fail(error: WalError): void {
     if (this.#failure !== undefined) return;
     this.#failure = error;
-    this.#stop();
+    void this.#worker.thread.terminate();
     for (const done of this.#pending.splice(0)) done(error);
     this.#onFatal(error);
   }
 
-  #stop(): void {
-    void this.#worker.terminate();
+  #release(): Promise<void> {
+    const { thread } = this.#worker;
+    thread.off('message', this.#receive).off('error', this.#crashed).off('exit', this.#exited);
+    return releaseWalWorker(this.#worker);
   }
 }
