@@ -35,7 +35,8 @@ export interface FileFlags {
  */
 export async function readConfigFile(file: Uint8Array): Promise<FileFlags> {
   const text = yamlText(file);
-  const hint = VARIABLE_LINE.test(text) ? ENVIRONMENT_FILE_HINT : undefined;
+  const spaceHint = oddSpaceHint(text);
+  const hint = VARIABLE_LINE.test(text) ? ENVIRONMENT_FILE_HINT : spaceHint;
   const document = await readYaml(file).catch((error: unknown) => {
     throw error instanceof ConfigError ? error.withHint(hint) : error;
   });
@@ -48,7 +49,13 @@ export async function readConfigFile(file: Uint8Array): Promise<FileFlags> {
     ).withHint(hint ?? YAML_HINT);
   }
   const notices: Notice[] = [];
-  return { assignments: section('', document, notices), notices };
+  if (spaceHint !== undefined)
+    notices.push(warning('the configuration file may be misread', { hint: spaceHint }));
+  try {
+    return { assignments: section('', document, notices), notices };
+  } catch (error) {
+    throw error instanceof ConfigError ? error.withHint(spaceHint ?? error.hint) : error;
+  }
 }
 
 const VARIABLE_LINE = /^[ \t]*(?:export +)?ETCD_\w+=/m;
@@ -56,6 +63,19 @@ const YAML_HINT = '--config-file takes YAML, with lines such as `data-dir: /var/
 const ENVIRONMENT_FILE_HINT =
   `this looks like an environment file, but ${YAML_HINT}. Load it with systemd's ` +
   'EnvironmentFile=, docker run --env-file, or in a shell: set -a; . ./FILE; etcd-ts';
+
+/** A Unicode space in a line's indentation, or around the colon after its key. */
+const ODD_SPACE = /^[ \t]*(?:[\w-]+[ \t]*(?::[ \t]*)?)?([^\P{Zs} ]|\u200b)/mu;
+
+/** Text copied from a web page or a chat often has no-break spaces, which YAML takes for letters. */
+function oddSpaceHint(text: string): string | undefined {
+  const found = ODD_SPACE.exec(text);
+  if (found === null) return undefined;
+  const line = text.slice(0, found.index).split('\n').length;
+  const code = found[1]?.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0');
+  const name = code === '00A0' ? 'a no-break space' : 'a special space';
+  return `line ${line} has ${name} (U+${code}), which is not white space in YAML; type an ordinary space`;
+}
 
 const CURLY_QUOTED_VALUE = /^[\w-]+:\s+[‘’‚“”„«]/;
 

@@ -35,7 +35,16 @@ export async function initialClusterOf(
   config: Config,
   names: NameResolver,
 ): Promise<InitialCluster> {
-  return checkedCluster(await urlsByName(config, names), config, names);
+  try {
+    return await checkedCluster(await urlsByName(config, names), config, names);
+  } catch (error) {
+    const [separator] = /[,=]/.exec(config.name) ?? [];
+    if (separator === undefined || !(error instanceof ConfigError)) throw error;
+    throw error.withHint(
+      `--name ${quoted(config.name)} contains ${separator === ',' ? 'a comma' : 'an equals sign'}, ` +
+        'which is a separator in --initial-cluster; choose another name',
+    );
+  }
 }
 
 /** The cluster with these members, one of which must be `own`. Rejects with CONFIG_INVALID. */

@@ -214,3 +214,26 @@ describe('config-file: precedence', () => {
     await assert.rejects(loadYaml('discovery-proxy: a\n'), { code: 'CONFIG_REFUSED' });
   });
 });
+
+describe('configuration file: special spaces', () => {
+  const read = (text: string) => readConfigFile(Buffer.from(text));
+
+  it('they make the file invalid -> the hint names the line and the character', async () => {
+    for (const [text, hint] of [
+      ['name:\u00a0a\ndata-dir: d\n', /^line 1 has a no-break space \(U\+00A0\)/],
+      ['name:\u00a0a\n', /^line 1 has a no-break space/],
+      ['data-dir: d\r\nname:\u3000a\r\n', /^line 2 has a special space \(U\+3000\)/],
+      ['name: a\n\nsnapshot-count: \u00a05\n', /^line 3 has a no-break space/],
+    ] as const)
+      await assert.rejects(read(text), { hint });
+  });
+
+  it('they only change its meaning -> a warning; inside a value or a comment -> none', async () => {
+    const hints = async (text: string) =>
+      (await read(text)).notices.map(({ fields }) => (fields['hint'] ?? '') as string).join('');
+    assert.match(await hints('name\u00a0: a\n'), /^line 1 has a no-break space/);
+    const nested = 'client-transport-security:\n\u00a0\u00a0auto-tls: true\n';
+    assert.match(await hints(nested), /^line 2 has a no-break space/);
+    assert.deepEqual(await hints('name: a\u00a0b\n#\u00a0comment\n'), '');
+  });
+});

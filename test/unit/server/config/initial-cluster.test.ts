@@ -23,6 +23,13 @@ describe('initial-cluster', () => {
     assert.deepEqual(await ownUrls(), ['http://localhost:2380']);
   });
 
+  it('a separator in the name -> the hint names it', async () => {
+    await assert.rejects(ownUrls('--name=a,b'), { hint: /--name "a,b" contains a comma/ });
+    await assert.rejects(ownUrls('--name=a=b', '--initial-cluster=a=http://localhost:2380'), {
+      hint: /--name "a=b" contains an equals sign/,
+    });
+  });
+
   it('several URLs of one member, in any order', async () => {
     const urls = await ownUrls(
       '--initial-cluster=default=http://h:2,,default=http://h:1',
