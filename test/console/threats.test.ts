@@ -151,6 +151,7 @@ describe('console security', () => {
       'Sizes',
       'Backup',
       'Origin',
+      'SlowRequests',
       'Ticket',
       'DefragmentMember',
       'MakeLeader',

@@ -26,6 +26,7 @@ const HEALTHY: Record<string, string> = {
   etcd_server_quota_backend_bytes: steady(100),
   etcd_mvcc_db_total_size_in_bytes: steady(80),
   etcd_ts_memory_budget_bytes: steady(100),
+  etcd_ts_certificate_expiry_timestamp_seconds: steady(31 * 86_400),
   etcd_ts_backup_failures_total: steady(0),
   etcd_ts_backup_unsaved_seconds: steady(5),
   // Always just under two intervals of 90 minutes old.
@@ -52,6 +53,7 @@ const FAULTS: Record<string, Record<string, string>> = {
   EtcdTsKeyIndexLarge: { 'etcd_ts_memory_used_bytes,consumer="key_index"': steady(50) },
   EtcdTsEventLoopLagging: { nodejs_eventloop_lag_p99_seconds: steady(1) },
   EtcdTsClientsRateLimited: { etcd_ts_limit_refusals_total: RISING },
+  EtcdTsCertificateExpiring: { etcd_ts_certificate_expiry_timestamp_seconds: steady(30 * 86_400) },
   EtcdTsReloadFailed: { 'etcd_ts_reloads_total,result="failed"': RISING },
   EtcdTsRestartNeeded: { etcd_ts_settings_needing_restart: steady(1) },
 };

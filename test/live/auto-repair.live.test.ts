@@ -20,7 +20,7 @@ describe('auto-repair when a repair may be unsafe', { skip: liveSkipReason('etcd
       rmSync(member.dataDir, { recursive: true });
       member.spawn();
     }
-    for (const member of [b, c]) await comes(/no response from m0"/, () => member.log);
+    for (const member of [b, c]) await comes(/no response from m0; http:\S+: \w/, () => member.log);
     assert.equal(await b.stop(), -15);
     assert.equal(existsSync(b.dataDir), false);
     const aside = `${survivor.dataDir}.aside`;

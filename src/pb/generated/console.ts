@@ -2090,6 +2090,8 @@ export interface MemberFacts {
   redirectReason: string;
   /** The estimated database size on etcd; 0 outside a trial period. */
   rollbackSize: number;
+  /** The certificates and CAs that have expired, or will within 30 days. */
+  expiring: Certificate[];
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -2107,8 +2109,9 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'backup_error', name: 'backupError', number: 10, kind: 'string', presence: 'implicit' },
     { protoName: 'redirect_reason', name: 'redirectReason', number: 11, kind: 'string', presence: 'implicit' },
     { protoName: 'rollback_size', name: 'rollbackSize', number: 12, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'expiring', name: 'expiring', number: 13, kind: 'message', presence: 'repeated', message: () => Certificate },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0 }),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [] }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -2124,10 +2127,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0 };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [] };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -2185,6 +2188,14 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         m.rollbackSize = r.int64Counter();
         break;
       }
+      case 106: {
+        const item = newCertificate();
+        const outer = r.enter();
+        mergeCertificate(item, r);
+        r.leave(outer);
+        m.expiring.push(item);
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -2192,6 +2203,12 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  for (let i = m.expiring.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeCertificate(m.expiring[i] as Certificate, w);
+    w.delimit(mark);
+    w.tag(106);
+  }
   if (m.rollbackSize !== 0) {
     w.int64Counter(m.rollbackSize);
     w.tag(96);
@@ -2244,6 +2261,271 @@ export function writeMemberFacts(m: MemberFacts, w: Writer): void {
   }
 }
 
+/** etcdts.Certificate. */
+export interface Certificate {
+  use: string;
+  file: string;
+  subject: string;
+  notAfterMs: number;
+}
+
+export const Certificate: MessageCodec<Certificate> = {
+  typeName: 'etcdts.Certificate',
+  fields: [
+    { protoName: 'use', name: 'use', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'file', name: 'file', number: 2, kind: 'string', presence: 'implicit' },
+    { protoName: 'subject', name: 'subject', number: 3, kind: 'string', presence: 'implicit' },
+    { protoName: 'not_after_ms', name: 'notAfterMs', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (given = {}) => ({ use: given.use ?? '', file: given.file ?? '', subject: given.subject ?? '', notAfterMs: given.notAfterMs ?? 0 }),
+  decode: (bytes) => Certificate.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newCertificate();
+    mergeCertificate(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeCertificate(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeCertificate,
+};
+
+export function newCertificate(): Certificate {
+  return { use: '', file: '', subject: '', notAfterMs: 0 };
+}
+
+const Certificate_NUMBERS: readonly number[] = [1, 2, 3, 4];
+
+export function mergeCertificate(m: Certificate, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.use = r.string();
+        break;
+      }
+      case 18: {
+        m.file = r.string();
+        break;
+      }
+      case 26: {
+        m.subject = r.string();
+        break;
+      }
+      case 32: {
+        m.notAfterMs = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, Certificate_NUMBERS);
+    }
+  }
+}
+
+export function writeCertificate(m: Certificate, w: Writer): void {
+  if (m.notAfterMs !== 0) {
+    w.int64Counter(m.notAfterMs);
+    w.tag(32);
+  }
+  if (m.subject !== '') {
+    w.string(m.subject);
+    w.tag(26);
+  }
+  if (m.file !== '') {
+    w.string(m.file);
+    w.tag(18);
+  }
+  if (m.use !== '') {
+    w.string(m.use);
+    w.tag(10);
+  }
+}
+
+/** etcdts.SlowRequest. */
+export interface SlowRequest {
+  timeMs: number;
+  tookMs: number;
+  member: string;
+  path: string;
+  /** The client's address and port. */
+  remote: string;
+  user: string;
+  /** As in the server log. */
+  request: string;
+  responseBytes: number;
+}
+
+export const SlowRequest: MessageCodec<SlowRequest> = {
+  typeName: 'etcdts.SlowRequest',
+  fields: [
+    { protoName: 'time_ms', name: 'timeMs', number: 1, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'took_ms', name: 'tookMs', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'member', name: 'member', number: 3, kind: 'string', presence: 'implicit' },
+    { protoName: 'path', name: 'path', number: 4, kind: 'string', presence: 'implicit' },
+    { protoName: 'remote', name: 'remote', number: 5, kind: 'string', presence: 'implicit' },
+    { protoName: 'user', name: 'user', number: 6, kind: 'string', presence: 'implicit' },
+    { protoName: 'request', name: 'request', number: 7, kind: 'string', presence: 'implicit' },
+    { protoName: 'response_bytes', name: 'responseBytes', number: 8, kind: 'int64', presence: 'implicit', counter: true },
+  ],
+  create: (given = {}) => ({ timeMs: given.timeMs ?? 0, tookMs: given.tookMs ?? 0, member: given.member ?? '', path: given.path ?? '', remote: given.remote ?? '', user: given.user ?? '', request: given.request ?? '', responseBytes: given.responseBytes ?? 0 }),
+  decode: (bytes) => SlowRequest.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSlowRequest();
+    mergeSlowRequest(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSlowRequest(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSlowRequest,
+};
+
+export function newSlowRequest(): SlowRequest {
+  return { timeMs: 0, tookMs: 0, member: '', path: '', remote: '', user: '', request: '', responseBytes: 0 };
+}
+
+const SlowRequest_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+
+export function mergeSlowRequest(m: SlowRequest, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.timeMs = r.int64Counter();
+        break;
+      }
+      case 16: {
+        m.tookMs = r.int64Counter();
+        break;
+      }
+      case 26: {
+        m.member = r.string();
+        break;
+      }
+      case 34: {
+        m.path = r.string();
+        break;
+      }
+      case 42: {
+        m.remote = r.string();
+        break;
+      }
+      case 50: {
+        m.user = r.string();
+        break;
+      }
+      case 58: {
+        m.request = r.string();
+        break;
+      }
+      case 64: {
+        m.responseBytes = r.int64Counter();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SlowRequest_NUMBERS);
+    }
+  }
+}
+
+export function writeSlowRequest(m: SlowRequest, w: Writer): void {
+  if (m.responseBytes !== 0) {
+    w.int64Counter(m.responseBytes);
+    w.tag(64);
+  }
+  if (m.request !== '') {
+    w.string(m.request);
+    w.tag(58);
+  }
+  if (m.user !== '') {
+    w.string(m.user);
+    w.tag(50);
+  }
+  if (m.remote !== '') {
+    w.string(m.remote);
+    w.tag(42);
+  }
+  if (m.path !== '') {
+    w.string(m.path);
+    w.tag(34);
+  }
+  if (m.member !== '') {
+    w.string(m.member);
+    w.tag(26);
+  }
+  if (m.tookMs !== 0) {
+    w.int64Counter(m.tookMs);
+    w.tag(16);
+  }
+  if (m.timeMs !== 0) {
+    w.int64Counter(m.timeMs);
+    w.tag(8);
+  }
+}
+
+/** etcdts.SlowRequestsResponse. */
+export interface SlowRequestsResponse {
+  /** The newest first. */
+  requests: SlowRequest[];
+}
+
+export const SlowRequestsResponse: MessageCodec<SlowRequestsResponse> = {
+  typeName: 'etcdts.SlowRequestsResponse',
+  fields: [
+    { protoName: 'requests', name: 'requests', number: 1, kind: 'message', presence: 'repeated', message: () => SlowRequest },
+  ],
+  create: (given = {}) => ({ requests: given.requests ?? [] }),
+  decode: (bytes) => SlowRequestsResponse.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newSlowRequestsResponse();
+    mergeSlowRequestsResponse(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeSlowRequestsResponse(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeSlowRequestsResponse,
+};
+
+export function newSlowRequestsResponse(): SlowRequestsResponse {
+  return { requests: [] };
+}
+
+const SlowRequestsResponse_NUMBERS: readonly number[] = [1];
+
+export function mergeSlowRequestsResponse(m: SlowRequestsResponse, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        const item = newSlowRequest();
+        const outer = r.enter();
+        mergeSlowRequest(item, r);
+        r.leave(outer);
+        m.requests.push(item);
+        break;
+      }
+      default:
+        r.skipUnknown(tag, SlowRequestsResponse_NUMBERS);
+    }
+  }
+}
+
+export function writeSlowRequestsResponse(m: SlowRequestsResponse, w: Writer): void {
+  for (let i = m.requests.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeSlowRequest(m.requests[i] as SlowRequest, w);
+    w.delimit(mark);
+    w.tag(10);
+  }
+}
+
 /** etcdts.MemberRow. */
 export interface MemberRow {
   id: bigint;
@@ -2261,6 +2543,8 @@ export interface MemberRow {
   downMs: number;
   /** It has been unreachable since this member started, so down_ms is a lower bound. */
   isDownSinceStart: boolean;
+  /** Why the status request failed. If is_connected is set too, only new connections fail. */
+  error: string;
 }
 
 export const MemberRow: MessageCodec<MemberRow> = {
@@ -2276,8 +2560,9 @@ export const MemberRow: MessageCodec<MemberRow> = {
     { protoName: 'client_urls', name: 'clientUrls', number: 8, kind: 'string', presence: 'repeated' },
     { protoName: 'down_ms', name: 'downMs', number: 9, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'is_down_since_start', name: 'isDownSinceStart', number: 10, kind: 'bool', presence: 'implicit' },
+    { protoName: 'error', name: 'error', number: 11, kind: 'string', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ id: given.id ?? 0n, name: given.name ?? '', peerUrls: given.peerUrls ?? [], isLearner: given.isLearner ?? false, isConnected: given.isConnected ?? false, behind: given.behind ?? 0, facts: given.facts, clientUrls: given.clientUrls ?? [], downMs: given.downMs ?? 0, isDownSinceStart: given.isDownSinceStart ?? false }),
+  create: (given = {}) => ({ id: given.id ?? 0n, name: given.name ?? '', peerUrls: given.peerUrls ?? [], isLearner: given.isLearner ?? false, isConnected: given.isConnected ?? false, behind: given.behind ?? 0, facts: given.facts, clientUrls: given.clientUrls ?? [], downMs: given.downMs ?? 0, isDownSinceStart: given.isDownSinceStart ?? false, error: given.error ?? '' }),
   decode: (bytes) => MemberRow.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberRow();
@@ -2293,10 +2578,10 @@ export const MemberRow: MessageCodec<MemberRow> = {
 };
 
 export function newMemberRow(): MemberRow {
-  return { id: 0n, name: '', peerUrls: [], isLearner: false, isConnected: false, behind: 0, facts: undefined, clientUrls: [], downMs: 0, isDownSinceStart: false };
+  return { id: 0n, name: '', peerUrls: [], isLearner: false, isConnected: false, behind: 0, facts: undefined, clientUrls: [], downMs: 0, isDownSinceStart: false, error: '' };
 }
 
-const MemberRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const MemberRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
 
 export function mergeMemberRow(m: MemberRow, r: Reader): void {
   while (!r.done) {
@@ -2345,6 +2630,10 @@ export function mergeMemberRow(m: MemberRow, r: Reader): void {
         m.isDownSinceStart = r.bool();
         break;
       }
+      case 90: {
+        m.error = r.string();
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberRow_NUMBERS);
     }
@@ -2352,6 +2641,10 @@ export function mergeMemberRow(m: MemberRow, r: Reader): void {
 }
 
 export function writeMemberRow(m: MemberRow, w: Writer): void {
+  if (m.error !== '') {
+    w.string(m.error);
+    w.tag(90);
+  }
   if (m.isDownSinceStart) {
     w.bool(m.isDownSinceStart);
     w.tag(80);
@@ -3054,6 +3347,7 @@ export const ConsoleService: {
     readonly Members: MethodDescriptor<Nothing, MembersResponse>;
     readonly Series: MethodDescriptor<SeriesRequest, SeriesResponse>;
     readonly Origin: MethodDescriptor<OriginRequest, Author>;
+    readonly SlowRequests: MethodDescriptor<Nothing, SlowRequestsResponse>;
     readonly Backup: MethodDescriptor<Nothing, BackupResponse>;
     readonly Sizes: MethodDescriptor<Nothing, SizesResponse>;
     readonly Ticket: MethodDescriptor<Nothing, TicketResponse>;
@@ -3074,6 +3368,7 @@ export const ConsoleService: {
     Members: { name: 'Members', path: '/etcdts.Console/Members', request: Nothing, response: MembersResponse, requestStream: false, responseStream: false },
     Series: { name: 'Series', path: '/etcdts.Console/Series', request: SeriesRequest, response: SeriesResponse, requestStream: false, responseStream: false },
     Origin: { name: 'Origin', path: '/etcdts.Console/Origin', request: OriginRequest, response: Author, requestStream: false, responseStream: false },
+    SlowRequests: { name: 'SlowRequests', path: '/etcdts.Console/SlowRequests', request: Nothing, response: SlowRequestsResponse, requestStream: false, responseStream: false },
     Backup: { name: 'Backup', path: '/etcdts.Console/Backup', request: Nothing, response: BackupResponse, requestStream: false, responseStream: false },
     Sizes: { name: 'Sizes', path: '/etcdts.Console/Sizes', request: Nothing, response: SizesResponse, requestStream: false, responseStream: false },
     Ticket: { name: 'Ticket', path: '/etcdts.Console/Ticket', request: Nothing, response: TicketResponse, requestStream: false, responseStream: false },

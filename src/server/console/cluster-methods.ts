@@ -1,6 +1,7 @@
 /** The console's methods about members. Other members are queried on their peer port. */
 import { defined } from '../../base/assert.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { messageOf } from '../../base/error-text.ts';
 import type { MemberId } from '../../base/ids.ts';
 import { RpcError } from '../../grpc/index.ts';
 import {
@@ -13,14 +14,18 @@ import {
   OriginRequest,
   SeriesRequest,
   SeriesResponse,
+  SlowRequestsResponse,
 } from '../../pb/generated/console.ts';
 import { AlarmType } from '../../pb/index.ts';
 import { NO_MEMBER } from '../../raft/index.ts';
 import type { ServiceEntry } from '../api/decoded-request.ts';
 import { alarmName } from '../api/maintenance.ts';
+import { ClientError } from '../client/errors.ts';
 import type { ClusterMember } from '../cluster/member.ts';
+import type { PeerActivity } from '../cluster/peer-activity.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Member } from '../member/member.ts';
+import { SLOW_CALLS_MAX } from '../meters/slow-calls.ts';
 import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
 import type { ConsoleMethods } from './console-method.ts';
 import type { MemberOutages } from './member-outages.ts';
@@ -31,6 +36,7 @@ const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
   facts: 1000,
   series: 1000,
   origin: 1000,
+  slow: 1500,
   'hand-over': 10_000,
   defragment: 3_600_000,
 };
@@ -41,9 +47,10 @@ export interface ClusterMethodPorts {
   readonly member: Member;
   readonly statusHandler: MemberStatusHandler;
   readonly extensionRpc: ExtensionRpcClient;
+  readonly peers: PeerActivity;
 }
 
-type MemberProgress = Pick<MemberRow, 'facts' | 'behind' | 'isConnected'>;
+type MemberProgress = Pick<MemberRow, 'facts' | 'behind' | 'isConnected' | 'error'>;
 
 export class ClusterMethods {
   readonly #ports: ClusterMethodPorts;
@@ -57,7 +64,8 @@ export class ClusterMethods {
   }
 
   entries({ forUsers, forRoot }: ConsoleMethods): ServiceEntry[] {
-    const { Members, Series, Origin, DefragmentMember, MakeLeader } = ConsoleService.methods;
+    const { Members, Series, Origin, SlowRequests, DefragmentMember, MakeLeader } =
+      ConsoleService.methods;
     const { raft } = this.#ports.member;
     return [
       forUsers(Members, () => this.#members()),
@@ -67,6 +75,7 @@ export class ClusterMethods {
         ),
       ),
       forRoot(Origin, (request) => this.#origin(request)),
+      forRoot(SlowRequests, () => this.#slowRequests()),
       forRoot(DefragmentMember, ({ id }) => this.#callMember(id, 'defragment').then(() => ({}))),
       forRoot(MakeLeader, async (choice) => {
         if (raft.leader === NO_MEMBER) throw new ServerError('SERVER_NO_LEADER', 'no leader');
@@ -114,22 +123,40 @@ export class ClusterMethods {
     return { id, name, isLearner, ...urls, ...(await progress), ...this.#outages.of(id) };
   }
 
-  /** An open connection proves nothing, since a hung process keeps it open: only a response does. */
   async #progressOf(id: MemberId): Promise<MemberProgress> {
     const { raft, clock } = this.#ports.member;
     const [committed, startMs] = [raft.committedIndex, clock.monotonicMs()];
-    let [facts, isConnected] = [undefined as MemberFacts | undefined, true];
-    try {
-      facts = MemberFacts.decode(await this.#callMember(id, 'facts'));
-    } catch (error) {
-      // A member that runs etcd responds with 404, which still proves that it is reachable.
-      isConnected = error instanceof RpcError && error.code === 'Unimplemented';
-    }
+    const { facts, isConnected, error } = await this.#callMember(id, 'facts')
+      .then((body) => ({ facts: MemberFacts.decode(body), isConnected: true, error: '' }))
+      .catch((failure: unknown) => ({ facts: undefined, ...this.#afterFailure(id, failure) }));
     this.#outages.noteProbe(id, isConnected, startMs);
     // A new leader has a match index of 0 for a member that it has not reached yet.
     const reached = facts?.applied ?? raft.matchOf(id) ?? 0;
     const behind = reached === 0 ? -1 : Math.max(0, committed - reached);
-    return { facts, isConnected, behind };
+    return { facts, isConnected, behind, error };
+  }
+
+  #afterFailure(id: MemberId, failure: unknown): Pick<MemberRow, 'isConnected' | 'error'> {
+    // A member that runs etcd responds with 404, which still proves that it is reachable.
+    if (failure instanceof RpcError && failure.code === 'Unimplemented')
+      return { isConnected: true, error: '' };
+    // Raft's streams can outlive a certificate, or a firewall's permission for new connections. After
+    // a timeout they prove nothing, since a hung process keeps them open.
+    const cause = failure instanceof RpcError ? failure.cause : undefined;
+    const hasTimedOut = cause instanceof ClientError && cause.code === 'CLIENT_TIMEOUT';
+    const isConnected = !hasTimedOut && this.#ports.peers.activeSince(id) !== undefined;
+    return { isConnected, error: messageOf(failure) };
+  }
+
+  /** Omits the members that do not respond, or run etcd or an earlier release. */
+  async #slowRequests(): Promise<SlowRequestsResponse> {
+    const responses = await Promise.all(
+      this.#ports.member.cluster.members.map(({ id }) =>
+        this.#callMember(id, 'slow').catch(() => EMPTY_BYTES),
+      ),
+    );
+    const requests = responses.flatMap((body) => SlowRequestsResponse.decode(body).requests);
+    return { requests: requests.sort((a, b) => b.timeMs - a.timeMs).slice(0, SLOW_CALLS_MAX) };
   }
 
   async #origin(request: OriginRequest): Promise<Author> {

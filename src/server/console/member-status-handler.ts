@@ -11,6 +11,7 @@ import {
   OriginRequest,
   SeriesRequest,
   SeriesResponse,
+  SlowRequestsResponse,
   type Task,
 } from '../../pb/generated/console.ts';
 import { ETCD_VERSION } from '../cluster/release.ts';
@@ -22,35 +23,42 @@ import type { MemberTasks } from '../member/tasks/member-tasks.ts';
 import { DISK_BOUNDS_S } from '../meters/disk-meters.ts';
 import { deltaQuantile } from '../meters/histogram-delta.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
+import type { CertificateExpiry } from '../net/tls/certificate-expiry.ts';
 import { auditedChange } from './audit-search.ts';
 import type { RecordedSeries } from './recorded-series.ts';
 
 /**
  * The names are on the wire. `facts` is the member's status, `series` its recorded metrics,
- * `origin` the author of a revision according to the audit log, and `hand-over` a leadership
+ * `origin` the author of a revision according to the audit log, `slow` its slow requests, and `hand-over` a leadership
  * transfer.
  */
-export type StatusRpc = 'facts' | 'series' | 'origin' | 'defragment' | 'hand-over';
+export type StatusRpc = 'facts' | 'series' | 'origin' | 'slow' | 'defragment' | 'hand-over';
 
 /** While a console keeps polling, the fsync p99 covers the last one to two of these periods. */
 const DISK_PERIOD_MS = 60_000;
 
-type ReportedMember = MemberView & { readonly tasks: Pick<MemberTasks, 'rollbackSize'> };
+export interface MemberStatusPorts {
+  readonly member: MemberView & { readonly tasks: Pick<MemberTasks, 'rollbackSize'> };
+  readonly disk: DiskMeters;
+  readonly certificates: CertificateExpiry;
+  /** Brings the member's meters up to date. */
+  readonly collect: () => Promise<void>;
+}
 
 export class MemberStatusHandler {
   /** Undefined if this member does not serve a console. */
   series: RecordedSeries | undefined;
   readonly downloads = new Set<Task>();
   readonly #config: Config;
-  readonly #member: ReportedMember;
-  readonly #disk: DiskMeters;
+  readonly #ports: MemberStatusPorts;
+  readonly #member: MemberStatusPorts['member'];
   /** Two readings of the WAL fsync histogram, and when the newer one was taken. */
   #syncs = { older: [] as number[], newer: [] as number[], sinceMs: -Infinity };
 
-  constructor(config: Config, member: ReportedMember, disk: DiskMeters) {
+  constructor(config: Config, ports: MemberStatusPorts) {
     this.#config = config;
-    this.#member = member;
-    this.#disk = disk;
+    this.#ports = ports;
+    this.#member = ports.member;
   }
 
   /** Resolves to the encoded response; to undefined if `rpc` is not a {@link StatusRpc}. */
@@ -64,6 +72,8 @@ export class MemberStatusHandler {
         );
       case 'origin':
         return Author.encode(await this.#origin(OriginRequest.decode(body)));
+      case 'slow':
+        return SlowRequestsResponse.encode(await this.#slowRequests());
       case 'defragment':
         return this.#member.defragment().then(() => EMPTY_BYTES);
       case 'hand-over':
@@ -75,7 +85,7 @@ export class MemberStatusHandler {
 
   #facts(): MemberFacts {
     const { size, quota, raft, store, clock, conditions } = this.#member;
-    const counts = this.#disk.wal.syncSeconds.cumulativeCounts();
+    const counts = this.#ports.disk.wal.syncSeconds.cumulativeCounts();
     if (clock.monotonicMs() >= this.#syncs.sinceMs + DISK_PERIOD_MS) {
       this.#syncs = { older: this.#syncs.newer, newer: counts, sinceMs: clock.monotonicMs() };
     }
@@ -92,6 +102,15 @@ export class MemberStatusHandler {
       redirectReason: this.#member.redirection.cause?.trouble ?? '',
       isBackupFailing: conditions.backup !== undefined,
       backupError: conditions.backup ?? '',
+      expiring: this.#ports.certificates.expiring(),
+    };
+  }
+
+  async #slowRequests(): Promise<SlowRequestsResponse> {
+    await this.#ports.collect();
+    const member = this.#config.name;
+    return {
+      requests: this.#member.meters.requests.slow.recent.map((call) => ({ ...call, member })),
     };
   }
 

@@ -18,6 +18,7 @@ const OWN: Readonly<Record<OwnMethod, NonNullable<Method['console']>>> = {
   Members: 'read',
   Series: 'read',
   Origin: 'read',
+  SlowRequests: 'read',
   Sizes: 'read',
   Ticket: 'read',
   DefragmentMember: 'write',

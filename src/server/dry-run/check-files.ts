@@ -6,6 +6,7 @@ import type { Config } from '../config/config.ts';
 import { JOURNAL } from '../config/log-options.ts';
 import type { TlsConfig } from '../config/tls-config.ts';
 import { openClientTls, openMetricsTls } from '../net/member-listeners.ts';
+import { EXPIRY_WARNING_MS } from '../net/tls/certificate-expiry.ts';
 import { existingSelfSigned } from '../net/tls/self-signed.ts';
 import type { ServerTls } from '../net/tls/server-tls.ts';
 import { dnsResolver } from '../platform/dns-resolver.ts';
@@ -14,7 +15,6 @@ import { type Prepared, prepare } from '../start/prepare.ts';
 import { walDirectory } from '../start/storage.ts';
 import type { Report } from './report.ts';
 
-const EXPIRY_WARNING_MS = 30 * 24 * 3600 * 1000;
 const PEM_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
 
 /** Reads certificates, token keys and rate limits as a start does. */

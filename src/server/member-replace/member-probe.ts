@@ -2,6 +2,8 @@
  * Probes members at their client URLs: whether they are running, and which peers they exchange raft
  * messages with. Uses only the Status RPC and `/metrics`, so it works with etcd members too.
  */
+
+import { messageOf } from '../../base/error-text.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { MaintenanceService, type Member } from '../../pb/index.ts';
 import { PeerAgents } from '../client/peer-agents.ts';
@@ -26,10 +28,10 @@ export interface PeerView {
 /** Contacts a specific member, not the session's endpoints. Does not throw if it is unreachable. */
 export interface MemberProbe {
   /**
-   * Whether the member responds at a client URL. False does not prove that it is down: the URL may
-   * be unreachable only from here.
+   * Why the member does not respond at a client URL; undefined if it does. A failure does not prove
+   * that it is down: the URL may be unreachable only from here.
    */
-  isRunning(member: Member): Promise<boolean>;
+  failureOf(member: Member): Promise<string | undefined>;
   /** Undefined if the metrics cannot be read, or are another member's. */
   readPeerView(member: Member): Promise<PeerView | undefined>;
 }
@@ -37,7 +39,7 @@ export interface MemberProbe {
 /** A probe that connects with the TLS settings and the dial timeout of `options`. */
 export function memberProbe(options: SessionOptions): MemberProbe {
   return {
-    isRunning: (member) => isRunning(options, member),
+    failureOf: (member) => failureOf(options, member),
     readPeerView: (member) => readPeerView(options, member),
   };
 }
@@ -83,11 +85,11 @@ async function readPeerView(
   }
 }
 
-async function isRunning(
+async function failureOf(
   options: SessionOptions,
   { ID, clientURLs: endpoints }: Member,
-): Promise<boolean> {
-  if (endpoints.length === 0) return false;
+): Promise<string | undefined> {
+  if (endpoints.length === 0) return 'it has never started';
   const session = new Session({
     ...options,
     endpoints,
@@ -95,12 +97,15 @@ async function isRunning(
     timeoutMs: 2 * options.dialTimeoutMs,
   });
   try {
-    return (await session.call(MaintenanceService.methods.Status, {})).header?.memberId === ID;
+    const { header } = await session.call(MaintenanceService.methods.Status, {});
+    return header?.memberId === ID ? undefined : 'another member responds at its client URL';
   } catch (error) {
     // Any other error, such as a demand for authentication, comes from a running server.
-    return (
-      error instanceof RpcError && error.code !== 'Unavailable' && error.code !== 'DeadlineExceeded'
-    );
+    const isRunning =
+      error instanceof RpcError &&
+      error.code !== 'Unavailable' &&
+      error.code !== 'DeadlineExceeded';
+    return isRunning ? undefined : messageOf(error);
   } finally {
     session.close();
   }

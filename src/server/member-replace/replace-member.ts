@@ -110,8 +110,8 @@ async function checkQuorum(
   oldMember: Member,
   members: readonly Member[],
 ): Promise<Member[]> {
-  const isRunning = await Promise.all(members.map((member) => probe.isRunning(member)));
-  const dead = members.filter((_, at) => isRunning[at] !== true);
+  const failures = await Promise.all(members.map((member) => probe.failureOf(member)));
+  const dead = members.filter((_, at) => failures[at] !== undefined);
   if (!dead.includes(oldMember))
     throw new RepairError(`${namesOf([oldMember])} is still running: stop it first`);
   const voters = votersOf(members);
@@ -120,8 +120,9 @@ async function checkQuorum(
     majorityOf(voters.length),
   ];
   if (alive >= quorum) return members.filter((member) => !dead.includes(member));
+  const causes = dead.map((one) => `${namesOf([one])} (${failures[members.indexOf(one)]})`);
   throw new RepairError(
-    `${alive} of ${voters.length} voters respond, and the quorum is ${quorum}; not responding: ${namesOf(dead)}. ` +
+    `${alive} of ${voters.length} voters respond, and the quorum is ${quorum}; not responding: ${causes.join(', ')}. ` +
       'Start one of them, or restore the cluster from a backup',
   );
 }

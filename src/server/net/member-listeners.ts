@@ -25,6 +25,7 @@ import { httpServer } from './http-server.ts';
 import { canReusePorts } from './listen-on.ts';
 import { type ListeningPort, ListeningPorts } from './listening-ports.ts';
 import { onCleanPaths } from './request-target.ts';
+import { CertificateExpiry, type CertificateSource } from './tls/certificate-expiry.ts';
 import type { PeerTls } from './tls/peer-tls.ts';
 import { ServerTls } from './tls/server-tls.ts';
 
@@ -76,6 +77,7 @@ interface OpenPorts {
   readonly peer: ListeningPort;
   readonly client: ListeningPort;
   readonly certificate: CertificateFiles | undefined;
+  readonly certificates: CertificateExpiry;
   /** Serves only metrics and health checks. Has no address without `--listen-metrics-urls`. */
   readonly metrics: ListeningPort;
   readonly console: ListeningPort;
@@ -101,6 +103,10 @@ export class MemberListeners {
     this.#ports = ports;
   }
 
+  get certificates(): CertificateExpiry {
+    return this.#ports.certificates;
+  }
+
   get clientBuffers(): MemoryBudget {
     return this.#ports.all.held;
   }
@@ -122,15 +128,18 @@ export class MemberListeners {
       });
       const consolePoints = listenPoints([], config.console.urls);
       const clientTls = await openClientTls(config, logger);
+      const metricsTls = await openMetricsTls(config, logger);
+      const sources = [...clientSources(clientTls ?? metricsTls), ...tls.certificateSources];
       return new MemberListeners(config, logger, {
         all,
         peer,
         client: await all.open({ points, tls: clientTls }),
         certificate: clientTls?.files,
+        certificates: new CertificateExpiry(sources, realClock),
         console: await all.open({ points: consolePoints, tls: clientTls }),
         metrics: await all.open({
           points: listenPoints([], config.listenMetricsUrls),
-          tls: await openMetricsTls(config, logger),
+          tls: metricsTls,
         }),
       });
     } catch (error) {
@@ -310,6 +319,14 @@ export async function openMetricsTls(
 ): Promise<ServerTls | undefined> {
   if (clientTls === undefined || !listenMetricsUrls.some(isSecure)) return undefined;
   return ServerTls.open({ ...clientTls, verifiesAddress: true }, logger);
+}
+
+function clientSources(tls: ServerTls | undefined): CertificateSource[] {
+  const sources = [
+    { use: 'cert', file: tls?.files.certFile ?? '' },
+    { use: 'trusted-ca', file: tls?.config.trustedCaFile ?? '' },
+  ] as const;
+  return sources.filter(({ file }) => file !== '');
 }
 
 const TRAFFIC_NAMES: Readonly<Record<Traffic, string>> = {

@@ -101,6 +101,10 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     return this.#peers.get(id)?.status.activeSinceMs;
   }
 
+  lastError(id: MemberId): string | undefined {
+    return this.#peers.get(id)?.status.lastError;
+  }
+
   supportsFailover(id: MemberId): boolean {
     return this.#peers.get(id)?.status.supportsFailover === true;
   }

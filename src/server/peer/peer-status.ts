@@ -26,6 +26,7 @@ export interface PeerStatusPorts {
 export class PeerStatus {
   /** What the peer announced on its latest stream, in either direction. */
   supportsFailover = false;
+  lastError: string | undefined;
   readonly #id: MemberId;
   readonly #counters: PeerCounters;
   readonly #ports: PeerStatusPorts;
@@ -64,6 +65,7 @@ export class PeerStatus {
       'peer-id': id,
       error: `failed to ${action} ${id} on ${source} (${reason})`,
     };
+    this.lastError = fields.error;
     if (!this.isActive) {
       this.#ports.logger.debug('peer deactivated again', fields);
       return;

@@ -97,7 +97,8 @@ function hasChangedKeys({ path, response, changedKeys }: EndedCall): boolean {
   return response !== undefined && (changedKeys === true || path === KVService.methods.Put.path);
 }
 
-function requestText(path: string, request: Uint8Array): string | undefined {
+/** The request without values and passwords; undefined if it is malformed. */
+export function requestText(path: string, request: Uint8Array): string | undefined {
   const codec = METHODS.get(path)?.request;
   if (codec === undefined) return undefined;
   const message = decoded(codec, request, 'unary');

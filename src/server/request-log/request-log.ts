@@ -47,7 +47,7 @@ export function openRequestLog(config: Config, ports: CallRecordPorts): RequestL
         isDebugging: logLevel === 'debug',
         linesMax: ports.slowLinesMax,
       },
-      { clock, scheduler: logTimers, logger, reads: meters.ranges },
+      { clock, scheduler: logTimers, logger, reads: meters.ranges, recent: meters.requests.slow },
     );
   const measure = readDurations(meters.requests);
   const lines = auditLog({ clock, write: writeAudit });

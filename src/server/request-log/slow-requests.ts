@@ -14,13 +14,17 @@ import { type CallRecorder, type EndedCall, RpcError } from '../../grpc/index.ts
 import { KVService, type MessageCodec, messageText, type TxnResponse } from '../../pb/index.ts';
 import { decoded } from '../api/decoded-request.ts';
 import { type SlowApplyTexts, warnOfSlowApply } from '../member/node/slow-applies.ts';
+import type { SlowCall, SlowCalls } from '../meters/slow-calls.ts';
 import { zapTime } from '../platform/logging/zap-time.ts';
+import { requestText } from './audit-log.ts';
 
 /**
  * The largest response that is decoded to count its keys, since decoding blocks the event loop. For
  * a larger response, the logged count is -1.
  */
 export const COUNTED_RESPONSE_BYTES_MAX: number = 256 * 1024;
+/** Enough for the key range of a read, or the first keys of a transaction. */
+const LISTED_REQUEST_LENGTH_MAX = 400;
 
 export interface SlowRequestOptions {
   readonly warningApplyDurationMs: number;
@@ -36,6 +40,7 @@ export interface SlowRequestPorts extends BoundedLogPorts {
   readonly logger: Logger;
   /** The slow read counter, which is incremented here. */
   readonly reads: { slow: number };
+  readonly recent: Pick<SlowCalls, 'offer'>;
 }
 
 /**
@@ -45,14 +50,18 @@ export interface SlowRequestPorts extends BoundedLogPorts {
  */
 export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPorts): CallRecorder {
   const { warningApplyDurationMs, warningUnaryRequestDurationMs, isDebugging } = options;
-  const { clock, logger, reads } = ports;
+  const { clock, logger, reads, recent } = ports;
   const log = new BoundedLog(logger, ports, options.linesMax);
   const thresholdMs = isDebugging
     ? -1
     : Math.min(warningApplyDurationMs, warningUnaryRequestDurationMs);
   const report = (call: EndedCall, tookMs: number, endMs: number): void => {
     const kind = call.reads;
-    if (kind !== undefined && tookMs > warningApplyDurationMs) {
+    const isSlowRead = kind !== undefined && tookMs > warningApplyDurationMs;
+    // The console's own polls are slow whenever a member is down, and would fill the list.
+    if (call.via !== 'console' && (isSlowRead || tookMs > warningUnaryRequestDurationMs))
+      recent.offer(endMs, tookMs, () => slowCallOf(call, tookMs, clock.wallMs()));
+    if (isSlowRead) {
       reads.slow++;
       const texts = (): SlowApplyTexts => readTexts(call, kind);
       warnOfSlowApply(log, { tookMs, expectedMs: warningApplyDurationMs, kind, texts });
@@ -68,6 +77,19 @@ export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPort
       const tookMs = (call.readyMs ?? endMs) - call.startMs;
       if (tookMs > thresholdMs && call.kind === 'unary') report(call, tookMs, endMs);
     }
+  };
+}
+
+function slowCallOf(call: EndedCall, tookMs: number, timeMs: number): SlowCall {
+  const { path, peer, user, clientCommonName, request = EMPTY_BYTES } = call;
+  return {
+    path,
+    timeMs: Math.round(timeMs),
+    tookMs: Math.round(tookMs),
+    remote: peer,
+    user: user ?? clientCommonName ?? '',
+    request: requestText(path, request)?.slice(0, LISTED_REQUEST_LENGTH_MAX) ?? '',
+    responseBytes: sizeOf(call),
   };
 }
 

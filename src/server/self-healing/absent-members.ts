@@ -54,7 +54,12 @@ export class AbsentMembers implements PeriodicTask {
     for (const absence of this.absent.filter(({ member }) => !reported.has(member.id))) {
       const id = hexId(absence.member.id);
       const hint = `start the member, replace it (etcdutl-ts member replace ${id}), or remove it (etcdctl member remove ${id})`;
-      logger.warn('a member is unreachable or has not started', { reason: textOf(absence), hint });
+      const error = peers.lastError?.(absence.member.id);
+      logger.warn('a member is unreachable or has not started', {
+        reason: textOf(absence),
+        hint,
+        ...(error === undefined ? {} : { error }),
+      });
     }
   }
 }

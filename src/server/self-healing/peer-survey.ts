@@ -27,6 +27,11 @@ export interface RunningPeer {
   readonly report: MemberReport | undefined;
 }
 
+export interface SilentPeer extends ClusterMember {
+  /** The failed requests, each with its cause. */
+  readonly errors: readonly string[];
+}
+
 export interface Survey {
   /** Peers that take part in raft, the one with the highest applied index first. */
   readonly running: readonly RunningPeer[];
@@ -35,7 +40,7 @@ export interface Survey {
   /** Whether `etcdutl-ts bootstrap` was run at one of the empty peers. */
   readonly permitsBootstrap: boolean;
   /** Peers that are down, unreachable or still starting. Any of them may have data. */
-  readonly silent: readonly ClusterMember[];
+  readonly silent: readonly SilentPeer[];
 }
 
 /**
@@ -47,25 +52,26 @@ export async function surveyPeers(
   networkMs: number,
   { remote, peerCallerFor }: SurveyPorts,
 ): Promise<Survey> {
-  const [running, silent]: [RunningPeer[], ClusterMember[]] = [[], []];
+  const [running, silent]: [RunningPeer[], SilentPeer[]] = [[], []];
   const empty = new Map<MemberId, ClusterId | undefined>();
   let permitsBootstrap = false;
   await Promise.all(
     others.map(async (peer) => {
+      const errors: string[] = [];
       const [cluster, waiting] = await Promise.all([
-        firstResponse(peer.peerURLs, (url) => remote.cluster(url, TIMEOUT_MS + networkMs)),
+        firstResponse(peer.peerURLs, (url) => remote.cluster(url, TIMEOUT_MS + networkMs), errors),
         // A member that is still starting serves only `report`, and ignores the cluster ID.
         requestEmptyReport(peerCallerFor(0n, networkMs), peer),
       ]);
       if (cluster === undefined) {
-        if (waiting === undefined) silent.push(peer);
+        if (waiting === undefined) silent.push({ ...peer, errors });
         else empty.set(peer.id, parseId(waiting.cluster));
         permitsBootstrap ||= waiting?.permitsBootstrap === true;
         return;
       }
       const id = memberAt(peer.peerURLs, cluster)?.id ?? 0n;
       const report = await requestReport(peerCallerFor(cluster.id, networkMs), { ...peer, id });
-      if (report === 'silent' || report === 'stranger') silent.push(peer);
+      if (report === 'silent' || report === 'stranger') silent.push({ ...peer, errors });
       else running.push({ peer, cluster, report: report === 'unsupported' ? undefined : report });
     }),
   );
@@ -81,7 +87,8 @@ function parseId(hex: string): ClusterId | undefined {
 }
 
 export function noResponse({ silent }: Survey): string {
-  return `no response from ${silent.map(nameOf).join(', ')}`;
+  const names = `no response from ${silent.map(nameOf).join(', ')}`;
+  return [names, ...silent.flatMap(({ errors }) => errors)].join('; ');
 }
 
 /**

@@ -3,7 +3,9 @@
  */
 
 import { MemberListeners } from '../net/member-listeners.ts';
+import { EXPIRY_CHECK_MS } from '../net/tls/certificate-expiry.ts';
 import { MainThreadProfiler } from '../platform/profiler.ts';
+import { realScheduler } from '../platform/real-ports.ts';
 import { WalThread } from '../platform/wal-thread/wal-thread.ts';
 import type { Attempt } from './attempt.ts';
 import type { Prepared } from './prepare.ts';
@@ -28,5 +30,10 @@ export async function listen(prepared: Prepared, attempt: Attempt): Promise<List
   attempt.stack.push(() => profiler?.close());
   const listeners = await MemberListeners.open(config, peerTls, logger);
   attempt.stack.push(() => listeners.close(0));
+  // Not among the member's periodic tasks: an expired certificate can keep a start from getting there.
+  const checkExpiry = (): void => listeners.certificates.warn(logger);
+  const expiryTimer = realScheduler.every(EXPIRY_CHECK_MS, checkExpiry);
+  attempt.stack.push(() => expiryTimer.cancel());
+  checkExpiry();
   return { ...prepared, attempt, listeners, walThread, profiler };
 }

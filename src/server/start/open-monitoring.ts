@@ -3,6 +3,7 @@ import type { Backups } from '../backup/backups.ts';
 import type { Config } from '../config/config.ts';
 import { memberHealth } from '../http/health.ts';
 import { backupSeries } from '../metrics/backup-series.ts';
+import { certificateSeries } from '../metrics/certificate-series.ts';
 import { memberMetrics } from '../metrics/member-metrics.ts';
 import { limitSeries, reloadSeries } from '../metrics/reload-series.ts';
 import { selfHealingSeries } from '../metrics/self-healing-series.ts';
@@ -40,6 +41,7 @@ export function openMonitoring(config: Config, parts: MonitoredParts): Monitorin
       more: [
         threads.metrics,
         { series: v2Series(() => v2.tree?.replica) },
+        { series: [certificateSeries(parts.certificates)] },
         { series: backupSeries(backups) },
         { series: selfHealingSeries(selfHealing) },
         {

@@ -54,6 +54,7 @@ function openServing(joined: Joined, isStarting: () => boolean): Serving {
     member: joined.member,
     transport: joined.transport,
     disk: joined.disk,
+    certificates: joined.listeners.certificates,
     profiler: joined.profiler,
     askPeers: askPeersOver(peerClients.remoteHashes, logger.named('care')),
     extensionRpc: peerClients.extensionRpc,

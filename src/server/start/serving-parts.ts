@@ -3,6 +3,7 @@ import type { Row } from '../../v2/index.ts';
 import type { AskPeers } from '../member/corruption/peer-hashes.ts';
 import type { Member } from '../member/member.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
+import type { CertificateExpiry } from '../net/tls/certificate-expiry.ts';
 import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
 import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
@@ -14,6 +15,7 @@ export interface ServingParts {
   readonly transport: HttpPeerTransport;
   readonly extensionRpc: ExtensionRpcClient;
   readonly disk: DiskMeters;
+  readonly certificates: CertificateExpiry;
   readonly askPeers: AskPeers;
   readonly origin: Pick<SelfHealingPorts, 'provenance' | 'mountPoints' | 'hasSnapshot'>;
   /** Whether the client port is not served yet. */

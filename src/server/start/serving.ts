@@ -97,8 +97,10 @@ export class Serving implements Reloadable {
   }
 
   #openStatusHandler(): MemberStatusHandler {
-    const { member, disk } = this.#parts;
-    this.#statusHandler ??= new MemberStatusHandler(this.#config, member, disk);
+    this.#statusHandler ??= new MemberStatusHandler(this.#config, {
+      ...this.#parts,
+      collect: () => this.services.threads.collect(),
+    });
     return this.#statusHandler;
   }
 }

@@ -136,12 +136,18 @@ async function planJoining(
   initial: InitialCluster,
   { names, remote }: BootstrapPorts,
 ): Promise<BootstrapPlan> {
-  const found = await firstResponse(remotePeerUrls(initial), (url) =>
-    remote.cluster(url, JOIN_TIMEOUT_MS),
+  const errors: string[] = [];
+  const found = await firstResponse(
+    remotePeerUrls(initial),
+    (url) => remote.cluster(url, JOIN_TIMEOUT_MS),
+    errors,
   );
   if (found === undefined) {
     const reason = 'could not retrieve cluster information from the given URLs';
-    throw startupError(`cannot fetch cluster info from peer urls: ${reason}`);
+    const error = startupError(`cannot fetch cluster info from peer urls: ${reason}`);
+    throw Object.assign(error, {
+      hint: errors.join('; ') || '--initial-cluster has no other member',
+    });
   }
   const members = sortById(initial.members, config.initialClusterToken);
   const member = await ownIdIn(found, { ...initial, members }, names);

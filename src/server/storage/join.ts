@@ -76,13 +76,17 @@ export async function checkVersions(
   remote: RemoteCluster,
   timeoutMs: number,
 ): Promise<void> {
+  const errors: string[] = [];
   const responses = await Promise.all(
-    others.map(({ peerURLs }) => firstResponse(peerURLs, (url) => remote.versions(url, timeoutMs))),
+    others.map(({ peerURLs }) =>
+      firstResponse(peerURLs, (url) => remote.versions(url, timeoutMs), errors),
+    ),
   );
   const versions = responses.flatMap((response) => reportedVersion(response) ?? []);
   const rejection = (reason: string): ServerError =>
     startupError(`incompatible with current running cluster: ${reason}`);
-  if (versions.length === 0) throw rejection('no member reported its version');
+  if (versions.length === 0)
+    throw rejection(['no member reported its version', ...errors].join('; '));
   const other = versions.find(
     (version) => isLower(version, CLUSTER_VERSION_MIN) || isLower(CLUSTER_VERSION, version),
   );

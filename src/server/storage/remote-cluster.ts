@@ -1,4 +1,6 @@
 /** The requests that a starting member sends to running members, on their peer URLs. */
+
+import { messageOf } from '../../base/error-text.ts';
 import type { ClusterId } from '../../base/ids.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import type { MemberVersions } from '../cluster/versions.ts';
@@ -15,16 +17,20 @@ export interface RemoteCluster {
   versions(peerURL: string, timeoutMs: number): Promise<MemberVersions>;
 }
 
-/** Tries the URLs in order, and returns the first valid response; undefined if all fail. */
+/**
+ * Tries the URLs in order, and returns the first valid response; undefined if all fail. Adds each
+ * URL that fails to `errors`, with the cause.
+ */
 export async function firstResponse<T>(
   peerURLs: readonly string[],
   request: (peerURL: string) => Promise<T>,
+  errors: string[] = [],
 ): Promise<T | undefined> {
   for (const url of peerURLs) {
     try {
       return await request(url);
-    } catch {
-      // Try the next URL. The caller handles the case that all of them fail.
+    } catch (error) {
+      errors.push(`${url}: ${messageOf(error)}`);
     }
   }
   return undefined;

@@ -8,6 +8,7 @@ import type { ClientRequests } from '../api/client-requests.ts';
 import type { RangeCounts } from '../meters/apply-meters.ts';
 import type { DurationCounts } from '../meters/durations.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
+import type { SlowCall } from '../meters/slow-calls.ts';
 
 /** The meters that every thread, the main thread included, has an instance of. */
 export interface CallMeters {
@@ -23,6 +24,7 @@ export interface ThreadCounts {
   readonly versions: ReadonlyMap<string, number>;
   readonly ranges: RangeCounts;
   readonly durations: DurationCounts;
+  readonly slow: readonly SlowCall[];
 }
 
 /** On a connection thread: returns the deltas, and resets the meters. */
@@ -30,7 +32,8 @@ export function takeCounts({ counters, requests, meters }: CallMeters): ThreadCo
   const versions = new Map(requests.counts.unary);
   requests.counts.unary.clear();
   const durations = meters.requests.byType.take();
-  return { calls: counters.take(), versions, ranges: meters.ranges.take(), durations };
+  const slow = meters.requests.slow.take();
+  return { calls: counters.take(), versions, ranges: meters.ranges.take(), durations, slow };
 }
 
 /** On the main thread: adds a thread's deltas to the meters. */
@@ -39,4 +42,5 @@ export function addCounts({ counters, requests, meters }: CallMeters, counts: Th
   for (const [version, calls] of counts.versions) requests.add('unary', version, calls);
   meters.ranges.add(counts.ranges);
   meters.requests.byType.add(counts.durations);
+  meters.requests.slow.add(counts.slow);
 }

@@ -120,6 +120,13 @@ groups:
         annotations:
           summary: A rate limit keeps rejecting requests.
           description: On {{ $labels.instance }}, the rule "{{ $labels.limit }}" rejects {{ $value | humanize }} requests per second.
+      - alert: EtcdTsCertificateExpiring
+        expr: etcd_ts_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        labels:
+          severity: warning
+        annotations:
+          summary: A certificate expires within 30 days, or has expired.
+          description: On {{ $labels.instance }}, {{ $labels.subject }} in {{ $labels.file }} has {{ $value | humanizeDuration }} left.
       - alert: EtcdTsReloadFailed
         expr: increase(etcd_ts_reloads_total{result="failed"}[15m]) > 0
         labels:

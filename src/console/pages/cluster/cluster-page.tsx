@@ -9,6 +9,7 @@ import { brief } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
 import { BackupStatus } from './backup-status.tsx';
 import { MemberTable } from './member-table.tsx';
+import { SlowRequests } from './slow-requests.tsx';
 import { SpaceUsage } from './space-usage.tsx';
 import { Verdict } from './verdict.tsx';
 
@@ -29,10 +30,13 @@ export function ClusterPage() {
             </section>
             <Activity />
             {session().isRoot && (
-              <div class="halves">
-                <SpaceUsage cluster={cluster} />
-                <BackupStatus />
-              </div>
+              <>
+                <div class="halves">
+                  <SpaceUsage cluster={cluster} />
+                  <BackupStatus />
+                </div>
+                <SlowRequests />
+              </>
             )}
           </>
         );

@@ -77,7 +77,7 @@ function Usage({ facts }: Pick<ShownMember, 'facts'>) {
 }
 
 function Row({ member, cluster }: { member: ShownMember; cluster: ClusterFacts }) {
-  const { id, facts, behind, isConnected } = member;
+  const { id, facts, behind, isConnected, error } = member;
   const syncP99Us = facts?.syncP99Us ?? 0;
   const hasLag = behind >= 0 && cluster.leader !== 0n && id !== cluster.leader;
   return (
@@ -97,7 +97,7 @@ function Row({ member, cluster }: { member: ShownMember; cluster: ClusterFacts }
       <td data-label={t.diskP99}>
         <data>{syncP99Us === 0 ? '–' : millis(syncP99Us / 1000)}</data>
       </td>
-      <td data-label={t.version}>{facts?.version ?? (isConnected ? t.runsEtcd : '–')}</td>
+      <td data-label={t.version}>{facts?.version ?? (error === '' ? t.runsEtcd : '–')}</td>
       <td class="end">
         <Menu subject={nameOf(member)} of={memberActions(member, cluster)} />
       </td>

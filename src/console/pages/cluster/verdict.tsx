@@ -1,6 +1,6 @@
 /** The cluster's health summary, followed by any further findings. Each says what to do next. */
 import { isStale } from '../../api/freshness.ts';
-import { mayAdminister } from '../../api/session.ts';
+import { mayAdminister, nowMs } from '../../api/session.ts';
 import { idText } from '../../bytes/text.ts';
 import { go } from '../../frame/route.ts';
 import { Callout, type Severity } from '../../parts/callout.tsx';
@@ -37,10 +37,11 @@ function availability({ members, leader }: ClusterFacts): Finding | false {
   const down = members.filter(({ isConnected, isLearner }) => !isConnected && !isLearner);
   const [first] = down;
   const detail = `${first === undefined ? '' : t.membersDown(down.map(nameOf).sort())} ${t.votersReached(up, voters, needed)}`;
+  const details = [detail, ...down.map(({ error }) => error)];
   if (spare < 0 && leader === 0n)
-    return { severity: 'bad', words: [t.verdicts.noQuorum, detail], steps: t.noQuorumSteps };
+    return { severity: 'bad', words: [t.verdicts.noQuorum, ...details], steps: t.noQuorumSteps };
   if (leader === 0n)
-    return { severity: 'bad', words: [t.verdicts.election, detail], steps: t.electionSteps };
+    return { severity: 'bad', words: [t.verdicts.election, ...details], steps: t.electionSteps };
   if (first === undefined) return false;
   // With a leader but no reachable majority, either this member is partly cut off or the leader is about to step down.
   const verdict =
@@ -49,7 +50,7 @@ function availability({ members, leader }: ClusterFacts): Finding | false {
     t.verdicts.reduced(spare);
   return {
     severity: spare < 0 ? 'bad' : 'warn',
-    words: [verdict, detail],
+    words: [verdict, ...details],
     remedy: [t.troubleshoot, () => showTroubleshooting(first)],
   };
 }
@@ -86,15 +87,27 @@ function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding
   if (!member.isConnected)
     return [
       member.isLearner &&
-        warn(t.findings.learnerDown(name), [t.troubleshoot, () => showTroubleshooting(member)]),
+        warn(
+          [...t.findings.learnerDown(name), member.error],
+          [t.troubleshoot, () => showTroubleshooting(member)],
+        ),
     ];
   const charts = [t.seeCharts, () => go('charts', { item: idText(member.id) })] as const;
   const behind = member.behind > FAR_BEHIND && warn(t.findings.behind(name, member.behind), charts);
-  if (member.facts === undefined) return [behind];
+  if (member.facts === undefined)
+    return [
+      member.error !== '' && warn([...t.findings.noNewConnections(name), member.error]),
+      behind,
+    ];
   const { size, quota, syncP99Us, isRepairing, redirectReason, isBackupFailing, backupError } =
     member.facts;
   const rollbackShare = member.facts.rollbackSize / quota;
   return [
+    ...member.facts.expiring.map(({ file, subject, notAfterMs }): Finding => {
+      const hasExpired = notAfterMs < nowMs();
+      const words = t.findings[hasExpired ? 'expired' : 'expiring'](name, notAfterMs);
+      return { severity: hasExpired ? 'bad' : 'warn', words: [...words, `${file}: ${subject}`] };
+    }),
     size / quota > NEARLY_FULL &&
       alarms.length === 0 &&
       warn(t.findings.nearlyFull(name, size / quota), reclaim()),

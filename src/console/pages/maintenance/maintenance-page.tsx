@@ -70,7 +70,7 @@ function Reclaim({ cluster, own }: { cluster: ClusterFacts; own: ShownMember | u
               <p>
                 <code>{nameOf(member)}</code>{' '}
                 {member.facts === undefined
-                  ? t.skipped[member.isConnected ? 'etcd' : 'down']
+                  ? t.skipped[member.error === '' ? 'etcd' : 'down']
                   : t.wouldFree(member.facts.size, member.facts.size - member.facts.sizeInUse)}{' '}
                 <StepState step={member.id} />
                 <Tasks member={member} kind="defragmentation" />

@@ -45,6 +45,18 @@ export const cluster = {
       `Learner ${name} is unreachable`,
       'A learner does not vote, so quorum and fault tolerance are not affected.',
     ],
+    noNewConnections: (name: string) => [
+      `New connections to ${name} fail`,
+      'The existing connections still work, but a restart of either member would separate them.',
+    ],
+    expiring: (name: string, timeMs: number) => [
+      `A certificate of ${name} expires on ${dateTime(timeMs)}`,
+      'New connections will then fail. Overwrite the file with a renewed one; no restart is needed.',
+    ],
+    expired: (name: string, timeMs: number) => [
+      `A certificate of ${name} expired on ${dateTime(timeMs)}`,
+      'New connections that depend on it fail. Overwrite the file with a renewed one before any member restarts.',
+    ],
     nearlyFull: (name: string, share: number) => [
       `${name} has used ${percent(share)} of its quota`,
       'When it reaches the quota, the whole cluster rejects writes.',
@@ -116,6 +128,15 @@ export const cluster = {
   otherKeys: (prefix: string) => (prefix === '' ? 'Other keys' : `Other keys under ${prefix}`),
   otherData: 'Other data and overhead',
   freeable: 'Reclaimable by defragmentation',
+  slow: {
+    title: 'Slow requests',
+    none: 'No request has been slow since the members started.',
+    time: 'Time',
+    client: 'Client',
+    request: 'Request',
+    took: 'Duration',
+    response: 'Response size',
+  },
   backups: 'Backups',
   noBackupUrl:
     'Continuous backup is not configured on this member.\nSet --backup-url for point-in-time restore.',

@@ -38,6 +38,18 @@ export const cluster: typeof english = {
       `无法连接学习者 ${name}`,
       '学习者不参与投票，因此不影响法定人数和容错能力。',
     ],
+    noNewConnections: (name) => [
+      `无法与 ${name} 建立新连接`,
+      '现有连接仍然可用，但任何一方重启后，两个成员将无法再通信。',
+    ],
+    expiring: (name, timeMs) => [
+      `${name} 的一个证书将于 ${dateTime(timeMs)} 过期`,
+      '过期后新连接将失败。请用续期后的证书覆盖该文件，无需重启。',
+    ],
+    expired: (name, timeMs) => [
+      `${name} 的一个证书已于 ${dateTime(timeMs)} 过期`,
+      '依赖该证书的新连接会失败。请在任何成员重启之前，用续期后的证书覆盖该文件。',
+    ],
     nearlyFull: (name, share) => [
       `${name} 已使用 ${percent(share)} 的配额`,
       '达到配额后，整个集群将拒绝写入。',
@@ -103,6 +115,15 @@ export const cluster: typeof english = {
   otherKeys: (prefix) => `其他键 ${prefix}`,
   otherData: '其他数据及开销',
   freeable: '碎片整理后可回收',
+  slow: {
+    title: '慢请求',
+    none: '成员启动以来没有慢请求。',
+    time: '时间',
+    client: '客户端',
+    request: '请求',
+    took: '耗时',
+    response: '响应大小',
+  },
   backups: '备份',
   noBackupUrl: '此成员未配置持续备份。设置 --backup-url 后即可按时间点恢复。',
   location: '位置',

@@ -66,7 +66,8 @@ export function readAuthorities(
   }
 }
 
-function certificatesOf(contents: Buffer): X509Certificate[] {
+/** Throws TLS_CREDENTIALS. */
+export function certificatesOf(contents: Buffer): X509Certificate[] {
   try {
     return pemBlocks(contents)
       .filter(({ label }) => label === 'CERTIFICATE')

@@ -5,6 +5,7 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import type { DialTlsConfig, PeerTlsConfig } from '../../config/peer-tls-config.ts';
 import type { CertificateFiles } from '../../config/tls-config.ts';
 import type { AuthorityPool } from './authority-pool.ts';
+import type { CertificateSource } from './certificate-expiry.ts';
 import {
   type Credentials,
   contextOptions,
@@ -63,6 +64,22 @@ export class PeerTls {
       serverName: this.#config.serverName,
       allowed: this.#config,
     });
+  }
+
+  /** The files whose expiry would cut this member off. Nobody verifies `--peer-auto-tls`. */
+  get certificateSources(): CertificateSource[] {
+    const { shown, trustedCaFile } = this.#config;
+    const isVerified = this.accepting?.config.certificate.from === 'files';
+    const own = isVerified ? this.accepting?.files.certFile : undefined;
+    const sources = [
+      { use: 'peer-cert', file: own ?? '' },
+      {
+        use: 'peer-client-cert',
+        file: shown === undefined || shown.certFile === own ? '' : shown.certFile,
+      },
+      { use: 'peer-trusted-ca', file: trustedCaFile },
+    ] as const;
+    return sources.filter(({ file }) => file !== '');
   }
 
   /** The CAs that verify peers; undefined if verification is disabled. */

@@ -34,7 +34,7 @@ export class ExtensionRpcClient {
    * Tries the member's peer URLs in order, each with `timeoutMs` to respond, and resolves to the
    * response body. Rejects with an RpcError that names the member: Unimplemented for a 404 (etcd, or the
    * feature is off there), and Unavailable for all else, including a request that the peer
-   * rejected.
+   * rejected. Its cause is the last URL's network error, if there was one.
    */
   async ask(
     member: ClusterMember,
@@ -50,16 +50,18 @@ export class ExtensionRpcClient {
       body,
       timeoutMs: timeoutMs + this.#networkMs,
     } as const;
-    let reason = '';
+    let cause: unknown = '';
     for (const peerURL of member.peerURLs) {
-      const response = await requestPeer({ ...request, peerURL }, this.#agents).catch(messageOf);
-      if (typeof response === 'string') reason = response;
-      else if (response.status === 200) return new Uint8Array(response.body);
-      else if (response.status === 404)
+      const response = await requestPeer({ ...request, peerURL }, this.#agents).catch(
+        (error: unknown) => void (cause = error),
+      );
+      if (response === undefined) continue;
+      if (response.status === 200) return new Uint8Array(response.body);
+      if (response.status === 404)
         throw new RpcError('Unimplemented', `${who} does not support this peer request`);
-      else reason = response.body.toString('utf8', 0, 200).trim();
+      cause = response.body.toString('utf8', 0, 200).trim();
     }
-    throw new RpcError('Unavailable', `${who}: ${reason}`);
+    throw new RpcError('Unavailable', `${who}: ${messageOf(cause)}`, cause);
   }
 
   /** {@link ask} for the short text requests of self-healing and backups. */

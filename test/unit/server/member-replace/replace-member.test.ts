@@ -41,7 +41,7 @@ async function replace({
     return Promise.resolve({ members });
   }) as Session['call'];
   const probe: MemberProbe = {
-    isRunning: ({ ID }) => Promise.resolve(!silent.includes(Number(ID))),
+    failureOf: async ({ ID }) => (silent.includes(Number(ID)) ? 'connection refused' : undefined),
     readPeerView: ({ ID }) => {
       const lines = [
         `etcd_server_id{server_id="${ID}"} 1`,

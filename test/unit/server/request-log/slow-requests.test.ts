@@ -17,6 +17,7 @@ import {
   TxnResponse,
 } from '../../../../src/pb/index.ts';
 import { entryTexts } from '../../../../src/server/member/node/slow-applies.ts';
+import { type SlowCall, SlowCalls } from '../../../../src/server/meters/slow-calls.ts';
 import {
   COUNTED_RESPONSE_BYTES_MAX,
   slowRequests,
@@ -74,13 +75,13 @@ function logged(
   calls: readonly (Partial<EndedCall> | undefined)[],
   tookMs: number,
   isDebugging = false,
-): { logger: RecordingLogger; slowReads: number } {
+): { logger: RecordingLogger; slowReads: number; recent: readonly SlowCall[] } {
   const logger = new RecordingLogger();
   const ranges = { slow: 0 };
-  const time = new ManualTime();
+  const [time, recent] = [new ManualTime(), new SlowCalls()];
   const record = slowRequests(
     { warningApplyDurationMs: 100, warningUnaryRequestDurationMs: 300, isDebugging },
-    { clock: time, scheduler: time, logger, reads: ranges },
+    { clock: time, scheduler: time, logger, reads: ranges, recent },
   );
   const from = { peer: '192.0.2.1:7', clientCommonName: undefined, user: undefined };
   const metadata = (): undefined => undefined;
@@ -104,10 +105,22 @@ function logged(
     50 + tookMs,
   );
   time.advance(1000);
-  return { logger, slowReads: ranges.slow };
+  return { logger, slowReads: ranges.slow, recent: recent.recent };
 }
 
 describe('slow requests', () => {
+  it('the list for the console -> has each slow call once with its client, but few of a flood', () => {
+    const listed = (tookMs: number) =>
+      logged(Object.values(CALLS), tookMs, true).recent.map(
+        ({ remote, request }) => `${remote} ${request}`,
+      );
+    assert.deepEqual(listed(99), []);
+    assert.equal(listed(101).length, 2);
+    assert.ok(listed(101).includes('192.0.2.1:7 key:"k" '));
+    assert.equal(listed(301).length, Object.keys(CALLS).length);
+    assert.equal(logged(Array(1000).fill(CALLS['grant']), 301).recent.length, 10);
+  });
+
   it('over --warning-apply-duration -> logs only reads, since apply logs slow writes', () => {
     const { logger, slowReads } = logged(Object.values(CALLS), 101);
     const common = { took: '101ms', 'expected-duration': '100ms' };

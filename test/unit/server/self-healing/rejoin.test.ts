@@ -188,7 +188,10 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     ] as const) {
       const { outcome, log } = await start(scene);
       assert.equal(outcome, 'waits');
-      assert.match(log, /no response from b"/);
+      assert.match(
+        log,
+        scene.b === 'down' ? /no response from b; http:\S+: \w/ : /no response from b[;"]/,
+      );
     }
   });
 

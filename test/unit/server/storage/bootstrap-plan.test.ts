@@ -272,6 +272,7 @@ describe('bootstrap plan: an existing cluster', () => {
       await assert.rejects(plan(remote as FakeRemote, ...argv), {
         code: 'SERVER_START_REFUSED',
         message,
+        ...(name === 'nobody answers' ? { hint: 'http://bee:2380: refused' } : {}),
       });
     });
   }

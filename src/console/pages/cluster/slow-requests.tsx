@@ -1,0 +1,56 @@
+/** The most recent slow requests on all members, with their clients and keys. */
+import { call } from '../../api/calls.ts';
+import { useLoad } from '../../api/use-load.ts';
+import { Table } from '../../parts/controls.tsx';
+import { Loaded } from '../../parts/states.tsx';
+import { dateTime, millis, size } from '../../texts/numbers.ts';
+import { t } from '../../texts/texts.ts';
+
+export function SlowRequests() {
+  const load = useLoad((stop) => call('SlowRequests', {}, stop), [], 10_000);
+  const heads = [
+    t.slow.time,
+    t.member,
+    t.slow.client,
+    t.slow.request,
+    t.slow.took,
+    t.slow.response,
+  ];
+  return (
+    <section class="box">
+      <h2>{t.slow.title}</h2>
+      <Loaded of={load}>
+        {({ requests }) =>
+          requests.length === 0 ? (
+            <p>{t.slow.none}</p>
+          ) : (
+            <Table label={t.slow.title} heads={heads}>
+              {requests.map(
+                ({ timeMs, member, remote, user, path, request, tookMs, responseBytes }) => (
+                  <tr>
+                    <td>{dateTime(timeMs)}</td>
+                    <td>
+                      <code>{member}</code>
+                    </td>
+                    <td>
+                      <code>{remote}</code> {user}
+                    </td>
+                    <td class="wraps">
+                      {path.split('/').at(-1)} <code>{request}</code>
+                    </td>
+                    <td>
+                      <data>{millis(tookMs)}</data>
+                    </td>
+                    <td>
+                      <data>{size(responseBytes)}</data>
+                    </td>
+                  </tr>
+                ),
+              )}
+            </Table>
+          )
+        }
+      </Loaded>
+    </section>
+  );
+}

@@ -1,0 +1,71 @@
+import assert from 'node:assert/strict';
+import { describe, it, type TestContext } from 'node:test';
+import { CertificateExpiry } from '../../../../../src/server/net/tls/certificate-expiry.ts';
+import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { Authority } from '../../../../support/tls/certificates.ts';
+import { TlsFiles } from '../../../../support/tls/tls-files.ts';
+
+const DAY_MS = 86_400_000;
+
+async function scene(t: TestContext) {
+  const files = new TlsFiles();
+  t.after(() => files.remove());
+  const [authority, startMs] = [await Authority.make('ca'), Date.now()];
+  let nowMs = startMs;
+  const expiry = new CertificateExpiry([{ use: 'cert', file: files.certFile }], {
+    wallMs: () => nowMs,
+  });
+  return {
+    files,
+    expiry,
+    pem: async (commonName: string, days: number) =>
+      (await authority.sign({ commonName, validDays: [-1, days] })).certificate,
+    warningsAt: (day: number) => {
+      const logger = new RecordingLogger();
+      nowMs = startMs + day * DAY_MS;
+      expiry.warn(logger);
+      return logger.lines.map(
+        ({ message, fields }) => `${message}: ${fields?.['subject'] as string}`,
+      );
+    },
+  };
+}
+
+describe('certificate expiry', () => {
+  it('warns daily from 30 days before, at once after the expiry, and no more after a renewal', async (t) => {
+    const { files, pem, warningsAt } = await scene(t);
+    files.write(files.certFile, await pem('a', 40));
+    const [soon, expired] = ['a certificate expires soon: CN=a', 'a certificate has expired: CN=a'];
+    assert.deepEqual([9.9, 10.1, 11, 11.2, 39.9, 40.1, 40.2].map(warningsAt), [
+      [],
+      [soon],
+      [],
+      [soon],
+      [soon],
+      [expired],
+      [],
+    ]);
+    files.write(files.certFile, await pem('a', 400));
+    assert.deepEqual(warningsAt(42), []);
+  });
+
+  it('a bundle -> each subject counts, with the last of its certificates to expire', async (t) => {
+    const { files, expiry, pem, warningsAt } = await scene(t);
+    const bundle = [await pem('renewed', 400), await pem('old', 5), await pem('renewed', 5)];
+    files.write(files.certFile, bundle.join('\r\n'));
+    assert.deepEqual(
+      expiry.all().map(({ subject }) => subject),
+      ['CN=renewed', 'CN=old'],
+    );
+    assert.deepEqual(warningsAt(0), ['a certificate expires soon: CN=old']);
+  });
+
+  it('a missing or malformed file -> omitted, until it is usable again', async (t) => {
+    const { files, expiry, pem } = await scene(t);
+    assert.deepEqual(expiry.all(), []);
+    files.write(files.certFile, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
+    assert.deepEqual(expiry.all(), []);
+    files.write(files.certFile, await pem('a', 1));
+    assert.equal(expiry.all().length, 1);
+  });
+});
