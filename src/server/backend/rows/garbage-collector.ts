@@ -53,6 +53,14 @@ export class GarbageCollector {
     return this.#ports.space.hasPlenty(bytes) && this.#fitsQuota(bytes);
   }
 
+  get #isUrgent(): boolean {
+    const { files } = this.#ports;
+    const allowedBytes = LIVE_SHARE * files.liveBytes;
+    if (files.closedGarbageBytes <= allowedBytes && this.#fitsQuota(0)) return false;
+    // Under a long read, such as a stalled snapshot, moving chunks only adds copies to the disk.
+    return files.pinnedBytes <= allowedBytes;
+  }
+
   #fitsQuota(newGarbageBytes: number): boolean {
     const { files, quotaBytes } = this.#ports;
     const allowedBytes = FREE_QUOTA_SHARE * (quotaBytes() - files.liveBytes);
@@ -67,7 +75,7 @@ export class GarbageCollector {
    */
   async addStep(updates: ChunkUpdates): Promise<void> {
     const { files, space } = this.#ports;
-    const isUrgent = files.closedGarbageBytes > LIVE_SHARE * files.liveBytes || !this.#fitsQuota(0);
+    const isUrgent = this.#isUrgent;
     // A compaction is in progress, and may yet remove the chunks that a step would move.
     if (updates.changed.size > 0 && !isUrgent) return;
     const [file] = files.toDrain(isUrgent ? GARBAGE_SHARE_MIN : GARBAGE_SHARE);

@@ -238,6 +238,14 @@ export class RowFiles {
     return this.garbageBytes - (keptBytes - liveBytes);
   }
 
+  /** The garbage that is already reclaimed, and stays on disk only until a read ends. */
+  get pinnedBytes(): number {
+    let bytes = 0;
+    for (const one of this.#files.values())
+      if (isFreeing(one)) bytes += one.file.sizeBytes - one.keptBytes;
+    return bytes;
+  }
+
   garbageShare(number: number): number {
     return garbageShareOf(defined(this.#files.get(number), 'the file is open'));
   }

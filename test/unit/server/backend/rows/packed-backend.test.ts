@@ -241,6 +241,28 @@ describe('packed backend', () => {
     });
   }
 
+  test('a view stays open near the quota -> urgent collection does not multiply the files', async (t) => {
+    const directory = await temporaryDirectory(t);
+    const options = { unsafeNoFsync: true, rowFileBytes: 100_000, drainStepBytes: 40_000 };
+    const backend = await PackedBackend.open(directory, 'create', options);
+    backend.setQuota({ bytes: 3_500_000 });
+    for (let from = 0; from < 10_000; from += 200) await write(backend, from, from + 200);
+    const view = backend.view();
+    for (let round = 0; round < 250; round++) {
+      await write(backend, 10_000 + 20 * round, 10_020 + 20 * round);
+      await remove(
+        backend,
+        upTo(20).map((at) => 500 * at + 2 * round),
+      );
+    }
+    const sizes = (await rowFiles(directory)).map((name) => statSync(join(directory, name)).size);
+    const bytes = sizes.reduce((sum, size) => sum + size);
+    // 4.8 MB of rows were written.
+    assert.ok(bytes < 1.5 * 4_800_000, `${bytes} bytes`);
+    await view.close();
+    await backend.close();
+  });
+
   test('ROWS-I5: a failed sync -> that commit and all later commits fail, even after the disk recovers', async (t) => {
     const directory = await temporaryDirectory(t);
     const backend = await PackedBackend.open(directory, 'create');
