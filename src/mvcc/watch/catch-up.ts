@@ -208,7 +208,7 @@ export class CatchUpPass {
       for (let served = 0; at < rest.length && served < TURN_WATCHERS_MAX; at++) {
         const reader = rest[at] as Watcher;
         if (reader.state !== 'reading') continue;
-        if (reader.stream.isFull && !mayOverfill) this.#groups.stopReading(reader);
+        if (!mayOverfill && reader.stream.checkFull()) this.#groups.stopReading(reader);
         else if (this.#serve(reader, end)) served++;
       }
     });
@@ -232,7 +232,7 @@ export class CatchUpPass {
     const { compactRevision } = this.#history();
     return this.#plan.readers.filter((reader) => {
       if (reader.state !== 'reading') return false;
-      if (reader.stream.isFull) {
+      if (reader.stream.checkFull()) {
         this.#groups.stopReading(reader);
         return false;
       }

@@ -57,7 +57,7 @@ export class CommitDelivery {
     this.#coalesced = undefined;
     this.#groups.observeDelivery(() => {
       for (const watcher of coalesced.watcherSet.watchers) {
-        if (!watcher.stream.isFull && coalesced.appliesTo(watcher))
+        if (!watcher.stream.checkFull() && coalesced.appliesTo(watcher))
           watcher.stream.deliverCoalesced(watcher, coalesced);
         else coalesced.batches.every((batch) => this.#deliver(watcher, batch));
       }
@@ -78,7 +78,7 @@ export class CommitDelivery {
   }
 
   #deliverWanted(watcher: Watcher, wanted: EventBatch | EncodedEvents): boolean {
-    const { isFull } = watcher.stream;
+    const isFull = watcher.stream.checkFull();
     if (isFull) this.#groups.markUnsynced(watcher, wanted.firstRevision);
     else watcher.stream.deliver(watcher, wanted.firstRevision, wanted);
     return !isFull;

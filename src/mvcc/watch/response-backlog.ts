@@ -96,7 +96,9 @@ export class ResponseBacklog {
 
   /** Accepts the output even without room. */
   send(output: Output): void {
-    if (this.#queue.length === 0 && !(this.#isBlocked && this.#memory.hasRoom)) {
+    // A blocked sink may be in the middle of a spooled response, which a batch would interrupt.
+    const mustWait = this.#isBlocked && ('frames' in output || this.#memory.hasRoom);
+    if (this.#queue.length === 0 && !mustWait) {
       this.#write(output);
       return;
     }

@@ -77,6 +77,13 @@ export class WatchStream implements StreamPort {
     return this.#isFull;
   }
 
+  checkFull(): boolean {
+    if (this.#isFull || this.#backlog.hasRoom(this.size)) return this.#isFull;
+    this.#isFull = true;
+    this.#groups.queue.update(this);
+    return true;
+  }
+
   /**
    * Events that wait for the client to read: those sent since the sink applied backpressure. Events
    * that stay in the store are not counted.
@@ -273,9 +280,7 @@ export class WatchStream implements StreamPort {
     // A response that is too large for gRPC closes its stream while it is sent.
     if (this.#isClosed) return;
     this.#backlog.send(output);
-    if (this.#backlog.hasRoom(this.size)) return;
-    this.#isFull = true;
-    this.#groups.queue.update(this);
+    this.checkFull();
   }
 }
 

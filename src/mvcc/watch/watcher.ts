@@ -48,6 +48,8 @@ export function watchedKeys({ key, range }: WatcherOptions): Uint8Array | KeySpa
 export interface StreamPort {
   /** True when nothing more should be delivered until the stream is drained. */
   readonly isFull: boolean;
+  /** Like `isFull`, but also notices that other streams have taken the memory for backlogs. */
+  checkFull(): boolean;
   /** Its watchers in state `queued` or `reading`. */
   readonly unsynced: Set<Watcher>;
   /** Sends one or more events, in a response with `revision` in its header. */

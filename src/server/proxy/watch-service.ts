@@ -91,6 +91,8 @@ class WatchCall {
   }
 
   isWritableFor(watcher: ClientWatcher): boolean {
+    // Other streams may have taken the memory for backlogs since the last response.
+    this.#checkFull();
     if (this.#isFull) this.#waiting.add(watcher);
     return !this.#isFull;
   }
@@ -99,7 +101,11 @@ class WatchCall {
     const bytes = response instanceof Uint8Array ? response : WatchResponse.encode(response);
     if (this.#isClosed) return;
     this.#backlog.send(bytes);
-    if (this.#backlog.hasRoom(this.#watchers.size)) return;
+    this.#checkFull();
+  }
+
+  #checkFull(): void {
+    if (this.#isFull || this.#backlog.hasRoom(this.#watchers.size)) return;
     this.#isFull = true;
     this.#call.pause();
   }

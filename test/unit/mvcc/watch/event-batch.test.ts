@@ -29,6 +29,7 @@ function batchOf(...revisions: number[]): EventBatch {
 function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = {}): Watcher {
   const stream = {
     isFull: false,
+    checkFull: () => false,
     unsynced: new Set<Watcher>(),
     deliver() {},
     canCoalesce: false,

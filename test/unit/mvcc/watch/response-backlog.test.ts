@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BACKLOG_RESPONSES_MAX } from '../../../../src/mvcc/watch/response-backlog.ts';
+import {
+  BACKLOG_RESPONSES_MAX,
+  BacklogMemory,
+  ResponseBacklog,
+} from '../../../../src/mvcc/watch/response-backlog.ts';
 import type { ResponseText } from '../../../support/watch/fake-sink.ts';
 import { type Client, WatchBench } from '../../../support/watch/watch-bench.ts';
 
@@ -76,6 +80,31 @@ describe('WATCH-I14 the backlog of a slow stream', () => {
     assert.ok(bench.hub.backlogBytes < 111_000, `${bench.hub.backlogBytes} bytes`);
     for (const client of clients) client.stream.close();
     assert.equal(bench.hub.backlogBytes, 0);
+  });
+
+  it('other streams have taken the memory -> a short backlog takes no further response', async () => {
+    const bench = benchWith(100_000);
+    const keys = Array.from({ length: 20 }, (_, at) => `own${at}`);
+    const clients = keys.map((key) => {
+      const client = slowWatcher(bench);
+      client.create({ key });
+      return client;
+    });
+    for (const key of keys) bench.put(key, 'v'.repeat(50_000));
+    assert.ok(bench.hub.backlogBytes < 151_000, `${bench.hub.backlogBytes} bytes`);
+    for (const client of clients)
+      assert.equal((await readAll(bench, client)).flatMap(({ events }) => events ?? []).length, 1);
+  });
+
+  it('no memory -> a batch still waits for a blocked sink', () => {
+    const sent: string[] = [];
+    const sink = { send: () => sent.push('one') < 0, sendMany: () => sent.push('batch') < 0 };
+    const backlog = new ResponseBacklog(sink, new BacklogMemory(() => 0));
+    backlog.send(Uint8Array.of(1));
+    backlog.send({ frames: new Uint8Array(10), count: 2 });
+    assert.deepEqual(sent, ['one']);
+    backlog.drained();
+    assert.deepEqual(sent, ['one', 'batch']);
   });
 
   it('coalesced events and control responses keep their order', async () => {

@@ -55,6 +55,23 @@ describe('proxy: slow watchers', () => {
     assert.deepEqual(slow.events(), events);
   });
 
+  it('another stream has taken the memory -> a slow watcher gets no backlog', async () => {
+    const bench = await ProxyBench.start({ backlogBytesMax: VALUE.length });
+    const [slow, fast, other] = [
+      await watcher(bench, true),
+      await watcher(bench, false),
+      bench.watcher(),
+    ];
+    await other.watch('b');
+    other.call.sendMax = 1;
+    for (const key of ['a', 'b', 'b', 'b', 'a']) await written(bench.sim, key, VALUE);
+    await bench.sim.until(() => {
+      fast.read();
+      return fast.events().length === 2;
+    });
+    assert.equal(slow.call.sent.length, 1);
+  });
+
   it('all watchers are slow -> they keep sharing one upstream watcher', async () => {
     const bench = await ProxyBench.start();
     const clients = [await watcher(bench, true), await watcher(bench, true)];
