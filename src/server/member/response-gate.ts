@@ -20,7 +20,7 @@ export const GATE_WAIT_MS_MAX = 7000;
 export const BACKLOG_WAIT_MS_MAX = 100;
 /** Fraction of `bytesMax` that is the headroom, and that a raised limit leaves free. */
 const HEADROOM_FRACTION = 1 / 4;
-/** Watch backlogs grow only while they and the client buffers take less than this fraction. */
+/** Watch backlogs may take this fraction, as far as the client buffers leave the headroom free. */
 const BACKLOG_FRACTION = 1 / 4;
 
 /** The bytes that all client connections hold. */
@@ -86,7 +86,8 @@ export class ResponseGate implements ResponseRoom {
   }
 
   get backlogBytesMax(): number {
-    return BACKLOG_FRACTION * this.#buffers.bytesMax - this.#buffers.bytes;
+    const { bytes, bytesMax } = this.#buffers;
+    return Math.min(BACKLOG_FRACTION * bytesMax, (1 - HEADROOM_FRACTION) * bytesMax - bytes);
   }
 
   spoolBacklog(): Promise<void> | undefined {

@@ -57,6 +57,15 @@ describe('FLOW-I1: the response gate', () => {
     assert.deepEqual(await pass(100), ['c']);
   });
 
+  it('watch backlogs keep their memory until the buffers are half full', () => {
+    const { buffers, gate } = setUp();
+    const limits = [0, 50, 65, 75].map((bytes) => {
+      buffers.bytes = bytes;
+      return gate.backlogBytesMax;
+    });
+    assert.deepEqual(limits, [25, 25, 10, 0]);
+  });
+
   it('releases an abandoned response even if the buffers are full', async () => {
     const { wait, pass } = setUp();
     wait('a', 30);
