@@ -6,6 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { openSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { IGNORED_SIGNALS } from '../src/server/platform/signals.ts';
 import { clusterPlan } from './local-cluster-plan.ts';
 
 const COMMAND = fileURLToPath(new URL('../bin/etcd-ts.js', import.meta.url));
@@ -19,7 +20,14 @@ function stop(): void {
   for (const child of children) child.kill();
 }
 
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT']) process.on(signal, stop);
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, stop);
+process.on('SIGQUIT', () => {
+  // As for a single member, Ctrl-\ cuts a shutdown short.
+  if (isStopping) for (const child of children) child.kill('SIGQUIT');
+  else stop();
+});
+// These would end only this process, and leave the members running.
+for (const signal of IGNORED_SIGNALS) process.on(signal, () => undefined);
 
 /** After an invalid flag, the log has the error and then the usage text. */
 function excerptOf(log: string): string {
@@ -33,7 +41,7 @@ const logged = members.map((member) => ({ ...member, log: openSync(`${member.nam
 for (const { name, urls, flags, log } of logged) {
   const child = spawn(process.execPath, ['--enable-source-maps', COMMAND, ...flags], {
     stdio: ['ignore', 'inherit', log],
-    // Otherwise a member gets Ctrl-C and then the signal from `stop`, and a second one is fatal.
+    // Otherwise the SIGHUP of a closed terminal kills a member before `stop` can shut it down.
     detached: true,
   });
   children.push(child);

@@ -2,18 +2,20 @@
 import assert from 'node:assert/strict';
 import { type ChildProcessByStdio, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { describe, it } from 'node:test';
+import { IGNORED_SIGNALS } from '../../src/server/platform/signals.ts';
 import { notifySystemd, SENDERS } from '../../src/server/platform/systemd-notify.ts';
 import { untilLogged } from '../support/member-log.ts';
 import { MemberProcess } from '../support/processes.ts';
+import { until } from '../support/until.ts';
 
 const LISTENER = `
-import json, socket, struct, sys
+import json, os, socket, struct, sys
 address = sys.argv[1]
 receiver = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
 receiver.setsockopt(socket.SOL_SOCKET, socket.SO_PASSCRED, 1)
@@ -21,6 +23,9 @@ receiver.bind("\\0" + address[1:] if address[0] == "@" else address)
 print(json.dumps("listening"), flush=True)
 while True:
     data, extra, _, _ = receiver.recvmsg(4096, 1024)
+    # systemd-notify waits until the descriptor that it has sent is closed.
+    for _, kind, value in extra:
+        if kind == socket.SCM_RIGHTS: os.close(struct.unpack("i", value)[0])
     pid = [struct.unpack("3i", value)[0] for _, kind, value in extra if kind == socket.SCM_CREDENTIALS]
     print(json.dumps({"lines": data.decode().split(), "pid": pid[0]}), flush=True)
 `;
@@ -104,8 +109,7 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
           const message = await listener.next();
           assert.ok(message.lines.includes('READY=1'), JSON.stringify(message));
           if (isPrivileged) assert.equal(message.pid, process.pid);
-          // The second sender waits for an answer that only systemd gives.
-          if (i !== 1) assert.deepEqual(await sent, { sender: sender.command });
+          assert.deepEqual(await sent, { sender: sender.command });
         });
       });
     }
@@ -124,6 +128,44 @@ describe('systemd readiness', { skip: lacks('python3') }, () => {
         await member.stop();
         const stopping = await listener.next();
         assert.ok(stopping.lines.includes('STOPPING=1'), JSON.stringify(stopping));
+      } finally {
+        await member.dispose();
+      }
+    });
+  });
+
+  it('watchdog pings continue after signals to all processes, and after the relay is killed', {
+    skip: lacks('systemd-notify'),
+  }, async () => {
+    await withListener('path', async (listener, socket) => {
+      const command = ['env', `NOTIFY_SOCKET=${socket}`, 'WATCHDOG_USEC=200000'] as const;
+      const place = { address: '127.0.0.1', command };
+      const member = await MemberProcess.start({
+        kind: 'etcd-ts',
+        place,
+        flags: ['--auto-reload'],
+      });
+      const relay = (): number =>
+        Number(execFileSync('pgrep', ['-P', String(member.pid), '-x', 'sh'], { encoding: 'utf8' }));
+      const pings = async (): Promise<void> => {
+        for (let seen = 0; seen < 5; )
+          if ((await listener.next()).lines.includes('WATCHDOG=1')) seen++;
+      };
+      try {
+        await pings();
+        const first = relay();
+        for (const signal of ['SIGHUP', ...IGNORED_SIGNALS]) {
+          process.kill(first, signal);
+          process.kill(member.pid, signal);
+        }
+        await pings();
+        assert.equal(relay(), first);
+        process.kill(first, 'SIGKILL');
+        await until('a new relay', () => {
+          const children = readFileSync(`/proc/${member.pid}/task/${member.pid}/children`, 'utf8');
+          return children !== '' && Number(children) !== first;
+        });
+        await pings();
       } finally {
         await member.dispose();
       }

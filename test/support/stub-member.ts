@@ -5,9 +5,11 @@
 import { assert } from '../../src/base/assert.ts';
 import { exitProcess, processHost } from '../../src/server/cli/command-host.ts';
 import { runEtcd } from '../../src/server/cli/run-etcd.ts';
+import { installSignalHandlers } from '../../src/server/platform/signals.ts';
 
 const KEEP_ALIVE_MS = 60_000;
 
+installSignalHandlers();
 const ending = await runEtcd(processHost(), (_, logger) => {
   setTimeout(() => {}, KEEP_ALIVE_MS);
   const behaviour = process.env['STUB'];

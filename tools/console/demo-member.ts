@@ -3,7 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fill, fillPods, jsonApi, stir } from './demo-data.ts';
 import { DemoProcess } from './demo-process.ts';
 
-export async function startDemo(consoleUrl: string): Promise<DemoProcess> {
+/** `ending` kills the member and removes its data, also while that is still being written. */
+export async function startDemo(consoleUrl: string, ending?: AbortSignal): Promise<DemoProcess> {
   const flags = [
     '--name=m1',
     `--listen-console-urls=${consoleUrl}`,
@@ -11,8 +12,10 @@ export async function startDemo(consoleUrl: string): Promise<DemoProcess> {
     '--auto-compaction-retention=1h',
   ];
   const member = await DemoProcess.create(flags);
+  ending?.addEventListener('abort', () => void member.dispose());
   const api = jsonApi(`http://${member.endpoint}`);
   const prepare = async (): Promise<string> => {
+    ending?.throwIfAborted();
     await member.start();
     await fillPods(api, 12_000);
     // In the charts, these writes would dwarf all others for an hour.

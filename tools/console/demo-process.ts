@@ -19,6 +19,7 @@ export class DemoProcess {
   readonly #folder = mkdtempSync(join(tmpdir(), 'etcd-ts-demo-'));
   readonly #flags: readonly string[];
   #child: ChildProcess | undefined;
+  #isDisposed = false;
 
   /** Chooses the ports and makes a temporary data directory; {@link start} runs the member. */
   static async create(flags: readonly string[]): Promise<DemoProcess> {
@@ -44,6 +45,7 @@ export class DemoProcess {
 
   /** Resolves when the member serves clients. Rejects with the end of its log if it exits first. */
   async start(): Promise<void> {
+    if (this.#isDisposed) throw new TypeError('the demo has ended');
     // Settings that are meant for a real member must not apply, least of all its data directory.
     const env = Object.fromEntries(
       Object.entries(process.env).filter(([name]) => !name.startsWith('ETCD_')),
@@ -74,6 +76,7 @@ export class DemoProcess {
 
   /** Kills the member and removes its data. */
   async dispose(): Promise<void> {
+    this.#isDisposed = true;
     await this.stop('SIGKILL');
     rmSync(this.#folder, { recursive: true, force: true });
   }

@@ -2,14 +2,16 @@
 import { startDemo } from './demo-member.ts';
 
 const url = `http://localhost:${process.argv[2] ?? 2382}`;
-const member = await startDemo(url).catch((error: Error) => {
+const ending = new AbortController();
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'])
+  process.on(signal, () => ending.abort());
+const member = await startDemo(url, ending.signal).catch((error: Error) => {
+  if (ending.signal.aborted) process.exit(0);
   console.error(
     `${error.message.trim().split('\n').at(-1)}\nFor another port: npm run demo -- 2383`,
   );
   process.exit(1);
 });
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
-  process.on(signal, () => void member.stop('SIGKILL'));
 console.log(`The console is at ${url}`);
 console.log(`The same keys: etcdctl --endpoints=${member.endpoint} get --prefix /shop/products/`);
 console.log('Ctrl+C ends the demo, and removes its data.');

@@ -24,7 +24,10 @@ export interface CommandHost {
   readonly printError: (text: string) => void;
   /** Whether what `printError` prints goes to a terminal. */
   readonly hasTerminal: boolean;
-  /** Resolves at the first SIGINT or SIGTERM; a second one kills the process immediately. */
+  /**
+   * Resolves at the first SIGINT or SIGTERM. Later ones are ignored, as in etcd: one Ctrl-C arrives
+   * twice under a parent that forwards signals, such as npm. SIGQUIT forces an exit.
+   */
   readonly stopSignal: () => Promise<StopSignal>;
   /** Calls `listener` on SIGHUP, which then no longer terminates the process. */
   readonly onHangup: (listener: () => void) => void;
@@ -45,7 +48,7 @@ const NOTIFY_MS: Readonly<Record<ServiceState, number>> = { 'READY=1': 10_000, '
 export function processHost(): CommandHost {
   const socket = process.env['NOTIFY_SOCKET'] ?? '';
   startWatchdogPings(process.env);
-  setExitOnSignals(true);
+  exitOnSignalsAsInit();
   // Child processes must not notify systemd on this process's behalf.
   delete process.env['NOTIFY_SOCKET'];
   // A write to a closed terminal fails with EIO, which must not crash the member.
@@ -82,26 +85,22 @@ const exitForSignal = (signal: NodeJS.Signals): void =>
   process.exit(SIGNAL_CODES[signal === 'SIGINT' ? 'SIGINT' : 'SIGTERM']);
 
 /**
- * Installs or removes handlers that exit on SIGINT and SIGTERM. Only PID 1, as in a container,
- * needs them: Linux does not deliver a signal to PID 1 unless it has a handler.
+ * Exits on SIGINT and SIGTERM until `stopSignal` takes over. Only PID 1, as in a container, needs
+ * this: Linux does not deliver a signal to PID 1 unless it has a handler.
  */
-function setExitOnSignals(isEnabled: boolean): void {
+function exitOnSignalsAsInit(): void {
   if (process.pid !== 1) return;
-  for (const each of STOP_SIGNALS)
-    process[isEnabled ? 'on' : 'removeListener'](each, exitForSignal);
+  for (const each of STOP_SIGNALS) process.on(each, exitForSignal);
 }
 
-function stopSignal(): Promise<StopSignal> {
-  return new Promise((resolve) => {
-    const stop = (signal: NodeJS.Signals): void => {
-      // Remove the handlers, so that a second signal kills the process immediately.
-      for (const each of STOP_SIGNALS) process.removeListener(each, stop);
-      setExitOnSignals(true);
-      resolve(signal === 'SIGINT' ? 'SIGINT' : 'SIGTERM');
-    };
-    setExitOnSignals(false);
-    for (const each of STOP_SIGNALS) process.on(each, stop);
+async function stopSignal(): Promise<StopSignal> {
+  const signal = await new Promise<StopSignal>((resolve) => {
+    for (const each of STOP_SIGNALS)
+      process.on(each, () => resolve(each)).removeListener(each, exitForSignal);
   });
+  // Closing the terminal must not cut the shutdown short either.
+  process.on('SIGHUP', () => undefined);
+  return signal;
 }
 
 /**
@@ -115,6 +114,7 @@ export function exitProcess(ending: Ending): void {
     process.exit(0);
   } else {
     flushLogs();
+    process.removeAllListeners(ending.signal);
     process.kill(process.pid, ending.signal);
   }
 }

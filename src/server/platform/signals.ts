@@ -8,7 +8,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
  * Go ignores these by default. Node exits on all but SIGUSR1, which opens the inspector port and
  * lets any local user run code in this process.
  */
-const IGNORED: readonly NodeJS.Signals[] = [
+export const IGNORED_SIGNALS: readonly NodeJS.Signals[] = [
   'SIGUSR1',
   'SIGUSR2',
   'SIGALRM',
@@ -23,7 +23,7 @@ const QUIT_CODE = 2;
 
 /** Installs the signal handlers. Call it first: Node's defaults apply until then. */
 export function installSignalHandlers(): void {
-  for (const signal of IGNORED) process.on(signal, ignore);
+  for (const signal of IGNORED_SIGNALS) process.on(signal, ignore);
   if (isHangupIgnored()) process.on('SIGHUP', ignore);
   process.on('SIGQUIT', () => {
     process.stderr.write(`SIGQUIT: quit\n${stateText()}`);

@@ -7,6 +7,22 @@
  * `NotifyAccess=all`.
  */
 import { execFile, spawn } from 'node:child_process';
+import { constants } from 'node:os';
+import type { Writable } from 'node:stream';
+import { IGNORED_SIGNALS } from './signals.ts';
+
+/**
+ * The signals that a member can outlive, if only to shut down. `systemctl kill` and a terminal send
+ * them to its child processes too.
+ */
+const SURVIVED_SIGNALS: readonly NodeJS.Signals[] = [
+  ...IGNORED_SIGNALS,
+  'SIGHUP',
+  'SIGINT',
+  'SIGTERM',
+  'SIGPIPE',
+  'SIGXFSZ',
+];
 
 export type ServiceState = 'READY=1' | 'STOPPING=1';
 
@@ -79,21 +95,25 @@ export async function notifySystemd(
   const deadlineMs = performance.now() + notification.timeoutMs;
   const failures: string[] = [];
   for (const sender of senders) {
-    const remainingMs = Math.ceil(deadlineMs - performance.now());
-    if (remainingMs <= 0) break;
-    const failure = await trySend(sender, notification, remainingMs);
+    if (performance.now() >= deadlineMs) break;
+    const failure = await trySend(sender, notification, deadlineMs);
     if (failure === undefined) return { sender: sender.command };
     failures.push(`${sender.command}: ${failure}`);
   }
   return { failures };
 }
 
-/** Runs one sender. Resolves to its error message, or to undefined on success. */
+/**
+ * Runs one sender, and again if a signal that was meant for the member ends it. Resolves to its
+ * error message, or to undefined on success.
+ */
 function trySend(
   sender: Sender,
   notification: Notification,
-  timeoutMs: number,
+  deadlineMs: number,
 ): Promise<string | undefined> {
+  const timeoutMs = Math.ceil(deadlineMs - performance.now());
+  if (timeoutMs <= 0) return Promise.resolve('timed out');
   const options = {
     env: { PATH: process.env['PATH'], NOTIFY_SOCKET: notification.socket },
     timeout: timeoutMs,
@@ -103,13 +123,32 @@ function trySend(
     execFile(sender.command, sender.arguments(notification), options, (error, _output, stderr) => {
       if (error === null) resolve(undefined);
       else if (error.killed === true) resolve(`timed out after ${timeoutMs} ms`);
+      else if (SURVIVED_SIGNALS.some((signal) => signal === error.signal))
+        resolve(trySend(sender, notification, deadlineMs));
       else resolve(stderr.trim() || error.message);
     });
   });
 }
 
-/** A shell script that forwards each line of stdin to systemd on behalf of PID `$1`. */
-const RELAY_SCRIPT = 'while read -r state; do systemd-notify "--pid=$1" "$state"; done';
+/**
+ * Starts a shell that forwards each line of its stdin to systemd on behalf of this process, and
+ * ends with this process, at the end of its stdin. Returns undefined if it cannot be started.
+ */
+function startRelay(env: NodeJS.ProcessEnv): Writable | undefined {
+  // By number, since shells differ in the names that they know. `systemd-notify` inherits the trap.
+  const signals = SURVIVED_SIGNALS.map((signal) => constants.signals[signal]).join(' ');
+  const script = `trap '' ${signals}; while read -r state; do systemd-notify "--pid=$1" "$state"; done`;
+  try {
+    const relay = spawn('/bin/sh', ['-c', script, 'sh', String(process.pid)], {
+      env,
+      stdio: ['pipe', 'ignore', 'inherit'],
+    });
+    relay.on('error', () => undefined);
+    return relay.stdin.on('error', () => undefined);
+  } catch {
+    return undefined;
+  }
+}
 
 /**
  * Pings the systemd watchdog (`WatchdogSec=`) as long as the event loop runs. Does nothing unless
@@ -124,13 +163,11 @@ export function startWatchdogPings(
   const timeoutUs = Number(environment['WATCHDOG_USEC']);
   const watched = environment['WATCHDOG_PID'] ?? String(process.pid);
   if (!(timeoutUs > 0) || watched !== String(process.pid)) return;
-  const relay = spawn('/bin/sh', ['-c', RELAY_SCRIPT, 'sh', watched], {
-    env: { PATH: environment['PATH'], NOTIFY_SOCKET: environment['NOTIFY_SOCKET'] },
-    stdio: ['pipe', 'ignore', 'inherit'],
-  });
-  // systemd stops the relay along with the service. If the relay dies earlier, the pings stop and
-  // systemd restarts the service as if it had hung.
-  relay.on('error', () => undefined);
-  relay.stdin.on('error', () => undefined);
-  setInterval(() => relay.stdin.write('WATCHDOG=1\n'), timeoutUs / 2000).unref();
+  const env = { PATH: environment['PATH'], NOTIFY_SOCKET: environment['NOTIFY_SOCKET'] };
+  let relay = startRelay(env);
+  setInterval(() => {
+    // Without a relay, systemd would abort a healthy member.
+    if (relay?.writable !== true) relay = startRelay(env);
+    relay?.write('WATCHDOG=1\n');
+  }, timeoutUs / 2000).unref();
 }

@@ -45,13 +45,13 @@ describe('command-host: a process', () => {
     });
   }
 
-  it('a second signal during shutdown kills the process', async () => {
+  it('during shutdown, further signals are ignored, and SIGQUIT forces the exit', async () => {
     const { child, logged, ended } = start('hang');
     await logged('"msg":"serving"');
     child.kill('SIGTERM');
     await logged('"msg":"stopping"');
-    child.kill('SIGINT');
-    assert.deepEqual(await ended, [null, 'SIGINT']);
+    for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const) child.kill(signal);
+    assert.deepEqual(await ended, [2, null]);
   });
 
   it('an uncaught exception -> a fatal log line with the stack, exit code 2', async () => {

@@ -27,6 +27,12 @@ describe('notifySystemd', () => {
     assert.deepEqual(await notifySystemd(notification, senders), { sender: process.execPath });
   });
 
+  it('a sender that is ended by a signal for the member runs again', async () => {
+    const once = 'test -e "$0" || { : >"$0"; kill -HUP $$; }';
+    const sender = { command: 'sh', arguments: () => ['-c', once, join(directory, 'signalled')] };
+    assert.deepEqual(await notifySystemd(notification, [sender]), { sender: 'sh' });
+  });
+
   it("reports each sender's error if all fail", async () => {
     const senders = [missing, script('console.error("no socket"); process.exit(1)')];
     const notified = await notifySystemd(notification, senders);
