@@ -1,13 +1,23 @@
 /** `etcd-ts dry-run` beside a running etcd. `procedures.live.test.ts` runs it in a cluster with mTLS. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { chownSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { type AddressInfo, createServer } from 'node:net';
+import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { directoryDigests } from '../support/directory-digests.ts';
+import { freePort } from '../support/free-port.ts';
 import { call, type GrpcClient, grpcClient } from '../support/grpc-client.ts';
 import { skipWithout } from '../support/prerequisites.ts';
 import { etcdLine, liveSkipReason, MemberProcess, ownCommand, run } from '../support/processes.ts';
 import { Authority } from '../support/tls/certificates.ts';
+
+const ownFlags = ({ dataDir, peerUrl, endpoint }: MemberProcess): string[] => [
+  `--data-dir=${dataDir}`,
+  `--listen-peer-urls=${peerUrl}`,
+  `--listen-client-urls=http://${endpoint}`,
+  `--advertise-client-urls=http://${endpoint}`,
+];
 
 describe('dry run', { skip: liveSkipReason('etcd') }, () => {
   let etcd: MemberProcess;
@@ -22,7 +32,7 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
   };
   const dryRun = async (...flags: string[]): Promise<string> => {
     const [command, ...args] = ownCommand('etcd-ts');
-    const own = [`--data-dir=${etcd.dataDir}`, `--listen-peer-urls=${etcd.peerUrl}`];
+    const own = ownFlags(etcd);
     const { code, stdout, stderr } = await run(command, [...args, 'dry-run', ...own, ...flags]);
     return `${code}\n${stdout}${stderr}`;
   };
@@ -37,14 +47,83 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     return etcd.dispose();
   });
 
-  it('reads the data while etcd writes, and needs none of its ports', async () => {
+  it('reads the data while etcd writes, and expects its ports to be busy', async () => {
     let output: string | undefined;
     void dryRun(`--max-cluster-version=${etcdLine()}`).then((text) => (output = text));
     while (output === undefined) await putKeys(0);
     assert.match(
       output,
-      /^0\n.*keys: 5000, .*disk: .*memory: .*stays there\netcd-ts would start.\n$/s,
+      /^0\n.*keys: 5000, .*disk: .*memory: .*stays there\n(not checked: [^\n]*\n)+As far as it was checked, etcd-ts would start.\n$/s,
     );
+    assert.match(output, /^not checked: tools: Gardener/m);
+    assert.doesNotMatch(output, /listen URLs|^warning .*Gardener/m);
+  });
+
+  for (const kind of ['console', 'metrics', 'client-http', 'peer'])
+    it(`a ${kind} port that another program holds -> exits with 1`, async (t) => {
+      const holder = createServer().listen(0, '127.0.0.1');
+      t.after(() => holder.close());
+      await once(holder, 'listening');
+      const url = `http://127.0.0.1:${(holder.address() as AddressInfo).port}`;
+      const output = await dryRun(`--listen-${kind}-urls=${url}`);
+      assert.match(output, new RegExp(`^1\n.*${url}: address already in use`, 's'));
+    });
+
+  it('a data directory that is one level off -> exits with 1, and names the right one', async () => {
+    const output = await dryRun(`--data-dir=${dirname(etcd.dataDir)}`);
+    assert.match(output, /^1\n.*in use, and not by a member on/s);
+    assert.ok(output.includes(`${etcd.dataDir} has a member's data`), output);
+  });
+
+  it('deleted keys count against the memory budget', async (t) => {
+    const other = await MemberProcess.start({ kind: 'etcd', flags: ['--unsafe-no-fsync'] });
+    const writer = grpcClient(other.endpoint);
+    t.after(() => {
+      writer.close();
+      return other.dispose();
+    });
+    for (let at = 0; at < 70; at++) {
+      const key = `${at}`.padEnd(1_000_000, 'x');
+      await call(writer, '/etcdserverpb.KV/Put', { key });
+      await call(writer, '/etcdserverpb.KV/DeleteRange', { key });
+    }
+    await call(writer, '/etcdserverpb.Maintenance/Hash', {});
+    const output = await dryRun(...ownFlags(other), '--memory-budget=128MiB');
+    assert.match(output, /^1\n.*keys: 0, .*error +memory: /s);
+  });
+
+  it('a member that has lost its data, or was removed while down -> exits with 1', async (t) => {
+    const other = await MemberProcess.start({ kind: 'etcd', name: 'a' });
+    const writer = grpcClient(other.endpoint);
+    t.after(() => {
+      writer.close();
+      return other.dispose();
+    });
+    const peerPort = await freePort();
+    const peerURLs = [`http://127.0.0.1:${peerPort}`];
+    const added = await call(writer, '/etcdserverpb.Cluster/MemberAdd', {
+      peerURLs,
+      isLearner: true,
+    });
+    const cluster = `a=${other.peerUrl},b=${peerURLs[0]}`;
+    const joining = [`--initial-cluster=${cluster}`, '--initial-cluster-state=existing'];
+    const empty = [
+      ...joining,
+      '--name=b',
+      `--initial-advertise-peer-urls=${peerURLs[0]}`,
+      `--data-dir=${other.folder}/b`,
+      `--listen-peer-urls=${peerURLs[0]}`,
+      '--listen-client-urls=http://127.0.0.1:0',
+    ];
+    assert.match(await dryRun(...empty), /^0\n/);
+    const b = await MemberProcess.start({ kind: 'etcd', name: 'b', peerPort, flags: joining });
+    t.after(() => b.dispose());
+    await b.stop();
+    assert.match(await dryRun(...empty), /^1\n.*has run before/s);
+    assert.match(await dryRun(...ownFlags(b)), /^0\n/);
+    const { ID } = (added as { member: { ID: unknown } }).member;
+    await call(writer, '/etcdserverpb.Cluster/MemberRemove', { ID });
+    assert.match(await dryRun(...ownFlags(b)), /^1\n.*has been removed/s);
   });
 
   it('warns of ignored and cluster-wide settings, and writes nothing', async () => {
@@ -67,7 +146,13 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     ['--no-such-flag', /settings: .*no-such-flag/],
     ['--experimental-enable-v2v3=x', /settings: refused to start/],
     ['--peer-cert-file=/no/crt --peer-key-file=/no/key', /peer certificate.*\/no\/crt/],
-    ['--listen-metrics-urls=http://0.0.0.0:2379', /listen URLs: .* need the same port/],
+    [
+      '--listen-console-urls=http://127.0.0.1:379 --listen-metrics-urls=http://0.0.0.0:379',
+      /listen URLs: .* need the same port/,
+    ],
+    ['--listen-metrics-urls=http://192.0.2.1:0', /listen URLs: .* no such address/],
+    ['--data-dir=/no/data --initial-cluster-state=existing', /new member: cannot fetch cluster/],
+    ['--log-outputs=/', /permissions: \/ is a directory/],
     ['--listen-metrics-urls=unix:///no/directory/socket', /listen URLs: .*\/no\/directory/],
     ['--wal-dir=/no/wal', /data: .* there is no WAL/],
     ['--log-outputs=/no/directory/log', /permissions: .*\/no\/directory/],
@@ -103,9 +188,23 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     mkdirSync(join(backend, '1'), { recursive: true });
     t.after(() => rmSync(backend, { recursive: true }));
     chownSync(join(backend, '1'), 1234, 1234);
-    const command = [...ownCommand('etcd-ts'), 'dry-run', `--data-dir=${etcd.dataDir}`];
+    const command = [...ownCommand('etcd-ts'), 'dry-run', ...ownFlags(etcd)];
     const { code, stdout } = await run('setpriv', ['--bounding-set=-dac_override', ...command]);
     assert.match(`${code} ${stdout}`, /^1 .*permissions: EACCES.*member\/kv\/1/s);
+  });
+
+  it('data on a read-only mount, as in a unit -> exits with 1', { skip }, async () => {
+    const command = [...ownCommand('etcd-ts'), 'dry-run', ...ownFlags(etcd)];
+    const script = 'mount --bind -o ro "$0" "$0" && exec "$@"';
+    const { code, stdout } = await run('unshare', [
+      '--mount',
+      'sh',
+      '-c',
+      script,
+      etcd.folder,
+      ...command,
+    ]);
+    assert.match(`${code} ${stdout}`, /^1 .*permissions: EROFS/s);
   });
 
   it("as root on another user's data -> the dry run and migrate warn", { skip }, async () => {

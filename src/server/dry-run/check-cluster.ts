@@ -10,7 +10,7 @@ import type { RemoteCluster } from '../storage/remote-cluster.ts';
 import type { EtcdData } from './check-data.ts';
 import type { Report } from './report.ts';
 
-const PEER_TIMEOUT_MS = 3000;
+export const PEER_TIMEOUT_MS = 3000;
 /** Go's and OpenSSL's texts for a handshake that either side has rejected. */
 const TLS_FAILURE = /\b(?:tls|x509): |certificate|SSL routines/;
 

@@ -1,11 +1,10 @@
 import { statfsSync } from 'node:fs';
 import { resolve } from 'node:path';
+import type { MemberId } from '../../base/ids.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { walExists } from '../../wal/index.ts';
 import type { Membership } from '../cluster/stored-membership.ts';
 import type { Config } from '../config/config.ts';
-import { initialClusterOf } from '../config/initial-cluster.ts';
-import { dnsResolver } from '../platform/dns-resolver.ts';
 import { linuxFileLocks } from '../platform/linux-file-locks.ts';
 import { walDirectory as walDirectoryOf } from '../start/storage.ts';
 import { EtcdDbFiles } from '../storage/etcd-db-files.ts';
@@ -17,12 +16,16 @@ import { ReadOnlyFiles, readConsistently } from './live-files.ts';
 import type { Report } from './report.ts';
 
 export interface EtcdData {
+  readonly local: MemberId;
   readonly membership: Membership;
   readonly isAuthEnabled: boolean;
 }
 
-/** Checks the data directory. Undefined if startup would not import an etcd database. */
-export async function checkData(config: Config, report: Report): Promise<EtcdData | undefined> {
+/** Checks the data directory. `empty` if it has no WAL; undefined if it has no etcd database to import. */
+export async function checkData(
+  config: Config,
+  report: Report,
+): Promise<EtcdData | 'empty' | undefined> {
   const files = new ReadOnlyFiles();
   const ports = { files, logger: report.logger };
   const memberDirectory = resolve(config.dataDir, 'member');
@@ -37,6 +40,7 @@ export async function checkData(config: Config, report: Report): Promise<EtcdDat
     report.warn(
       `data: not checked, since etcd-ts has run on ${memberDirectory}; use etcdutl-ts check`,
     );
+    report.skip('data: its integrity, the memory that it needs, its members and its version');
     return undefined;
   }
   const hasWal = walExists(files, paths.walDirectory);
@@ -52,10 +56,12 @@ export async function checkData(config: Config, report: Report): Promise<EtcdDat
   if (found === undefined) {
     const result = hasWal ? 'replay its whole WAL' : 'start as a new member';
     report.warn(`data: ${memberDirectory} has no database, so etcd-ts would ${result}`);
-    if (!hasWal) await initialClusterOf(config, dnsResolver);
-    return undefined;
+    report.skip(
+      hasWal ? 'data: the WAL, and the disk and memory that it needs' : 'disk: free space',
+    );
+    return hasWal ? undefined : 'empty';
   }
-  const { path, membership } = found;
+  const { path, local, membership } = found;
   const size = await measureDatabase(path);
   const counts = `keys: ${size.keys - size.deletions}, revisions: ${size.revisions}, leases: ${size.leases}`;
   report.ok(`data: ${path} matches the WAL (${counts})`);
@@ -63,5 +69,5 @@ export async function checkData(config: Config, report: Report): Promise<EtcdDat
   checkDiskSpace(size, bavail * bsize, report);
   checkMemory(size, config.memory, report);
   const authEnabled = await readBucket(path, 'auth', (auth) => auth.get(utf8Bytes('authEnabled')));
-  return { membership, isAuthEnabled: authEnabled?.[0] === 1 };
+  return { local, membership, isAuthEnabled: authEnabled?.[0] === 1 };
 }

@@ -1,8 +1,9 @@
 /** Checks the files that the flags name, other than the member's data. */
 import { X509Certificate } from 'node:crypto';
-import { accessSync, constants, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { accessSync, constants, existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import type { Config } from '../config/config.ts';
+import { ConfigError } from '../config/errors.ts';
 import { JOURNAL } from '../config/log-options.ts';
 import type { TlsConfig } from '../config/tls-config.ts';
 import { openClientTls, openMetricsTls } from '../net/member-listeners.ts';
@@ -73,24 +74,31 @@ export function checkPermissions(config: Config, report: Report): void {
     );
   checkBackendPermissions(resolve(config.dataDir, 'member/kv'));
   const wal = walDirectory(config);
-  const segments = existsSync(wal) ? readdirSync(wal).filter((name) => name.endsWith('.wal')) : [];
   const directories = ['member', 'member/snap'].map((name) => resolve(config.dataDir, name));
-  for (let path of [
-    ...directories,
-    wal,
-    ...segments
-      .sort()
-      .slice(-1)
-      .map((name) => resolve(wal, name)),
-  ]) {
+  const generated = [config.clientTls, config.peerTls.accepting].flatMap((tls) =>
+    tls?.certificate.from === 'self-signed' && unlessGenerated(tls) === undefined
+      ? [resolve(tls.certificate.folder)]
+      : [],
+  );
+  for (let path of [...directories, wal, ...walSegments(config).slice(-1), ...generated]) {
     while (!existsSync(path)) path = dirname(path);
     accessSync(path, constants.W_OK);
   }
   const logs = [...config.logOutputs, config.auditLog?.path ?? 'stderr'];
   for (const path of logs.filter(
     (output) => !['default', 'stderr', 'stdout', JOURNAL].includes(output),
-  ))
+  )) {
+    if (existsSync(path) && statSync(path).isDirectory())
+      throw new ConfigError('CONFIG_INVALID', `${path} is a directory`);
     accessSync(existsSync(path) ? path : dirname(path), constants.W_OK);
+  }
+}
+
+/** The paths, oldest first. */
+export function walSegments(config: Config): string[] {
+  const wal = walDirectory(config);
+  const names = existsSync(wal) ? readdirSync(wal).filter((name) => name.endsWith('.wal')) : [];
+  return names.sort().map((name) => resolve(wal, name));
 }
 
 /** An earlier start or an offline command may have run as another user. */

@@ -9,6 +9,8 @@ const KEY_BYTES = 75;
 const OLDER_REVISION_BYTES = 25;
 const LEASE_BYTES = 260;
 const INDEX_FACTOR = 2.5;
+/** The index's pages are partly empty, depending on the order and the lengths of the keys. */
+const ESTIMATE_MARGIN = 1.5;
 const RUNTIME_BYTES = 350 * MIB;
 /** Overhead per row, excluding the key: its row file header and its key file entry. */
 const ROW_OVERHEAD_BYTES = 50;
@@ -32,16 +34,15 @@ export function checkMemory(
   }: Pick<MemoryPlan, 'indexBytesMax' | 'budgetBytes' | 'source'>,
   report: Report,
 ): void {
-  const bytesPerKey = KEY_BYTES + size.keyBytes / Math.max(1, size.keys);
-  const indexFor = (keys: number): number =>
-    keys * bytesPerKey + (size.revisions - keys) * OLDER_REVISION_BYTES;
-  const indexBytes = indexFor(size.keys);
+  const { count, bytes } = size.distinct;
+  const indexBytes = count * KEY_BYTES + bytes + (size.revisions - count) * OLDER_REVISION_BYTES;
   const advisedBytes = INDEX_FACTOR * (indexBytes + size.leases * LEASE_BYTES) + RUNTIME_BYTES;
   const text =
     `memory: the key index needs about ${humanBytes(indexBytes)}, and the member should have ` +
     `${humanBytes(advisedBytes)}; the budget is ${humanBytes(budgetBytes)} (${source})`;
-  // Deleted keys may have been created again, so only the live ones are certain to be distinct.
-  if (indexFor(size.keys - size.deletions) > indexBytesMax) report.error(text);
+  if (indexBytes > indexBytesMax) report.error(text);
   else if (advisedBytes > budgetBytes) report.warn(text);
   else report.ok(text);
+  if (indexBytes <= indexBytesMax && indexBytes * ESTIMATE_MARGIN > indexBytesMax)
+    report.skip(`memory: the estimate is too close to the limit of ${humanBytes(indexBytesMax)}`);
 }

@@ -6,6 +6,7 @@ import { MetaKey, readRevisionKey } from '../../mvcc/index.ts';
 import { KeyValue } from '../../pb/index.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { openSnapshot } from '../snapshot/snapshot-file.ts';
+import { DistinctKeys } from './distinct-keys.ts';
 import { readConsistently } from './live-files.ts';
 
 /** Rows that are read from one version of the file: few enough to finish before etcd reuses its pages. */
@@ -20,10 +21,13 @@ export interface DatabaseSize {
   keyBytes: number;
   deletions: number;
   leases: number;
+  /** The keys that the index holds: deleted ones too, and a recreated key once. */
+  distinct: { readonly count: number; readonly bytes: number };
 }
 
 export async function measureDatabase(path: string): Promise<DatabaseSize> {
   const size = { rowBytes: 0, revisions: 0, keys: 0, keyBytes: 0, deletions: 0, leases: 0 };
+  const distinct = new DistinctKeys();
   const compaction = await readBucket(path, 'meta', (meta) => meta.get(MetaKey.finishedCompactRev));
   const compactRevision = compaction === undefined ? 0 : readRevisionKey(compaction).main;
   const decode = ({ key, value }: BboltRow) => ({
@@ -39,10 +43,11 @@ export async function measureDatabase(path: string): Promise<DatabaseSize> {
       if (kv.version !== 1 && revision.main > compactRevision) continue;
       size.keys++;
       size.keyBytes += kv.key.length;
+      distinct.add(kv.key);
     }
   }
   for await (const rows of scan(path, 'lease', () => undefined)) size.leases += rows.length;
-  return size;
+  return { ...size, distinct: distinct.estimate() };
 }
 
 /** Reads from the newest version of the file. Undefined if it has no such bucket. */

@@ -1,23 +1,29 @@
-/** `etcd-ts dry-run FLAGS`: whether a member would start. It binds no port, and writes nothing. */
+/** `etcd-ts dry-run FLAGS`: whether a member would start. It writes nothing. */
 import type { CommandHost, Ending } from '../cli/command-host.ts';
 import { checkDataDir } from '../cli/member-or-proxy.ts';
+import type { Config } from '../config/config.ts';
 import { loadConfig, type RunInvocation } from '../config/load-config.ts';
 import { checkAddresses } from './check-addresses.ts';
 import { checkClusterWideSettings, checkPeers, checkVersion } from './check-cluster.ts';
 import { checkData } from './check-data.ts';
 import { checkFiles, checkPermissions } from './check-files.ts';
+import { checkMembership, checkNewMember } from './check-identity.ts';
 import { ReadOnlyFiles } from './live-files.ts';
 import { Report } from './report.ts';
 
 const USAGE = `Usage: etcd-ts dry-run [the member's flags]
 
 Checks whether etcd-ts would start with these flags, the ETCD_* variables and the configuration file.
-Run it as the member's user; etcd may be running. Exits with 1 if there is an error, and else with 0.
+Run it as the member's user; etcd may be running. It lists what it did not check.
+Exits with 1 if there is an error, and else with 0.
 `;
 
-const SIDECAR_WARNING =
+/** It cannot be detected from here, and the cost of missing one is the member's data. */
+const SIDECAR =
   "tools: Gardener's etcd-backup-restore (etcd-druid) is unsupported. member/snap/db is missing after " +
   'a crash, and that sidecar then deletes the data directory. Remove any tool that checks this file before a start';
+const SURROUNDINGS =
+  'service: the user, writable paths and memory limit of a unit or container, unless this runs inside it';
 
 /** `host.argv` has the member's flags. */
 export async function dryRun(host: CommandHost): Promise<Ending> {
@@ -28,11 +34,7 @@ export async function dryRun(host: CommandHost): Promise<Ending> {
     return { code: 0 };
   }
   if (invocation !== undefined) await checkMember(invocation, report);
-  host.print(
-    report.errors === 0
-      ? 'etcd-ts would start.\n'
-      : 'etcd-ts would not start, or could not serve.\n',
-  );
+  report.end();
   return { code: report.errors === 0 ? 0 : 1 };
 }
 
@@ -43,14 +45,33 @@ async function checkMember({ config, notices }: RunInvocation, report: Report): 
   const prepared = await checkFiles(config, report);
   await report.check('permissions', () => checkPermissions(config, report));
   await report.check('listen URLs', () => checkAddresses(config, report));
-  const data = await report.check('data', () => {
+  const found = await report.check('data', () => {
     checkDataDir(config.dataDir, new ReadOnlyFiles());
     return config.v2Proxy.mode === 'off' ? checkData(config, report) : undefined;
   });
-  // A sidecar cannot be detected from here, and the cost of missing one is the member's data.
-  if (config.v2Proxy.mode === 'off') report.warn(SIDECAR_WARNING);
+  const data = typeof found === 'object' ? found : undefined;
+  const ports = prepared?.bootstrapPorts;
+  if (ports !== undefined && found === 'empty')
+    await report.check('new member', () => checkNewMember(config, ports, report));
+  if (ports !== undefined && data !== undefined) {
+    const { members } = data.membership;
+    if (members.length > 1) await checkPeers(members, ports.remote, report);
+    await checkMembership(config, data, ports.remote, report);
+  }
   checkVersion(data?.membership.version, config, report);
-  if (data !== undefined && prepared !== undefined && data.membership.members.length > 1)
-    await checkPeers(data.membership.members, prepared.bootstrapPorts.remote, report);
   await report.check('settings', () => checkClusterWideSettings(config, data, report));
+  listOutOfReach(config, report);
+}
+
+function listOutOfReach(config: Config, report: Report): void {
+  report.skip(SURROUNDINGS);
+  if (config.v2Proxy.mode !== 'off') {
+    report.skip('proxy: the members behind it');
+    return;
+  }
+  report.skip('network: whether peers and clients reach the advertised URLs, and are admitted');
+  if (config.initialCorruptCheck || config.selfHealing.autoRejoin)
+    report.skip("state: the comparison with the other members' state");
+  if (config.backup !== undefined) report.skip('backup: its location and credentials');
+  report.skip(SIDECAR);
 }

@@ -17,6 +17,7 @@ export class Report {
     } = JSON.parse(line) as LogFields;
     this.warn(String(msg), fields);
   });
+  readonly #skipped: string[] = [];
   readonly #print: (text: string) => void;
 
   constructor(print: (text: string) => void) {
@@ -35,6 +36,21 @@ export class Report {
   error(text: string): void {
     this.errors++;
     this.#print(`error    ${text}\n`);
+  }
+
+  /** Notes something that was not checked. {@link end} lists these. */
+  skip(text: string): void {
+    this.#skipped.push(text);
+  }
+
+  /** Scripts look for the sentences that end the last line. */
+  end(): void {
+    for (const text of this.#skipped) this.#print(`not checked: ${text}\n`);
+    this.#print(
+      this.errors === 0
+        ? 'As far as it was checked, etcd-ts would start.\n'
+        : 'etcd-ts would not start, or could not serve.\n',
+    );
   }
 
   /** Runs one check. If it throws, that is reported, so that the other checks can still run. */

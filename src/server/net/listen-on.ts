@@ -109,12 +109,18 @@ async function addressOf(url: MemberUrl): Promise<ListenOptions> {
   return { host: address, port };
 }
 
-/** Rejects a path that the OS would truncate, and removes a killed process's stale socket. */
-function prepareSocketPath({ path, text }: UnixUrl): void {
+/** Throws {@link ListenError} for a path that the OS would truncate. */
+export function checkSocketPath({ path, text }: UnixUrl): void {
   const bytes = Buffer.byteLength(path);
   if (bytes > SOCKET_PATH_BYTES_MAX) {
     const reason = `a unix socket path is limited to ${SOCKET_PATH_BYTES_MAX} bytes, but this one has ${bytes}`;
     throw new ListenError('LISTEN_FAILED', `${text}: ${reason}`);
   }
+}
+
+/** Removes a killed process's stale socket. */
+function prepareSocketPath(url: UnixUrl): void {
+  checkSocketPath(url);
+  const { path } = url;
   if (statSync(path, { throwIfNoEntry: false })?.isSocket() === true) rmSync(path, { force: true });
 }

@@ -94,20 +94,23 @@ export async function takeOver(
 }
 
 /**
- * Runs the checks of {@link takeOver} without importing. Returns the file that it would import and
- * the membership there, or undefined if there is none.
+ * Runs the checks of {@link takeOver} without importing. Returns the file that it would import,
+ * the member's ID and the membership there, or undefined if there is none.
  */
 export function checkTakeOver(
   { etcdDb, ...options }: Omit<TakeOverOptions, 'etcdDb'> & { etcdDb: EtcdDbFiles | undefined },
   ports: Pick<TakeOverPorts, 'files' | 'logger'>,
-): { readonly path: string; readonly membership: Membership } | undefined {
+):
+  | { readonly path: string; readonly local: MemberId; readonly membership: Membership }
+  | undefined {
   const begins = options.snapshot?.metadata.index ?? 0;
   if (etcdDb === undefined) checkWalCoversBackend(0, { begins, last: begins });
   const found = etcdDb && newestSnapshot(etcdDb, begins, ports.files);
   if (found === undefined) return undefined;
   const { path, state } = found;
   try {
-    return { path, membership: replayWalTo(state.facts.index, state, options, ports).membership };
+    const { local, membership } = replayWalTo(state.facts.index, state, options, ports);
+    return { path, local, membership };
   } finally {
     state.close();
   }
@@ -160,7 +163,7 @@ function replayWalTo(
   state: OpenedSnapshot,
   { walDirectory, snapshot, maxLearners, ...v2Options }: Omit<TakeOverOptions, 'etcdDb'>,
   { files, logger }: Pick<TakeOverPorts, 'files' | 'logger'>,
-): Replayed {
+): Replayed & { readonly local: MemberId } {
   checkStorageVersion(state.facts.storageVersion);
   const { index: begins, term } = snapshot?.metadata ?? { index: 0, term: 0 };
   const log = readWal({ files, directory: walDirectory, start: { index: begins, term } });
@@ -190,7 +193,7 @@ function replayWalTo(
   checkCluster(replay);
   logPromotions(replay, state.file, { atSnapshot, membership, promoted }, logger);
   const version = membership.version ?? storedClusterVersion(state);
-  return { place, membership: { ...membership, version }, tree };
+  return { local, place, membership: { ...membership, version }, tree };
 }
 
 /** Throws SERVER_START_REFUSED if the database lists no member, or MembershipError. */
