@@ -141,13 +141,15 @@ describe('in a terminal', { skip: skip === false ? networkSkipReason() : skip },
     assert.doesNotMatch(terminal.screen(), /another port/);
   });
 
-  it('Ctrl-C shuts down a gateway under npm start', async (t) => {
-    const terminal = open(t, 'npm start -- gateway start');
-    await terminal.shows(/ready to proxy/);
-    terminal.type(CTRL_C);
-    await terminal.ended();
-    assert.match(terminal.screen(), /"msg":"closed /);
-  });
+  for (const proxy of ['gateway', 'grpc-proxy']) {
+    it(`Ctrl-C shuts down a ${proxy} under npm start`, async (t) => {
+      const terminal = open(t, `npm start -- ${proxy} start`);
+      await terminal.shows(/ready to proxy|started gRPC proxy/);
+      terminal.type(CTRL_C);
+      await terminal.ended();
+      assert.match(terminal.screen(), /"msg":"closed /);
+    });
+  }
 
   it('Ctrl-C shuts down the command itself', async (t) => {
     const terminal = open(t, ownCommand('etcd-ts').join(' '));

@@ -33,7 +33,8 @@ export function etcdVariables(environment: Environment): string[] {
 
 /**
  * Reads the variables of flags that are not on the command line (`given`). Throws CONFIG_INVALID
- * for an invalid value, and for a variable (even an empty one) that conflicts with its flag.
+ * for an invalid value, and for a variable (even an empty one) that conflicts with its flag,
+ * unless `UNIT_DEFAULT_<variable>` marks its value as a default of the systemd unit.
  */
 export function readEnvironment(
   environment: Environment,
@@ -52,6 +53,8 @@ export function readEnvironment(
         warning('unrecognized environment variable', { 'environment-variable': variable }),
       );
     } else if (onCommandLine !== undefined) {
+      // systemd has no way to set a variable only if `ExecStart=` lacks its flag.
+      if (environment[`UNIT_DEFAULT_${variable}`] === value) continue;
       notices.push(checkShadowedVariable(variable, value, onCommandLine));
     } else if (value !== '') {
       assignments.push(assign(flag, variable, value));

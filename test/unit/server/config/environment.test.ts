@@ -28,6 +28,13 @@ describe('environment', () => {
     });
   }
 
+  it("a flag overrides the systemd unit's default, but not another value", async () => {
+    const withName = (name: string) =>
+      load({ argv: ['--name', 'y'], env: { ETCD_NAME: name, UNIT_DEFAULT_ETCD_NAME: 'host' } });
+    await assert.doesNotReject(withName('host'));
+    await assert.rejects(withName('x'), { code: 'CONFIG_INVALID' });
+  });
+
   it('an unknown variable -> a warning that omits its value', () => {
     const { assignments, notices } = readEnvironment({ ETCD_ROOT_PASSWORD: 'secret' }, []);
     assert.deepEqual(assignments, []);
