@@ -6,7 +6,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { openSync, readFileSync } from 'node:fs';
 import { constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
-import { IGNORED_SIGNALS } from '../src/server/platform/signals.ts';
+import { IGNORED_SIGNALS, releaseClosedTerminalAtExit } from '../src/server/platform/signals.ts';
 import { clusterPlan } from './local-cluster-plan.ts';
 
 const COMMAND = fileURLToPath(new URL('../bin/etcd-ts.js', import.meta.url));
@@ -28,6 +28,7 @@ process.on('SIGQUIT', () => {
 });
 // These would end only this process, and leave the members running.
 for (const signal of IGNORED_SIGNALS) process.on(signal, () => undefined);
+releaseClosedTerminalAtExit();
 
 /** After an invalid flag, the log has the error and then the usage text. */
 function excerptOf(log: string): string {

@@ -68,7 +68,10 @@ function open(t: TestContext, command: string) {
         () => text.test(screen),
       ),
     type: (keys: string) => child.stdin.write(keys),
-    closeWindow: () => child.kill('SIGKILL'),
+    async closeWindow(): Promise<void> {
+      child.kill('SIGKILL');
+      await closed;
+    },
     /** Resolves when nothing that the command has started is left. */
     async ended(): Promise<void> {
       await closed;
@@ -104,8 +107,19 @@ describe('in a terminal', { skip: skip === false ? networkSkipReason() : skip },
   it('a closed terminal leaves nothing of npm start running', async (t) => {
     const terminal = open(t, 'npm start');
     await terminal.shows(READY);
-    terminal.closeWindow();
+    await terminal.closeWindow();
     await terminal.ended();
+  });
+
+  it('a member that outlives its terminal exits with its own code', async (t) => {
+    const member = `${ownCommand('etcd-ts').join(' ')} & echo $! >pid; wait $!; echo $? >code`;
+    const terminal = open(t, `sh -c 'trap "" HUP; ${member}'`);
+    const read = (name: string): number => Number(readFileSync(join(terminal.cwd, name), 'utf8'));
+    await terminal.shows(READY);
+    await terminal.closeWindow();
+    process.kill(read('pid'), 'SIGQUIT');
+    await terminal.ended();
+    assert.equal(read('code'), 2);
   });
 
   it('Ctrl-C ends one of three members that still waits for the others', async (t) => {
@@ -124,7 +138,7 @@ describe('in a terminal', { skip: skip === false ? networkSkipReason() : skip },
       await until('three members', () => logs().every((log) => READY.test(log)));
       await terminal.etcdctl('etcdctl endpoint health --cluster');
       if (how === 'Ctrl-C') terminal.type(CTRL_C);
-      else terminal.closeWindow();
+      else await terminal.closeWindow();
       await terminal.ended();
       for (const log of logs()) assert.match(log, CLOSED);
     });

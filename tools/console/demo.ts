@@ -1,10 +1,17 @@
 /** `npm run demo [-- PORT]` */
+import { closeSync } from 'node:fs';
 import { startDemo } from './demo-member.ts';
 
 const url = `http://localhost:${process.argv[2] ?? 2382}`;
 const ending = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'])
   process.on(signal, () => ending.abort());
+// At exit, Node restores the settings of its terminal, and aborts if that has been closed.
+process.once('SIGHUP', () =>
+  process.on('exit', () => {
+    for (const fd of [0, 1, 2]) closeSync(fd);
+  }),
+);
 const member = await startDemo(url, ending.signal).catch((error: Error) => {
   if (ending.signal.aborted) process.exit(0);
   console.error(

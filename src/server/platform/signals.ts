@@ -2,7 +2,8 @@
  * Handles signals as a Go program such as etcd does, where Node would exit or open its debugger.
  * Must parse on old versions of Node; see `node-version.ts`.
  */
-import { readFileSync, readlinkSync } from 'node:fs';
+import { closeSync, readFileSync, readlinkSync } from 'node:fs';
+import { isatty } from 'node:tty';
 
 /**
  * Go ignores these by default. Node exits on all but SIGUSR1, which opens the inspector port and
@@ -25,9 +26,18 @@ const QUIT_CODE = 2;
 export function installSignalHandlers(): void {
   for (const signal of IGNORED_SIGNALS) process.on(signal, ignore);
   if (isHangupIgnored()) process.on('SIGHUP', ignore);
+  releaseClosedTerminalAtExit();
   process.on('SIGQUIT', () => {
     process.stderr.write(`SIGQUIT: quit\n${stateText()}`);
     process.exit(QUIT_CODE);
+  });
+}
+
+/** At exit, Node restores the settings of its terminal, and aborts if that has been closed. */
+export function releaseClosedTerminalAtExit(): void {
+  const terminals = [0, 1, 2].filter((fd) => isatty(fd));
+  process.on('exit', () => {
+    for (const fd of terminals) if (!isatty(fd)) closeSync(fd);
   });
 }
 
