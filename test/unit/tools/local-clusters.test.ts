@@ -42,8 +42,19 @@ function services(file: string): Record<string, Service> {
 }
 
 describe('Compose', () => {
+  const { image, ...members } = services('compose.yaml');
+
+  it('one service builds the image: concurrent exports of a tag fail with the containerd store', () => {
+    assert.ok(image !== undefined && 'build' in image);
+    for (const member of [
+      ...Object.values(members),
+      ...Object.values(services('compose.tls.yaml')),
+    ])
+      assert.equal('build' in member, false);
+  });
+
   it("publishes each console, and only on the host's loopback address", async () => {
-    for (const { environment, ports = [] } of Object.values(services('compose.yaml'))) {
+    for (const { environment, ports = [] } of Object.values(members)) {
       const { config } = await load({ env: environment });
       assert.deepEqual(openUrls(config, false), ['http://0.0.0.0:2382']);
       const published = ports.filter((port) => port.endsWith(':2382'));
