@@ -10,7 +10,6 @@ import { concatBytes } from './bytes.ts';
 import { ChunkCutter, type Chunks, joined, lengthOf, type MaybeChunked } from './chunks.ts';
 import { CodedError } from './coded-error.ts';
 import { crc32c } from './crc32c.ts';
-import type { SpoolFile } from './ports/spool-file.ts';
 
 /** Each block has a checksum, and is read as a whole. A stalled stream holds at least one. */
 export const BLOCK_BYTES: number = 128 * 1024;
@@ -19,6 +18,15 @@ export const BACKLOG_BYTES: number = 2 * 1024 * 1024;
 export type Part = Uint8Array | SpooledBytes;
 /** An encoded message, of which parts may be in a spool. */
 export type SpoolableMessage = Uint8Array | readonly Part[];
+
+/** A temporary file for one long response. Deleted when closed or no longer referenced. */
+export interface SpoolFile {
+  /** Rejects if the disk has too little space to spare, or fails. */
+  write(offset: number, chunks: Chunks): Promise<void>;
+  /** Rejects if the disk fails, or if the file was deleted because its space was needed. */
+  read(offset: number, length: number): Promise<Uint8Array>;
+  close(): void;
+}
 
 export interface SpoolPorts {
   /** Whether a response of `bytes` may be kept in memory now. */

@@ -1,6 +1,5 @@
 /** The interfaces between the store, the lessor and the watch hub. The server connects them. */
 import type { LeaseId, Revision } from '../base/ids.ts';
-import type { Spool } from '../base/spool.ts';
 import type { KeySpan } from './key-index.ts';
 
 /** The lessor, as the store sees it. A key has at most one lease. */
@@ -17,32 +16,11 @@ export interface LeaseAttacher {
   leaseOf(slot: number): LeaseId;
 }
 
-/** The client of a read. The read stops if it cancels, and is subject to {@link ResponseRoom}. */
+/** The client of a read. The read stops if it cancels, and is subject to `ResponseRoom`. */
 export interface Caller {
   readonly cancelled: boolean;
-  /** Set by a caller that decodes the rows, so that they must not be spooled. */
+  /** Set by a caller that decodes the rows, so that they must stay in memory. */
   readonly readsRows?: boolean;
-}
-
-/** Backpressure for reads: the memory budget for responses that clients have not read yet. */
-export interface ResponseRoom {
-  /** Whether a response of `bytes` may be sent now. */
-  hasRoomFor(bytes: number): boolean;
-  /** Resolves when a response of `bytes` may be sent, or when `isAbandoned` returns true. */
-  wait(bytes: number, isAbandoned: () => boolean): Promise<void>;
-  /** The memory that the backlogs of all watch streams may take now. Without it, there are none. */
-  readonly backlogBytesMax?: number;
-  /** A new spool, for a response that may become long. Without it, responses stay in memory. */
-  readonly spool?: ((isForWrite?: boolean) => Spool) | undefined;
-  /** Backpressure: a long write awaits this between slices while its spool has a disk backlog. */
-  spoolBacklog?(): Promise<void> | undefined;
-  resize?(shares: ResponseShares): void;
-}
-
-/** The shares of the memory budget, in bytes, that shrink as the key index grows. */
-export interface ResponseShares {
-  readonly ranges: number;
-  readonly clientBuffers: number;
 }
 
 /** One changed key. The bytes never change, but may keep a larger buffer alive. */

@@ -2,8 +2,8 @@
 import type { Revision } from '../base/ids.ts';
 import type { Backend } from '../base/ports/backend.ts';
 import type { KeyIndex } from './key-index.ts';
-import type { ChangeSink, LeaseAttacher, ResponseRoom } from './ports.ts';
-import { RANGE_BYTES_MAX } from './range/range-budget.ts';
+import type { ChangeSink, LeaseAttacher } from './ports.ts';
+import type { ResponseRoom } from './response-room.ts';
 import type { StoreCounters } from './store-counters.ts';
 import type { ValueCache } from './value-cache.ts';
 import type { WriteBuffer } from './write-buffer.ts';
@@ -57,15 +57,12 @@ export interface FinishedCompaction {
 export interface StoreOptions {
   /** Rows that a compaction removes between two pauses (etcd: --compaction-batch-limit). */
   readonly compactionBatchLimit: number;
-  /** Bytes that unfinished ranges may hold together; see RANGE_BYTES_MAX. */
-  readonly rangeBytesMax: number;
   /** Keys that one slice of a range or a compaction visits before it yields. */
   readonly sliceKeysMax: number;
 }
 
 export const STORE_OPTIONS_DEFAULT: StoreOptions = {
   compactionBatchLimit: 1000,
-  rangeBytesMax: RANGE_BYTES_MAX,
   sliceKeysMax: SLICE_KEYS_MAX,
 };
 

@@ -109,7 +109,6 @@ export class Store implements History {
     this.ranges = new RangeReader(ports, this.#values, {
       revisions,
       slices,
-      bytesMax: options.rangeBytesMax,
       sliceKeysMax: options.sliceKeysMax,
     });
     this.#executor = new TxnExecutor({
@@ -428,14 +427,9 @@ export class Store implements History {
   }
 
   /** Memory usage by component. */
-  get memoryBytes(): Readonly<Record<'index' | 'valueCache' | 'writeBuffer' | 'ranges', number>> {
+  get memoryBytes(): Readonly<Record<'index' | 'valueCache' | 'writeBuffer', number>> {
     const { index, values, buffer } = this.#ports;
-    return {
-      index: index.bytesUsed,
-      valueCache: values.bytesUsed,
-      writeBuffer: buffer.bytesUsed,
-      ranges: this.ranges.bytesHeld,
-    };
+    return { index: index.bytesUsed, valueCache: values.bytesUsed, writeBuffer: buffer.bytesUsed };
   }
 
   /** Bytes of the rows of bucket `key`, keys included, without those compactions have removed. */

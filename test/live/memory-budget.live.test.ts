@@ -51,6 +51,8 @@ describe('memory budget', () => {
     const metrics = await (await fetch(`http://${member.endpoint}/metrics`)).text();
     assert.match(metrics, /^etcd_ts_memory_share_bytes\{consumer="value_cache"\} 4\.?194304/m);
     assert.match(metrics, /^etcd_ts_memory_used_bytes\{consumer="key_index"\} [1-9]/m);
+    assert.match(metrics, /^etcd_ts_memory_used_bytes\{consumer="client_buffers"\} \d/m);
+    assert.match(metrics, /^etcd_ts_memory_used_bytes\{consumer="watch_backlogs"\} 0$/m);
 
     const folder = join(member.dataDir, 'member/kv/1');
     await until('key files are written', () => existsSync(join(folder, '4.keys')));

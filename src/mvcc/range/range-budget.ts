@@ -1,13 +1,6 @@
 /** Limits the memory that range requests hold while they wait for the disk. */
 import { assert } from '../../base/assert.ts';
 
-/**
- * Default memory budget for all ranges in progress, including what they are about to fetch. At the
- * limit, all but the oldest pause between slices. The oldest continues, which guarantees progress
- * and lets a range that exceeds the budget complete.
- */
-export const RANGE_BYTES_MAX: number = 256 * 1024 * 1024;
-
 /** Maximum number of ranges in progress. Further ones are rejected with MVCC_TOO_MANY_READS. */
 export const RANGES_MAX = 10_000;
 
@@ -21,6 +14,10 @@ interface Reservation {
   readonly resume: () => void;
 }
 
+/**
+ * At the limit, all ranges but the oldest pause between slices. The oldest continues, which
+ * guarantees progress and lets a range that exceeds the budget complete.
+ */
 export class RangeBudget {
   bytesMax: number;
   /** The unfinished ranges, oldest first. */

@@ -3,14 +3,15 @@ import type { Revision } from '../../base/ids.ts';
 import type { Spool } from '../../base/spool.ts';
 import { runInTurns, runSteps, type Steps } from '../../base/steps.ts';
 import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
-import type { Caller, ResponseShares } from '../ports.ts';
+import type { Caller } from '../ports.ts';
+import { type ResponseRoom, unlimitedRoom } from '../response-room.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { SliceRunner } from '../slice-runner.ts';
 import type { StorePorts } from '../store-ports.ts';
 import type { StoredValues } from '../stored-values.ts';
 import type { TxnSlice } from '../txn/txn-slice.ts';
 import type { PinnedState } from '../write-buffer.ts';
-import { RangeBudget, type RangeTicket } from './range-budget.ts';
+import type { RangeBudget, RangeTicket } from './range-budget.ts';
 import type { EncodedRangeResponse } from './range-response.ts';
 import { type RangeQuery, RangeScan, type RangeSources, SLICE_BYTES_MAX } from './range-scan.ts';
 import { SHORT_RESPONSE_BYTES } from './row-pages.ts';
@@ -26,8 +27,6 @@ const POINT_READ_BYTES = 128 * 1024;
  * A range of at most this many rows is a _page_. Pages have a budget separate from larger lists.
  */
 export const PAGE_ROWS_MAX = 1024;
-/** The fraction of the budget that is reserved for pages. */
-const PAGES_FRACTION = 1 / 4;
 
 interface OpenRead {
   readonly scan: RangeScan;
@@ -39,8 +38,6 @@ interface OpenRead {
 
 export interface RangeReaderParts {
   readonly revisions: RevisionState;
-  /** Bytes that unfinished ranges may hold together. */
-  readonly bytesMax: number;
   readonly sliceKeysMax: number;
   readonly slices: SliceRunner;
 }
@@ -55,8 +52,7 @@ export class RangeReader {
   readonly #values: StoredValues;
   readonly #sources: RangeSources;
   readonly #revisions: RevisionState;
-  readonly #pages: RangeBudget;
-  readonly #lists: RangeBudget;
+  readonly #room: ResponseRoom;
   readonly #slices: SliceRunner;
   /** Reads that have yielded their turn and are not complete yet. */
   readonly #open = new Set<Pick<RangeQuery, 'revision'>>();
@@ -66,34 +62,21 @@ export class RangeReader {
   constructor(
     ports: StorePorts,
     values: StoredValues,
-    { revisions, bytesMax, sliceKeysMax, slices }: RangeReaderParts,
+    { revisions, sliceKeysMax, slices }: RangeReaderParts,
   ) {
     this.#ports = ports;
     this.#values = values;
     this.#sources = { index: ports.index, leases: ports.leases, values, revisions, sliceKeysMax };
     this.#revisions = revisions;
-    this.#pages = new RangeBudget(PAGES_FRACTION * bytesMax);
-    this.#lists = new RangeBudget((1 - PAGES_FRACTION) * bytesMax);
+    this.#room = ports.responses ?? unlimitedRoom();
     this.#slices = slices;
-  }
-
-  /** Resizes the memory budgets for ranges in progress and for unread responses. */
-  resize(shares: ResponseShares): void {
-    this.#pages.bytesMax = PAGES_FRACTION * shares.ranges;
-    this.#lists.bytesMax = (1 - PAGES_FRACTION) * shares.ranges;
-    this.#ports.responses?.resize?.(shares);
-  }
-
-  /** See `ResponseRoom.spoolBacklog`. */
-  spoolBacklog(): Promise<void> | undefined {
-    return this.#ports.responses?.spoolBacklog?.();
   }
 
   /** A spool for the response to `caller`; undefined if the response must stay in memory. */
   spoolFor(caller: Caller | undefined, isForWrite: boolean = false): Spool | undefined {
     return caller === undefined || caller.readsRows === true
       ? undefined
-      : this.#ports.responses?.spool?.(isForWrite);
+      : this.#room.spool(isForWrite);
   }
 
   /** Reads the store as of this call. Rejects with BackendError if the disk fails. */
@@ -103,7 +86,7 @@ export class RangeReader {
     const isReady = scan.isDone && !needsFile(scan, query) && !this.#mustWait(scan, query);
     if (isReady) return runSteps(scan.respond());
     const isPoint = query.request.rangeEnd.length === 0;
-    const budget = isPoint || scan.rowsMax <= PAGE_ROWS_MAX ? this.#pages : this.#lists;
+    const budget = isPoint || scan.rowsMax <= PAGE_ROWS_MAX ? this.#room.pages : this.#room.lists;
     const ticket = budget.enter();
     if (ticket === undefined) {
       return new MvccError(
@@ -168,10 +151,6 @@ export class RangeReader {
     }
   }
 
-  get bytesHeld(): number {
-    return this.#pages.bytes + this.#lists.bytes;
-  }
-
   /** Whether a range that reads below `compactRev` is in progress. Once none is, none can begin. */
   hasReadBelow(compactRev: Revision): boolean {
     for (const { revision } of this.#open) if (revision < compactRev) return true;
@@ -214,7 +193,7 @@ export class RangeReader {
       if (query.spool?.written !== undefined) await query.spool.written;
       if (this.#mustWait(scan, query)) {
         const isAbandoned = (): boolean => isCancelled(query) || this.#isEnding;
-        await this.#ports.responses?.wait(scan.bytesHeld, isAbandoned);
+        await this.#room.wait(scan.bytesHeld, isAbandoned);
       }
       return response;
     } finally {
@@ -228,7 +207,7 @@ export class RangeReader {
   /** Whether the response is long, and the client buffers have no room for it. */
   #mustWait(scan: RangeScan, { caller }: RangeQuery): boolean {
     const isPaced = scan.bytesHeld > SHORT_RESPONSE_BYTES && caller !== undefined;
-    return isPaced && this.#ports.responses?.hasRoomFor(scan.bytesHeld) === false;
+    return isPaced && !this.#room.hasRoomFor(scan.bytesHeld);
   }
 
   /** Reads the slice's cache misses from the backend. Skips `settle` if the caller cancels. */
@@ -240,8 +219,8 @@ export class RangeReader {
   }
 
   checkInvariants(): void {
-    this.#pages.checkInvariants();
-    this.#lists.checkInvariants();
+    this.#room.pages.checkInvariants();
+    this.#room.lists.checkInvariants();
   }
 }
 

@@ -1,8 +1,8 @@
 import { assert, unreachable } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
-import type { Spool } from '../../base/spool.ts';
 import type { RevisionPair } from '../key-index.ts';
 import { type History, type HistoryRow, LONG_REVISION_ROWS } from '../ports.ts';
+import type { ResponseRoom } from '../response-room.ts';
 import type { PassPlan } from './catch-up-queue.ts';
 import { type Match, PassEvents, RESPONSE_REVISIONS_MAX } from './pass-events.ts';
 import { type Watcher, watchedKeys } from './watcher.ts';
@@ -72,15 +72,16 @@ interface Delivering {
 export class CatchUpPass {
   readonly #groups: WatcherGroups;
   readonly #history: () => History;
-  readonly #spool: Spool | undefined;
+  readonly #room: ResponseRoom;
   readonly #readBytesMax: number;
   readonly #events: PassEvents;
   readonly #plan: PassPlan;
 
-  constructor(groups: WatcherGroups, history: () => History, bytesMax: number, spool?: Spool) {
+  constructor(groups: WatcherGroups, history: () => History, room: ResponseRoom) {
+    const bytesMax = room.hasRoomFor(Infinity) ? PASS_BYTES_MAX : SMALL_PASS_BYTES_MAX;
     this.#groups = groups;
     this.#history = history;
-    this.#spool = spool;
+    this.#room = room;
     this.#readBytesMax = Math.min(READ_BYTES_MAX, bytesMax);
     this.#events = new PassEvents(groups.queue.index, bytesMax);
     this.#plan = groups.startReading(history().compactRevision);
@@ -98,6 +99,8 @@ export class CatchUpPass {
     } catch (error) {
       for (const reader of this.#plan.readers) this.#groups.stopReading(reader);
       throw error;
+    } finally {
+      this.#events.batches.release();
     }
   }
 
@@ -192,8 +195,9 @@ export class CatchUpPass {
 
   async #encode(after: State): Promise<State> {
     await this.#history().yieldTurn();
-    for (const _ of this.#events.encode(this.#spool)) await this.#history().yieldTurn();
-    await this.#spool?.written;
+    const { batches } = this.#events;
+    for (const _ of batches.encode(this.#room)) await this.#history().yieldTurn();
+    await batches.storage?.written;
     return after;
   }
 
@@ -202,7 +206,8 @@ export class CatchUpPass {
    * to be read again, unless that means many copies of a large revision in memory.
    */
   #deliver({ end, rest = this.#checkReaders() }: Delivering): State | Promise<State> {
-    const mayOverfill = this.#spool?.freesMemory === true || !this.#events.areCopiesCostly;
+    const { batches, areCopiesCostly } = this.#events;
+    const mayOverfill = batches.storage?.freesMemory === true || !areCopiesCostly;
     let at = 0;
     this.#groups.observeDelivery(() => {
       for (let served = 0; at < rest.length && served < TURN_WATCHERS_MAX; at++) {

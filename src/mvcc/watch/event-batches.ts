@@ -1,5 +1,6 @@
 import type { Spool } from '../../base/spool.ts';
 import type { Steps } from '../../base/steps.ts';
+import type { ResponseRoom } from '../response-room.ts';
 import { EncodedEvents } from './encoded-events.ts';
 import { EventBatch } from './event-batch.ts';
 import type { WatchEvent } from './watch-event.ts';
@@ -23,6 +24,8 @@ export class EventBatches {
   revisionsMax = 0;
   #variants: Map<WatcherSet, Variant[]> | undefined;
   #encoded: Map<Watcher, EncodedEvents> | undefined;
+  #spool: Spool | undefined;
+  #release: (() => void) | undefined;
 
   constructor(index: Pick<WatcherIndex, 'visit'>) {
     this.#index = index;
@@ -40,9 +43,11 @@ export class EventBatches {
 
   /**
    * Moves the events added so far to {@link encoded}. A watcher that joins a
-   * set after its first events were encoded gets none.
+   * set after its first events were encoded gets none. Call {@link release} after the delivery.
    */
-  *encode(spool: Spool | undefined): Steps {
+  *encode(room: ResponseRoom, isForWrite: boolean = false): Steps {
+    const spool = (this.#spool ??= room.spool(isForWrite));
+    this.#release ??= spool?.retain();
     let encodedEvents = 0;
     for (const [watcherSet, batch] of this.#batches) {
       for (const { watcher, events } of this.#variantsOf(watcherSet, batch)) {
@@ -56,6 +61,16 @@ export class EventBatches {
       }
     }
     this.#batches.clear();
+  }
+
+  /** Where the encoded events are, if they may leave memory. */
+  get storage(): Pick<Spool, 'written' | 'freesMemory'> | undefined {
+    return this.#spool;
+  }
+
+  /** Closes the file of the encoded events, unless a stream has taken them. */
+  release(): void {
+    this.#release?.();
   }
 
   /** The results of {@link encode}; undefined before it had any events. */

@@ -1,8 +1,6 @@
 import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
-import type { Spool } from '../../base/spool.ts';
-import type { Steps } from '../../base/steps.ts';
 import { KeyValue } from '../../pb/index.ts';
 import { storedKey } from '../backend/stored-key.ts';
 import type { HistoryRow } from '../ports.ts';
@@ -62,7 +60,8 @@ export class PassEvents {
   /** Filled at the first change to the keys of each set. */
   readonly #readersAmong = new Map<WatcherSet, Readers>();
   readonly #setOf = new Map<Watcher, WatcherSet>();
-  readonly #batches: EventBatches = new EventBatches({
+  /** Once its `encode` has been called, it must also follow every later {@link add}. */
+  readonly batches: EventBatches = new EventBatches({
     visit: (key, visit) =>
       this.#unsynced.visit(key, (unsynced) => {
         const readers = this.#findReaders(unsynced);
@@ -87,7 +86,7 @@ export class PassEvents {
   get isFull(): boolean {
     return (
       this.#bytes.sent >= this.#bytesMax ||
-      this.#batches.revisionsMax >= RESPONSE_REVISIONS_MAX ||
+      this.batches.revisionsMax >= RESPONSE_REVISIONS_MAX ||
       this.#bytes.response >= RESPONSE_BYTES_MAX
     );
   }
@@ -104,7 +103,7 @@ export class PassEvents {
    */
   postpone(revision: Revision): boolean {
     if (this.#first >= revision) return false;
-    for (const batch of this.#batches.byWatcherSet.values()) batch.drop(revision);
+    for (const batch of this.batches.byWatcherSet.values()) batch.drop(revision);
     return true;
   }
 
@@ -160,19 +159,14 @@ export class PassEvents {
     this.#bytes.response += event.bytes + EVENT_ENVELOPE_BYTES;
     this.#bytes.held += event.bytes;
     this.#bytes.sent += event.bytes * readers;
-    this.#batches.add(text, event);
-  }
-
-  /** Encodes the events collected so far. Once begun, it must also follow every later `add`. */
-  encode(spool: Spool | undefined): Steps {
-    return this.#batches.encode(spool);
+    this.batches.add(text, event);
   }
 
   /** The events that pass the reader's filters, from its next revision on. */
   eventsFor(reader: Watcher): EventBatch | EncodedEvents | undefined {
     const readers = this.#setOf.get(reader);
     if (readers === undefined) return undefined;
-    const { encoded, byWatcherSet } = this.#batches;
+    const { encoded, byWatcherSet } = this.batches;
     const events = encoded?.get(reader) ?? byWatcherSet.get(readers)?.filterFor(reader);
     return events?.count === 0 ? undefined : events;
   }

@@ -29,7 +29,7 @@ export interface ResponseSink {
   readonly readsEvents?: boolean;
 }
 
-type Output = SpoolableMessage | FramedResponses;
+export type Output = SpoolableMessage | FramedResponses;
 
 interface Held {
   readonly output: Output;

@@ -8,13 +8,13 @@
 import { assert, defined } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
-import type { Spool } from '../../base/spool.ts';
 import { runSteps } from '../../base/steps.ts';
-import type { Change, ChangeSink, History, Interest, ResponseRoom } from '../ports.ts';
-import { CatchUpPass, PASS_BYTES_MAX, SMALL_PASS_BYTES_MAX } from './catch-up.ts';
+import type { Change, ChangeSink, History, Interest } from '../ports.ts';
+import { type ResponseRoom, unlimitedRoom } from '../response-room.ts';
+import { CatchUpPass } from './catch-up.ts';
 import { CommitDelivery } from './commit-delivery.ts';
 import { EventBatches } from './event-batches.ts';
-import { BacklogMemory, type ResponseSink } from './response-backlog.ts';
+import type { ResponseSink } from './response-backlog.ts';
 import { ResponseEncoder, type ResponseEncoderOptions } from './response-encoder.ts';
 import { WatchEvent } from './watch-event.ts';
 import { WatchStream } from './watch-stream.ts';
@@ -23,8 +23,7 @@ import { type DeliveryObserver, WatcherGroups } from './watcher-groups.ts';
 
 export interface WatchHubOptions extends ResponseEncoderOptions {
   readonly observer?: DeliveryObserver;
-  /** Catch-up passes are smaller while the client buffers are full. */
-  readonly responses?: Pick<ResponseRoom, 'hasRoomFor' | 'spool' | 'backlogBytesMax'> | undefined;
+  readonly responses?: ResponseRoom | undefined;
 }
 
 export interface WatchCounts {
@@ -36,22 +35,16 @@ export interface WatchCounts {
   readonly pendingEvents: number;
 }
 
-interface Staged {
-  readonly batches: EventBatches;
-  readonly spool: Spool | undefined;
-}
-
 export class WatchHub implements ChangeSink {
   readonly #groups: WatcherGroups;
   readonly #encoder: ResponseEncoder;
   readonly #commits: CommitDelivery;
-  readonly #responses: WatchHubOptions['responses'];
-  readonly #backlogs = new BacklogMemory(() => this.#responses?.backlogBytesMax ?? 0);
+  readonly #room: ResponseRoom;
   readonly #streams = new Set<WatchStream>();
   #history: History | undefined;
   #isReading = false;
   /** The events of the next revision, while its write is suspended. */
-  #staged: Staged | undefined;
+  #staged: EventBatches | undefined;
   /**
    * The last key passed to {@link interest}, and its latin1 string. Most commits change one key.
    */
@@ -61,7 +54,7 @@ export class WatchHub implements ChangeSink {
   constructor(options: WatchHubOptions) {
     this.#groups = new WatcherGroups(options.observer);
     this.#commits = new CommitDelivery(this.#groups);
-    this.#responses = options.responses;
+    this.#room = options.responses ?? unlimitedRoom();
     this.#encoder = new ResponseEncoder(options);
   }
 
@@ -80,7 +73,7 @@ export class WatchHub implements ChangeSink {
       groups: this.#groups,
       commits: this.#commits,
       history: () => this.#store(),
-      backlogs: this.#backlogs,
+      backlogs: this.#room.backlogs,
     };
     const stream = new WatchStream(sink, shared, (closed) => this.#streams.delete(closed));
     this.#streams.add(stream);
@@ -97,10 +90,7 @@ export class WatchHub implements ChangeSink {
   stage(revision: Revision, changes: readonly Change[]): void {
     assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
     this.#groups.trackJoins();
-    this.#staged ??= {
-      batches: new EventBatches(this.#groups.synced),
-      spool: this.#responses?.spool?.(true),
-    };
+    this.#staged ??= new EventBatches(this.#groups.synced);
     this.#encode(this.#staged, revision, changes);
   }
 
@@ -112,11 +102,8 @@ export class WatchHub implements ChangeSink {
     if (staged !== undefined) {
       this.#encode(staged, revision, changes);
       this.#groups.requeueJoined();
-      const { encoded } = staged.batches;
-      // The release closes the file if no stream takes the events.
-      const release = staged.spool?.retain();
-      if (encoded !== undefined) this.#commits.addEncoded(encoded);
-      release?.();
+      if (staged.encoded !== undefined) this.#commits.addEncoded(staged.encoded);
+      staged.release();
     } else if (changes.length > 0) {
       const batches = new EventBatches(this.#groups.synced);
       this.#addEvents(batches, revision, changes);
@@ -124,9 +111,9 @@ export class WatchHub implements ChangeSink {
     }
   }
 
-  #encode({ batches, spool }: Staged, revision: Revision, changes: readonly Change[]): void {
+  #encode(batches: EventBatches, revision: Revision, changes: readonly Change[]): void {
     this.#addEvents(batches, revision, changes);
-    runSteps(batches.encode(spool));
+    runSteps(batches.encode(this.#room, true));
   }
 
   #addEvents(batches: EventBatches, revision: Revision, changes: readonly Change[]): void {
@@ -170,11 +157,6 @@ export class WatchHub implements ChangeSink {
     return this.#groups.eventsSent;
   }
 
-  /** The memory of the responses that wait for slow clients. */
-  get backlogBytes(): number {
-    return this.#backlogs.bytes;
-  }
-
   /** Counts streams and watchers. Takes time linear in the number of watchers. */
   counts(): WatchCounts {
     let watchers = 0;
@@ -202,14 +184,9 @@ export class WatchHub implements ChangeSink {
     if (!this.needsCatchUp) return;
     this.#commits.release();
     this.#isReading = true;
-    const spool = this.#responses?.spool?.();
-    const release = spool?.retain();
     try {
-      const bytesMax =
-        this.#responses?.hasRoomFor(Infinity) === false ? SMALL_PASS_BYTES_MAX : PASS_BYTES_MAX;
-      await new CatchUpPass(this.#groups, () => this.#store(), bytesMax, spool).run();
+      await new CatchUpPass(this.#groups, () => this.#store(), this.#room).run();
     } finally {
-      release?.();
       this.#isReading = false;
     }
   }

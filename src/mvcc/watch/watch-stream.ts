@@ -1,15 +1,19 @@
 import { assert } from '../../base/assert.ts';
 import { latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
-import type { SpoolableMessage } from '../../base/spool.ts';
 import { FilterType, type WatchCreateRequest, type WatchRequest } from '../../pb/index.ts';
 import type { History } from '../ports.ts';
 import type { CoalescedEvents } from './coalesced-events.ts';
 import type { CommitDelivery } from './commit-delivery.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
-import { type BacklogMemory, ResponseBacklog, type ResponseSink } from './response-backlog.ts';
-import type { FramedResponses, ResponseEncoder } from './response-encoder.ts';
+import {
+  type BacklogMemory,
+  type Output,
+  ResponseBacklog,
+  type ResponseSink,
+} from './response-backlog.ts';
+import type { ResponseEncoder } from './response-encoder.ts';
 import {
   type StreamPort,
   Watcher,
@@ -276,7 +280,7 @@ export class WatchStream implements StreamPort {
     this.#send(this.#encoder.control(this.#groups.revision, fields));
   }
 
-  #send(output: SpoolableMessage | FramedResponses): void {
+  #send(output: Output): void {
     // A response that is too large for gRPC closes its stream while it is sent.
     if (this.#isClosed) return;
     this.#backlog.send(output);

@@ -1,5 +1,4 @@
 /** Derives the size of every cache and buffer from one number, the memory budget (docs/memory.md). */
-import type { ResponseShares } from '../../mvcc/index.ts';
 import { readByteSize } from './byte-size.ts';
 import type { CgroupMemory } from './cgroup-limits.ts';
 import { type Notice, warning } from './notice.ts';
@@ -41,6 +40,9 @@ export interface MemoryShares {
   /** V8's young generation, for the main thread and for each connection thread. */
   readonly youngGeneration: number;
 }
+
+/** The shares that shrink as the key index grows. */
+export type ResponseShares = Pick<MemoryShares, 'ranges' | 'clientBuffers'>;
 
 export interface MemoryPlan {
   readonly budgetBytes: number;

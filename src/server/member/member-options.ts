@@ -9,7 +9,6 @@ import type {
 } from '../../base/ports/peer-transport.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
-import type { ResponseRoom } from '../../mvcc/index.ts';
 import type { Message } from '../../pb/index.ts';
 import type { RaftOptions } from '../../raft/index.ts';
 import type { LogWriter } from '../../wal/index.ts';
@@ -25,7 +24,7 @@ import type { RemoteHashes } from './corruption/peer-hashes.ts';
 import type { CallPeer } from './peers/call-peer.ts';
 import type { LeaderRequests } from './peers/leader-requests.ts';
 import type { PeerProbesPorts } from './redirection/peer-probes.ts';
-import type { Spooling } from './response-gate.ts';
+import type { ResponseMemory } from './response-memory.ts';
 import type { LogSnapshotOptions } from './state/log-snapshots.ts';
 import type { MemberState, StateSettings } from './state/member-state.ts';
 import type { FetchPeerVersions } from './tasks/version-monitor.ts';
@@ -97,10 +96,8 @@ export interface MemberPorts {
   readonly fetchPeerVersions: FetchPeerVersions;
   /** Fetches the KV hashes of the peers, for the corruption checks. */
   readonly remoteHashes: RemoteHashes;
-  /** Spools or delays large responses while the client buffers are full. */
-  readonly responses: ResponseRoom;
-  /** The files that `responses` spools to. The member closes them when it stops. */
-  readonly spooling: Pick<Spooling, 'files'>;
+  /** The member closes it when it stops. */
+  readonly responses: ResponseMemory;
   /** Checks the restored state before raft starts. The start fails if this rejects. */
   readonly inspect: (state: MemberState) => Promise<void>;
   /** Called once, with the cause, when the member cannot continue. */

@@ -55,7 +55,7 @@ export class Member implements MemberView {
   readonly clock: Clock;
   readonly meters: MemberMeters;
   readonly memory: MemoryPlan;
-  readonly spooling: MemberPorts['spooling'];
+  readonly responses: MemberPorts['responses'];
   readonly raft: MemberNode;
   readonly writes: Writes;
   readonly leases: Leases;
@@ -131,7 +131,7 @@ export class Member implements MemberView {
     this.clock = ports.clock;
     this.meters = restoredParts.meters;
     this.memory = options.memory;
-    this.spooling = ports.spooling;
+    this.responses = ports.responses;
     this.#fatal = ports.fatal;
     this.#logger = ports.logger;
     this.#slowApplies = restoredParts.slowApplies;
@@ -310,7 +310,7 @@ export class Member implements MemberView {
       this.raft.wal.writeCommit();
       this.#halt();
     }
-    this.spooling.files.closeAll();
+    this.responses.close();
     if (this.#stopping === undefined) {
       if (this.#hasFailed) this.raft.wal.abort(serverStopped());
       else this.raft.wal.drain();

@@ -5,7 +5,7 @@ import { gauge, type NumberSeries, type SeriesGroup } from './series.ts';
 
 export function memorySeries(
   plan: MemoryPlan,
-  member: Pick<Member, 'store' | 'raft' | 'spooling'>,
+  member: Pick<Member, 'store' | 'raft' | 'responses'>,
 ): SeriesGroup {
   return {
     series: [
@@ -23,20 +23,23 @@ export function memorySeries(
         'etcd_ts_memory_used_bytes',
         'Bytes of memory that each cache, buffer or index currently uses.',
         () => {
-          const { index, valueCache, writeBuffer, ranges } = member.store.memoryBytes;
+          const { index, valueCache, writeBuffer } = member.store.memoryBytes;
+          const { ranges, clientBuffers, watchBacklogs } = member.responses.usedBytes;
           return [
             ['key_index', index],
             ['value_cache', valueCache],
             ['raft_log', member.raft.logBytes],
             ['write_buffer', writeBuffer],
             ['ranges', ranges],
+            ['client_buffers', clientBuffers],
+            ['watch_backlogs', watchBacklogs],
           ];
         },
       ),
       gauge(
         'etcd_ts_memory_spooled_bytes',
         'Bytes of responses that did not fit into memory, and are held in temporary files.',
-        () => member.spooling?.files.bytes ?? 0,
+        () => member.responses.usedBytes.files,
       ),
     ],
   };

@@ -10,7 +10,7 @@ import { type Chunks, lengthOf } from '../../base/chunks.ts';
 import { FileError } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import type { SpoolFile } from '../../base/ports/spool-file.ts';
+import type { SpoolFile } from '../../base/spool.ts';
 import { noSpaceText } from './disk-space.ts';
 
 /** A write must leave this much space free, or the total size of all spool files if larger. */

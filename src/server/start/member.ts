@@ -8,7 +8,7 @@ import { type Config, requestTimeoutMs } from '../config/config.ts';
 import { Member } from '../member/member.ts';
 import { memberOptions } from '../member/member-options.ts';
 import { peerReadTimeoutMs } from '../member/redirection/peer-probes.ts';
-import { ResponseGate } from '../member/response-gate.ts';
+import { ResponseMemory } from '../member/response-memory.ts';
 import { peerVersionFetcher } from '../member/tasks/version-monitor.ts';
 import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
 import { checkSpace, freeBytesAsync } from '../platform/disk-space.ts';
@@ -38,11 +38,10 @@ export async function startMember(stored: Stored): Promise<Joined> {
   const peerClients = openPeerClients(stored);
   attempt.stack.push(() => peerClients.close());
   let connected: HttpPeerTransport | undefined;
-  const disk = diskPorts(stored);
-  const time = { clock: realClock, scheduler: realScheduler };
   const ports = {
-    ...disk,
-    ...time,
+    ...diskPorts(stored),
+    clock: realClock,
+    scheduler: realScheduler,
     ...peerClients,
     logger: logger.named('member'),
     random: realRandom,
@@ -51,7 +50,6 @@ export async function startMember(stored: Stored): Promise<Joined> {
     readAtPeer: ({ peerURLs }: ClusterMember) =>
       peerClients.remoteCluster.servesRead(peerURLs, peerReadTimeoutMs(config)),
     fetchPeerVersions: peerVersionFetcher(peerClients.remoteCluster, requestTimeoutMs(config)),
-    responses: new ResponseGate(stored.listeners.clientBuffers, time, disk.spooling),
     fatal: attempt.fail,
   };
   stored.takeOwnership();
@@ -78,7 +76,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
   return { ...stored, member, transport, peerClients, provenance };
 }
 
-function diskPorts({ config, storage, log, logger: serverLogger }: Stored) {
+function diskPorts({ config, storage, log, listeners, logger: serverLogger }: Stored) {
   const logger = serverLogger.named('storage');
   const { unsafeNoFsync } = config;
   return {
@@ -91,15 +89,17 @@ function diskPorts({ config, storage, log, logger: serverLogger }: Stored) {
       logger,
       writeState: writeStateInThread(logger, { unsafeNoFsync }),
     }),
-    spooling: {
-      memoryBytesMax: config.memory.shares.ranges,
+    responses: new ResponseMemory(config.memory.shares, {
+      clock: realClock,
+      scheduler: realScheduler,
+      buffers: listeners.clientBuffers,
       files: new SpoolFiles(resolve(config.dataDir, 'member'), {
         scheduler: realScheduler,
         logger,
         freeBytes: freeBytesAsync,
         openFilesLimit: readProcessFacts().openFilesLimit,
       }),
-    },
+    }),
   };
 }
 

@@ -6,13 +6,9 @@ import { runSteps } from '../../../src/base/steps.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import type { OrMvccError } from '../../../src/mvcc/errors.ts';
 import { KeyIndex } from '../../../src/mvcc/key-index.ts';
-import type {
-  Change,
-  ChangeSink,
-  Interest,
-  LeaseAttacher,
-  ResponseRoom,
-} from '../../../src/mvcc/ports.ts';
+import type { Change, ChangeSink, Interest, LeaseAttacher } from '../../../src/mvcc/ports.ts';
+import { RangeBudget } from '../../../src/mvcc/range/range-budget.ts';
+import { type ResponseRoom, unlimitedRoom } from '../../../src/mvcc/response-room.ts';
 import type { RestoreProgress } from '../../../src/mvcc/restore.ts';
 import { Store } from '../../../src/mvcc/store.ts';
 import {
@@ -152,7 +148,9 @@ export interface HarnessOptions {
   readonly valueBytesMax?: number;
   readonly buffer?: WriteBufferBounds;
   readonly compactionObserver?: CompactionObserver;
-  readonly responses?: ResponseRoom;
+  readonly responses?: Partial<ResponseRoom>;
+  /** The budget for pages, and that for lists. */
+  readonly rangeBytesMax?: number;
 }
 
 /** The smallest cache there can be: a few rows, so that most reads miss it. */
@@ -168,6 +166,7 @@ interface Incarnation {
   readonly lessor: FakeLessor;
   readonly sink: RecordingSink;
   readonly turns: Turns;
+  readonly responses: ResponseRoom;
   readonly store: Store;
   readonly progress: readonly RestoreProgress[];
 }
@@ -200,6 +199,12 @@ export class StoreHarness {
     return this.now.store;
   }
 
+  /** The bytes that ranges in progress hold. */
+  get rangeBytes(): number {
+    const { pages, lists } = this.now.responses;
+    return pages.bytes + lists.bytes;
+  }
+
   async #start(disk?: MemoryBackendDisk): Promise<void> {
     const backend = await MemoryBackend.open(disk);
     const meta = await loadMeta(backend);
@@ -214,6 +219,13 @@ export class StoreHarness {
     const sink = new RecordingSink();
     const turns = new Turns();
     const progress: RestoreProgress[] = [];
+    const budget = () => new RangeBudget(options.rangeBytesMax ?? Infinity);
+    const responses = {
+      ...unlimitedRoom(),
+      pages: budget(),
+      lists: budget(),
+      ...options.responses,
+    };
     const store = await Store.restore(
       { ...STORE_OPTIONS_DEFAULT, ...options.store },
       {
@@ -223,7 +235,7 @@ export class StoreHarness {
         values,
         sink,
         leases: lessor,
-        responses: options.responses,
+        responses,
         yieldTurn: turns.next,
         compactionPause: turns.next,
         fatal: (error) => {
@@ -233,7 +245,7 @@ export class StoreHarness {
       },
       { meta, onProgress: (step) => progress.push(step) },
     );
-    this.#now = { backend, buffer, index, values, lessor, sink, turns, store, progress };
+    this.#now = { backend, buffer, index, values, lessor, sink, turns, responses, store, progress };
     for (const entry of this.log.slice(meta.consistentIndex)) this.#applyToStore(entry);
   }
 

@@ -2,11 +2,15 @@
 import assert from 'node:assert/strict';
 import type { PeerTransport } from '../../../src/base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../src/base/ports/scheduler.ts';
+import { unlimitedRoom } from '../../../src/mvcc/response-room.ts';
 import type { Message } from '../../../src/pb/index.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
 import type { MemberPorts } from '../../../src/server/member/member-options.ts';
+import { ResponseMemory } from '../../../src/server/member/response-memory.ts';
 import type { FetchPeerVersions } from '../../../src/server/member/tasks/version-monitor.ts';
 import { BackendSnapshot } from '../../../src/server/snapshot/backend-snapshot.ts';
 import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
+import { ManualTime } from '../peer/manual-time.ts';
 
 /** Connects to no peer, and drops all messages. */
 export const NO_TRANSPORT: PeerTransport<Message> = {
@@ -51,12 +55,21 @@ export function stubMemberPorts(
     takeSnapshot: (backend, format) => BackendSnapshot.open({ backend, yieldTurn }, format),
     etcdDbFiles: undefined,
     databaseFile: { writtenBytes: 0, write: () => Promise.resolve() },
-    responses: { hasRoomFor: () => true, wait: () => Promise.resolve() },
-    spooling: {
-      files: { bytes: 0, create: () => assert.fail('unexpected spool'), closeAll: () => undefined },
-    },
+    responses: responsesInMemory(scheduler),
     inspect: () => Promise.resolve(),
   };
+}
+
+/** Without backlogs, so that a slow client's watchers become unsynced at once. */
+function responsesInMemory(scheduler: Scheduler): ResponseMemory {
+  const memory = new ResponseMemory(MEMORY_PLAN_DEFAULT.shares, {
+    clock: new ManualTime(),
+    scheduler,
+    buffers: { bytes: 0, bytesMax: 0 },
+    files: { bytes: 0, create: () => assert.fail('unexpected spool'), closeAll: () => undefined },
+  });
+  const room = unlimitedRoom();
+  return Object.assign(memory, { backlogs: room.backlogs, spool: () => room.spool() });
 }
 
 function rejectPeerRequest(): Promise<never> {

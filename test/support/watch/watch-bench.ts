@@ -1,7 +1,6 @@
 import { fromLatin1 } from '../../../src/base/bytes.ts';
-import type { Spool } from '../../../src/base/spool.ts';
-import type { ResponseRoom } from '../../../src/mvcc/ports.ts';
-import { WatchHub, type WatchStream } from '../../../src/mvcc/watch/index.ts';
+import { type ResponseRoom, unlimitedRoom } from '../../../src/mvcc/response-room.ts';
+import { BacklogMemory, WatchHub, type WatchStream } from '../../../src/mvcc/watch/index.ts';
 import { WatchCreateRequest, WatchRequest } from '../../../src/pb/index.ts';
 import { FakeSink, type ResponseText } from './fake-sink.ts';
 import { FakeStore, type Write } from './fake-store.ts';
@@ -65,11 +64,10 @@ export class WatchBench {
   readonly hub: WatchHub;
   raftTerm = 3;
 
-  readonly responses: Pick<ResponseRoom, 'hasRoomFor'> & {
-    spool?: () => Spool;
-    backlogBytesMax?: number;
-  } = {
-    hasRoomFor: () => true,
+  backlogBytesMax = 0;
+  readonly responses: ResponseRoom = {
+    ...unlimitedRoom(),
+    backlogs: new BacklogMemory(() => this.backlogBytesMax),
   };
 
   constructor(fragmentBytesMin: number = Number.POSITIVE_INFINITY, revisions = 1) {

@@ -35,7 +35,7 @@ const RESPONSES: Record<string, (store: Store) => Promise<SpoolableMessage> | Sp
 
 /** Three megabytes in 300 keys. */
 async function loaded(spool?: ReturnType<typeof fakeSpools>['spool']): Promise<Store> {
-  const responses = { hasRoomFor: () => true, wait: () => Promise.resolve(), spool };
+  const responses = { spool: () => spool?.() };
   const harness = await StoreHarness.open({ valueBytesMax: 1 << 20, responses });
   for (let at = 1000; at < 1300; at++) harness.put(`k${String(at).slice(1)}`, `${at}`.repeat(2500));
   return harness.store;

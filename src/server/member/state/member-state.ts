@@ -31,7 +31,7 @@ import { StateSize } from './state-size.ts';
 const NO_LEASE = 0n;
 
 /** The state machine's settings. Those set by flags keep their names from `Config`. */
-export interface StateSettings extends Omit<StoreOptions, 'rangeBytesMax' | 'sliceKeysMax'> {
+export interface StateSettings extends Omit<StoreOptions, 'sliceKeysMax'> {
   readonly leaseCheckpoints?: CheckpointMode | undefined;
   readonly backendBatchLimit: number;
   /** Set only by simulations, which have too few keys to fill the store's slices. */
@@ -133,7 +133,7 @@ function restoreStore(
   const { shares, indexBytesMax } = options.memory;
   const report = restoreReporter(logger);
   return Store.restore(
-    { ...STORE_OPTIONS_DEFAULT, ...options, rangeBytesMax: shares.ranges },
+    { ...STORE_OPTIONS_DEFAULT, ...options },
     {
       backend,
       index,

@@ -17,6 +17,7 @@ import type { SpaceCheck } from '../../apply/space-cost.ts';
 import type { StateSnapshot, TakeSnapshot } from '../../snapshot/state-snapshot.ts';
 import { guarded } from '../node/guarded.ts';
 import type { EntrySink } from '../node/ports.ts';
+import type { ResponseMemory } from '../response-memory.ts';
 import { BackendFlusher } from './backend-flusher.ts';
 import { checkSnapshot } from './checked-snapshot.ts';
 import { type LogSnapshotOptions, LogSnapshots } from './log-snapshots.ts';
@@ -37,6 +38,7 @@ export interface StateMachinePorts {
   readonly logger: Logger;
   readonly quota: SpaceCheck & BackendQuota;
   readonly events: ApplyEvents;
+  readonly responses: Pick<ResponseMemory, 'untilWritable'>;
   /** Called when apply can resume, after {@link EntrySink.hasRoom} was false. */
   readonly resumeApply: () => void;
   /** Called after each applied entry, for example to let unsynced watchers catch up. */
@@ -91,7 +93,7 @@ export class StateMachine implements EntrySink {
 
   /**
    * Changes whenever apply makes progress; undefined unless apply is waiting for the disk. That
-   * excludes a suspended entry, whose wait for a spool is bounded.
+   * excludes a suspended entry, whose wait for `untilWritable` is bounded.
    */
   get applyPosition(): number | undefined {
     const { buffer, store } = this.state;
@@ -141,9 +143,9 @@ export class StateMachine implements EntrySink {
 
   #resumeLater(): void {
     const resume = (): void => guarded(() => this.#resume(), this.#ports.fatal);
-    const backlog = this.state.store.ranges.spoolBacklog();
-    if (backlog === undefined) this.#ports.scheduler.defer(resume);
-    else void backlog.then(resume);
+    const writable = this.#ports.responses.untilWritable();
+    if (writable === undefined) this.#ports.scheduler.defer(resume);
+    else void writable.then(resume);
   }
 
   #resume(): void {

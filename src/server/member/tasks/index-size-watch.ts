@@ -5,6 +5,7 @@
 import type { Logger } from '../../../base/ports/logger.ts';
 import { currentShares, type MemoryPlan } from '../../config/memory-plan.ts';
 import type { MemberView } from '../member-view.ts';
+import type { ResponseMemory } from '../response-memory.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
 
 const CHECK_INTERVAL_MS = 5000;
@@ -12,11 +13,8 @@ const CHECK_INTERVAL_MS = 5000;
 const WARNING_SHARE = 0.4;
 
 export interface IndexSizeWatchPorts {
-  readonly member: {
-    readonly store: Pick<MemberView['store'], 'memoryBytes' | 'keyCount'> & {
-      readonly ranges: Pick<MemberView['store']['ranges'], 'resize'>;
-    };
-  };
+  readonly member: Pick<MemberView, 'store'>;
+  readonly responses: Pick<ResponseMemory, 'resize'>;
   readonly periodic: PeriodicTasks;
   readonly logger: Logger;
 }
@@ -43,10 +41,10 @@ export class IndexSizeWatch {
   }
 
   #run(): void {
-    const { member, logger } = this.#ports;
+    const { member, responses, logger } = this.#ports;
     const { budgetBytes } = this.#plan;
     const bytes = member.store.memoryBytes.index;
-    member.store.ranges.resize(currentShares(this.#plan, bytes));
+    responses.resize(currentShares(this.#plan, bytes));
     if (bytes < this.#warningBytes) return;
     this.#warningBytes = bytes + budgetBytes / 10;
     logger.warn('the key index takes much of the memory budget', {

@@ -11,7 +11,7 @@ import type { MemberEvents } from '../member-events.ts';
 import type { MemberOptions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import { AutoCompaction } from './auto-compaction.ts';
-import { IndexSizeWatch } from './index-size-watch.ts';
+import { IndexSizeWatch, type IndexSizeWatchPorts } from './index-size-watch.ts';
 import { MemberVersioning, type MemberVersioningPorts } from './member-versioning.ts';
 import { PeriodicTasks } from './periodic-tasks.ts';
 import { QuotaWatch } from './quota-watch.ts';
@@ -19,6 +19,7 @@ import { RollbackSize } from './rollback-size.ts';
 import { Scrub } from './scrub.ts';
 
 export type MemberTasksPorts = Omit<MemberVersioningPorts & CorruptionMonitorPorts, 'periodic'> &
+  Pick<IndexSizeWatchPorts, 'responses'> &
   TakeoverCleanupPorts & { readonly clock: Clock; readonly events: MemberEvents };
 
 export class MemberTasks {

@@ -53,7 +53,7 @@ for (const isOverwritten of [false, true]) {
       let heldBytes = 0;
       const caller = {
         get cancelled() {
-          heldBytes = Math.max(heldBytes, harness.store.memoryBytes.ranges);
+          heldBytes = Math.max(heldBytes, harness.rangeBytes);
           return false;
         },
       };

@@ -33,7 +33,7 @@ function fullBuffers() {
 }
 
 describe('FLOW-I4: a cancelled caller', () => {
-  const SLICED = { store: { sliceKeysMax: 4, rangeBytesMax: 1 } };
+  const SLICED = { store: { sliceKeysMax: 4 }, rangeBytesMax: 1 };
 
   it('stops its running and its queued reads within a few turns', async () => {
     const harness = await loaded(SLICED);
@@ -52,7 +52,7 @@ describe('FLOW-I4: a cancelled caller', () => {
     for (let left = 3; left > 0; left--) await turns.step();
     assert.equal(turns.waiting, 0);
     assert.deepEqual((await reads).map(codeOf), Array(4).fill('MVCC_CANCELLED'));
-    assert.equal(store.memoryBytes.ranges, 0);
+    assert.equal(harness.rangeBytes, 0);
   });
 
   it('a page does not wait for the memory of earlier lists', async () => {
@@ -86,7 +86,7 @@ describe('FLOW-I1: full client buffers', () => {
       const read = store.range(request, undefined, caller);
       for (const key of ['long', 'k10000']) harness.put(key, 'changed');
       while (waiting.length === 0) await turn();
-      assert.ok(store.memoryBytes.ranges > SHORT_RESPONSE_BYTES);
+      assert.ok(harness.rangeBytes > SHORT_RESPONSE_BYTES);
       const closed = store.close();
       assert.equal(waiting[0]?.isAbandoned(), true, 'a closing store does not wait for clients');
       waiting[0]?.resume();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { RANGE_BYTES_MAX, RANGES_MAX } from '../../../../src/mvcc/range/range-budget.ts';
+import { RANGES_MAX } from '../../../../src/mvcc/range/range-budget.ts';
 import { type RangePart, SLICE_BYTES_MAX } from '../../../../src/mvcc/range/range-scan.ts';
 import {
   LONG_QUEUE_RANGES,
@@ -278,12 +278,8 @@ describe('MVCC-I10 many unfinished ranges', () => {
 });
 
 describe('the memory budget of ranges', () => {
-  it('defaults to RANGE_BYTES_MAX', () => {
-    assert.equal(RANGE_BYTES_MAX, 256 * 1024 * 1024);
-  });
-
   it('at the limit, newer ranges wait, the oldest continues, and all complete (MVCC-I6)', async () => {
-    const harness = await onDisk(40, { store: { sliceKeysMax: 4, rangeBytesMax: 1 } });
+    const harness = await onDisk(40, { store: { sliceKeysMax: 4 }, rangeBytesMax: 1 });
     const { turns } = harness.now;
     turns.hold();
     const answered: number[] = [];
@@ -303,7 +299,7 @@ describe('the memory budget of ranges', () => {
   });
 
   it('a range served from memory never waits', async () => {
-    const harness = await onDisk(40, { store: { sliceKeysMax: 4, rangeBytesMax: 1 } });
+    const harness = await onDisk(40, { store: { sliceKeysMax: 4 }, rangeBytesMax: 1 });
     harness.put('hot', '1');
     const slow = harness.store.range(ALL);
     const quick = harness.store.range(rangeOf('hot'));

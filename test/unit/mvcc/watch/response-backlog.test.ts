@@ -10,7 +10,7 @@ import { type Client, WatchBench } from '../../../support/watch/watch-bench.ts';
 
 function benchWith(backlogBytesMax: number): WatchBench {
   const bench = new WatchBench();
-  bench.responses.backlogBytesMax = backlogBytesMax;
+  bench.backlogBytesMax = backlogBytesMax;
   return bench;
 }
 
@@ -45,7 +45,7 @@ describe('WATCH-I14 the backlog of a slow stream', () => {
     bench.compact(bench.put('other', 'v'));
     assert.equal(bench.hub.counts().pendingEvents, revisions.length);
     assert.deepEqual(revisionsOf(await readAll(bench, client)), revisions);
-    assert.equal(bench.hub.backlogBytes, 0);
+    assert.equal(bench.responses.backlogs.bytes, 0);
   });
 
   it('more than that -> the rest stays in the store, and follows in order', async () => {
@@ -77,9 +77,9 @@ describe('WATCH-I14 the backlog of a slow stream', () => {
     assert.equal(bench.hub.counts().slowWatchers, 0);
     write(bench, 9, 'v'.repeat(10_000));
     assert.equal(bench.hub.counts().slowWatchers, clients.length);
-    assert.ok(bench.hub.backlogBytes < 111_000, `${bench.hub.backlogBytes} bytes`);
+    assert.ok(bench.responses.backlogs.bytes < 111_000, `${bench.responses.backlogs.bytes} bytes`);
     for (const client of clients) client.stream.close();
-    assert.equal(bench.hub.backlogBytes, 0);
+    assert.equal(bench.responses.backlogs.bytes, 0);
   });
 
   it('other streams have taken the memory -> a short backlog takes no further response', async () => {
@@ -91,7 +91,7 @@ describe('WATCH-I14 the backlog of a slow stream', () => {
       return client;
     });
     for (const key of keys) bench.put(key, 'v'.repeat(50_000));
-    assert.ok(bench.hub.backlogBytes < 151_000, `${bench.hub.backlogBytes} bytes`);
+    assert.ok(bench.responses.backlogs.bytes < 151_000, `${bench.responses.backlogs.bytes} bytes`);
     for (const client of clients)
       assert.equal((await readAll(bench, client)).flatMap(({ events }) => events ?? []).length, 1);
   });
