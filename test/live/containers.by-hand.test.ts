@@ -92,6 +92,15 @@ describe('containers, as documented', { skip: SKIP }, () => {
     assert.equal(await inspect('{{.State.ExitCode}}'), '0\n0\n0\n');
   });
 
+  it('Ctrl-C stops all members cleanly', async () => {
+    const up = inTerminal(documented('README.md', /docker compose up[^`]*/), folder);
+    await up.shows(READY, 3);
+    up.pressCtrlC();
+    await up.exitCode;
+    assert.equal(await inspect('{{.State.Status}} {{.State.ExitCode}}'), 'exited 0\n'.repeat(3));
+    assert.equal((await compose('logs')).match(/closed etcd server/g)?.length, 3);
+  });
+
   it('with TLS, until Ctrl-C', async () => {
     await type(/^contrib\/tls.*/m);
     const up = inTerminal(documented(PAGE, /^docker compose -f.*/m), folder);

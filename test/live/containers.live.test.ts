@@ -8,10 +8,8 @@ import {
   docker,
   documented,
   HEALTH_CHECK,
-  inTerminal,
   PROJECT,
   prepareCheckout,
-  READY,
   SKIP,
   typed,
   untilHealthy,
@@ -25,26 +23,19 @@ describe('containers', { skip: SKIP }, () => {
   after(() => rmSync(folder, { recursive: true }));
 
   // First: it builds the image for the others.
-  it('compose.yaml: up in a terminal, Ctrl-C; a killed container is recreated with all data', async () => {
-    const { compose, inspect, inside, outside, healthy, assertNoRestarts } = cluster(
+  it('compose.yaml: builds and starts; a killed container is recreated with all data', async () => {
+    const { compose, inside, outside, healthy, assertNoRestarts } = cluster(
       ['compose.yaml'],
       folder,
     );
     try {
-      const up = inTerminal(documented('README.md', /docker compose up[^`]*/), folder);
-      await up.shows(READY, 3);
-      assert.doesNotMatch(up.screen(), /Pulling/);
+      const up = documented('README.md', /docker compose up[^`]*/);
+      assert.doesNotMatch(await typed(`${up} --detach`, folder), /Pulling/);
+      await healthy('a', 'b', 'c');
       await typed(documented('docs/containers.md', /^etcdctl --endpoints.*/m), folder);
       const health = await outside(2379, 'endpoint', 'health', '--cluster', '-w', 'json');
       assert.equal(health.match(/"health":true/g)?.length, 3);
       assert.equal(await inside('a', 'put', 'one', '1'), 'OK\n');
-      up.pressCtrlC();
-      await up.exitCode;
-      assert.equal(await inspect('{{.State.Status}} {{.State.ExitCode}}'), 'exited 0\n'.repeat(3));
-      assert.equal((await compose('logs')).match(/closed etcd server/g)?.length, 3);
-
-      await compose('start');
-      await healthy('a', 'b', 'c');
       assert.equal(await outside(22379, 'get', 'one', '--print-value-only'), '1\n');
 
       assert.equal((await fetch('http://127.0.0.1:2382/')).status, 200);
