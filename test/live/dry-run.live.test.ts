@@ -1,7 +1,7 @@
 /** `etcd-ts dry-run` beside a running etcd. `procedures.live.test.ts` runs it in a cluster with mTLS. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { chownSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -73,6 +73,15 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     const output = await dryRun(`--data-dir=${dirname(etcd.dataDir)}`);
     assert.match(output, /^1\n.*in use, and not by a member on/s);
     assert.ok(output.includes(`${etcd.dataDir} has a member's data`), output);
+  });
+
+  it("a copy of the running etcd's data -> its ports are listed as not checked", async () => {
+    await call(client, '/etcdserverpb.Maintenance/Hash', {});
+    const copy = join(etcd.folder, 'copy');
+    cpSync(etcd.dataDir, copy, { recursive: true });
+    const output = await dryRun(`--data-dir=${copy}`);
+    rmSync(copy, { recursive: true });
+    assert.match(output, /^0\n.*not checked: listen URLs/s);
   });
 
   it('deleted keys count against the memory budget', async (t) => {

@@ -11,6 +11,7 @@ const TCP_LISTEN = '0A';
 interface Process {
   readonly sockets: readonly string[];
   readonly isMember: boolean;
+  readonly hasWal: boolean;
   readonly network: string | undefined;
 }
 
@@ -26,7 +27,10 @@ export function portHolder(port: number, dataFiles: readonly string[]): PortHold
   if (heldBy(members) > 0) return heldBy(members) === sockets.length ? 'member' : 'unknown';
   // The ports of a member in a container are held by the engine's proxy.
   if (members.some(({ network }) => network !== link('/proc/self/ns/net'))) return 'unknown';
-  if (members.length > 0 || heldBy(processes) === sockets.length) return 'other';
+  if (members.length > 0) return 'other';
+  // The data may be a copy of that of the running etcd.
+  if (heldBy(processes.filter(({ hasWal }) => hasWal)) > 0) return 'unknown';
+  if (heldBy(processes) === sockets.length) return 'other';
   const seesAllLocks = link('/proc/self/ns/pid') === ROOT_PID_NAMESPACE;
   const isStopped = ifReadable(() => linuxFileLocks.lockedByOthers(dataFiles))?.length === 0;
   return seesAllLocks && isStopped ? 'other' : 'unknown';
@@ -55,6 +59,7 @@ function visibleProcesses(dataFiles: ReadonlySet<string>): Process[] {
     return {
       sockets: open.map(({ target }) => target).filter((target) => target.startsWith('socket:')),
       isMember: candidates.some(({ path }) => dataFiles.has(fileId(path) ?? '')),
+      hasWal: candidates.some(({ target }) => target.endsWith('.wal')),
       network: link(`/proc/${pid}/ns/net`),
     };
   });
