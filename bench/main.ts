@@ -11,6 +11,7 @@ import {
   type Result,
   resultText,
 } from './run/report.ts';
+import { runAbsentMember } from './run/run-absent-member.ts';
 import { runAllEndpoints } from './run/run-all-endpoints.ts';
 import { runCatchUp } from './run/run-catch-up.ts';
 import { runClusterRecovery } from './run/run-cluster-recovery.ts';
@@ -46,6 +47,7 @@ const RUNS = {
   pauses: runPauses,
   'cluster-steady': runClusterSteady,
   'cluster-recovery': runClusterRecovery,
+  'absent-member': runAbsentMember,
   'large-member': runLargeMember,
   'member-maintenance': runMemberMaintenance,
   'kubernetes-model': runKubernetesModel,
@@ -106,7 +108,10 @@ async function resultOf(workload: Workload, options: BenchOptions): Promise<Resu
 }
 
 function startsOf(workload: Workload, options: BenchOptions): (() => Promise<Server>)[] {
-  const { endpoint, pid, pin, servers, serverFlags: flags, transports } = options;
+  const { endpoint, pid, pin, servers, serverFlags, transports } = options;
+  // etcd's default, without which etcd-ts would send no snapshot.
+  const own = workload.kind === 'cluster-recovery' ? ['--snapshot-catchup-entries=5000'] : [];
+  const flags = [...own, ...serverFlags];
   if (endpoint !== undefined) return [() => remembered(runningServer(endpoint, pid))];
   const starts =
     workload.kind === 'no-op'

@@ -49,6 +49,7 @@ const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
   pauses: REAL_SIZE,
   'cluster-steady': REAL_SIZE,
   'cluster-recovery': REAL_SIZE,
+  'absent-member': REAL_SIZE,
   'large-member': [...REAL_SIZE, 'cluster'],
   'member-maintenance': [...REAL_SIZE, 'cluster'],
   'kubernetes-model': REAL_SIZE,

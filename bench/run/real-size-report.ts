@@ -11,6 +11,7 @@ import {
   type Schedule,
   steadyLoadOf,
 } from './real-size.ts';
+import type { AbsentMemberFigures, AbsentMemberResult } from './run-absent-member.ts';
 import type { ClusterRecoveryFigures, ClusterRecoveryResult } from './run-cluster-recovery.ts';
 import type { ClusterSteadyFigures, ClusterSteadyResult, Usage } from './run-cluster-steady.ts';
 import {
@@ -31,6 +32,7 @@ import type { WindowFigures } from './window.ts';
 export type RealSizeResult =
   | ClusterSteadyResult
   | ClusterRecoveryResult
+  | AbsentMemberResult
   | LargeMemberResult
   | MemberMaintenanceResult
   | KubernetesModelResult;
@@ -68,6 +70,17 @@ const RECOVERY_ROWS: readonly Figure<ClusterRecoveryFigures>[] = [
   row('snapshot MiB', 0, (all) => mebibytes(all.snapshotBytes)),
   row('snapshot save, s', 2, (all) => all.saveMs / 1000),
   row('snapshot restore, s', 2, (all) => all.restoreMs / 1000),
+];
+
+const ABSENT_ROWS: readonly Figure<AbsentMemberFigures>[] = [
+  row('missed MB', 0, (all) => all.missedBytes / 1e6),
+  row('sent MB', 0, (all) => all.sentBytes / 1e6),
+  row('back after, s', 2, (all) => all.backMs / 1000),
+  row('peak RssAnon MiB', 0, (all) => mebibytes(all.peakBytes)),
+  row('under load: back after, s', 2, (all) => all.underLoad.seconds),
+  row('under load: put p99 ms', 1, (all) => all.underLoad.p99Ms),
+  row('rolling restart, s', 1, (all) => all.rollingMs / 1000),
+  row('of which stops, s', 1, (all) => all.stopsMs / 1000),
 ];
 
 const RESTART_ROWS: readonly Figure<LargeMemberFigures | MemberMaintenanceFigures>[] = [
@@ -136,6 +149,8 @@ export function realSizeText(result: RealSizeResult): string {
       return tableText(title, result.servers, STEADY_ROWS);
     case 'cluster-recovery':
       return tableText(title, result.servers, RECOVERY_ROWS);
+    case 'absent-member':
+      return tableText(title, result.servers, ABSENT_ROWS);
     case 'large-member':
       return tableText(title, result.servers, LARGE_MEMBER_ROWS);
     case 'member-maintenance':

@@ -37,10 +37,12 @@ export interface Schedule {
 const DATA = {
   'cluster-steady': { totalBytes: 100e6, valueBytes: 4000 },
   'cluster-recovery': { totalBytes: 700e6, valueBytes: 6000 },
+  'absent-member': { totalBytes: 600e6, valueBytes: 6000 },
   'large-member': { totalBytes: 2200e6, valueBytes: 200_000 },
   'member-maintenance': { totalBytes: 30e9, valueBytes: 5000 },
   pauses: { totalBytes: 100e6, valueBytes: 16_000 },
 } as const;
+const ABSENCE = { missedPuts: 12_000, perSecond: 1000 };
 const PAUSES_PUTS_PER_SECOND = 300;
 const STEADY_PUTS_PER_SECOND = 200;
 const MAINTENANCE_PUTS_PER_SECOND = 500;
@@ -67,6 +69,12 @@ export function pausesLoadOf(options: RealSizeOptions): Schedule & { readonly pe
   return { compactionIntervalMs, durationMs, perSecond: PAUSES_PUTS_PER_SECOND * rateScale };
 }
 
+/** A larger database does not change what a member misses. */
+export function absenceOf({ dataScale, rateScale }: RealSizeOptions): typeof ABSENCE {
+  const missedPuts = Math.ceil(ABSENCE.missedPuts * Math.min(1, dataScale));
+  return { missedPuts, perSecond: ABSENCE.perSecond * rateScale };
+}
+
 export function maintenancePutsPerSecond({ rateScale }: RealSizeOptions): number {
   return MAINTENANCE_PUTS_PER_SECOND * rateScale;
 }
@@ -85,6 +93,7 @@ export function checkRealSize(options: RealSizeOptions, workloads: readonly stri
   }
   if (workloads.includes('cluster-steady')) checkRate(steadyLoadOf(options).perSecond);
   if (workloads.includes('member-maintenance')) checkRate(maintenancePutsPerSecond(options));
+  if (workloads.includes('absent-member')) checkRate(absenceOf(options).perSecond);
   if (workloads.includes('pauses')) checkRate(pausesLoadOf(options).perSecond);
   if (!workloads.includes('kubernetes-model')) return;
   const { writesPerSecond, durationMs } = modelLoadOf(options);

@@ -124,6 +124,7 @@ export interface RealSizeWorkload extends Described {
   readonly kind:
     | 'cluster-steady'
     | 'cluster-recovery'
+    | 'absent-member'
     | 'large-member'
     | 'member-maintenance'
     | 'kubernetes-model';

@@ -9,7 +9,7 @@ export interface FlagOptions {
   readonly walDir?: string | undefined;
   /** `--snapshot-count`: Number of applied Raft entries after which a snapshot is taken and the Raft log is truncated. Large entries cause a snapshot sooner. */
   readonly snapshotCount?: number | undefined;
-  /** `--snapshot-catchup-entries`: Number of Raft entries that stay in memory after a snapshot, so that a lagging follower can catch up without receiving the snapshot. Fewer stay if they are large. */
+  /** `--snapshot-catchup-entries`: If set, a follower that lags by more Raft entries than this before the last snapshot receives a snapshot. If unset, it catches up from the WAL where that is cheaper. */
   readonly snapshotCatchupEntries?: number | undefined;
   /** `--heartbeat-interval`: Interval between the leader's heartbeats, in milliseconds. */
   readonly heartbeatInterval?: number | undefined;
@@ -25,7 +25,7 @@ export interface FlagOptions {
   readonly listenClientHttpUrls?: string | readonly string[] | undefined;
   /** `--max-snapshots`: Deprecated. Number of .snap files to keep. 0 keeps all. */
   readonly maxSnapshots?: number | undefined;
-  /** `--max-wals`: Number of WAL segment files to keep; those needed for recovery always stay. 0 keeps all. */
+  /** `--max-wals`: Number of WAL segment files to keep; those needed for recovery always stay. A follower that was away catches up from them. 0 keeps all. */
   readonly maxWals?: number | undefined;
   /** `--quota-backend-bytes`: Database size in bytes at which the NOSPACE alarm is raised and puts are rejected. 0 means 2 GiB; a negative value disables the quota. */
   readonly quotaBackendBytes?: number | undefined;

@@ -2,10 +2,10 @@
  * The messages with which a leader replicates its log: appends, commit index updates, and snapshots
  * for followers that need compacted entries (Raft §5.3, §7).
  */
-import type { LogIndex, MemberId } from '../base/ids.ts';
-import { MessageType, Snapshot, type SnapshotMetadata } from '../pb/index.ts';
+import type { LogIndex, MemberId, Term } from '../base/ids.ts';
+import { type Entry, MessageType, Snapshot, type SnapshotMetadata } from '../pb/index.ts';
 import { configurationOf, membersOf } from './configuration.ts';
-import { totalBytes } from './entry-buffer.ts';
+import { entryBytes, totalBytes } from './entry-buffer.ts';
 import type { Progress } from './progress.ts';
 import type { RaftState } from './raft-state.ts';
 import type { LeaderRole } from './role.ts';
@@ -50,20 +50,47 @@ export function maybeSendCommit(state: RaftState, to: MemberId, progress: Progre
 
 /**
  * Sends one append, which is empty if there are no new entries or the in-flight window is full.
- * Sends a snapshot instead if the needed entries are compacted. Returns false if nothing was sent.
+ * Returns false if nothing was sent.
  */
 export function sendAppend(state: RaftState, to: MemberId, progress: Progress): boolean {
   if (progress.isPaused) return false;
-  const { log, options } = state;
-  const index = progress.next - 1;
-  const logTerm = log.term(index);
-  if (logTerm === undefined) return sendSnapshot(state, to, progress);
+  const { log, options, ports } = state;
+  const logTerm = log.term(progress.next - 1);
+  if (logTerm === undefined) return sendCompacted(state, to, progress);
+  ports.compacted?.release(to);
   const entries = progress.canSendEntries
     ? log.entriesFrom(progress.next, options.appendBytesMax)
     : [];
-  state.send({ type: MessageType.MsgApp, to, index, logTerm, entries, commit: log.commit });
+  return sendEntries(state, to, progress, { logTerm, entries });
+}
+
+/** Sends compacted entries, or else a snapshot. Both are expensive, so `to` must be active. */
+function sendCompacted(state: RaftState, to: MemberId, progress: Progress): boolean {
+  if (!progress.isActive) return false;
+  const { log, options, ports } = state;
+  const span = ports.compacted?.after(to, progress.next - 1, log.base);
+  if (span === undefined) return sendSnapshot(state, to, progress);
+  if (span === 'loading') return false;
+  let bytes = 0;
+  const excess = span.entries.findIndex(
+    (entry, at) => (bytes += entryBytes(entry)) > options.appendBytesMax && at > 0,
+  );
+  const entries = progress.canSendEntries
+    ? span.entries.slice(0, excess < 0 ? undefined : excess)
+    : [];
+  return sendEntries(state, to, progress, { logTerm: span.logTerm, entries });
+}
+
+function sendEntries(
+  state: RaftState,
+  to: MemberId,
+  progress: Progress,
+  { logTerm, entries }: { logTerm: Term; entries: Entry[] },
+): true {
+  const { commit } = state.log;
+  state.send({ type: MessageType.MsgApp, to, index: progress.next - 1, logTerm, entries, commit });
   progress.sentEntries(entries.length, totalBytes(entries));
-  progress.sentCommit(log.commit);
+  progress.sentCommit(commit);
   return true;
 }
 
@@ -76,11 +103,9 @@ export function sendBacklog(state: RaftState, to: MemberId, progress: Progress):
 
 /**
  * Queues a MsgSnap with the metadata of the newest snapshot; the caller adds the data when it sends
- * the message. Snapshots are expensive, so only recently active followers get one. Returns whether
- * a message was queued.
+ * the message. Returns whether a message was queued.
  */
 function sendSnapshot(state: RaftState, to: MemberId, progress: Progress): boolean {
-  if (!progress.isActive) return false;
   const { log, ports } = state;
   const metadata = ports.snapshots?.newest();
   if (metadata === undefined || !isUsableBy(metadata, to, log.firstIndex)) {

@@ -8,7 +8,14 @@ export {
 } from './configuration.ts';
 export type { EntryId } from './entry-buffer.ts';
 export { RaftError, type RaftErrorCode } from './errors.ts';
-export { RAFT_DEFAULTS, type RaftOptions, type RaftPorts, type SnapshotSource } from './options.ts';
+export {
+  type CompactedLog,
+  type CompactedSpan,
+  RAFT_DEFAULTS,
+  type RaftOptions,
+  type RaftPorts,
+  type SnapshotSource,
+} from './options.ts';
 export type { ProgressState } from './progress.ts';
 export type { DropReason, ProposeOutcome } from './proposals.ts';
 export { type MemberProgress, Raft, type RaftBoot } from './raft.ts';

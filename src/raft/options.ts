@@ -1,7 +1,8 @@
-import type { MemberId } from '../base/ids.ts';
+import type { LogIndex, MemberId, Term } from '../base/ids.ts';
 import type { Logger } from '../base/ports/logger.ts';
 import type { Random } from '../base/ports/random.ts';
-import type { SnapshotMetadata } from '../pb/index.ts';
+import type { Entry, SnapshotMetadata } from '../pb/index.ts';
+import type { EntryId } from './entry-buffer.ts';
 
 export interface RaftOptions {
   readonly id: MemberId;
@@ -82,10 +83,31 @@ export interface SnapshotSource {
   newest(): SnapshotMetadata | undefined;
 }
 
+/** At least one committed entry, and the term of the entry before them. */
+export interface CompactedSpan {
+  readonly logTerm: Term;
+  readonly entries: readonly Entry[];
+}
+
+/** Source of the compacted entries, which a leader prefers to a snapshot. */
+export interface CompactedLog {
+  /**
+   * Entries after `index` for the follower `to`, at most up to `base`, the last compacted entry.
+   * Undefined if it must get a snapshot. After `loading`, call {@link Raft.resumeAppends} once the
+   * answer has changed.
+   */
+  after(to: MemberId, index: LogIndex, base: EntryId): CompactedSpan | 'loading' | undefined;
+  /** The highest index at which the log can match one that has `hint`; `hint.index` if unknown. */
+  findConflictByTerm(to: MemberId, hint: EntryId): LogIndex;
+  /** `to` needs no compacted entries now. */
+  release(to: MemberId): void;
+}
+
 export interface RaftPorts {
   /** Randomizes election timeouts. Each member needs its own stream. */
   readonly random: Random;
   /** If absent, followers that need compacted entries get only heartbeats. */
   readonly snapshots?: SnapshotSource;
+  readonly compacted?: CompactedLog;
   readonly logger?: Logger;
 }

@@ -62,6 +62,11 @@ export class RaftLog {
     return this.#buffer.base.index + 1;
   }
 
+  /** The last compacted entry. */
+  get base(): EntryId {
+    return this.#buffer.base;
+  }
+
   get lastIndex(): LogIndex {
     return this.#buffer.lastIndex;
   }

@@ -17,7 +17,7 @@ import {
   type HardState,
   type Message,
 } from '../pb/index.ts';
-import { hasUnsentCommit, maybeSendCommit } from './appends.ts';
+import { hasUnsentCommit, maybeSendCommit, sendBacklog } from './appends.ts';
 import { configurationOf, confStateOf } from './configuration.ts';
 import { campaign, countOwnVote, forgetLeader, tick } from './election.ts';
 import type { EntryId } from './entry-buffer.ts';
@@ -176,6 +176,14 @@ export class Raft {
     if (role.name === 'leader') role.progress.get(id)?.reportSnapshot(isDelivered);
   }
 
+  /** Sends the entries that `RaftPorts.compacted` was still loading. */
+  resumeAppends(): void {
+    const { role } = this.#state;
+    if (role.name !== 'leader') return;
+    for (const [id, progress] of role.progress)
+      if (id !== this.id) sendBacklog(this.#state, id, progress);
+  }
+
   /**
    * Requests an index such that a read after applying it is linearizable. Takes ownership of
    * `context`, and returns it with the index in a ReadState. Every call needs a new context, a retry
@@ -280,7 +288,7 @@ export class Raft {
 
   /**
    * Discards the persisted entries up to and including `index`, which must be applied. A follower
-   * that still needs one of them gets a snapshot.
+   * that still needs one of them gets it from `RaftPorts.compacted`, or gets a snapshot.
    */
   compact(index: LogIndex): void {
     this.#state.log.compactTo(index);
@@ -382,29 +390,27 @@ export class Raft {
   }
 
   /**
-   * The lowest index of any in-flight snapshot, whose receiver will need all entries after it.
-   * Infinity if there is none.
+   * The lowest index after which a responding follower will need all entries from memory: its
+   * acknowledged index, or that of its snapshot in flight. Infinity if there is none.
    */
+  get replicatedIndex(): LogIndex {
+    const { role } = this.#state;
+    let lowest = Infinity;
+    if (role.name !== 'leader') return lowest;
+    for (const { state, isActive, match, next } of role.progress.values()) {
+      if (next < this.firstIndex || (state === 'probe' && !isActive)) continue;
+      lowest = Math.min(lowest, state === 'replicate' ? match : next - 1);
+    }
+    return lowest;
+  }
+
+  /** The lowest index of any in-flight snapshot; Infinity if there is none. */
   get pendingSnapshotIndex(): LogIndex {
     const { role } = this.#state;
     let lowest = Infinity;
     if (role.name !== 'leader') return lowest;
     for (const { pendingSnapshotIndex } of role.progress.values())
       lowest = Math.min(lowest, pendingSnapshotIndex);
-    return lowest;
-  }
-
-  /**
-   * The lowest index that a follower has acknowledged, among those that can still catch up from the
-   * log: they need all entries after it. Infinity unless this member leads.
-   */
-  get replicatedIndex(): LogIndex {
-    const { role } = this.#state;
-    let lowest = Infinity;
-    if (role.name !== 'leader') return lowest;
-    for (const { match, next } of role.progress.values()) {
-      if (next >= this.firstIndex) lowest = Math.min(lowest, match);
-    }
     return lowest;
   }
 

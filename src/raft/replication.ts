@@ -71,7 +71,10 @@ export function handleAppendResponse(
  */
 function nextProbeIndex(state: RaftState, rejection: Message): LogIndex {
   if (rejection.logTerm === 0) return rejection.rejectHint;
-  return state.log.findConflictByTerm(rejection.rejectHint, rejection.logTerm).index;
+  const { from, rejectHint, logTerm: term } = rejection;
+  const { index, term: found } = state.log.findConflictByTerm(rejectHint, term);
+  if (found !== 0) return index;
+  return state.ports.compacted?.findConflictByTerm(from, { index, term }) ?? index;
 }
 
 /**

@@ -13,6 +13,7 @@ export {
   type WalContents,
 } from './open-wal.ts';
 export { LOG_COMMANDS_MAX, type LogDone, type LogLimits, type LogWriter } from './ports.ts';
+export type { BlockSource } from './segment-blocks.ts';
 export { SEGMENT_BYTES } from './segment-header.ts';
 export { walExists } from './segment-name.ts';
 export {
@@ -22,6 +23,7 @@ export {
   type SnapshotFilesOptions,
 } from './snapshot-files.ts';
 export { startSnapshot } from './start-snapshot.ts';
+export { StoredLog } from './stored-log.ts';
 export { validSnapshots } from './valid-snapshots.ts';
 export { asWalError, WalError, type WalErrorCode, type WalLocation } from './wal-error.ts';
 export type { WalPosition } from './wal-position.ts';

@@ -218,6 +218,6 @@ function snapshotMismatch(record: LogRecord): WalError {
   return recordError('WAL_SNAPSHOT_MISMATCH', 'wal: snapshot mismatch', record);
 }
 
-function recordError(code: WalErrorCode, message: string, location: LogRecord): WalError {
+export function recordError(code: WalErrorCode, message: string, location: LogRecord): WalError {
   return new WalError(code, message, { location });
 }

@@ -1,4 +1,5 @@
 import type { FileSystem } from '../base/ports/file-system.ts';
+import { FileWindow } from './file-window.ts';
 import { formatSegmentName, type SegmentName } from './segment-name.ts';
 import { type LogRecord, SegmentReader } from './segment-reader.ts';
 import { WalError } from './wal-error.ts';
@@ -29,7 +30,8 @@ export function readLog(
     const file = source.files.open(`${source.directory}/${name}`, 'read');
     try {
       const isLast = position === segments.length - 1;
-      const reader = new SegmentReader({ file, name, crc: end?.crc, isLast });
+      const window = new FileWindow(file);
+      const reader = new SegmentReader({ window, name, crc: end?.crc, isLast });
       const torn = readSegment(reader, visit);
       end = { offset: reader.offset, crc: reader.crc, torn };
     } finally {

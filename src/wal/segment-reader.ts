@@ -1,7 +1,6 @@
 import { isZero } from '../base/bytes.ts';
 import { crc32c } from '../base/crc32c.ts';
-import type { FileHandle } from '../base/ports/file-system.ts';
-import { FileWindow } from './file-window.ts';
+import type { FileWindow } from './file-window.ts';
 import {
   FRAME_HEADER_BYTES,
   type ParsedRecord,
@@ -26,11 +25,13 @@ export interface LogRecord {
 }
 
 export interface SegmentReaderOptions {
-  readonly file: FileHandle;
+  readonly window: Pick<FileWindow, 'view'>;
+  /** The start of a record after the segment's header; absent for the start of the segment. */
+  readonly offset?: number;
   /** Base name of the file, for errors. */
   readonly name: string;
   /**
-   * Running checksum at the end of the previous segment; undefined to trust this segment's crc
+   * Running checksum before the first record to read; undefined to trust this segment's crc
    * record.
    */
   readonly crc: number | undefined;
@@ -40,15 +41,17 @@ export interface SegmentReaderOptions {
 
 /** Reads the records of one segment in order, checking frames, checksums and layout. */
 export class SegmentReader {
-  readonly #window: FileWindow;
+  readonly #window: Pick<FileWindow, 'view'>;
   readonly #name: string;
   readonly #isLast: boolean;
   #crc: number | undefined;
-  #offset = 0;
-  #records = 0;
+  #offset: number;
+  #records: number;
 
   constructor(options: SegmentReaderOptions) {
-    this.#window = new FileWindow(options.file);
+    this.#window = options.window;
+    this.#offset = options.offset ?? 0;
+    this.#records = this.#offset === 0 ? 0 : HEADER_RECORDS;
     this.#name = options.name;
     this.#isLast = options.isLast;
     this.#crc = options.crc;

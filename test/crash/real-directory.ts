@@ -151,6 +151,7 @@ export async function served(dataDir: string): Promise<string> {
   const ports = { ...common, ...time, etcdDbFiles: opened.etcdDbFiles, log, fatal };
   const member = await Member.start(OPTIONS_DEFAULT, storage, {
     ...stubMemberPorts(opened, realScheduler),
+    walFiles: files.background,
     ...ports,
   });
   try {

@@ -232,3 +232,28 @@ describe('new members of a cluster whose raft log is compacted', {
     });
   }
 });
+
+describe('a follower that was away, with default flags', { skip: liveSkipReason('etcd') }, () => {
+  it('etcd and etcd-ts both get the entries from the WAL of a restarted leader, and no snapshot', async (t) => {
+    const cluster = await LiveCluster.start(3, {
+      kind: ['etcd-ts', 'etcd-ts', 'etcd'],
+      flags: COMMON_FLAGS,
+    });
+    t.after(() => cluster.dispose());
+    const [leader = assert.fail(), ...followers] = cluster.members;
+    await writeMany(cluster, leader, { prefix: 'before', valueBytes: 10_000 });
+    for (const away of followers) {
+      await away.kill();
+      const staying = othersThan(cluster, away);
+      await writeMany(cluster, leader, { prefix: 'away', valueBytes: 4000 });
+      // A restarted member has only the entries since its last raft snapshot in memory.
+      await leader.kill();
+      await leader.restart();
+      await cluster.moveLeader(leader, staying);
+      await away.restart();
+      await untilLogged(leader, '"sending entries from the WAL');
+      await cluster.equalHash();
+      assert.doesNotMatch(away.log, /applying snapshot/);
+    }
+  });
+});

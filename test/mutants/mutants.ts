@@ -1,5 +1,6 @@
 import { AHEAD_MUTANTS } from './ahead-mutants.ts';
 import { BACKUP_MUTANTS } from './backup-mutants.ts';
+import { CATCH_UP_MUTANTS } from './catch-up-mutants.ts';
 import { DISK_MUTANTS } from './disk-mutants.ts';
 import { FAILOVER_MUTANTS } from './failover-mutants.ts';
 import { LIVENESS_MUTANTS } from './liveness-mutants.ts';
@@ -17,6 +18,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...DISK_MUTANTS,
   ...SYNC_MUTANTS,
   ...AHEAD_MUTANTS,
+  ...CATCH_UP_MUTANTS,
   ...STATE_MUTANTS,
   ...REPAIR_MUTANTS,
   ...UNDO_MUTANTS,

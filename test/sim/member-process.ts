@@ -30,7 +30,7 @@ import type { MemoryBackend } from './memory-backend.ts';
 import { LifeTime, type ProcessTime } from './process-time.ts';
 import type { SimDisks } from './sim-disks.ts';
 import { SimLogWriter } from './sim-log-writer.ts';
-import { memoryPartOf } from './sim-row-files.ts';
+import { delayed, memoryPartOf } from './sim-row-files.ts';
 import { SimThreads } from './sim-threads.ts';
 
 const DATA_DIR = '/data';
@@ -186,6 +186,7 @@ export class MemberProcess {
       ...(this.#options.writeDbIntervalMs > 0 && { databaseFile: this.#databaseFile(opened) }),
       etcdDbFiles: opened.etcdDbFiles,
       log,
+      walFiles: delayed(disks.files.background, { time, random, onPowerLoss }),
       fatal,
     });
     this.#member = member;

@@ -80,7 +80,8 @@ export async function openRowFiles(
   return backend;
 }
 
-function delayed(
+/** Each call takes a random time. */
+export function delayed(
   files: BackgroundFiles,
   { time, random, onPowerLoss }: BackendHost,
 ): BackgroundFiles {

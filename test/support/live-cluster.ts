@@ -132,11 +132,11 @@ export class LiveCluster {
   }
 
   /** Makes `member` the leader, unless it is already. */
-  async moveLeader(member: MemberProcess): Promise<void> {
-    const [leader, { id }] = [await this.leader(), await this.status(member)];
+  async moveLeader(member: MemberProcess, members = this.members): Promise<void> {
+    const [leader, { id }] = [await this.leader(members), await this.status(member)];
     if (leader === member) return;
     await call(this.client(leader), '/etcdserverpb.Maintenance/MoveLeader', { targetID: id });
-    assert.equal(await this.leader(), member);
+    assert.equal(await this.leader(members), member);
   }
 
   /** The hash of every member, when all have applied the same; fails when they differ. */

@@ -102,6 +102,8 @@ export interface Config {
   readonly snapshotCount: number;
   /** Number of raft log entries before a snapshot that are kept for slow followers. */
   readonly snapshotCatchupEntries: number;
+  /** Whether followers get older entries from the WAL: unless `--snapshot-catchup-entries` is set. */
+  readonly sendsOlderEntries: boolean;
   /** Number of WAL segments to keep; 0 keeps all. */
   readonly maxWals: number;
   /** Number of `.snap` files to keep; 0 keeps all. */
@@ -269,7 +271,7 @@ export function buildConfig(
     ...discovery(values),
     forceNewCluster: values['force-new-cluster'],
     ...timing(values),
-    ...storage(values),
+    ...storage(settings),
     ...limits(values),
     memory,
     ...web(values),
@@ -326,11 +328,13 @@ function corruptionChecks(values: FlagValues) {
 }
 
 /** Storage settings. Where a flag is followed by `||`, 0 means that default. */
-function storage(values: FlagValues) {
+function storage({ values, given }: Settings) {
   return {
     dropsV2Content: values['v2-deprecation'] === 'write-only-skip-check',
     snapshotCount: values['snapshot-count'] || 10_000,
     snapshotCatchupEntries: values['snapshot-catchup-entries'] || 5_000,
+    sendsOlderEntries:
+      !given.has('snapshot-catchup-entries') || values['snapshot-catchup-entries'] === 0,
     maxWals: values['max-wals'],
     maxSnapshots: values['max-snapshots'],
     backendBatchIntervalMs: values['backend-batch-interval'] || 100,

@@ -4,7 +4,7 @@
  */
 import type { PeerTransport } from '../../base/ports/peer-transport.ts';
 import type { Message } from '../../pb/index.ts';
-import type { Raft } from '../../raft/index.ts';
+import { RAFT_DEFAULTS, type Raft } from '../../raft/index.ts';
 import { electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import type { HealthConditions } from './health-conditions.ts';
 import { Leases } from './leases/leases.ts';
@@ -15,6 +15,7 @@ import { MemberNode } from './node/member-node.ts';
 import { memberRaft } from './node/member-raft.ts';
 import type { WaitingRead } from './node/reads.ts';
 import { RequestIds } from './node/request-ids.ts';
+import { WalCatchUp } from './node/wal-catch-up.ts';
 import { MemberPeers, peerCallbacks } from './peers/member-peers.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
@@ -44,6 +45,7 @@ interface LogParts {
 
 /** `README.md` says what each part is for. */
 export interface MemberParts extends LogParts {
+  readonly walCatchUp: WalCatchUp;
   readonly peers: MemberPeers;
   readonly leases: Leases;
   readonly redirection: Redirection;
@@ -72,7 +74,19 @@ export function assembleMember(
     electionTimeoutMs: electionTimeoutMs(configured),
   };
   const { meters, storage } = restored;
-  const engine = memberRaft(options, storage, ports);
+  const compacted: WalCatchUp = new WalCatchUp({
+    ...ports,
+    source: {
+      files: ports.walFiles,
+      directory: storage.position.directory,
+      blockBytes: RAFT_DEFAULTS.appendBytesMax,
+    },
+    floor: () => state.machine.catchUpFloor,
+    snapshotBytes: () => state.size.inUseBytes,
+    onLoaded: () => raft.resumeAppends(),
+  });
+  ports.events.roleChanged.on(() => compacted.reset());
+  const engine = memberRaft(options, storage, { ...ports, compacted });
   const parts = logParts(options, { ...restored, engine }, ports);
   const { raft, state, transport, writes, confChanges } = parts;
   const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
@@ -92,7 +106,15 @@ export function assembleMember(
   );
   const stalledLeader = new StalledLeader(options, { ...common, member: peers });
   const redirection = new Redirection(options, { ...common, selfCheck: parts.selfCheck });
-  return { ...parts, peers, leases, redirection, reconfiguration, stalledLeader };
+  return {
+    ...parts,
+    walCatchUp: compacted,
+    peers,
+    leases,
+    redirection,
+    reconfiguration,
+    stalledLeader,
+  };
 }
 
 function logParts(

@@ -1,6 +1,7 @@
 /** A member's options and injected dependencies, such as disk, clock and peer transport. */
 import type { MemberId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
+import type { BackgroundFiles } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type {
   PeerEvents,
@@ -78,6 +79,8 @@ export interface MemberPorts {
   readonly random: Random;
   /** The WAL. New entries are appended after those that `storage` has read. */
   readonly log: LogWriter;
+  /** Reads the WAL's segments, for followers that have been away. */
+  readonly walFiles: BackgroundFiles;
   /** Creates the transport for raft messages and snapshots. */
   readonly connect: (callbacks: PeerCallbacks) => PeerTransport<Message>;
   /** Peers to connect to at startup, when the raft log may not contain the membership yet. */

@@ -342,6 +342,7 @@ export class Member implements MemberView {
     this.peers.stop();
     this.leases.stop();
     this.#parts.confChanges.stop();
+    this.#parts.walCatchUp.reset();
     this.writes.stop();
     this.#slowApplies.flush();
   }

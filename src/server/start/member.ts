@@ -81,6 +81,7 @@ function diskPorts({ config, storage, log, listeners, logger: serverLogger }: St
   const { unsafeNoFsync } = config;
   return {
     log,
+    walFiles: new NodeFileSystem(config).background,
     etcdDbFiles: storage.etcdDbFiles,
     snapshotStorage: { ...storage, checkSpace, createFile: growingFiles({ unsafeNoFsync }) },
     takeSnapshot: takeSnapshotInThread(logger),

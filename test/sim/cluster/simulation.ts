@@ -110,6 +110,7 @@ class Simulation {
         snapshots: {
           snapshotCount: 5 + random.below(60),
           snapshotCatchupEntries: 1 + random.below(15),
+          sendsOlderEntries: seed % 3 === 1,
           logBytesMax: isCramped ? 2048 : 1 << 20,
           maxWals: 2,
           maxSnapshots: 2,

@@ -90,3 +90,29 @@ export async function assertEqual(pair: MemberPair): Promise<void> {
     member.hub.checkInvariants();
   }
 }
+
+/** With these, a follower that was away gets the entries that it has missed from the WAL. */
+export const FROM_WAL = {
+  snapshots: {
+    snapshotCount: 20,
+    snapshotCatchupEntries: 5,
+    sendsOlderEntries: true,
+    logBytesMax: 1 << 20,
+    maxWals: 0,
+    maxSnapshots: 2,
+  },
+};
+
+/** A pair, cut apart, whose follower lacks several WAL segments of entries, and less than all data. */
+export async function away(options = FROM_WAL, rowFiles?: RowFileSettings): Promise<MemberPair> {
+  const pair = await MemberPair.start(1, options, rowFiles);
+  await writeTxn(pair, ['a', 'b', 'c'], 'v'.repeat(10_000));
+  await pair.caughtUp();
+  pair.isCut = true;
+  // The leader keeps entries in memory until it knows that the follower is gone.
+  pair.leader.member.raft.unreachable(pair.follower.identity.id);
+  await pair.pass(2000);
+  await writeMany(pair, 70, { value: utf8Bytes('v'.repeat(300)) });
+  await pair.pass(500);
+  return pair;
+}

@@ -225,6 +225,7 @@ export class PairMember {
           scheduler: life,
           random,
           log,
+          walFiles: disks.files.background,
           snapshotStorage: { ...opened, createFile: memoryGrowingFiles(disks.files) },
           connect: (ends) => this.#connect(ends),
           fatal: (error) => this.#failed(error),

@@ -36,7 +36,7 @@ export const NO_VERSIONS: FetchPeerVersions = (members, done) => done(members.ma
 export function stubMemberPorts(
   storage: OpenedStorage,
   scheduler: Scheduler,
-): Omit<MemberPorts, 'logger' | 'clock' | 'scheduler' | 'random' | 'log' | 'fatal'> {
+): Omit<MemberPorts, 'logger' | 'clock' | 'scheduler' | 'random' | 'log' | 'walFiles' | 'fatal'> {
   const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
   return {
     connect: () => NO_TRANSPORT,

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FileWindow } from '../../../src/wal/file-window.ts';
 import { RecordType } from '../../../src/wal/record.ts';
 import { RecordFramer } from '../../../src/wal/record-framer.ts';
 import { SegmentReader } from '../../../src/wal/segment-reader.ts';
@@ -42,7 +43,7 @@ function read(
   const file = files.open('/segment', 'create');
   file.write(bytes, 0);
   const { crc, isLast = true } = options;
-  const reader = new SegmentReader({ file, name: NAME, crc, isLast });
+  const reader = new SegmentReader({ window: new FileWindow(file), name: NAME, crc, isLast });
   const types: number[] = [];
   for (let record = reader.next(); record !== undefined; record = reader.next()) {
     types.push(record.type);
@@ -73,7 +74,12 @@ test('segment reader: record -> data as written, with its file and offset', () =
   const { bytes, offsets } = segment();
   const file = new MemoryFileSystem().open('/segment', 'create');
   file.write(bytes, 0);
-  const reader = new SegmentReader({ file, name: NAME, crc: undefined, isLast: true });
+  const reader = new SegmentReader({
+    window: new FileWindow(file),
+    name: NAME,
+    crc: undefined,
+    isLast: true,
+  });
   reader.next();
   assert.deepEqual(reader.next()?.data, METADATA);
   for (const [i, data] of DATA.entries()) {

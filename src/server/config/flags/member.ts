@@ -39,7 +39,7 @@ export const MEMBER_FLAGS = {
   'snapshot-catchup-entries': flag(
     uint,
     5_000,
-    'Number of Raft entries that stay in memory after a snapshot, so that a lagging follower can catch up without receiving the snapshot. Fewer stay if they are large.',
+    'If set, a follower that lags by more Raft entries than this before the last snapshot receives a snapshot. If unset, it catches up from the WAL where that is cheaper.',
   ),
   'heartbeat-interval': flag(
     inUnit('milliseconds'),
@@ -75,7 +75,7 @@ export const MEMBER_FLAGS = {
   'max-wals': flag(
     uint,
     5,
-    'Number of WAL segment files to keep; those needed for recovery always stay. 0 keeps all.',
+    'Number of WAL segment files to keep; those needed for recovery always stay. A follower that was away catches up from them. 0 keeps all.',
   ),
   'quota-backend-bytes': flag(
     inUnit('bytes', int),

@@ -200,6 +200,13 @@ export class MemberNode {
     this.wake();
   }
 
+  /** Sends the entries that have been read from the WAL. */
+  resumeAppends(): void {
+    if (this.#isStopped) return;
+    this.#ports.raft.resumeAppends();
+    this.wake();
+  }
+
   /** Reports that the process of member `id` seems to have exited. */
   peerGone(id: MemberId): void {
     if (this.#isStopped || !this.#ports.transport.supportsFailover(id)) return;
@@ -307,14 +314,20 @@ export class MemberNode {
     if (this.#isStopped) return;
     const { raft, clock, events } = this.#ports;
     for (const message of this.#received.splice(0)) {
-      // Held during a leadership transfer: raft would drop it, unnoticed if the transfer fails.
-      const mustWait = message.type === MessageType.MsgProp && raft.transferee !== NO_MEMBER;
-      if (mustWait) this.#received.push(message);
+      if (this.#mustWait(message)) this.#received.push(message);
       else raft.step(message);
     }
     events.stepped.emit();
     if (this.#reads.canStartRound) this.#reads.startRound(clock.monotonicMs());
     this.#advance();
+  }
+
+  #mustWait({ type }: Message): boolean {
+    const { raft } = this.#ports;
+    // Raft would drop it during a leadership transfer, unnoticed if the transfer fails.
+    if (type === MessageType.MsgProp) return raft.transferee !== NO_MEMBER;
+    // Backpressure: a leader can send from its WAL faster than this member applies.
+    return type === MessageType.MsgApp && raft.isLogFull && raft.appliedIndex < raft.commitIndex;
   }
 
   /** A request that raft drops, for example without a leader, is retried like a lost one. */

@@ -1,6 +1,11 @@
 /** Restores raft from the WAL, with the backend's consistent index as its applied index. */
 import { defined } from '../../../base/assert.ts';
-import { RAFT_DEFAULTS, Raft, type SnapshotSource } from '../../../raft/index.ts';
+import {
+  type CompactedLog,
+  RAFT_DEFAULTS,
+  Raft,
+  type SnapshotSource,
+} from '../../../raft/index.ts';
 import { withLastRemovalCommitted } from '../../storage/last-voter.ts';
 import type { OpenedStorage } from '../../storage/open-storage.ts';
 import type { MemberOptions, MemberPorts } from '../member-options.ts';
@@ -11,7 +16,11 @@ const AHEAD_SHARE = 1 / 4;
 export function memberRaft(
   { electionTicks, preVote, replication, memory }: MemberOptions,
   storage: OpenedStorage,
-  { random, logger }: Pick<MemberPorts, 'random' | 'logger'>,
+  {
+    random,
+    logger,
+    compacted,
+  }: Pick<MemberPorts, 'random' | 'logger'> & { compacted: CompactedLog },
 ): Raft {
   // Describes the applied state. The snapshot that is sent a moment later may be newer.
   const source: SnapshotSource = {
@@ -34,7 +43,7 @@ export function memberRaft(
       preVote,
     },
     { ...storage, applied, hardState: withLastRemovalCommitted(storage, applied) },
-    { random, logger, snapshots: source },
+    { random, logger, snapshots: source, compacted },
   );
   return raft;
 }

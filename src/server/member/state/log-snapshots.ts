@@ -13,28 +13,22 @@ import type { LogWriter, WalError } from '../../../wal/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 
-/** The most that a member keeps, as a fraction of `logBytesMax`, in case it becomes leader. */
-const KEPT_SHARE = 1 / 4;
 /**
- * Also limits the kept entries to this fraction of the database size. They only avoid sending a
- * snapshot, which is cheap for a small database, and they cost twice their size, since V8 frees
- * them only in a full collection.
+ * The fraction of `logBytesMax` that stays in memory, so that a new leader has the entries of a
+ * slightly lagging follower at hand. The log is trimmed each time it has grown by as much.
  */
-const KEPT_DATABASE_SHARE = 1 / 32;
-const KEPT_BYTES_MIN: number = 4 << 20;
-/** A leader keeps up to this multiple of `logBytesMax` for a follower that is catching up. */
-const LAGGING_FACTOR = 4;
-/** The in-memory log is trimmed each time it has grown by this fraction of `logBytesMax`. */
-const TRIM_SHARE = 1 / 16;
+const TAIL_SHARE = 1 / 16;
 
 export interface LogSnapshotOptions {
   /** Applied entries between two snapshots. */
   readonly snapshotCount: number;
   /** Entries before a snapshot that stay in memory, for members that lag behind. */
   readonly snapshotCatchupEntries: number;
+  /** Whether entries before those may be sent from the WAL, which needs the flag to be unset. */
+  readonly sendsOlderEntries?: boolean;
   /**
-   * A snapshot is also due after this many bytes of entries, which bounds what a restart reads. See
-   * {@link KEPT_SHARE} and {@link LAGGING_FACTOR} for the bytes that stay in memory.
+   * A snapshot is also due after this many bytes of entries, which bounds what a restart reads. A
+   * leader keeps as many in memory for followers that are slow but respond.
    */
   readonly logBytesMax: number;
   /** WAL segments to keep on disk, 0 for all. */
@@ -48,7 +42,6 @@ export interface LogSnapshotPorts {
   readonly log: LogWriter;
   readonly buffer: WriteBuffer;
   readonly cluster: Cluster;
-  readonly size: { readonly inUseBytes: number };
   readonly logger: Logger;
   readonly fatal: (error: unknown) => void;
 }
@@ -61,6 +54,8 @@ export interface AppliedPoint {
 }
 
 export class LogSnapshots {
+  /** A follower that needs this entry or an earlier one gets a snapshot, not entries from the WAL. */
+  catchUpFloor: LogIndex;
   readonly #options: LogSnapshotOptions;
   readonly #ports: LogSnapshotPorts;
   #lastIndex: LogIndex;
@@ -75,6 +70,7 @@ export class LogSnapshots {
   constructor(options: LogSnapshotOptions, lastIndex: LogIndex, ports: LogSnapshotPorts) {
     this.#options = options;
     this.#lastIndex = lastIndex;
+    this.catchUpFloor = options.sendsOlderEntries === true ? 0 : lastIndex;
     this.#ports = ports;
   }
 
@@ -110,12 +106,12 @@ export class LogSnapshots {
 
   /**
    * Drops applied entries from memory if there are too many bytes of them. That needs no snapshot
-   * on disk: a follower that lacks them is sent the applied state.
+   * on disk: a follower that lacks them is served from the WAL, or is sent the applied state.
    */
   trim(applied: LogIndex): void {
     const { raft } = this.#ports;
     const before = raft.logBytes;
-    const isDue = before > this.#trimmedLogBytes + TRIM_SHARE * this.#options.logBytesMax;
+    const isDue = before > this.#trimmedLogBytes + TAIL_SHARE * this.#options.logBytesMax;
     // Not during a snapshot: `#make` would mistake the trimmed log for an installed snapshot.
     if (!isDue || this.#isRunning) return;
     raft.compact(Math.min(applied, this.#baseByBytes()));
@@ -147,34 +143,31 @@ export class LogSnapshots {
     if (index + 1 < raft.firstIndex) return;
     await awaitWal((done) => log.saveSnapshot(Snapshot.create({ data, metadata }), done));
     this.#lastIndex = index;
-    const compactTo = this.#compactTo(index, isForced);
+    const { snapshotCatchupEntries, sendsOlderEntries } = this.#options;
+    // Keep the entries after a snapshot in flight, or its receiver would need another snapshot.
+    const floor = Math.min(
+      index - (isForced ? 0 : snapshotCatchupEntries),
+      raft.pendingSnapshotIndex,
+    );
+    const isLimit = isForced || sendsOlderEntries !== true;
+    if (isLimit) this.catchUpFloor = Math.max(this.catchUpFloor, floor);
+    const byCount = isLimit ? floor : Math.min(floor, raft.replicatedIndex);
+    const compactTo = Math.min(index, Math.max(1, byCount, this.#baseByBytes()));
     raft.compact(compactTo);
     this.#lastLogBytes = raft.logBytes;
     this.#trimmedLogBytes = raft.logBytes;
     logger.info('saved snapshot', { 'snapshot-index': index, 'compact-index': compactTo });
   }
 
-  /** The index to compact the in-memory log to, after a snapshot at `index`. */
-  #compactTo(index: LogIndex, isForced: boolean): LogIndex {
-    const { raft } = this.#ports;
-    const { snapshotCatchupEntries, logBytesMax } = this.#options;
-    const tailBase = Math.max(index - snapshotCatchupEntries, this.#baseByBytes());
-    // Keep the entries after a snapshot in flight, or its receiver would need another snapshot.
-    const neededFrom = Math.max(
-      raft.pendingSnapshotIndex,
-      raft.compactIndexToFit(LAGGING_FACTOR * logBytesMax),
-    );
-    return Math.min(index, Math.max(1, Math.min(isForced ? index : tailBase, neededFrom)));
-  }
-
   /** The index to compact the in-memory log to, according to the byte limits alone. */
   #baseByBytes(): LogIndex {
-    const { raft, size } = this.#ports;
+    const { raft } = this.#ports;
     const { logBytesMax } = this.#options;
-    const worthBytes = Math.max(KEPT_BYTES_MIN, KEPT_DATABASE_SHARE * size.inUseBytes);
-    const keptBytes = Math.min(KEPT_SHARE * logBytesMax, worthBytes);
-    const preferred = Math.min(raft.compactIndexToFit(keptBytes), raft.replicatedIndex);
-    return Math.max(preferred, raft.compactIndexToFit(LAGGING_FACTOR * logBytesMax));
+    const preferred = Math.min(
+      raft.compactIndexToFit(TAIL_SHARE * logBytesMax),
+      raft.replicatedIndex,
+    );
+    return Math.max(preferred, raft.compactIndexToFit(logBytesMax));
   }
 }
 

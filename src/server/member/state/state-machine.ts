@@ -64,7 +64,7 @@ export class StateMachine implements EntrySink {
   #prefetchedIndex: LogIndex = 0;
 
   constructor(options: StateMachineOptions, ports: StateMachinePorts) {
-    const { backend, buffer, cluster, size } = ports.state;
+    const { backend, buffer, cluster } = ports.state;
     backend.setQuota?.(ports.quota);
     const fatal = (error: unknown): void => this.#fail(error);
     this.state = ports.state;
@@ -75,7 +75,6 @@ export class StateMachine implements EntrySink {
       ...ports,
       buffer,
       cluster,
-      size,
       fatal,
     });
     // During a downgrade, the previous run may have stopped before taking its forced snapshot.
@@ -176,6 +175,11 @@ export class StateMachine implements EntrySink {
     }
     this.#snapshots.trim(entry.index);
     onApplied(entry);
+  }
+
+  /** See {@link LogSnapshots.catchUpFloor}. */
+  get catchUpFloor(): LogIndex {
+    return this.#snapshots.catchUpFloor;
   }
 
   /** Forces a log snapshot at the current or next applied entry. */

@@ -8,6 +8,13 @@ const CLIENT_URL = { scheme: 'http', host: 'localhost', port: 2379, text: 'http:
 const PEER_URL = { scheme: 'http', host: 'localhost', port: 2380, text: 'http://localhost:2380' };
 
 describe('config', () => {
+  it('--snapshot-catchup-entries, by any name and even with its default -> limits catch-up from the WAL', async () => {
+    const sends = async (flag: string) => (await load({ argv: [flag] })).config.sendsOlderEntries;
+    assert.equal(await sends('--snapshot-catchup-entries=5000'), false);
+    assert.equal(await sends('--experimental-snapshot-catchup-entries=10'), false);
+    assert.equal(await sends('--snapshot-catchup-entries=0'), true);
+  });
+
   it('CFG-I5: without flags, uses the effective defaults of etcd 3.6', async () => {
     const { config, notices } = await load({});
     assert.deepEqual(config, {
@@ -84,6 +91,7 @@ describe('config', () => {
       dropsV2Content: false,
       snapshotCount: 10_000,
       snapshotCatchupEntries: 5_000,
+      sendsOlderEntries: true,
       maxWals: 5,
       maxSnapshots: 5,
       backendBatchIntervalMs: 100,

@@ -330,7 +330,7 @@ describe('install: a snapshot from the leader', () => {
     assert.ok(follower.member.raft.lastIndex < 1000);
   });
 
-  it('INSTALL-I12: while a snapshot is in flight -> the leader keeps the later entries, up to a size limit', async () => {
+  it('INSTALL-I12: while a snapshot is in flight -> the later entries follow it, from memory or the WAL', async () => {
     for (const isLarge of [false, true]) {
       const pair = await lagging();
       const sending = gate();
@@ -342,7 +342,9 @@ describe('install: a snapshot from the leader', () => {
       await pair.pass(500);
       sending.open();
       await assertEqual(pair);
-      assert.equal(pair.snapshotsSent > 1, isLarge);
+      assert.equal(pair.snapshotsSent, 1);
+      const lines = pair.leader.logger.lines.map(({ message }) => message);
+      assert.equal(lines.includes('sending entries from the WAL'), isLarge);
     }
   });
 

@@ -20,39 +20,34 @@ function pairOf(): Promise<MemberPair> {
 }
 
 describe('NODE-I24 the raft log in memory', () => {
-  it('no follower lags -> both members keep about a quarter of logBytesMax', async () => {
+  it('no follower lags -> both members keep a sixteenth to an eighth of logBytesMax', async () => {
     const pair = await pairOf();
     for (let round = 0; round < 30; round++) {
       await writeMany(pair, 5, { value });
       await pair.caughtUp();
       for (const { member } of [pair.leader, pair.follower]) {
-        assert.ok(member.raft.logBytes < 0.4 * LOG_BYTES, `${member.raft.logBytes} bytes`);
+        assert.ok(member.raft.logBytes < 0.15 * LOG_BYTES, `${member.raft.logBytes} bytes`);
       }
     }
-    assert.ok(pair.follower.member.raft.logBytes > 0.2 * LOG_BYTES);
+    assert.ok(pair.follower.member.raft.logBytes > 0.04 * LOG_BYTES);
     const saved = pair.leader.logger.lines.filter(({ message }) => message === 'saved snapshot');
     assert.equal(saved.length, 2, 'trimming does not delay snapshots');
   });
 
-  it('a follower lags by less than four times logBytesMax -> it needs no snapshot', async () => {
+  it('a follower is away -> the leader keeps at most logBytesMax for it, and only while it may respond', async () => {
     const pair = await pairOf();
+    const logBytes = (): number => pair.leader.member.raft.logBytes;
     pair.isCut = true;
-    await writeMany(pair, 200, { value });
+    await writeMany(pair, 50, { value });
+    assert.ok(logBytes() > 0.7 * LOG_BYTES, `${logBytes()} bytes`);
+    for (let round = 0; round < 50; round++) {
+      await writeMany(pair, 5, { value });
+      assert.ok(logBytes() < 1.15 * LOG_BYTES, `${logBytes()} bytes`);
+    }
+    assert.ok(logBytes() < 0.15 * LOG_BYTES, `${logBytes()} bytes`);
     pair.isCut = false;
     await assertEqual(pair);
-    await writeMany(pair, 5, { value });
     assert.equal(pair.snapshotsSent, 0);
-    assert.ok(pair.leader.member.raft.logBytes < 0.4 * LOG_BYTES);
-  });
-
-  it('a follower lags by more than four times logBytesMax -> it gets a snapshot', async () => {
-    const pair = await pairOf();
-    pair.isCut = true;
-    await writeMany(pair, 300, { value });
-    assert.ok(pair.leader.member.raft.logBytes < 0.4 * LOG_BYTES);
-    pair.isCut = false;
-    await assertEqual(pair);
-    assert.equal(pair.snapshotsSent, 1);
   });
 });
 

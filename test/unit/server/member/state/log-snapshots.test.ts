@@ -8,6 +8,7 @@ import {
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 const OPTIONS = {
+  sendsOlderEntries: false,
   snapshotCount: 100,
   snapshotCatchupEntries: 50,
   logBytesMax: 1 << 20,
@@ -31,7 +32,6 @@ function setUp(options = OPTIONS) {
     log: { saveSnapshot: (_: unknown, done: () => void) => done() },
     buffer: { flush: () => Promise.resolve() },
     cluster: { members: [], removed: [], version: '3.5.0' },
-    size: { inUseBytes: 0 },
     logger: new RecordingLogger(),
     fatal: (error: unknown) => assert.fail(String(error)),
   };
@@ -40,38 +40,26 @@ function setUp(options = OPTIONS) {
     snapshots.make({ index, term: 2, confState: ConfState.create({}) });
     await new Promise((resolve) => setImmediate(resolve));
   };
-  return { snapshots, compacted, make, raft, size: ports.size };
+  return { snapshots, compacted, make };
 }
 
 describe('snapshots', () => {
-  it('the entries that stay in memory -> grow with the database, between 4 MiB and a quarter of the limit', () => {
-    const MIB = 1 << 20;
-    const keptMib = (databaseMib: number): number => {
-      const { snapshots, compacted, raft, size } = setUp({ ...OPTIONS, logBytesMax: 64 * MIB });
-      // The log has 1,000 entries of 1 MiB.
-      raft.logBytes = 1000 * MIB;
-      raft.compactIndexToFit = (bytes) => 1000 - bytes / MIB;
-      size.inUseBytes = databaseMib * MIB;
-      snapshots.trim(1000);
-      return 1000 - (compacted[0] ?? 0);
-    };
-    assert.deepEqual([0, 100, 256, 8000].map(keptMib), [4, 4, 8, 16]);
-  });
-
   it('a snapshot after snapshotCount entries -> keeps snapshotCatchupEntries for slow followers', async () => {
     const { snapshots, compacted, make } = setUp();
     assert.deepEqual([snapshots.isDue(200), snapshots.isDue(201)], [false, true]);
     await make(201);
-    assert.deepEqual(compacted, [151]);
+    assert.deepEqual([compacted, snapshots.catchUpFloor], [[151], 151]);
   });
 
   it('NODE-I15: a forced snapshot -> is due once, at the next entry, and keeps no catch-up entries', async () => {
-    const { snapshots, compacted, make } = setUp();
+    const { snapshots, compacted, make } = setUp({ ...OPTIONS, sendsOlderEntries: true });
     snapshots.force();
     assert.deepEqual([snapshots.isDue(100), snapshots.isDue(101)], [false, true]);
     await make(101);
     assert.deepEqual(compacted, [101]);
     assert.equal(snapshots.isDue(102), false);
+    await make(300);
+    assert.equal(snapshots.catchUpFloor, 101);
   });
 
   it('NODE-I15: forced during a snapshot -> a second snapshot follows', async () => {

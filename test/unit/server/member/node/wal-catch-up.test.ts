@@ -1,0 +1,116 @@
+/** A follower that was away gets what it has missed from the leader's WAL, or else a snapshot. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { utf8Bytes } from '../../../../../src/base/utf8.ts';
+import { CompactionRequest, DeleteRangeRequest } from '../../../../../src/pb/index.ts';
+import { WAL_READ_TIMEOUT_MS } from '../../../../../src/server/member/node/wal-catch-up.ts';
+import { SimDisks } from '../../../../sim/sim-disks.ts';
+import {
+  assertEqual,
+  away,
+  call,
+  FROM_WAL,
+  writeMany,
+} from '../../../../support/server/installs.ts';
+import type { MemberPair } from '../../../../support/server/member-pair.ts';
+import { patch } from '../../../../support/wal-fixture.ts';
+
+const WAL = '/data/member/wal';
+const withLog = (change: Partial<typeof FROM_WAL.snapshots>) => ({
+  snapshots: { ...FROM_WAL.snapshots, ...change },
+});
+
+/** Reconnects the follower. Returns the snapshots that it needed, and the leader's log lines. */
+async function comeBack(pair: MemberPair): Promise<[snapshots: number, ...lines: string[]]> {
+  pair.isCut = false;
+  await writeMany(pair, 30);
+  await assertEqual(pair);
+  const lines = pair.leader.logger.lines
+    .filter(({ message }) => message.endsWith('entries from the WAL'))
+    .map(({ message, fields }) => (fields?.['reason'] as string | undefined) ?? message);
+  return [pair.snapshotsSent, ...new Set(lines)];
+}
+
+const SENT = 'sending entries from the WAL';
+
+describe('NODE-I36 catch-up from the WAL', () => {
+  it('the entries have left memory -> sent from the WAL while writes continue', async () => {
+    const pair = await away();
+    assert.ok(pair.leader.member.raft.logBytes < 10_000);
+    assert.deepEqual(await comeBack(pair), [0, SENT]);
+  });
+
+  it('the leader has restarted meanwhile -> the same', async () => {
+    const pair = await away();
+    await pair.leader.stop();
+    await pair.leader.start();
+    await pair.settled(pair.leader.member.published);
+    assert.deepEqual(await comeBack(pair), [0, SENT]);
+  });
+
+  it('--snapshot-catchup-entries is set -> a snapshot', async () => {
+    assert.deepEqual(await comeBack(await away(withLog({ sendsOlderEntries: false }))), [1]);
+  });
+
+  it('the database is smaller than the missed entries -> a snapshot', async () => {
+    const pair = await away();
+    const all = { key: utf8Bytes('a'), rangeEnd: utf8Bytes('z') };
+    await call(pair, '/etcdserverpb.KV/DeleteRange', DeleteRangeRequest, all);
+    await writeMany(pair, 1);
+    const revision = pair.leader.member.store.currentRevision;
+    await call(pair, '/etcdserverpb.KV/Compact', CompactionRequest, { revision, physical: true });
+    assert.deepEqual(await comeBack(pair), [1, 'a snapshot is smaller']);
+  });
+
+  it('a member without a log -> a snapshot, since a restored log lacks the first data', async () => {
+    const pair = await away();
+    await pair.follower.stop();
+    await pair.leader.stop();
+    pair.follower.disks = new SimDisks();
+    await pair.leader.start();
+    await pair.follower.start();
+    assert.deepEqual(await comeBack(pair), [1]);
+  });
+
+  it('the segments are purged -> a snapshot', async () => {
+    const pair = await away(withLog({ maxWals: 2 }));
+    await pair.pass(31_000);
+    assert.deepEqual(await comeBack(pair), [1, 'they are purged; see --max-wals']);
+  });
+
+  it('a segment is corrupt, or vanishes at any read -> a snapshot, and the leader keeps running', async () => {
+    const corrupt = await away();
+    const { files } = corrupt.leader.disks;
+    patch(files, `${WAL}/${files.list(WAL)[2]}`, (bytes) => bytes.fill(7, 4000, 4001));
+    assert.deepEqual(await comeBack(corrupt), [1, 'failed to read entries from the WAL']);
+    for (let opens = 1; ; opens++) {
+      const pair = await away();
+      const { background } = pair.leader.disks.files;
+      const open = background.open.bind(background);
+      let left = opens;
+      background.open = (path, mode) =>
+        open(path.startsWith(WAL) && --left <= 0 ? `${path}.gone` : path, mode);
+      const [snapshots] = await comeBack(pair);
+      assert.equal(snapshots === 0, left > 0);
+      if (left > 0) return assert.ok(opens > 6);
+    }
+  });
+
+  it('a read hangs -> writes continue, no other read starts, and a snapshot follows', async () => {
+    const pair = await away();
+    const { background } = pair.leader.disks.files;
+    const open = background.open.bind(background);
+    let reads = 0;
+    background.open = (path, mode) =>
+      path.startsWith(WAL) ? new Promise(() => reads++) : open(path, mode);
+    pair.isCut = false;
+    await pair.until(() => reads > 0);
+    const startMs = pair.time.monotonicMs();
+    await writeMany(pair, 5);
+    await pair.pass(WAL_READ_TIMEOUT_MS - 200 - (pair.time.monotonicMs() - startMs));
+    assert.equal(pair.follower.member.raft.leader, pair.leader.member.raft.id);
+    assert.equal(pair.snapshotsSent, 0);
+    assert.deepEqual(await comeBack(pair), [1]);
+    assert.equal(reads, 1);
+  });
+});
