@@ -25,6 +25,7 @@ const COMPILED = [
   'test/mutants',
   'test/crash',
   'test/unit/raft',
+  'test/unit/wal',
   'test/unit/server/backend',
   'test/unit/server/member/node',
 ];
