@@ -1,5 +1,6 @@
-import { ManualTime, until } from '../support/peer/manual-time.ts';
+import { ManualTime } from '../support/peer/manual-time.ts';
 import { TestMember } from '../support/peer/test-member.ts';
+import { until } from '../support/until.ts';
 import { peerTransportSuite } from './peer-transport-suite.ts';
 
 peerTransportSuite('HTTP', () => {
@@ -11,11 +12,11 @@ peerTransportSuite('HTTP', () => {
       return members as [TestMember, TestMember];
     },
     async until(condition) {
-      await until(() => {
+      await until('what the contract says', () => {
         // Lets streams redial that were rejected before the other member had added this peer.
-        time.advance(1);
+        time.advance(50);
         return condition();
-      }, 'what the contract says');
+      });
     },
     async settle() {
       for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));

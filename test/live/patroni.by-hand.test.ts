@@ -11,7 +11,7 @@ import { PatroniNode, patroniSkipReason } from '../support/patroni.ts';
 const PATIENCE_MS = 90_000;
 
 /** Waits until the node has the role, and serves. */
-async function until(node: PatroniNode, role: string): Promise<void> {
+async function untilRole(node: PatroniNode, role: string): Promise<void> {
   const endMs = Date.now() + PATIENCE_MS;
   while (Date.now() < endMs) {
     const state = await node.state();
@@ -29,16 +29,16 @@ describe('Patroni on three members', { skip: patroniSkipReason() }, () => {
     try {
       const first = await PatroniNode.start('first', hosts);
       nodes.push(first);
-      await until(first, 'master');
+      await untilRole(first, 'master');
       const second = await PatroniNode.start('second', hosts);
       nodes.push(second);
-      await until(second, 'replica');
+      await untilRole(second, 'replica');
       first.sql('CREATE TABLE orders AS SELECT 42 AS id');
       // One of the members goes too, so that the nodes have to find the others.
       await etcd.members[0]?.kill();
       const startMs = Date.now();
       first.kill();
-      await until(second, 'master');
+      await untilRole(second, 'master');
       t.diagnostic(`failover after ${Date.now() - startMs} ms`);
       assert.equal(second.sql('SELECT id FROM orders'), '42');
       assert.equal(second.sql('SELECT pg_is_in_recovery()'), 'f');

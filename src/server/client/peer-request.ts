@@ -5,8 +5,9 @@ import {
   type IncomingMessage,
   request as startRequest,
 } from 'node:http';
-import { ServerError } from '../cluster/server-error.ts';
+import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { parseMemberUrl } from '../config/member-url.ts';
+import { realScheduler } from '../platform/real-ports.ts';
 import { ClientError } from './errors.ts';
 import type { PeerAgents } from './peer-agents.ts';
 
@@ -61,21 +62,24 @@ function openRequest(options: PeerRequest, agents: PeerAgents): ClientRequest {
   const timer = setTimeout(() => {
     request.destroy(new ClientError('CLIENT_TIMEOUT', `no response within ${timeoutMs} ms`));
   }, timeoutMs).unref();
-  if (options.dialTimeoutMs !== undefined) limitDial(request, options.dialTimeoutMs);
+  if (options.dialTimeoutMs !== undefined) limitDial(request, options.dialTimeoutMs, realScheduler);
   return request.once('close', () => clearTimeout(timer));
 }
 
-function limitDial(request: ClientRequest, timeoutMs: number): void {
+/** Fails the request with CLIENT_TIMEOUT unless its connection, with TLS, is established in time. */
+export function limitDial(request: ClientRequest, timeoutMs: number, scheduler: Scheduler): void {
   request.once('socket', (socket) => {
     if (request.reusedSocket) return;
-    const timer = setTimeout(() => {
-      request.destroy(new ClientError('CLIENT_TIMEOUT', `no connection within ${timeoutMs} ms`));
-    }, timeoutMs).unref();
-    socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => clearTimeout(timer));
+    const timer = scheduler.after(timeoutMs, () => {
+      request.destroy(new ClientError('CLIENT_TIMEOUT', `dial timed out after ${timeoutMs} ms`));
+    });
+    request.once('close', () => timer.cancel());
+    socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => timer.cancel());
   });
 }
 
-async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {
+/** The whole body. Rejects when the connection breaks, and with CLIENT_TOO_LARGE beyond `bytesMax`. */
+export async function readBody(response: IncomingMessage, bytesMax: number): Promise<Buffer> {
   // With a known length, chunks are copied as they arrive, instead of all in the last turn.
   const contentLength = Number(response.headers['content-length']);
   const whole = contentLength <= bytesMax ? Buffer.alloc(contentLength) : undefined;
@@ -87,7 +91,7 @@ async function readBody(response: IncomingMessage, bytesMax: number): Promise<Bu
     bytes += chunk.length;
     if (bytes > bytesMax) {
       response.destroy();
-      throw new ServerError('SERVER_START_REFUSED', "the peer's response is too large");
+      throw new ClientError('CLIENT_TOO_LARGE', "the peer's response is too large");
     }
   }
   return whole?.subarray(0, bytes) ?? Buffer.concat(chunks);

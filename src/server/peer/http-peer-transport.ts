@@ -23,7 +23,6 @@ import type { PeerContext, PeerIdentity, PeerView } from './peer-context.ts';
 import { type PeerCounters, PeerMeters } from './peer-meters.ts';
 import { PeerStatus } from './peer-status.ts';
 import type { StreamSink } from './stream-writer.ts';
-import { EncodedEntriesCache } from './wire/encoded-entries-cache.ts';
 import type { StreamKind } from './wire/stream-codec.ts';
 
 /**
@@ -52,7 +51,6 @@ export class HttpPeerTransport implements PeerTransport<Message> {
   readonly #ports: PeerTransportPorts;
   readonly #client: PeerClient;
   readonly #events: DeferredEvents;
-  readonly #entriesCache = new EncodedEntriesCache();
   readonly #context: PeerContext;
   readonly #peers = new Map<MemberId, Peer>();
   readonly #remotes = new Map<MemberId, Remote>();
@@ -86,7 +84,6 @@ export class HttpPeerTransport implements PeerTransport<Message> {
       client: this.#client,
       events: this.#events,
       snapshots: ports.snapshots,
-      entriesCache: this.#entriesCache,
       receive: (messages) => this.inbox.receive(messages),
     };
   }
@@ -120,7 +117,6 @@ export class HttpPeerTransport implements PeerTransport<Message> {
       else peer.send(message);
     }
     for (const peer of this.#peers.values()) peer.flush();
-    this.#entriesCache.clear();
   }
 
   addPeer(id: MemberId, urls: readonly string[]): void {

@@ -14,7 +14,6 @@ import type { PeerClient } from './dial/peer-client.ts';
 import type { PeerCounters } from './peer-meters.ts';
 import type { PeerStatus } from './peer-status.ts';
 import { PEER_CLUSTER_VERSION_MIN } from './versions.ts';
-import type { EncodedEntriesCache } from './wire/encoded-entries-cache.ts';
 
 export interface PeerIdentity {
   readonly memberId: MemberId;
@@ -32,8 +31,6 @@ export interface PeerContext {
   readonly client: PeerClient;
   readonly events: DeferredEvents;
   readonly snapshots: SnapshotExchange<Message>;
-  /** Lets the streams to all followers share one encoding of the same entries. */
-  readonly entriesCache: EncodedEntriesCache;
   /** Delivers the messages that a peer has sent on a stream. */
   readonly receive: (messages: readonly Message[]) => void;
 }

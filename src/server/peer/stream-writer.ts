@@ -34,7 +34,7 @@ const frames = new FrameBuffer();
 export interface StreamSink {
   /** Bytes that are buffered and not yet sent. */
   readonly writableLength: number;
-  /** Copies `bytes`. Returns false if the caller should wait for `drain` before it writes more. */
+  /** Keeps `bytes`. Returns false if the caller should wait for `drain` before it writes more. */
   write(bytes: Uint8Array): boolean;
   end(): unknown;
   destroy(): unknown;
@@ -87,8 +87,7 @@ export class StreamWriter {
     const { scheduler } = this.#context;
     const connection: OutgoingConnection = {
       sink,
-      encoder:
-        this.#kind === 'msgapp' ? new AppendEncoder(this.#context.entriesCache) : messageEncoder,
+      encoder: this.#kind === 'msgapp' ? new AppendEncoder() : messageEncoder,
       heartbeat: scheduler.every(HEARTBEAT_PERIOD_MS, () => this.#sendHeartbeat(connection)),
       blockedSinceMs: undefined,
     };
@@ -147,7 +146,7 @@ export class StreamWriter {
     if (frames.length === 0) return;
     const bytes = frames.take();
     this.#peer.counters.sentBytes += bytes.length;
-    if (connection.sink.write(bytes)) return;
+    if (connection.sink.write(Buffer.from(bytes))) return;
     connection.blockedSinceMs ??= this.#context.clock.monotonicMs();
   }
 

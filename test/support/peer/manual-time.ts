@@ -2,7 +2,6 @@
 
 import type { Clock } from '../../../src/base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../../src/base/ports/scheduler.ts';
-import { TIMEOUT_MS } from '../until.ts';
 
 interface Task {
   dueMs: number;
@@ -59,14 +58,5 @@ export class ManualTime implements Clock, Scheduler {
   #next(untilMs: number): Task | undefined {
     const due = [...this.#tasks].filter((task) => task.dueMs <= untilMs);
     return due.sort((a, b) => a.dueMs - b.dueMs)[0];
-  }
-}
-
-/** Polls `isSo` in every turn, for conditions that depend on real sockets. */
-export async function until(isSo: () => boolean, what: string): Promise<void> {
-  const endMs = Date.now() + TIMEOUT_MS;
-  while (!isSo()) {
-    if (Date.now() > endMs) throw new TypeError(`never came: ${what}`);
-    await new Promise((resolve) => setImmediate(resolve));
   }
 }

@@ -1,12 +1,9 @@
 /** The HTTP/1.1 client for raft traffic, with connection pooling and a dial timeout. */
 import { type ClientRequest, request as startRequest } from 'node:http';
-import type { Socket } from 'node:net';
-import type { TLSSocket } from 'node:tls';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
-import { isSecure } from '../../config/listen-points.ts';
+import { limitDial } from '../../client/peer-request.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
-import { PeerError } from '../peer-error.ts';
 
 export interface PeerClientOptions {
   /** The timeout for connecting, including the TLS handshake. */
@@ -28,8 +25,6 @@ export interface PeerRequest {
  * is sent just as the server closes the connection would fail.
  */
 const IDLE_CONNECTION_MS = 4500;
-/** Idle time after which the kernel sends TCP keep-alive probes; Go's default. */
-const TCP_KEEPALIVE_MS = 30_000;
 
 export class PeerClient {
   readonly #options: PeerClientOptions;
@@ -54,7 +49,7 @@ export class PeerClient {
     const request = startRequest({ ...this.#agents[connection].to(url), method, path, headers });
     this.#open.add(request);
     request.once('close', () => this.#open.delete(request));
-    this.#setDialTimeout(request, isSecure(url) ? 'secureConnect' : 'connect');
+    limitDial(request, this.#options.dialTimeoutMs, this.#scheduler);
     return request;
   }
 
@@ -66,20 +61,5 @@ export class PeerClient {
     for (const request of this.#open) request.destroy();
     await Promise.all(closed);
     for (const agents of Object.values(this.#agents)) agents.destroy();
-  }
-
-  #setDialTimeout(request: ClientRequest, connected: 'secureConnect' | 'connect'): void {
-    const timer = this.#scheduler.after(this.#options.dialTimeoutMs, () => {
-      request.destroy(new PeerError('PEER_UNREACHABLE', 'dial timed out'));
-    });
-    request.once('close', () => timer.cancel());
-    request.once('socket', (socket: Socket | TLSSocket) => {
-      socket.setKeepAlive(true, TCP_KEEPALIVE_MS);
-      if (socket.connecting) {
-        socket.once(connected, () => timer.cancel());
-      } else {
-        timer.cancel();
-      }
-    });
   }
 }

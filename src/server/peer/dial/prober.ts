@@ -2,14 +2,14 @@
  * Probes a peer every few seconds. This measures the round-trip time and the clock drift, and keeps
  * a pooled connection open for the pipeline.
  */
-import type { ClientRequest, IncomingMessage } from 'node:http';
+import type { ClientRequest } from 'node:http';
 import { reasonOf } from '../../../base/error-text.ts';
 import type { Timer } from '../../../base/ports/scheduler.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
 import type { PeerContext, PeerView } from '../peer-context.ts';
 import { PeerError } from '../peer-error.ts';
-import { readResponseText } from './response.ts';
+import { readResponseText, responseTo } from './response.ts';
 import { UrlPicker } from './url-picker.ts';
 
 export const PROBE_PERIOD_MS = 4000;
@@ -123,10 +123,7 @@ export class Prober {
 
 /** Waits for the probe's response, and returns the peer's time in Unix milliseconds. */
 async function readPeerTime(probe: ClientRequest): Promise<number> {
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    probe.once('response', resolve);
-    probe.on('error', reject);
-  });
+  const response = await responseTo(probe);
   const text = await readResponseText(response);
   if (response.statusCode !== 200) {
     const status = `${response.statusCode ?? 0} ${response.statusMessage ?? ''}`;

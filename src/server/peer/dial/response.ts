@@ -1,27 +1,14 @@
 /** Reads the responses of peers, and converts error statuses to PeerErrors. */
 import type { ClientRequest, IncomingMessage } from 'node:http';
+import { readBody } from '../../client/peer-request.ts';
 import { PeerError } from '../peer-error.ts';
 
 /** Maximum size of a response body. A larger one closes the connection. */
 export const RESPONSE_BYTES_MAX: number = 64 * 1024;
 
-/** The whole body as text. Rejects when the connection breaks, or with PEER_TOO_LARGE. */
-export function readResponseText(response: IncomingMessage): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const chunks: Buffer[] = [];
-    let length = 0;
-    response.on('data', (chunk: Buffer) => {
-      length += chunk.length;
-      if (length > RESPONSE_BYTES_MAX) {
-        response.destroy(new PeerError('PEER_TOO_LARGE', "the peer's response is too large"));
-      } else {
-        chunks.push(chunk);
-      }
-    });
-    response.once('end', () => resolve(Buffer.concat(chunks).toString()));
-    response.once('error', reject);
-    response.once('close', () => reject(new PeerError('PEER_UNREACHABLE', 'connection closed')));
-  });
+/** The whole body as text. Rejects as {@link readBody} does. */
+export async function readResponseText(response: IncomingMessage): Promise<string> {
+  return (await readBody(response, RESPONSE_BYTES_MAX)).toString();
 }
 
 /** The error for a 412 response, whose body gives the reason. */
@@ -49,7 +36,7 @@ export async function responseStatus(request: ClientRequest): Promise<number | u
   return response.statusCode;
 }
 
-function responseTo(request: ClientRequest): Promise<IncomingMessage> {
+export function responseTo(request: ClientRequest): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
     request.once('response', resolve);
     // Not `once`: an `error` event without a listener would throw. Once the response has arrived,

@@ -12,10 +12,9 @@
  */
 import { assert } from '../../../base/assert.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
-import { Entry, Message, MessageType } from '../../../pb/index.ts';
+import { Entry, Message, MessageType, Writer } from '../../../pb/index.ts';
 import { PeerError } from '../peer-error.ts';
 import { ByteQueue } from './byte-queue.ts';
-import { EncodedEntriesCache } from './encoded-entries-cache.ts';
 import type { FrameBuffer } from './frame-buffer.ts';
 import { checkLength, decodeAs, FRAME_BYTES_MAX } from './message-bytes.ts';
 import { takeMessage } from './message-stream.ts';
@@ -30,6 +29,7 @@ export const FRAME_ENTRIES_MAX: number = 1 << 20;
 
 const Kind = { heartbeat: 0, entries: 1, message: 2 } as const;
 const U64_BYTES = 8;
+const writer = new Writer();
 
 /** The position of the last entry sent on this stream. The next MsgApp usually follows it. */
 interface Position {
@@ -39,12 +39,6 @@ interface Position {
 
 export class AppendEncoder implements StreamEncoder {
   readonly #position: Position = { term: 0, index: 0 };
-  readonly #cache: EncodedEntriesCache;
-
-  /** `cache` may be shared with the streams to other peers. */
-  constructor(cache: EncodedEntriesCache = new EncodedEntriesCache()) {
-    this.#cache = cache;
-  }
 
   encode(append: Message, to: FrameBuffer): void {
     assert(append.type === MessageType.MsgApp, 'the append stream carries appends');
@@ -68,7 +62,14 @@ export class AppendEncoder implements StreamEncoder {
   #encodeEntriesFrame({ entries, commit }: Message, to: FrameBuffer): void {
     to.byte(Kind.entries);
     to.u64(entries.length);
-    to.raw(this.#cache.encode(entries));
+    writer.reset();
+    // The writer fills its buffer from the end.
+    for (let at = entries.length - 1; at >= 0; at--) {
+      const mark = writer.length;
+      Entry.write(entries[at] as Entry, writer);
+      writer.u64Be(writer.length - mark);
+    }
+    to.raw(writer.view());
     to.u64(commit);
     this.#position.index += entries.length;
   }

@@ -14,6 +14,7 @@ import { dialTls } from '../../../../src/server/net/tls/dialled-tls.ts';
 import { realClock, realScheduler } from '../../../../src/server/platform/real-ports.ts';
 import { RpcServer } from '../../../support/grpc/rpc-servers.ts';
 import { authority, server as serverPair } from '../../../support/tls/secured-listener.ts';
+import { until } from '../../../support/until.ts';
 
 const skipVerify: DialTls = (to) =>
   dialTls(to, {
@@ -98,11 +99,6 @@ class RecordedEvents {
   }
 }
 
-/** Polls until `holds` is true. Relies on the test runner's timeout. */
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 2));
-}
-
 const who = async (client: ClusterClient): Promise<string> =>
   text(await client.call('/t.T/Who', bytes('')));
 
@@ -155,7 +151,7 @@ describe('unary calls', () => {
         code: 'DeadlineExceeded',
         message: 'context deadline exceeded',
       });
-      await until(() => cancelled);
+      await until('the cancellation', () => cancelled);
     });
   });
 
@@ -173,7 +169,7 @@ describe('streams', () => {
       const call = client.open('/t.T/Echo', {}, events);
       assert.equal(call.send(bytes('a')), false);
       call.send(bytes('b'));
-      await until(() => events.drains === 1);
+      await until('a drain', () => events.drains === 1);
       assert.equal(call.send(bytes('c')), true);
       call.halfClose();
       assert.equal(await events.end, undefined);
@@ -230,12 +226,12 @@ describe('streams', () => {
     await withCluster({ methods }, async ({ client }) => {
       const events = new RecordedEvents();
       const call = client.open('/t.T/Take', {}, events);
-      await until(() => served !== undefined);
+      await until('the call', () => served !== undefined);
       let sent = 1;
       while (call.send(new Uint8Array(1000))) sent++;
       const { drains } = events;
       served?.resume();
-      await until(() => events.drains > drains);
+      await until('a drain', () => events.drains > drains);
       call.halfClose();
       await events.end;
       assert.equal(received, sent);
@@ -262,9 +258,9 @@ describe('streams', () => {
         ended = true;
       });
       const call = client.open('/t.T/Wait', {}, events);
-      await until(() => events.messages.length === 1);
+      await until('a message', () => events.messages.length === 1);
       call.cancel();
-      await until(() => cancelled);
+      await until('the cancellation', () => cancelled);
       assert.equal(ended, false);
     });
   });
@@ -323,7 +319,7 @@ describe('several servers', () => {
         const events = new RecordedEvents();
         const call = client.open('/t.T/Echo', {}, events);
         call.send(bytes('before'));
-        await until(() => events.messages.length === 1);
+        await until('a message', () => events.messages.length === 1);
         streams.push({ call, events });
       }
       const left = servers[0]?.leave(5000);
@@ -348,7 +344,7 @@ describe('several servers', () => {
       const events = new RecordedEvents();
       const call = client.open('/t.T/Echo', {}, events);
       call.send(bytes('x'));
-      await until(() => events.messages.length === 1);
+      await until('a message', () => events.messages.length === 1);
       client.useEndpoints([second]);
       for (let calls = 0; calls < 3; calls++) assert.equal(await who(client), 'server 1');
       call.halfClose();
@@ -381,7 +377,7 @@ describe('no server', () => {
     await withCluster({}, async ({ client }) => {
       const events = new RecordedEvents();
       client.open('/t.T/Echo', {}, events).send(bytes('x'));
-      await until(() => events.messages.length === 1);
+      await until('a message', () => events.messages.length === 1);
       client.close();
       assert.equal((await events.end)?.code, 'Unavailable');
     });

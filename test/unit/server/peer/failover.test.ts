@@ -5,8 +5,9 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { describe, it, type TestContext } from 'node:test';
 import { Message, MessageType } from '../../../../src/pb/index.ts';
-import { ManualTime, until } from '../../../support/peer/manual-time.ts';
+import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { TestMember } from '../../../support/peer/test-member.ts';
+import { until } from '../../../support/until.ts';
 
 const A = 0xan;
 const B = 0xbn;
@@ -20,15 +21,15 @@ async function pair(t: TestContext) {
   a.transport.addPeer(B, [b.url]);
   b.transport.addPeer(A, [a.url]);
   const streams = () => a.logger.lines.filter(({ message }) => message.startsWith('established'));
-  await until(() => streams().length === 4, 'all streams');
+  await until('all streams', () => streams().length === 4);
   return { a, b, time };
 }
 
 function redialUntil(time: ManualTime, what: string, condition: () => boolean): Promise<unknown> {
-  return until(() => {
+  return until(what, () => {
     time.advance(10);
     return condition();
-  }, what);
+  });
 }
 
 function failedDials({ logger }: TestMember): number {
@@ -55,14 +56,13 @@ describe('the peer transport in a failover', () => {
       b.events.messages.filter(({ type, term }) => type === MessageType.MsgProp && term === 1);
     assert.ok(a.transport.supportsFailover(B));
     a.transport.send([BOUND]);
-    await until(() => bound().length === 1, 'the proposal on the stream');
+    await until('the proposal on the stream', () => bound().length === 1);
     await a.stopServing();
-    await until(
-      () => a.logger.lines.some((line) => line.message.startsWith('lost TCP')),
-      'the loss',
+    await until('the loss', () =>
+      a.logger.lines.some((line) => line.message.startsWith('lost TCP')),
     );
     a.transport.send([BOUND]);
-    await until(() => bound().length === 2, 'the POST');
+    await until('the POST', () => bound().length === 2);
   });
 
   it('PEER-I11: a term-bound proposal is sent neither on the stream nor to /raft of a peer without failover support', async (t) => {
@@ -76,7 +76,7 @@ describe('the peer transport in a failover', () => {
     a.transport.attach(B, 'message', sink, false);
     assert.equal(a.transport.supportsFailover(B), false);
     a.transport.send([BOUND]);
-    await until(() => posts.length > 0, 'the POST');
+    await until('the POST', () => posts.length > 0);
     assert.deepEqual([posts, sink.readableLength], [['/etcd-ts/proposal'], 0]);
   });
 
@@ -98,7 +98,7 @@ describe('the peer transport in a failover', () => {
     await failRedials(a, time);
     assert.deepEqual(a.events.gonePeers, []);
     await b.transport.stop();
-    await until(() => a.events.gonePeers.length > 0, 'the report, without another dial');
+    await until('the report, without another dial', () => a.events.gonePeers.length > 0);
     await failRedials(a, time);
     assert.deepEqual(a.events.gonePeers, [B]);
   });
@@ -120,10 +120,10 @@ describe('the peer transport in a failover', () => {
     const { a, b, time } = await pair(t);
     a.transport.updatePeer(B, [await sidecar(t, (socket) => socket.resume())]);
     await b.stop();
-    await until(() => {
+    await until('timeouts', () => {
       time.advance(500);
       return failedDials(a) > 2;
-    }, 'timeouts');
+    });
     assert.deepEqual(a.events.gonePeers, []);
   });
 

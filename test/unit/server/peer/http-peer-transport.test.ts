@@ -14,10 +14,11 @@ import {
   STREAM_READ_TIMEOUT_MS,
 } from '../../../../src/server/peer/dial/stream-reader.ts';
 import { REMOTES_MAX } from '../../../../src/server/peer/http-peer-transport.ts';
-import { ManualTime, until } from '../../../support/peer/manual-time.ts';
+import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { recording } from '../../../support/peer/recording.ts';
 import { TestMember, type TestMemberOptions } from '../../../support/peer/test-member.ts';
 import { Authority } from '../../../support/tls/certificates.ts';
+import { until } from '../../../support/until.ts';
 
 const A = 0xan;
 const B = 0xbn;
@@ -68,10 +69,10 @@ describe('http peer transport', () => {
     // A dial is rejected, and retried, until the other member has added this peer.
     const established = (member: TestMember): number =>
       member.logger.lines.filter((line) => line.message.startsWith('established')).length;
-    await until(() => {
+    await until('all streams', () => {
       time.advance(10);
       return established(a) > 0 && established(b) > 0 && isFlowing(a, b) && isFlowing(b, a);
-    }, 'all streams');
+    });
     a.events.messages.length = 0;
     b.events.messages.length = 0;
     return [a, b];
@@ -111,12 +112,12 @@ describe('http peer transport', () => {
     );
     a.transport.send([...appends, message(MessageType.MsgReadIndexResp, A, B, { index: 9 })]);
     b.transport.send([message(MessageType.MsgHeartbeatResp, B, A)]);
-    await until(() => b.events.messages.length === 4 && a.events.messages.length === 1, 'all');
+    await until('all', () => b.events.messages.length === 4 && a.events.messages.length === 1);
     const received = b.events.messages.filter(({ type }) => type === MessageType.MsgApp);
     assert.deepEqual(received, appends);
     assert.ok(a.transport.activeSince(B) !== undefined);
     assert.equal(a.transport.activePeers, 1);
-    await until(() => a.events.others.includes(`active ${B}`), 'the becameActive event');
+    await until('the becameActive event', () => a.events.others.includes(`active ${B}`));
     const counters = a.transport.meters.of(B);
     assert.ok(counters.sentBytes > 0 && counters.receivedBytes > 0 && counters.isActive);
   });
@@ -125,7 +126,7 @@ describe('http peer transport', () => {
     const [a, b] = await pair();
     const responses = [1, 2, 3].map((index) => message(MessageType.MsgAppResp, A, B, { index }));
     a.transport.send([...responses, message(MessageType.MsgHeartbeatResp, A, B)]);
-    await until(() => b.events.messages.length === 2, 'both');
+    await until('both', () => b.events.messages.length === 2);
     assert.deepEqual(
       b.events.messages.map(({ type, index }) => [type, index]),
       [
@@ -142,7 +143,7 @@ describe('http peer transport', () => {
       message(MessageType.MsgHeartbeat, 77n, B),
       message(MessageType.MsgVote, A, B, { index: 1 }),
     ]);
-    await until(() => b.events.messages.length > 0, 'the other one');
+    await until('the other one', () => b.events.messages.length > 0);
     assert.deepEqual(
       b.events.messages.map(({ type }) => type),
       [MessageType.MsgVote],
@@ -174,7 +175,7 @@ describe('http peer transport', () => {
     await settled();
     assert.deepEqual(a.events.others, [`unreachable ${B}`], 'once a turn');
     assert.equal(a.transport.meters.of(B).sentFailures, 3);
-    await until(() => posts.length === PIPELINE_POSTS_MAX, 'the first posts');
+    await until('the first posts', () => posts.length === PIPELINE_POSTS_MAX);
     const dropped = a.logger.lines.filter(({ message: text }) => text.startsWith('dropped'));
     assert.equal(dropped.length, 1, 'and one line a second');
   });
@@ -195,7 +196,7 @@ describe('http peer transport', () => {
     a.transport.addPeer(B, [url]);
     const sent = message(MessageType.MsgVote, A, B, { index: 3 });
     a.transport.send([sent]);
-    await until(() => a.transport.activePeers === 1, 'the response');
+    await until('the response', () => a.transport.activePeers === 1);
     assert.deepEqual(Message.decode(Buffer.concat(bodies)), sent);
     const names = recording('pipeline')
       .requestHead.slice(1)
@@ -222,16 +223,16 @@ describe('http peer transport', () => {
     ].sort();
     const a = await start(A);
     a.transport.addPeer(B, urls);
-    await until(() => dials.length === 2, 'the first dials');
+    await until('the first dials', () => dials.length === 2);
     const failures = (): number =>
       a.logger.lines.filter(({ message: text }) => text === 'peer deactivated again').length;
-    await until(() => failures() === 2, 'their failures');
+    await until('their failures', () => failures() === 2);
     time.advance(DIAL_RETRY_MS - 1);
     await settled();
     await settled();
     assert.equal(dials.length, 2);
     time.advance(1);
-    await until(() => dials.length === 4, 'the next dials');
+    await until('the next dials', () => dials.length === 4);
     assert.equal(new Set(dials.map((line) => line.split(' ')[0])).size, 2, 'of the other URL');
   });
 
@@ -247,14 +248,14 @@ describe('http peer transport', () => {
     a.transport.addPeer(B, [url]);
     const established = (): number =>
       a.logger.lines.filter(({ message: text }) => text.startsWith('established')).length;
-    await until(() => a.transport.activePeers === 1 && streams === 2, 'both streams');
+    await until('both streams', () => a.transport.activePeers === 1 && streams === 2);
     await settled();
     time.advance(STREAM_READ_TIMEOUT_MS + 1);
-    await until(() => a.transport.activePeers === 0, 'the read timeout');
-    await until(() => {
+    await until('the read timeout', () => a.transport.activePeers === 0);
+    await until('dialled again', () => {
       time.advance(DIAL_RETRY_MS);
       return streams === 4;
-    }, 'dialled again');
+    });
     assert.ok(established() >= 1);
   });
 
@@ -273,12 +274,12 @@ describe('http peer transport', () => {
     a.transport.send([message(MessageType.MsgHeartbeat, A, B)]);
     const established = () =>
       a.logger.lines.filter((line) => line.message.startsWith('established'));
-    await until(() => posts.length === 1 && established().length === 2, 'a post and both streams');
+    await until('a post and both streams', () => posts.length === 1 && established().length === 2);
     posts[0]?.socket.destroy();
-    await until(() => a.transport.activeSince(B) === undefined, 'the post fails');
+    await until('the post fails', () => a.transport.activeSince(B) === undefined);
     // The link heartbeat of the msgappv2 stream.
     streams.get('msgapp')?.write(Uint8Array.of(0));
-    await until(() => a.transport.activeSince(B) !== undefined, 'the peer is active');
+    await until('the peer is active', () => a.transport.activeSince(B) !== undefined);
   });
 
   it('undecodable bytes -> the stream is closed, and the reason is logged', async () => {
@@ -295,7 +296,7 @@ describe('http peer transport', () => {
           text === 'lost TCP streaming connection with remote peer' &&
           /exceeds the limit|failed to parse type 255/.test(String(fields['error'])),
       );
-    await until(lost, 'the line in the log');
+    await until('the line in the log', lost);
   });
 
   for (const [status, text, logMessage] of [
@@ -318,7 +319,7 @@ describe('http peer transport', () => {
       a.transport.addPeer(B, [url]);
       const count = (): number =>
         a.logger.lines.filter((line) => line.message === logMessage).length;
-      await until(() => count() > 0, logMessage);
+      await until(logMessage, () => count() > 0);
       assert.equal(count(), 1);
     });
   }
@@ -329,7 +330,7 @@ describe('http peer transport', () => {
     removed.add(A);
     b.transport.addPeer(A, [a.url]);
     a.transport.addPeer(B, [b.url]);
-    await until(() => a.events.others.includes('removed'), 'removed');
+    await until('removed', () => a.events.others.includes('removed'));
   });
 
   it('a peer too old for streams -> the pipeline is used, and the peer stays active', async () => {
@@ -340,7 +341,7 @@ describe('http peer transport', () => {
     const a = await start(A);
     a.transport.addPeer(B, [url]);
     a.transport.send([message(MessageType.MsgVote, A, B)]);
-    await until(() => a.transport.activePeers === 1, 'active by its posts');
+    await until('active by its posts', () => a.transport.activePeers === 1);
     time.advance(DIAL_RETRY_MS);
     await settled();
     assert.equal(a.transport.activePeers, 1);
@@ -356,14 +357,14 @@ describe('http peer transport', () => {
     a.transport.addRemote(B, [url]);
     a.transport.addRemote(B, ['nonsense']);
     a.transport.send([message(MessageType.MsgAppResp, A, B)]);
-    await until(() => got.length === 1, 'the post');
+    await until('the post', () => got.length === 1);
     assert.deepEqual(got, ['/raft']);
     for (let i = 0n; i < BigInt(REMOTES_MAX); i++) a.transport.addRemote(1000n + i, [url]);
     a.transport.checkInvariants();
     a.transport.send([message(MessageType.MsgAppResp, A, 1000n + BigInt(REMOTES_MAX) - 1n)]);
     a.transport.addPeer(B, [url]);
     a.transport.checkInvariants();
-    await until(() => got.some((path) => path.startsWith('/raft/stream/')), 'its streams');
+    await until('its streams', () => got.some((path) => path.startsWith('/raft/stream/')));
     assert.equal(got.filter((path) => path === '/raft').length, 1);
   });
 
@@ -403,11 +404,10 @@ describe('http peer transport', () => {
     });
     const a = await start(A);
     a.transport.addPeer(B, [`https://127.0.0.1:${(server.address() as AddressInfo).port}`]);
-    await until(() => sockets.length === 2, 'both dials');
+    await until('both dials', () => sockets.length === 2);
     time.advance(1000);
-    await until(
-      () => a.logger.lines.some(({ fields }) => String(fields['error']).includes('dial timed out')),
-      'the failure',
+    await until('the failure', () =>
+      a.logger.lines.some(({ fields }) => String(fields['error']).includes('dial timed out')),
     );
   });
 
@@ -424,10 +424,10 @@ describe('http peer transport', () => {
     const b = await start(B, await options('b'));
     a.transport.addPeer(B, [b.url]);
     b.transport.addPeer(A, [a.url]);
-    await until(() => {
+    await until('messages both ways', () => {
       time.advance(1);
       return isFlowing(a, b) && isFlowing(b, a);
-    }, 'messages both ways');
+    });
   });
 
   it('after stop -> no events or messages, and a second stop is harmless (PEER-I7)', async () => {

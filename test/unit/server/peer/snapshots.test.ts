@@ -16,8 +16,9 @@ import {
 import { BODY_READ_TIMEOUT_MS } from '../../../../src/server/peer/serve/request-body.ts';
 import { FrameBuffer } from '../../../../src/server/peer/wire/frame-buffer.ts';
 import { messageEncoder } from '../../../../src/server/peer/wire/message-stream.ts';
-import { ManualTime, until } from '../../../support/peer/manual-time.ts';
+import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { NO_SERVICES, TestMember } from '../../../support/peer/test-member.ts';
+import { until } from '../../../support/until.ts';
 
 const A = 0xan;
 const B = 0xbn;
@@ -85,9 +86,9 @@ describe('snapshot transfer between peers', () => {
   it('NODE-I35: a stalled receiver -> the transfer fails before the sender reads its backend', async (t) => {
     const isStalled = t.mock.method(NO_SERVICES, 'isStalled', () => true);
     a.transport.send([snapshotMessage()]);
-    await until(() => isStalled.mock.callCount() > 0, 'the request');
+    await until('the request', () => isStalled.mock.callCount() > 0);
     time.advance(4000);
-    await until(() => outcome() !== undefined, 'the failure');
+    await until('the failure', () => outcome() !== undefined);
     assert.deepEqual([a.snapshots.opened, b.events.messages], [0, []]);
   });
 
@@ -101,7 +102,7 @@ describe('snapshot transfer between peers', () => {
     const order: string[] = [];
     b.events.onMessages = () => order.push(`raft after ${b.snapshots.saved.length} saved`);
     a.transport.send([snapshotMessage()]);
-    await until(() => outcome() !== undefined, 'the outcome');
+    await until('the outcome', () => outcome() !== undefined);
     assert.equal(outcome(), `snapshot to ${B} saved`);
     assert.deepEqual(order, ['raft after 1 saved']);
     assert.deepEqual(b.snapshots.saved[0]?.database, database);
@@ -118,18 +119,18 @@ describe('snapshot transfer between peers', () => {
       // The database has no bytes.
     };
     a.transport.send([snapshotMessage()]);
-    await until(() => outcome() !== undefined, 'the outcome');
+    await until('the outcome', () => outcome() !== undefined);
     assert.equal(b.snapshots.saved[0]?.database.length, 0);
   });
 
   it('the sender fails in mid-body -> nothing is saved or delivered to raft (PEER-I6)', async () => {
     a.snapshots.body = async function* () {
       yield randomBytes(1000);
-      await until(() => b.transport.meters.snapshotsReceiving === 1, 'the message');
+      await until('the message', () => b.transport.meters.snapshotsReceiving === 1);
       throw new TypeError('disk on fire');
     };
     a.transport.send([snapshotMessage()]);
-    await until(() => outcome() !== undefined && b.snapshots.failures.length > 0, 'both ends');
+    await until('both ends', () => outcome() !== undefined && b.snapshots.failures.length > 0);
     assert.equal(outcome(), `snapshot to ${B} lost`);
     assert.deepEqual([b.snapshots.saved, b.events.messages], [[], []]);
     assert.ok(a.events.others.includes(`unreachable ${B}`));
@@ -141,7 +142,7 @@ describe('snapshot transfer between peers', () => {
     const response = await post((req) => req.end(framed(snapshotMessage())));
     assert.deepEqual(response, [500, 'failed to save KV snapshot (no space left)\n']);
     a.transport.send([snapshotMessage()]);
-    await until(() => outcome() !== undefined, 'the outcome');
+    await until('the outcome', () => outcome() !== undefined);
     assert.equal(outcome(), `snapshot to ${B} lost`);
     assert.deepEqual(b.events.messages, []);
   });
@@ -149,13 +150,13 @@ describe('snapshot transfer between peers', () => {
   it('the sender cannot open the snapshot -> reported lost', async () => {
     a.snapshots.open = () => Promise.reject(new TypeError('compacted away'));
     a.transport.send([snapshotMessage()]);
-    await until(() => outcome() !== undefined, 'the outcome');
+    await until('the outcome', () => outcome() !== undefined);
     assert.equal(outcome(), `snapshot to ${B} lost`);
   });
 
   it('the receiver is not a peer -> reported lost', async () => {
     a.transport.send([snapshotMessage({ to: 99n })]);
-    await until(() => outcome() !== undefined, 'the outcome');
+    await until('the outcome', () => outcome() !== undefined);
     assert.equal(outcome(), 'snapshot to 99 lost');
   });
 
@@ -164,10 +165,10 @@ describe('snapshot transfer between peers', () => {
     a.snapshots.open = () =>
       new Promise((_, reject) => aborts.push(() => reject(new TypeError('aborted'))));
     for (let i = 0; i < SNAPSHOTS_SENDING_MAX; i++) a.transport.send([snapshotMessage()]);
-    await until(() => aborts.length === SNAPSHOTS_SENDING_MAX, 'the snapshots');
+    await until('the snapshots', () => aborts.length === SNAPSHOTS_SENDING_MAX);
     assert.equal(outcome(), undefined);
     a.transport.send([snapshotMessage()]);
-    await until(() => outcome() !== undefined, 'the outcome');
+    await until('the outcome', () => outcome() !== undefined);
     assert.equal(outcome(), `snapshot to ${B} lost`);
     for (const end of aborts) end();
   });
@@ -183,7 +184,7 @@ describe('snapshot transfer between peers', () => {
       await once(server.listen(0, '127.0.0.1'), 'listening');
       a.transport.updatePeer(B, [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]);
       a.transport.send([snapshotMessage()]);
-      await until(() => outcome() !== undefined && posted.length > 0, 'the outcome');
+      await until('the outcome', () => outcome() !== undefined && posted.length > 0);
       assert.equal(outcome(), `snapshot to ${B} saved`);
       assert.deepEqual([a.snapshots.formats, posted], [['bbolt'], ['/raft/snapshot']]);
     });
@@ -195,10 +196,10 @@ describe('snapshot transfer between peers', () => {
     await once(server.listen(0, '127.0.0.1'), 'listening');
     a.transport.updatePeer(B, [`http://127.0.0.1:${(server.address() as AddressInfo).port}`]);
     a.transport.send([snapshotMessage()]);
-    await until(() => {
+    await until('the outcome', () => {
       time.advance(500);
       return outcome() !== undefined;
-    }, 'the outcome');
+    });
     assert.deepEqual([outcome(), a.snapshots.opened], [`snapshot to ${B} lost`, 0]);
   });
 
@@ -219,12 +220,12 @@ describe('snapshot transfer between peers', () => {
     };
     a.transport.send([snapshotMessage()]);
     let before = -1;
-    await until(() => {
+    await until('the outcome', () => {
       const isStuck = yielded === before && yielded > 0;
       before = yielded;
       if (isStuck) time.advance(SNAPSHOT_STALL_MS / 4);
       return outcome() !== undefined;
-    }, 'the outcome');
+    });
     assert.equal(outcome(), `snapshot to ${B} lost`);
     server.closeAllConnections();
     server.close();
@@ -240,17 +241,17 @@ describe('snapshot transfer between peers', () => {
       }
     };
     a.transport.send([snapshotMessage()]);
-    await until(() => isStarted, 'it began');
+    await until('it began', () => isStarted);
     await a.transport.stop();
     assert.equal(outcome(), undefined);
   });
 
   it('the sender stalls -> reading the body times out (PEER-I6)', async () => {
     const pending = post((req) => req.write(framed(snapshotMessage())));
-    await until(() => b.transport.meters.snapshotsReceiving === 1, 'it began');
+    await until('it began', () => b.transport.meters.snapshotsReceiving === 1);
     time.advance(BODY_READ_TIMEOUT_MS);
     await assert.rejects(pending);
-    await until(() => b.snapshots.failures.length === 1, 'the failure');
+    await until('the failure', () => b.snapshots.failures.length === 1);
     assert.equal(b.transport.meters.snapshotsReceiving, 0);
   });
 
@@ -265,7 +266,7 @@ describe('snapshot transfer between peers', () => {
         }),
       );
     }
-    await until(() => b.transport.meters.snapshotsReceiving === SNAPSHOTS_RECEIVING_MAX, 'all');
+    await until('all', () => b.transport.meters.snapshotsReceiving === SNAPSHOTS_RECEIVING_MAX);
     const [status] = await post((req) => req.end(framed(snapshotMessage())));
     assert.equal(status, 503);
     for (const req of open) req.end();

@@ -15,7 +15,6 @@ import {
   STREAM_WRITE_TIMEOUT_MS,
   StreamWriter,
 } from '../../../../src/server/peer/stream-writer.ts';
-import { EncodedEntriesCache } from '../../../../src/server/peer/wire/encoded-entries-cache.ts';
 import { MessageDecoder } from '../../../../src/server/peer/wire/message-stream.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { MemorySnapshots, RecordedEvents } from '../../../support/peer/recorded-events.ts';
@@ -82,7 +81,6 @@ describe('stream writer', () => {
       client: new PeerClient({ dialTimeoutMs: 1000 }, time),
       events: new DeferredEvents(recorded, time),
       snapshots: new MemorySnapshots(),
-      entriesCache: new EncodedEntriesCache(),
       receive: () => undefined,
     };
     writer = new StreamWriter('message', view, context);

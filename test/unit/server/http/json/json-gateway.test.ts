@@ -24,6 +24,7 @@ import {
 import { JSON_CHUNK_CHARACTERS } from '../../../../../src/server/http/json/json-from-message.ts';
 import { SOCKET_WAITING_BYTES_MAX } from '../../../../../src/server/http/json/web-sockets.ts';
 import { JsonEndpoint } from '../../../../support/server/json-endpoint.ts';
+import { until } from '../../../../support/until.ts';
 
 const KEYS = 3000;
 /** The socket buffers of both ends of a connection hold less than this. */
@@ -98,13 +99,6 @@ const TABLE: ServiceTable = new Map<string, ServiceMethod>([
 
 let endpoint: JsonEndpoint;
 
-async function until(condition: () => boolean): Promise<void> {
-  for (let tries = 0; !condition(); tries++) {
-    assert.ok(tries < 500, 'timed out waiting for the condition');
-    await sleep(10);
-  }
-}
-
 describe('JSON gateway', () => {
   before(async () => {
     endpoint = await JsonEndpoint.open(TABLE);
@@ -173,7 +167,7 @@ describe('JSON gateway', () => {
   it('GATEWAY-I5: a client that does not read applies backpressure to the call', async () => {
     const socket = connect(endpoint.port, '127.0.0.1');
     socket.write('POST /v3/maintenance/snapshot HTTP/1.1\r\nHost: a\r\nContent-Length: 0\r\n\r\n');
-    await until(() => snapshots.length === 1);
+    await until('a snapshot call', () => snapshots.length === 1);
     const [call] = snapshots.splice(0) as [ServerStreamCall];
     const chunk = SnapshotResponse.encode(SnapshotResponse.create({ blob: CHUNK }));
     let sent = 0;
@@ -188,9 +182,9 @@ describe('JSON gateway', () => {
     assert.ok(sent * CHUNK.length < SYSTEM_BUFFERS_BYTES_MAX, `${sent} messages`);
     const held = sent;
     socket.resume();
-    await until(() => sent > 2 * held);
+    await until('more chunks', () => sent > 2 * held);
     socket.destroy();
-    await until(() => events.includes('snapshot cancelled'));
+    await until('the cancellation', () => events.includes('snapshot cancelled'));
   });
 
   it('WebSocket: relays messages and the token, and closing it cancels the call', async () => {
@@ -204,7 +198,7 @@ describe('JSON gateway', () => {
     client.send('{"ID":2}');
     assert.equal(String((await once(client, 'message'))[0]), '{"result":{"ID":"2","TTL":"5"}}');
     client.close();
-    await until(() => events.length === 2);
+    await until('both events', () => events.length === 2);
     assert.deepEqual(events, ['begin abc.12', 'cancelled']);
   });
 
@@ -218,7 +212,7 @@ describe('JSON gateway', () => {
     const client = new WebSocket(endpoint.url('/v3/maintenance/snapshot').replace('http', 'ws'));
     await once(client, 'open');
     client.send('{}');
-    await until(() => snapshots.length === 1);
+    await until('a snapshot call', () => snapshots.length === 1);
     client.pause();
     const [call] = snapshots.splice(0) as [ServerStreamCall];
     const blob = new Uint8Array(2 * SOCKET_WAITING_BYTES_MAX);

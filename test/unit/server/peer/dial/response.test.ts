@@ -53,10 +53,10 @@ describe('responses to POSTs', () => {
     );
   });
 
-  it('a body larger than RESPONSE_BYTES_MAX -> PEER_TOO_LARGE', async () => {
+  it('a body larger than RESPONSE_BYTES_MAX -> CLIENT_TOO_LARGE', async () => {
     const result = post((_, response) => {
       response.writeHead(500).end(Buffer.alloc(RESPONSE_BYTES_MAX + 1));
     });
-    await assert.rejects(result, { code: 'PEER_TOO_LARGE' });
+    await assert.rejects(result, { code: 'CLIENT_TOO_LARGE' });
   });
 });

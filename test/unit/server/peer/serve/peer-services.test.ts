@@ -16,8 +16,9 @@ import { HASH_REQUEST_BYTES_MAX } from '../../../../../src/server/peer/serve/has
 import { LEASE_REQUEST_BYTES_MAX } from '../../../../../src/server/peer/serve/leases.ts';
 import type { PeerServices } from '../../../../../src/server/peer/serve/peer-services.ts';
 import { POSTED_MESSAGE_BYTES_MAX } from '../../../../../src/server/peer/serve/raft-messages.ts';
-import { ManualTime, until } from '../../../../support/peer/manual-time.ts';
+import { ManualTime } from '../../../../support/peer/manual-time.ts';
 import { NO_SERVICES, TestMember } from '../../../../support/peer/test-member.ts';
+import { until } from '../../../../support/until.ts';
 
 const MEMBERS = [
   {
@@ -264,7 +265,7 @@ describe('peer services', () => {
           timeToLive: () => new Promise((resolve) => (confirm = () => resolve(undefined))),
         });
         const pending = statusAndText(path, body);
-        await until(() => confirm !== undefined, 'the wait');
+        await until('the wait', () => confirm !== undefined);
         time.advance(3000);
         confirm?.();
         assert.equal((await pending)[0], path === '/leases' ? 200 : 404);

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { openJournal } from '../../../../../src/server/platform/logging/journal-output.ts';
 import { makeLogger } from '../../../../../src/server/platform/logging/logger.ts';
-import { until } from '../../../../support/peer/manual-time.ts';
+import { until } from '../../../../support/until.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-journal-'));
 after(() => rmSync(directory, { recursive: true }));
@@ -37,7 +37,7 @@ describe('journal-output', () => {
     logger.warn('c');
     logger.error('d');
     logger.fatal('e');
-    await until(() => received.text.includes('"e"'), 'the last line');
+    await until('the last line', () => received.text.includes('"e"'));
     const [name = '', ...lines] = received.text.split('\n');
     assert.match(name, /^(journal-output\.test|all-unit)$/);
     assert.deepEqual(lines.slice(0, 6), ['', '6', '1', '0', '0', '0']);
@@ -60,7 +60,7 @@ describe('journal-output', () => {
     const { path, received, server } = await journal('console');
     const sink = await openJournal(path);
     makeLogger({ level: 'info', format: 'console' }, sink, () => 0).error('one\ntwo');
-    await until(() => received.text.endsWith('two\n'), 'the last line');
+    await until('the last line', () => received.text.endsWith('two\n'));
     const lines = received.text.split('\n').slice(7);
     assert.match(lines[0] ?? '', /^<3>[^\t]+\terror\t[^\t]+\tone$/);
     assert.deepEqual(lines.slice(1), ['<3>two', '']);

@@ -12,7 +12,7 @@ import {
   PIPE_WAITS_MAX,
   PipeOutput,
 } from '../../../../../src/server/platform/logging/logger-outputs.ts';
-import { until } from '../../../../support/peer/manual-time.ts';
+import { until } from '../../../../support/until.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-log-'));
 after(() => rmSync(directory, { recursive: true }));
@@ -92,7 +92,7 @@ describe('logger-outputs: pipes', () => {
     write('two\n');
     assert.equal(state.text, 'one');
     state.room = Infinity;
-    await until(() => state.text === 'one\ntwo\n', 'the rest');
+    await until('the rest', () => state.text === 'one\ntwo\n');
     write('three\n');
     assert.equal(state.text, 'one\ntwo\nthree\n');
   });

@@ -5,6 +5,7 @@ import { describe, it } from 'node:test';
 import { realRandom, realScheduler } from '../../../../../src/server/platform/real-ports.ts';
 import { TcpProxy } from '../../../../../src/server/proxy/tcp/tcp-proxy.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { until } from '../../../../support/until.ts';
 
 interface Setup {
   /** Ports, by ascending priority. */
@@ -62,10 +63,6 @@ async function textOf(socket: Socket): Promise<string> {
   return text;
 }
 
-async function until(condition: () => boolean): Promise<void> {
-  while (!condition()) await new Promise((resolve) => setTimeout(resolve, 2));
-}
-
 describe('TcpProxy', () => {
   it('a client that half-closes still receives the response', async () => {
     const server = await startServer((socket) => {
@@ -92,7 +89,7 @@ describe('TcpProxy', () => {
       client.resume();
       await once(client, 'end');
       client.end('late');
-      await until(() => received === 'late');
+      await until('the late data', () => received === 'late');
     });
     server.close();
   });
@@ -102,12 +99,15 @@ describe('TcpProxy', () => {
     const server = await startServer((socket) => sockets.push(socket.resume()));
     await withProxy({ ports: [portOf(server)] }, async ({ dial }) => {
       const client = dial();
-      await until(() => sockets.length === 1);
+      await until('a connection', () => sockets.length === 1);
       client.resetAndDestroy();
-      await until(() => sockets[0]?.destroyed === true || sockets[0]?.readableEnded === true);
+      await until(
+        'the close',
+        () => sockets[0]?.destroyed === true || sockets[0]?.readableEnded === true,
+      );
       const other = dial();
       other.resume();
-      await until(() => sockets.length === 2);
+      await until('a second connection', () => sockets.length === 2);
       sockets[1]?.resetAndDestroy();
       await once(other, 'end');
       for (const socket of sockets) socket.destroy();
@@ -161,7 +161,7 @@ describe('TcpProxy', () => {
       const [warning] = log.lines.filter(({ message }) => message === 'deactivated endpoint');
       assert.equal(warning?.fields?.['address'], `127.0.0.1:${port}`);
       const first = await startServer((socket) => socket.end('first'), port);
-      await until(() => log.lines.some(({ message }) => message === 'activated'));
+      await until('the activation', () => log.lines.some(({ message }) => message === 'activated'));
       assert.equal(await textOf(dial()), 'first');
       first.close();
     });
