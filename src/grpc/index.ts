@@ -11,12 +11,7 @@ export { CallCounters, type CallCounts, type MethodCounters } from './call-count
 export { Deadlines, type Expiring } from './deadlines.ts';
 export type { CallRecorder, EndedCall } from './ended-calls.ts';
 export { quotedText } from './go-text.ts';
-export {
-  GrpcServer,
-  type GrpcServerOptions,
-  type GrpcServerPorts,
-  messageBytesMax,
-} from './grpc-server.ts';
+export { GrpcServer, type GrpcServerPorts, messageBytesMax } from './grpc-server.ts';
 export { type GzipCodec, GzipError } from './gzip-codec.ts';
 export { type CallClient, type CallTarget, InProcessCall } from './in-process-call.ts';
 export { framedMessage } from './message-prefix.ts';

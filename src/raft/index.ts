@@ -1,4 +1,4 @@
-export { type BootstrapPeer, bootstrapLog } from './bootstrap.ts';
+export { bootstrapLog } from './bootstrap.ts';
 export {
   type Configuration,
   confChangeOf,
@@ -7,21 +7,16 @@ export {
   withChange,
 } from './configuration.ts';
 export type { EntryId } from './entry-buffer.ts';
-export { RaftError, type RaftErrorCode } from './errors.ts';
 export {
   type CompactedLog,
   type CompactedSpan,
   RAFT_DEFAULTS,
   type RaftOptions,
-  type RaftPorts,
   type SnapshotSource,
 } from './options.ts';
-export type { ProgressState } from './progress.ts';
-export type { DropReason, ProposeOutcome } from './proposals.ts';
+export type { ProposeOutcome } from './proposals.ts';
 export { type MemberProgress, Raft, type RaftBoot } from './raft.ts';
 export type { ReadState } from './read-only-queue.ts';
-export type { ReadOutcome } from './reads.ts';
 export type { Ready, SoftState, VolatileReady } from './ready.ts';
 export { newestMessages } from './ready.ts';
 export { NO_MEMBER, type RoleName } from './role.ts';
-export type { TransferOutcome } from './transfer.ts';

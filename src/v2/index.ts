@@ -1,9 +1,9 @@
 export type { TreeCounters } from './counters.ts';
-export { TREE_ERROR_TEXTS, TreeError, type TreeErrorNumber } from './errors.ts';
+export { TREE_ERROR_TEXTS, TreeError } from './errors.ts';
 export { EtcdV2Store, type StoreDocument } from './etcd-v2-store.ts';
 export { indexOf, isRemoval, type TreeEvent } from './event.ts';
 export type { Scope } from './history.ts';
-export { type ExpiryNs, NO_EXPIRY, type NodeView, type V2Node } from './node.ts';
+export { type ExpiryNs, NO_EXPIRY, type NodeView } from './node.ts';
 export {
   type CommittedRow,
   DRY_RUN_WRITES_MAX,

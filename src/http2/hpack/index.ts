@@ -2,7 +2,7 @@ export { DynamicTable, TABLE_BYTES_MAX } from './dynamic-table.ts';
 export { HeaderBlockWriter } from './header-block-writer.ts';
 export { HeaderField } from './header-field.ts';
 export { HeaderKind } from './header-kind.ts';
-export { HpackDecoder, type HpackDecoderOptions } from './hpack-decoder.ts';
+export { HpackDecoder } from './hpack-decoder.ts';
 export { encodeHeaderBlock } from './hpack-encoder.ts';
 export { HpackError, type HpackErrorCode } from './hpack-error.ts';
 export { decodeHuffman } from './huffman-decoder.ts';
