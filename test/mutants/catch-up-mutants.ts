@@ -17,6 +17,15 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     text: 'if (isNext && entry.term === this.term(entry.index))',
     replacement: 'if (isNext)',
     breaks: 'sends an entry that a later term has overwritten in the same block',
+    test: inWal('random histories'),
+  },
+  {
+    name: 'stored-entry-of-wrong-term',
+    file: CATCH_UP,
+    text: 'const logTerm = serving?.log.term(index);',
+    replacement: 'const logTerm = serving?.log.term(index) && serving.entries.at(-1)?.term;',
+    breaks:
+      'announces a later term for the entry before an append, so the follower never catches up',
   },
   {
     name: 'keeps-overwritten-block',

@@ -5,6 +5,7 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { describe, it, type TestContext } from 'node:test';
 import { Message, MessageType } from '../../../../src/pb/index.ts';
+import { DIAL_RETRY_MS } from '../../../../src/server/peer/dial/stream-reader.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { TestMember } from '../../../support/peer/test-member.ts';
 import { until } from '../../../support/until.ts';
@@ -27,7 +28,7 @@ async function pair(t: TestContext) {
 
 function redialUntil(time: ManualTime, what: string, condition: () => boolean): Promise<unknown> {
   return until(what, () => {
-    time.advance(10);
+    time.advance(DIAL_RETRY_MS);
     return condition();
   });
 }
@@ -136,7 +137,7 @@ describe('the peer transport in a failover', () => {
       await failRedials(a, time);
     }
     a.transport.removePeer(B);
-    time.advance(10);
+    time.advance(DIAL_RETRY_MS);
     await new Promise(setImmediate);
     assert.deepEqual(a.events.gonePeers, [B]);
   });
