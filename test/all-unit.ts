@@ -41,7 +41,7 @@ const sources = readdirSync(new URL('../../test/unit/', import.meta.url), {
   recursive: true,
 })
   .filter((path) => path.endsWith('.test.ts'))
-  // The tests of the benchmark harness run in real time: `npm run test:long`.
+  // The tests of the benchmark harness run in real time: `npm run test:bench`.
   .filter((path) => !path.startsWith('bench/'))
   .filter((path) => values.quick !== true || !SLOW.some((prefix) => path.startsWith(prefix)))
   .sort()

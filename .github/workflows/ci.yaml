@@ -10,14 +10,15 @@ permissions:
 
 jobs:
   ci:
-    name: etcd ${{ matrix.etcd }}
+    name: etcd ${{ matrix.etcd }} ${{ matrix.steps }}
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
         include:
-          - { etcd: v3.7.1, steps: --all }
+          - { etcd: v3.7.1, steps: --rest }
+          - { etcd: v3.7.1, steps: --live }
           - { etcd: v3.6.14, steps: --live }
           - { etcd: v3.5.30, steps: --live }
     steps:
