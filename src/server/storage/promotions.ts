@@ -53,7 +53,7 @@ function isVoter({ isLearner }: ClusterMember): boolean {
 /**
  * IDs of the learners in the database. Malformed rows are skipped, since the WAL is authoritative.
  */
-function learnersIn(database: BboltFile): ReadonlySet<MemberId> {
+export function learnersIn(database: BboltFile): ReadonlySet<MemberId> {
   const rows = database.bucket(utf8Bytes('members'))?.rows().next(ROWS) ?? [];
   const learners = new Set<MemberId>();
   for (const { value } of rows) {

@@ -27,7 +27,7 @@ import { type DbFingerprint, storeFingerprints } from './db-fingerprint.ts';
 import type { EtcdDbFiles } from './etcd-db-files.ts';
 import { MembershipReplay } from './membership-replay.ts';
 import { savePendingV2Rows } from './pending-v2-import.ts';
-import { logPromotions } from './promotions.ts';
+import { learnersIn, logPromotions } from './promotions.ts';
 import { type OpenState, replaceBackend } from './recover-state.ts';
 import { SNAPSHOT_FILE_MISSING } from './start-advice.ts';
 import { checkWalCoversBackend, walIdentity } from './wal-checks.ts';
@@ -191,9 +191,27 @@ function replayWalTo(
   const atSnapshot = replay.membership;
   const { place, membership, promoted } = replayAll(replay, log.entries, index);
   checkCluster(replay);
+  if (maxLearners !== undefined) checkLearners(state, membership, maxLearners);
   logPromotions(replay, state.file, { atSnapshot, membership, promoted }, logger);
   const version = membership.version ?? storedClusterVersion(state);
   return { local, place, membership: { ...membership, version }, tree };
+}
+
+/**
+ * With a lower limit than etcd had, the replay rejects a learner that the cluster has accepted. This
+ * member would then disagree with the others about the membership.
+ */
+function checkLearners(
+  { file }: OpenedSnapshot,
+  { members, removed }: Membership,
+  maxLearners: number,
+): void {
+  if (members.filter(({ isLearner }) => isLearner).length < maxLearners) return;
+  const known = new Set([...members.map(({ id }) => id), ...removed]);
+  if ([...learnersIn(file)].some((id) => !known.has(id)))
+    throw startupError(
+      `membership: too many learner members in cluster: set --max-learners, which is ${maxLearners}, as it was for etcd`,
+    );
 }
 
 /** Throws SERVER_START_REFUSED if the database lists no member, or MembershipError. */
