@@ -1,7 +1,7 @@
 /** `etcd-ts dry-run` beside a running etcd. `procedures.live.test.ts` runs it in a cluster with mTLS. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { chownSync, cpSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { chownSync, cpSync, mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
@@ -135,6 +135,41 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     assert.match(await dryRun(...ownFlags(b)), /^1\n.*has been removed/s);
   });
 
+  for (const hasSnapshot of [false, true])
+    it(`more learners than --max-learners, ${hasSnapshot ? 'in a snapshot -> a warning' : 'in the WAL -> exits with 1, as the start does'}`, async (t) => {
+      const flags = hasSnapshot ? ['--snapshot-count=1'] : [];
+      const other = await MemberProcess.start({ kind: 'etcd', flags });
+      const writer = grpcClient(other.endpoint);
+      t.after(() => {
+        writer.close();
+        return other.dispose();
+      });
+      const peerURLs = [`http://127.0.0.1:${await freePort()}`];
+      await call(writer, '/etcdserverpb.Cluster/MemberAdd', { peerURLs, isLearner: true });
+      for (let at = 0; at < 5; at++) await call(writer, '/etcdserverpb.KV/Put', { key: 'k' });
+      await other.stop();
+      assert.match(await dryRun(...ownFlags(other)), /^0\n/);
+      const lower = [...ownFlags(other), '--max-learners=0'];
+      const output = await dryRun(...lower);
+      if (hasSnapshot) return assert.match(output, /^0\n.*warning +membership: 1 learners/s);
+      assert.match(output, /^1\n.*too many learner members/s);
+      const [command, ...args] = ownCommand('etcd-ts');
+      assert.match((await run(command, [...args, ...lower])).stderr, /too many learner members/);
+    });
+
+  it('a socket path -> a socket there is left alone, and another file is an error', async (t) => {
+    const path = join(etcd.folder, 'socket');
+    const holder = createServer((socket) => socket.end()).listen(path);
+    t.after(() => holder.close());
+    await once(holder, 'listening');
+    const { ino } = statSync(path);
+    assert.match(await dryRun(`--listen-metrics-urls=unix://${path}`), /^0\n/);
+    assert.equal(statSync(path).ino, ino);
+    writeFileSync(`${path}.txt`, '');
+    const output = await dryRun(`--listen-metrics-urls=unix://${path}.txt`);
+    assert.match(output, /^1\n.*is not a socket/s);
+  });
+
   it('warns of ignored and cluster-wide settings, and writes nothing', async () => {
     await etcd.kill();
     const password = join(etcd.folder, 'password');
@@ -159,6 +194,11 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
       '--listen-console-urls=http://127.0.0.1:379 --listen-metrics-urls=http://0.0.0.0:379',
       /listen URLs: .* need the same port/,
     ],
+    [
+      '--listen-metrics-urls=http://localhost:379,http://127.0.0.1:379',
+      /listen URLs: .* need the same port/,
+    ],
+    [`--listen-metrics-urls=unix:///${'x'.repeat(120)}`, /listen URLs: .*path is limited to/],
     ['--listen-metrics-urls=http://192.0.2.1:0', /listen URLs: .* no such address/],
     ['--data-dir=/no/data --initial-cluster-state=existing', /new member: cannot fetch cluster/],
     ['--log-outputs=/', /permissions: \/ is a directory/],
@@ -200,6 +240,19 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
     const command = [...ownCommand('etcd-ts'), 'dry-run', ...ownFlags(etcd)];
     const { code, stdout } = await run('setpriv', ['--bounding-set=-dac_override', ...command]);
     assert.match(`${code} ${stdout}`, /^1 .*permissions: EACCES.*member\/kv\/1/s);
+  });
+
+  it('--auto-tls cannot write its certificate -> exits with 1', { skip }, async (t) => {
+    const fixtures = join(etcd.dataDir, 'fixtures');
+    mkdirSync(fixtures, { mode: 0o555 });
+    t.after(() => rmSync(fixtures, { recursive: true }));
+    const command = [...ownCommand('etcd-ts'), 'dry-run', ...ownFlags(etcd), '--auto-tls'];
+    const { code, stdout } = await run('setpriv', [
+      '--bounding-set=-dac_override',
+      ...command,
+      '--listen-client-urls=https://127.0.0.1:0',
+    ]);
+    assert.match(`${code} ${stdout}`, /^1 .*permissions: EACCES.*fixtures/s);
   });
 
   it('data on a read-only mount, as in a unit -> exits with 1', { skip }, async () => {

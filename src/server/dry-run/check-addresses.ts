@@ -61,5 +61,6 @@ async function checkPort(
 
 function sharePort(a: MemberUrl, b: MemberUrl): boolean {
   if ('path' in a || 'path' in b || a.port !== b.port || a.port === 0) return false;
-  return a.host === b.host || [a, b].some(({ host }) => host === '0.0.0.0' || host === '::');
+  const hosts = [a, b].map(({ host }) => (host === 'localhost' ? '127.0.0.1' : host));
+  return hosts[0] === hosts[1] || hosts.some((host) => host === '0.0.0.0' || host === '::');
 }

@@ -61,7 +61,7 @@ export async function checkMembership(
     report.skip('membership: whether this member has been removed, since no other one responds');
   const learners = members.filter(({ isLearner }) => isLearner).length;
   if (learners > config.maxLearners)
-    report.error(`membership: ${learners} learners, but max-learners is ${config.maxLearners}`);
+    report.warn(`membership: ${learners} learners, but max-learners is ${config.maxLearners}`);
 }
 
 /** The member lists of those that respond. */
