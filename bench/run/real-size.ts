@@ -42,7 +42,7 @@ const DATA = {
   'member-maintenance': { totalBytes: 30e9, valueBytes: 5000 },
   pauses: { totalBytes: 100e6, valueBytes: 16_000 },
 } as const;
-const ABSENCE = { missedPuts: 12_000, perSecond: 1000 };
+const ABSENCE = { missedPuts: 12_000, perSecond: 1000, rollingPerSecond: 200 };
 const PAUSES_PUTS_PER_SECOND = 300;
 const STEADY_PUTS_PER_SECOND = 200;
 const MAINTENANCE_PUTS_PER_SECOND = 500;
@@ -72,7 +72,11 @@ export function pausesLoadOf(options: RealSizeOptions): Schedule & { readonly pe
 /** A larger database does not change what a member misses. */
 export function absenceOf({ dataScale, rateScale }: RealSizeOptions): typeof ABSENCE {
   const missedPuts = Math.ceil(ABSENCE.missedPuts * Math.min(1, dataScale));
-  return { missedPuts, perSecond: ABSENCE.perSecond * rateScale };
+  return {
+    missedPuts,
+    perSecond: ABSENCE.perSecond * rateScale,
+    rollingPerSecond: ABSENCE.rollingPerSecond * rateScale,
+  };
 }
 
 export function maintenancePutsPerSecond({ rateScale }: RealSizeOptions): number {
@@ -93,7 +97,7 @@ export function checkRealSize(options: RealSizeOptions, workloads: readonly stri
   }
   if (workloads.includes('cluster-steady')) checkRate(steadyLoadOf(options).perSecond);
   if (workloads.includes('member-maintenance')) checkRate(maintenancePutsPerSecond(options));
-  if (workloads.includes('absent-member')) checkRate(absenceOf(options).perSecond);
+  if (workloads.includes('absent-member')) checkRate(absenceOf(options).rollingPerSecond);
   if (workloads.includes('pauses')) checkRate(pausesLoadOf(options).perSecond);
   if (!workloads.includes('kubernetes-model')) return;
   const { writesPerSecond, durationMs } = modelLoadOf(options);

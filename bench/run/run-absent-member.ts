@@ -23,6 +23,8 @@ export interface AbsentMemberFigures {
   readonly peakBytes: number;
   /** The puts of a steady load, while a follower returns from a second absence. */
   readonly underLoad: SeenFigures;
+  /** Above {@link LOAD_MS_MAX}, the follower came back only after the load had ended. */
+  readonly loadedBackMs: number;
   /** From the first SIGTERM until the last member is back. */
   readonly rollingMs: number;
   /** The part of that from each SIGTERM to the exit. */
@@ -35,6 +37,8 @@ export interface AbsentMemberResult {
   readonly servers: readonly ServerRounds<AbsentMemberFigures>[];
 }
 
+/** etcd 3.7.0 to 3.7.2 can stay behind for as long as the load lasts. */
+const LOAD_MS_MAX = 30_000;
 const RECEIVED_BYTES = /^etcd_network_peer_received_bytes_total\{.*\} (\S+)/gm;
 
 /** Throws BenchError. */
@@ -55,7 +59,7 @@ async function measure(
   options: RealSizeOptions,
 ): Promise<AbsentMemberFigures> {
   await fill(cluster, objects, options);
-  const { missedPuts, perSecond } = absenceOf(options);
+  const { missedPuts, perSecond, rollingPerSecond } = absenceOf(options);
   const leader = await cluster.leader();
   const follower = cluster.memberOtherThan(leader);
   const beAway = async (): Promise<void> => {
@@ -65,9 +69,14 @@ async function measure(
   };
   const start = (member: MemberProcess) =>
     firstAnswer(member, () => revisionOf([cluster.endpointOf(member)]));
-  const underLoad = (target: MemberProcess, action: () => Promise<unknown>) => {
+  const underLoad = (target: MemberProcess, rate: number, action: () => Promise<unknown>) => {
     const endpoints = [cluster.endpointOf(target)];
-    const load = { endpoints, perSecond, requests: objectPuts(objects), toleratesErrors: true };
+    const load = {
+      endpoints,
+      perSecond: rate,
+      requests: objectPuts(objects),
+      toleratesErrors: true,
+    };
     return withControl(endpoints, (control) =>
       underSteadyLoad(control, { ...load, warmUpMs: 0 }, (loop) => seenOf(loop, action)),
     );
@@ -84,12 +93,17 @@ async function measure(
   );
 
   await beAway();
-  const seen = await underLoad(leader, () => start(follower));
+  let returning!: ReturnType<typeof start>;
+  const seen = await underLoad(leader, perSecond, () => {
+    returning = start(follower);
+    return Promise.race([returning, pause(LOAD_MS_MAX, undefined, { ref: false })]);
+  });
+  const { ms: loadedBackMs } = await returning;
 
   let stopsMs = 0;
   const startedAtMs = performance.now();
   for (const member of [...cluster.members.filter((one) => one !== leader), leader]) {
-    await underLoad(member === leader ? follower : leader, async () => {
+    await underLoad(member === leader ? follower : leader, rollingPerSecond, async () => {
       const signalledAtMs = performance.now();
       await member.stop();
       stopsMs += performance.now() - signalledAtMs;
@@ -105,6 +119,7 @@ async function measure(
     backMs,
     peakBytes,
     underLoad: seenFigures(seen),
+    loadedBackMs,
     rollingMs,
     stopsMs,
   };
