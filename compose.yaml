@@ -13,10 +13,11 @@ x-member: &member
   restart: unless-stopped
   # A member that is removed from the cluster exits with 0, and Docker would restart it forever.
   # "on-failure" would not, but neither would it start the others after a reboot. So the shell waits.
-  command:
+  entrypoint:
     - sh
     - -c
     - |
+      [ $$# = 0 ] || exec "$$@" # another command
       trap 'stopped=yes; kill $$!' TERM INT
       trap 'kill -HUP $$!' HUP
       etcd &
@@ -25,6 +26,7 @@ x-member: &member
       [ "$$stopped$$code" = 0 ] || exit "$${code:-1}"
       trap 'exit 0' TERM INT
       sleep infinity & wait
+    - sh
 
 x-environment: &environment
   ETCD_INITIAL_CLUSTER: a=http://a:2380,b=http://b:2380,c=http://c:2380
