@@ -7,6 +7,7 @@ import { BoundedLog } from '../../../base/bounded-log.ts';
 import { reasonOf } from '../../../base/error-text.ts';
 import type { Timer } from '../../../base/ports/scheduler.ts';
 import type { Message } from '../../../pb/index.ts';
+import { ClientError } from '../../client/errors.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
 import { IdleTimer } from '../idle-timer.ts';
@@ -229,6 +230,7 @@ function tryDecode(decoder: StreamDecoder, chunk: Uint8Array): Message[] | PeerE
 
 /** Silence says nothing about the peer's process: it may be paused, or cut off. */
 function isTimeout(error: unknown): boolean {
+  if (error instanceof ClientError) return error.code === 'CLIENT_TIMEOUT';
   return error instanceof PeerError && error.code === 'PEER_UNREACHABLE';
 }
 

@@ -117,16 +117,23 @@ describe('the peer transport in a failover', () => {
     });
   }
 
-  it('PEER-I12: all streams have closed, and the redials time out -> the peer is not gone', async (t) => {
-    const { a, b, time } = await pair(t);
-    a.transport.updatePeer(B, [await sidecar(t, (socket) => socket.resume())]);
-    await b.stop();
-    await until('timeouts', () => {
-      time.advance(500);
-      return failedDials(a) > 2;
+  // The sidecar stays silent, so a TLS connection is never established.
+  for (const [scheme, phase] of [
+    ['http:', 'reading'],
+    ['https:', 'connecting'],
+  ] as const) {
+    it(`PEER-I12: all streams have closed, and the redials time out while ${phase} -> the peer is not gone`, async (t) => {
+      const { a, b, time } = await pair(t);
+      const url = await sidecar(t, (socket) => socket.resume());
+      a.transport.updatePeer(B, [url.replace('http:', scheme)]);
+      await b.stop();
+      await until('timeouts', () => {
+        time.advance(500);
+        return failedDials(a) > 2;
+      });
+      assert.deepEqual(a.events.gonePeers, []);
     });
-    assert.deepEqual(a.events.gonePeers, []);
-  });
+  }
 
   it('PEER-I12: a peer that cannot be dialled replaces its stream, or is removed -> it is not gone', async (t) => {
     const { a, b, time } = await pair(t);
