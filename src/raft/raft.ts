@@ -374,7 +374,7 @@ export class Raft {
     return this.#state.log.lastIndex;
   }
 
-  /** Whether the unapplied entries have reached `unappliedBytesMax`. Only a leader enforces that. */
+  /** Whether the unapplied entries have reached `unappliedBytesMax`. A follower's caller enforces that. */
   get isLogFull(): boolean {
     return this.#state.log.unappliedBytes >= this.#state.options.unappliedBytesMax;
   }

@@ -314,8 +314,9 @@ export class MemberNode {
     if (this.#isStopped) return;
     const { raft, clock, events } = this.#ports;
     for (const message of this.#received.splice(0)) {
-      if (this.#mustWait(message)) this.#received.push(message);
-      else raft.step(message);
+      if (!this.#mustWait(message)) raft.step(message);
+      // Empty appends are dropped: no window limits them, and each heartbeat brings a new one.
+      else if (message.entries.length > 0) this.#received.push(message);
     }
     events.stepped.emit();
     if (this.#reads.canStartRound) this.#reads.startRound(clock.monotonicMs());

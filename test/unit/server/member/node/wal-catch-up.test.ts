@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
 import { CompactionRequest, DeleteRangeRequest } from '../../../../../src/pb/index.ts';
+import { Raft } from '../../../../../src/raft/index.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../../../src/server/config/memory-plan.ts';
 import { WAL_READ_TIMEOUT_MS } from '../../../../../src/server/member/node/wal-catch-up.ts';
 import { SimDisks } from '../../../../sim/sim-disks.ts';
 import {
@@ -12,7 +14,7 @@ import {
   FROM_WAL,
   writeMany,
 } from '../../../../support/server/installs.ts';
-import type { MemberPair } from '../../../../support/server/member-pair.ts';
+import { MemberPair } from '../../../../support/server/member-pair.ts';
 import { patch } from '../../../../support/wal-fixture.ts';
 
 const WAL = '/data/member/wal';
@@ -94,6 +96,26 @@ describe('NODE-I36 catch-up from the WAL', () => {
       assert.equal(snapshots === 0, left > 0);
       if (left > 0) return assert.ok(opens > 6);
     }
+  });
+
+  it('a follower cannot apply -> it holds further entries, but no empty appends, and catches up later', async (t) => {
+    const shares = { ...MEMORY_PLAN_DEFAULT.shares, requestQueue: 20_000 };
+    const pair = await MemberPair.start(1, {
+      ...FROM_WAL,
+      memory: { ...MEMORY_PLAN_DEFAULT, shares },
+    });
+    const { raft } = pair.follower.member;
+    raft.resync.expect(pair.leader.identity.id);
+    await writeMany(pair, 60, { value: utf8Bytes('v'.repeat(1000)) });
+    // Each response to a heartbeat makes the leader send an empty append.
+    await pair.pass(30_000);
+    const held = pair.leader.member.raft.lastIndex - raft.lastIndex;
+    assert.ok(held > 30, `${held} entries`);
+    const { mock } = t.mock.method(Raft.prototype, 'step');
+    raft.resync.cancel();
+    await assertEqual(pair);
+    assert.ok(mock.callCount() < 3 * held, `${mock.callCount()} messages`);
+    assert.equal(pair.snapshotsSent, 0);
   });
 
   it('a read hangs -> writes continue, no other read starts, and a snapshot follows', async () => {
