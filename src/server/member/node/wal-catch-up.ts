@@ -106,7 +106,11 @@ export class WalCatchUp implements CompactedLog {
     if (log.lastIndex <= index) {
       const limits = { after: index, bytesMax: snapshotBytes(), shouldContinue };
       if (!(await log.scanTo(base, limits)))
-        return this.#unavailable(to, index, 'a snapshot is smaller');
+        return this.#unavailable(
+          to,
+          index,
+          shouldContinue() ? 'a snapshot is smaller' : 'this member no longer leads',
+        );
       if (log.term(index) === undefined)
         return this.#unavailable(to, index, 'this member has received a snapshot since');
     }
