@@ -11,6 +11,9 @@ import { HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
 /** Larger request headers get status 431, over both HTTP/1 and HTTP/2. */
 export const HTTP_HEADER_BYTES_MAX: number = HEADER_LIST_BYTES_MAX;
 
+/** How long a closing connection still reads an unfinished request, as in Go. */
+const LINGER_MS = 500;
+
 interface Options extends ServerOptions {
   /** Decides whether to accept an `Upgrade` request. Available since Node 22.21. */
   readonly shouldUpgradeCallback?: (request: IncomingMessage) => boolean;
@@ -30,5 +33,23 @@ export function httpServer(
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,
     ...(upgrades === undefined ? {} : { shouldUpgradeCallback: upgrades }),
   };
-  return createServer(options, onRequest);
+  return createServer(options, (request, response) => {
+    if (!response.shouldKeepAlive) lingerAtClose(request);
+    onRequest(request, response);
+  });
+}
+
+/**
+ * Node closes the socket right after a connection's last response. With unread input, the kernel
+ * then resets the connection, and a client that is still sending loses the response.
+ */
+function lingerAtClose(request: IncomingMessage): void {
+  const { socket } = request;
+  const close = (socket.destroySoon as (() => void) | undefined)?.bind(socket);
+  if (close === undefined) return;
+  socket.destroySoon = () => {
+    if (request.complete) return close();
+    socket.end();
+    setTimeout(close, LINGER_MS).unref();
+  };
 }
