@@ -122,6 +122,7 @@ groups:
           description: On {{ $labels.instance }}, the rule "{{ $labels.limit }}" rejects {{ $value | humanize }} requests per second.
       - alert: EtcdTsCertificateExpiring
         expr: etcd_ts_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 30m
         labels:
           severity: warning
         annotations:
