@@ -32,7 +32,8 @@ describe('containers', { skip: SKIP }, () => {
       const up = documented('README.md', /docker compose up[^`]*/);
       assert.doesNotMatch(await typed(`${up} --detach`, folder), /Pulling/);
       await healthy('a', 'b', 'c');
-      await typed(documented('docs/containers.md', /^etcdctl --endpoints.*/m), folder);
+      const statusCommand = documented('docs/containers.md', /^etcdctl --endpoints.*/m);
+      await typed([statusCommand, ...ETCDCTL_TIMEOUTS].join(' '), folder);
       const health = await outside(2379, 'endpoint', 'health', '--cluster', '-w', 'json');
       assert.equal(health.match(/"health":true/g)?.length, 3);
       assert.equal(await inside('a', 'put', 'one', '1'), 'OK\n');

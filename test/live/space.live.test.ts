@@ -123,7 +123,7 @@ async function walkThrough(
     const compacted = await untilSizes(
       client,
       `${kind} has compacted`,
-      ({ inUse }) => inUse < full.total / 4,
+      ({ total, inUse }) => inUse < full.total / 4 && (kind === 'etcd' || total <= full.total / 2),
     );
     // etcd keeps the freed pages, whereas etcd-ts deletes a file that has no live row.
     assert.equal(compacted.total > full.total / 2, kind === 'etcd', `total: ${compacted.total}`);

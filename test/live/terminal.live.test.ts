@@ -9,6 +9,7 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync }
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import {
+  ETCDCTL_TIMEOUTS,
   liveSkipReason,
   ownCommand,
   ROOT,
@@ -41,6 +42,8 @@ function open(t: TestContext, command: string) {
     cwd,
     env: { ...process.env, SHELL: '/bin/sh', TMPDIR: tmp, npm_config_update_notifier: 'false' },
   });
+  // A second Ctrl-C can be typed just after the command has exited.
+  child.stdin.on('error', () => undefined);
   let screen = '';
   child.stdout.on('data', (chunk: Buffer) => {
     screen += chunk.toString();
@@ -78,7 +81,7 @@ function open(t: TestContext, command: string) {
       await until('the end of all processes', () => processes().length === 0);
     },
     async etcdctl(line: string): Promise<string> {
-      const words = line.split(' ').slice(1);
+      const words = [...line.split(' ').slice(1), ...ETCDCTL_TIMEOUTS];
       const inside = ['-t', String(child.pid), '--net', realTool('etcdctl') ?? ''];
       const { code, stdout, stderr } = await run('nsenter', [...inside, ...words]);
       assert.equal(code, 0, stderr);
