@@ -24,6 +24,8 @@ const SLOW = [
   'server/member/crash',
   'server/member/failure',
   'server/member/install',
+  'server/member/node/ahead-of-wal',
+  'server/member/node/wal-catch-up',
   'server/net/tls/trusted-chain',
   'server/offline/check/damage',
   'server/snapshot/stage-snapshot',
