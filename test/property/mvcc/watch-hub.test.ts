@@ -14,6 +14,8 @@ const SEED = Number(process.env['SEED'] ?? 20261120);
 const KEYS = ['a', 'ab', 'b', 'c'];
 /** Capacity of each client's sink. The slow ones fill up; the last one never does. */
 const CAPACITIES = [1, 2, 5, Number.POSITIVE_INFINITY];
+/** The memory for backlogs: none, enough for a few responses, and enough for all. */
+const BACKLOG_BYTES = [0, 1500, Number.POSITIVE_INFINITY];
 
 type Step =
   | { readonly do: 'write'; readonly keys: readonly string[]; readonly isDelete: boolean }
@@ -51,6 +53,7 @@ interface Watched {
   readonly received: string[];
   isCreated: boolean;
   isCanceled: boolean;
+  isCancelRequested?: true;
   lastRevision: number;
 }
 
@@ -119,8 +122,14 @@ class Run {
     return this.#bench.store.currentRevision;
   }
 
-  async play(steps: readonly Step[], skips: boolean): Promise<void> {
+  /** A response from a backlog describes the store at an earlier time. */
+  #mayBeLate(c: number): boolean {
+    return this.#bench.backlogBytesMax > 0 && Number.isFinite(CAPACITIES[c]);
+  }
+
+  async play(steps: readonly Step[], skips: boolean, backlogBytesMax: number): Promise<void> {
     this.#bench.store.skips = skips;
+    this.#bench.backlogBytesMax = backlogBytesMax;
     for (const one of steps) {
       await this.#perform(one);
       this.#bench.hub.checkInvariants();
@@ -128,6 +137,7 @@ class Run {
     }
     await this.#settle();
     this.#clients.forEach((_, c) => this.#checkComplete(c));
+    assert.equal(this.#bench.responses.backlogs.bytes, 0);
   }
 
   async #perform(one: Step): Promise<void> {
@@ -222,12 +232,12 @@ class Run {
   }
 
   #cancel(c: number, nth: number): void {
-    const ids = [...(this.#watched[c]?.keys() ?? [])];
-    const id = ids[nth % ids.length];
-    if (id === undefined || this.#clients[c]?.cancel(BigInt(id)) !== true) return;
+    const open = [...(this.#watched[c]?.values() ?? [])].filter((one) => !one.isCancelRequested);
+    const watched = open[nth % open.length];
+    if (watched === undefined || this.#clients[c]?.cancel(BigInt(watched.id)) !== true) return;
+    watched.isCancelRequested = true;
     this.#receive(c);
-    assert.equal(this.#watched[c]?.get(id)?.isCanceled, true);
-    this.#watched[c]?.delete(id);
+    assert.ok(this.#mayBeLate(c) || this.#watched[c]?.has(watched.id) === false);
   }
 
   #receive(c: number): void {
@@ -242,16 +252,15 @@ class Run {
     assert.ok(watched !== undefined, 'a response names a watcher');
     assert.equal(watched.isCreated, response.created !== true, 'created comes first, and once');
     watched.isCreated = true;
-    if (response.compactRevision !== undefined) {
-      assert.equal(response.compactRevision, this.#bench.store.compactRevision);
-      assert.ok(watched.from < response.compactRevision, 'compaction cancels only the past');
-      const neverBehind =
-        CAPACITIES[c] === Number.POSITIVE_INFINITY && (watched.watch.ahead ?? 1) > 0;
-      assert.ok(!neverBehind || this.#wasReplaced, 'compaction cancels no synced watcher');
-    }
+    if (response.compactRevision !== undefined)
+      this.#checkCompacted(c, watched, response.compactRevision);
     const events = response.events ?? [];
     assert.ok(!watched.isCanceled || events.length === 0, 'no event after the cancellation');
     watched.isCanceled ||= response.canceled === true;
+    if (response.canceled === true && response.compactRevision === undefined) {
+      assert.ok(watched.isCancelRequested, 'only the client and a compaction cancel a watcher');
+      this.#watched[c]?.delete(watched.id);
+    }
     if (events.length === 0) return;
     const revisions = events.map((event) => Number(/@(\d+)/.exec(event)?.[1]));
     assert.ok(
@@ -262,6 +271,16 @@ class Run {
     watched.lastRevision = response.revision;
     watched.received.push(...events);
     this.#checkPrefix(watched);
+  }
+
+  #checkCompacted(c: number, watched: Watched, revision: number): void {
+    const { compactRevision } = this.#bench.store;
+    if (this.#mayBeLate(c)) assert.ok(revision <= compactRevision);
+    else assert.equal(revision, compactRevision);
+    assert.ok(watched.from < revision, 'compaction cancels only the past');
+    const neverBehind =
+      CAPACITIES[c] === Number.POSITIVE_INFINITY && (watched.watch.ahead ?? 1) > 0;
+    assert.ok(!neverBehind || this.#wasReplaced, 'compaction cancels no synced watcher');
   }
 
   /** Checks that a watcher has received a prefix of its expected events, each once and in order. */
@@ -288,9 +307,11 @@ class Run {
 
   /** A progress response says that nothing up to its revision is outstanding. */
   #checkProgress(c: number, response: ResponseText): void {
-    assert.deepEqual(response, { id: -1, revision: this.#revision });
+    const revision = this.#mayBeLate(c) ? response.revision : this.#revision;
+    assert.deepEqual(response, { id: -1, revision });
     for (const watched of this.#watched[c]?.values() ?? []) {
-      assert.equal(watched.received.length, this.#due(watched).length);
+      const due = this.#due(watched).filter((event) => event.revision <= revision);
+      if (watched.isCreated) assert.equal(watched.received.length, due.length);
     }
   }
 
@@ -301,14 +322,17 @@ class Run {
       await Promise.all(this.#passes.splice(0));
       for (const one of this.#clients) one.drained();
       await this.#bench.catchUp();
+      busy = this.#clients.some(
+        ({ stream, sink }) => stream.unsynced.size > 0 || sink.responses.length > 0,
+      );
       this.#clients.forEach((_, c) => this.#receive(c));
-      busy = this.#clients.some(({ stream }) => stream.unsynced.size > 0);
     }
   }
 
   #checkComplete(c: number): void {
     for (const watched of this.#watched[c]?.values() ?? []) {
       assert.equal(watched.isCreated, true);
+      assert.ok(!watched.isCancelRequested, 'a cancellation is missing');
       if (watched.isCanceled) continue;
       assert.equal(watched.received.length, this.#due(watched).length, 'an event is missing');
     }
@@ -319,7 +343,8 @@ describe('watch hub', () => {
   it('WATCH-I10 every watcher gets exactly its events, in order, each once', async () => {
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 120, size: 'max' }), async (steps) => {
-        for (const skips of [false, true]) await new Run().play(steps, skips);
+        for (const skips of [false, true])
+          for (const bytes of BACKLOG_BYTES) await new Run().play(steps, skips, bytes);
       }),
       { seed: SEED, numRuns: 300 },
     );
