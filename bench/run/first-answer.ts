@@ -16,15 +16,20 @@ export interface Startable {
 export async function firstAnswer<T>(
   process: Startable,
   ask: () => Promise<T>,
+  timeoutMs: number = START_MS_MAX,
 ): Promise<{ readonly answer: T; readonly ms: number }> {
   const startedAtMs = performance.now();
   process.spawn();
-  const answer = await untilAnswered(ask, TRY_MS);
+  const answer = await untilAnswered(ask, TRY_MS, timeoutMs);
   return { answer, ms: performance.now() - startedAtMs };
 }
 
 /** Repeats `ask` until a process that is starting responds. Throws BENCH_STALLED. */
-export async function untilAnswered<T>(ask: () => Promise<T>, intervalMs: number): Promise<T> {
+export async function untilAnswered<T>(
+  ask: () => Promise<T>,
+  intervalMs: number,
+  timeoutMs: number = START_MS_MAX,
+): Promise<T> {
   const startedAtMs = performance.now();
   for (;;) {
     try {
@@ -32,7 +37,7 @@ export async function untilAnswered<T>(ask: () => Promise<T>, intervalMs: number
     } catch (error) {
       // It does not listen yet, or not serve yet.
       if (!(error instanceof BenchError)) throw error;
-      if (performance.now() - startedAtMs > START_MS_MAX) {
+      if (performance.now() - startedAtMs > timeoutMs) {
         throw new BenchError('BENCH_STALLED', 'it does not serve', error);
       }
     }

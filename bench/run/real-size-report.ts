@@ -77,10 +77,13 @@ const ABSENT_ROWS: readonly Figure<AbsentMemberFigures>[] = [
   row('sent MB', 0, (all) => all.sentBytes / 1e6),
   row('back after, s', 2, (all) => all.backMs / 1000),
   row('peak RssAnon MiB', 0, (all) => mebibytes(all.peakBytes)),
-  row('under load: back after, s', 2, (all) => all.loadedBackMs / 1000),
-  row('under load: put p99 ms', 1, (all) => all.underLoad.p99Ms),
   row('rolling restart, s', 1, (all) => all.rollingMs / 1000),
   row('of which stops, s', 1, (all) => all.stopsMs / 1000),
+  row('under load: not back', 0, (all) => Number(all.loadedBackMs === undefined)),
+  row('under load: back after, s', 2, ({ loadedBackMs: ms }) =>
+    ms === undefined ? ms : ms / 1000,
+  ),
+  row('under load: put p99 ms', 1, (all) => all.underLoad.p99Ms),
 ];
 
 const RESTART_ROWS: readonly Figure<LargeMemberFigures | MemberMaintenanceFigures>[] = [

@@ -1,6 +1,7 @@
 /** Members of a filled cluster are away for a while, as for a reboot or an upgrade, and catch up. */
 import { setTimeout as pause } from 'node:timers/promises';
 import type { MemberProcess } from '../../test/support/processes.ts';
+import { BenchError } from '../bench-error.ts';
 import { revisionOf, withControl } from '../load/control-client.ts';
 import { type ObjectSet, objectPuts } from '../workloads/objects.ts';
 import { writePuts } from '../workloads/preload.ts';
@@ -23,8 +24,8 @@ export interface AbsentMemberFigures {
   readonly peakBytes: number;
   /** The puts of a steady load, while a follower returns from a second absence. */
   readonly underLoad: SeenFigures;
-  /** Above {@link LOAD_MS_MAX}, the follower came back only after the load had ended. */
-  readonly loadedBackMs: number;
+  /** Undefined if the follower was not back within {@link LOAD_MS_MAX}. */
+  readonly loadedBackMs: number | undefined;
   /** From the first SIGTERM until the last member is back. */
   readonly rollingMs: number;
   /** The part of that from each SIGTERM to the exit. */
@@ -37,7 +38,7 @@ export interface AbsentMemberResult {
   readonly servers: readonly ServerRounds<AbsentMemberFigures>[];
 }
 
-/** etcd 3.7.0 to 3.7.2 can stay behind for as long as the load lasts. */
+/** etcd 3.7.0 to 3.7.2 can stay behind under load, and even after it has ended. */
 const LOAD_MS_MAX = 30_000;
 const RECEIVED_BYTES = /^etcd_network_peer_received_bytes_total\{.*\} (\S+)/gm;
 
@@ -62,13 +63,13 @@ async function measure(
   const { missedPuts, perSecond, rollingPerSecond } = absenceOf(options);
   const leader = await cluster.leader();
   const follower = cluster.memberOtherThan(leader);
-  const beAway = async (): Promise<void> => {
-    await follower.kill();
-    await writePuts([cluster.endpointOf(leader)], objectPuts(objects), missedPuts, options);
+  const beAway = async (member: MemberProcess, other: MemberProcess): Promise<void> => {
+    await member.kill();
+    await writePuts([cluster.endpointOf(other)], objectPuts(objects), missedPuts, options);
     await pause(options.settleMs);
   };
-  const start = (member: MemberProcess) =>
-    firstAnswer(member, () => revisionOf([cluster.endpointOf(member)]));
+  const start = (member: MemberProcess, timeoutMs?: number) =>
+    firstAnswer(member, () => revisionOf([cluster.endpointOf(member)]), timeoutMs);
   const underLoad = (target: MemberProcess, rate: number, action: () => Promise<unknown>) => {
     const endpoints = [cluster.endpointOf(target)];
     const load = {
@@ -82,7 +83,7 @@ async function measure(
     );
   };
 
-  await beAway();
+  await beAway(follower, leader);
   cluster.memory.reset();
   const { ms: backMs } = await start(follower);
   const peakBytes = Math.max(...cluster.memory.read().map((memory) => memory.peakBytes));
@@ -91,14 +92,6 @@ async function measure(
     (sum, [, bytes]) => sum + Number(bytes),
     0,
   );
-
-  await beAway();
-  let returning!: ReturnType<typeof start>;
-  const seen = await underLoad(leader, perSecond, () => {
-    returning = start(follower);
-    return Promise.race([returning, pause(LOAD_MS_MAX, undefined, { ref: false })]);
-  });
-  const { ms: loadedBackMs } = await returning;
 
   let stopsMs = 0;
   const startedAtMs = performance.now();
@@ -112,6 +105,16 @@ async function measure(
   }
   const rollingMs = performance.now() - startedAtMs;
   await withControl(cluster.endpoints, (control) => control.hash());
+
+  // Last, since the follower may never come back.
+  const newLeader = await cluster.leader();
+  const absent = cluster.memberOtherThan(newLeader);
+  await beAway(absent, newLeader);
+  let loadedBackMs: number | undefined;
+  const seen = await underLoad(newLeader, perSecond, async () => {
+    loadedBackMs = (await start(absent, LOAD_MS_MAX).catch(unlessStalled))?.ms;
+  });
+  if (loadedBackMs !== undefined) await withControl(cluster.endpoints, (control) => control.hash());
   const missedBytes = missedPuts * objects.valueBytes;
   return {
     missedBytes,
@@ -123,4 +126,9 @@ async function measure(
     rollingMs,
     stopsMs,
   };
+}
+
+function unlessStalled(error: unknown): undefined {
+  if (error instanceof BenchError && error.code === 'BENCH_STALLED') return undefined;
+  throw error;
 }
