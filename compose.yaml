@@ -20,6 +20,7 @@ x-member: &member
       [ $$# = 0 ] || exec "$$@" # another command
       trap 'stopped=yes; kill $$!' TERM INT
       trap 'kill -HUP $$!' HUP
+      trap 'kill -QUIT $$!' QUIT
       etcd &
       while kill -0 $$! 2>/dev/null; do wait $$!; code=$$?; done
       [ "$$stopped$$code" = yes143 ] && exit 0 # a clean stop ends by raising SIGTERM again
