@@ -65,7 +65,7 @@ for endpoint in itertools.cycle(endpoints):
 `;
 
 export async function installEtcd3(folder: string): Promise<void> {
-  const flags = ['--no-audit', '--no-fund', '--prefer-offline'];
+  const flags = ['--no-audit', '--no-fund', '--prefer-offline', '--ignore-scripts'];
   const { code, stderr } = await run(
     'npm',
     ['install', '--prefix', folder, ...flags, 'etcd3@1.1.2'],
