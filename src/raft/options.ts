@@ -94,7 +94,7 @@ export interface CompactedLog {
   /**
    * Entries after `index` for the follower `to`, at most up to `base`, the last compacted entry.
    * Undefined if it must get a snapshot. After `loading`, call {@link Raft.resumeAppends} once the
-   * answer has changed.
+   * result has changed.
    */
   after(to: MemberId, index: LogIndex, base: EntryId): CompactedSpan | 'loading' | undefined;
   /** The highest index at which the log can match one that has `hint`; `hint.index` if unknown. */

@@ -29,8 +29,8 @@ import type { RecordedSeries } from './recorded-series.ts';
 
 /**
  * The names are on the wire. `facts` is the member's status, `series` its recorded metrics,
- * `origin` the author of a revision according to the audit log, `slow` its slow requests, and `hand-over` a leadership
- * transfer.
+ * `origin` the author of a revision according to the audit log, `slow` its slow requests, and
+ * `hand-over` a leadership transfer.
  */
 export type StatusRpc = 'facts' | 'series' | 'origin' | 'slow' | 'defragment' | 'hand-over';
 

@@ -5,7 +5,8 @@
 
 /**
  * The conditions that fail `/readyz`: `space` (NOSPACE is active), `state` (the state has or may
- * have diverged), `stall` (a disk hangs) and `redirect` (clients are sent elsewhere). With `state`, the member also rejects clients.
+ * have diverged), `stall` (a disk hangs) and `redirect` (clients are sent elsewhere). With `state`,
+ * the member also rejects clients.
  */
 export const UNREADY_CONDITIONS = ['space', 'state', 'stall', 'redirect'] as const;
 

@@ -81,7 +81,7 @@ export class WalCatchUp implements CompactedLog {
       return feeds === this.#feeds;
     };
     shouldContinue();
-    // A scan changes the log, so nothing may be answered from it meanwhile.
+    // A scan changes the log, so nothing may be served from it meanwhile.
     feeds.delete(to);
     this.#read({ to, index, base, log, shouldContinue })
       .catch((error: unknown) => this.#failed(to, index, error))

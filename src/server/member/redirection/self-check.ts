@@ -68,7 +68,7 @@ export class SelfCheck {
     this.#idlePingTicks = options.electionTicks;
     ports.events.readIndexConfirmed.on((index) => this.#confirmed(index));
     ports.events.roleChanged.on(({ leader }) => {
-      // Hearing from a leader does not show that messages reach it, so held writes wait for this.
+      // A leader's messages do not show that the other direction works, so held writes wait for this.
       if (leader !== NO_MEMBER && this.#unansweredTick !== undefined) ports.ping();
     });
   }
