@@ -34,7 +34,7 @@ const frames = new FrameBuffer();
 export interface StreamSink {
   /** Bytes that are buffered and not yet sent. */
   readonly writableLength: number;
-  /** Keeps `bytes`. Returns false if the caller should wait for `drain` before it writes more. */
+  /** Copies `bytes`. Returns false if the caller should wait for `drain` before it writes more. */
   write(bytes: Uint8Array): boolean;
   end(): unknown;
   destroy(): unknown;
@@ -146,7 +146,7 @@ export class StreamWriter {
     if (frames.length === 0) return;
     const bytes = frames.take();
     this.#peer.counters.sentBytes += bytes.length;
-    if (connection.sink.write(Buffer.from(bytes))) return;
+    if (connection.sink.write(bytes)) return;
     connection.blockedSinceMs ??= this.#context.clock.monotonicMs();
   }
 

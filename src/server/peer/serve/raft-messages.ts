@@ -8,6 +8,7 @@ import { PeerError } from '../peer-error.ts';
 import { announcesFailover, FAILOVER_HEADER } from '../wire/bound-proposals.ts';
 import { decodeAs } from '../wire/message-bytes.ts';
 import type { StreamKind } from '../wire/stream-codec.ts';
+import { bodyOf } from './chunked-body.ts';
 import type { PeerCall } from './peer-call.ts';
 import { closeAfterResponse, readWholeBody } from './request-body.ts';
 import { addSender, checkClusterCompatibility, headerValue, parseId } from './request-checks.ts';
@@ -89,7 +90,7 @@ export function serveStream(call: PeerCall): void {
     if (supportsFailover) response.setHeader(FAILOVER_HEADER, '1');
     response.writeHead(200);
     response.flushHeaders();
-    transport.attach(reader, parts[1] as StreamKind, response, supportsFailover);
+    transport.attach(reader, parts[1] as StreamKind, bodyOf(response), supportsFailover);
   }
 }
 
