@@ -28,6 +28,9 @@ export const UNDO_ACT: OperatorStep = {
   name: 'undo beside a writer',
   async run(context) {
     const { cluster, random } = context;
+    // Messages that an earlier act has delayed can still depose the leader, and fail the setup.
+    await cluster.pass(SETTLE_MS);
+    await recovered(cluster);
     const session = connect(context);
     const prefix = fromLatin1(`undo/${cluster.time.nowMs}/`);
     const keyOf = (name: string) => fromLatin1(latin1(prefix) + name);
