@@ -15,6 +15,8 @@ const KEYS_MAX = 60_000;
 const COMPACTIONS = 8;
 /** The share of the keys that is updated between two compactions. */
 const UPDATED_SHARE = 0.15;
+/** The quota must exceed etcd's peak by this much for it to admit a request there. */
+const REQUEST_BYTES = 1_100_000;
 
 /** Returns the largest `dbSize`. Rejects if a write fails. */
 async function peakSize(
@@ -22,7 +24,13 @@ async function peakSize(
   valueBytes: number,
   quota: number,
 ): Promise<number> {
-  const flags = [`--quota-backend-bytes=${quota}`, '--max-txn-ops=2000', '--unsafe-no-fsync'];
+  const flags = [
+    `--quota-backend-bytes=${quota}`,
+    // `dbSize` of etcd-ts includes the open batch, which in 100 ms can reach a tenth of this database.
+    '--backend-batch-interval=10ms',
+    '--max-txn-ops=2000',
+    '--unsafe-no-fsync',
+  ];
   const member = await MemberProcess.start({ kind, flags });
   const client = grpcClient(member.endpoint);
   const keys = Math.min(KEYS_MAX, Math.ceil(LIVE_BYTES / valueBytes));
@@ -59,8 +67,7 @@ describe('a steady load', { skip: liveSkipReason('etcd') }, () => {
   for (const valueBytes of VALUE_SIZES) {
     it(`values of ${valueBytes} bytes -> no NOSPACE and at most a tenth more than etcd's dbSize`, async (t) => {
       const etcd = await peakSize('etcd', valueBytes, -1);
-      // The smallest quota under which etcd is sure to admit a request at its peak.
-      const ours = await peakSize('etcd-ts', valueBytes, etcd + 1_100_000);
+      const ours = await peakSize('etcd-ts', valueBytes, etcd + REQUEST_BYTES);
       t.diagnostic(`etcd ${etcd}, etcd-ts ${ours}`);
       assert.ok(ours < 1.1 * etcd, `etcd ${etcd}, etcd-ts ${ours}`);
     });

@@ -71,23 +71,40 @@ export class GarbageCollector {
    * Adds one step to a commit, if there is garbage and the step cannot make the commit fail.
    *
    * etcd reuses freed pages before its file grows. To match that, an urgent step frees as much as
-   * the commit writes, even from a file with little garbage.
+   * the commit writes, even from several files with little garbage.
    */
   async addStep(updates: ChunkUpdates): Promise<void> {
-    const { files, space } = this.#ports;
+    const { directory, files, space } = this.#ports;
     const isUrgent = this.#isUrgent;
     // A compaction is in progress, and may yet remove the chunks that a step would move.
     if (updates.changed.size > 0 && !isUrgent) return;
-    const [file] = files.toDrain(isUrgent ? GARBAGE_SHARE_MIN : GARBAGE_SHARE);
-    if (file === undefined) return;
     // While an open read pins the garbage of earlier steps, another step would only use more space.
     if (files.isFreeing && !space.hasPlenty(0)) return;
-    const share = Math.max(GARBAGE_SHARE_MIN, files.garbageShare(file));
-    const neededBytes = isUrgent ? (updates.bytes * (1 - share)) / share : 0;
-    const stepBytes = Math.min(this.#stepBytes + neededBytes, STEPS_MAX * this.#stepBytes);
-    const step = await this.#nextStep(file, stepBytes, updates.bytes);
-    const numbers = step.filter((number) => !updates.changed.has(number));
-    if (numbers.length > 0) await this.#move(file, numbers, updates);
+    const numbers: number[] = [];
+    let [owedBytes, movedBytes] = [isUrgent ? updates.bytes : 0, 0];
+    let lastFile: number | undefined;
+    for (const file of files.toDrain(isUrgent ? GARBAGE_SHARE_MIN : GARBAGE_SHARE)) {
+      const share = Math.max(GARBAGE_SHARE_MIN, files.garbageShare(file));
+      const movedPerFreed = (1 - share) / share;
+      const stepBytes = Math.min(
+        this.#stepBytes + owedBytes * movedPerFreed,
+        STEPS_MAX * this.#stepBytes - movedBytes,
+      );
+      const step = await this.#nextStep(file, stepBytes, updates.bytes + movedBytes);
+      if (step.length === 0) break;
+      for (const number of step) {
+        if (updates.changed.has(number)) continue;
+        const { length } = directory.addressAt(number);
+        numbers.push(number);
+        movedBytes += length;
+        owedBytes -= length / movedPerFreed;
+        lastFile = file;
+      }
+      // Only the last file is truncated, so the step continues only after all chunks of a file.
+      if (owedBytes <= 0 || step.length < directory.lastChunksOf(file).length) break;
+    }
+    numbers.sort((a, b) => a - b);
+    if (lastFile !== undefined) await this.#move(lastFile, numbers, updates);
   }
 
   /**
@@ -165,7 +182,7 @@ export class GarbageCollector {
   }
 
   async #move(file: number, numbers: readonly number[], updates: ChunkUpdates): Promise<void> {
-    assert(updates.drainedFile === undefined, 'a commit drains one file');
+    assert(updates.drainedFile === undefined, 'a commit truncates one file');
     await updates.move(numbers);
     updates.drainedFile = file;
   }

@@ -1,11 +1,10 @@
 /** Tests what packing adds to the backend contract: row files, crash recovery, reclaiming space. */
 import assert from 'node:assert/strict';
 import { cpSync, readdirSync, statSync } from 'node:fs';
-import { appendFile, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { appendFile, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
-import { readU64Be, writeU64Be } from '../../../../../src/base/bytes.ts';
+import { readU64Be } from '../../../../../src/base/bytes.ts';
 import {
   BackendError,
   type BackendErrorCode,
@@ -16,57 +15,18 @@ import { BucketDigests } from '../../../../../src/server/backend/bucket-digests.
 import { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
 import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
-
-const VALUE_BYTES = 300;
+import {
+  keyOf,
+  numbersIn,
+  remove,
+  temporaryDirectory,
+  upTo,
+  VALUE_BYTES,
+  write,
+} from './numbered-rows.ts';
 
 function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
   return (error) => error instanceof BackendError && error.code === code;
-}
-
-async function temporaryDirectory(t: TestContext): Promise<string> {
-  const directory = await mkdtemp(join(tmpdir(), 'etcd-ts-packed-'));
-  t.after(() => rm(directory, { recursive: true, force: true }));
-  return directory;
-}
-
-function keyOf(number: number): Uint8Array {
-  const key = new Uint8Array(8);
-  writeU64Be(key, 0, number);
-  return key;
-}
-
-/** Writes the rows [from, to) in one batch. */
-async function write(backend: PackedBackend, from: number, to: number): Promise<void> {
-  const batch = backend.batch();
-  const value = new Uint8Array(VALUE_BYTES);
-  for (let number = from; number < to; number++) {
-    batch.put(Bucket.key, keyOf(number), value.fill(number));
-  }
-  await batch.commit();
-}
-
-async function remove(backend: PackedBackend, numbers: Iterable<number>): Promise<void> {
-  const batch = backend.batch();
-  for (const number of numbers) batch.remove(Bucket.key, keyOf(number));
-  await batch.commit();
-}
-
-async function numbersIn(backend: PackedBackend): Promise<number[]> {
-  const cursor = backend.scan({ bucket: Bucket.key });
-  const numbers: number[] = [];
-  for (let rows = await cursor.next(1000); rows.length > 0; rows = await cursor.next(1000)) {
-    for (const { key, value } of rows) {
-      const number = readU64Be(key, 0);
-      assert.deepEqual(value, new Uint8Array(VALUE_BYTES).fill(number));
-      numbers.push(number);
-    }
-  }
-  await cursor.close();
-  return numbers;
-}
-
-function upTo(count: number, isIn: (number: number) => boolean = () => true): number[] {
-  return Array.from({ length: count }, (_, number) => number).filter(isIn);
 }
 
 async function rowFiles(directory: string): Promise<string[]> {
@@ -193,7 +153,7 @@ describe('packed backend', () => {
     await backend.close();
   });
 
-  // A commit drains one file. Without a quota, each removed row also has its chunk of 8 KiB copied.
+  // Without a quota, each removed row also has its chunk of 8 KiB copied.
   for (const [quotaBytes, rowsPerCommit, sizeMax] of [
     [-1, 5, 1.5 * 3_200_000],
     [4_000_000, 40, 3_800_000],
@@ -240,6 +200,32 @@ describe('packed backend', () => {
       );
     });
   }
+
+  test('ROWS-I6: each commit writes more than one file has garbage -> the files stay within the quota', async (t) => {
+    const options = { unsafeNoFsync: true, rowFileBytes: 100_000, drainStepBytes: 100_000 };
+    const backend = await PackedBackend.open(await temporaryDirectory(t), 'create', options);
+    backend.setQuota({ bytes: 4_200_000 });
+    const random = new SeededRandom(1);
+    const live = upTo(10_000);
+    for (let from = 0; from < live.length; from += 200) await write(backend, from, from + 200);
+    for (let next = live.length, round = 0; round < 40; round++) {
+      const places = [...new Set(upTo(400).map(() => random.below(live.length)))];
+      await write(backend, next, next + places.length);
+      await remove(
+        backend,
+        places.map((at) => live[at] as number).sort((a, b) => a - b),
+      );
+      for (const at of places) live[at] = next++;
+      const bytes = live.length * VALUE_BYTES + backend.garbageBytes;
+      assert.ok(bytes < 4_200_000, `${bytes} bytes after ${round} rounds`);
+    }
+    assert.deepEqual(
+      await numbersIn(backend),
+      live.sort((a, b) => a - b),
+    );
+    backend.checkInvariants();
+    await backend.close();
+  });
 
   test('a view stays open near the quota -> urgent collection does not multiply the files', async (t) => {
     const directory = await temporaryDirectory(t);
