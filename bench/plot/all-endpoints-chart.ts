@@ -7,8 +7,8 @@ import type { PlotFile } from './series-charts.ts';
 
 const PANELS: readonly (readonly [string, (trial: AllEndpointsTrial) => number])[] = [
   ['failed calls', ({ failedPuts, failedGets }) => failedPuts + failedGets],
-  ['slowest success, s', ({ slowestCallMs }) => Math.round(slowestCallMs / 10) / 100],
-  ['slowest event, s', ({ slowestEventMs }) => Math.round(slowestEventMs / 10) / 100],
+  ['slowest success, s', ({ slowestCallMs }) => Math.round(slowestCallMs) / 1000],
+  ['slowest event, s', ({ slowestEventMs }) => Math.round(slowestEventMs) / 1000],
   ['lost leases', ({ lostLeases }) => lostLeases],
 ];
 const TITLE = 'A Go client with all endpoints, while one of three members fails';
