@@ -94,9 +94,10 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
             (question === 'report' ? rejoin?.report() : undefined) ?? Promise.reject(unusable())
           );
         if (transport?.clusterId !== cluster) throw unusable();
-        if (question === 'wait-ms') return String(services.recentWaitMs());
         const response =
-          backups?.serve(question, text) ?? (await selfHealing?.serve(question, text));
+          services.respond(question, text) ??
+          backups?.serve(question, text) ??
+          (await selfHealing?.serve(question, text));
         return response ?? Promise.reject(new RpcError('Unimplemented', 'it does not offer this'));
       });
   }

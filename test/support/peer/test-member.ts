@@ -22,7 +22,7 @@ export const NO_SERVICES: PeerServices = {
     timeToLive: unavailable,
     visitKeys: (keys, visit) => Promise.resolve([...keys].forEach(visit)),
   },
-  recentWaitMs: () => 0,
+  respond: (rpc) => (rpc === 'wait-ms' ? '0' : undefined),
   isStalled: () => false,
   downgradeEnabled: unavailable,
 };

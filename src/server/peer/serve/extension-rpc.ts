@@ -25,8 +25,9 @@ export async function serveExtensionRpc(call: PeerCall): Promise<void> {
   const body = await readWholeBody(call, REQUEST_BYTES_MAX);
   if (body === undefined) return;
   const name = path.slice(EXTENSION_PREFIX.length);
-  if (name === 'wait-ms') return sendText(response, 200, String(call.services.recentWaitMs()));
   try {
+    const text = await call.services.respond(name, Buffer.from(body).toString());
+    if (text !== undefined) return sendText(response, 200, text);
     const result = await call.handleExtensionRpc?.(name, body);
     if (result === undefined) sendText(response, 404, '404 page not found\n');
     else response.setHeader('Content-Type', 'application/octet-stream').end(result);

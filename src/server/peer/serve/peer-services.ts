@@ -8,6 +8,7 @@ import type { VersionView } from '../../http/responses.ts';
 import type { PeerHash } from '../../member/corruption/peer-hashes.ts';
 import { isFatal } from '../../member/fatal-errors.ts';
 import type { MemberView } from '../../member/member-view.ts';
+import type { ExtensionRpc } from '../../member/peers/call-peer.ts';
 import type { LeaderDone } from '../../member/peers/leader-requests.ts';
 
 export interface PeerServices {
@@ -15,8 +16,8 @@ export interface PeerServices {
   readonly membership: PeerMembership;
   readonly hashes: PeerHashes;
   readonly leases: PeerLeases;
-  /** Serves `wait-ms`, by which a stalled leader chooses its successor. */
-  readonly recentWaitMs: () => number;
+  /** Serves the `ExtensionRpc`s that need no flag. Undefined for any other request. */
+  readonly respond: (rpc: string, text: string) => string | Promise<string> | undefined;
   readonly isStalled: () => boolean;
   /**
    * Serves `/downgrade/enabled` after a linearizable read, and rejects if the read fails. A joining
@@ -88,7 +89,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
         promised((done) => leases.timeToLiveAsLeader(id, withKeys, done)),
       visitKeys: (keys, visit) => member.store.visitKeys(keys, visit),
     },
-    recentWaitMs: () => member.stalls.recentWaitMs,
+    respond: (rpc) => respond(member, rpc),
     isStalled: () => member.stalls.stall !== undefined,
     // Always false, after the read. With `true`, etcd 3.5 members could join only before the
     // cluster version is lowered, and would then exit while replaying the raft log
@@ -98,6 +99,15 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
         member.linearizable({ run: () => resolve(false), fail: reject });
       }),
   };
+}
+
+function respond(member: MemberView, rpc: string): ReturnType<PeerServices['respond']> {
+  switch (rpc as ExtensionRpc) {
+    case 'wait-ms':
+      return String(member.stalls.recentWaitMs);
+    default:
+      return undefined;
+  }
 }
 
 function promised<T>(request: (done: LeaderDone<T>) => void): Promise<T> {
