@@ -73,6 +73,7 @@ export class KeyIndex {
   #lastHash = 0;
   /** While true, the tree is empty, and keys are found only by the hash table. */
   #isLoading = false;
+  #liveDigest = 0;
 
   constructor(options: KeyIndexOptions = {}) {
     this.#slabs = new ByteSlabs({
@@ -86,6 +87,14 @@ export class KeyIndex {
   /** Keys whose newest revision is not a tombstone. */
   get liveKeys(): number {
     return this.#tree.liveKeys;
+  }
+
+  /**
+   * A 32-bit sum over the live keys and their mod revisions, which compactions and restarts do not
+   * change. Members of different versions compare it, so neither it nor `hashOf` may change.
+   */
+  get liveDigest(): number {
+    return this.#liveDigest >>> 0;
   }
 
   /** Number of keys in the index: live keys, and deleted keys that are not compacted yet. */
@@ -324,14 +333,21 @@ export class KeyIndex {
   checkInvariants(): void {
     this.#slabs.checkInvariants();
     this.#table.checkInvariants();
-    const count = { held: 0, live: 0, older: 0 };
+    const count = { held: 0, live: 0, older: 0, digest: 0 };
     this.#tree.checkInvariants((slot, live) => {
       count.held++;
       if (live) count.live++;
       count.older += this.#checkSlot(slot, live);
+      const page = this.#columns.page(slot);
+      count.digest += digestOf(
+        page.hash(rowOf(slot)),
+        this.modMain(slot),
+        page.modTag(rowOf(slot)),
+      );
     });
     assert(count.held === this.#columns.used, 'index: the tree holds each slot in use once');
     assert(count.live === this.liveKeys, 'index: live keys add up');
+    assert(count.digest >>> 0 === this.liveDigest, 'index: the digest adds up');
     assert(count.older === this.#history.used, 'index: every older revision belongs to a key');
   }
 
@@ -376,6 +392,7 @@ export class KeyIndex {
       this.#tree.insert(slot, !isTombstone(first.tag));
     }
     this.#table.add(slot, this.#lastHash);
+    this.#liveDigest = (this.#liveDigest + digestOf(this.#lastHash, first.main, first.tag)) | 0;
     this.#lastKey = undefined;
     return slot;
   }
@@ -391,6 +408,9 @@ export class KeyIndex {
     page.setOlder(row, this.#history.push(page.older(row), before, beforeTag));
     page.setModMain(row, main);
     page.setModTag(row, tag);
+    const hash = page.hash(row);
+    const change = digestOf(hash, main, tag) - digestOf(hash, before, beforeTag);
+    this.#liveDigest = (this.#liveDigest + change) | 0;
   }
 
   #remove(slot: Slot): void {
@@ -441,6 +461,13 @@ export class KeyIndex {
       this.#tree.separatorMoved(owner, from, to);
     }
   }
+}
+
+/** A key's share of {@link KeyIndex.liveDigest}. */
+function digestOf(keyHash: number, main: Revision, tag: RevisionTag): number {
+  if (isTombstone(tag)) return 0;
+  const mixed = Math.imul(keyHash ^ Math.imul(main, 0x9e3779b1), 0x85ebca6b);
+  return mixed ^ (mixed >>> 15);
 }
 
 function checkedTag(sub: number, tombstone: boolean): RevisionTag {

@@ -170,6 +170,11 @@ export class Store implements History {
     return this.#ports.index.liveKeys;
   }
 
+  /** See `KeyIndex.liveDigest`. */
+  get keyDigest(): number {
+    return this.#ports.index.liveDigest;
+  }
+
   /** Lowest revision that can be read; -1 before the first compaction. */
   get compactRevision(): Revision {
     return this.#revisions.compact;

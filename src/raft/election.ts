@@ -40,6 +40,7 @@ export function becomeFollower(state: RaftState, term: Term, leader: MemberId): 
   if (state.role.name !== 'follower' || leader !== NO_MEMBER)
     state.resetRandomizedElectionTimeout();
   state.role = { name: 'follower', leader };
+  if (leader !== NO_MEMBER) state.hasBlockedCandidate = false;
   if (isTransition) logTransition(state, 'became follower');
 }
 
@@ -111,10 +112,10 @@ function checkLeadership(state: RaftState, leader: LeaderRole): boolean {
 
 /**
  * Starts an election, with a pre-vote first if PreVote is enabled. Returns false, and does nothing,
- * if this member is not {@link promotable}.
+ * if this member is not {@link promotable}, or avoids leadership and is not needed.
  */
 export function campaign(state: RaftState): boolean {
-  if (!promotable(state)) return false;
+  if (!promotable(state) || (state.avoidsLeadership && !state.hasBlockedCandidate)) return false;
   logTransition(state, 'is starting a new election');
   if (state.options.preVote) startPreVote(state);
   else startElection(state, undefined);
@@ -135,7 +136,7 @@ export function forgetLeader(state: RaftState): boolean {
  * and its vote requests override the voters' leader lease (thesis §3.10).
  */
 export function handleTimeoutNow(state: RaftState): void {
-  if (!promotable(state)) return;
+  if (!promotable(state) || state.avoidsLeadership) return;
   logTransition(state, 'is starting a new election');
   startElection(state, CAMPAIGN_TRANSFER);
 }
@@ -257,6 +258,7 @@ function becomeLeader(state: RaftState): void {
     earlyReads: [],
   };
   state.role = leader;
+  state.hasBlockedCandidate = false;
   state.electionElapsedTicks = 0;
   state.heartbeatElapsedTicks = 0;
   logTransition(state, 'became leader');
@@ -297,7 +299,9 @@ export function handleVoteRequest(state: RaftState, request: Message): void {
     state.vote === to ||
     (state.vote === NO_MEMBER && state.leader === NO_MEMBER) ||
     (isPreVote && term > state.term);
-  const isGranted = canVote && state.log.isUpToDate({ index, term: logTerm });
+  const isUpToDate = state.log.isUpToDate({ index, term: logTerm });
+  if (!isUpToDate) state.hasBlockedCandidate = true;
+  const isGranted = canVote && isUpToDate;
   if (isGranted && !isPreVote) {
     state.vote = to;
     state.electionElapsedTicks = 0;

@@ -40,6 +40,10 @@ export class RaftState {
   /** Whether this member has forgotten the leader of `term`, even if it has followed it since. */
   hasForgottenLeader = false;
   hasWithdrawn = false;
+  /** See {@link Raft.avoidLeadership}. */
+  avoidsLeadership = false;
+  /** Whether it has rejected a candidate for a shorter log since it last knew a leader. */
+  hasBlockedCandidate = false;
   electionTimeoutTicks: number;
   messages: Message[] = [];
   messagesAfterPersist: Message[] = [];

@@ -118,6 +118,14 @@ export class Raft {
     return forgetLeader(this.#state);
   }
 
+  /**
+   * While set, this member accepts no leadership transfer, and campaigns only after it has rejected
+   * a candidate for a shorter log: it may then be the only member that can win.
+   */
+  avoidLeadership(avoids: boolean): void {
+    this.#state.avoidsLeadership = avoids;
+  }
+
   /** Whether it has granted a pre-vote to a lower ID in this term, since {@link forgetLeader}. */
   get hasWithdrawn(): boolean {
     return this.#state.hasWithdrawn;

@@ -45,6 +45,8 @@ const FAULTS: Record<string, Record<string, string>> = {
   EtcdTsBackupSnapshotOld: { etcd_ts_backup_snapshot_timestamp_seconds: '-10900+60x300' },
   EtcdTsBackupFailed: { etcd_ts_backup_failures_total: RISING },
   EtcdTsScrubFailed: { 'etcd_ts_scrub_passes_total,result="failed"': steady(1) },
+  EtcdTsMemberOutvoted: { etcd_ts_state_diverged: steady(1) },
+  EtcdTsMembersDiffer: { etcd_ts_state_differing_peers: steady(1) },
   EtcdTsMemberDiverged: { etcd_ts_state_repairing: steady(1) },
   EtcdTsMemberRepaired: { etcd_ts_state_repairs_total: RISING },
   EtcdTsMemberAbsent: { etcd_ts_member_absent_seconds: steady(400) },

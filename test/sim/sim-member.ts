@@ -56,6 +56,7 @@ export const OPTIONS_DEFAULT: MemberOptions = {
   priorityRequest: false,
   fastLeaseKeepAlive: true,
   redirectClients: true,
+  divergenceCheck: true,
   quotaBackendBytes: 2 * 1024 ** 3,
   backendBatchIntervalMs: 100,
   backendBatchLimit: 50,

@@ -2092,6 +2092,10 @@ export interface MemberFacts {
   rollbackSize: number;
   /** The certificates and CAs that have expired, or will within 30 days. */
   expiring: Certificate[];
+  /** The member's state differs from that of a quorum. */
+  isDiverged: boolean;
+  /** The members whose state differs from this member's. */
+  differing: bigint[];
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -2110,8 +2114,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'redirect_reason', name: 'redirectReason', number: 11, kind: 'string', presence: 'implicit' },
     { protoName: 'rollback_size', name: 'rollbackSize', number: 12, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'expiring', name: 'expiring', number: 13, kind: 'message', presence: 'repeated', message: () => Certificate },
+    { protoName: 'is_diverged', name: 'isDiverged', number: 14, kind: 'bool', presence: 'implicit' },
+    { protoName: 'differing', name: 'differing', number: 15, kind: 'uint64', presence: 'repeated' },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [] }),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [] }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -2127,10 +2133,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [] };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [] };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -2196,6 +2202,20 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         m.expiring.push(item);
         break;
       }
+      case 112: {
+        m.isDiverged = r.bool();
+        break;
+      }
+      case 120: {
+        m.differing.push(r.uint64());
+        break;
+      }
+      case 122: {
+        const outer = r.enter();
+        while (!r.done) m.differing.push(r.uint64());
+        r.leave(outer);
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -2203,6 +2223,18 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  if (m.differing.length !== 0) {
+    const mark = w.length;
+    for (let i = m.differing.length - 1; i >= 0; i--) {
+      w.uint64(m.differing[i] as bigint);
+    }
+    w.delimit(mark);
+    w.tag(122);
+  }
+  if (m.isDiverged) {
+    w.bool(m.isDiverged);
+    w.tag(112);
+  }
   for (let i = m.expiring.length - 1; i >= 0; i--) {
     const mark = w.length;
     writeCertificate(m.expiring[i] as Certificate, w);

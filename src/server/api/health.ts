@@ -16,22 +16,26 @@ const WHOLE_SERVER = '';
 
 /**
  * The client listeners open only when the member can serve. It is NOT_SERVING only while it
- * redirects and a peer has confirmed that it serves, so a load balancer always keeps some member.
+ * redirects and a peer has confirmed that it serves, or while a quorum has another state, so a load
+ * balancer always keeps some member.
  */
 export function healthService({
   redirection,
+  divergence,
   events,
-}: Pick<Member, 'redirection' | 'events'>): ServiceEntry[] {
+}: Pick<Member, 'redirection' | 'divergence' | 'events'>): ServiceEntry[] {
   const watches = new Set<ServerStreamCall>();
   let status: ServingStatus = ServingStatus.SERVING;
-  events.redirectionChanged.on(() => {
+  const update = (): void => {
     const previous = status;
     status =
-      redirection.cause?.verdict === 'confirmed'
+      redirection.cause?.verdict === 'confirmed' || divergence.isDiverged
         ? ServingStatus.NOT_SERVING
         : ServingStatus.SERVING;
     if (status !== previous) for (const call of watches) call.send(encodeStatus(status));
-  });
+  };
+  events.redirectionChanged.on(update);
+  events.servingChanged.on(update);
   const watch = (call: ServerStreamCall, bytes: Uint8Array): void => {
     const request = decoded(HealthCheckRequest, bytes, 'stream');
     if (request instanceof RpcError) return call.fail(request);

@@ -165,7 +165,10 @@ const TABLE: Record<MappedCode, Row> = {
     'etcdserver: cluster version not found during downgrade',
   ],
   API_DOWNGRADING: ['FailedPrecondition', 'etcdserver: cluster has a downgrade job in progress'],
-  API_REPAIRING: ['Unavailable', 'etcdserver: this member is repairing its state'],
+  API_REPAIRING: [
+    'Unavailable',
+    'etcdserver: this member is repairing its state, or has diverged and needs a repair',
+  ],
   API_RESERVED_KEYS: [
     'FailedPrecondition',
     'etcdserver: keys with the prefix _etcd-ts/v2/ are reserved for the v2 API',

@@ -138,6 +138,8 @@ export interface Config {
   readonly fastLeaseKeepAlive: boolean;
   /** A member that cannot serve sends its clients to other members. */
   readonly redirectClients: boolean;
+  /** Members compare summaries of their states, and one that differs from a quorum serves no keys. */
+  readonly divergenceCheck: boolean;
   /** Whether leases are still revoked while the apply backlog makes other requests fail. */
   readonly priorityRequest: boolean;
   /** How the remaining TTL of long leases is kept across leader changes; undefined if it is not. */
@@ -358,6 +360,7 @@ function limits(values: FlagValues) {
     maxTxnOps: values['max-txn-ops'],
     maxRequestBytes: values['max-request-bytes'],
     redirectClients: gateEnabled(values['feature-gates'], 'RedirectClients'),
+    divergenceCheck: gateEnabled(values['feature-gates'], 'DivergenceCheck'),
     fastLeaseKeepAlive: gateEnabled(values['feature-gates'], 'FastLeaseKeepAlive'),
     priorityRequest: gateEnabled(values['feature-gates'], 'PriorityRequest'),
     leaseCheckpoints: leaseCheckpoints(values['feature-gates']),

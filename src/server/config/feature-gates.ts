@@ -1,4 +1,4 @@
-/** etcd 3.6's feature gates, the implemented ones of 3.7, and `RedirectClients`: `--feature-gates=A=true,B=false`. */
+/** etcd 3.6's feature gates, the implemented ones of 3.7, and those of etcd-ts: `--feature-gates=A=true,B=false`. */
 import { ConfigError } from './errors.ts';
 import { quoted, readBoolean } from './go-values.ts';
 
@@ -11,6 +11,7 @@ interface GateSpec {
 
 const GATES = {
   CompactHashCheck: { stage: 'alpha', enabled: false, isBuilt: true },
+  DivergenceCheck: { stage: 'beta', enabled: true, isBuilt: true },
   FastLeaseKeepAlive: { stage: 'beta', enabled: true, isBuilt: true },
   InitialCorruptCheck: { stage: 'alpha', enabled: false, isBuilt: true },
   LeaseCheckpoint: { stage: 'alpha', enabled: false, isBuilt: true },

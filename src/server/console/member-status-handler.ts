@@ -84,7 +84,7 @@ export class MemberStatusHandler {
   }
 
   #facts(): MemberFacts {
-    const { size, quota, raft, store, clock, conditions } = this.#member;
+    const { size, quota, raft, store, clock, conditions, divergence } = this.#member;
     const counts = this.#ports.disk.wal.syncSeconds.cumulativeCounts();
     if (clock.monotonicMs() >= this.#syncs.sinceMs + DISK_PERIOD_MS) {
       this.#syncs = { older: this.#syncs.newer, newer: counts, sinceMs: clock.monotonicMs() };
@@ -99,6 +99,8 @@ export class MemberStatusHandler {
       syncP99Us: Math.round(1e6 * deltaQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),
       tasks: [...store.tasks, ...this.downloads],
       isRepairing: conditions.state !== undefined,
+      isDiverged: divergence.isDiverged,
+      differing: [...divergence.differing],
       redirectReason: this.#member.redirection.cause?.trouble ?? '',
       isBackupFailing: conditions.backup !== undefined,
       backupError: conditions.backup ?? '',

@@ -6,6 +6,8 @@ import type { PeerTransport } from '../../base/ports/peer-transport.ts';
 import type { Message } from '../../pb/index.ts';
 import { RAFT_DEFAULTS, type Raft } from '../../raft/index.ts';
 import { electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
+import { DivergenceCheck } from './divergence/divergence-check.ts';
+import { StateDoubts } from './divergence/state-doubts.ts';
 import type { HealthConditions } from './health-conditions.ts';
 import { Leases } from './leases/leases.ts';
 import type { MemberEvents } from './member-events.ts';
@@ -51,6 +53,8 @@ export interface MemberParts extends LogParts {
   readonly redirection: Redirection;
   readonly reconfiguration: Reconfiguration;
   readonly stalledLeader: StalledLeader;
+  readonly doubts: StateDoubts;
+  readonly divergence: DivergenceCheck;
 }
 
 export interface AssemblyPorts extends MemberPorts {
@@ -106,8 +110,18 @@ export function assembleMember(
   );
   const stalledLeader = new StalledLeader(options, { ...common, member: peers });
   const redirection = new Redirection(options, { ...common, selfCheck: parts.selfCheck });
+  const doubts = new StateDoubts(ports);
+  const divergence = new DivergenceCheck(options, {
+    ...common,
+    raft: engine,
+    state,
+    peers,
+    doubts,
+  });
   return {
     ...parts,
+    doubts,
+    divergence,
     walCatchUp: compacted,
     peers,
     leases,

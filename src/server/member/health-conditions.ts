@@ -10,8 +10,13 @@
  */
 export const UNREADY_CONDITIONS = ['space', 'state', 'stall', 'redirect'] as const;
 
-/** The others are warnings: an absent member, slow WAL fsyncs, a failing backup. */
-export type HealthCondition = (typeof UNREADY_CONDITIONS)[number] | 'members' | 'disk' | 'backup';
+/** The others are warnings: an absent member, slow WAL fsyncs, a failing backup, a peer that differs. */
+export type HealthCondition =
+  | (typeof UNREADY_CONDITIONS)[number]
+  | 'members'
+  | 'disk'
+  | 'backup'
+  | 'mismatch';
 
 /** For each active condition, its description for the operator. */
 export type HealthConditions = Partial<Record<HealthCondition, string | undefined>>;

@@ -40,6 +40,8 @@ export class MemberEvents {
   readonly versionSet: Signal<string | undefined> = new Signal();
   /** An installed snapshot has replaced the state. */
   readonly stateReplaced: Signal = new Signal();
+  /** The member has ceased (false) or resumed (true) to serve keys, since its state is in doubt. */
+  readonly servingChanged: Signal<boolean> = new Signal();
   /** The member has begun or ceased to redirect its clients, or does so for another cause. */
   readonly redirectionChanged: Signal = new Signal();
   /** Emitted at each tick while the member redirects its clients. */

@@ -50,6 +50,7 @@ type ConfiguredOptions = Pick<
   | 'maxRequestBytes'
   | 'priorityRequest'
   | 'redirectClients'
+  | 'divergenceCheck'
   | 'fastLeaseKeepAlive'
   | 'authTokenTtlMs'
   | 'quotaBackendBytes'

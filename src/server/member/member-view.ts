@@ -12,6 +12,7 @@ import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
+import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { HealthConditions } from './health-conditions.ts';
 import type { Leases } from './leases/leases.ts';
 import type { WaitingRead } from './node/reads.ts';
@@ -45,6 +46,7 @@ export interface MemberView {
   readonly meters: MemberMeters;
   readonly reconfiguration: Reconfiguration;
   readonly leases: Leases;
+  readonly divergence: Pick<DivergenceCheck, 'respond' | 'isDiverged' | 'differing'>;
   readonly redirection: Pick<Redirection, 'cause'>;
   readonly stalls: Pick<StallDetector, 'stall' | 'recentWaitMs'>;
   /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */

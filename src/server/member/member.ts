@@ -21,6 +21,8 @@ import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { closeStorage, type OpenedStorage } from '../storage/open-storage.ts';
 import { removePendingV2Rows } from '../storage/pending-v2-import.ts';
 import { assembleMember, type MemberParts } from './assemble-member.ts';
+import type { DivergenceCheck } from './divergence/divergence-check.ts';
+import type { StateDoubts } from './divergence/state-doubts.ts';
 import { isFatal } from './fatal-errors.ts';
 import type { HealthConditions } from './health-conditions.ts';
 import type { Leases } from './leases/leases.ts';
@@ -62,6 +64,8 @@ export class Member implements MemberView {
   readonly redirection: Redirection;
   readonly stalls: StallDetector;
   readonly stalledLeader: StalledLeader;
+  readonly doubts: StateDoubts;
+  readonly divergence: DivergenceCheck;
   readonly peers: MemberPeers;
   readonly removal: Removal;
   readonly quota: Quota;
@@ -71,6 +75,11 @@ export class Member implements MemberView {
   readonly conditions: HealthConditions = {};
   /** Listeners outside the member must not modify its state. */
   readonly events: MemberEvents = new MemberEvents();
+  /**
+   * Resolves when the cluster knows this member's name and URLs, and its state has been compared
+   * with the peers': from then on it may serve.
+   */
+  readonly published: Promise<void>;
   readonly #publisher: Publisher;
   readonly #parts: MemberParts;
   readonly #state: CurrentState;
@@ -153,6 +162,8 @@ export class Member implements MemberView {
     this.redirection = parts.redirection;
     this.stalls = parts.stalls;
     this.stalledLeader = parts.stalledLeader;
+    this.doubts = parts.doubts;
+    this.divergence = parts.divergence;
     this.peers = parts.peers;
     this.removal = parts.removal;
     this.quota = parts.quota;
@@ -170,6 +181,9 @@ export class Member implements MemberView {
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
     });
+    this.published = publisher.applied
+      .then(() => this.divergence.start(this.tasks.periodic))
+      .then(() => publisher.published);
   }
 
   // Getters, because installing a snapshot can replace the whole state in any turn.
@@ -208,11 +222,6 @@ export class Member implements MemberView {
   /** Opens snapshots to send to peers, and saves those received from peers. */
   get snapshots(): SnapshotExchange<Message> {
     return this.#state.snapshots.exchange;
-  }
-
-  /** Resolves when the cluster knows this member's name and URLs: from then on it may serve. */
-  get published(): Promise<void> {
-    return this.#publisher.published;
   }
 
   moveLeader(to: MemberId, done: TransferDone): void {

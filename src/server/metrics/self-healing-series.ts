@@ -51,7 +51,7 @@ export function selfHealingSeries({
     ),
     gauge(
       'etcd_ts_state_repairing',
-      '1 while this member rejects clients because its KV hash differs from that of other members, otherwise 0.',
+      '1 while this member rejects clients because its state differs from that of other members, otherwise 0.',
       () => repair && Number(repair.isRepairing),
     ),
     counter(

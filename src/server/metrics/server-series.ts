@@ -24,7 +24,7 @@ import {
 /** The parts of a member that these series read. */
 export type ServerFacts = Pick<
   Member,
-  'raft' | 'cluster' | 'alarms' | 'quota' | 'meters' | 'writes' | 'redirection'
+  'raft' | 'cluster' | 'alarms' | 'quota' | 'meters' | 'writes' | 'redirection' | 'divergence'
 >;
 
 export function serverSeries(member: ServerFacts): SeriesGroup {
@@ -34,6 +34,7 @@ export function serverSeries(member: ServerFacts): SeriesGroup {
       ...identitySeries(member),
       ...leaderSeries(member),
       ...redirectionSeries(member),
+      ...divergenceSeries(member),
       ...promotionSeries(member),
       ...proposalSeries(member),
       gauge(
@@ -141,6 +142,21 @@ function redirectionSeries({ redirection }: ServerFacts): NumberSeries[] {
       'etcd_ts_redirected_calls_total',
       'Total number of calls and streams that were sent to other members.',
       () => redirection.redirectedCalls,
+    ),
+  ];
+}
+
+function divergenceSeries({ divergence }: ServerFacts): NumberSeries[] {
+  return [
+    gauge(
+      'etcd_ts_state_diverged',
+      '1 while this member rejects clients because its state differs from that of a quorum, otherwise 0.',
+      () => Number(divergence.isDiverged),
+    ),
+    gauge(
+      'etcd_ts_state_differing_peers',
+      "The number of other members whose state differed from this member's when it was last compared.",
+      () => divergence.differing.size,
     ),
   ];
 }

@@ -17,7 +17,7 @@ import type { CallPeer } from '../member/peers/call-peer.ts';
 import { sleep } from '../member/tasks/async-calls.ts';
 import { type ReportOutcome, requestReport } from './member-report.ts';
 import type { Provenance } from './provenance.ts';
-import { type Ballot, countBallots, type Tally } from './repair-decision.ts';
+import { type Ballot, countBallots, type OwnBallot, type Tally } from './repair-decision.ts';
 
 /**
  * A peer may apply an entry shortly after this member. One that has not reached the revision is
@@ -36,7 +36,7 @@ export interface HashVotePorts {
 }
 
 /** The local side of a comparison. `appliedIndex` must match the store's current revision. */
-export interface ComparedState {
+export interface ComparedState extends Pick<OwnBallot, 'outvotedBy' | 'ownRevision'> {
   readonly store: Store;
   readonly cluster: Cluster;
   readonly appliedIndex: LogIndex;
@@ -61,7 +61,7 @@ type AskHashes = (peers: readonly { id: MemberId }[], at: Revision) => ReturnTyp
  * has overtaken the revision. An unreachable peer is no error: it just counts for neither side.
  */
 export async function holdHashVote(
-  { store, cluster, appliedIndex, clock }: ComparedState,
+  { store, cluster, appliedIndex, clock, outvotedBy = [], ownRevision }: ComparedState,
   ports: HashVotePorts,
   peers: readonly ClusterMember[] = cluster.members,
 ): Promise<HashVote | undefined> {
@@ -95,7 +95,9 @@ export async function holdHashVote(
   const ballots = await Promise.all(
     replies.map(async (reply): Promise<Ballot> => {
       const { id, hash } = reply;
-      const report = await fetchReport(reply, cluster, ports);
+      // Do not wait for a second timeout from a peer whose hash request has failed.
+      const isReachable = hash !== undefined || isBehind(reply) || outvotedBy.includes(id);
+      const report = await fetchReport(isReachable ? cluster.member(id) : undefined, ports);
       if (report === 'stranger') return { id, hash: undefined, report };
       // A KV hash depends on the compact revision, so hashes are comparable only if that is equal.
       if (hash?.compactRevision === hashed.compactRevision) return { id, hash: hash.hash, report };
@@ -122,6 +124,8 @@ export async function holdHashVote(
     isCopy: copyIndex > 0,
     appliedIndex,
     revision,
+    outvotedBy,
+    ownRevision,
   };
   const voters = members.filter(({ isLearner }) => !isLearner).map((voter) => voter.id);
   const hashes = new Map<MemberId, number>();
@@ -159,14 +163,10 @@ async function compareAt(
  * could count as independent evidence.
  */
 async function fetchReport(
-  reply: PeerReply,
-  cluster: Cluster,
+  peer: ClusterMember | undefined,
   { callPeer }: HashVotePorts,
 ): Promise<ReportOutcome> {
-  const peer = cluster.member(reply.id);
-  // Do not wait for a second timeout from a peer whose hash request has failed.
-  if (peer === undefined || (reply.hash === undefined && !isBehind(reply))) return 'silent';
-  return requestReport(callPeer, peer);
+  return peer === undefined ? 'silent' : requestReport(callPeer, peer);
 }
 
 /** Whether the peer responded that it has not reached the requested revision. */

@@ -8,7 +8,7 @@
  * counts as having an independent state.
  */
 
-import type { LogIndex } from '../../base/ids.ts';
+import type { LogIndex, Revision } from '../../base/ids.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { SnapshotExchange } from '../../base/ports/peer-transport.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
@@ -56,6 +56,11 @@ export class Provenance {
    * `StateRepair` sets it, so without auto-repair every snapshot is admitted.
    */
   admitSnapshot: () => Promise<void> = () => Promise.resolve();
+  /**
+   * The revision at which the member started, if a majority of the voters had reached it then. Not
+   * saved. A member that was restored alone replays the log on top of it, and so gets ahead.
+   */
+  coveredRevision: Revision | undefined;
   readonly #files: FileSystem;
   readonly #directory: string;
   readonly #writes = new SerialQueue();

@@ -10,7 +10,7 @@
  * Learners are compared, but never counted. A voter that does not respond counts for neither side,
  * and does not lower the majority.
  */
-import type { MemberId } from '../../base/ids.ts';
+import type { MemberId, Revision } from '../../base/ids.ts';
 import type { MemberReport, ReportOutcome } from './member-report.ts';
 
 /** One peer's responses in a KV hash comparison. */
@@ -37,6 +37,13 @@ export interface OwnBallot extends Pick<MemberReport, 'isCopy' | 'appliedIndex' 
   readonly isComparable: boolean;
   /** An earlier comparison found a mismatch that involves this member and is still unresolved. */
   readonly isSuspect: boolean;
+  /**
+   * The quorum whose summary differed from this member's at the same applied index. That proves a
+   * difference where hashes cannot, since no revision and compact revision are common to both.
+   */
+  readonly outvotedBy?: readonly MemberId[];
+  /** If set, all later revisions come from the leader's entries, and no client has seen them. */
+  readonly ownRevision?: Revision | undefined;
 }
 
 /**
@@ -90,7 +97,11 @@ export function countBallots(
     .filter((one) => differing.includes(one) || (own.isSuspect && one.hash !== own.hash))
     .filter((one) => mayReplace(own, one));
   const donors = sources
-    .map(({ hash }) => sources.filter((other) => other.hash === hash))
+    .map(({ hash }) =>
+      sources.filter(
+        (other) => other.hash === hash && (hash !== undefined || outvotes(other, own)),
+      ),
+    )
     .find((same) =>
       prevails(idsOf(same), idsOf(same.filter(({ report }) => isIndependent(report)))),
     );
@@ -122,8 +133,9 @@ function isIndependent(report: ReportOutcome): boolean {
  * revisions that contradict the applied indexes. Applying is deterministic, so a member that has
  * applied at least as many entries cannot have a lower revision.
  */
-function differs(own: OwnBallot, { hash, report, isPrefix }: Ballot): boolean {
-  if (isPrefix === false) return true;
+function differs(own: OwnBallot, ballot: Ballot): boolean {
+  const { hash, report, isPrefix } = ballot;
+  if (isPrefix === false || outvotes(ballot, own)) return true;
   if (own.isComparable && hash !== undefined && hash !== own.hash) return true;
   if (typeof report !== 'object') return false;
   return (
@@ -136,9 +148,13 @@ function differs(own: OwnBallot, { hash, report, isPrefix }: Ballot): boolean {
  * Whether the peer's state may replace this member's: it has at least the same applied index and
  * revision. Any other state could lack writes that this member has acknowledged.
  */
-function mayReplace(own: OwnBallot, { hash, report }: Ballot): boolean {
-  if (hash === undefined || typeof report !== 'object') return false;
-  return report.appliedIndex >= own.appliedIndex && report.revision >= own.revision;
+function mayReplace(own: OwnBallot, { report }: Ballot): boolean {
+  if (typeof report !== 'object' || report.appliedIndex < own.appliedIndex) return false;
+  return report.revision >= (own.ownRevision ?? own.revision);
+}
+
+function outvotes({ id }: Ballot, own: OwnBallot): boolean {
+  return own.outvotedBy?.includes(id) === true;
 }
 
 function idsOf(ballots: readonly Ballot[]): MemberId[] {

@@ -48,6 +48,13 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
     );
   }
   if (members.length === 0 || !ports.comparesHashes) return false;
+  const { currentRevision } = state.store;
+  const covering = peers.filter(({ isLearner }, at) => {
+    const report = reports[at];
+    return !isLearner && typeof report === 'object' && report.revision >= currentRevision;
+  });
+  if (2 * covering.length > members.filter(({ isLearner }) => !isLearner).length)
+    provenance.coveredRevision = currentRevision;
   // Skip the peers that did not respond, so that startup does not wait for a second timeout.
   const reachable = peers.filter((_, at) => reports[at] !== 'silent');
   if (reachable.length === 0) return false;

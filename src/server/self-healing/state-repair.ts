@@ -39,13 +39,11 @@ const TIE_GRACE_MS = 2000;
 export interface StateRepairPorts extends TaskPorts, HashVotePorts {
   /** Writes the state to a new file and syncs it; resolves to the file's path. */
   readonly putAside: (state: StateSnapshot) => Promise<string>;
-  /** Called when the member stops serving clients, and when it resumes. */
-  readonly onServing: (serves: boolean) => void;
 }
 
 /**
  * Compares at the start, at the configured interval, when a CORRUPT alarm is raised, and after a
- * snapshot is installed. Owns the health condition `state`, and serves the peer request
+ * snapshot is installed, or the divergence check has outvoted the member. Serves the peer request
  * `send-state`.
  */
 export class StateRepair implements PeriodicTask {
@@ -75,7 +73,7 @@ export class StateRepair implements PeriodicTask {
   /** When the next comparison is due; -Infinity for at once. */
   #dueMs = -Infinity;
   #retryMs = RETRY_MS;
-  /** The number of CORRUPT alarms at the previous run, to notice a new one. */
+  /** CORRUPT alarms at the previous run, plus one if the member had diverged, to notice a new one. */
   #alarms = 0;
 
   constructor(intervalMs: number, ports: StateRepairPorts) {
@@ -89,6 +87,9 @@ export class StateRepair implements PeriodicTask {
       this.#saving = undefined;
       this.#dueMs = -Infinity;
       member.raft.resync.cancel();
+    });
+    member.events.servingChanged.on(() => {
+      this.#retryMs = RETRY_MS;
     });
     provenance.admitSnapshot = () => this.#admitSnapshot();
     this.#updateServing();
@@ -106,9 +107,10 @@ export class StateRepair implements PeriodicTask {
 
   async run(): Promise<void> {
     const { member, provenance } = this.#ports;
-    const { length } = member.alarms.list(AlarmType.CORRUPT);
-    if (length > this.#alarms) this.#dueMs = -Infinity;
-    this.#alarms = length;
+    const alarms =
+      member.alarms.list(AlarmType.CORRUPT).length + Number(member.divergence.isDiverged);
+    if (alarms > this.#alarms) this.#dueMs = -Infinity;
+    this.#alarms = alarms;
     // The state is about to be replaced, so there is no point in comparing it.
     if (member.raft.resync.hasArrived) return;
     await this.#compareIfDue();
@@ -156,9 +158,16 @@ export class StateRepair implements PeriodicTask {
    * snapshot replaced the backend meanwhile.
    */
   async #vote(): Promise<HashVote | undefined> {
-    const { member } = this.#ports;
-    const { store, cluster, clock, raft } = member;
-    const state = { store, cluster, clock, appliedIndex: raft.appliedIndex };
+    const { member, provenance } = this.#ports;
+    const { store, cluster, clock, raft, divergence } = member;
+    const state = {
+      store,
+      cluster,
+      clock,
+      appliedIndex: raft.appliedIndex,
+      outvotedBy: divergence.outvotedBy,
+      ownRevision: divergence.hasNeverServed ? provenance.coveredRevision : undefined,
+    };
     const vote = await holdHashVote(state, this.#ports);
     return store === member.store ? vote : undefined;
   }
@@ -272,7 +281,8 @@ export class StateRepair implements PeriodicTask {
     this.#updateServing();
     // CORRUPT stops writes on the whole cluster. An outvoted member or a learner does not raise it:
     // its state casts no doubt on the other voters.
-    if (!isLasting || isOutvoted || member.cluster.isLearner) return;
+    if (!isLasting || isOutvoted || member.divergence.isDiverged || member.cluster.isLearner)
+      return;
     if (member.alarms.has(member.raft.id, AlarmType.CORRUPT)) return;
     this.#proposeAlarm(AlarmAction.ACTIVATE, member.raft.id, () =>
       logger.error(
@@ -376,22 +386,13 @@ export class StateRepair implements PeriodicTask {
     }
   }
 
-  /**
-   * Derives the health condition `state` from the provenance record, and announces a change. While
-   * the condition is set, the member rejects clients and is not ready.
-   */
+  /** Makes the member reject clients while the provenance record has an unresolved mismatch. */
   #updateServing(): void {
-    const { member, provenance, onServing } = this.#ports;
+    const { member, provenance } = this.#ports;
     const { isOutvoted, dissenters } = provenance.record;
-    const served = !this.isRepairing;
-    const serves = !isOutvoted && dissenters.length === 0;
     const reason = isOutvoted
       ? 'this member has diverged from the majority, and its backend is being replaced'
       : `this member's KV hash differs from that of ${dissenters.join(', ')}, and there is no majority to repair from`;
-    member.conditions.state = serves ? undefined : reason;
-    if (serves === served) return;
-    member.shared.changed();
-    this.#retryMs = RETRY_MS;
-    onServing(serves);
+    member.doubts.set('hash', isOutvoted || dissenters.length > 0 ? reason : undefined);
   }
 }

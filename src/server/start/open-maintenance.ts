@@ -5,14 +5,10 @@ import { readRestoredFrom } from '../backup-stores/restored-from.ts';
 import type { Config } from '../config/config.ts';
 import { quarantineState } from '../platform/quarantine.ts';
 import { realRandom, realScheduler } from '../platform/real-ports.ts';
-import { SelfHealing, type SelfHealingPorts } from '../self-healing/self-healing.ts';
+import { SelfHealing } from '../self-healing/self-healing.ts';
 import type { ServingParts } from './serving-parts.ts';
 
-export function openSelfHealing(
-  config: Config,
-  parts: ServingParts,
-  onServing: SelfHealingPorts['onServing'],
-): SelfHealing {
+export function openSelfHealing(config: Config, parts: ServingParts): SelfHealing {
   const { member, transport, extensionRpc, disk, askPeers, logger } = parts;
   return new SelfHealing(config.selfHealing, {
     ...parts.origin,
@@ -24,7 +20,6 @@ export function openSelfHealing(
     scheduler: realScheduler,
     logger: logger.named('care'),
     putAside: (state) => quarantineState(config, state),
-    onServing,
   });
 }
 

@@ -32,10 +32,11 @@ export class Serving implements Reloadable {
     this.#parts = parts;
     this.services = new ClientServices(settings, parts);
     this.#v2 = new V2Service(config, parts, this.services.passwords);
-    this.selfHealing = openSelfHealing(config, parts, (serves) => {
+    parts.member.events.servingChanged.on((serves) => {
       this.services.calls.abortWhere(() => !serves, failureOf('API_REPAIRING'));
       this.#v2.setServing(serves);
     });
+    this.selfHealing = openSelfHealing(config, parts);
     this.backups = openBackups(config, parts, this.selfHealing);
     const { services, selfHealing, backups } = this;
     const opened = { ...parts, services, selfHealing, backups, v2: this.#v2 };

@@ -312,6 +312,7 @@ export class SimMachine {
         return member.cluster.storageVersion;
       },
     });
+    member.events.servingChanged.on(() => process.calls.endAll());
     this.#openSelfHealing(process, questions, origin);
     await this.#serve(process, [...older, ...storage.entries]);
   }
@@ -353,11 +354,7 @@ export class SimMachine {
     return { inspect, guard };
   }
 
-  #openSelfHealing(
-    { member, log, calls }: MemberProcess,
-    questions: PeerRpc,
-    origin: Origin,
-  ): void {
+  #openSelfHealing({ member, log }: MemberProcess, questions: PeerRpc, origin: Origin): void {
     const { selfHealing, host } = this.#ports;
     if (selfHealing === undefined) return;
     const logger = this.#logger();
@@ -373,7 +370,6 @@ export class SimMachine {
       random: this.#ports.random.fork(),
       restoredFrom: () => undefined,
       putAside: () => Promise.resolve(`wrong-state.${++this.statesKept}.db`),
-      onServing: () => calls.endAll(),
     };
     host.selfHealing = new SelfHealing(selfHealing.config, ports);
     host.backups = new Backups(selfHealing.backup, ports, host.selfHealing.repair);

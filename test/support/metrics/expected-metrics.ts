@@ -158,6 +158,8 @@ export const OWN: Readonly<Record<string, SeriesShape>> = {
   etcd_ts_memory_spooled_bytes: ['gauge'],
   etcd_ts_memory_used_bytes: ['gauge', 'consumer'],
   etcd_ts_redirected_calls_total: ['counter'],
+  etcd_ts_state_diverged: ['gauge'],
+  etcd_ts_state_differing_peers: ['gauge'],
   etcd_ts_redirecting: ['gauge', 'reason'],
   etcd_ts_rollback_db_size_bytes: ['gauge'],
   etcd_ts_scrub_passes_total: ['counter', 'result'],

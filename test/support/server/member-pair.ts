@@ -50,6 +50,7 @@ const OPTIONS: Omit<MemberOptions, 'attributes'> = {
   priorityRequest: false,
   fastLeaseKeepAlive: true,
   redirectClients: true,
+  divergenceCheck: true,
   maxRequestBytes: 1_572_864,
   quotaBackendBytes: 2 * 1024 ** 3,
   backendBatchIntervalMs: 100,

@@ -49,6 +49,22 @@ groups:
         annotations:
           summary: The scrub found corrupt or unreadable data.
           description: Member {{ $labels.instance }} will exit when it needs that data. Check its disk and replace it.
+      - alert: EtcdTsMemberOutvoted
+        expr: etcd_ts_state_diverged == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: A member rejects clients because its data differs from that of a quorum.
+          description: Keep a copy of the data directory of {{ $labels.instance }}, and replace the member.
+      - alert: EtcdTsMembersDiffer
+        expr: etcd_ts_state_differing_peers > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: Members have different data.
+          description: The data of {{ $labels.instance }} differs from that of {{ $value }} other members. Its log has the details.
       - alert: EtcdTsMemberDiverged
         expr: etcd_ts_state_repairing == 1
         for: 5m

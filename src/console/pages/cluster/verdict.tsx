@@ -77,6 +77,24 @@ function alarmFindings(cluster: ClusterFacts): (Finding | false)[] {
   ];
 }
 
+/** A diverged member explains why the others differ from it. */
+function stateFindings({ members }: ClusterFacts): (Finding | false)[] {
+  const diverged = members.filter(({ facts }) => facts?.isDiverged === true);
+  const isUnexplained = (id: bigint): boolean => !diverged.some((member) => member.id === id);
+  const disputing = members.filter(
+    ({ id, facts }) => isUnexplained(id) && facts?.differing.some(isUnexplained) === true,
+  );
+  return [
+    ...diverged.map(
+      (member): Finding => ({ severity: 'bad', words: t.findings.diverged(nameOf(member)) }),
+    ),
+    disputing.length > 0 && {
+      severity: 'bad',
+      words: t.findings.differing(disputing.map(nameOf).sort().join(', ')),
+    },
+  ];
+}
+
 function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding | false)[] {
   const name = nameOf(member);
   const warn = (words: readonly string[], remedy: Finding['remedy'] = false): Finding => ({
@@ -115,7 +133,7 @@ function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding
       size / quota <= NEARLY_FULL &&
       rollbackShare > NEARLY_FULL &&
       warn(t.findings.nearlyFullOnEtcd(name, rollbackShare), reclaim()),
-    isRepairing && warn(t.findings.repairing(name)),
+    isRepairing && !member.facts.isDiverged && warn(t.findings.repairing(name)),
     redirectReason !== '' && warn(t.findings.redirecting(name, redirectReason)),
     isBackupFailing && warn([...t.findings.noBackup(name), backupError]),
     behind,
@@ -140,6 +158,7 @@ export function Verdict({ cluster, isCurrent }: { cluster: ClusterFacts; isCurre
   const findings = [
     availability(cluster),
     ...alarmFindings(cluster),
+    ...stateFindings(cluster),
     ...cluster.members.flatMap((member) => memberFindings(member, cluster)),
   ]
     .filter((finding) => finding !== false)

@@ -74,6 +74,14 @@ export const cluster = {
       { disk: 'Its disk does not keep up.', lagging: 'It lags behind the leader.' }[reason] ??
         'It is cut off from the leader or the quorum.',
     ],
+    diverged: (name: string) => [
+      `The data of ${name} differs from that of a quorum`,
+      'It rejects clients. Unless automatic repair is on, keep a copy of its data directory, and replace the member.',
+    ],
+    differing: (names: string) => [
+      `Members have different data: ${names}`,
+      'They all keep serving, so clients may get different results. Start any member that is down, and see the manual on divergence.',
+    ],
     repairing: (name: string) => [
       `${name} is repairing diverged data`,
       'It rejects clients until the repair is complete.',

@@ -5,6 +5,7 @@ export type ExtensionRpc =
   | 'sync-ms'
   | 'wait-ms'
   | 'archived'
+  | 'summary'
   | 'send-state'
   | 'join'
   | 'rejoin'

@@ -7,7 +7,7 @@ import { type Message, MessageType } from '../../../pb/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
-import { type ServerError, serverStopped } from '../../cluster/server-error.ts';
+import { ServerError, serverStopped } from '../../cluster/server-error.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { PeerCallbacks } from '../member-options.ts';
 import { guarded } from '../node/guarded.ts';
@@ -34,6 +34,8 @@ export interface MemberPeersPorts {
 }
 
 export class MemberPeers {
+  /** The peers that last reported a diverged state. They ignore a leadership transfer. */
+  diverged: readonly MemberId[] = [];
   readonly atLeader: LeaderRequestHandler;
   readonly leaderWait: LeaderWait;
   /** Forwards a learner promotion to the leader. Undefined without `ports.requests`. */
@@ -83,6 +85,8 @@ export class MemberPeers {
   /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
   moveLeader(to: MemberId, done: TransferDone): void {
     if (this.#isStopped) done(serverStopped());
+    else if (this.diverged.includes(to))
+      done(new ServerError('SERVER_BAD_LEADER_TRANSFEREE', 'bad leader transferee'));
     else this.#transfers.begin(to, done);
   }
 
@@ -91,7 +95,8 @@ export class MemberPeers {
    * the latest after an election timeout, when raft aborts the transfer.
    */
   async handOver(): Promise<void> {
-    const to = chooseSuccessor(this, this.#ports.transport)?.id;
+    const accepts = (id: MemberId): boolean => !this.diverged.includes(id);
+    const to = chooseSuccessor(this, this.#ports.transport, { accepts })?.id;
     if (to === undefined || !this.raft.isLeader) return;
     await new Promise<void>((resolve) => {
       const timer = this.#ports.scheduler.after(this.#electionTimeoutMs, resolve);

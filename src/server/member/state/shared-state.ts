@@ -113,6 +113,7 @@ export class SharedState implements MemberStatus {
       events.redirectionChanged,
     ])
       event.on(() => this.changed());
+    events.servingChanged.on(() => this.changed());
     events.requestApplied.on((request) => {
       if (!isDataWrite(request)) this.changed();
     });

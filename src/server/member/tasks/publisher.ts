@@ -27,10 +27,13 @@ export class Publisher {
    * client requests would be rejected.
    */
   readonly published: Promise<void>;
+  /** Resolves once the attributes are applied, which shows that the member has caught up. */
+  readonly applied: Promise<void>;
   readonly #requestTimeoutMs: number;
   readonly #member: MemberView;
   readonly #ports: PublisherPorts;
   #resolve: () => void = () => undefined;
+  #resolveApplied: () => void = () => undefined;
   #isStopped = false;
   #isApplied = false;
   #attributes: Attributes | undefined;
@@ -45,6 +48,9 @@ export class Publisher {
     this.#ports = ports;
     this.published = new Promise((resolve) => {
       this.#resolve = resolve;
+    });
+    this.applied = new Promise((resolve) => {
+      this.#resolveApplied = resolve;
     });
   }
 
@@ -91,6 +97,7 @@ export class Publisher {
 
   #markApplied(attributes: Attributes): void {
     this.#isApplied = true;
+    this.#resolveApplied();
     const fields = this.#fields(attributes);
     this.#ports.logger.info('published local member to cluster through raft', fields);
     this.versionSettled();

@@ -89,7 +89,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
         promised((done) => leases.timeToLiveAsLeader(id, withKeys, done)),
       visitKeys: (keys, visit) => member.store.visitKeys(keys, visit),
     },
-    respond: (rpc) => respond(member, rpc),
+    respond: (rpc, text) => respond(member, rpc, text),
     isStalled: () => member.stalls.stall !== undefined,
     // Always false, after the read. With `true`, etcd 3.5 members could join only before the
     // cluster version is lowered, and would then exit while replaying the raft log
@@ -101,10 +101,16 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
   };
 }
 
-function respond(member: MemberView, rpc: string): ReturnType<PeerServices['respond']> {
+function respond(
+  member: MemberView,
+  rpc: string,
+  text: string,
+): ReturnType<PeerServices['respond']> {
   switch (rpc as ExtensionRpc) {
     case 'wait-ms':
       return String(member.stalls.recentWaitMs);
+    case 'summary':
+      return member.divergence.respond(text);
     default:
       return undefined;
   }

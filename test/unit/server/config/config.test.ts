@@ -80,6 +80,7 @@ describe('config', () => {
       hostWhitelist: [],
       gatedFeatures: [
         { name: 'CompactHashCheck', stage: 'alpha', isEnabled: false },
+        { name: 'DivergenceCheck', stage: 'beta', isEnabled: true },
         { name: 'FastLeaseKeepAlive', stage: 'beta', isEnabled: true },
         { name: 'InitialCorruptCheck', stage: 'alpha', isEnabled: false },
         { name: 'LeaseCheckpoint', stage: 'alpha', isEnabled: false },
@@ -109,6 +110,7 @@ describe('config', () => {
       maxRequestBytes: 1_572_864,
       fastLeaseKeepAlive: true,
       redirectClients: true,
+      divergenceCheck: true,
       priorityRequest: false,
       leaseCheckpoints: undefined,
       maxConcurrentStreams: 4_294_967_295,

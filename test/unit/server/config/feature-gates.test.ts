@@ -11,7 +11,12 @@ import {
 describe('feature-gates', () => {
   it('by default, only the beta gates are enabled', () => {
     const on = FEATURE_GATES.filter((gate) => gateEnabled({}, gate));
-    assert.deepEqual(on, ['FastLeaseKeepAlive', 'RedirectClients', 'TxnModeWriteWithSharedBuffer']);
+    assert.deepEqual(on, [
+      'DivergenceCheck',
+      'FastLeaseKeepAlive',
+      'RedirectClients',
+      'TxnModeWriteWithSharedBuffer',
+    ]);
     assert.deepEqual(unimplementedGates({}), []);
   });
 

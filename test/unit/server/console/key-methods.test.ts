@@ -72,7 +72,11 @@ describe("the console's view of keys", () => {
       const call = new FakeUnaryCall();
       unaryHandler(table, ConsoleService.methods[name].path)(call, EMPTY_BYTES);
       await sim.until(() => call.isOver);
-      assert.equal(call.failure?.message, 'etcdserver: this member is repairing its state', name);
+      assert.equal(
+        call.failure?.message,
+        'etcdserver: this member is repairing its state, or has diverged and needs a repair',
+        name,
+      );
     }
   });
 
