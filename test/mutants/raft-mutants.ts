@@ -19,7 +19,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'votes-for-old-log',
     file: 'src/raft/election.ts',
-    text: 'const isGranted = canVote && state.log.isUpToDate({ index, term: logTerm });',
+    text: 'const isGranted = canVote && isUpToDate;',
     replacement: 'const isGranted = canVote;',
     breaks: 'elects members that lack what is committed',
   },

@@ -17,6 +17,44 @@ function types(member: Member): (readonly [number, bigint])[] {
   return member.sent().map(({ type, to }) => [type, to] as const);
 }
 
+describe('a member that avoids leadership', () => {
+  const tick = (network: Network, id: bigint): void => {
+    for (let ticks = 0; ticks < 40; ticks++) {
+      network.member(id).raft.tick();
+      network.settle();
+    }
+  };
+
+  it('DIVERGE-I5: ignores a transfer and its election timeout, but votes', () => {
+    const { network, leader } = clusterOf(3);
+    network.member(3n).raft.avoidLeadership(true);
+    leader.raft.transferLeadership(3n);
+    network.settle();
+    assert.equal(leader.raft.role, 'leader');
+    network.isolated.add(1n);
+    tick(network, 3n);
+    assert.equal(network.member(3n).raft.role, 'follower');
+    tick(network, 2n);
+    assert.equal(network.member(2n).raft.role, 'leader');
+  });
+
+  it('DIVERGE-I5: campaigns after it has rejected a shorter log, until there is a leader', () => {
+    const { network, leader } = clusterOf(3);
+    const { raft } = network.member(3n);
+    raft.avoidLeadership(true);
+    network.isolated.add(2n);
+    leader.raft.propose([payload('a')]);
+    network.settle();
+    network.isolated.delete(2n);
+    network.isolated.add(1n);
+    for (const id of [3n, 2n, 3n]) tick(network, id);
+    assert.equal(raft.role, 'leader');
+    raft.transferLeadership(2n);
+    network.settle();
+    assert.deepEqual([raft.leader, raft.campaign()], [2n, false]);
+  });
+});
+
 describe('transfer', () => {
   it('to an up-to-date follower -> it leads the next term, despite the leader lease', () => {
     const { network, leader } = clusterOf(3);

@@ -25,7 +25,7 @@ import type { OwnSummary, Verdict } from './verdict.ts';
 export const COMPARE_INTERVAL_MS = 2000;
 
 const REMEDY =
-  'keep a copy of its data directory, then run "etcdutl-ts member replace" or remove the member and add it again; --auto-repair-interval repairs it automatically';
+  'stop this member, keep a copy of its data directory, and replace it with "etcdutl-ts member replace"; or restart all members with --auto-repair-interval';
 
 export interface DivergenceCheckPorts extends SummaryRoundPorts {
   readonly raft: Pick<Raft, 'id' | 'role' | 'lastIndex' | 'avoidLeadership'>;

@@ -57,6 +57,25 @@ describe('countBallots', () => {
     }
   });
 
+  it('a quorum with another summary is a repair source without comparable hashes, unless it is a copy', () => {
+    const own = { outvotedBy: [2n, 3n] };
+    const ballots = [ballot(2n, undefined), ballot(3n, undefined)];
+    assert.deepEqual([count(ballots).donors, count(ballots, own).donors], [[], [2n, 3n]]);
+    assert.deepEqual(
+      count([ballot(2n, undefined), ballot(3n, undefined, { isCopy: true })], own).donors,
+      [],
+    );
+    assert.equal(count([ballot(2n, 111), ballot(3n, 111)], own).isConfirmed, false);
+  });
+
+  it('CARE-I7: a member that is ahead is repaired only if it replayed the log onto a revision that the others have', () => {
+    const ballots = [ballot(2n, undefined), ballot(3n, undefined)];
+    const own = { outvotedBy: [2n, 3n], revision: REPORT.revision + 5 };
+    assert.deepEqual(count(ballots, own).donors, []);
+    assert.deepEqual(count(ballots, { ...own, ownRevision: REPORT.revision + 1 }).donors, []);
+    assert.deepEqual(count(ballots, { ...own, ownRevision: REPORT.revision }).donors, [2n, 3n]);
+  });
+
   it('CARE-I7: a peer with a lower revision counts as disagreeing, unless it merely lags', () => {
     assert.deepEqual(count([ballot(2n, undefined, { revision: 4 })]).dissenters, [2n]);
     const lagging = ballot(2n, undefined, { revision: 4, appliedIndex: 9 });
