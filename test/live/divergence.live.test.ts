@@ -1,6 +1,6 @@
 /** An operator's mistakes after a disaster, while the leader still has its whole log in memory. */
 import assert from 'node:assert/strict';
-import { cpSync, existsSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { LiveCluster } from '../support/live-cluster.ts';
@@ -121,27 +121,22 @@ describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, (
     assert.ok(existsSync(join(restored.dataDir, 'wrong-state.db')));
   });
 
-  it('a volume from before a restore of the whole cluster is found, although revisions and key counts match', async (t) => {
+  it('members that are restored from different snapshots are told apart, although revisions and key counts match', async (t) => {
     const cluster = await clusterWith(t, 3);
     const [a, b, c] = cluster.members as Three;
-    const empty = await saveSnapshot(b);
-    for (const key of ['old/1', 'old/2']) await ctl(b, 'put', key, 'v');
-    await cluster.equalHash();
-    await Promise.all(cluster.members.map((member) => member.kill()));
-    const volume = `${a.dataDir}.old`;
-    cpSync(a.dataDir, volume, { recursive: true });
+    const empty = await saveSnapshot(c);
+    await ctl(a, 'put', 'one', 'v');
+    const one = await saveSnapshot(a);
     await restoreAll(cluster, empty);
-    // The restored log lacks the entry that sets the cluster version.
-    await ctl(b, 'lease', 'grant', '600');
-    for (const key of ['new/1', 'new/2']) await ctl(b, 'put', key, 'v');
-    await cluster.moveLeader(a);
-    await a.kill();
-    await cluster.leader([b, c]);
-    rmSync(a.dataDir, { recursive: true });
-    renameSync(volume, a.dataDir);
+    await ctl(b, 'put', 'another', 'v');
+    const another = await saveSnapshot(b);
+    await Promise.all(cluster.members.map((member) => member.kill()));
+    for (const member of cluster.members)
+      await restore(cluster, member, member === a ? one : another);
     a.spawn();
+    await Promise.all([b.restart(), c.restart()]);
     await comes(OUTVOTED, () => page(a, '/readyz'));
-    assert.match(a.log, /"local":\{"revision":3,"keys":2,.*"revision":3,"keys":2,/);
+    assert.match(a.log, /"local":\{"revision":2,"keys":1,.*"revision":2,"keys":1,/);
   });
 
   it('the feature gate turns the check off', async (t) => {
