@@ -25,7 +25,7 @@ const SLOW = [
   'server/member/failure',
   'server/member/install',
   'server/member/node/ahead-of-wal',
-  'server/member/node/wal-catch-up',
+  'server/member/catch-up/wal-catch-up',
   'server/net/tls/trusted-chain',
   'server/offline/check/damage',
   'server/snapshot/stage-snapshot',

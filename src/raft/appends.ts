@@ -2,6 +2,7 @@
  * The messages with which a leader replicates its log: appends, commit index updates, and snapshots
  * for followers that need compacted entries (Raft §5.3, §7).
  */
+import { defined } from '../base/assert.ts';
 import type { LogIndex, MemberId, Term } from '../base/ids.ts';
 import { type Entry, MessageType, Snapshot, type SnapshotMetadata } from '../pb/index.ts';
 import { configurationOf, membersOf } from './configuration.ts';
@@ -54,23 +55,32 @@ export function maybeSendCommit(state: RaftState, to: MemberId, progress: Progre
  */
 export function sendAppend(state: RaftState, to: MemberId, progress: Progress): boolean {
   if (progress.isPaused) return false;
-  const { log, options, ports } = state;
-  const logTerm = log.term(progress.next - 1);
-  if (logTerm === undefined) return sendCompacted(state, to, progress);
-  ports.compacted?.release(to);
+  const { compacted } = state.ports;
+  const index = progress.next - 1;
+  // The log may reach further back for the sake of another follower, which is slow.
+  const isUnproven = progress.state === 'probe' && index < (compacted?.unprovenFloor ?? 0);
+  if (isUnproven || state.log.term(index) === undefined) return sendOld(state, to, progress);
+  compacted?.release(to);
+  return sendFromMemory(state, to, progress);
+}
+
+function sendFromMemory(state: RaftState, to: MemberId, progress: Progress): true {
+  const { log, options } = state;
+  const logTerm = defined(log.term(progress.next - 1), 'the entry before `next` is in the log');
   const entries = progress.canSendEntries
     ? log.entriesFrom(progress.next, options.appendBytesMax)
     : [];
   return sendEntries(state, to, progress, { logTerm, entries });
 }
 
-/** Sends compacted entries, or else a snapshot. Both are expensive, so `to` must be active. */
-function sendCompacted(state: RaftState, to: MemberId, progress: Progress): boolean {
+/** Sends old entries, or else a snapshot. Both are expensive, so `to` must be active. */
+function sendOld(state: RaftState, to: MemberId, progress: Progress): boolean {
   if (!progress.isActive) return false;
-  const { log, options, ports } = state;
-  const span = ports.compacted?.after(to, progress.next - 1, log.base);
+  const { options, ports } = state;
+  const span = ports.compacted?.after(to, progress.next - 1);
   if (span === undefined) return sendSnapshot(state, to, progress);
   if (span === 'loading') return false;
+  if (span === 'in-memory') return sendFromMemory(state, to, progress);
   let bytes = 0;
   const excess = span.entries.findIndex(
     (entry, at) => (bytes += entryBytes(entry)) > options.appendBytesMax && at > 0,

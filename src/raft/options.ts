@@ -91,12 +91,14 @@ export interface CompactedSpan {
 
 /** Source of the compacted entries, which a leader prefers to a snapshot. */
 export interface CompactedLog {
+  /** A follower that is probed before this index goes through {@link after} even for entries in memory. */
+  readonly unprovenFloor: LogIndex;
   /**
-   * Entries after `index` for the follower `to`, at most up to `base`, the last compacted entry.
-   * Undefined if it must get a snapshot. After `loading`, call {@link Raft.resumeAppends} once the
-   * result has changed.
+   * Compacted entries after `index` for the follower `to`, or `in-memory` if it may have those of
+   * the log. Undefined if it must get a snapshot. After `loading`, call {@link Raft.resumeAppends}
+   * once the result has changed.
    */
-  after(to: MemberId, index: LogIndex, base: EntryId): CompactedSpan | 'loading' | undefined;
+  after(to: MemberId, index: LogIndex): CompactedSpan | 'in-memory' | 'loading' | undefined;
   /** The highest index at which the log can match one that has `hint`; `hint.index` if unknown. */
   findConflictByTerm(to: MemberId, hint: EntryId): LogIndex;
   /** `to` needs no compacted entries now. */

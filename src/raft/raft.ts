@@ -374,6 +374,11 @@ export class Raft {
     return this.#state.log.persisted;
   }
 
+  /** The last compacted entry. */
+  get base(): EntryId {
+    return this.#state.log.base;
+  }
+
   get firstIndex(): LogIndex {
     return this.#state.log.firstIndex;
   }

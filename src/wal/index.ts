@@ -10,7 +10,7 @@ export { SEGMENT_BYTES } from './segment-header.ts';
 export { walExists } from './segment-name.ts';
 export { decodeSnapshotFile, encodeSnapshotFile, SnapshotFiles } from './snapshot-files.ts';
 export { startSnapshot } from './start-snapshot.ts';
-export { StoredLog } from './stored-log.ts';
+export { StoredLog, type StoredLogSource } from './stored-log.ts';
 export { validSnapshots } from './valid-snapshots.ts';
 export { WalError, type WalErrorCode } from './wal-error.ts';
 export type { WalPosition } from './wal-position.ts';

@@ -6,6 +6,10 @@
  * snapshot, which may never have been committed. So a scan first replays the records up to an
  * _anchor_, an entry that is known to be committed. By Log Matching (Raft §5.3), the contiguous log
  * that ends with the anchor is committed too. The scan keeps only terms and file positions.
+ *
+ * `--force-new-cluster` breaks Log Matching: the entries that it writes can have the index and term
+ * of those that it discards. So a record is identified by its position, and an anchor counts only
+ * once the scan has passed every forced start that could have replaced it.
  */
 import { assert, defined } from '../base/assert.ts';
 import type { LogIndex, Term } from '../base/ids.ts';
@@ -17,11 +21,19 @@ import { parseSegmentName, type SegmentName, segmentAt } from './segment-name.ts
 import type { LogRecord } from './segment-reader.ts';
 import { WalError } from './wal-error.ts';
 
+export interface StoredLogSource extends BlockSource {
+  /**
+   * The commit index in the WAL when this member started, after any `--force-new-cluster`. Only the
+   * records before the one that holds it can have been discarded by that flag.
+   */
+  readonly startCommit: LogIndex;
+}
+
 export interface ScanLimits {
   /** The entries after this index are wanted. */
   readonly after: LogIndex;
-  /** The scan is abandoned once they exceed this size. */
-  readonly bytesMax: number;
+  /** Called with each of them, also with overwritten ones. False abandons the scan. */
+  readonly fits: (entry: Entry) => boolean;
   /** Called before each read. The scan is abandoned if it returns false. */
   readonly shouldContinue: () => boolean;
 }
@@ -32,19 +44,26 @@ interface Mark<T> {
   readonly value: T;
 }
 
+interface RecordPlace {
+  readonly position: RecordPosition;
+  /** Whether no earlier record of this read was an entry. */
+  readonly isNewBlock: boolean;
+}
+
 export class StoredLog {
-  readonly #source: BlockSource;
+  readonly #source: StoredLogSource;
   readonly #terms: Mark<Term>[] = [];
-  /** The block in which each entry was last written. */
+  /** Where to read each entry: from there to the next mark, no entry is overwritten. */
   readonly #blocks: Mark<RecordPosition>[] = [];
   /** The last entry that was replayed. */
   #replayedIndex: LogIndex = 0;
-  #stateTerm: Term = 0;
+  #state: HardState = HardState.create();
+  #snapshot: SnapshotId | undefined;
   #anchorIndex: LogIndex = 0;
   /** Where the next scan continues. */
   #position: RecordPosition | undefined;
 
-  constructor(source: BlockSource) {
+  constructor(source: StoredLogSource) {
     this.#source = source;
   }
 
@@ -74,21 +93,25 @@ export class StoredLog {
   async scanTo(anchor: SnapshotId, limits: ScanLimits): Promise<boolean> {
     assert(anchor.index > this.#anchorIndex, 'a scan extends the log');
     let position = this.#position ?? (await this.#startFor(limits.after));
-    for (let bytes = 0; bytes <= limits.bytesMax && limits.shouldContinue(); ) {
+    while (!this.#hasReached(anchor)) {
+      if (!limits.shouldContinue()) return false;
       const block = await SegmentBlock.read(this.#source, position);
-      for (let record = block.next(); record !== undefined; record = block.next()) {
-        const written = this.#replay(record, position);
-        if (written === undefined) continue;
-        if (written.index > limits.after) bytes += record.data.length;
-        if (written.index !== anchor.index || written.term !== anchor.term) continue;
-        // What follows may be half written.
-        this.#position = block.position;
-        this.#anchorIndex = anchor.index;
-        return bytes <= limits.bytesMax;
+      // What follows the anchor may be half written.
+      for (let isNewBlock = true; !this.#hasReached(anchor); ) {
+        const at = { position: block.position, isNewBlock };
+        const record = block.next();
+        if (record === undefined) break;
+        const entry = this.#replay(record, at);
+        if (entry === undefined) continue;
+        isNewBlock = false;
+        const isWanted = entry.index > limits.after && entry.index <= anchor.index;
+        if (isWanted && !limits.fits(entry)) return false;
       }
       position = block.isAtEnd ? await this.#startAfter(block.position) : block.position;
     }
-    return false;
+    this.#position = position;
+    this.#anchorIndex = anchor.index;
+    return true;
   }
 
   /**
@@ -98,7 +121,8 @@ export class StoredLog {
   async read(index: LogIndex): Promise<Entry[]> {
     assert(this.term(index) !== undefined, 'only committed entries are read');
     const position = defined(valueAt(this.#blocks, index), 'each entry is in a block');
-    const end = this.#blocks.find((mark) => mark.index > index)?.index ?? this.#anchorIndex + 1;
+    const next = this.#blocks.find((mark) => mark.index > index)?.index ?? Infinity;
+    const end = Math.min(next, this.#anchorIndex + 1);
     const block = await SegmentBlock.read(this.#source, position);
     const entries: Entry[] = [];
     while (index + entries.length < end) {
@@ -106,29 +130,36 @@ export class StoredLog {
       if (record === undefined) throw new WalError('WAL_GAP', `wal: entry ${index} has vanished`);
       if (record.type !== RecordType.entry) continue;
       const entry = decodeRecord(Entry, record);
-      const isNext = entry.index === index + entries.length;
-      if (isNext && entry.term === this.term(entry.index)) entries.push(entry);
+      if (entry.index === index + entries.length) entries.push(entry);
     }
     return entries;
   }
 
-  /** Returns the index and term of an entry or snapshot record. Checksums do not cover the type. */
-  #replay(record: LogRecord, block: RecordPosition): SnapshotId | undefined {
+  #hasReached({ index, term }: SnapshotId): boolean {
+    if (this.#state.commit < Math.min(index, this.#source.startCommit)) return false;
+    if (this.#snapshot?.index === index && this.#snapshot.term === term) return true;
+    return index <= this.#replayedIndex && valueAt(this.#terms, index) === term;
+  }
+
+  /** Returns the entry, if the record is one. Checksums do not cover the type. */
+  #replay(record: LogRecord, at: RecordPlace): Entry | undefined {
     switch (record.type) {
       case RecordType.entry:
-        return this.#addEntry(record, block);
+        return this.#addEntry(record, at);
       case RecordType.snapshot: {
         const snapshot = decodeRecord(WalSnapshot, record);
         const term = valueAt(this.#terms, snapshot.index);
         const conflicts = term !== undefined && term !== snapshot.term;
         if (conflicts && snapshot.index <= this.#replayedIndex) this.#discardFrom(0);
         if (snapshot.index > this.#replayedIndex) this.#discardFrom(0);
-        return snapshot;
+        this.#snapshot = snapshot;
+        return undefined;
       }
       case RecordType.state: {
-        const { term } = decodeRecord(HardState, record);
-        if (term < this.#stateTerm) throw recordError('WAL_CORRUPT', 'wal: term decreases', record);
-        this.#stateTerm = term;
+        const state = decodeRecord(HardState, record);
+        if (state.term < this.#state.term)
+          throw recordError('WAL_CORRUPT', 'wal: term decreases', record);
+        this.#state = state;
         return undefined;
       }
       case RecordType.crc:
@@ -139,7 +170,7 @@ export class StoredLog {
     }
   }
 
-  #addEntry(record: LogRecord, block: RecordPosition): SnapshotId {
+  #addEntry(record: LogRecord, { position, isNewBlock }: RecordPlace): Entry {
     const entry = decodeRecord(Entry, record);
     const { index, term } = entry;
     if (index <= this.#replayedIndex) this.#discardFrom(index);
@@ -148,7 +179,9 @@ export class StoredLog {
     if (term < previous)
       throw recordError('WAL_CORRUPT', `wal: term decreases at entry ${index}`, record);
     if (term > previous || this.#terms.length === 0) this.#terms.push({ index, value: term });
-    if (this.#blocks.at(-1)?.value !== block) this.#blocks.push({ index, value: block });
+    const isOverwrite = index <= this.#replayedIndex;
+    if (isNewBlock || isOverwrite || this.#blocks.length === 0)
+      this.#blocks.push({ index, value: position });
     this.#replayedIndex = index;
     return entry;
   }

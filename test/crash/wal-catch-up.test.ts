@@ -16,7 +16,7 @@ async function catchUp(pair: MemberPair): Promise<void> {
 
 describe('crash: a follower catches up from the WAL', () => {
   for (const role of ['follower', 'leader'] as const) {
-    it(`NODE-I36: the ${role} loses power at any call -> the catch-up completes without a snapshot`, async () => {
+    it(`CATCHUP-I1: the ${role} loses power at any call -> the catch-up completes without a snapshot`, async () => {
       const probe = await away(FROM_WAL, AMPLE_SPACE);
       const first = probe[role].disks.files.calls;
       await catchUp(probe);

@@ -234,7 +234,7 @@ describe('new members of a cluster whose raft log is compacted', {
 });
 
 describe('a follower that was away, with default flags', { skip: liveSkipReason('etcd') }, () => {
-  it('etcd and etcd-ts both get the entries from the WAL of a restarted leader, and no snapshot', async (t) => {
+  it('etcd-ts gets the entries from the WAL of a restarted leader, and etcd a snapshot', async (t) => {
     const cluster = await LiveCluster.start(3, {
       kind: ['etcd-ts', 'etcd-ts', 'etcd'],
       flags: COMMON_FLAGS,
@@ -251,9 +251,10 @@ describe('a follower that was away, with default flags', { skip: liveSkipReason(
       await leader.restart();
       await cluster.moveLeader(leader, staying);
       await away.restart();
-      await untilLogged(leader, '"sending entries from the WAL');
+      const isEtcd = away === followers[1];
+      await untilLogged(leader, isEtcd ? 'has not shown that' : '"sending entries from the WAL');
       await cluster.equalHash();
-      assert.doesNotMatch(away.log, /applying snapshot/);
+      assert.equal(/applying snapshot/.test(away.log), isEtcd);
     }
   });
 });

@@ -27,6 +27,7 @@ const COMPILED = [
   'test/unit/raft',
   'test/unit/wal',
   'test/unit/server/backend',
+  'test/unit/server/member/catch-up',
   'test/unit/server/member/node',
 ];
 

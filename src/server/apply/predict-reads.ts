@@ -7,7 +7,7 @@ import { UnsupportedEntryError } from './entry-errors.ts';
 import type { LoggedRequest } from './requests.ts';
 
 export function predictReads(entry: Entry, lessor: Lessor, needed: NeededValues): void {
-  const logged = requestOf(entry);
+  const logged = loggedRequestOf(entry);
   if (logged?.kind === 'put') needed.put(logged.request);
   else if (logged?.kind === 'txn') needed.txn(logged.request);
   else if (logged?.kind === 'deleteRange') needed.deleteRange(logged.request);
@@ -17,7 +17,7 @@ export function predictReads(entry: Entry, lessor: Lessor, needed: NeededValues)
 }
 
 /** Returns undefined for an undecodable entry too: the error is reported when it is applied. */
-function requestOf({ type, data }: Entry): LoggedRequest | undefined {
+export function loggedRequestOf({ type, data }: Entry): LoggedRequest | undefined {
   if (type !== EntryType.EntryNormal || data === undefined || data.length === 0) return undefined;
   try {
     return decodeEntry(data);

@@ -10,7 +10,7 @@ import type { OpenedStorage } from '../storage/open-storage.ts';
  * load, raft snapshots are more frequent than segment uploads, so the backup may end before the
  * snapshot. Without these entries the member could not link its new series to the previous one.
  *
- * Reads at most two WAL segments. Must be called before anything is written to the WAL. A failure
+ * Usually reads two WAL segments. Must be called before anything is written to the WAL. A failure
  * is only logged, since the worst result is that the backup starts a new history.
  */
 export function entriesBeforeSnapshot(

@@ -6,6 +6,9 @@ import type { PeerTransport } from '../../base/ports/peer-transport.ts';
 import type { Message } from '../../pb/index.ts';
 import { RAFT_DEFAULTS, type Raft } from '../../raft/index.ts';
 import { electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
+import { askLogTail, LogTail } from './catch-up/log-tail.ts';
+import { headroomOf } from './catch-up/replay-budget.ts';
+import { WalCatchUp } from './catch-up/wal-catch-up.ts';
 import { DivergenceCheck } from './divergence/divergence-check.ts';
 import { StateDoubts } from './divergence/state-doubts.ts';
 import type { HealthConditions } from './health-conditions.ts';
@@ -17,7 +20,6 @@ import { MemberNode } from './node/member-node.ts';
 import { memberRaft } from './node/member-raft.ts';
 import type { WaitingRead } from './node/reads.ts';
 import { RequestIds } from './node/request-ids.ts';
-import { WalCatchUp } from './node/wal-catch-up.ts';
 import { MemberPeers, peerCallbacks } from './peers/member-peers.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
@@ -48,6 +50,7 @@ interface LogParts {
 /** `README.md` says what each part is for. */
 export interface MemberParts extends LogParts {
   readonly walCatchUp: WalCatchUp;
+  readonly logTail: LogTail;
   readonly peers: MemberPeers;
   readonly leases: Leases;
   readonly redirection: Redirection;
@@ -78,19 +81,24 @@ export function assembleMember(
     electionTimeoutMs: electionTimeoutMs(configured),
   };
   const { meters, storage } = restored;
+  const source = {
+    files: ports.walFiles,
+    directory: storage.position.directory,
+    blockBytes: RAFT_DEFAULTS.appendBytesMax,
+    startCommit: storage.hardState.commit,
+  };
   const compacted: WalCatchUp = new WalCatchUp({
     ...ports,
-    source: {
-      files: ports.walFiles,
-      directory: storage.position.directory,
-      blockBytes: RAFT_DEFAULTS.appendBytesMax,
-    },
-    floor: () => state.machine.catchUpFloor,
+    source,
+    raft: () => engine,
+    floors: () => state.machine,
     snapshotBytes: () => state.size.inUseBytes,
+    activeSince: (id) => transport.activeSince(id),
+    askLogTail: (id) => askLogTail(ports.callPeer, state.cluster.member(id)),
     onLoaded: () => raft.resumeAppends(),
   });
   ports.events.roleChanged.on(() => compacted.reset());
-  const engine = memberRaft(options, storage, { ...ports, compacted });
+  const engine: Raft = memberRaft(options, storage, { ...ports, compacted });
   const parts = logParts(options, { ...restored, engine }, ports);
   const { raft, state, transport, writes, confChanges } = parts;
   const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
@@ -118,11 +126,17 @@ export function assembleMember(
     peers,
     doubts,
   });
+  const headroom = () =>
+    headroomOf(options.memory, {
+      indexBytes: state.machine.state.store.memoryBytes.index,
+      quotaFreeBytes: parts.quota.freeBytes,
+    });
   return {
     ...parts,
     doubts,
     divergence,
     walCatchUp: compacted,
+    logTail: new LogTail({ source, raft: engine, headroom }),
     peers,
     leases,
     redirection,

@@ -12,6 +12,7 @@ import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
+import type { LogTail } from './catch-up/log-tail.ts';
 import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { HealthConditions } from './health-conditions.ts';
 import type { Leases } from './leases/leases.ts';
@@ -49,6 +50,7 @@ export interface MemberView {
   readonly divergence: Pick<DivergenceCheck, 'respond' | 'isDiverged' | 'differing'>;
   readonly redirection: Pick<Redirection, 'cause'>;
   readonly stalls: Pick<StallDetector, 'stall' | 'recentWaitMs'>;
+  readonly logTail: Pick<LogTail, 'report'>;
   /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
   moveLeader(to: MemberId, done: TransferDone): void;
   /**

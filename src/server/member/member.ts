@@ -66,6 +66,7 @@ export class Member implements MemberView {
   readonly stalledLeader: StalledLeader;
   readonly doubts: StateDoubts;
   readonly divergence: DivergenceCheck;
+  readonly logTail: MemberView['logTail'];
   readonly peers: MemberPeers;
   readonly removal: Removal;
   readonly quota: Quota;
@@ -164,6 +165,7 @@ export class Member implements MemberView {
     this.stalledLeader = parts.stalledLeader;
     this.doubts = parts.doubts;
     this.divergence = parts.divergence;
+    this.logTail = parts.logTail;
     this.peers = parts.peers;
     this.removal = parts.removal;
     this.quota = parts.quota;

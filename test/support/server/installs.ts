@@ -108,6 +108,8 @@ export async function away(options = FROM_WAL, rowFiles?: RowFileSettings): Prom
   const pair = await MemberPair.start(1, options, rowFiles);
   await writeTxn(pair, ['a', 'b', 'c'], 'v'.repeat(10_000));
   await pair.caughtUp();
+  // A new member may get one.
+  pair.snapshotsSent = 0;
   pair.isCut = true;
   // The leader keeps entries in memory until it knows that the follower is gone.
   pair.leader.member.raft.unreachable(pair.follower.identity.id);

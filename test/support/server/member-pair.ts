@@ -19,6 +19,7 @@ import { clusterId } from '../../../src/server/cluster/ids.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
 import { Member } from '../../../src/server/member/member.ts';
 import type { MemberOptions, PeerCallbacks } from '../../../src/server/member/member-options.ts';
+import type { ExtensionRpc } from '../../../src/server/member/peers/call-peer.ts';
 import { bootstrap } from '../../../src/server/storage/bootstrap.ts';
 import { openStorage } from '../../../src/server/storage/open-storage.ts';
 import { LogSession } from '../../../src/wal/index.ts';
@@ -228,6 +229,7 @@ export class PairMember {
           log,
           walFiles: disks.files.background,
           snapshotStorage: { ...opened, createFile: memoryGrowingFiles(disks.files) },
+          callPeer: (_peer, rpc) => this.#pair.callPeer(this, rpc),
           connect: (ends) => this.#connect(ends),
           fatal: (error) => this.#failed(error),
         },
@@ -300,6 +302,7 @@ export class PairMember {
 
   #connect(ends: PeerCallbacks): PeerTransport<Message> {
     this.ends = ends;
+    this.#pair.connectedMs = this.#pair.time.monotonicMs();
     this.connectionLost = new Promise((_resolve, reject) => {
       this.#loseConnection = () => reject(new TypeError('connection lost'));
     });
@@ -307,7 +310,7 @@ export class PairMember {
     this.peers.clear();
     return {
       ...NO_TRANSPORT,
-      activeSince: () => 0,
+      activeSince: () => this.#pair.connectedMs,
       activePeers: 1,
       addPeer: (id, urls) => void this.peers.set(id, urls),
       updatePeer: (id, urls) => void this.peers.set(id, urls),
@@ -337,6 +340,8 @@ export class MemberPair {
   readonly follower: PairMember;
   /** While true nothing gets from one to the other. */
   isCut = false;
+  /** When either member last started. */
+  connectedMs = 0;
   /** Called when a snapshot has left as raft has it; the state that goes with it waits for it. */
   beforeArrival: () => Promise<void> = () => Promise.resolve();
   /** The format in which the next snapshot is sent. */
@@ -438,6 +443,14 @@ export class MemberPair {
 
   powerLost(member: PairMember): void {
     this.#powerless = member;
+  }
+
+  /** Serves `log-tail`, and no other peer request. */
+  callPeer(from: PairMember, rpc: ExtensionRpc): Promise<string> {
+    const to = from === this.leader ? this.follower : this.leader;
+    if (rpc !== 'log-tail' || this.isCut || to.ends === undefined)
+      return Promise.reject(new Error('no peer serves this request'));
+    return to.member.logTail.report();
   }
 
   carry(from: PairMember, message: Message): void {

@@ -30,3 +30,14 @@ test("entriesBefore: entries superseded by a leader's snapshot -> omitted", () =
   log.writer.saveSnapshot(walSnapshot(4, 2));
   assert.deepEqual(indexesBefore(log, 4, 2), [3, 4]);
 });
+
+test('entriesBefore: --force-new-cluster has replaced entries in a later segment -> its entries', () => {
+  const { files, writer } = newLog();
+  appendEach(writer, 1, 2);
+  for (let index = 3; index < 200; index++) writer.append([encodeBatch([entry(index)])]);
+  assert.ok(files.list(WAL).filter((name) => name.endsWith('.wal')).length > 1);
+  writer.append([encodeBatch([entry(3, 1, 'forced')], hardState(1, 3))]);
+  writer.saveSnapshot(walSnapshot(3));
+  const found = entriesBefore({ files, directory: WAL, start: { index: 3, term: 1 } });
+  assert.deepEqual(found, [entry(1), entry(2), entry(3, 1, 'forced')]);
+});

@@ -10,6 +10,7 @@ import { type Item, itemsOf, RaftHistory, replay } from '../../support/raft-hist
 import {
   appendEach,
   entries,
+  entry,
   executeStep,
   FIRST_SEGMENT,
   hardState,
@@ -19,12 +20,14 @@ import {
   walSnapshot,
 } from '../../support/wal-fixture.ts';
 
-function storedLog(files: MemoryFileSystem, blockBytes = 300): StoredLog {
-  return new StoredLog({ files: files.background, directory: WAL, blockBytes });
+function storedLog(files: MemoryFileSystem, blockBytes = 300, startCommit = 0): StoredLog {
+  return new StoredLog({ files: files.background, directory: WAL, blockBytes, startCommit });
 }
 
-function scan(log: StoredLog, [index, term]: [number, number], after: number, bytesMax = Infinity) {
-  return log.scanTo({ index, term }, { after, bytesMax, shouldContinue: () => true });
+function scan(log: StoredLog, [index, term]: [number, number], after: number, countMax = Infinity) {
+  let count = 0;
+  const fits = (): boolean => ++count <= countMax;
+  return log.scanTo({ index, term }, { after, fits, shouldContinue: () => true });
 }
 
 async function readAfter(log: StoredLog, index: number): Promise<Entry[]> {
@@ -92,17 +95,42 @@ describe('WAL-I10 stored log', () => {
     }
   });
 
+  it('--force-new-cluster has reused indexes and terms -> never a discarded entry, wherever segments and blocks end', async () => {
+    for (let commit = 3; commit < 150; commit += 7) {
+      for (const discarded of [1, 4, 150]) {
+        const { files, writer } = newLog();
+        appendEach(writer, 1, commit);
+        for (const each of entries(commit + 1, commit + discarded))
+          writer.append([encodeBatch([each])]);
+        const forced = [1, 2].map((n) => entry(commit + n, 1, 'forced'));
+        writer.append([encodeBatch(forced, hardState(1, commit + 2))]);
+        const later = entries(commit + 3, commit + 6, 2);
+        writer.append([encodeBatch(later, hardState(2, commit + 2))]);
+        const all = [...entries(1, commit), ...forced, ...later];
+        for (const blockBytes of [64, 5000]) {
+          for (let after = commit - 1; after < commit + 5; after++) {
+            const log = storedLog(files, blockBytes, commit + 2);
+            for (const { index, term } of all.slice(after)) {
+              assert.ok(await scan(log, [index, term], after));
+              assert.deepEqual(await readAfter(log, after), all.slice(after, index));
+            }
+          }
+        }
+      }
+    }
+  });
+
   it('a conflicting follower -> whole terms are skipped', async () => {
     const log = storedLog(overwrittenLog().files);
     await scan(log, [10, 3], 1);
     assert.deepEqual([log.findConflictByTerm(8, 2), log.findConflictByTerm(8, 3)], [4, 8]);
   });
 
-  it('the wanted entries exceed bytesMax -> the scan is abandoned; earlier ones do not count', async () => {
+  it('the wanted entries do not fit -> the scan is abandoned; earlier ones do not count', async () => {
     const { files, writer } = newLog();
     appendEach(writer, 1, 50);
-    assert.equal(await scan(storedLog(files), [50, 1], 10, 200), false);
-    assert.equal(await scan(storedLog(files), [50, 1], 45, 200), true);
+    assert.equal(await scan(storedLog(files), [50, 1], 44, 5), false);
+    assert.equal(await scan(storedLog(files), [50, 1], 45, 5), true);
   });
 
   it('half a record after the anchor -> not read', async () => {

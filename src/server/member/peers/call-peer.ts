@@ -4,6 +4,7 @@ import type { ClusterMember } from '../../cluster/member.ts';
 export type ExtensionRpc =
   | 'sync-ms'
   | 'wait-ms'
+  | 'log-tail'
   | 'archived'
   | 'summary'
   | 'send-state'

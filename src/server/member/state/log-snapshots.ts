@@ -58,6 +58,8 @@ export class LogSnapshots {
   catchUpFloor: LogIndex;
   readonly #options: LogSnapshotOptions;
   readonly #ports: LogSnapshotPorts;
+  /** The snapshot on which this state was opened or installed. */
+  readonly #startIndex: LogIndex;
   #lastIndex: LogIndex;
   /** Size of the log in memory after the last snapshot, less what was trimmed since. */
   #lastLogBytes = 0;
@@ -69,6 +71,7 @@ export class LogSnapshots {
 
   constructor(options: LogSnapshotOptions, lastIndex: LogIndex, ports: LogSnapshotPorts) {
     this.#options = options;
+    this.#startIndex = lastIndex;
     this.#lastIndex = lastIndex;
     this.catchUpFloor = options.sendsOlderEntries === true ? 0 : lastIndex;
     this.#ports = ports;
@@ -81,6 +84,16 @@ export class LogSnapshots {
    */
   force(): void {
     this.#isForced = true;
+  }
+
+  /**
+   * etcd's rule: a follower that needs this entry or an earlier one gets a snapshot, unless it has
+   * proven that it shares this history. 0 where {@link catchUpFloor} allows no older entries at all.
+   */
+  unprovenFloor(applied: LogIndex): LogIndex {
+    const { sendsOlderEntries, snapshotCatchupEntries } = this.#options;
+    if (sendsOlderEntries !== true) return 0;
+    return Math.max(this.#startIndex, applied - snapshotCatchupEntries);
   }
 
   isDue(applied: LogIndex): boolean {

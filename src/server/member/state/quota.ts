@@ -42,9 +42,14 @@ export class Quota implements SpaceCheck {
 
   /** Whether a request that adds `cost` bytes fits within the quota. */
   hasRoomFor(cost: number): boolean {
-    if (cost === 0 || this.bytes < 0) return true;
+    return cost === 0 || cost < this.freeBytes;
+  }
+
+  /** What is left of the quota. Negative beyond it, and Infinity without one. */
+  get freeBytes(): number {
+    if (this.bytes < 0) return Infinity;
     const { totalBytes, inUseBytes } = this.#ports.state().size;
-    return Math.max(inUseBytes, totalBytes - GARBAGE_QUOTA_SHARE * this.bytes) + cost < this.bytes;
+    return this.bytes - Math.max(inUseBytes, totalBytes - GARBAGE_QUOTA_SHARE * this.bytes);
   }
 
   /** Raises this member's NOSPACE alarm; `done` is called when that is applied, or has failed. */

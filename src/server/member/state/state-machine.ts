@@ -182,6 +182,11 @@ export class StateMachine implements EntrySink {
     return this.#snapshots.catchUpFloor;
   }
 
+  /** See {@link LogSnapshots.unprovenFloor}. */
+  get unprovenFloor(): LogIndex {
+    return this.#snapshots.unprovenFloor(this.#ports.raft.appliedIndex);
+  }
+
   /** Forces a log snapshot at the current or next applied entry. */
   forceSnapshot(): void {
     this.#snapshots.force();

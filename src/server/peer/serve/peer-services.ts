@@ -107,6 +107,8 @@ function respond(
   text: string,
 ): ReturnType<PeerServices['respond']> {
   switch (rpc as ExtensionRpc) {
+    case 'log-tail':
+      return member.logTail.report();
     case 'wait-ms':
       return String(member.stalls.recentWaitMs);
     case 'summary':

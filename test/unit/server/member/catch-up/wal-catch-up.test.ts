@@ -5,7 +5,7 @@ import { utf8Bytes } from '../../../../../src/base/utf8.ts';
 import { CompactionRequest, DeleteRangeRequest } from '../../../../../src/pb/index.ts';
 import { Raft } from '../../../../../src/raft/index.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../../../../src/server/config/memory-plan.ts';
-import { WAL_READ_TIMEOUT_MS } from '../../../../../src/server/member/node/wal-catch-up.ts';
+import { WAL_READ_TIMEOUT_MS } from '../../../../../src/server/member/catch-up/wal-catch-up.ts';
 import { SimDisks } from '../../../../sim/sim-disks.ts';
 import {
   assertEqual,
@@ -13,6 +13,7 @@ import {
   call,
   FROM_WAL,
   writeMany,
+  writeTxn,
 } from '../../../../support/server/installs.ts';
 import { MemberPair } from '../../../../support/server/member-pair.ts';
 import { patch } from '../../../../support/wal-fixture.ts';
@@ -34,8 +35,30 @@ async function comeBack(pair: MemberPair): Promise<[snapshots: number, ...lines:
 }
 
 const SENT = 'sending entries from the WAL';
+const UNPROVEN = 'the follower has not shown that it shares this history';
 
-describe('NODE-I36 catch-up from the WAL', () => {
+/** Like etcd, the follower does not serve `log-tail`. */
+function withoutProof(pair: MemberPair): MemberPair {
+  pair.callPeer = () => Promise.reject(new Error('404'));
+  return pair;
+}
+
+/** The follower's disks in another cluster, with the same IDs, indexes and terms. */
+async function otherHistory(options = FROM_WAL): Promise<SimDisks> {
+  const other = await MemberPair.start(1, options);
+  await writeTxn(other, ['other'], 'history');
+  await other.caughtUp();
+  await other.follower.stop();
+  return other.follower.disks;
+}
+
+async function replaceFollower(pair: MemberPair, disks: SimDisks): Promise<void> {
+  await pair.follower.stop();
+  pair.follower.disks = disks;
+  await pair.follower.start();
+}
+
+describe('CATCHUP-I1 catch-up from the WAL', () => {
   it('the entries have left memory -> sent from the WAL while writes continue', async () => {
     const pair = await away();
     assert.ok(pair.leader.member.raft.logBytes < 10_000);
@@ -71,7 +94,7 @@ describe('NODE-I36 catch-up from the WAL', () => {
     pair.follower.disks = new SimDisks();
     await pair.leader.start();
     await pair.follower.start();
-    assert.deepEqual(await comeBack(pair), [1]);
+    assert.equal((await comeBack(pair))[0], 1);
   });
 
   it('the segments are purged -> a snapshot', async () => {
@@ -104,6 +127,7 @@ describe('NODE-I36 catch-up from the WAL', () => {
       ...FROM_WAL,
       memory: { ...MEMORY_PLAN_DEFAULT, shares },
     });
+    pair.snapshotsSent = 0;
     const { raft } = pair.follower.member;
     raft.resync.expect(pair.leader.identity.id);
     await writeMany(pair, 60, { value: utf8Bytes('v'.repeat(1000)) });
@@ -134,5 +158,77 @@ describe('NODE-I36 catch-up from the WAL', () => {
     assert.equal(pair.snapshotsSent, 0);
     assert.deepEqual(await comeBack(pair), [1]);
     assert.equal(reads, 1);
+  });
+});
+
+describe('CATCHUP-I2 entries beyond the limit of etcd', () => {
+  it('a follower of another history -> a snapshot', async () => {
+    const pair = await away();
+    await replaceFollower(pair, await otherHistory());
+    assert.deepEqual(await comeBack(pair), [1, UNPROVEN]);
+  });
+
+  it('the entries are still in memory -> they need the same proof', async () => {
+    const options = withLog({ snapshotCount: 1000 });
+    assert.deepEqual(await comeBack(await away(options)), [0]);
+    const pair = await away(options);
+    await replaceFollower(pair, await otherHistory(options));
+    assert.deepEqual(await comeBack(pair), [1, UNPROVEN]);
+  });
+
+  it('the follower is replaced after its response -> it must prove its history again', async () => {
+    const [pair, disks] = [await away(), await otherHistory()];
+    const callPeer = pair.callPeer.bind(pair);
+    pair.callPeer = (...request) => {
+      pair.callPeer = callPeer;
+      const response = callPeer(...request);
+      pair.isCut = true;
+      return response;
+    };
+    pair.isCut = false;
+    await pair.until(() => pair.isCut);
+    await pair.pass(500);
+    await replaceFollower(pair, disks);
+    assert.equal((await comeBack(pair))[0], 1);
+  });
+
+  it('no response to log-tail -> one snapshot, however far the leader gets meanwhile', async () => {
+    const pair = withoutProof(await away());
+    let arrive = (): void => undefined;
+    pair.beforeArrival = () => new Promise((resolve) => (arrive = resolve));
+    pair.isCut = false;
+    await pair.until(() => pair.isSending);
+    await writeMany(pair, 50);
+    arrive();
+    assert.deepEqual(await comeBack(pair), [1, UNPROVEN]);
+  });
+
+  it('within the limit, but trimmed from memory by size -> sent without a proof', async () => {
+    const pair = await away(withLog({ snapshotCatchupEntries: 5000, logBytesMax: 20_000 }));
+    assert.deepEqual(await comeBack(withoutProof(pair)), [0, SENT]);
+  });
+
+  it('the leader has restarted -> its limit is its last log snapshot', async () => {
+    const pair = await away(withLog({ snapshotCatchupEntries: 5000 }));
+    await pair.leader.stop();
+    await pair.leader.start();
+    await pair.settled(pair.leader.member.published);
+    assert.deepEqual(await comeBack(withoutProof(pair)), [1, UNPROVEN]);
+  });
+
+  it('the follower has restarted at a log snapshot -> it proves its history from its WAL', async () => {
+    const pair = await away(withLog({ snapshotCount: 0 }));
+    await replaceFollower(pair, pair.follower.disks);
+    assert.equal(pair.follower.member.raft.logBytes, 0);
+    assert.deepEqual(await comeBack(pair), [0, SENT]);
+  });
+
+  it("CATCHUP-I3: the entries exceed the follower's quota -> a snapshot", async () => {
+    const pair = await away();
+    const { quota, size } = pair.follower.member;
+    const { bytes } = quota;
+    quota.bytes = size.totalBytes + 10_000;
+    pair.beforeArrival = async () => void (quota.bytes = bytes);
+    assert.deepEqual(await comeBack(pair), [1, "they may exceed the follower's quota"]);
   });
 });
