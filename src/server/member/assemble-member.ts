@@ -5,9 +5,10 @@
 import type { PeerTransport } from '../../base/ports/peer-transport.ts';
 import type { Message } from '../../pb/index.ts';
 import { RAFT_DEFAULTS, type Raft } from '../../raft/index.ts';
+import type { StoredLogSource } from '../../wal/index.ts';
 import { electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import { askLogTail, LogTail } from './catch-up/log-tail.ts';
-import { headroomOf } from './catch-up/replay-budget.ts';
+import { type Headroom, headroomOf } from './catch-up/replay-budget.ts';
 import { WalCatchUp } from './catch-up/wal-catch-up.ts';
 import { DivergenceCheck } from './divergence/divergence-check.ts';
 import { StateDoubts } from './divergence/state-doubts.ts';
@@ -81,12 +82,7 @@ export function assembleMember(
     electionTimeoutMs: electionTimeoutMs(configured),
   };
   const { meters, storage } = restored;
-  const source = {
-    files: ports.walFiles,
-    directory: storage.position.directory,
-    blockBytes: RAFT_DEFAULTS.appendBytesMax,
-    startCommit: storage.hardState.commit,
-  };
+  const source = walSource(storage, ports);
   const compacted: WalCatchUp = new WalCatchUp({
     ...ports,
     source,
@@ -126,23 +122,32 @@ export function assembleMember(
     peers,
     doubts,
   });
-  const headroom = () =>
-    headroomOf(options.memory, {
-      indexBytes: state.machine.state.store.memoryBytes.index,
-      quotaFreeBytes: parts.quota.freeBytes,
-    });
   return {
     ...parts,
     doubts,
     divergence,
     walCatchUp: compacted,
-    logTail: new LogTail({ source, raft: engine, headroom }),
+    logTail: new LogTail({ source, raft: engine, headroom: () => headroom(options, parts) }),
     peers,
     leases,
     redirection,
     reconfiguration,
     stalledLeader,
   };
+}
+
+function walSource(storage: RestoredParts['storage'], ports: MemberPorts): StoredLogSource {
+  return {
+    files: ports.walFiles,
+    directory: storage.position.directory,
+    blockBytes: RAFT_DEFAULTS.appendBytesMax,
+    startCommit: storage.hardState.commit,
+  };
+}
+
+function headroom({ memory }: Options, { state, quota }: LogParts): Headroom {
+  const indexBytes = state.machine.state.store.memoryBytes.index;
+  return headroomOf(memory, { indexBytes, quotaFreeBytes: quota.freeBytes });
 }
 
 function logParts(
