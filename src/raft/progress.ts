@@ -157,7 +157,9 @@ export class Progress {
         this.#becomeProbe();
         return true;
       case 'probe':
-        if (rejected !== this.#next - 1) return false;
+        // A follower of another history can reject what it has acknowledged. The same probe would
+        // be rejected again at once, so it waits for the next heartbeat.
+        if (rejected !== this.#next - 1 || rejected <= this.#match) return false;
         this.#resetState('probe', Math.max(Math.min(rejected, hint + 1), this.#match + 1));
         return true;
       case 'snapshot':

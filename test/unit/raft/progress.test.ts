@@ -124,6 +124,13 @@ describe('progress: every state and input', () => {
     assert.equal(progress.next, 6);
   });
 
+  it('a rejection of match itself -> the probe is not repeated before the next heartbeat', () => {
+    const progress = make.probe();
+    progress.maybeDecrTo(9, 1);
+    progress.sentEntries(1, 10);
+    assert.deepEqual([progress.maybeDecrTo(5, 1), progress.isPaused], [false, true]);
+  });
+
   it('a rejection whose hint is above the rejected index -> next still decreases', () => {
     const progress = make.probe();
     assert.equal(progress.maybeDecrTo(9, 50), true);
