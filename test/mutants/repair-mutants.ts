@@ -50,8 +50,8 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
   {
     name: 'serves-in-doubt',
     file: `${SELF_HEALING}/state-repair.ts`,
-    text: '!isOutvoted && dissenters.length === 0',
-    replacement: '!isOutvoted',
+    text: 'isOutvoted || dissenters.length > 0 ? reason',
+    replacement: 'isOutvoted ? reason',
     breaks: 'keeps serving when states differ and no majority decides',
   },
   {

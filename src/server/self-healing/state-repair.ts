@@ -272,7 +272,9 @@ export class StateRepair implements PeriodicTask {
     if (!isLasting) this.#dueMs = Math.min(this.#dueMs, graceEndMs);
     if (vote.dissenters.length > 0)
       logger.error(
-        'KV hashes differ between members, and no majority agrees on one; cannot repair automatically',
+        member.divergence.isDiverged
+          ? "cannot repair automatically: this member's data may be newer than the quorum's, or that is a copy"
+          : 'KV hashes differ between members, and no majority agrees on one; cannot repair automatically',
         voteFields(vote),
       );
     // Within `TIE_GRACE_MS`, a member whose hash has matched the majority's before keeps serving.

@@ -64,6 +64,7 @@ export class DivergenceCheck implements PeriodicTask {
     this.hasNeverServed = this.#isEnabled;
     this.#ports = ports;
     if (!this.#isEnabled) return;
+    this.#remember(ports.state.machine.state.buffer.appliedIndex);
     ports.events.entryApplied.on(({ index }) => this.#remember(index));
     ports.events.stateReplaced.on(() => this.#stateReplaced());
   }
