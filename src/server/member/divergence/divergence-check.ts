@@ -25,7 +25,7 @@ import type { OwnSummary, Verdict } from './verdict.ts';
 export const COMPARE_INTERVAL_MS = 2000;
 
 const REMEDY =
-  'stop this member, keep a copy of its data directory, and replace it with "etcdutl-ts member replace"; or restart all members with --auto-repair-interval';
+  'stop this member and keep a copy of its data directory. If the other members have the right data, replace it with "etcdutl-ts member replace". If it has the right data itself, stop the others, and start it once with --force-new-cluster';
 
 export interface DivergenceCheckPorts extends SummaryRoundPorts {
   readonly raft: Pick<Raft, 'id' | 'role' | 'lastIndex' | 'avoidLeadership'>;
