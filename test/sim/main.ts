@@ -6,6 +6,7 @@ import { Figures } from './cluster/figures.ts';
 import { simulateOperator } from './cluster/operator-simulation.ts';
 import { simulateSelfHealing } from './cluster/self-healing-simulation.ts';
 import { simulate } from './cluster/simulation.ts';
+import { simulateDisaster } from './disaster/disaster-simulation.ts';
 import { simulateFailover } from './failover/failover-simulation.ts';
 import { simulateLiveness } from './liveness/liveness-simulation.ts';
 import { simulateRedirection } from './redirect/redirect-simulation.ts';
@@ -24,6 +25,7 @@ const { values } = parseArgs({
     liveness: { type: 'boolean', default: false },
     failover: { type: 'boolean', default: false },
     redirect: { type: 'boolean', default: false },
+    disaster: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
   },
@@ -42,6 +44,7 @@ if (values.operator) run = simulateOperator;
 if (values.liveness) run = simulateLiveness;
 if (values.failover) run = simulateFailover;
 if (values.redirect) run = simulateRedirection;
+if (values.disaster) run = simulateDisaster;
 
 /** Of the seed that runs now: what nobody catches must name it. */
 let current = first;
@@ -62,7 +65,16 @@ for (let seed = first; seed < first + count; seed++) {
   } catch (error) {
     failures.push(seed);
     const kind = (
-      ['compare', 'auth', 'self-healing', 'operator', 'liveness', 'failover', 'redirect'] as const
+      [
+        'compare',
+        'auth',
+        'self-healing',
+        'operator',
+        'liveness',
+        'failover',
+        'redirect',
+        'disaster',
+      ] as const
     )
       .map((name) => (values[name] ? ` --${name}` : ''))
       .join('');

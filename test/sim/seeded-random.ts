@@ -27,6 +27,11 @@ export class SeededRandom implements Random {
     return items[this.below(items.length)] as T;
   }
 
+  shuffle<T>(items: readonly T[]): T[] {
+    const left = [...items];
+    return items.flatMap(() => left.splice(this.below(left.length), 1));
+  }
+
   /** A generator of its own, whose draws shift no others. */
   fork(): SeededRandom {
     return new SeededRandom(this.#next());

@@ -13,7 +13,7 @@ export const DISK_ACTS: readonly OperatorStep[] = [
 /** Some survivors lag, so the last writes may be left on one disk only. */
 async function wipeMinority(context: OperatorContext): Promise<void> {
   const { cluster, random } = context;
-  const machines = context.shuffle(cluster.machines);
+  const machines = context.random.shuffle(cluster.machines);
   const minority = Math.floor(machines.length / 2);
   const wiped = machines.slice(0, 1 + random.below(minority));
   const ids = wiped.map(({ member }) => member?.raft.id);
@@ -37,7 +37,7 @@ async function wipeMinority(context: OperatorContext): Promise<void> {
 /** No quorum is left, so nothing may happen until the operator finds the disks again. */
 async function wipeMajority(context: OperatorContext): Promise<void> {
   const { cluster, random } = context;
-  const machines = context.shuffle(cluster.machines);
+  const machines = context.random.shuffle(cluster.machines);
   const wiped = machines.slice(1 + random.below(Math.floor(machines.length / 2)));
   for (const machine of random.chance(700) ? machines : wiped) context.switchOff(machine);
   const disks = wiped.map((machine) => machine.disks);
@@ -58,7 +58,7 @@ async function wipeMajority(context: OperatorContext): Promise<void> {
 /** Any members start before their volumes are mounted; they must come back as they were. */
 async function mountLate(context: OperatorContext): Promise<void> {
   const { cluster, random } = context;
-  const machines = context.shuffle(cluster.machines);
+  const machines = context.random.shuffle(cluster.machines);
   const late = machines.slice(0, random.chance(600) ? 1 : 1 + random.below(machines.length));
   const ids = late.map(({ member }) => member?.raft.id ?? 0n);
   // Peers learn of a volume at comparisons, and keep that on disk.

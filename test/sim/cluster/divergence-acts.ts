@@ -42,7 +42,7 @@ async function diverge(context: OperatorContext): Promise<void> {
 
 async function divergeBesideWipe(context: OperatorContext): Promise<void> {
   const { cluster, random } = context;
-  const [wrong, wiped] = context.shuffle(cluster.machines) as [SimMachine, SimMachine];
+  const [wrong, wiped] = context.random.shuffle(cluster.machines) as [SimMachine, SimMachine];
   const victim = await writeVictim(context);
   context.switchOff(wiped);
   wiped.disks = new SimDisks();
@@ -64,7 +64,10 @@ async function divergeBesideWipe(context: OperatorContext): Promise<void> {
  */
 async function copyDivergedLeader(context: OperatorContext): Promise<void> {
   const { cluster } = context;
-  const [wrong, ...others] = context.shuffle(cluster.machines) as [SimMachine, ...SimMachine[]];
+  const [wrong, ...others] = context.random.shuffle(cluster.machines) as [
+    SimMachine,
+    ...SimMachine[],
+  ];
   const [copies, correct] = [others.slice(0, others.length / 2), others.slice(others.length / 2)];
   for (const machine of copies) context.switchOff(machine);
   // More entries than any member keeps in its log.

@@ -44,7 +44,10 @@ async function attachOldVolume(context: OperatorContext): Promise<void> {
 /** The name of the only survivor, which is down, leads to one of the wiped members. */
 async function reuseAddress(context: OperatorContext): Promise<void> {
   const { cluster, random } = context;
-  const [survivor, ...wiped] = context.shuffle(cluster.machines) as [SimMachine, ...SimMachine[]];
+  const [survivor, ...wiped] = context.random.shuffle(cluster.machines) as [
+    SimMachine,
+    ...SimMachine[],
+  ];
   for (const machine of cluster.machines) context.switchOff(machine);
   const disks = wiped.map((machine) => machine.disks);
   for (const machine of wiped) machine.disks = new SimDisks();

@@ -22,7 +22,7 @@ const BACKUP = {
   backupLogIntervalMs: 300,
   backupRetentionMs: 15_000,
 };
-const SELF_HEALING: SelfHealingConfig = {
+export const SELF_HEALING: SelfHealingConfig = {
   autoReclaimRetentionMs: undefined,
   autoPromoteLearners: true,
   autoRejoin: true,
@@ -122,15 +122,10 @@ export class OperatorContext {
 
   /** Switches the machines on in a random order, at random intervals. */
   async switchOnInAnyOrder(machines: readonly SimMachine[]): Promise<void> {
-    for (const machine of this.shuffle(machines)) {
+    for (const machine of this.random.shuffle(machines)) {
       this.switchOn(machine);
       await this.cluster.pass(this.random.upTo(this.random.pick([10, 500, 4000])));
     }
-  }
-
-  shuffle<T>(items: readonly T[]): T[] {
-    const left = [...items];
-    return items.flatMap(() => left.splice(this.random.below(left.length), 1));
   }
 
   #newFaults(): Faults {

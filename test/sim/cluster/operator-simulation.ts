@@ -56,7 +56,7 @@ export async function simulateOperator(options: SimulationOptions): Promise<Simu
   const acts = [memberActs, BACKUP_ACTS].flatMap((kinds) =>
     Array.from({ length: ACTS_PER_RUN }, () => random.pick(kinds)),
   );
-  for (const act of context.shuffle(acts)) {
+  for (const act of context.random.shuffle(acts)) {
     cluster.trace.note(`operator: ${act.name}`);
     figures.add(`act: ${act.name}`, 1);
     await act.run(context);

@@ -19,7 +19,7 @@ import { promisesSettled, SimTime } from '../sim-time.ts';
 import { type PrintLine, SimTrace } from '../sim-trace.ts';
 import { PromiseMonitor } from './promise-monitor.ts';
 import { SafetyMonitor } from './safety-monitor.ts';
-import { SimMachine, type SimSelfHealing } from './sim-machine.ts';
+import { type MachineEvents, SimMachine, type SimSelfHealing } from './sim-machine.ts';
 import { SimulationError } from './simulation-error.ts';
 
 /** What runs draw of the options of all members. */
@@ -48,7 +48,11 @@ export interface SimClusterOptions {
   readonly legacyPermille?: number;
 }
 
+/** Observes the machines instead of the monitors, in runs that break Raft's assumptions. */
+export type ClusterObserver = Pick<MachineEvents, 'started' | 'sends' | 'failed'>;
+
 export interface SimClusterEvents {
+  readonly observer?: ClusterObserver;
   /** An entry with a request was applied for the first time. */
   applied(index: LogIndex, logged: LoggedRequest): void;
   /** A snapshot, its own or another member's, is in the log of a machine. */
@@ -182,6 +186,7 @@ export class SimCluster {
       await promisesSettled();
       this.monitor.look();
       this.#promises.checkBackends();
+      if (this.#events.observer === undefined) this.#checkNoFalseAlarm();
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#steps % STEPS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
     }
@@ -213,6 +218,7 @@ export class SimCluster {
   #addMachine(skew: ClockSkew, cluster: (machine: SimMachine) => InitialCluster): SimMachine {
     const number = this.machines.length + 1;
     const url = peerUrl(number);
+    const { observer } = this.#events;
     const host = this.network.join(`m${number}`, new ProcessTime(this.time, skew), [url]);
     const machine: SimMachine = new SimMachine(url, {
       network: this.network,
@@ -234,7 +240,7 @@ export class SimCluster {
           this.#promises.appended(machine, batch);
         },
         logged: (_, command) => {
-          this.#promises.logged(machine, command);
+          if (observer === undefined) this.#promises.logged(machine, command);
           if (command.kind !== 'snapshot') return;
           this.#events.snapshotSaved(machine, Snapshot.decode(command.bytes).metadata.index);
         },
@@ -244,11 +250,22 @@ export class SimCluster {
         },
         ended: () => this.#ended(machine),
         failed: (text, error) => this.fail(text, error),
+        ...(observer && { ...observer, appended: () => undefined }),
       },
     });
     machine.disks = new SimDisks(undefined, this.#options.rowFiles);
     this.machines.push(machine);
     return machine;
+  }
+
+  /** Some runs alter a value on disk, but the divergence check does not compare values. */
+  #checkNoFalseAlarm(): void {
+    for (const { name, member } of this.machines) {
+      if (member === undefined) continue;
+      const { mismatches, isDiverged } = member.divergence;
+      if (mismatches > 0 || isDiverged || member.conditions.mismatch !== undefined)
+        this.fail(`false alarm: the divergence check of ${name} has found a difference`);
+    }
   }
 
   #ended(machine: SimMachine): void {
@@ -311,6 +328,7 @@ async function configOf(machine: SimMachine, { initial, state }: InitialCluster)
     initialClusterState: state,
     initialAdvertisePeerUrls: [parseMemberUrl(machine.peerUrl)],
     maxLearners: 2,
+    ...machine.flags,
   };
 }
 

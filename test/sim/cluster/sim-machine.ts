@@ -34,6 +34,7 @@ import {
 import { checkStart } from '../../../src/server/self-healing/start-check.ts';
 import { bootstrap } from '../../../src/server/storage/bootstrap.ts';
 import { type BootstrapPlan, planBootstrap } from '../../../src/server/storage/bootstrap-plan.ts';
+import { forceNewCluster } from '../../../src/server/storage/force-new-cluster.ts';
 import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 import { type LogCommand, type WalBatch, walExists } from '../../../src/wal/index.ts';
 import { memoryGrowingFiles } from '../../support/server/snapshots.ts';
@@ -68,8 +69,9 @@ export interface MachineEvents {
 /** For members that look after themselves. */
 export interface SimSelfHealing {
   readonly config: SelfHealingConfig;
-  readonly backup: BackupConfig;
-  readonly openStore: (time: ProcessTime) => BackupStore;
+  readonly backup?: BackupConfig;
+  /** Required with `backup`. */
+  readonly openStore?: (time: ProcessTime) => BackupStore;
 }
 
 /** A volume that is not mounted yet; the machine's `disks` are then the empty directory under it. */
@@ -103,6 +105,8 @@ export class SimMachine {
   readonly peerUrl: string;
   disks = new SimDisks();
   lateVolume: LateVolume | undefined;
+  /** Flags that the operator has changed. They take effect at the next start. */
+  flags: Partial<Config> = {};
   /** Its disks are from another cluster, so the monitors of this one ignore it. */
   isForeign = false;
   /** States that were saved to a file before a repair. */
@@ -288,7 +292,9 @@ export class SimMachine {
     const older = this.#ports.selfHealing === undefined ? [] : entriesBeforeSnapshot(opened, disk);
     let storage = opened;
     const begin: BeginLog = async (found, log) => {
-      storage = plan === undefined ? found : await bootstrap(found, plan, log);
+      if (plan !== undefined) storage = await bootstrap(found, plan, log);
+      else if (this.flags.forceNewCluster === true)
+        storage = await forceNewCluster(found, [this.peerUrl], log);
       return storage;
     };
     const member = await process.run(opened, begin, {
@@ -366,13 +372,14 @@ export class SimMachine {
       askPeers: askPeersOver(questions, logger),
       scheduler: host.time,
       syncs: log.syncs,
-      openStore: () => selfHealing.openStore(host.time),
+      openStore: () => defined(selfHealing.openStore, 'a backup has a store')(host.time),
       random: this.#ports.random.fork(),
       restoredFrom: () => undefined,
       putAside: () => Promise.resolve(`wrong-state.${++this.statesKept}.db`),
     };
     host.selfHealing = new SelfHealing(selfHealing.config, ports);
-    host.backups = new Backups(selfHealing.backup, ports, host.selfHealing.repair);
+    if (selfHealing.backup !== undefined)
+      host.backups = new Backups(selfHealing.backup, ports, host.selfHealing.repair);
   }
 
   #connect(process: MemberProcess, opened: OpenedStorage, ends: PeerCallbacks): SimPeerTransport {

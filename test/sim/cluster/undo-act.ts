@@ -53,7 +53,7 @@ export const UNDO_ACT: OperatorStep = {
 
     const written = new Map<string, 'acknowledged' | 'unknown'>();
     await context.underFaults(async () => {
-      for (const name of context.shuffle(NAMES.slice(1)).slice(0, 4)) {
+      for (const name of context.random.shuffle(NAMES.slice(1)).slice(0, 4)) {
         written.set(name, 'unknown');
         cluster.control.after(random.below(random.pick([5, 100, 2000])), () => {
           void put(name, 'later').then(() => written.set(name, 'acknowledged'), rethrowUnlessRpc);

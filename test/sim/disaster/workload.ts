@@ -1,0 +1,86 @@
+/** Writes that overwrite, add and delete keys, compactions, and reads that must see the last write. */
+import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import { MvccError } from '../../../src/mvcc/index.ts';
+import {
+  CompactionRequest,
+  DeleteRangeRequest,
+  KeyValue,
+  PutRequest,
+  RangeRequest,
+} from '../../../src/pb/index.ts';
+import type { Member } from '../../../src/server/member/member.ts';
+import { awaitReadIndex, propose } from '../../../src/server/member/tasks/async-calls.ts';
+import { rangeOf } from '../../../src/server/restore/differences.ts';
+import type { SeededRandom } from '../seeded-random.ts';
+import type { Replica } from './replica.ts';
+
+const PROBE_KEY = 'probe';
+const HOT_KEYS = 5;
+/** Makes the database larger than the entries that a follower misses, so that the WAL is used. */
+const BALLAST_BYTES = 60_000;
+
+export class Workload {
+  readonly #random: SeededRandom;
+  /** In a third of the runs the key set never changes, so the key count shows no difference. */
+  readonly #onlyOverwrites: boolean;
+  #writes = 0;
+
+  constructor(random: SeededRandom) {
+    this.#random = random;
+    this.#onlyOverwrites = random.chance(333);
+  }
+
+  async fill(member: Member): Promise<void> {
+    await put(member, 'ballast', 'x'.repeat(BALLAST_BYTES));
+    await Promise.all(Array.from({ length: HOT_KEYS }, (_, at) => put(member, `hot/${at}`, '')));
+  }
+
+  /** Proposes one entry. Resolves to whether it was acknowledged. */
+  write(member: Member): Promise<boolean> {
+    return this.#propose(member, ++this.#writes).then(
+      () => true,
+      () => false,
+    );
+  }
+
+  /**
+   * Writes through `writer`, and then reads linearizably at each of `readers` that follows the same
+   * leader. Only one probe may be in flight for each leader.
+   */
+  async probe(
+    writer: Replica,
+    readers: readonly Replica[],
+    onRead: (reader: Replica, isFresh: boolean) => void,
+  ): Promise<void> {
+    const written = ++this.#writes;
+    await put(writer.member, PROBE_KEY, String(written));
+    const { leadership } = writer;
+    const reads = readers.map(async (reader) => {
+      await awaitReadIndex(reader.member);
+      const request = RangeRequest.create({ key: fromLatin1(PROBE_KEY) });
+      const response = await reader.member.store.range(request);
+      if (response instanceof MvccError || reader.leadership !== leadership) return;
+      const [value] = response.kvs.map((row) => Number(latin1(KeyValue.decode(row).value)));
+      onRead(reader, (value ?? 0) >= written);
+    });
+    await Promise.allSettled(reads);
+  }
+
+  #propose(member: Member, number: number): Promise<void> {
+    const random = this.#random;
+    if (random.chance(30)) {
+      const revision = Math.max(1, member.store.currentRevision - random.below(20));
+      return propose(member, 'compaction', CompactionRequest.create({ revision }));
+    }
+    if (this.#onlyOverwrites || random.chance(600))
+      return put(member, `hot/${random.below(HOT_KEYS)}`, String(number));
+    if (random.chance(750)) return put(member, `new/${number % 10}/${number}`, String(number));
+    const range = rangeOf(fromLatin1(`new/${random.below(10)}/`));
+    return propose(member, 'deleteRange', DeleteRangeRequest.create(range));
+  }
+}
+
+function put(member: Member, key: string, value: string): Promise<void> {
+  const request = PutRequest.create({ key: fromLatin1(key), value: fromLatin1(value) });
+  return propose(member, 'put', request);
+}
