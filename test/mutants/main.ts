@@ -64,11 +64,10 @@ async function passesWithoutMutant(mutant: Mutant, { seed }: Failure): Promise<b
   return (await firstFailure(PROJECT_FOLDER, seeds)) === undefined;
 }
 
-function seedsOf(
-  { isAboutAuth, isAboutFailover, isAboutLiveness, isAboutRedirection, needsOperator }: Mutant,
-  first: number,
-  end: number,
-): Seeds {
+function seedsOf(mutant: Mutant, first: number, end: number): Seeds {
+  const { isAboutAuth, isAboutFailover, isAboutLiveness, isAboutRedirection, needsOperator } =
+    mutant;
+  if (mutant.needsDisaster === true) return { from: first, to: end, kind: 'disaster' };
   if (isAboutFailover === true) return { from: first, to: end, kind: 'failover' };
   if (isAboutRedirection === true) return { from: first, to: end, kind: 'redirect' };
   if (isAboutLiveness === true) return { from: first, to: end, kind: 'liveness' };

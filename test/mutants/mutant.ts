@@ -32,6 +32,8 @@ export interface Mutant extends Edit {
   readonly isAboutFailover?: boolean;
   /** It shows in runs whose clients rotate over all members. */
   readonly isAboutRedirection?: boolean;
+  /** It shows in runs in which an operator improvises after a disaster. */
+  readonly needsDisaster?: boolean;
   /** It shows in this test instead of a simulation. */
   readonly test?: MutantTest;
 }

@@ -1,6 +1,7 @@
 import { AHEAD_MUTANTS } from './ahead-mutants.ts';
 import { BACKUP_MUTANTS } from './backup-mutants.ts';
 import { CATCH_UP_MUTANTS } from './catch-up-mutants.ts';
+import { DISASTER_MUTANTS } from './disaster-mutants.ts';
 import { DISK_MUTANTS } from './disk-mutants.ts';
 import { FAILOVER_MUTANTS } from './failover-mutants.ts';
 import { LIVENESS_MUTANTS } from './liveness-mutants.ts';
@@ -26,4 +27,5 @@ export const MUTANTS: readonly Mutant[] = [
   ...LIVENESS_MUTANTS,
   ...FAILOVER_MUTANTS,
   ...REDIRECT_MUTANTS,
+  ...DISASTER_MUTANTS,
 ];

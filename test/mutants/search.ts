@@ -17,7 +17,7 @@ export interface Seeds {
   readonly from: number;
   /** Not among them. */
   readonly to: number;
-  readonly kind: 'plain' | 'auth' | 'operator' | 'liveness' | 'failover' | 'redirect';
+  readonly kind: 'plain' | 'auth' | 'operator' | 'liveness' | 'failover' | 'redirect' | 'disaster';
 }
 
 /** The first failure of the build in `folder`; undefined when all seeds pass. */

@@ -5,6 +5,7 @@
 import { simulateAuth } from '../sim/cluster/auth-simulation.ts';
 import { simulateOperator } from '../sim/cluster/operator-simulation.ts';
 import { simulate } from '../sim/cluster/simulation.ts';
+import { simulateDisaster } from '../sim/disaster/disaster-simulation.ts';
 import { simulateFailover } from '../sim/failover/failover-simulation.ts';
 import { simulateLiveness } from '../sim/liveness/liveness-simulation.ts';
 import { simulateRedirection } from '../sim/redirect/redirect-simulation.ts';
@@ -21,6 +22,7 @@ const RUNS = new Map([
   ['liveness', simulateLiveness],
   ['failover', simulateFailover],
   ['redirect', simulateRedirection],
+  ['disaster', simulateDisaster],
 ]);
 const run = RUNS.get(process.argv[4] ?? '') ?? simulate;
 
