@@ -139,6 +139,19 @@ describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, (
     assert.match(a.log, /"local":\{"revision":2,"keys":1,.*"revision":2,"keys":1,/);
   });
 
+  it('a member that starts empty beside two restored ones is not ready, and says why', async (t) => {
+    const cluster = await clusterWith(t, 3);
+    const [late, b, c] = cluster.members as Three;
+    await ctl(b, 'put', 'k', 'v');
+    const file = await saveSnapshot(b);
+    await Promise.all(cluster.members.map((member) => member.kill()));
+    rmSync(late.dataDir, { recursive: true });
+    for (const member of [b, c]) await restore(cluster, member, file);
+    await Promise.all([b.restart(), c.restart()]);
+    late.spawn();
+    await comes(OUTVOTED, () => page(late, '/readyz'));
+  });
+
   it('the feature gate turns the check off', async (t) => {
     const memberFlags = [['--feature-gates=DivergenceCheck=false']];
     const cluster = await LiveCluster.start(3, { memberFlags });

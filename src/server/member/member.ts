@@ -183,9 +183,15 @@ export class Member implements MemberView {
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
     });
+    // A member that lacks restored data lacks the cluster version too, until it is repaired.
+    const outvoted = new Promise<void>((resolve) =>
+      events.servingChanged.on(() => {
+        if (this.divergence.isDiverged) resolve();
+      }),
+    );
     this.published = publisher.applied
       .then(() => this.divergence.start(this.tasks.periodic))
-      .then(() => publisher.published);
+      .then(() => Promise.race([publisher.published, outvoted]));
   }
 
   // Getters, because installing a snapshot can replace the whole state in any turn.
