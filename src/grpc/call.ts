@@ -40,7 +40,7 @@ export interface Call {
    * Set by admission if the client would retry this call on another endpoint. `bundle` is a call
    * that stands for several, which a connection thread would submit again one by one.
    */
-  redirect?: 'call' | 'login' | 'lease' | 'watch' | 'bundle' | undefined;
+  redirect?: 'call' | 'lease' | 'keep-alive' | 'watch' | 'bundle' | undefined;
   /** Calls `listener` once on cancellation, or now if already cancelled. One listener per call. */
   onCancel(listener: () => void): void;
   /** Calls `listener` once when the call completes, for any reason. One listener per call. */

@@ -42,6 +42,7 @@ export {
   EVENT_ENVELOPE_BYTES,
   RESPONSE_BYTES_MAX,
   ResponseBacklog,
+  type ResumptionLimits,
   type WatchCounts,
   WatchHub,
   type WatchHubOptions,

@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.ts';
 
 const WRITES = 'src/server/member/writes/writes.ts';
 const PROBES = 'src/server/member/redirection/peer-probes.ts';
-const CONNECTION = 'src/server/api/redirect/client-connection.ts';
+const RETURNING = 'src/server/api/redirect/returning-calls.ts';
 const REDIRECTOR = 'src/server/api/redirect/redirector.ts';
 
 const MUTANTS: readonly Mutant[] = [
@@ -39,15 +39,15 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'keeps-watches',
     file: REDIRECTOR,
-    text: 'watch.redirect();',
-    replacement: '',
+    text: 'return watch.prepareResumption({ recentRevision, compactRevision });',
+    replacement: 'return false;',
     breaks: 'the watches of a member that is cut off stay silent',
   },
   {
     name: 'keeps-keep-alives',
     file: REDIRECTOR,
-    text: "this.#applies('lease')",
-    replacement: 'false',
+    text: "if (call.redirect === 'keep-alive') return true;",
+    replacement: '',
     breaks: 'a lease expires, since its keep-alive stream stays at a member that is cut off',
   },
   {
@@ -66,15 +66,15 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'never-stranded',
-    file: CONNECTION,
-    text: '++rejected.returns >= returnsMax',
-    replacement: 'false',
+    file: RETURNING,
+    text: 'returns.count++;',
+    replacement: '',
     breaks: 'a client with one endpoint retries until it has no attempts left',
   },
   {
     name: 'ends-all-watches-at-once',
-    file: CONNECTION,
-    text: 'if (nowMs < this.#watchesDueMs) return false;',
+    file: REDIRECTOR,
+    text: 'ended.add(stream);',
     replacement: '',
     breaks: 'the watches of a client with one endpoint are ended again and again',
   },

@@ -2,5 +2,5 @@ export { EVENT_ENVELOPE_BYTES, RESPONSE_BYTES_MAX } from './pass-events.ts';
 export { BacklogMemory, ResponseBacklog, type ResponseSink } from './response-backlog.ts';
 export type { MemberHeader } from './response-encoder.ts';
 export { type WatchCounts, WatchHub, type WatchHubOptions } from './watch-hub.ts';
-export type { WatchStream } from './watch-stream.ts';
+export type { ResumptionLimits, WatchStream } from './watch-stream.ts';
 export type { DeliveryObserver } from './watcher-groups.ts';

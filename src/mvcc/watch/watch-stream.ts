@@ -34,6 +34,14 @@ const CancelReason = {
   emptyRange: 'mvcc: watcher range is empty',
 } as const;
 
+/** What decides whether watchers can resume on another member. */
+export interface ResumptionLimits {
+  /** A watcher with two responses after this revision is busy. Its last one is seconds old at most. */
+  readonly recentRevision: Revision;
+  /** The compact revision of the other members. If it is unknown, quiet watchers cannot resume. */
+  readonly compactRevision: Revision | undefined;
+}
+
 /**
  * One client's watch stream: handles its requests, and sends its watchers' events in order.
  *
@@ -153,25 +161,33 @@ export class WatchStream implements StreamPort {
   }
 
   /**
-   * Called before the server ends the stream, for the client to resume it on another member. Sends
-   * a progress notification to each watcher that expects them, or that would otherwise resume at a
-   * compacted revision or receive an event from before its creation.
+   * Called before the server ends the stream, for the client to resume it on another member.
+   * Returns false, and sends nothing, if a watcher might notice. Otherwise sends a progress
+   * notification to each watcher that has requested them.
    */
-  prepareResumption(): void {
+  prepareResumption(limits: ResumptionLimits): boolean {
     this.#commits.release();
-    const history = this.#history();
-    for (const watcher of this.#watchers.values()) {
-      const { options, resumeRevision } = watcher;
-      if (!this.#isUpToDate(watcher) || resumeRevision > this.#groups.revision) continue;
-      const needsProgress =
-        options.notifiesProgress ||
-        resumeRevision <= history.compactRevision ||
-        (resumeRevision < watcher.next &&
-          options.startRevision === 0 &&
-          history.unchangedUntil(watchedKeys(options), resumeRevision) === resumeRevision);
-      if (needsProgress) this.#sendControl({ watchId: watcher.id });
-    }
+    for (const watcher of this.#watchers.values())
+      if (!this.#canResume(watcher, limits)) return false;
+    for (const watcher of this.#watchers.values())
+      if (this.#expectsProgress(watcher)) this.#sendControl({ watchId: watcher.id });
     this.#backlog.flush();
+    return true;
+  }
+
+  /** A client resumes after its last response, which for a quiet key may be compacted by now. */
+  #canResume(watcher: Watcher, { recentRevision, compactRevision }: ResumptionLimits): boolean {
+    const { options, lastResponse, previousResponse, state } = watcher;
+    const { revision } = this.#groups;
+    const history = this.#history();
+    const resumeRevision = this.#expectsProgress(watcher) ? revision + 1 : watcher.resumeRevision;
+    if (state === 'compacted') return true;
+    if (resumeRevision < Math.max(history.compactRevision, compactRevision ?? 0)) return false;
+    if (resumeRevision > revision || previousResponse > recentRevision) return true;
+    if (compactRevision === undefined) return false;
+    // Without a response, it would resume at the revision of its creation, which it must not see.
+    const isNew = options.startRevision === 0 && lastResponse === 0;
+    return !isNew || history.unchangedUntil(watchedKeys(options), resumeRevision) > resumeRevision;
   }
 
   /** Closes all watchers without sending a response. The stream must not be used again. */
@@ -186,14 +202,14 @@ export class WatchStream implements StreamPort {
   deliver(watcher: Watcher, revision: Revision, batch: EventBatch | EncodedEvents): void {
     // Send all fragments of a response, even if the sink applies backpressure in between.
     for (const response of this.#encoder.events(revision, watcher, batch)) this.#send(response);
-    if (watcher.state === 'synced') watcher.resumeRevision = revision + 1;
+    if (watcher.state === 'synced') watcher.respondedAt(revision);
     this.#countDelivery(watcher, batch.count, 1);
   }
 
   deliverCoalesced(watcher: Watcher, coalesced: CoalescedEvents): void {
     assert(this.#sink.sendMany !== undefined, 'watch stream: a run for a sink that takes none');
     this.#send(coalesced.responses(watcher, this.#encoder));
-    watcher.resumeRevision = (coalesced.batches.at(-1) as EventBatch).firstRevision + 1;
+    watcher.respondedAt((coalesced.batches.at(-1) as EventBatch).firstRevision);
     this.#countDelivery(watcher, coalesced.events, coalesced.batches.length);
   }
 
@@ -265,6 +281,10 @@ export class WatchStream implements StreamPort {
     if (this.#watchers.size === 0 || this.unsynced.size > 0) return;
     for (const watcher of this.#watchers.values()) if (!this.#isUpToDate(watcher)) return;
     this.#sendProgress(INVALID_WATCH_ID);
+  }
+
+  #expectsProgress(watcher: Watcher): boolean {
+    return watcher.options.notifiesProgress && this.#isUpToDate(watcher);
   }
 
   #isUpToDate(watcher: Watcher): boolean {

@@ -73,6 +73,9 @@ export class Watcher {
   next: Revision;
   /** The revision from which etcd's Go client would resume it, or an earlier one. */
   resumeRevision: Revision = 0;
+  /** The revisions of its last two responses; 0 if it has had fewer. */
+  lastResponse: Revision = 0;
+  previousResponse: Revision = 0;
   /** Orders unsynced watchers by when they became unsynced. */
   ticket = 0;
   /** True when no event went out since the last tick of the progress interval. */
@@ -83,6 +86,13 @@ export class Watcher {
     this.options = options;
     this.stream = stream;
     this.next = next;
+  }
+
+  /** To be called when it is sent all its events up to `revision`. */
+  respondedAt(revision: Revision): void {
+    this.previousResponse = this.lastResponse;
+    this.lastResponse = revision;
+    this.resumeRevision = revision + 1;
   }
 
   /** Whether the watcher wants every event on its keys, starting at `revision`. */

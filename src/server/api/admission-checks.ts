@@ -8,9 +8,9 @@ import type { MemberStatus } from '../member/state/shared-state.ts';
 import type { Callers } from './callers.ts';
 import { type ClientRequests, versionOf } from './client-requests.ts';
 import { decoded, operationOf } from './decoded-request.ts';
-import type { Method } from './methods.ts';
+import { isStream, type Method } from './methods.ts';
 import type { OpenCalls, StreamAudit } from './open-calls.ts';
-import { followsRedirects, isLocalRead } from './redirect/eligibility.ts';
+import { followsRedirects, isLocalRead, requiresLeader } from './redirect/eligibility.ts';
 import type { Redirector } from './redirect/redirector.ts';
 import { writesReservedKeys } from './reserved-keys.ts';
 import { failureOf } from './rpc-errors.ts';
@@ -37,7 +37,7 @@ export interface AdmissionPorts {
   readonly quota: Pick<Quota, 'hasRoomFor' | 'raiseAlarm'>;
   readonly limits: { enforce(pending: PendingCall): void };
   readonly leaderWait: Pick<LeaderWait, 'add'>;
-  readonly redirector: Pick<Redirector, 'reject'>;
+  readonly redirector: Pick<Redirector, 'reject' | 'isResumed'>;
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
   /** Notified when a stream opens. For a stream rejected before that, only its end is logged. */
@@ -95,22 +95,20 @@ const clientVersion: Check = {
     requests.count(isStream(method) ? 'stream' : 'unary', call.metadata('client-api-version')),
 };
 
-/** Precedes `requireLeader`, whose error the Go client does not retry for writes and watches. */
+/** Precedes `repair` and `requireLeader`, whose errors the Go client does not retry for writes. */
 const redirect: Check = {
   appliesTo: (method) => method.redirect !== undefined,
-  passes: (status, call) => !status.isRedirecting || !followsRedirects(call),
+  passes: (status, call) =>
+    !(status.isRedirecting || status.isRepairing) || !followsRedirects(call),
   enforce: ({ call, request, method, resume }, ports) => {
-    // A watch stream is identified by its first request, so its handler decides.
-    const isExempt = method.redirect === 'watch' || isLocalRead(method, request);
-    if (!isExempt && ports.redirector.reject(call, method, request)) return;
     redirect.record?.(ports, call, method);
-    resume();
+    if (isLocalRead(method, request) || !ports.redirector.reject(call, method, request)) resume();
   },
   record: ({ calls }, call, method) => {
     if (!followsRedirects(call)) return;
     call.redirect = method.redirect;
     // It waits for the leader outside the queues of writes and reads. Streams are tracked anyway.
-    if (method.redirect === 'lease' && !isStream(method)) calls.add(call, { leader: false });
+    if (method.redirect === 'lease') calls.add(call, { leader: false });
   },
 };
 
@@ -118,11 +116,15 @@ const requireLeader: Check = {
   appliesTo: () => true,
   passes: (status, call) => status.hasLeader || !requiresLeader(call),
   enforce: ({ call, method, resume }, ports) => {
-    ports.leaderWait.add(() => {
-      if (call.cancelled) return;
-      if (!ports.status.hasLeader) return call.fail(failureOf('SERVER_NO_LEADER'));
+    const admit = (): void => {
       requireLeader.record?.(ports, call, method);
       resume();
+    };
+    if (isStream(method) && ports.redirector.isResumed(call)) return admit();
+    ports.leaderWait.add(() => {
+      if (call.cancelled) return;
+      if (ports.status.hasLeader) admit();
+      else call.fail(failureOf('SERVER_NO_LEADER'));
     });
   },
   record: ({ calls, streams }, call, method) => {
@@ -166,10 +168,10 @@ const quota: Check = {
 export const CLIENT_CHECKS: readonly Check[] = [
   rateLimits,
   clusterVersion,
+  redirect,
   repair,
   learner,
   clientVersion,
-  redirect,
   requireLeader,
 ];
 
@@ -180,12 +182,4 @@ export const CHECKS: readonly Check[] = [...CLIENT_CHECKS, ...REQUEST_CHECKS];
 
 function rejectWith(code: Parameters<typeof failureOf>[0]): Check['enforce'] {
   return ({ call }) => call.fail(failureOf(code));
-}
-
-function isStream({ requestStream, responseStream }: Method): boolean {
-  return requestStream || responseStream;
-}
-
-function requiresLeader(call: Call): boolean {
-  return call.metadata('hasleader') === 'true';
 }

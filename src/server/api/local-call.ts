@@ -25,10 +25,6 @@ export abstract class LocalCall implements Call {
     return isCallOver(this.#caller) || this.#caller.forbidsRetry === true;
   }
 
-  get origin(): object | undefined {
-    return this.#caller.origin;
-  }
-
   get peer(): string {
     return this.#caller.peer;
   }

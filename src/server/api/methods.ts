@@ -40,7 +40,7 @@ interface MethodPolicy {
   /** Whether a member with a diverged backend still serves it. */
   readonly duringRepair?: true;
   /** Whether a member that cannot serve it [redirects](redirect/README.md) it, and as which kind. */
-  readonly redirect?: 'call' | 'login' | 'lease' | 'watch';
+  readonly redirect?: 'call' | 'lease' | 'keep-alive' | 'watch';
   /** Its routes in the JSON gateway, below `/v3/`. */
   readonly http: readonly string[];
   /** Whether the console's port offers it. `--console-access=read-only` allows only `read`. */
@@ -129,7 +129,7 @@ export const METHODS: readonly Method[] = [
     LeaseKeepAlive: {
       access: 'handler',
       rateLimited: false,
-      redirect: 'lease',
+      redirect: 'keep-alive',
       http: ['lease/keepalive'],
       console: 'write',
     },
@@ -220,7 +220,7 @@ export const METHODS: readonly Method[] = [
     Authenticate: {
       access: 'anyone',
       rateLimited: false,
-      redirect: 'login',
+      redirect: 'call',
       http: ['auth/authenticate'],
       console: 'read',
     },
@@ -341,4 +341,8 @@ function rows<Service extends ServiceDescriptor>(
     ...method,
     ...policies[method.name as keyof Service['methods']],
   }));
+}
+
+export function isStream({ requestStream, responseStream }: Method): boolean {
+  return requestStream || responseStream;
 }

@@ -16,7 +16,12 @@ export interface StreamAudit {
   watched(call: Call, request: WatchCreateRequest, denial: string | undefined): void;
 }
 
+/** Consecutive election timeouts without a leader after which `hasleader` streams are aborted. */
+const TIMEOUTS_WITHOUT_LEADER = 3;
+
 export class OpenCalls {
+  /** Election timeouts until the calls that require a leader are aborted. `LeaderWatch` counts. */
+  leaderTimeoutsLeft: number = TIMEOUTS_WITHOUT_LEADER;
   readonly #all = new Set<Call>();
   /** Calls with the `hasleader` metadata (`WithRequireLeader` in etcd's Go client). */
   readonly #needingLeader = new Set<Call>();
@@ -50,9 +55,6 @@ export class OpenCalls {
   }
 }
 
-/** Consecutive election timeouts without a leader after which `hasleader` streams are aborted. */
-const TIMEOUTS_WITHOUT_LEADER = 3;
-
 export interface LeaderWatchPorts {
   readonly scheduler: Scheduler;
   readonly raft: Pick<RaftStatus, 'leader'>;
@@ -67,7 +69,6 @@ export interface LeaderWatchPorts {
 export class LeaderWatch {
   readonly #ports: LeaderWatchPorts;
   readonly #timer: Timer;
-  #leaderlessTimeouts = 0;
 
   constructor(options: { readonly electionTimeoutMs: number }, ports: LeaderWatchPorts) {
     this.#ports = ports;
@@ -85,7 +86,9 @@ export class LeaderWatch {
     // If the leader's failure was detected early, start counting only when an election timeout
     // would have detected it, so that early detection does not abort streams sooner.
     const isLeaderless = raft.leader === NO_MEMBER && leaderWait.remainingMs <= electionTimeoutMs;
-    this.#leaderlessTimeouts = isLeaderless ? this.#leaderlessTimeouts + 1 : 0;
-    if (this.#leaderlessTimeouts >= TIMEOUTS_WITHOUT_LEADER) calls.abortRequiringLeader();
+    calls.leaderTimeoutsLeft = isLeaderless
+      ? calls.leaderTimeoutsLeft - 1
+      : TIMEOUTS_WITHOUT_LEADER;
+    if (calls.leaderTimeoutsLeft <= 0) calls.abortRequiringLeader();
   }
 }

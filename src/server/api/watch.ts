@@ -1,19 +1,18 @@
 /** The Watch service: connects each gRPC stream to a `WatchStream` of the `WatchHub`. */
-import type { AuthStore, Identity } from '../../auth/index.ts';
+import { AuthError, type AuthStore, type Identity } from '../../auth/index.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { isInMemory, type SpoolableMessage } from '../../base/spool.ts';
-import { type BidiCall, RpcError, SpooledSender } from '../../grpc/index.ts';
-import type { WatchHub, WatchStream } from '../../mvcc/index.ts';
+import { type BidiCall, RpcError, type RpcFailure, SpooledSender } from '../../grpc/index.ts';
+import type { ResumptionLimits, WatchHub, WatchStream } from '../../mvcc/index.ts';
 import { type WatchCreateRequest, WatchRequest } from '../../pb/index.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
 import type { Callers } from './callers.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
-import { methodAt } from './methods.ts';
 import type { StreamAudit } from './open-calls.ts';
 import type { MovableWatch, Redirector } from './redirect/redirector.ts';
-import { failureOf, rpcFailure } from './rpc-errors.ts';
+import { rpcFailure } from './rpc-errors.ts';
 
 export interface WatchServiceOptions {
   /** Interval of progress notifications for an idle watcher with `progress_notify`. */
@@ -25,7 +24,7 @@ export interface WatchServicePorts {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly callers: Callers;
-  readonly redirector: Pick<Redirector, 'watches' | 'reject'>;
+  readonly redirector: Pick<Redirector, 'watches'>;
   /** A function, because installing a snapshot replaces the auth store. */
   readonly auth: () => AuthStore;
   readonly streams?: Pick<StreamAudit, 'watched'> | undefined;
@@ -55,7 +54,6 @@ class WatchCall implements MovableWatch {
   /** A create request waits for its caller's identity. No further request is read meanwhile. */
   #isAuthenticating = false;
   #isClosed = false;
-  #hasRequests = false;
   /** Created for the first spooled response. */
   #sender: SpooledSender | undefined;
   /** Set during backpressure. Called on drain, to record the wait in the metrics. */
@@ -86,20 +84,16 @@ class WatchCall implements MovableWatch {
     this.#call.onMessage((bytes) => this.#accept(bytes));
     this.#call.onDrain(() => this.#onDrain());
     this.#call.onCancel(() => this.#close());
-  }
-
-  get call(): BidiCall {
-    return this.#call;
+    if (this.#call.redirect !== undefined) this.#ports.redirector.watches.set(this.#call, this);
   }
 
   get watchers(): number {
-    return this.#sender?.isBusy === true ? 0 : this.#stream.size;
+    return this.#stream.size;
   }
 
-  redirect(): void {
-    this.#stream.prepareResumption();
-    this.#call.fail(failureOf('SERVER_REDIRECTED'));
-    this.#close();
+  prepareResumption(limits: ResumptionLimits): boolean {
+    const isSettled = this.watchers > 0 && this.#sender?.isBusy !== true;
+    return isSettled && this.#stream.prepareResumption(limits);
   }
 
   #send(response: SpoolableMessage): boolean {
@@ -119,25 +113,19 @@ class WatchCall implements MovableWatch {
 
   #close(): void {
     this.#isClosed = true;
-    this.#ports.redirector.watches.delete(this);
     this.#progress.cancel();
     this.#stream.close();
   }
 
   #accept(bytes: Uint8Array): void {
-    if (!this.#hasRequests && this.#call.redirect !== undefined) {
-      const { redirector } = this.#ports;
-      if (redirector.reject(this.#call, methodAt(WATCH_PATH), bytes)) return this.#close();
-      redirector.watches.add(this);
-    }
-    this.#hasRequests = true;
     const request = decoded(WatchRequest, bytes, 'stream');
-    if (request instanceof RpcError) {
-      this.#call.fail(request);
-      this.#close();
-    } else {
-      this.#dispatch(request);
-    }
+    if (request instanceof RpcError) this.#fail(request);
+    else this.#dispatch(request);
+  }
+
+  #fail(failure: RpcFailure): void {
+    this.#call.fail(failure);
+    this.#close();
   }
 
   /**
@@ -152,6 +140,9 @@ class WatchCall implements MovableWatch {
     this.#ports.callers.find(this.#call, (identity) => {
       this.#isAuthenticating = false;
       if (this.#isClosed) return;
+      // The token could not be checked. A client retries a stream, but not a cancelled watcher.
+      if (identity instanceof CodedError && !(identity instanceof AuthError))
+        return this.#fail({ ...rpcFailure(identity), code: 'Unavailable' });
       this.#handle(request, authorizeWatch(createRequest, identity, this.#ports.auth()));
       if (isPaused && this.#blocked === undefined) this.#call.resume();
     });

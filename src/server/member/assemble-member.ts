@@ -113,7 +113,11 @@ export function assembleMember(
     },
   );
   const stalledLeader = new StalledLeader(options, { ...common, member: peers });
-  const redirection = new Redirection(options, { ...common, selfCheck: parts.selfCheck });
+  const redirection = new Redirection(options, {
+    ...common,
+    selfCheck: parts.selfCheck,
+    currentRevision: () => state.machine.state.store.currentRevision,
+  });
   const doubts = new StateDoubts(ports);
   const divergence = new DivergenceCheck(options, {
     ...common,

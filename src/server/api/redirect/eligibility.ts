@@ -13,6 +13,11 @@ export function followsRedirects(call: Call): boolean {
   return call.metadata('client-api-version') !== undefined;
 }
 
+/** Whether the client uses `WithRequireLeader`. */
+export function requiresLeader(call: Call): boolean {
+  return call.metadata('hasleader') === 'true';
+}
+
 /** Whether the member can respond from its own state alone. */
 export function isLocalRead(method: Method, request: Uint8Array): boolean {
   if (method.request === MemberListRequest) {

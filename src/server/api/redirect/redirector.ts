@@ -1,125 +1,143 @@
 /**
  * Sends clients to their other endpoints while the member redirects (decision 0026): rejects new
- * calls, and those that wait and have had no effect, and ends streams. Only calls that admission has
- * marked with `redirect` are touched.
+ * calls, and those that wait and have had no effect, and ends the streams whose clients will not
+ * notice. Only calls that admission has marked with `redirect` are touched.
  */
 import { crc32c } from '../../../base/crc32c.ts';
 import type { Call } from '../../../grpc/index.ts';
+import type { ResumptionLimits } from '../../../mvcc/index.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { Member } from '../../member/member.ts';
-import type { Method } from '../methods.ts';
+import { tokenOf } from '../callers.ts';
+import { isStream, type Method } from '../methods.ts';
 import type { OpenCalls } from '../open-calls.ts';
 import { failureOf } from '../rpc-errors.ts';
-import { ClientConnection } from './client-connection.ts';
+import { requiresLeader } from './eligibility.ts';
+import { hostOf, ReturningCalls } from './returning-calls.ts';
 
 /** A client resumes the watchers of a stream one by one. They stay until the trouble has cost as much. */
 const RESUME_WATCHER_MS = 1;
-/** A stream with this many watchers resumes in less time than a trouble takes to detect. */
-const SMALL_STREAM_WATCHERS = 500;
-/** Interval at which the logins of stranded connections are rejected while the member is cut off. */
-const LOGIN_REJECTION_MS = 1000;
+/** After this many election timeouts, a quiet watcher risks a compaction rather than stay silent. */
+const QUIET_TIMEOUTS_MAX = 30;
 
 /** A watch stream of a client that resumes it by itself. */
 export interface MovableWatch {
-  readonly call: Call;
-  /** The number of its watchers; 0 while it cannot be ended between two responses. */
   readonly watchers: number;
-  /** Ends the stream so that its watchers resume where they are. */
-  redirect(): void;
+  /** Prepares the watchers to resume where they are, and returns true, unless one of them cannot. */
+  prepareResumption(limits: ResumptionLimits): boolean;
 }
 
-type Waiting = Partial<Pick<Call, 'origin' | 'peer' | 'redirect'>>;
-
 export class Redirector {
-  readonly watches: Set<MovableWatch> = new Set();
+  readonly watches: WeakMap<Call, MovableWatch> = new WeakMap();
   readonly #member: Member;
   readonly #calls: OpenCalls;
-  /** Empty unless the member redirects. */
-  readonly #connections = new Map<unknown, ClientConnection>();
+  readonly #returning: ReturningCalls;
+  /** The hosts with a stream that was ended here, since the member last found a leader. */
+  readonly #movedHosts = new Set<string>();
   #sinceMs: number | undefined;
-  #loginsDueMs = 0;
 
   constructor(member: Member, calls: OpenCalls) {
+    const { events, redirection } = member;
     this.#member = member;
     this.#calls = calls;
-    member.events.redirecting.on(() => this.#sweep());
-    member.events.redirectionChanged.on(() => {
-      if (member.redirection.cause !== undefined) return;
-      this.#connections.clear();
+    this.#returning = new ReturningCalls(redirection.options.requestTimeoutMs);
+    events.redirecting.on(() => this.#sweep());
+    events.redirectionChanged.on(() => {
+      if (redirection.cause !== undefined) return;
+      this.#returning.clear();
       this.#sinceMs = undefined;
+    });
+    events.roleChanged.on(({ leader }) => {
+      if (leader !== NO_MEMBER) this.#movedHosts.clear();
     });
   }
 
   /**
-   * Fails a new call if its client should try elsewhere, and returns whether it did. For a watch
-   * stream, `request` is its first message.
+   * Fails a new call if its client should try elsewhere, and returns whether it did. A unary call
+   * that is stranded loses its mark.
    */
-  reject(
-    call: Call,
-    { path, redirect }: Pick<Method, 'path' | 'redirect'>,
-    request: Uint8Array,
-  ): boolean {
+  reject(call: Call, method: Method, request: Uint8Array): boolean {
     const { redirection, clock } = this.#member;
-    if (!this.#applies(redirect)) return false;
-    const content = `${path} ${crc32c(request)}`;
-    const opensWatch = redirect === 'watch' || redirect === 'login';
-    const attempt = { content, timeoutMs: call.timeoutMs, opensWatch };
-    if (!this.#connectionOf(call).rejects(attempt, clock.monotonicMs())) return false;
+    const streams = isStream(method);
+    if (!this.#applies(call) || (call.redirect === 'keep-alive' && this.#isDue(call))) return false;
+    const content = `${method.path} ${crc32c(request)}`;
+    const attempt = { peer: call.peer, timeoutMs: call.timeoutMs, content, isStream: streams };
+    if (this.#returning.add(attempt, clock.monotonicMs())) {
+      if (!streams) call.redirect = undefined;
+      return false;
+    }
     redirection.redirectedCalls++;
     call.fail(failureOf('SERVER_REDIRECTED'));
     return true;
   }
 
-  /** Lease calls need no disk, so only a member that is cut off cannot serve them. */
-  #applies(kind: Call['redirect']): boolean {
-    const { cause } = this.#member.redirection;
+  /**
+   * Whether a new stream may be one that this member has ended. On etcd that one would still be
+   * open, so it needs no leader until the open streams do.
+   */
+  isResumed(call: Call): boolean {
+    const { redirect, peer } = call;
     return (
-      cause !== undefined && kind !== undefined && (kind !== 'lease' || cause.trouble === 'cut-off')
+      redirect !== undefined &&
+      this.#calls.leaderTimeoutsLeft > 0 &&
+      this.#movedHosts.has(hostOf(peer))
     );
   }
 
-  #connectionOf({ origin, peer }: Waiting): ClientConnection {
-    const connection = this.#connections.get(origin ?? peer) ?? new ClientConnection();
-    this.#connections.set(origin ?? peer, connection);
-    return connection;
+  /** Lease calls need no disk, so only a member that is cut off or has diverged cannot serve them. */
+  #applies({ redirect }: Pick<Call, 'redirect'>): boolean {
+    const { redirection, divergence } = this.#member;
+    if (redirect === undefined) return false;
+    if (divergence.isDiverged) return redirection.options.redirectClients;
+    const needsDisk = redirect !== 'lease' && redirect !== 'keep-alive';
+    return needsDisk ? redirection.cause !== undefined : redirection.cause?.trouble === 'cut-off';
+  }
+
+  /** Whether a stream must be here when those that require a leader are aborted. */
+  #isDue(call: Call): boolean {
+    return requiresLeader(call) && this.#calls.leaderTimeoutsLeft <= 1;
   }
 
   #sweep(): void {
     const { clock, redirection, writes, raft } = this.#member;
-    const nowMs = clock.monotonicMs();
-    for (const [key, connection] of this.#connections)
-      if (connection.expire(nowMs)) this.#connections.delete(key);
-    // A client logs in for each stream, and gives up all its watchers if that times out.
-    const rejectsLogins = redirection.cause?.trouble === 'cut-off' && nowMs >= this.#loginsDueMs;
-    if (rejectsLogins) this.#loginsDueMs = nowMs + LOGIN_REJECTION_MS;
-    const leaves = (call: Waiting): boolean => {
-      if (call.redirect === undefined || call.redirect === 'watch') return false;
-      const isStranded =
-        this.#connections.get(call.origin ?? call.peer)?.isStranded(nowMs) === true;
-      if (isStranded && !(call.redirect === 'login' && rejectsLogins)) return false;
-      if (call.redirect !== 'bundle') redirection.redirectedCalls++;
+    const leaves = ({ redirect }: Pick<Call, 'redirect'>): boolean => {
+      if (redirect === undefined || redirect === 'watch' || redirect === 'keep-alive') return false;
+      if (redirect !== 'bundle') redirection.redirectedCalls++;
       return true;
     };
     const error = new ServerError('SERVER_REDIRECTED', 'this member cannot serve');
     writes.rejectUnsent(leaves, error);
     raft.rejectReads(leaves, error);
-    if (this.#applies('lease'))
-      this.#calls.abortWhere(
-        (call) => call.redirect === 'lease' && leaves(call),
-        failureOf(error.code),
-      );
-    this.#endWatches(nowMs);
+    const nowMs = clock.monotonicMs();
+    const elapsedMs = nowMs - (this.#sinceMs ??= nowMs);
+    // One stream of each kind for each connection and tick, so that few are ended before it is found stranded.
+    const ended = new Set<string>();
+    this.#calls.abortWhere((call) => {
+      if (!this.#applies(call)) return false;
+      const { peer, redirect = '' } = call;
+      if (redirect === 'lease') return leaves(call);
+      const stream = `${peer} ${redirect}`;
+      if (ended.has(stream) || this.#returning.isStranded(peer, nowMs)) return false;
+      if (!this.#prepareMove(call, elapsedMs)) return false;
+      ended.add(stream);
+      this.#movedHosts.add(hostOf(peer));
+      redirection.redirectedCalls++;
+      return true;
+    }, failureOf(error.code));
   }
 
-  #endWatches(nowMs: number): void {
-    const troubleMs = nowMs - (this.#sinceMs ??= nowMs);
-    for (const watch of this.watches) {
-      const { watchers, call } = watch;
-      if (watchers === 0 || (watchers - SMALL_STREAM_WATCHERS) * RESUME_WATCHER_MS > troubleMs)
-        continue;
-      if (!this.#connectionOf(call).endsWatch(nowMs)) continue;
-      this.#member.redirection.redirectedCalls++;
-      watch.redirect();
-    }
+  #prepareMove(call: Call, elapsedMs: number): boolean {
+    // A client with a password logs in for each stream, which fails if it has no healthy member.
+    if (tokenOf(call) !== undefined || this.#isDue(call)) return false;
+    if (call.redirect === 'keep-alive') return true;
+    const watch = this.watches.get(call);
+    const { options, recentRevision, peerCompactRevision } = this.#member.redirection;
+    const { electionTimeoutMs } = options;
+    if (watch === undefined || watch.watchers * RESUME_WATCHER_MS > elapsedMs + electionTimeoutMs)
+      return false;
+    const isOverdue = elapsedMs >= QUIET_TIMEOUTS_MAX * electionTimeoutMs;
+    const compactRevision = isOverdue ? 0 : peerCompactRevision;
+    return watch.prepareResumption({ recentRevision, compactRevision });
   }
 }

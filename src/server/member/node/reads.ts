@@ -26,7 +26,7 @@ const RETRY_MS = 500;
 const READS_PER_CLOCK_READ = 4;
 
 /** What decides whether a waiting call is sent to another member. */
-export type RedirectableCall = Partial<Pick<Call, 'redirect' | 'origin' | 'peer'>>;
+export type RedirectableCall = Pick<Call, 'redirect'>;
 
 /** A waiting read. Exactly one of its methods is called, once, possibly synchronously. */
 export interface WaitingRead {

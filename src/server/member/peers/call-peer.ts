@@ -5,6 +5,7 @@ export type ExtensionRpc =
   | 'sync-ms'
   | 'wait-ms'
   | 'log-tail'
+  | 'compact-revision'
   | 'archived'
   | 'summary'
   | 'send-state'

@@ -3,7 +3,7 @@
  * Each other voter is asked for its disk waits, then for a linearizable read. etcd serves only the
  * second request, but its rejection of the first shows that it is reachable.
  */
-import type { MemberId } from '../../../base/ids.ts';
+import type { MemberId, Revision } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import { electionTimeoutMs } from '../../config/config.ts';
@@ -43,6 +43,8 @@ interface Probe {
   reads: number;
   /** The longer of its last read and its recent disk waits. */
   delayTicks: number;
+  /** Undefined if it lacks the request. */
+  compactRevision?: Revision | undefined;
 }
 
 export class PeerProbes {
@@ -71,6 +73,14 @@ export class PeerProbes {
       2 * probes.filter((probe) => probe.contact === contact).length > voters.length + 1;
     const isIsolated = trouble.kind === 'cut-off' && (isQuorum('silent') || isQuorum('refused'));
     return isIsolated ? 'isolated' : undefined;
+  }
+
+  /** The cluster's compact revision, if a peer that serves has just reported it. */
+  get compactRevision(): Revision | undefined {
+    const reported = [...this.#probes.values()].flatMap(({ reads, ticks, compactRevision }) =>
+      reads > 0 && ticks <= 1 ? (compactRevision ?? []) : [],
+    );
+    return reported.length === 0 ? undefined : Math.max(...reported);
   }
 
   /** Discards the reads so far, since they may predate a new leader. */
@@ -109,6 +119,10 @@ export class PeerProbes {
       probe.ticks = 0;
       probe.reads = (await readAtPeer(voter)) ? probe.reads + 1 : 0;
       probe.delayTicks = Math.max(probe.ticks, waitMs / this.#heartbeatIntervalMs);
+      callPeer(voter, 'compact-revision', '').then(
+        (text) => (probe.compactRevision = Number(text)),
+        () => (probe.compactRevision = undefined),
+      );
     }
     probe.awaits = 'nothing';
   }

@@ -2,6 +2,7 @@
  * Decides whether this member sends its clients elsewhere (decision 0026): only while it is in
  * trouble itself, and other members serve or may serve. `api/redirect` acts on the decision.
  */
+import type { Revision } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { HealthConditions } from '../health-conditions.ts';
@@ -20,12 +21,15 @@ const TROUBLE_TEXTS: Readonly<Record<TroubleKind, string>> = {
 
 export interface RedirectionOptions {
   readonly heartbeatIntervalMs: number;
+  readonly electionTimeoutMs: number;
+  readonly requestTimeoutMs: number;
   /** The feature gate `RedirectClients`. */
   readonly redirectClients: boolean;
 }
 
 export interface RedirectionPorts extends PeerProbesPorts {
   readonly member: { readonly cluster: Pick<Cluster, 'members' | 'localId' | 'isLearner'> };
+  readonly currentRevision: () => Revision;
   readonly selfCheck: Pick<SelfCheck, 'trouble'>;
   readonly events: MemberEvents;
   readonly conditions: HealthConditions;
@@ -37,8 +41,10 @@ export class Redirection {
   cause: { readonly trouble: TroubleKind; readonly verdict: Verdict } | undefined;
   /** The calls and streams that were sent elsewhere. */
   redirectedCalls = 0;
-  readonly #options: RedirectionOptions;
+  readonly options: RedirectionOptions;
   readonly #ports: RedirectionPorts;
+  /** The revision at each tick of the last two election timeouts without a trouble. */
+  readonly #revisions: Revision[] = [];
   /** Exists during a trouble. */
   #probes: PeerProbes | undefined;
   #lingerTicks = 0;
@@ -47,21 +53,34 @@ export class Redirection {
   #isStarted = false;
 
   constructor(options: RedirectionOptions, ports: RedirectionPorts) {
-    this.#options = options;
+    this.options = options;
     this.#ports = ports;
     ports.events.roleChanged.on(() => this.#probes?.forgetReads());
   }
 
+  /** The revision two election timeouts before the trouble. */
+  get recentRevision(): Revision {
+    return this.#revisions[0] ?? Infinity;
+  }
+
+  get peerCompactRevision(): Revision | undefined {
+    return this.#probes?.compactRevision;
+  }
+
   /** To be called when the member begins to serve clients. */
   start(): void {
-    this.#isStarted = this.#options.redirectClients;
+    this.#isStarted = this.options.redirectClients;
   }
 
   /** To be called at each tick of raft, after that of the self-check. */
   tick(): void {
     const previous = this.cause;
     const cause = this.#findCause();
-    const { events } = this.#ports;
+    const { events, currentRevision } = this.#ports;
+    const { electionTimeoutMs, heartbeatIntervalMs } = this.options;
+    if (this.#probes === undefined) this.#revisions.push(currentRevision());
+    if (this.#revisions.length * heartbeatIntervalMs > 2 * electionTimeoutMs)
+      this.#revisions.shift();
     if (cause?.trouble !== previous?.trouble || cause?.verdict !== previous?.verdict) {
       this.cause = cause;
       this.#report();
@@ -77,7 +96,7 @@ export class Redirection {
       this.#probes = undefined;
       return undefined;
     }
-    this.#probes ??= new PeerProbes(this.#options.heartbeatIntervalMs, this.#ports);
+    this.#probes ??= new PeerProbes(this.options.heartbeatIntervalMs, this.#ports);
     const voters = members.filter((member) => !member.isLearner && member.id !== localId);
     const found = this.#probes.tick(trouble, voters);
     this.#lingerTicks = found === undefined ? this.#lingerTicks - 1 : LINGER_TICKS;

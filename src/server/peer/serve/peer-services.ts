@@ -111,6 +111,8 @@ function respond(
       return member.logTail.report();
     case 'wait-ms':
       return String(member.stalls.recentWaitMs);
+    case 'compact-revision':
+      return String(member.store.compactRevision);
     case 'summary':
       return member.divergence.respond(text);
     default:

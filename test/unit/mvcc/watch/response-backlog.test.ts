@@ -128,7 +128,7 @@ describe('WATCH-I14 the backlog of a slow stream', () => {
     const bench = benchWith(Infinity);
     const client = slowWatcher(bench);
     const revisions = write(bench, 3);
-    client.stream.prepareResumption();
+    assert.ok(client.stream.prepareResumption({ recentRevision: 0, compactRevision: undefined }));
     assert.deepEqual(revisionsOf(client.take().slice(1)), revisions);
   });
 });

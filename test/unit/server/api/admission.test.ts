@@ -73,7 +73,7 @@ function setUp() {
     callers: { admitRoot: unused, admitUser: unused },
     quota: { hasRoomFor: unused, raiseAlarm: unused },
     limits: { enforce: unused },
-    redirector: { reject: unused },
+    redirector: { reject: unused, isResumed: () => false },
     leaderWait: {
       add: (done: () => void) => (state.isElecting ? waiting.push(done) : done()),
     },

@@ -18,6 +18,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from '../../../../../src/pb/index.ts';
+import { LeaderWatch } from '../../../../../src/server/api/open-calls.ts';
 import { SimCluster } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
@@ -170,7 +171,7 @@ describe('redirection: a member that is cut off', () => {
     assert.ok(call.response !== undefined && attempts < 30, String(attempts));
   });
 
-  it("ends the Go client's watch and keep-alive streams and its TTL queries, but no other client's", async () => {
+  it("ends the Go client's watch and keep-alive streams and its TTL queries, but no other client's, and none that needs a login", async () => {
     const { sim, sick, isolate, redirects } = await start();
     const keepAlive = (headers?: Record<string, string>) =>
       stream(
@@ -179,8 +180,13 @@ describe('redirection: a member that is cut off', () => {
         LeaseKeepAliveRequest.encode({ ID: 7n }),
         headers,
       );
-    const moved = [watch(sick), watch(sick), keepAlive()];
-    const kept = [watch(sick, {}, {}), keepAlive({})];
+    const progress = { progressNotify: true };
+    const moved = [watch(sick, progress), watch(sick, progress), keepAlive()];
+    const withToken = { ...GO, token: 'a.1' };
+    const kept = [{}, withToken].flatMap((headers) => [
+      watch(sick, progress, headers),
+      keepAlive(headers),
+    ]);
     await sim.pass(100);
     isolate(sick);
     const ttl = unary(sick, '/etcdserverpb.Lease/LeaseTimeToLive', [
@@ -196,32 +202,111 @@ describe('redirection: a member that is cut off', () => {
     assert.ok(kept.every(({ isOver }) => !isOver));
   });
 
-  it('API-I25: a progress notification goes only to watchers that need it to resume correctly', async () => {
-    const { sim, leader, sick, write, isolate, redirects } = await start();
+  /** Returns a function that lists the streams that have ended, each with the responses since. */
+  async function watchersOfEachKind({
+    sim,
+    leader,
+    sick,
+    write,
+  }: Awaited<ReturnType<typeof start>>) {
     const idle = { key: utf8Bytes('idle') };
-    const watches = { compacted: watch(sick, idle), active: watch(sick) };
-    for (const value of 'abc') await write(value);
-    const revision = leader.process.member.store.currentRevision;
-    unary(leader, '/etcdserverpb.KV/Compact', [CompactionRequest, { revision: revision - 1 }]);
-    await sim.pass(500);
+    const writeOther = async (): Promise<number> => {
+      const call = unary(leader, '/etcdserverpb.KV/Put', [PutRequest, { key: utf8Bytes('other') }]);
+      await sim.run(() => call.isOver, 1000, 'a put');
+      await sim.pass(100);
+      return leader.process.member.store.currentRevision;
+    };
+    const old = { compacted: watch(sick, idle), busy: watch(sick) };
+    await writeOther();
+    unary(leader, '/etcdserverpb.KV/Compact', [
+      CompactionRequest,
+      { revision: await writeOther() },
+    ]);
+    const quiet = watch(sick, idle);
+    await write('a');
+    await sim.pass(100);
+    const once = watch(sick);
+    await write('b');
+    const revision = await writeOther();
     const all = {
-      ...watches,
-      recent: watch(sick, idle),
-      repeating: watch(sick),
+      ...old,
+      quiet,
+      once,
+      repeating: watch(sick, { key: utf8Bytes('other') }),
       asked: watch(sick, { ...idle, progressNotify: true }),
       future: watch(sick, { startRevision: revision + 9, progressNotify: true }),
     };
     for (const call of Object.values(all)) call.sent.length = 0;
+    const ended = (): string[] =>
+      Object.entries(all).flatMap(([name, { isOver, sent }]) => {
+        const revisions = sent.map(
+          (bytes) => (WatchResponse.decode(bytes).header?.revision ?? 0) - revision,
+        );
+        assert.ok(isOver || sent.length === 0, name);
+        return isOver ? [[name, ...revisions].join(' ')] : [];
+      });
+    return { ended, revision };
+  }
+
+  it('API-I25: a watcher moves at once only if it cannot notice, and gets no progress that it did not request', async () => {
+    const on = await start();
+    const { ended } = await watchersOfEachKind(on);
+    on.isolate(on.sick);
+    await on.sim.pass(29_000);
+    assert.deepEqual(ended(), ['busy', 'asked 0', 'future']);
+    await on.sim.pass(3000);
+    assert.deepEqual(ended(), ['busy', 'quiet', 'once', 'asked 0', 'future']);
+  });
+
+  for (const compacts of [false, true]) {
+    it(`API-I25: a peer serves, and has ${compacts ? '' : 'not '}compacted -> quiet watchers ${compacts ? 'stay' : 'move'}`, async () => {
+      const on = await start();
+      const { ended, revision } = await watchersOfEachKind(on);
+      on.link(on.sick, on.leader, true);
+      if (compacts) unary(on.leader, '/etcdserverpb.KV/Compact', [CompactionRequest, { revision }]);
+      await on.sim.pass(3000);
+      assert.deepEqual(ended(), [
+        'busy',
+        ...(compacts ? [] : ['quiet', 'once']),
+        'asked 0',
+        'future',
+      ]);
+    });
+  }
+
+  it('API-I26: a stream that was ended here needs a leader no sooner, and no later, than one that stayed', async () => {
+    const { sim, sick, isolate } = await start();
+    const { member, calls } = sick.process;
+    const ports = {
+      scheduler: sick.host.time,
+      raft: member.raft,
+      leaderWait: member.peers.leaderWait,
+      calls,
+    };
+    const leaderWatch = new LeaderWatch({ electionTimeoutMs: 1000 }, ports);
+    const keepAlive = (headers: Record<string, string>) => {
+      const method = sick.process.services.get('/etcdserverpb.Lease/LeaseKeepAlive');
+      const call = new FakeBidiCall({ ...headers, hasleader: 'true' });
+      if (method?.kind === 'bidi') method.handler(call);
+      return call;
+    };
+    const stayed = keepAlive({});
+    let moved = keepAlive(GO);
+    let returns = 0;
     isolate(sick);
-    await redirects(sick);
-    await sim.run(() => Object.values(all).every(({ isOver }) => isOver), 1000, 'the streams end');
-    const notified = Object.entries(all).flatMap(([name, { sent }]) =>
-      sent.map((bytes) => `${name} ${WatchResponse.decode(bytes).header?.revision}`),
-    );
+    while (!stayed.isOver) {
+      assert.ok(!moved.isOver || moved.failure?.message === REDIRECTED.message);
+      if (moved.isOver) [moved, returns] = [keepAlive(GO), returns + 1];
+      await sim.pass(510);
+    }
     assert.deepEqual(
-      notified,
-      ['compacted', 'repeating', 'asked'].map((name) => `${name} ${revision}`),
+      [moved.failure, stayed.failure?.message],
+      [stayed.failure, 'etcdserver: no leader'],
     );
+    assert.ok(returns > 1);
+    assert.deepEqual(keepAlive(GO).failure, stayed.failure);
+    assert.deepEqual(watch(sick, {}, { ...GO, hasleader: 'true' }).failure, REDIRECTED);
+    leaderWatch.stop();
   });
 
   it('NODE-I40: gRPC health is NOT_SERVING only while a peer confirms that it serves', async () => {
@@ -256,6 +341,23 @@ describe('redirection: a member that is cut off', () => {
     const call = get(sick);
     await sim.pass(2000);
     assert.deepEqual([call.isOver, causeOf(sick)], [false, undefined]);
+  });
+});
+
+describe('redirection: a member that has diverged', () => {
+  it('redirects the Go client, and names the cause if it keeps coming back', async () => {
+    const { sim, sick } = await start();
+    const { member } = sick.process;
+    Object.defineProperty(member.store, 'keyCount', { value: 99 });
+    put(sick, 'v');
+    await sim.run(() => member.divergence.isDiverged, 5000, 'the verdict');
+    assert.match(put(sick, 'v', {}).failure?.message ?? '', /has diverged/);
+    const failures = new Set<string | undefined>();
+    for (let attempt = 0; attempt < 15; attempt++) {
+      failures.add(put(sick, 'v').failure?.message);
+      await sim.pass(25);
+    }
+    assert.match([...failures].join(), /^there is no connection available,.*has diverged/);
   });
 });
 
