@@ -114,6 +114,8 @@ async function checkAllEndpoints(t: TestContext, scene: Scene, signals: RegExp, 
   const isLater = ({ sentAtMs }: Outcome): boolean => sentAtMs > noticedAtMs;
   const failures = (): Outcome[] =>
     client.outcomes.filter((one) => 'error' in one && (one.kind !== 'put' || isLater(one)));
+  // Streams that need a login stay where they are, and continue after the fault.
+  const movesStreams = !flags.some((flag) => flag.startsWith('-user='));
   const lacking = (): string[] => {
     const { outcomes } = client;
     const first =
@@ -129,8 +131,7 @@ async function checkAllEndpoints(t: TestContext, scene: Scene, signals: RegExp, 
       ...lackingOf(later, 'get', first, CALLS),
       // The put and the get of a number are not sent in the same instant.
       ...lackingOf(later, 'put', first + CALLS / 2, CALLS),
-      ...lackingOf(later, 'event', 0, WATCHES),
-      ...lackingOf(later, 'renewal', 0, LEASES),
+      ...(movesStreams ? lackingStreams(later) : []),
     ];
   };
   await until(
@@ -145,9 +146,17 @@ async function checkAllEndpoints(t: TestContext, scene: Scene, signals: RegExp, 
 
   scene.repair();
   await untilServing(cluster, sick);
+  await until('all streams', () => lackingStreams(client.outcomes.filter(isLater)).length === 0);
   await client.finish();
   assert.deepEqual(failures(), []);
   assert.deepEqual(lackingOf(client.outcomes, 'lease', 0, LEASES), []);
+}
+
+function lackingStreams(outcomes: Outcome[]): string[] {
+  return [
+    ...lackingOf(outcomes, 'event', 0, WATCHES),
+    ...lackingOf(outcomes, 'renewal', 0, LEASES),
+  ];
 }
 
 function numbersOf(outcomes: readonly Outcome[], kind: Outcome['kind']): number[] {
