@@ -36,7 +36,7 @@ export interface AdmissionPorts {
   readonly callers: Pick<Callers, 'admitRoot' | 'admitUser'>;
   readonly quota: Pick<Quota, 'hasRoomFor' | 'raiseAlarm'>;
   readonly limits: { enforce(pending: PendingCall): void };
-  readonly leaderWait: Pick<LeaderWait, 'add'>;
+  readonly leaderWait: Pick<LeaderWait, 'add' | 'isLeaderLost'>;
   readonly redirector: Pick<Redirector, 'reject' | 'isResumed'>;
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
@@ -120,7 +120,8 @@ const requireLeader: Check = {
       requireLeader.record?.(ports, call, method);
       resume();
     };
-    if (isStream(method) && ports.redirector.isResumed(call)) return admit();
+    const isOpenOnEtcd = !ports.leaderWait.isLeaderLost || ports.redirector.isResumed(call);
+    if (isStream(method) && isOpenOnEtcd) return admit();
     ports.leaderWait.add(() => {
       if (call.cancelled) return;
       if (ports.status.hasLeader) admit();

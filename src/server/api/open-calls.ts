@@ -5,8 +5,7 @@
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { Call, RpcFailure } from '../../grpc/index.ts';
 import type { WatchCreateRequest } from '../../pb/index.ts';
-import { NO_MEMBER } from '../../raft/index.ts';
-import type { RaftStatus } from '../member/member-view.ts';
+import { Signal } from '../member/member-events.ts';
 import { failureOf } from './rpc-errors.ts';
 
 /** Reports events of open streams to the audit log. */
@@ -22,6 +21,8 @@ const TIMEOUTS_WITHOUT_LEADER = 3;
 export class OpenCalls {
   /** Election timeouts until the calls that require a leader are aborted. `LeaderWatch` counts. */
   leaderTimeoutsLeft: number = TIMEOUTS_WITHOUT_LEADER;
+  /** Emitted just before they are. */
+  readonly leaderOverdue: Signal = new Signal();
   readonly #all = new Set<Call>();
   /** Calls with the `hasleader` metadata (`WithRequireLeader` in etcd's Go client). */
   readonly #needingLeader = new Set<Call>();
@@ -51,14 +52,14 @@ export class OpenCalls {
 
   /** Aborts the calls that require a leader, after too long without one. */
   abortRequiringLeader(): void {
+    this.leaderOverdue.emit();
     for (const call of this.#needingLeader) call.abort(failureOf('SERVER_NO_LEADER'));
   }
 }
 
 export interface LeaderWatchPorts {
   readonly scheduler: Scheduler;
-  readonly raft: Pick<RaftStatus, 'leader'>;
-  readonly leaderWait: { readonly remainingMs: number };
+  readonly leaderWait: { readonly isLeaderLost: boolean };
   readonly calls: OpenCalls;
 }
 
@@ -72,21 +73,16 @@ export class LeaderWatch {
 
   constructor(options: { readonly electionTimeoutMs: number }, ports: LeaderWatchPorts) {
     this.#ports = ports;
-    this.#timer = ports.scheduler.every(options.electionTimeoutMs, () =>
-      this.#check(options.electionTimeoutMs),
-    );
+    this.#timer = ports.scheduler.every(options.electionTimeoutMs, () => this.#check());
   }
 
   stop(): void {
     this.#timer.cancel();
   }
 
-  #check(electionTimeoutMs: number): void {
-    const { raft, calls, leaderWait } = this.#ports;
-    // If the leader's failure was detected early, start counting only when an election timeout
-    // would have detected it, so that early detection does not abort streams sooner.
-    const isLeaderless = raft.leader === NO_MEMBER && leaderWait.remainingMs <= electionTimeoutMs;
-    calls.leaderTimeoutsLeft = isLeaderless
+  #check(): void {
+    const { calls, leaderWait } = this.#ports;
+    calls.leaderTimeoutsLeft = leaderWait.isLeaderLost
       ? calls.leaderTimeoutsLeft - 1
       : TIMEOUTS_WITHOUT_LEADER;
     if (calls.leaderTimeoutsLeft <= 0) calls.abortRequiringLeader();

@@ -95,7 +95,6 @@ export class ClientServices {
       { electionTimeoutMs: electionTimeoutMs(config) },
       {
         scheduler: realScheduler,
-        raft: member.raft,
         leaderWait: member.peers.leaderWait,
         calls: this.calls,
       },

@@ -33,7 +33,7 @@ export class Redirector {
   readonly #member: Member;
   readonly #calls: OpenCalls;
   readonly #returning: ReturningCalls;
-  /** The hosts with a stream that was ended here, since the member last found a leader. */
+  /** The hosts with a stream that etcd would have kept open, since the member last found a leader. */
   readonly #movedHosts = new Set<string>();
   #sinceMs: number | undefined;
 
@@ -43,6 +43,9 @@ export class Redirector {
     this.#calls = calls;
     this.#returning = new ReturningCalls(redirection.options.requestTimeoutMs);
     events.redirecting.on(() => this.#sweep());
+    calls.leaderOverdue.on(() => {
+      if (redirection.cause !== undefined) this.#sweep();
+    });
     events.redirectionChanged.on(() => {
       if (redirection.cause !== undefined) return;
       this.#returning.clear();
@@ -58,15 +61,16 @@ export class Redirector {
    * that is stranded loses its mark.
    */
   reject(call: Call, method: Method, request: Uint8Array): boolean {
-    const { redirection, clock } = this.#member;
+    const { redirection, clock, peers } = this.#member;
     const streams = isStream(method);
-    if (!this.#applies(call) || (call.redirect === 'keep-alive' && this.#isDue(call))) return false;
+    if (!this.#applies(call) || this.#isDue(call)) return false;
     const content = `${method.path} ${crc32c(request)}`;
     const attempt = { peer: call.peer, timeoutMs: call.timeoutMs, content, isStream: streams };
     if (this.#returning.add(attempt, clock.monotonicMs())) {
       if (!streams) call.redirect = undefined;
       return false;
     }
+    if (streams && !peers.leaderWait.isLeaderLost) this.#movedHosts.add(hostOf(call.peer));
     redirection.redirectedCalls++;
     call.fail(failureOf('SERVER_REDIRECTED'));
     return true;
@@ -94,9 +98,11 @@ export class Redirector {
     return needsDisk ? redirection.cause !== undefined : redirection.cause?.trouble === 'cut-off';
   }
 
-  /** Whether a stream must be here when those that require a leader are aborted. */
+  /** A keep-alive returns only after 500 ms, and must not miss the abort for lack of a leader. */
   #isDue(call: Call): boolean {
-    return requiresLeader(call) && this.#calls.leaderTimeoutsLeft <= 1;
+    return (
+      call.redirect === 'keep-alive' && requiresLeader(call) && this.#calls.leaderTimeoutsLeft <= 1
+    );
   }
 
   #sweep(): void {
@@ -136,7 +142,10 @@ export class Redirector {
     const { electionTimeoutMs } = options;
     if (watch === undefined || watch.watchers * RESUME_WATCHER_MS > elapsedMs + electionTimeoutMs)
       return false;
-    const isOverdue = elapsedMs >= QUIET_TIMEOUTS_MAX * electionTimeoutMs;
+    // Watchers that are about to be cancelled for lack of a leader have nothing to lose.
+    const isOverdue =
+      elapsedMs >= QUIET_TIMEOUTS_MAX * electionTimeoutMs ||
+      (requiresLeader(call) && this.#calls.leaderTimeoutsLeft <= 0);
     const compactRevision = isOverdue ? 0 : peerCompactRevision;
     return watch.prepareResumption({ recentRevision, compactRevision });
   }

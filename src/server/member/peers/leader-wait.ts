@@ -1,33 +1,45 @@
 /**
  * Lets calls that require a leader wait for an election that has just begun, instead of failing.
  */
+import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
 
 export interface LeaderWaitPorts {
-  readonly raft: { readonly leaderExpectedUntilMs: number };
+  readonly raft: { readonly leader: MemberId; readonly leaderExpectedUntilMs: number };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
 }
 
 export class LeaderWait {
+  readonly #electionTimeoutMs: number;
   readonly #ports: LeaderWaitPorts;
   readonly #waiting: (() => void)[] = [];
   #timer: Timer | undefined;
 
-  constructor(ports: LeaderWaitPorts) {
+  constructor(options: { readonly electionTimeoutMs: number }, ports: LeaderWaitPorts) {
+    this.#electionTimeoutMs = options.electionTimeoutMs;
     this.#ports = ports;
   }
 
   /** Calls `done` once, when there is a leader or the election has taken too long. */
   add(done: () => void): void {
-    if (this.remainingMs === 0) return done();
+    if (this.#remainingMs === 0) return done();
     this.#waiting.push(done);
-    this.#timer ??= this.#ports.scheduler.after(this.remainingMs, () => this.release());
+    this.#timer ??= this.#ports.scheduler.after(this.#remainingMs, () => this.release());
+  }
+
+  /**
+   * Whether etcd would have no leader by now. This member can notice a leader's exit earlier, which
+   * must not make streams that require a leader fail sooner.
+   */
+  get isLeaderLost(): boolean {
+    return this.#ports.raft.leader === NO_MEMBER && this.#remainingMs <= this.#electionTimeoutMs;
   }
 
   /** For a member without a leader: how long the election may still take. */
-  get remainingMs(): number {
+  get #remainingMs(): number {
     const { raft, clock } = this.#ports;
     return Math.max(0, raft.leaderExpectedUntilMs - clock.monotonicMs());
   }

@@ -57,7 +57,7 @@ export class MemberPeers {
       ports.requests === undefined
         ? undefined
         : (id, token, done) => this.#promote(id, token, done);
-    this.leaderWait = new LeaderWait(ports);
+    this.leaderWait = new LeaderWait(options, ports);
     this.#links = new PeerLinks(ports.member, ports.transport);
     this.#transfers = new LeaderTransfers(options, ports);
     ports.events.reconfigured.on(() => this.#links.sync());

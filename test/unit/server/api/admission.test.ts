@@ -8,6 +8,7 @@ import { Admission, withAdmission } from '../../../../src/server/api/admission.t
 import { CHECKS } from '../../../../src/server/api/admission-checks.ts';
 import { CLIENT_VERSIONS_MAX, ClientRequests } from '../../../../src/server/api/client-requests.ts';
 import { LeaderWatch, OpenCalls } from '../../../../src/server/api/open-calls.ts';
+import { LeaderWait } from '../../../../src/server/member/peers/leader-wait.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../sim/sim-scheduler.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
@@ -75,6 +76,7 @@ function setUp() {
     limits: { enforce: unused },
     redirector: { reject: unused, isResumed: () => false },
     leaderWait: {
+      isLeaderLost: true,
       add: (done: () => void) => (state.isElecting ? waiting.push(done) : done()),
     },
     calls: new OpenCalls(),
@@ -121,6 +123,14 @@ describe('admission', () => {
         assert.equal(call.failure?.message, hasLeader ? undefined : 'etcdserver: no leader');
     });
   }
+
+  it('the leader has exited, and etcd would not have noticed yet -> a stream that requires one is admitted', () => {
+    const { state, leaderWait, seen, stream } = setUp();
+    state.leader = 0n;
+    leaderWait.isLeaderLost = false;
+    assert.equal(stream(PATHS.watch, { hasleader: 'true' }).isOver, false);
+    assert.deepEqual(seen, [PATHS.watch]);
+  });
 
   it('without an enforcer, a failing check returns false and leaves the call open', () => {
     const { status } = setUp();
@@ -272,14 +282,17 @@ describe('leader watch', () => {
     };
     const requiringLeader = stream(PATHS.watch, { hasleader: 'true' });
     const other = stream(PATHS.watch);
-    const leaderWait = { remainingMs: 1500 };
-    const watch = new LeaderWatch(
-      { electionTimeoutMs: 1000 },
-      { scheduler, raft, leaderWait, calls },
-    );
+    const time = { nowMs: 0, monotonicMs: () => time.nowMs, wallMs: () => 0 };
+    const options = { electionTimeoutMs: 1000 };
+    const leaderWait = new LeaderWait(options, {
+      raft: Object.assign(raft, { leaderExpectedUntilMs: 1500 }),
+      clock: time,
+      scheduler,
+    });
+    const watch = new LeaderWatch(options, { scheduler, leaderWait, calls });
     state.leader = 0n;
     await pass(1);
-    leaderWait.remainingMs = 500;
+    time.nowMs = 1000;
     await pass(2);
     state.leader = 7n;
     await pass(1);

@@ -259,7 +259,7 @@ describe('redirection: a member that is cut off', () => {
   });
 
   for (const compacts of [false, true]) {
-    it(`API-I25: a peer serves, and has ${compacts ? '' : 'not '}compacted -> quiet watchers ${compacts ? 'stay' : 'move'}`, async () => {
+    it(`API-I25: a peer serves, and has ${compacts ? '' : 'not '}compacted -> a quiet watcher before that revision ${compacts ? 'stays' : 'moves'}`, async () => {
       const on = await start();
       const { ended, revision } = await watchersOfEachKind(on);
       on.link(on.sick, on.leader, true);
@@ -267,7 +267,8 @@ describe('redirection: a member that is cut off', () => {
       await on.sim.pass(3000);
       assert.deepEqual(ended(), [
         'busy',
-        ...(compacts ? [] : ['quiet', 'once']),
+        ...(compacts ? [] : ['quiet']),
+        'once',
         'asked 0',
         'future',
       ]);
@@ -279,7 +280,6 @@ describe('redirection: a member that is cut off', () => {
     const { member, calls } = sick.process;
     const ports = {
       scheduler: sick.host.time,
-      raft: member.raft,
       leaderWait: member.peers.leaderWait,
       calls,
     };
@@ -291,10 +291,12 @@ describe('redirection: a member that is cut off', () => {
       return call;
     };
     const stayed = keepAlive({});
+    const quiet = watch(sick, { key: utf8Bytes('idle') }, { ...GO, hasleader: 'true' });
     let moved = keepAlive(GO);
     let returns = 0;
     isolate(sick);
     while (!stayed.isOver) {
+      assert.ok(!quiet.isOver);
       assert.ok(!moved.isOver || moved.failure?.message === REDIRECTED.message);
       if (moved.isOver) [moved, returns] = [keepAlive(GO), returns + 1];
       await sim.pass(510);
@@ -304,6 +306,7 @@ describe('redirection: a member that is cut off', () => {
       [stayed.failure, 'etcdserver: no leader'],
     );
     assert.ok(returns > 1);
+    assert.deepEqual(quiet.failure, REDIRECTED);
     assert.deepEqual(keepAlive(GO).failure, stayed.failure);
     assert.deepEqual(watch(sick, {}, { ...GO, hasleader: 'true' }).failure, REDIRECTED);
     leaderWatch.stop();
