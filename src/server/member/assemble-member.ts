@@ -178,6 +178,7 @@ function logParts(
     ...ports,
     writes,
     state: () => state,
+    isCompacting: () => state.machine.state.store.tasks.some(({ kind }) => kind === 'compaction'),
   });
   const removal = new Removal(options, ports);
   const state = new CurrentState(options, restored, {

@@ -30,6 +30,7 @@ export function applyEvents(ports: ApplyEventsPorts): ApplyEvents {
     settled: ({ id }, outcome) => writes.applied(id)?.(outcome),
     quotaExceeded: ({ id }) => {
       const respond = writes.applied(id);
+      if (respond === undefined && quota.excusesReplay()) return;
       quota.raiseAlarmAfterApply(() =>
         respond?.({ error: new ServerError('SERVER_NO_SPACE', 'database space exceeded') }),
       );

@@ -17,6 +17,8 @@ const QUOTA_BYTES_RECOMMENDED = 8 * 1024 ** 3;
  * once, whereas the backend frees their space during later commits. The limit protects the disk.
  */
 const GARBAGE_QUOTA_SHARE = 1 / 4;
+/** A member that has replayed writes faster than it compacts may reach this multiple of the quota. */
+const REPLAY_QUOTA_FACTOR = 2;
 
 export interface QuotaPorts {
   readonly state: () => {
@@ -24,6 +26,7 @@ export interface QuotaPorts {
     readonly size: { readonly totalBytes: number; readonly inUseBytes: number };
     readonly alarms: Pick<Alarms, 'has'>;
   };
+  readonly isCompacting: () => boolean;
   readonly writes: Pick<Writes, 'propose'>;
   readonly logger: Logger;
 }
@@ -32,6 +35,8 @@ export class Quota implements SpaceCheck {
   /** Negative for no quota. A reload may change it. */
   bytes: number;
   readonly #ports: QuotaPorts;
+  /** Whether other members' writes have taken it beyond the quota while it was compacting. */
+  #hasOutrunCompaction = false;
 
   /** Also logs the quota, or that there is none. */
   constructor(bytes: number, ports: QuotaPorts) {
@@ -42,7 +47,25 @@ export class Quota implements SpaceCheck {
 
   /** Whether a request that adds `cost` bytes fits within the quota. */
   hasRoomFor(cost: number): boolean {
-    return cost === 0 || cost < this.freeBytes;
+    if (cost === 0) return true;
+    const fits = cost < this.freeBytes;
+    this.#hasOutrunCompaction &&= !fits && this.#mayFitSoon(cost);
+    return fits || this.#hasOutrunCompaction;
+  }
+
+  /**
+   * Whether a write that another member has admitted may exceed the quota here. A follower that
+   * catches up applies writes at once, but their compactions only in the background.
+   */
+  excusesReplay(): boolean {
+    this.#hasOutrunCompaction = this.#ports.isCompacting() && this.#mayFitSoon(0);
+    return this.#hasOutrunCompaction;
+  }
+
+  #mayFitSoon(cost: number): boolean {
+    const { totalBytes, inUseBytes } = this.#ports.state().size;
+    if (totalBytes + cost >= REPLAY_QUOTA_FACTOR * this.bytes) return false;
+    return this.#ports.isCompacting() || inUseBytes + cost < this.bytes;
   }
 
   /** What is left of the quota. Negative beyond it, and Infinity without one. */

@@ -65,6 +65,41 @@ const alarm = (sim: SimMember, action: number, memberID: bigint): Promise<AlarmR
     AlarmResponse,
   );
 
+describe('quota: a follower that replays writes faster than it compacts', () => {
+  function replaying() {
+    const state = { totalBytes: 1.5 * QUOTA, inUseBytes: 1.5 * QUOTA, isCompacting: true };
+    const quota = new Quota(QUOTA, {
+      state: () => ({ cluster: { localId: 1n }, size: state, alarms: { has: () => false } }),
+      isCompacting: () => state.isCompacting,
+      writes: { propose: () => assert.fail('unexpected alarm') },
+      logger: new RecordingLogger(),
+    });
+    assert.deepEqual(
+      [quota.hasRoomFor(1), quota.excusesReplay(), quota.hasRoomFor(1)],
+      [false, true, true],
+    );
+    return { state, quota };
+  }
+
+  it('has room until its garbage is collected, and then the quota applies again', () => {
+    const { state, quota } = replaying();
+    Object.assign(state, { inUseBytes: QUOTA / 2, isCompacting: false });
+    assert.ok(quota.hasRoomFor(1));
+    state.totalBytes = QUOTA / 2;
+    assert.ok(quota.hasRoomFor(1));
+    Object.assign(state, { totalBytes: QUOTA, inUseBytes: QUOTA, isCompacting: true });
+    assert.ok(!quota.hasRoomFor(1));
+  });
+
+  it('has none if the compaction frees too little, or at twice the quota', () => {
+    for (const change of [{ isCompacting: false }, { totalBytes: 2 * QUOTA }]) {
+      const { state, quota } = replaying();
+      Object.assign(state, change);
+      assert.deepEqual([quota.hasRoomFor(1), quota.excusesReplay()], [false, false]);
+    }
+  });
+});
+
 describe('quota: before a request is proposed', () => {
   it('removed rows whose space is not freed yet -> they do not count, up to a quarter of the quota', () => {
     const hasRoom = (totalBytes: number, inUseBytes: number): boolean => {
