@@ -81,7 +81,8 @@ describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, (
       restored.log,
       /"local":\{"revision":3,"keys":1,.*"revision":2,"keys":1,.*"remedy"/,
     );
-    await comes(/^etcd_ts_state_differing_peers 1$/m, () => page(b, '/metrics'));
+    for (const member of [b, c])
+      await comes(/^etcd_ts_state_differing_peers 1$/m, () => page(member, '/metrics'));
     const leader = await cluster.leader();
     const id = BigInt((await cluster.status(restored)).id).toString(16);
     await comes(/bad leader transferee/, () => ctl(leader, 'move-leader', id));
@@ -92,6 +93,11 @@ describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, (
       String((await cluster.leader([restored, survivor])) === survivor),
     );
     assert.match(await page(restored, '/readyz'), OUTVOTED);
+    const file = join(restored.folder, 'snapshot.db');
+    assert.match(await ctl(restored, 'snapshot', 'save', file), /has diverged/);
+    await restored.stop();
+    restored.spawn();
+    await comes(OUTVOTED, () => page(restored, '/readyz'));
   });
 
   it('DIVERGE-I2: without a quorum for either state, both report it and serve, until the third returns', async (t) => {

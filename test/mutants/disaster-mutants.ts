@@ -50,8 +50,8 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'stops-without-quorum',
     file: VERDICT,
-    text: 'outvotedBy: opponents?.filter(isVoter) ?? [],',
-    replacement: 'outvotedBy: opponents?.filter(isVoter) ?? differing,',
+    text: '(opponents ?? witnesses)',
+    replacement: '(opponents ?? differing)',
     breaks: 'stops serving because any one peer differs',
   },
   {

@@ -38,6 +38,7 @@ export interface AdmissionPorts {
   readonly limits: { enforce(pending: PendingCall): void };
   readonly leaderWait: Pick<LeaderWait, 'add' | 'isLeaderLost'>;
   readonly redirector: Pick<Redirector, 'reject' | 'isResumed'>;
+  readonly divergence: { readonly isDiverged: boolean };
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
   /** Notified when a stream opens. For a stream rejected before that, only its end is logged. */
@@ -72,7 +73,12 @@ const clusterVersion: Check = {
 const repair: Check = {
   appliesTo: (method) => method.duringRepair !== true,
   passes: (status) => !status.isRepairing,
-  enforce: rejectWith('API_REPAIRING'),
+  enforce: ({ call, method }, { divergence }) => {
+    const failure = failureOf('API_REPAIRING');
+    // `etcdctl snapshot save` retries Unavailable for ever, and this member may never be repaired.
+    const isFinal = divergence.isDiverged && method.path.endsWith('/Snapshot');
+    call.fail(isFinal ? { ...failure, code: 'FailedPrecondition' } : failure);
+  },
 };
 
 const learner: Check = {

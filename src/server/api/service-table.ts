@@ -57,6 +57,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
     callers,
     status: member.shared,
     quota: member.quota,
+    divergence: member.divergence,
     leaderWait: member.peers.leaderWait,
   };
   const table = withAdmission(

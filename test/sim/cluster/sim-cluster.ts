@@ -86,6 +86,8 @@ export class SimCluster {
   readonly control: ProcessTime;
   readonly machines: SimMachine[] = [];
   readonly monitor: SafetyMonitor;
+  /** Set by a test that makes a member diverge. */
+  expectsDivergence = false;
   readonly #promises = new PromiseMonitor((text) => this.fail(text));
   readonly #options: SimClusterOptions;
   readonly #events: SimClusterEvents;
@@ -186,7 +188,7 @@ export class SimCluster {
       await promisesSettled();
       this.monitor.look();
       this.#promises.checkBackends();
-      if (this.#events.observer === undefined) this.#checkNoFalseAlarm();
+      if (this.#events.observer === undefined && !this.expectsDivergence) this.#checkNoFalseAlarm();
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#steps % STEPS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
     }

@@ -51,6 +51,8 @@ export class DivergenceCheck implements PeriodicTask {
   hasNeverServed: boolean;
   /** The peers whose state differed when it was last compared. */
   readonly differing = new Set<MemberId>();
+  /** The peers that differed while a quorum agreed with this member, and have not agreed since. */
+  readonly #outvoted = new Set<MemberId>();
   readonly #isEnabled: boolean;
   readonly #ports: DivergenceCheckPorts;
   readonly #history = new SummaryHistory();
@@ -119,6 +121,7 @@ export class DivergenceCheck implements PeriodicTask {
       appliedIndex: this.#history.lastIndex,
       lastIndex: this.#onSettled === undefined ? undefined : lastIndex,
       isDiverged: this.isDiverged,
+      outvoted: [...this.#outvoted].map(hexId),
     } satisfies SummaryResponse);
   }
 
@@ -132,6 +135,7 @@ export class DivergenceCheck implements PeriodicTask {
     this.#remember(this.#ports.state.machine.state.buffer.appliedIndex);
     this.#dueMs = -Infinity;
     this.differing.clear();
+    this.#outvoted.clear();
     this.#reportDiffering();
     this.#setOutvoted([]);
   }
@@ -150,7 +154,9 @@ export class DivergenceCheck implements PeriodicTask {
     if (found.length > 0 && !this.isDiverged)
       logger.error("another member's state differs from this member's", this.#fields(own, found));
     for (const { id } of found) this.differing.add(id);
-    for (const { id } of agreeing) this.differing.delete(id);
+    if (isConfirmed) for (const { id } of differing) this.#outvoted.add(id);
+    for (const { id } of agreeing)
+      for (const ids of [this.differing, this.#outvoted]) ids.delete(id);
     this.#reportDiffering();
   }
 

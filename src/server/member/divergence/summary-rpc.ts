@@ -17,6 +17,8 @@ export interface SummaryResponse {
   readonly lastIndex?: LogIndex | undefined;
   /** It has found that it differs from a quorum. */
   readonly isDiverged: boolean;
+  /** The members, in hex, that differed from it while a quorum agreed with it. */
+  readonly outvoted?: readonly string[];
 }
 
 export interface PeerSummary extends Omit<SummaryResponse, 'id'> {
@@ -31,9 +33,10 @@ export async function requestSummary(
 ): Promise<PeerSummary | undefined> {
   try {
     const response = JSON.parse(await callPeer(peer, 'summary', String(index))) as SummaryResponse;
-    const { summary, appliedIndex, lastIndex = 0 } = response;
+    const { summary, appliedIndex, lastIndex = 0, outvoted = [] } = response;
     const fields = summary === undefined ? [] : [summary.revision, summary.keys, summary.digest];
-    const isValid = [appliedIndex, lastIndex, ...fields].every(Number.isInteger);
+    const isValid =
+      Array.isArray(outvoted) && [appliedIndex, lastIndex, ...fields].every(Number.isInteger);
     return isValid && response.id === hexId(peer.id) ? { ...response, id: peer.id } : undefined;
   } catch {
     return undefined;

@@ -1,5 +1,6 @@
 /** Decides what the peers' summaries at one applied index prove about this member's state. Pure. */
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
+import { hexId } from '../../cluster/member.ts';
 import type { Summary } from './summary-history.ts';
 import type { PeerSummary } from './summary-rpc.ts';
 
@@ -16,7 +17,7 @@ export interface OwnSummary {
 export interface Verdict {
   /** A quorum of the voters has this member's summary. */
   readonly isConfirmed: boolean;
-  /** The quorum that contradicts this member; empty if there is none. */
+  /** The quorum that contradicts this member, or those of it that remember having done so; empty if there is none. */
   readonly outvotedBy: readonly PeerSummary[];
   readonly agreeing: readonly PeerSummary[];
   readonly differing: readonly PeerSummary[];
@@ -42,9 +43,15 @@ export function judge(own: OwnSummary, peers: readonly PeerSummary[]): Verdict {
   // is from another history, as when the others were restored while this member kept running.
   const lacking = peers.filter(({ lastIndex }) => lastIndex !== undefined && lastIndex < own.index);
   const opponents = [...differing.map(({ summary }) => having(summary)), lacking].find(isQuorum);
+  const isConfirmed = isQuorum([own, ...agreeing]);
+  // A restart must not undo a verdict because one of its quorum is down by then.
+  const witnesses = differing.filter(
+    ({ outvoted, isDiverged }) =>
+      !isConfirmed && !isDiverged && outvoted?.includes(hexId(own.id)) === true,
+  );
   return {
-    isConfirmed: isQuorum([own, ...agreeing]),
-    outvotedBy: opponents?.filter(isVoter) ?? [],
+    isConfirmed,
+    outvotedBy: (opponents ?? witnesses).filter(isVoter),
     agreeing,
     differing,
   };

@@ -79,6 +79,7 @@ function setUp() {
       isLeaderLost: true,
       add: (done: () => void) => (state.isElecting ? waiting.push(done) : done()),
     },
+    divergence: { isDiverged: false },
     calls: new OpenCalls(),
     requests: new ClientRequests(),
   };

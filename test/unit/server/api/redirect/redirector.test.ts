@@ -350,6 +350,7 @@ describe('redirection: a member that is cut off', () => {
 describe('redirection: a member that has diverged', () => {
   it('redirects the Go client, and names the cause if it keeps coming back', async () => {
     const { sim, sick } = await start();
+    sim.expectsDivergence = true;
     const { member } = sick.process;
     Object.defineProperty(member.store, 'keyCount', { value: 99 });
     put(sick, 'v');

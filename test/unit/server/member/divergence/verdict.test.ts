@@ -44,6 +44,14 @@ describe('the verdict on a summary', () => {
     assert.equal(verdict(1, [], own), 'confirmed');
   });
 
+  it('DIVERGE-I4: a peer that remembers the verdict of a quorum suffices, if it still differs', () => {
+    const outvoted = ['1'];
+    assert.equal(verdict(3, [{ summary: B, outvoted }]), '2');
+    assert.equal(verdict(3, [{ summary: B, outvoted: ['3'] }]), 'inconclusive');
+    assert.equal(verdict(3, [{ outvoted }]), 'inconclusive');
+    assert.equal(verdict(3, [{ summary: B, outvoted }, { summary: A }]), 'confirmed');
+  });
+
   it('a quorum whose logs lack an applied entry outvotes; a minority, or starting members, do not', () => {
     assert.equal(verdict(3, [{ lastIndex: 9 }, { lastIndex: 4 }]), '2,3');
     assert.equal(verdict(3, [{ lastIndex: 9 }, { lastIndex: 10 }]), 'inconclusive');
