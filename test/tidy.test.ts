@@ -168,6 +168,62 @@ function machineImports(files: readonly SourceFile[]): string[] {
     );
 }
 
+/** Features that a member runs without. Each list is one feature, whose parts may import each other. */
+const OPTIONAL_FEATURES: readonly (readonly string[])[] = [
+  ['src/server/backup/', 'src/server/backup-stores/', 'src/server/restore/'],
+  ['src/server/console/', 'src/console/'],
+  ['src/server/self-healing/', 'src/server/member-replace/'],
+  ['src/server/proxy/'],
+  ['src/server/v2/', 'src/v2/', 'src/server/http/v2/'],
+];
+const FEATURE_USERS = ['src/server/start/', 'src/server/cli/', 'src/server/metrics/'];
+const FEATURE_EXCEPTIONS = [
+  // The console's page for backups.
+  'src/server/console/backup-status.ts',
+  // v2's keys are reserved, and its paths are routed, even while it is off.
+  'src/server/api/reserved-keys.ts',
+  'src/server/http/http-server.ts',
+  // etcd's v2 store holds the membership, and keys that wait for their import.
+  'src/server/member/member.ts',
+  'src/server/storage/membership-replay.ts',
+  'src/server/storage/open-storage.ts',
+  'src/server/storage/pending-v2-import.ts',
+  'src/server/storage/take-over.ts',
+  'src/server/storage/v2-store.ts',
+];
+
+/** The files outside {@link FEATURE_USERS} that import an optional feature other than their own. */
+function featureImporters(files: readonly SourceFile[]): string[] {
+  const featureOf = (path: string) =>
+    OPTIONAL_FEATURES.find((parts) => parts.some((part) => path.startsWith(part)));
+  return files
+    .filter(({ path }) => !FEATURE_USERS.some((user) => path.startsWith(user)))
+    .filter((file) =>
+      importsOf(file).some((target) => {
+        const feature = featureOf(resolved(file, target));
+        return feature !== undefined && feature !== featureOf(file.path);
+      }),
+    )
+    .map(({ path }) => path);
+}
+
+/** The directories of `member/` from the bottom up. The files at its top are shared by all. */
+const MEMBER_PARTS =
+  'node writes peers leases state catch-up health divergence corruption tasks'.split(' ');
+
+/** Imports of a directory of `member/` that is not lower, and so could close a circle. */
+function upwardMemberImports(files: readonly SourceFile[]): string[] {
+  const partOf = (path: string) => /^src\/server\/member\/([^/]+)\//.exec(path)?.[1];
+  return files.flatMap((file) => {
+    const own = partOf(file.path);
+    if (own === undefined) return [];
+    const allowed = MEMBER_PARTS.slice(0, MEMBER_PARTS.indexOf(own) + 1);
+    return importsOf(file)
+      .filter((target) => !allowed.includes(partOf(resolved(file, target)) ?? own))
+      .map((target) => `${file.path} imports ${target}`);
+  });
+}
+
 /** The one file of the server that belongs to no package: it runs the phases of a start. */
 const WIRING = ['src/server/server.ts'];
 
@@ -267,14 +323,12 @@ describe('tidy: the tree', () => {
     assert.deepEqual(machineImports(SOURCES), []);
   });
 
-  it('the platform package imports nothing from backup or self-healing', () => {
-    const imports = SOURCES.filter(({ path }) => path.startsWith('src/server/platform/')).flatMap(
-      importsOf,
-    );
-    assert.deepEqual(
-      imports.filter((target) => /\/(backup|self-healing)\//.test(target)),
-      [],
-    );
+  it('only start, cli and metrics import the optional features', () => {
+    assert.deepEqual(featureImporters(SOURCES), [...FEATURE_EXCEPTIONS].sort());
+  });
+
+  it("the member's directories do not import each other in circles", () => {
+    assert.deepEqual(upwardMemberImports(SOURCES), []);
   });
 
   it('every file of the server is in a listed package', () => {
@@ -351,6 +405,19 @@ describe('tidy: the rules themselves', () => {
       file('src/server/net/a.ts', text),
     ]);
     assert.deepEqual(found, ['src/server/api/a.ts imports node:net']);
+  });
+
+  it('featureImporters reports a package and another feature, but not the feature itself or start', () => {
+    const paths = ['peer', 'proxy', 'restore', 'start'].map((name) => `src/server/${name}/a.ts`);
+    const files = paths.map((path) => file(path, "import type { x } from '../backup/b.ts';\n"));
+    assert.deepEqual(featureImporters(files), paths.slice(0, 2));
+  });
+
+  it('upwardMemberImports reports imports from lower and unlisted directories', () => {
+    const files = ['node', 'unlisted', 'tasks'].map((name) =>
+      file(`src/server/member/${name}/a.ts`, "import type { x } from '../health/b.ts';\n"),
+    );
+    assert.equal(upwardMemberImports(files).length, 2);
   });
 
   it('looseFiles reports files outside the listed packages, except server.ts', () => {

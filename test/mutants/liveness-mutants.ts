@@ -5,16 +5,16 @@ const TIMERS = 'src/server/member/timers.ts';
 const LEASES = 'src/server/member/leases/leases.ts';
 const CONFIRMATION = 'src/server/member/leases/leader-confirmation.ts';
 const QUICK_ELECTION = 'src/server/member/node/quick-election.ts';
-const STALLED_LEADER = 'src/server/member/stall/stalled-leader.ts';
+const STALLED_LEADER = 'src/server/member/health/stalled-leader.ts';
 
 const NO_TRANSFER: Edit = {
   file: TIMERS,
-  text: 'stalledLeader.tick(stalls.stall);',
+  text: 'stalledLeader.tick(health.disk.stall);',
   replacement: '',
 };
 const CLOCK_IGNORES_STALL: Edit = {
   file: TIMERS,
-  text: '!stalls.blocksApply',
+  text: '!health.disk.blocksApply',
   replacement: 'true',
 };
 const ALWAYS_WAITS: Edit = {
@@ -90,7 +90,7 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'backend-stall-unnoticed',
-    file: 'src/server/member/stall/stall-detector.ts',
+    file: 'src/server/member/health/disk-health.ts',
     text: 'apply: 1, backend: 2',
     replacement: 'apply: Infinity, backend: Infinity',
     breaks: 'a leader keeps leading if only its backend hangs',

@@ -2,7 +2,7 @@
 import type { Mutant } from './mutant.ts';
 
 const WRITES = 'src/server/member/writes/writes.ts';
-const PROBES = 'src/server/member/redirection/peer-probes.ts';
+const PROBES = 'src/server/member/health/redirection.ts';
 const RETURNING = 'src/server/api/redirect/returning-calls.ts';
 const REDIRECTOR = 'src/server/api/redirect/redirector.ts';
 
@@ -60,7 +60,7 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'redirects-to-equally-slow',
     file: PROBES,
-    text: 'WAIT_RATIO_MIN * waitTicks <= trouble.ticks',
+    text: 'WAIT_RATIO_MIN * Math.max(ticks * heartbeatIntervalMs, pastMs) <= trouble.durationMs',
     replacement: 'true',
     breaks: 'all members redirect when all disks hang',
   },

@@ -186,6 +186,7 @@ export class MemberProcess {
       ...(this.#options.writeDbIntervalMs > 0 && { databaseFile: this.#databaseFile(opened) }),
       etcdDbFiles: opened.etcdDbFiles,
       log,
+      syncs: log.syncs,
       walFiles: delayed(disks.files.background, { time, random, onPowerLoss }),
       fatal,
     });

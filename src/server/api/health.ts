@@ -8,6 +8,7 @@ import {
   HealthListResponse,
   ServingStatus,
 } from '../../pb/index.ts';
+import { activeConditions } from '../member/health/conditions.ts';
 import type { Member } from '../member/member.ts';
 import { decoded, type ServiceEntry, unary } from './decoded-request.ts';
 
@@ -22,16 +23,16 @@ const WHOLE_SERVER = '';
 export function healthService({
   redirection,
   divergence,
+  conditions,
   events,
-}: Pick<Member, 'redirection' | 'divergence' | 'events'>): ServiceEntry[] {
+}: Pick<Member, 'redirection' | 'divergence' | 'conditions' | 'events'>): ServiceEntry[] {
   const watches = new Set<ServerStreamCall>();
   let status: ServingStatus = ServingStatus.SERVING;
   const update = (): void => {
     const previous = status;
-    status =
-      redirection.cause?.verdict === 'confirmed' || divergence.isDiverged
-        ? ServingStatus.NOT_SERVING
-        : ServingStatus.SERVING;
+    const doOthersServe = redirection.cause?.verdict === 'confirmed' || divergence.isDiverged;
+    const isSick = activeConditions(conditions, ({ grpc }) => grpc).length > 0;
+    status = isSick && doOthersServe ? ServingStatus.NOT_SERVING : ServingStatus.SERVING;
     if (status !== previous) for (const call of watches) call.send(encodeStatus(status));
   };
   events.redirectionChanged.on(update);

@@ -24,7 +24,7 @@ import {
 } from '../../pb/index.ts';
 import { ETCD_VERSION } from '../cluster/release.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
+import { activeConditions } from '../member/health/conditions.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { responder, type ServiceEntry, unary } from './decoded-request.ts';
@@ -118,9 +118,18 @@ function alarm(
   };
   // An etcd member crashes on an entry with an unknown action, so never propose one.
   const isKnown = Object.values<number>(AlarmAction).includes(request.action);
-  // As in etcd, even a request that only lists alarms goes through raft.
-  if (isKnown) member.propose('alarm', request, responder(call, encode), { identity, call });
-  else call.reply(encode(AlarmResponse.create({})));
+  if (!isKnown) return call.reply(encode(AlarmResponse.create({})));
+  const respond = responder<'alarm'>(call, encode);
+  // As in etcd, even a request that only lists alarms goes through raft. `etcdctl endpoint health`
+  // relies on that to test this member's disk, so the response waits for it.
+  const whenSynced: typeof respond = (outcome) =>
+    member.health.whenSynced((isSynced) =>
+      respond(
+        isSynced ? outcome : { error: new ServerError('SERVER_TIMEOUT', 'request timed out') },
+      ),
+    );
+  const done = request.action === AlarmAction.GET ? whenSynced : respond;
+  member.propose('alarm', request, done, { identity, call });
 }
 
 /** Transfers leadership, and responds once `target` is the leader. */
@@ -157,10 +166,7 @@ function status(member: MemberView): StatusResponse {
     errors: [
       ...noLeader,
       ...alarms.list(AlarmType.NONE).map(alarmText),
-      // Without a quorum, the list must be etcd's, though the member may then redirect.
-      ...UNREADY_CONDITIONS.filter((name) => name !== 'redirect').flatMap(
-        (name) => member.conditions[name] ?? [],
-      ),
+      ...activeConditions(member.conditions, (shows) => shows.status).map(({ text }) => text),
     ],
     isLearner: cluster.isLearner,
     storageVersion: cluster.storageVersion ?? '',

@@ -6,9 +6,10 @@ import { messageOf } from '../../base/error-text.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 import type { BackupConfig } from '../config/backup-config.ts';
 import type { BackupLocation } from '../config/backup-url.ts';
+import { CONDITIONS } from '../member/health/conditions.ts';
 import type { ExtensionRpc } from '../member/peers/call-peer.ts';
+import { type PeriodicTask, PeriodicTasks } from '../member/periodic-tasks.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
-import { type PeriodicTask, PeriodicTasks } from '../member/tasks/periodic-tasks.ts';
 import { LogArchive } from './log-archive.ts';
 import type { OpenSeriesPorts } from './open-series.ts';
 import { Pruning } from './pruning.ts';
@@ -124,6 +125,7 @@ export class Backups {
           task.intervalMs = CHECK_INTERVAL_MS;
         } catch (error) {
           this.failures[part]++;
+          if (this.#errors.size === 0) this.#ports.logger.warn(CONDITIONS.backup.log, { error });
           this.#errors.set(part, `${subject} is failing: ${messageOf(error)}`);
           task.intervalMs = Math.min((isRetention ? 8 : 2) * task.intervalMs, RETRY_MS[part]);
           throw error;

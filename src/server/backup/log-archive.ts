@@ -76,8 +76,8 @@ export class LogArchive {
 
   /** Whether this member should write the backup: it leads, and its state is not suspect. */
   get isInCharge(): boolean {
-    const { raft, conditions } = this.#ports.member;
-    return raft.isLeader && conditions.state === undefined;
+    const { raft, health } = this.#ports.member;
+    return raft.isLeader && !health.doubts.isInDoubt;
   }
 
   /**
@@ -169,7 +169,7 @@ export class LogArchive {
     }
     await this.#enqueue(async () => {
       const writer = this.#known;
-      if (writer === undefined || member.conditions.state !== undefined) return;
+      if (writer === undefined || member.health.doubts.isInDoubt) return;
       if (this.recent.segmentAfter(writer.index).length === 0) return;
       // If this member's --backup-url differs from the leader's, the series is not there, and
       // writing would create a directory of segments without a snapshot.

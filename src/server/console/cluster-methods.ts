@@ -28,7 +28,6 @@ import type { Member } from '../member/member.ts';
 import { SLOW_CALLS_MAX } from '../meters/slow-calls.ts';
 import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
 import type { ConsoleMethods } from './console-method.ts';
-import type { MemberOutages } from './member-outages.ts';
 import type { MemberStatusHandler, StatusRpc } from './member-status-handler.ts';
 
 /** Timeouts for the remote work only; `ExtensionRpcClient` adds an allowance for network delay. */
@@ -55,11 +54,9 @@ type MemberProgress = Pick<MemberRow, 'facts' | 'behind' | 'isConnected' | 'erro
 export class ClusterMethods {
   readonly #ports: ClusterMethodPorts;
   readonly #cache = new Map<MemberId, Promise<MemberProgress>>();
-  readonly #outages: MemberOutages;
   #cachedAtMs = 0;
 
-  constructor(ports: ClusterMethodPorts, outages: MemberOutages) {
-    this.#outages = outages;
+  constructor(ports: ClusterMethodPorts) {
     this.#ports = ports;
   }
 
@@ -120,16 +117,23 @@ export class ClusterMethods {
     const progress = this.#cache.get(id) ?? this.#progressOf(id);
     this.#cache.set(id, progress);
     const urls = { peerUrls: [...peerURLs], clientUrls: [...clientURLs] };
-    return { id, name, isLearner, ...urls, ...(await progress), ...this.#outages.of(id) };
+    return { id, name, isLearner, ...urls, ...(await progress), ...this.#outageOf(id) };
+  }
+
+  #outageOf(id: MemberId): Pick<MemberRow, 'downMs' | 'isDownSinceStart'> {
+    const { health, clock } = this.#ports.member;
+    const peer = health.peers.get(id);
+    const nowMs = clock.monotonicMs();
+    const downMs = Math.round(nowMs - (peer?.awaySinceMs ?? nowMs));
+    return { downMs, isDownSinceStart: peer?.hasBeenPresent === false };
   }
 
   async #progressOf(id: MemberId): Promise<MemberProgress> {
-    const { raft, clock } = this.#ports.member;
-    const [committed, startMs] = [raft.committedIndex, clock.monotonicMs()];
+    const { raft } = this.#ports.member;
+    const committed = raft.committedIndex;
     const { facts, isConnected, error } = await this.#callMember(id, 'facts')
       .then((body) => ({ facts: MemberFacts.decode(body), isConnected: true, error: '' }))
       .catch((failure: unknown) => ({ facts: undefined, ...this.#afterFailure(id, failure) }));
-    this.#outages.noteProbe(id, isConnected, startMs);
     // A new leader has a match index of 0 for a member that it has not reached yet.
     const reached = facts?.applied ?? raft.matchOf(id) ?? 0;
     const behind = reached === 0 ? -1 : Math.max(0, committed - reached);

@@ -84,7 +84,7 @@ export class MemberStatusHandler {
   }
 
   #facts(): MemberFacts {
-    const { size, quota, raft, store, clock, conditions, divergence } = this.#member;
+    const { size, quota, raft, store, clock, conditions, divergence, health } = this.#member;
     const counts = this.#ports.disk.wal.syncSeconds.cumulativeCounts();
     if (clock.monotonicMs() >= this.#syncs.sinceMs + DISK_PERIOD_MS) {
       this.#syncs = { older: this.#syncs.newer, newer: counts, sinceMs: clock.monotonicMs() };
@@ -98,7 +98,7 @@ export class MemberStatusHandler {
       applied: raft.appliedIndex,
       syncP99Us: Math.round(1e6 * deltaQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),
       tasks: [...store.tasks, ...this.downloads],
-      isRepairing: conditions.state !== undefined,
+      isRepairing: health.doubts.isInDoubt,
       isDiverged: divergence.isDiverged,
       differing: [...divergence.differing],
       redirectReason: this.#member.redirection.cause?.trouble ?? '',

@@ -29,7 +29,6 @@ import { Gate } from './gate.ts';
 import { KeyMethods } from './key-methods.ts';
 import { guardKubernetes } from './kubernetes-guard.ts';
 import { leaseEndOf, leasesMethod } from './lease-methods.ts';
-import { MemberOutages, OUTAGE_SAMPLE_MS } from './member-outages.ts';
 import { CONSOLE_ROUTES } from './offered-methods.ts';
 import { openUrls } from './open-urls.ts';
 import { RecordedSeries, SAMPLE_MS, type SeriesSources } from './recorded-series.ts';
@@ -77,15 +76,13 @@ export class WebConsole {
     const { config, member, statusHandler } = ports;
     const methods = consoleMethods(ports.callers, ports.onHandlerError);
     const downloads = new SnapshotDownloads(clock, statusHandler.downloads);
-    const outages = new MemberOutages(member, ports.peers);
-    this.#timers.push(scheduler.every(OUTAGE_SAMPLE_MS, () => outages.sample()));
     const table = new Map([
       ...ports.table,
       ...guardKubernetes(ports),
       leasesMethod(member, methods),
       backupMethod(ports, methods),
       ...new KeyMethods(member, this.#notes).entries(methods),
-      ...new ClusterMethods(ports, outages).entries(methods),
+      ...new ClusterMethods(ports).entries(methods),
       methods.forRoot(ConsoleService.methods.Ticket, (_, { call }) => {
         const source = {
           label: config.console.label,

@@ -1,7 +1,7 @@
 /** `/livez` and `/readyz`: named checks. If one fails, the response lists all, as in etcd. */
 
 import { AlarmType } from '../../pb/index.ts';
-import type { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
+import type { Condition } from '../member/health/conditions.ts';
 import type { HealthProbe } from './health.ts';
 import { sendText } from './responses.ts';
 import type { Exchange } from './routes.ts';
@@ -12,7 +12,7 @@ export type CheckName =
   | 'linearizable_read'
   | 'non_learner'
   | 'started'
-  | (typeof UNREADY_CONDITIONS)[number];
+  | Condition;
 
 /** The liveness and readiness checks. */
 export const CHECKS = {
@@ -74,14 +74,11 @@ async function runCheck(name: CheckName, probe: HealthProbe): Promise<string | u
       return new Promise((done) => probe.read(true, done));
     case 'linearizable_read':
       return new Promise((done) => probe.read(false, done));
-    case 'space':
-    case 'state':
-    case 'stall':
-    case 'redirect':
-      return probe.conditions?.[name];
     case 'started':
       return probe.isStarting === true ? 'the client port is not served yet' : undefined;
     case 'non_learner':
       return probe.isLearner ? 'not supported for learner' : undefined;
+    default:
+      return probe.conditions?.[name];
   }
 }

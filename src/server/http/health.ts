@@ -6,7 +6,7 @@ import { MvccError } from '../../mvcc/index.ts';
 import { type AlarmMember, AlarmType, RangeRequest } from '../../pb/index.ts';
 import { measuredRange } from '../api/kv.ts';
 import { rpcFailure, unexpectedFailure } from '../api/rpc-errors.ts';
-import type { HealthConditions } from '../member/health-conditions.ts';
+import { activeConditions, type HealthConditions } from '../member/health/conditions.ts';
 import type { MemberView } from '../member/member-view.ts';
 import type { HealthMeters } from '../meters/health-meters.ts';
 import { sendText } from './responses.ts';
@@ -71,7 +71,9 @@ export function serveHealth({ query, response }: Exchange, probe: HealthProbe): 
   const serializable = query.get('serializable') === 'true';
   const reason =
     alarmReason(probe.alarms, new Set(query.getAll('exclude'))) ??
-    (serializable ? undefined : (probe.conditions?.state ?? probe.conditions?.stall)) ??
+    (serializable
+      ? undefined
+      : activeConditions(probe.conditions ?? {}, ({ health }) => health === 'fails')[0]?.text) ??
     (serializable || probe.hasLeader ? undefined : 'RAFT NO LEADER');
   if (reason !== undefined) {
     sendUnhealthy(response, probe, reason);
@@ -106,8 +108,8 @@ function sendHealthy(response: ServerResponse, { meters, conditions = {} }: Heal
   meters.successes++;
   const body = healthJson(
     'true',
-    Object.values(conditions)
-      .filter((text) => text !== undefined)
+    activeConditions(conditions)
+      .map(({ text }) => text)
       .join('; '),
   );
   response.setHeader('Content-Type', 'text/plain; charset=utf-8');

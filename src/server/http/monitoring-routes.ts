@@ -1,7 +1,7 @@
 /** The pages for monitoring, on the client ports and on the ports of `--listen-metrics-urls`. */
 
 import type { RequestListener } from 'node:http';
-import { UNREADY_CONDITIONS } from '../member/health-conditions.ts';
+import { activeConditions } from '../member/health/conditions.ts';
 import { type HealthProbe, serveHealth } from './health.ts';
 import { CHECKS, serveChecks } from './health-checks.ts';
 import { type MetricsSource, serveMetrics } from './metrics.ts';
@@ -35,14 +35,12 @@ function checkRoutes(type: keyof typeof CHECKS, probe: HealthProbe): readonly Ro
   });
   const all = onGet((exchange) => {
     const excluded = exchange.query.getAll('exclude');
-    // Checks specific to etcd-ts are listed only while they fail.
-    const failing = UNREADY_CONDITIONS.filter(
-      (name) => type === 'readyz' && probe.conditions?.[name] !== undefined,
-    );
     // As in etcd, a probe that needs no quorum can pass before startup completes.
     const needsQuorum = type === 'readyz' && !excluded.includes('linearizable_read');
-    // A member also redirects when it merely finds no quorum, which such a probe must not notice.
-    if (!needsQuorum) excluded.push('redirect');
+    // Checks specific to etcd-ts are listed only while they fail.
+    const failing = activeConditions(probe.conditions ?? {}, ({ readyz }) =>
+      readyz === 'with quorum' ? needsQuorum : readyz === 'fails' && type === 'readyz',
+    ).map(({ name }) => name);
     const starting = needsQuorum && probe.isStarting === true ? ['started' as const] : [];
     const names = [...CHECKS[type], ...failing, ...starting].filter(
       (name) => !excluded.includes(name),

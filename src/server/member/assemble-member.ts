@@ -11,8 +11,10 @@ import { askLogTail, LogTail } from './catch-up/log-tail.ts';
 import { type Headroom, headroomOf } from './catch-up/replay-budget.ts';
 import { WalCatchUp } from './catch-up/wal-catch-up.ts';
 import { DivergenceCheck } from './divergence/divergence-check.ts';
-import { StateDoubts } from './divergence/state-doubts.ts';
-import type { HealthConditions } from './health-conditions.ts';
+import type { HealthConditions } from './health/conditions.ts';
+import { Health } from './health/health.ts';
+import { Redirection } from './health/redirection.ts';
+import { StalledLeader } from './health/stalled-leader.ts';
 import { Leases } from './leases/leases.ts';
 import type { MemberEvents } from './member-events.ts';
 import type { MemberOptions, MemberPorts } from './member-options.ts';
@@ -24,10 +26,6 @@ import { RequestIds } from './node/request-ids.ts';
 import { MemberPeers, peerCallbacks } from './peers/member-peers.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
-import { Redirection } from './redirection/redirection.ts';
-import { SelfCheck } from './redirection/self-check.ts';
-import { StallDetector } from './stall/stall-detector.ts';
-import { StalledLeader } from './stall/stalled-leader.ts';
 import { applyEvents } from './state/apply-events.ts';
 import { CurrentState } from './state/current-state.ts';
 import { Quota } from './state/quota.ts';
@@ -43,8 +41,7 @@ interface LogParts {
   readonly state: CurrentState;
   readonly removal: Removal;
   readonly raft: MemberNode;
-  readonly stalls: StallDetector;
-  readonly selfCheck: SelfCheck;
+  readonly health: Health;
   readonly transport: PeerTransport<Message>;
 }
 
@@ -57,7 +54,6 @@ export interface MemberParts extends LogParts {
   readonly redirection: Redirection;
   readonly reconfiguration: Reconfiguration;
   readonly stalledLeader: StalledLeader;
-  readonly doubts: StateDoubts;
   readonly divergence: DivergenceCheck;
 }
 
@@ -96,9 +92,17 @@ export function assembleMember(
   ports.events.roleChanged.on(() => compacted.reset());
   const engine: Raft = memberRaft(options, storage, { ...ports, compacted });
   const parts = logParts(options, { ...restored, engine }, ports);
-  const { raft, state, transport, writes, confChanges } = parts;
+  const { raft, state, transport, writes, confChanges, health } = parts;
   const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
-  const common = { ...ports, member: state, raft, transport, peers: transport, whenApplied };
+  const common = {
+    ...ports,
+    health,
+    member: state,
+    raft,
+    transport,
+    peers: transport,
+    whenApplied,
+  };
   const peers = new MemberPeers(options, { ...common, requests: ports.atLeader });
   const { atLeader, promoteAtLeader } = peers;
   const leases = new Leases(options, { ...common, raft: engine, writes, atLeader, meters });
@@ -109,26 +113,21 @@ export function assembleMember(
       linearizable: (read) => raft.linearizable(read),
       propose: (change, done) => confChanges.propose(change, done),
       promoteAtLeader,
+      isSynced: (id) => health.isSynced(id),
       promotions: meters.promotions,
     },
   );
   const stalledLeader = new StalledLeader(options, { ...common, member: peers });
-  const redirection = new Redirection(options, {
-    ...common,
-    selfCheck: parts.selfCheck,
-    currentRevision: () => state.machine.state.store.currentRevision,
-  });
-  const doubts = new StateDoubts(ports);
+  const redirection = new Redirection(options, { ...common, state: () => state.machine.state });
   const divergence = new DivergenceCheck(options, {
     ...common,
     raft: engine,
     state,
     peers,
-    doubts,
+    doubts: health.doubts,
   });
   return {
     ...parts,
-    doubts,
     divergence,
     walCatchUp: compacted,
     logTail: new LogTail({ source, raft: engine, headroom: () => headroom(options, parts) }),
@@ -159,7 +158,7 @@ function logParts(
   { engine, ...restored }: RestoredParts & { readonly engine: Raft },
   ports: AssemblyPorts,
 ): LogParts {
-  const { clock, events, conditions } = ports;
+  const { clock, events } = ports;
   const { meters, storage } = restored;
   const ids = new RequestIds(storage.member, clock.wallMs());
   const wake = (): void => events.work.emit();
@@ -170,7 +169,7 @@ function logParts(
   };
   const writes = new Writes(
     { ...options, queuedBytesMax: options.memory.shares.requestQueue },
-    { ...ports, ...sender, raft: engine, ids, meters, isCutOff: () => selfCheck.isCutOff },
+    { ...ports, ...sender, raft: engine, ids, meters, isCutOff: () => health.self.isCutOff },
   );
   const confChanges = new ConfChangeProposals(options, { ids, clock, wake });
   events.stepped.on(() => confChanges.offerTo(engine));
@@ -189,7 +188,7 @@ function logParts(
     resumeApply: wake,
     onApplied: (entry) => events.entryApplied.emit(entry),
     onReplaced: () => events.stateReplaced.emit(),
-    isDiverged: () => conditions.state !== undefined,
+    isDiverged: () => health.doubts.isInDoubt,
   });
   const raft = new MemberNode(options, {
     ...ports,
@@ -200,24 +199,26 @@ function logParts(
     transport: sender,
     ids,
   });
-  const positions = () => ({
-    WAL: raft.walPosition,
-    apply: state.machine.applyPosition,
-    backend: state.machine.backendPosition,
-  });
-  const backlogPosition = () =>
-    raft.appliedIndex < raft.lastIndex ? raft.appliedIndex : undefined;
-  const stalls = new StallDetector(options, { ...ports, positions, backlogPosition });
-  const selfCheck: SelfCheck = new SelfCheck(options, {
+  const health: Health = new Health(options, {
+    ...ports,
     raft: engine,
-    events,
+    state: () => state.machine.state,
+    activeSince: (id) => transport.activeSince(id),
+    positions: () => ({
+      WAL: raft.walPosition,
+      apply: state.machine.applyPosition,
+      backend: state.machine.backendPosition,
+      backlog: raft.appliedIndex < raft.lastIndex ? raft.appliedIndex : undefined,
+    }),
     ping: () => raft.ping(),
     hasCalls: () => writes.pending > 0 || raft.hasReads,
-    diskWaitTicks: () => stalls.waitTicks,
     isNearLimit: () => raft.isNearAheadLimit || state.machine.isNearLimit,
   });
   const transport = ports.connect(
-    peerCallbacks({ ...ports, raft, member: state, removal, stalls }, state.snapshots.exchange),
+    peerCallbacks(
+      { ...ports, raft, member: state, removal, disk: health.disk },
+      state.snapshots.exchange,
+    ),
   );
-  return { ids, writes, confChanges, quota, state, removal, raft, stalls, selfCheck, transport };
+  return { ids, writes, confChanges, quota, state, removal, raft, health, transport };
 }

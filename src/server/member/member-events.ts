@@ -24,6 +24,8 @@ export class MemberEvents {
   readonly work: Signal = new Signal();
   /** Raft has stepped the messages of this turn. What a listener gives it now shares their Ready. */
   readonly stepped: Signal = new Signal();
+  /** The WAL has synced more of the raft log. */
+  readonly persisted: Signal = new Signal();
   /** This member's role or its leader has changed. */
   readonly roleChanged: Signal<SoftState> = new Signal();
   /** The leader has responded to a ReadIndex request, with this index. */

@@ -22,9 +22,10 @@ import type { TakeSnapshot } from '../snapshot/state-snapshot.ts';
 import type { DatabaseFile } from '../storage/database-file.ts';
 import type { EtcdDbFiles } from '../storage/etcd-db-files.ts';
 import type { RemoteHashes } from './corruption/peer-hashes.ts';
+import type { SyncTotals } from './health/disk-health.ts';
+import type { PeerHealthPorts } from './health/peer-health.ts';
 import type { CallPeer } from './peers/call-peer.ts';
 import type { LeaderRequests } from './peers/leader-requests.ts';
-import type { PeerProbesPorts } from './redirection/peer-probes.ts';
 import type { ResponseMemory } from './response-memory.ts';
 import type { LogSnapshotOptions } from './state/log-snapshots.ts';
 import type { MemberState, StateSettings } from './state/member-state.ts';
@@ -89,7 +90,8 @@ export interface MemberPorts {
   /** Forwards a follower's lease and promotion requests to the leader. */
   readonly atLeader: LeaderRequests;
   readonly callPeer: CallPeer;
-  readonly readAtPeer: PeerProbesPorts['readAtPeer'];
+  readonly readAtPeer: PeerHealthPorts['readAtPeer'];
+  readonly syncs: SyncTotals;
   readonly snapshotStorage: SnapshotStorage;
   readonly takeSnapshot: TakeSnapshot;
   /** The database files that etcd left in the data directory, if any. Removed after takeover. */

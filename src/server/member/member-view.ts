@@ -14,13 +14,13 @@ import type { MemberMeters } from '../meters/member-meters.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import type { LogTail } from './catch-up/log-tail.ts';
 import type { DivergenceCheck } from './divergence/divergence-check.ts';
-import type { HealthConditions } from './health-conditions.ts';
+import type { HealthConditions } from './health/conditions.ts';
+import type { Health } from './health/health.ts';
+import type { Redirection } from './health/redirection.ts';
 import type { Leases } from './leases/leases.ts';
 import type { WaitingRead } from './node/reads.ts';
 import type { TransferDone } from './peers/leader-transfer.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
-import type { Redirection } from './redirection/redirection.ts';
-import type { StallDetector } from './stall/stall-detector.ts';
 import type { Requester } from './writes/writes.ts';
 
 /** This member's view of the raft term, leader and log indexes. */
@@ -49,7 +49,7 @@ export interface MemberView {
   readonly leases: Leases;
   readonly divergence: Pick<DivergenceCheck, 'respond' | 'isDiverged' | 'differing'>;
   readonly redirection: Pick<Redirection, 'cause'>;
-  readonly stalls: Pick<StallDetector, 'stall' | 'recentWaitMs'>;
+  readonly health: Health;
   readonly logTail: Pick<LogTail, 'report'>;
   /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
   moveLeader(to: MemberId, done: TransferDone): void;

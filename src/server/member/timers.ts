@@ -4,7 +4,7 @@ import type { PeerActivity } from '../cluster/peer-activity.ts';
 import type { MemberParts } from './assemble-member.ts';
 import { EXPIRY_LOOP_MS } from './leases/lease-expiry.ts';
 import type { MemberOptions } from './member-options.ts';
-import type { PeriodicTasks } from './tasks/periodic-tasks.ts';
+import type { PeriodicTasks } from './periodic-tasks.ts';
 
 /** Interval between searches for requests and reads that have timed out. */
 const SWEEP_MS = 250;
@@ -30,15 +30,14 @@ export function startTimers(
   { scheduler, periodic }: { readonly scheduler: Scheduler; readonly periodic: PeriodicTasks },
 ): Timer | undefined {
   const { raft, writes, confChanges, leases, peers, state, transport } = parts;
-  const { stalls, stalledLeader, selfCheck, redirection } = parts;
+  const { health, stalledLeader, redirection } = parts;
   const every = (intervalMs: number, purpose: string, run: () => void): void =>
     periodic.atFixedRate({ purpose, intervalMs, isEssential: true, run });
 
   every(options.heartbeatIntervalMs, 'tick raft', () => {
-    stalls.tick();
-    stalledLeader.tick(stalls.stall);
-    leases.tick(!stalls.blocksApply);
-    selfCheck.tick();
+    health.tick();
+    stalledLeader.tick(health.disk.stall);
+    leases.tick(!health.disk.blocksApply);
     redirection.tick();
     raft.tick();
   });

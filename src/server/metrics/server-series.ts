@@ -4,8 +4,9 @@ import { alarmName } from '../api/maintenance.ts';
 import { hexId } from '../cluster/member.ts';
 import { minorText } from '../cluster/versions.ts';
 import type { GatedFeature } from '../config/feature-gates.ts';
+import { CONDITION_NAMES } from '../member/health/conditions.ts';
+import { TROUBLE_KINDS } from '../member/health/self-check.ts';
 import type { Member } from '../member/member.ts';
-import { TROUBLE_KINDS } from '../member/redirection/self-check.ts';
 import type { HealthCheckCounts, HealthMeters } from '../meters/health-meters.ts';
 import type { LabelledHistogram } from '../meters/labelled-histogram.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
@@ -24,7 +25,16 @@ import {
 /** The parts of a member that these series read. */
 export type ServerFacts = Pick<
   Member,
-  'raft' | 'cluster' | 'alarms' | 'quota' | 'meters' | 'writes' | 'redirection' | 'divergence'
+  | 'raft'
+  | 'cluster'
+  | 'alarms'
+  | 'quota'
+  | 'meters'
+  | 'writes'
+  | 'redirection'
+  | 'divergence'
+  | 'health'
+  | 'conditions'
 >;
 
 export function serverSeries(member: ServerFacts): SeriesGroup {
@@ -33,6 +43,7 @@ export function serverSeries(member: ServerFacts): SeriesGroup {
     series: [
       ...identitySeries(member),
       ...leaderSeries(member),
+      ...conditionSeries(member),
       ...redirectionSeries(member),
       ...divergenceSeries(member),
       ...promotionSeries(member),
@@ -123,6 +134,26 @@ function leaderSeries(member: ServerFacts): NumberSeries[] {
       'The total number of leader heartbeat send failures (likely overloaded from slow disk).',
       () => raft.lateHeartbeats,
     ),
+  ];
+}
+
+function conditionSeries({ health, conditions }: ServerFacts): NumberSeries[] {
+  return [
+    gauge(
+      'etcd_ts_spare_voters',
+      'How many more voters the cluster can lose, judged by what they have synced. Negative without a quorum.',
+      () => health.spareVoters,
+    ),
+    {
+      type: 'gauge',
+      name: 'etcd_ts_health_condition',
+      help: '1 while this member has the named problem, otherwise 0.',
+      read: () =>
+        CONDITION_NAMES.map((condition) => ({
+          labels: { condition },
+          value: Number(conditions[condition] !== undefined),
+        })),
+    },
   ];
 }
 

@@ -4,10 +4,10 @@
  * to decide, so no member is removed here.
  */
 import { goDurationText } from '../../base/go-duration.ts';
-import type { MemberId } from '../../base/ids.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
+import { CONDITIONS } from '../member/health/conditions.ts';
+import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
-import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 
 export interface Absence {
   readonly member: ClusterMember;
@@ -28,8 +28,6 @@ export class AbsentMembers implements PeriodicTask {
   absent: readonly Absence[] = [];
   readonly #absentMemberTimeMs: number;
   readonly #ports: TaskPorts;
-  /** When each member was first seen to be disconnected. A reconnection drops its entry. */
-  #sinceMs = new Map<MemberId, number>();
 
   constructor(absentMemberTimeMs: number, ports: TaskPorts) {
     this.#absentMemberTimeMs = absentMemberTimeMs;
@@ -38,24 +36,22 @@ export class AbsentMembers implements PeriodicTask {
 
   run(): void {
     const { peers, logger } = this.#ports;
-    const { cluster, clock, conditions } = this.#ports.member;
+    const { cluster, clock, conditions, health } = this.#ports.member;
     const nowMs = clock.monotonicMs();
-    const away = cluster.members
-      .filter(({ id }) => id !== cluster.localId && peers.activeSince(id) === undefined)
+    const reported = new Set(this.absent.map(({ member }) => member.id));
+    this.absent = cluster.members
       .map((member) => ({
         member,
         hasStarted: member.clientURLs.length > 0,
-        ms: nowMs - (this.#sinceMs.get(member.id) ?? nowMs),
-      }));
-    const reported = new Set(this.absent.map(({ member }) => member.id));
-    this.#sinceMs = new Map(away.map(({ member, ms }) => [member.id, nowMs - ms]));
-    this.absent = away.filter(({ ms }) => ms >= this.#absentMemberTimeMs);
+        ms: nowMs - (health.peers.get(member.id)?.awaySinceMs ?? nowMs),
+      }))
+      .filter(({ ms }) => ms >= this.#absentMemberTimeMs);
     conditions.members = this.absent.map(textOf).join('; ') || undefined;
     for (const absence of this.absent.filter(({ member }) => !reported.has(member.id))) {
       const id = hexId(absence.member.id);
       const hint = `start the member, replace it (etcdutl-ts member replace ${id}), or remove it (etcdctl member remove ${id})`;
       const error = peers.lastError?.(absence.member.id);
-      logger.warn('a member is unreachable or has not started', {
+      logger.warn(CONDITIONS.members.log, {
         reason: textOf(absence),
         hint,
         ...(error === undefined ? {} : { error }),

@@ -5,8 +5,8 @@
  */
 import type { MemberId } from '../../base/ids.ts';
 import { hexId } from '../cluster/member.ts';
+import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
-import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 import { type MemberReport, parseIntroduction, requestReport } from './member-report.ts';
 import type { Provenance } from './provenance.ts';
 

@@ -5,9 +5,9 @@
 import type { LogIndex, MemberId } from '../../base/ids.ts';
 import { hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
+import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
 import { reconfigure } from '../member/tasks/async-calls.ts';
-import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 import { requestReport } from './member-report.ts';
 
 /**

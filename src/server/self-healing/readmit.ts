@@ -72,6 +72,7 @@ export async function readmit(
   const blocker = replacementBlocker(old, {
     cluster: member.cluster,
     peers,
+    isSynced: (id) => member.health.isSynced(id),
     nowMs: clock.monotonicMs(),
   });
   if (blocker !== undefined) throw new RepairError(blocker);

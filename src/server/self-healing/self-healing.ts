@@ -1,17 +1,17 @@
 /** Starts the self-healing tasks that the flags enable, and serves their peer requests. */
 import type { SelfHealingConfig } from '../config/self-healing-config.ts';
 import type { ExtensionRpc } from '../member/peers/call-peer.ts';
-import { PeriodicTasks } from '../member/tasks/periodic-tasks.ts';
+import { PeriodicTasks } from '../member/periodic-tasks.ts';
 import { AbsentMembers } from './absent-members.ts';
 import { addLearner } from './auto-join.ts';
 import { Introductions, type IntroductionsPorts } from './introductions.ts';
 import { checkLearnerState, LearnerPromotion } from './learner-promotion.ts';
 import { readmit } from './readmit.ts';
-import { SlowDisk, type SlowDiskPorts } from './slow-disk.ts';
+import { SlowDisk } from './slow-disk.ts';
 import { SpaceReclaim } from './space-reclaim.ts';
 import { StateRepair, type StateRepairPorts } from './state-repair.ts';
 
-export type SelfHealingPorts = IntroductionsPorts & SlowDiskPorts & StateRepairPorts;
+export type SelfHealingPorts = IntroductionsPorts & StateRepairPorts;
 
 export class SelfHealing {
   readonly space: SpaceReclaim | undefined;
@@ -69,8 +69,6 @@ export class SelfHealing {
   /** Serves a peer request. Undefined if it is unknown, or its task is not enabled on this member. */
   async serve(rpc: string, text: string): Promise<string | undefined> {
     switch (rpc as ExtensionRpc) {
-      case 'sync-ms':
-        return this.disk?.worstMs.toString();
       case 'send-state':
         return this.repair?.sendState(text);
       case 'report':

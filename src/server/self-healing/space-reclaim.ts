@@ -10,11 +10,12 @@ import { isNoSpace } from '../../base/ports/backend.ts';
 import { MvccError } from '../../mvcc/index.ts';
 import { AlarmType, CompactionRequest } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
+import { CONDITIONS } from '../member/health/conditions.ts';
+import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import { sizeFields } from '../member/state/state-size.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
 import { disarmAlarm, propose } from '../member/tasks/async-calls.ts';
 import { LargestPrefixes, type PrefixShare, prefixText } from '../member/tasks/largest-prefixes.ts';
-import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 
 /** Fraction of the quota at which reclaiming starts. */
 const RECLAIM_FROM = 0.8;
@@ -45,6 +46,7 @@ export class SpaceReclaim implements PeriodicTask {
   readonly #samples: { readonly atMs: number; readonly revision: Revision }[] = [];
   /** The newest sampled revision that is older than the retention; 0 until there is one. */
   #expired: Revision = 0;
+  #wasFull = false;
   #countedMs = -Infinity;
 
   constructor(autoReclaimRetentionMs: number, ports: TaskPorts) {
@@ -56,7 +58,7 @@ export class SpaceReclaim implements PeriodicTask {
     const { member } = this.#ports;
     // A diverged member's revisions may differ from the cluster's, so it must not propose
     // compactions.
-    if (member.conditions.state !== undefined) return void this.#samples.splice(0);
+    if (member.health.doubts.isInDoubt) return void this.#samples.splice(0);
     this.#sample(member.clock.monotonicMs());
     await this.#updateCondition();
     if (this.#share >= RECLAIM_FROM) await this.#reclaim();
@@ -140,7 +142,7 @@ export class SpaceReclaim implements PeriodicTask {
     const isDue =
       clock.monotonicMs() - this.#countedMs >=
       COUNT_MS[this.#share >= RECLAIM_FROM ? 'near' : 'far'];
-    if (isDue || isFull !== (conditions.space !== undefined)) {
+    if (isDue || isFull !== this.#wasFull) {
       const counted = new LargestPrefixes();
       await store.walkKeySizes((key, bytes) => counted.add(key, bytes));
       this.prefixes = counted.largest();
@@ -153,5 +155,8 @@ export class SpaceReclaim implements PeriodicTask {
     conditions.space = isFull
       ? `NOSPACE: ${used} used; largest prefixes: ${largest.join(', ') || 'none'}`
       : undefined;
+    if (isFull && !this.#wasFull)
+      this.#ports.logger.warn(CONDITIONS.space.log, { reason: conditions.space });
+    this.#wasFull = isFull;
   }
 }

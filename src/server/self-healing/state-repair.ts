@@ -17,9 +17,9 @@ import type { MemberId } from '../../base/ids.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
 import { chooseSuccessor } from '../member/peers/successor.ts';
+import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
 import { transferLeadership } from '../member/tasks/async-calls.ts';
-import type { PeriodicTask } from '../member/tasks/periodic-tasks.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { type HashVote, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
 import { RepairError } from './repair-error.ts';
@@ -97,7 +97,7 @@ export class StateRepair implements PeriodicTask {
 
   /** Whether the member rejects clients because of an unresolved KV hash mismatch. */
   get isRepairing(): boolean {
-    return this.#ports.member.conditions.state !== undefined;
+    return this.#ports.member.health.doubts.isInDoubt;
   }
 
   /** Whether the member has attempted a KV hash comparison since it started, and serves clients. */
@@ -395,6 +395,6 @@ export class StateRepair implements PeriodicTask {
     const reason = isOutvoted
       ? 'this member has diverged from the majority, and its backend is being replaced'
       : `this member's KV hash differs from that of ${dissenters.join(', ')}, and there is no majority to repair from`;
-    member.doubts.set('hash', isOutvoted || dissenters.length > 0 ? reason : undefined);
+    member.health.doubts.set('hash', isOutvoted || dissenters.length > 0 ? reason : undefined);
   }
 }

@@ -5,9 +5,9 @@ import { writeStateInThread } from '../backend/database-thread.ts';
 import { takeSnapshotInThread } from '../backend/snapshot-thread.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import { type Config, requestTimeoutMs } from '../config/config.ts';
+import { peerReadTimeoutMs } from '../member/health/health.ts';
 import { Member } from '../member/member.ts';
 import { memberOptions } from '../member/member-options.ts';
-import { peerReadTimeoutMs } from '../member/redirection/peer-probes.ts';
 import { ResponseMemory } from '../member/response-memory.ts';
 import { peerVersionFetcher } from '../member/tasks/version-monitor.ts';
 import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
@@ -46,7 +46,8 @@ export async function startMember(stored: Stored): Promise<Joined> {
     logger: logger.named('member'),
     random: realRandom,
     others: stored.others,
-    callPeer: peerClients.extensionRpc.callText,
+    syncs: stored.disk.wal.syncSeconds,
+    callPeer: peerClients.pollingRpc.callText,
     readAtPeer: ({ peerURLs }: ClusterMember) =>
       peerClients.remoteCluster.servesRead(peerURLs, peerReadTimeoutMs(config)),
     fetchPeerVersions: peerVersionFetcher(peerClients.remoteCluster, requestTimeoutMs(config)),

@@ -9,14 +9,13 @@ import { SelfHealing } from '../self-healing/self-healing.ts';
 import type { ServingParts } from './serving-parts.ts';
 
 export function openSelfHealing(config: Config, parts: ServingParts): SelfHealing {
-  const { member, transport, extensionRpc, disk, askPeers, logger } = parts;
+  const { member, transport, extensionRpc, askPeers, logger } = parts;
   return new SelfHealing(config.selfHealing, {
     ...parts.origin,
     member,
     askPeers,
     peers: transport,
     callPeer: extensionRpc.callText,
-    syncs: disk.wal.syncSeconds,
     scheduler: realScheduler,
     logger: logger.named('care'),
     putAside: (state) => quarantineState(config, state),

@@ -15,6 +15,8 @@ export interface PeerClients {
   readonly remoteCluster: HttpRemoteCluster;
   readonly remoteHashes: HttpRemoteHashes;
   readonly extensionRpc: ExtensionRpcClient;
+  /** Keeps its connections open, which saves the periodic requests their TLS handshakes. */
+  readonly pollingRpc: ExtensionRpcClient;
   /** Aborts the requests in flight. May be called again. */
   readonly close: () => void;
 }
@@ -27,6 +29,9 @@ export function openPeerClients({ config, storage, dialTls }: Stored): PeerClien
     remoteCluster: new HttpRemoteCluster(dialTls),
     remoteHashes: new HttpRemoteHashes(timeouts.requestMs, dialTls),
     extensionRpc: new ExtensionRpcClient(storage.cluster, electionTimeoutMs(config), dialTls),
+    pollingRpc: new ExtensionRpcClient(storage.cluster, electionTimeoutMs(config), dialTls, {
+      keepAlive: true,
+    }),
   };
   const close = (): void => {
     for (const client of Object.values(clients)) client.close();

@@ -16,12 +16,12 @@ import type { BackupConfig } from '../../../src/server/config/backup-config.ts';
 import { type Config, requestTimeoutMs } from '../../../src/server/config/config.ts';
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
+import { peerReadTimeoutMs } from '../../../src/server/member/health/health.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import {
   type MemberOptions,
   type PeerCallbacks,
 } from '../../../src/server/member/member-options.ts';
-import { peerReadTimeoutMs } from '../../../src/server/member/redirection/peer-probes.ts';
 import { peerVersionFetcher } from '../../../src/server/member/tasks/version-monitor.ts';
 import { memberServices } from '../../../src/server/peer/serve/peer-services.ts';
 import { Provenance } from '../../../src/server/self-healing/provenance.ts';
@@ -360,7 +360,7 @@ export class SimMachine {
     return { inspect, guard };
   }
 
-  #openSelfHealing({ member, log }: MemberProcess, questions: PeerRpc, origin: Origin): void {
+  #openSelfHealing({ member }: MemberProcess, questions: PeerRpc, origin: Origin): void {
     const { selfHealing, host } = this.#ports;
     if (selfHealing === undefined) return;
     const logger = this.#logger();
@@ -371,7 +371,6 @@ export class SimMachine {
       peers: defined(host.transport, 'it is connected'),
       askPeers: askPeersOver(questions, logger),
       scheduler: host.time,
-      syncs: log.syncs,
       openStore: () => defined(selfHealing.openStore, 'a backup has a store')(host.time),
       random: this.#ports.random.fork(),
       restoredFrom: () => undefined,

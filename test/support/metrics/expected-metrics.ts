@@ -153,6 +153,8 @@ export const SERVED: Readonly<Record<string, SeriesShape>> = {
 /** Of ours that etcd has not: event loop and heap, as Node's usual client has them. */
 export const OWN: Readonly<Record<string, SeriesShape>> = {
   etcd_ts_certificate_expiry_timestamp_seconds: ['gauge', 'file', 'subject', 'use'],
+  etcd_ts_health_condition: ['gauge', 'condition'],
+  etcd_ts_spare_voters: ['gauge'],
   etcd_ts_memory_budget_bytes: ['gauge'],
   etcd_ts_memory_share_bytes: ['gauge', 'consumer'],
   etcd_ts_memory_spooled_bytes: ['gauge'],

@@ -47,6 +47,7 @@ export function stubMemberPorts(
       promote: rejectPeerRequest,
       abortLeaseRequests: () => undefined,
     },
+    syncs: { count: 0, sum: 0 },
     readAtPeer: () => Promise.resolve(false),
     callPeer: rejectPeerRequest,
     fetchPeerVersions: NO_VERSIONS,

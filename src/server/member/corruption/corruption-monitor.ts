@@ -5,7 +5,7 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { MemberView } from '../member-view.ts';
-import type { PeriodicTasks } from '../tasks/periodic-tasks.ts';
+import type { PeriodicTasks } from '../periodic-tasks.ts';
 import { CompactionCheck } from './compaction-check.ts';
 import { type AskPeers, askPeersOver, type RemoteHashes } from './peer-hashes.ts';
 import { periodicCheck } from './periodic-check.ts';

@@ -9,13 +9,13 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import type { Raft } from '../../../raft/index.ts';
 import { hexId, nameOf } from '../../cluster/member.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
-import type { HealthConditions } from '../health-conditions.ts';
+import { CONDITIONS, type HealthConditions } from '../health/conditions.ts';
+import type { StateDoubts } from '../health/state-doubts.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { MemberPeers } from '../peers/member-peers.ts';
 import { chooseSuccessor } from '../peers/successor.ts';
+import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
 import type { CurrentState } from '../state/current-state.ts';
-import type { PeriodicTask, PeriodicTasks } from '../tasks/periodic-tasks.ts';
-import type { StateDoubts } from './state-doubts.ts';
 import { SummaryHistory } from './summary-history.ts';
 import { SummaryRound, type SummaryRoundPorts } from './summary-round.ts';
 import type { PeerSummary, SummaryResponse } from './summary-rpc.ts';
@@ -152,7 +152,7 @@ export class DivergenceCheck implements PeriodicTask {
     if (isConfirmed || outvotedBy.length > 0) this.#setOutvoted(outvotedBy.map(({ id }) => id));
     const found = differing.filter(({ id }) => !this.differing.has(id));
     if (found.length > 0 && !this.isDiverged)
-      logger.error("another member's state differs from this member's", this.#fields(own, found));
+      logger.error(CONDITIONS.mismatch.log, this.#fields(own, found));
     for (const { id } of found) this.differing.add(id);
     if (isConfirmed) for (const { id } of differing) this.#outvoted.add(id);
     for (const { id } of agreeing)

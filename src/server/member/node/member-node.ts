@@ -18,10 +18,10 @@ import {
 } from '../../../raft/index.ts';
 import { isDataWrite } from '../../apply/requests.ts';
 import { type ServerError, serverStopped } from '../../cluster/server-error.ts';
-import { LateHeartbeatDetector } from '../peers/late-heartbeat-detector.ts';
 import { APPLY_SLICE_MS, ApplyQueue } from './apply-queue.ts';
 import { CommitBroadcastTimer } from './commit-broadcast-timer.ts';
 import { guarded } from './guarded.ts';
+import { LateHeartbeatDetector } from './late-heartbeat-detector.ts';
 import { MembershipCommit } from './membership-commit.ts';
 import { MessagesAfterPersist } from './messages-after-persist.ts';
 import { NodeWal } from './node-wal.ts';
@@ -423,6 +423,7 @@ export class MemberNode {
       this.#membership.persisted(number);
       raft.persisted(number);
       this.wal.synced();
+      this.#ports.events.persisted.emit();
       this.#afterPersist.persisted(number);
       this.#advance();
     }, fatal);

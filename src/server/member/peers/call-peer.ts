@@ -5,7 +5,7 @@ export type ExtensionRpc =
   | 'sync-ms'
   | 'wait-ms'
   | 'log-tail'
-  | 'compact-revision'
+  | 'health'
   | 'archived'
   | 'summary'
   | 'send-state'

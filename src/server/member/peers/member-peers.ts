@@ -13,7 +13,6 @@ import type { PeerCallbacks } from '../member-options.ts';
 import { guarded } from '../node/guarded.ts';
 import type { MemberNode } from '../node/member-node.ts';
 import { timeoutError } from '../node/timeout-error.ts';
-import type { StallDetector } from '../stall/stall-detector.ts';
 import { LeaderRequestHandler, type LeaderRequests } from './leader-requests.ts';
 import { LeaderTransfers, type TransferDone } from './leader-transfer.ts';
 import { LeaderWait } from './leader-wait.ts';
@@ -143,13 +142,13 @@ export function peerCallbacks(
     raft,
     member,
     removal,
-    stalls,
+    disk,
     fatal,
   }: {
     readonly raft: MemberNode;
     readonly member: { readonly cluster: Cluster };
     readonly removal: Removal;
-    readonly stalls: Pick<StallDetector, 'blocksApply'>;
+    readonly disk: { readonly blocksApply: boolean };
     readonly fatal: (error: unknown) => void;
   },
   snapshots: SnapshotExchange<Message>,
@@ -157,7 +156,7 @@ export function peerCallbacks(
   const guard = (event: () => void): void => guarded(event, fatal);
   // A follower that cannot apply would keep all further entries in memory.
   const acceptable = (messages: readonly Message[]): readonly Message[] =>
-    stalls.blocksApply && raft.status.isLogFull
+    disk.blocksApply && raft.status.isLogFull
       ? messages.filter(({ type }) => type !== MessageType.MsgApp)
       : messages;
   return {

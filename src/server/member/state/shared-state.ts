@@ -137,11 +137,11 @@ export class SharedState implements MemberStatus {
   }
 
   get isRedirecting(): boolean {
-    return this.#member.conditions.redirect !== undefined;
+    return this.#member.redirection.cause !== undefined;
   }
 
   get isRepairing(): boolean {
-    return this.#member.conditions.state !== undefined;
+    return this.#member.health.doubts.isInDoubt;
   }
 
   hasSpaceFor(cost: number): boolean {

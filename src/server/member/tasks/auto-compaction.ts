@@ -10,7 +10,7 @@ import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import { CompactionRequest } from '../../../pb/index.ts';
 import type { CompactionRetention } from '../../config/compaction-retention.ts';
 import type { MemberView } from '../member-view.ts';
-import type { PeriodicTasks } from './periodic-tasks.ts';
+import type { PeriodicTasks } from '../periodic-tasks.ts';
 
 /** Says at which revision to compact, and when. */
 export interface CompactionPolicy {

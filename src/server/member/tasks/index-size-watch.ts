@@ -5,8 +5,8 @@
 import type { Logger } from '../../../base/ports/logger.ts';
 import { currentShares, type MemoryPlan } from '../../config/memory-plan.ts';
 import type { MemberView } from '../member-view.ts';
+import type { PeriodicTasks } from '../periodic-tasks.ts';
 import type { ResponseMemory } from '../response-memory.ts';
-import type { PeriodicTasks } from './periodic-tasks.ts';
 
 const CHECK_INTERVAL_MS = 5000;
 /** The warning is logged at this share of the budget, and again after each further tenth. */

@@ -10,10 +10,10 @@ import {
 import type { MemberEvents } from '../member-events.ts';
 import type { MemberOptions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
+import { PeriodicTasks } from '../periodic-tasks.ts';
 import { AutoCompaction } from './auto-compaction.ts';
 import { IndexSizeWatch, type IndexSizeWatchPorts } from './index-size-watch.ts';
 import { MemberVersioning, type MemberVersioningPorts } from './member-versioning.ts';
-import { PeriodicTasks } from './periodic-tasks.ts';
 import { QuotaWatch } from './quota-watch.ts';
 import { RollbackSize } from './rollback-size.ts';
 import { Scrub } from './scrub.ts';

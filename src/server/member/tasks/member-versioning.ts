@@ -14,8 +14,8 @@ import {
   versionText,
 } from '../../cluster/versions.ts';
 import type { MemberView } from '../member-view.ts';
+import type { PeriodicTasks } from '../periodic-tasks.ts';
 import { DowngradeMonitor } from './downgrade-monitor.ts';
-import type { PeriodicTasks } from './periodic-tasks.ts';
 import { type FetchPeerVersions, VersionMonitor } from './version-monitor.ts';
 
 export interface MemberVersioningPorts {

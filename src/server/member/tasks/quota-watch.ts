@@ -5,8 +5,8 @@
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import type { MemberView } from '../member-view.ts';
+import type { PeriodicTasks } from '../periodic-tasks.ts';
 import { LargestPrefixes, type PrefixShare, prefixText } from './largest-prefixes.ts';
-import type { PeriodicTasks } from './periodic-tasks.ts';
 
 /** The warning thresholds, in percent of the quota. */
 export const WARNING_PERCENTS = [80, 95] as const;

@@ -8,7 +8,7 @@
 import { BackendError } from '../../../base/ports/backend.ts';
 import { EtcdLayout } from '../../../bbolt/index.ts';
 import type { MemberView } from '../member-view.ts';
-import type { PeriodicTask, PeriodicTasks } from './periodic-tasks.ts';
+import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
 
 /** A pass reads 16 MB/s, and is followed by a pause four times as long: 3.2 MB/s on average. */
 const BYTES_PER_MS = 16_000;

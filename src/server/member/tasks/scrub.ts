@@ -7,7 +7,7 @@ import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import { BackendError, isCorruption } from '../../../base/ports/backend.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { MemberView } from '../member-view.ts';
-import type { PeriodicTask, PeriodicTasks } from './periodic-tasks.ts';
+import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
 
 /** The first pass begins this long after the start, unless the interval is shorter. */
 const DELAY_MS = 60_000;

@@ -9,7 +9,7 @@ import type { ClusterMember } from '../../cluster/member.ts';
 import { minorText, nextClusterVersion, peerServerVersion } from '../../cluster/versions.ts';
 import { firstResponse, type RemoteCluster } from '../../storage/remote-cluster.ts';
 import type { MemberView } from '../member-view.ts';
-import type { PeriodicTasks } from './periodic-tasks.ts';
+import type { PeriodicTasks } from '../periodic-tasks.ts';
 
 const CHECK_INTERVAL_MS = 4000;
 /** The shorter interval while the cluster has no version, and clients are rejected. */

@@ -21,13 +21,18 @@ export class ExtensionRpcClient {
   readonly #networkMs: number;
 
   /**
-   * `networkMs` is added to each timeout. A request opens its own connection, so with TLS it takes
+   * `networkMs` is added to each timeout. A request may open a connection, so with TLS it takes
    * three or four round trips.
    */
-  constructor(cluster: ClusterId, networkMs: number, tls?: DialTls) {
+  constructor(
+    cluster: ClusterId,
+    networkMs: number,
+    tls?: DialTls,
+    options = { keepAlive: false },
+  ) {
     this.#networkMs = networkMs;
     this.#headers = { 'X-Etcd-Cluster-ID': hexId(cluster) };
-    this.#agents = new PeerAgents(tls);
+    this.#agents = new PeerAgents(tls, options);
   }
 
   /**

@@ -90,7 +90,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
       visitKeys: (keys, visit) => member.store.visitKeys(keys, visit),
     },
     respond: (rpc, text) => respond(member, rpc, text),
-    isStalled: () => member.stalls.stall !== undefined,
+    isStalled: () => member.health.disk.stall !== undefined,
     // Always false, after the read. With `true`, etcd 3.5 members could join only before the
     // cluster version is lowered, and would then exit while replaying the raft log
     // (docs/decisions/0007).
@@ -110,9 +110,11 @@ function respond(
     case 'log-tail':
       return member.logTail.report();
     case 'wait-ms':
-      return String(member.stalls.recentWaitMs);
-    case 'compact-revision':
-      return String(member.store.compactRevision);
+      return String(member.health.report.waitMs);
+    case 'sync-ms':
+      return String(member.health.report.syncMs);
+    case 'health':
+      return JSON.stringify(member.health.report);
     case 'summary':
       return member.divergence.respond(text);
     default:

@@ -6,6 +6,7 @@ import {
   checkMayPromote,
   checkMayRemove,
   type QuorumView,
+  replacementBlocker,
 } from '../../../../src/server/cluster/quorum-rules.ts';
 
 const NOW_MS = 100_000;
@@ -14,7 +15,8 @@ const LEARNER = { isLearner: true };
 
 /**
  * Builds a cluster with one member per letter: `v` a healthy voter, `n` a voter connected for only
- * 5 s, `d` a voter that is down, `u` an unstarted voter, `l` a learner. IDs start at 1, which is
+ * 5 s, `d` a voter that is down, `u` an unstarted voter, `l` a learner, `h` a connected voter whose disk
+ * hangs. IDs start at 1, which is
  * the local member.
  */
 function viewOf(letters: string): QuorumView {
@@ -28,13 +30,14 @@ function viewOf(letters: string): QuorumView {
       clientURLs: [],
     }),
   );
-  const since = { v: 1, n: NOW_MS - 5000, d: undefined, u: undefined, l: 1 };
+  const since = { v: 1, n: NOW_MS - 5000, d: undefined, u: undefined, l: 1, h: 1 };
   return {
     cluster: { members, member: (id) => members[Number(id) - 1], localId: 1n },
     peers: {
       activeSince: (id) => since[letters[Number(id) - 1] as keyof typeof since],
       activePeers: 0,
     },
+    isSynced: (id) => 'vnl'.includes(letters[Number(id) - 1] ?? '?'),
     nowMs: NOW_MS,
   };
 }
@@ -93,6 +96,23 @@ describe('quorum rules: MEMBERSHIP-I7', () => {
     it(`checks removing member ${id} from cluster ${letters}`, () =>
       expect(error, () => checkMayRemove(id, viewOf(letters))));
   }
+
+  it('a voter whose disk hangs -> it may be removed, but no voter that the quorum needs', () => {
+    expect(UNHEALTHY, () => checkMayRemove(2n, viewOf('vvh')));
+    expect(undefined, () => checkMayRemove(3n, viewOf('vvh')));
+    expect(undefined, () => checkMayRemove(2n, viewOf('vvvvh')));
+  });
+
+  it('a dead member is replaced only if a quorum is synced', () => {
+    const blocker = (letters: string) => {
+      const view = viewOf(letters);
+      return replacementBlocker(view.cluster.members[2] as ClusterMember, view);
+    };
+    assert.deepEqual(
+      [blocker('vvd'), blocker('vhd')],
+      [undefined, '1 of 3 voters are healthy, and the quorum is 2'],
+    );
+  });
 
   it('a promotion needs a quorum of started members, counting the learner', () => {
     for (const letters of ['vl', 'vul', 'vvul', 'vdl']) checkMayPromote(viewOf(letters));

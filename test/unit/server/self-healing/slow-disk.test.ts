@@ -1,15 +1,21 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { SlowDisk, type SlowDiskPorts } from '../../../../src/server/self-healing/slow-disk.ts';
+import type { TaskPorts } from '../../../../src/server/member/task-ports.ts';
+import { SlowDisk } from '../../../../src/server/self-healing/slow-disk.ts';
 import { RecordingLogger } from '../../../support/recording-logger.ts';
 
 /** A leader that never steps down, and two followers with the given fsync latencies. */
 function leaderWithFollowers(...othersMs: [number, number]) {
-  const syncs = { count: 0, sum: 0 };
+  const syncsMs: number[] = [];
   const moves: bigint[] = [];
   const member = {
     conditions: {},
-    clock: { monotonicMs: () => 500 * syncs.count },
+    clock: { monotonicMs: () => 500 * syncsMs.length },
+    health: {
+      disk: { syncsMs },
+      peers: new Map(othersMs.map((syncMs, id) => [BigInt(id), { report: { syncMs } }])),
+      isSynced: () => true,
+    },
     cluster: { localId: 2n, members: [0n, 1n, 2n].map((id) => ({ id, name: `m${id}` })) },
     raft: {
       isLeader: true,
@@ -19,18 +25,15 @@ function leaderWithFollowers(...othersMs: [number, number]) {
     },
     moveLeader: (to: bigint, done: () => void) => [moves.push(to), done()],
   };
-  const callPeer = async ({ id }: { id: bigint }) => String(othersMs[Number(id)]);
   const ports = {
     member,
-    syncs,
-    callPeer,
     peers: { activeSince: () => 0 },
     logger: new RecordingLogger(),
   };
-  const disk = new SlowDisk(100, ports as unknown as SlowDiskPorts);
+  const disk = new SlowDisk(100, ports as unknown as TaskPorts);
   const sync = async (ms: number, times: number) => {
     for (let at = 0; at < times; at++) {
-      Object.assign(syncs, { count: syncs.count + 1, sum: syncs.sum + ms / 1000 });
+      syncsMs.push(ms);
       await disk.run();
     }
   };
@@ -44,8 +47,8 @@ describe('a leader with a slow disk', () => {
     assert.deepEqual(moves, []);
     await sync(300, 120);
     assert.deepEqual(moves, [1n]);
-    await sync(1, 19);
-    assert.deepEqual([disk.isSlow, Math.round(disk.worstMs)], [false, 300]);
+    await sync(1, 1);
+    assert.equal(disk.isSlow, false);
   });
 
   it('no peer has a clearly faster disk -> an error, and no transfer', async () => {

@@ -63,8 +63,8 @@ describe('a member whose WAL hangs', () => {
       await write(sim, sick, 1500);
       assert.ok(leadOf(sick) >= 1500);
       assert.ok(log.pending <= LOG_COMMANDS_MAX / 2 + 1);
-      assert.deepEqual([member.raft.isLeader, member.stalls.stall?.stage], [false, 'WAL']);
-      assert.equal(member.stalls.blocksApply, false);
+      assert.deepEqual([member.raft.isLeader, member.health.disk.stall?.stage], [false, 'WAL']);
+      assert.equal(member.health.disk.blocksApply, false);
       sick.crash('power');
       sick.boot();
       await sim.run(() => sick.isPublished, WAIT_MS, 'a restart');
@@ -109,14 +109,14 @@ describe('a member whose WAL hangs', () => {
   it('NODE-I35: under endless load, its raft log stops growing; it recovers afterwards', async () => {
     const shares = { ...MEMORY_PLAN_DEFAULT.shares, raftLog: 400_000, requestQueue: 200_000 };
     const { sim, leader, follower } = await start({ memory: { ...MEMORY_PLAN_DEFAULT, shares } });
-    const { raft, stalls } = follower.process.member;
+    const { raft, health } = follower.process.member;
     follower.hangDisk(true);
     await write(sim, follower, 10, 1000);
     assert.equal(raft.isNearAheadLimit, false);
     await write(sim, follower, 50, 1000);
     assert.equal(raft.isNearAheadLimit, true);
     await write(sim, leader, 600, 1000);
-    assert.equal(stalls.blocksApply, true);
+    assert.equal(health.disk.blocksApply, true);
     const { logBytes } = raft;
     await write(sim, leader, 300, 1000);
     assert.equal(raft.logBytes, logBytes);
@@ -129,7 +129,7 @@ describe('a member whose WAL hangs', () => {
     follower.process.setSyncLatency(800, 800);
     for (const endMs = sim.time.nowMs + 8000; sim.time.nowMs < endMs; ) {
       await write(sim, follower, 1);
-      assert.equal(follower.process.member.stalls.stall, undefined);
+      assert.equal(follower.process.member.health.disk.stall, undefined);
     }
   });
 });

@@ -220,7 +220,7 @@ describe('transport events', () => {
     const delivered = (blocksApply: boolean, isLogFull: boolean) => {
       let seen: Message[] = [];
       const raft = { status: { isLogFull }, received: (messages: Message[]) => (seen = messages) };
-      peerCallbacks({ raft, stalls: { blocksApply } } as never, {} as never).events.received(
+      peerCallbacks({ raft, disk: { blocksApply } } as never, {} as never).events.received(
         types.map((type) => Message.create({ type })),
       );
       return seen.map(({ type }) => type);
@@ -242,7 +242,7 @@ describe('transport events', () => {
         },
       },
       member: { cluster: { isRemoved: (id: bigint) => id === 3n } },
-      stalls: {},
+      disk: {},
       removal: { reportedByPeer: () => calls.push('removed') },
       fatal: (error: unknown) => fatals.push(error),
     } as unknown as Parameters<typeof peerCallbacks>[0];

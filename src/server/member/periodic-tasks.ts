@@ -2,11 +2,11 @@
  * Runs a member's background tasks, from raft's ticks to backups. Runs of one task never
  * overlap, and this is the one place that decides what a failed run does (docs/failures.md).
  */
-import { messageOf } from '../../../base/error-text.ts';
-import type { Clock } from '../../../base/ports/clock.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
-import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
-import { isFatal } from '../fatal-errors.ts';
+import { messageOf } from '../../base/error-text.ts';
+import type { Clock } from '../../base/ports/clock.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { isFatal } from './fatal-errors.ts';
 
 export interface PeriodicTask {
   /** Completes the log message "failed to <purpose>". */

@@ -39,12 +39,12 @@ describe('the probes of a stalled member', () => {
       sim.log.isStalled = stage === 'WAL';
       sim.holdsCommits = stage === 'apply';
       for (let count = 0; count < 20; count++) put(sim, 'k', 'v');
-      await sim.until(() => sim.member.stalls.stall?.stage === stage);
+      await sim.until(() => sim.member.health.disk.stall?.stage === stage);
       assert.deepEqual(await probe(sim), [200, 200, 503, 503]);
 
       sim.log.isStalled = false;
       sim.holdsCommits = false;
-      await sim.until(() => sim.member.stalls.stall === undefined);
+      await sim.until(() => sim.member.health.disk.stall === undefined);
       assert.deepEqual(await probe(sim), [200, 200, 200, 200]);
     });
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Message, MessageType } from '../../../../../src/pb/index.ts';
-import { LateHeartbeatDetector } from '../../../../../src/server/member/peers/late-heartbeat-detector.ts';
+import { LateHeartbeatDetector } from '../../../../../src/server/member/node/late-heartbeat-detector.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 function setUp() {

@@ -10,10 +10,10 @@ import { NO_MEMBER } from '../../../raft/index.ts';
 import { type ClusterMember, nameOf } from '../../cluster/member.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import type { MemberNode } from '../node/member-node.ts';
-import type { CallPeer } from '../peers/call-peer.ts';
 import type { TransferDone } from '../peers/leader-transfer.ts';
-import { chooseSuccessor, connectedVoters, type LeaderView } from '../peers/successor.ts';
-import { type Stall, type StallDetectorOptions, stallFields } from './stall-detector.ts';
+import { chooseSuccessor, type LeaderView } from '../peers/successor.ts';
+import { type Stall, stallFields } from './disk-health.ts';
+import type { PeerReport } from './peer-report.ts';
 
 /** A voter is healthier if the stall has lasted this many times its own longest recent wait. */
 const WAIT_RATIO_MIN = 4;
@@ -31,7 +31,7 @@ export interface StalledLeaderPorts {
     moveLeader(to: MemberId, done: TransferDone): void;
   };
   readonly peers: Pick<PeerActivity, 'activeSince'>;
-  readonly callPeer: CallPeer;
+  readonly health: { readonly peers: ReadonlyMap<MemberId, { readonly report: PeerReport }> };
   readonly logger: Logger;
 }
 
@@ -43,8 +43,6 @@ interface Episode {
   caughtUpMs: number;
   /** The WAL's last synced index when the stall was detected. */
   readonly persistedIndex: LogIndex;
-  /** The latest responses to `wait-ms`. */
-  readonly waitsMs: Map<MemberId, number>;
   /** The transferees so far, in order. */
   readonly tried: MemberId[];
 }
@@ -59,9 +57,12 @@ export class StalledLeader {
   readonly #lastIndexes: LogIndex[] = [];
   #episode: Episode | undefined;
 
-  constructor(options: StallDetectorOptions, ports: StalledLeaderPorts) {
+  constructor(
+    options: { readonly electionTicks: number; readonly electionTimeoutMs: number },
+    ports: StalledLeaderPorts,
+  ) {
     this.#electionTicks = options.electionTicks;
-    this.#electionTimeoutMs = options.electionTicks * options.heartbeatIntervalMs;
+    this.#electionTimeoutMs = options.electionTimeoutMs;
     this.#ports = ports;
   }
 
@@ -81,10 +82,9 @@ export class StalledLeader {
       retryTick: 0,
       caughtUpMs: 0,
       persistedIndex: raft.status.persistedIndex,
-      waitsMs: new Map(),
       tried: [],
     });
-    if (episode.ticks++ % this.#electionTicks === 0) this.#askVoters(episode);
+    episode.ticks++;
     const { id, transferee } = raft.status;
     if (transferee === episode.tried.at(-1) && stall.durationMs < episode.caughtUpMs) {
       // Restart it: raft would abort it after an election timeout, and accept entries again.
@@ -96,20 +96,15 @@ export class StalledLeader {
     if (successor !== undefined) this.#transfer(successor, stall, episode);
   }
 
-  #askVoters({ waitsMs }: Episode): void {
-    for (const voter of connectedVoters(this.#ports.member, this.#ports.peers)) {
-      this.#ports.callPeer(voter, 'wait-ms', '').then(
-        (text) => waitsMs.set(voter.id, Number(text)),
-        () => waitsMs.delete(voter.id),
-      );
-    }
+  #waitMsOf(id: MemberId): number | undefined {
+    return this.#ports.health.peers.get(id)?.report.waitMs;
   }
 
   #chooseSuccessor(stall: Stall, episode: Episode): ClusterMember | undefined {
     const { member, peers } = this.#ports;
-    // etcd does not serve `wait-ms`. Such a voter qualifies once the others had time to respond.
+    // etcd reports no waits. Such a voter qualifies once the others had time to respond.
     const unknownMs = episode.ticks > this.#electionTicks ? this.#electionTimeoutMs / 2 : Infinity;
-    const waitMs = (id: MemberId): number => episode.waitsMs.get(id) ?? unknownMs;
+    const waitMs = (id: MemberId): number => this.#waitMsOf(id) ?? unknownMs;
     const waitMsMax = stall.durationMs / WAIT_RATIO_MIN;
     // Voting needs a WAL write. An idle WAL may be on the hung disk, so require recent progress.
     const canVote =
@@ -126,7 +121,7 @@ export class StalledLeader {
     const { member, logger } = this.#ports;
     const timeouts = Math.min(RETRY_TIMEOUTS_MIN * 2 ** episode.tried.length, RETRY_TIMEOUTS_MAX);
     episode.retryTick = episode.ticks + timeouts * this.#electionTicks;
-    episode.caughtUpMs = stall.durationMs + 2 * (episode.waitsMs.get(to.id) ?? 0);
+    episode.caughtUpMs = stall.durationMs + 2 * (this.#waitMsOf(to.id) ?? 0);
     episode.tried.push(to.id);
     const fields = { to: nameOf(to), ...stallFields(stall) };
     logger.warn('transferring leadership, since this member is stalled', fields);

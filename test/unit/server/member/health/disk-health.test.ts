@@ -1,27 +1,36 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { HealthConditions } from '../../../../../src/server/member/health-conditions.ts';
-import { StallDetector } from '../../../../../src/server/member/stall/stall-detector.ts';
+import type { HealthConditions } from '../../../../../src/server/member/health/conditions.ts';
+import { DiskHealth } from '../../../../../src/server/member/health/disk-health.ts';
+import { TickClock } from '../../../../../src/server/member/health/tick-clock.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 function setUp(backlogPosition: () => number | undefined = () => 1) {
   let busy = {};
+  let nowMs = 0;
   const conditions: HealthConditions = {};
   const logger = new RecordingLogger();
-  const positions = () => ({ WAL: undefined, apply: undefined, backend: undefined, ...busy });
-  const detector = new StallDetector(
-    { heartbeatIntervalMs: 100, electionTicks: 10 },
-    { positions, backlogPosition, conditions, logger },
+  const syncs = { count: 0, sum: 0 };
+  const ticks = new TickClock(100, { monotonicMs: () => nowMs });
+  const idle = { WAL: undefined, apply: undefined, backend: undefined };
+  const positions = () => ({ ...idle, backlog: backlogPosition(), ...busy });
+  const detector = new DiskHealth(
+    { electionTimeoutMs: 1000, electionTicks: 10 },
+    { positions, syncs, ticks, conditions, logger },
   );
-  const tick = (count: number, stages = {}) => {
+  const tick = (count: number, stages = {}, intervalMs = 100) => {
     busy = stages;
-    for (let i = 0; i < count; i++) detector.tick();
+    for (let i = 0; i < count; i++) {
+      nowMs += intervalMs;
+      ticks.tick();
+      detector.tick();
+    }
     return conditions.stall;
   };
-  return { detector, conditions, logger, tick };
+  return { detector, syncs, logger, tick };
 }
 
-describe('stall detector', () => {
+describe('disk health', () => {
   it('NODE-I32: neither an idle stage nor a slow one that makes progress is stalled', () => {
     const { tick } = setUp();
     assert.equal(tick(100), undefined);
@@ -61,14 +70,36 @@ describe('stall detector', () => {
     );
   });
 
-  it('recentWaitMs keeps a wait for two election timeouts; Infinity if the state may have diverged', () => {
-    const { detector, conditions, tick } = setUp();
+  it('recentWaitMs keeps a wait for two election timeouts', () => {
+    const { detector, tick } = setUp();
     tick(8, { backend: 1 });
     tick(19);
     assert.equal(detector.recentWaitMs, 700);
     tick(1);
     assert.equal(detector.recentWaitMs, 0);
-    conditions.state = 'disputed';
-    assert.equal(detector.recentWaitMs, Infinity);
+  });
+
+  it('HEALTH-I1: a pause is no stall if the work completes before the second tick after it', () => {
+    const { tick } = setUp();
+    tick(5, { WAL: 1 });
+    assert.equal(tick(1, { WAL: 1 }, 60_000), undefined);
+    assert.equal(tick(5, { WAL: 2 }), undefined);
+  });
+
+  it('HEALTH-I1: a starved process notices a stall after two ticks, not ten', () => {
+    const { tick } = setUp();
+    assert.equal(tick(2, { WAL: 1 }, 1500), undefined);
+    assert.equal(tick(1, { WAL: 1 }, 1500), 'WAL has made no progress for 1.5s');
+  });
+
+  it('samples the mean fsync latency, or the wait for one that hangs, for ten seconds of writing', () => {
+    const { detector, syncs, tick } = setUp();
+    Object.assign(syncs, { count: 4, sum: 0.5 });
+    tick(50);
+    assert.deepEqual(detector.syncsMs, [125]);
+    tick(15, { WAL: 1 });
+    assert.deepEqual(detector.syncsMs, [125, 900, 1400]);
+    tick(95, { WAL: 1 });
+    assert.deepEqual([detector.syncsMs.length, detector.syncsMs[0]], [20, 1400]);
   });
 });

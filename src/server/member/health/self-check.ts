@@ -1,17 +1,19 @@
 /**
  * Judges whether this member can serve, by what a linearizable read needs: a ReadIndex response,
  * and that index applied. While in doubt it sends a ReadIndex request of its own, a *ping*, at each
- * tick. Time is counted in ticks, so a pause of this process is not mistaken for trouble.
+ * tick.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import { NO_MEMBER, type Raft } from '../../../raft/index.ts';
 import type { MemberEvents } from '../member-events.ts';
+import type { DiskHealth } from './disk-health.ts';
+import type { Moment, TickClock } from './tick-clock.ts';
 
-/** Ticks without a response to a ping after which the member is cut off. */
+/** In heartbeat intervals: the time without a response to a ping after which the member is cut off. */
 const CUT_OFF_TICKS = 2;
-/** Ticks for which a confirmed index may stay unapplied. */
+/** The time for which a confirmed index may stay unapplied. */
 const LAG_TICKS = 4;
-/** Ticks for which a disk may make no progress while apply is close to its limit. */
+/** The time for which a disk may make no progress while apply is close to its limit. */
 const DISK_TICKS = 2;
 /** Limit for the confirmed indexes that are kept. Further ones are merged into the newest. */
 const UNAPPLIED_MAX = 64;
@@ -27,7 +29,7 @@ export type TroubleKind = (typeof TROUBLE_KINDS)[number];
 export interface Trouble {
   readonly kind: TroubleKind;
   /** How long the member has been waiting. */
-  readonly ticks: number;
+  readonly durationMs: number;
 }
 
 export interface SelfCheckPorts {
@@ -45,8 +47,8 @@ export interface SelfCheckPorts {
   readonly ping: () => void;
   /** Whether any write or linearizable read is waiting. */
   readonly hasCalls: () => boolean;
-  /** For how many ticks the WAL, apply or the backend has made no progress. */
-  readonly diskWaitTicks: () => number;
+  readonly disk: Pick<DiskHealth, 'waitMs'>;
+  readonly ticks: TickClock;
   /** Whether more than half of the room for applying ahead of the disk is used. */
   readonly isNearLimit: () => boolean;
 }
@@ -55,70 +57,77 @@ export class SelfCheck {
   trouble: Trouble | undefined;
   readonly #ports: SelfCheckPorts;
   readonly #idlePingTicks: number;
-  /** Confirmed read indexes that are not applied, each with the tick of its confirmation. */
-  readonly #unapplied: { index: LogIndex; readonly tick: number }[] = [];
-  #tick = 0;
+  readonly #tickMs: number;
+  /** Confirmed read indexes that are not applied, each with the time of its confirmation. */
+  readonly #unapplied: { index: LogIndex; readonly at: Moment }[] = [];
   #lastPingTick = 0;
-  /** The tick of the oldest ping since the last ReadIndex response. */
-  #unansweredTick: number | undefined;
+  /** The oldest ping since the last ReadIndex response. */
+  #unanswered: Moment | undefined;
   #confirmedHeartbeat = 0;
 
-  constructor(options: { readonly electionTicks: number }, ports: SelfCheckPorts) {
+  constructor(
+    options: { readonly electionTicks: number; readonly heartbeatIntervalMs: number },
+    ports: SelfCheckPorts,
+  ) {
     this.#ports = ports;
     this.#idlePingTicks = options.electionTicks;
+    this.#tickMs = options.heartbeatIntervalMs;
     ports.events.readIndexConfirmed.on((index) => this.#confirmed(index));
     ports.events.roleChanged.on(({ leader }) => {
       // A leader's messages do not show that the other direction works, so held writes wait for this.
-      if (leader !== NO_MEMBER && this.#unansweredTick !== undefined) ports.ping();
+      if (leader !== NO_MEMBER && this.#unanswered !== undefined) ports.ping();
     });
   }
 
   /** While true, a write that leaves this member would probably get no response. */
   get isCutOff(): boolean {
-    return this.#tick - (this.#unansweredTick ?? this.#tick) >= CUT_OFF_TICKS;
+    return this.#msSince(this.#unanswered) >= CUT_OFF_TICKS * this.#tickMs;
   }
 
-  /** To be called before each tick of raft. */
   tick(): void {
-    this.#tick++;
-    if (this.#ports.raft.isSoleVoter) {
-      this.#unansweredTick = undefined;
+    const { raft, ticks, ping } = this.#ports;
+    if (raft.isSoleVoter) {
+      this.#unanswered = undefined;
       this.trouble = undefined;
       return;
     }
     this.trouble = this.#findTrouble();
-    if (!this.#isInDoubt() && this.#tick < this.#lastPingTick + this.#idlePingTicks) return;
-    this.#lastPingTick = this.#tick;
-    this.#unansweredTick ??= this.#tick;
-    this.#ports.ping();
+    if (!this.#isInDoubt() && ticks.now.tick < this.#lastPingTick + this.#idlePingTicks) return;
+    this.#lastPingTick = ticks.now.tick;
+    this.#unanswered ??= ticks.now;
+    ping();
+  }
+
+  #msSince(moment: Moment | undefined): number {
+    return moment === undefined ? 0 : this.#ports.ticks.msSince(moment);
   }
 
   /** The response to a client's read is as good as that to a ping. */
   #confirmed(index: LogIndex): void {
-    if (this.isCutOff) this.#ports.events.work.emit();
-    this.#unansweredTick = undefined;
+    const { events, ticks } = this.#ports;
+    if (this.isCutOff) events.work.emit();
+    this.#unanswered = undefined;
     const newest = this.#unapplied.at(-1);
     if (
-      newest?.tick === this.#tick ||
+      newest?.at === ticks.now ||
       (newest !== undefined && this.#unapplied.length >= UNAPPLIED_MAX)
     )
       newest.index = Math.max(newest.index, index);
-    else this.#unapplied.push({ index, tick: this.#tick });
+    else this.#unapplied.push({ index, at: ticks.now });
   }
 
   #findTrouble(): Trouble | undefined {
-    const { diskWaitTicks, isNearLimit } = this.#ports;
+    const { disk, isNearLimit } = this.#ports;
     const hasApplied = this.#dropApplied();
-    if (this.isCutOff) return { kind: 'cut-off', ticks: this.#tick - (this.#unansweredTick ?? 0) };
-    const lagTicks = this.#tick - (this.#unapplied[0]?.tick ?? this.#tick);
-    if (lagTicks >= LAG_TICKS) return { kind: 'lagging', ticks: lagTicks };
+    if (this.isCutOff) return { kind: 'cut-off', durationMs: this.#msSince(this.#unanswered) };
+    const lag = { kind: 'lagging', durationMs: this.#msSince(this.#unapplied[0]?.at) } as const;
+    if (lag.durationMs >= LAG_TICKS * this.#tickMs) return lag;
     const previous = this.trouble;
-    const waitTicks = diskWaitTicks();
-    if (isNearLimit() && (waitTicks >= DISK_TICKS || previous?.kind === 'disk'))
-      return { kind: 'disk', ticks: waitTicks };
+    if (isNearLimit() && (disk.waitMs >= DISK_TICKS * this.#tickMs || previous?.kind === 'disk'))
+      return { kind: 'disk', durationMs: disk.waitMs };
     // A trouble ends only once the member is seen to keep up. After a partition it has to catch up.
-    const keepsUp = hasApplied && lagTicks <= 1;
-    return previous === undefined || keepsUp ? undefined : { kind: 'lagging', ticks: lagTicks };
+    const keepsUp = hasApplied && lag.durationMs <= this.#tickMs;
+    return previous === undefined || keepsUp ? undefined : lag;
   }
 
   /** Returns whether any confirmed index was applied since the previous tick. */
@@ -129,14 +138,14 @@ export class SelfCheck {
   }
 
   #isInDoubt(): boolean {
-    const { raft, hasCalls, diskWaitTicks } = this.#ports;
+    const { raft, hasCalls, disk } = this.#ports;
     const previousHeartbeat = this.#confirmedHeartbeat;
     this.#confirmedHeartbeat = raft.confirmedHeartbeat;
     const isSilent =
       raft.role === 'leader'
         ? this.#confirmedHeartbeat === previousHeartbeat
         : raft.leader === NO_MEMBER || raft.ticksSinceContact > 0;
-    if (isSilent || this.trouble !== undefined || this.#unansweredTick !== undefined) return true;
-    return hasCalls() || raft.appliedIndex < raft.commitIndex || diskWaitTicks() > 0;
+    if (isSilent || this.trouble !== undefined || this.#unanswered !== undefined) return true;
+    return hasCalls() || raft.appliedIndex < raft.commitIndex || disk.waitMs > 0;
   }
 }

@@ -1,0 +1,72 @@
+/**
+ * The problems that a member finds in itself, and where each shows. Unlike etcd's alarms, they are
+ * local. Their texts are for operators: no decision depends on one.
+ */
+
+export interface Visibility {
+  /** Whether it fails `/readyz`, as a check of its name; or only if that also probes the quorum. */
+  readonly readyz: 'fails' | 'with quorum' | 'passes';
+  /** Whether it fails `/health`, or only appears in its `reason`. */
+  readonly health: 'fails' | 'reason';
+  /** Whether gRPC health is NOT_SERVING, provided that another member is known to serve. */
+  readonly grpc: boolean;
+  /** Whether `etcdctl endpoint status` lists it as an error. */
+  readonly status: boolean;
+  readonly console: 'bad' | 'warn';
+  /** Its message in the server log. */
+  readonly log: string;
+}
+
+const WARNING = {
+  readyz: 'passes',
+  health: 'reason',
+  grpc: false,
+  status: false,
+  console: 'warn',
+} as const;
+const UNREADY = { ...WARNING, readyz: 'fails', status: true, console: 'bad' } as const;
+
+/** Each is also a label of the metric `etcd_ts_health_condition`. */
+export const CONDITIONS = {
+  /** `/health` fails for the alarm itself, unless that is excluded. */
+  space: { ...UNREADY, log: 'the database is above its quota' },
+  state: {
+    ...UNREADY,
+    health: 'fails',
+    grpc: true,
+    log: 'rejecting clients, since the state may have diverged',
+  },
+  stall: { ...UNREADY, health: 'fails', log: 'member is stalled; its disk may hang' },
+  /** A member also redirects without a quorum, where its status must be etcd's. */
+  redirect: {
+    ...WARNING,
+    readyz: 'with quorum',
+    grpc: true,
+    log: 'redirecting clients to other members',
+  },
+  mismatch: {
+    ...WARNING,
+    console: 'bad',
+    log: "another member's state differs from this member's",
+  },
+  members: { ...WARNING, log: 'a member is unreachable or has not started' },
+  disk: { ...WARNING, log: 'WAL fsync latency is above --slow-disk-threshold' },
+  backup: { ...WARNING, log: 'the backup is failing' },
+} as const satisfies Record<string, Visibility>;
+
+export type Condition = keyof typeof CONDITIONS;
+
+export const CONDITION_NAMES = Object.keys(CONDITIONS) as readonly Condition[];
+
+/** For each active condition, its description for the operator. */
+export type HealthConditions = Partial<Record<Condition, string | undefined>>;
+
+export function activeConditions(
+  conditions: Readonly<HealthConditions>,
+  isShown: (visibility: Visibility) => boolean = () => true,
+): { readonly name: Condition; readonly text: string }[] {
+  return CONDITION_NAMES.flatMap((name) => {
+    const text = conditions[name];
+    return text !== undefined && isShown(CONDITIONS[name]) ? [{ name, text }] : [];
+  });
+}

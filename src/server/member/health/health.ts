@@ -1,0 +1,147 @@
+/**
+ * The health of this member and of its peers, measured at each tick of raft. It decides nothing:
+ * leadership transfer, redirection, the lease clock and the guards of membership changes read it.
+ */
+import type { LogIndex, MemberId } from '../../../base/ids.ts';
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { Store } from '../../../mvcc/index.ts';
+import type { Raft } from '../../../raft/index.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { PeerActivity } from '../../cluster/peer-activity.ts';
+import { electionTimeoutMs } from '../../config/config.ts';
+import { DiskHealth, type DiskHealthPorts } from './disk-health.ts';
+import { PeerHealth, type PeerHealthPorts } from './peer-health.ts';
+import type { PeerReport } from './peer-report.ts';
+import { SelfCheck, type SelfCheckPorts } from './self-check.ts';
+import { StateDoubts, type StateDoubtsPorts } from './state-doubts.ts';
+import { type Moment, TickClock } from './tick-clock.ts';
+
+export interface HealthOptions {
+  readonly heartbeatIntervalMs: number;
+  readonly electionTicks: number;
+  readonly electionTimeoutMs: number;
+  readonly requestTimeoutMs: number;
+  /** The feature gate `RedirectClients`. */
+  readonly redirectClients: boolean;
+}
+
+export type HealthPorts = Omit<DiskHealthPorts & SelfCheckPorts, 'ticks' | 'disk'> &
+  PeerHealthPorts &
+  StateDoubtsPorts & {
+    readonly raft: Raft;
+    readonly state: () => { readonly cluster: Cluster; readonly store: Store };
+    readonly activeSince: PeerActivity['activeSince'];
+    readonly clock: Clock;
+  };
+
+/** Long enough for an overloaded peer. While the read waits, the peer counts as reachable. */
+export function peerReadTimeoutMs(options: Parameters<typeof electionTimeoutMs>[0]): number {
+  return 2 * electionTimeoutMs(options);
+}
+
+export class Health {
+  readonly disk: DiskHealth;
+  readonly self: SelfCheck;
+  readonly doubts: StateDoubts;
+  /** Every other member. */
+  readonly peers = new Map<MemberId, PeerHealth>();
+  readonly #options: HealthOptions;
+  readonly #ports: HealthPorts;
+  readonly #ticks: TickClock;
+  /** The commit index at each tick of the last election timeout. */
+  readonly #commits: LogIndex[] = [];
+  readonly #waiting = new Set<{
+    index: LogIndex;
+    since: Moment;
+    done: (isSynced: boolean) => void;
+  }>();
+
+  constructor(options: HealthOptions, ports: HealthPorts) {
+    this.#options = options;
+    this.#ports = ports;
+    const ticks = (this.#ticks = new TickClock(options.heartbeatIntervalMs, ports.clock));
+    this.disk = new DiskHealth(options, { ...ports, ticks });
+    this.self = new SelfCheck(options, { ...ports, ticks, disk: this.disk });
+    this.doubts = new StateDoubts(ports);
+    ports.events.persisted.on(() => this.#release());
+    // The reads so far may predate the new leader.
+    ports.events.roleChanged.on(() => this.peers.forEach((peer) => (peer.reads = 0)));
+  }
+
+  /** How many more voters the cluster can lose; negative without a quorum. */
+  get spareVoters(): number {
+    const voters = this.#ports.state().cluster.members.filter(({ isLearner }) => !isLearner);
+    return voters.filter(({ id }) => this.isSynced(id)).length - (voters.length >> 1) - 1;
+  }
+
+  /** The response to the peer request `health`. */
+  get report(): Required<PeerReport> {
+    const { raft, state } = this.#ports;
+    const { isInDoubt } = this.doubts;
+    return {
+      waitMs: isInDoubt ? Infinity : this.disk.recentWaitMs,
+      syncMs: isInDoubt ? Infinity : Math.max(0, ...this.disk.syncsMs),
+      syncedIndex: this.disk.stall !== undefined || this.self.isCutOff ? 0 : raft.persistedIndex,
+      compactRevision: state().store.compactRevision,
+    };
+  }
+
+  /**
+   * Whether a member would count towards a quorum: it is neither away, cut off nor stalled, and has
+   * synced what was committed an election timeout ago. Of etcd, only a leader knows the latter.
+   */
+  isSynced(id: MemberId): boolean {
+    const { raft } = this.#ports;
+    const dueIndex = this.#commits[0] ?? 0;
+    if (id === raft.id) return this.report.syncedIndex >= Math.max(1, dueIndex);
+    const peer = this.peers.get(id);
+    if (peer === undefined || peer.awaySinceMs !== undefined) return false;
+    const isWaiting = (peer.report.waitMs ?? 0) >= this.#options.electionTimeoutMs;
+    return peer.isSynced ?? (!isWaiting && (raft.progressOf(id)?.match ?? dueIndex) >= dueIndex);
+  }
+
+  /** Waits, for at most a request timeout, until no stage is stalled and all committed entries are synced. */
+  whenSynced(done: (isSynced: boolean) => void): void {
+    this.#waiting.add({ index: this.#ports.raft.commitIndex, since: this.#ticks.now, done });
+    this.#release();
+  }
+
+  #release(): void {
+    for (const waiting of this.#waiting) {
+      const isSynced =
+        this.disk.stall === undefined && this.#ports.raft.persistedIndex >= waiting.index;
+      if (!isSynced && this.#ticks.msSince(waiting.since) < this.#options.requestTimeoutMs) return;
+      this.#waiting.delete(waiting);
+      waiting.done(isSynced);
+    }
+  }
+
+  /** To be called before each tick of raft. */
+  tick(): void {
+    const { raft, state, activeSince } = this.#ports;
+    const { electionTicks, redirectClients } = this.#options;
+    const { cluster } = state();
+    this.#ticks.tick();
+    this.disk.tick();
+    this.self.tick();
+    this.#release();
+    this.#commits.push(raft.commitIndex);
+    if (this.#commits.length > electionTicks + 1) this.#commits.shift();
+    const mayRedirect = redirectClients && this.self.trouble !== undefined && !cluster.isLearner;
+    const mayTransfer = this.disk.stall !== undefined && raft.role === 'leader';
+    for (const id of this.peers.keys()) if (cluster.member(id) === undefined) this.peers.delete(id);
+    for (const member of cluster.members) {
+      if (member.id === raft.id) continue;
+      const peer = this.peers.get(member.id) ?? new PeerHealth(electionTicks, this.#ports);
+      this.peers.set(member.id, peer);
+      peer.tick({
+        member,
+        isConnected: activeSince(member.id) !== undefined,
+        isUrgent: !member.isLearner && (mayRedirect || mayTransfer),
+        reads: !member.isLearner && mayRedirect,
+        dueIndex: this.#commits[0] ?? 0,
+        nowMs: this.#ticks.now.ms,
+      });
+    }
+  }
+}

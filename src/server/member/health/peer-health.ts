@@ -1,0 +1,101 @@
+/**
+ * What this member knows about one other member. It asks for a report once per election timeout,
+ * and at each tick while it is sick itself. Its waits for the peer are counted in ticks, so that
+ * its own starvation is not blamed on the peer.
+ */
+import type { LogIndex } from '../../../base/ids.ts';
+import type { ClusterMember } from '../../cluster/member.ts';
+import type { CallPeer } from '../peers/call-peer.ts';
+import { type PeerReport, requestReport } from './peer-report.ts';
+
+/** Ticks without a response after which a peer is silent. A new TLS connection takes four round trips. */
+const SILENT_TICKS = 5;
+/** Election timeouts of silence after which a peer is away, although its connections are open. */
+const AWAY_TIMEOUTS = 2;
+
+export interface PeerHealthPorts {
+  readonly callPeer: CallPeer;
+  /** Resolves to whether the peer has served a linearizable read. Never rejects. */
+  readonly readAtPeer: (peer: ClusterMember) => Promise<boolean>;
+}
+
+export interface PeerCheck {
+  readonly member: ClusterMember;
+  readonly isConnected: boolean;
+  readonly isUrgent: boolean;
+  /** Whether a linearizable read follows the report. */
+  readonly reads: boolean;
+  /** What every member should have synced by now. */
+  readonly dueIndex: LogIndex;
+  readonly nowMs: number;
+}
+
+export class PeerHealth {
+  contact: 'unknown' | 'responds' | 'refused' | 'silent' = 'unknown';
+  /** Empty if the last request failed, or predates this member's sickness. */
+  report: PeerReport = {};
+  /** Whether it had synced what was due, by its last report; undefined if that does not say. */
+  isSynced: boolean | undefined = false;
+  /** The monotonic time since which it has been disconnected or silent. */
+  awaySinceMs: number | undefined;
+  hasBeenPresent = false;
+  /** Consecutive reads that it has served. */
+  reads = 0;
+  /** Ticks that its last read took. */
+  readTicks = 0;
+  /** Ticks since the latest request was sent. */
+  ticks = Infinity;
+  readonly #electionTicks: number;
+  readonly #ports: PeerHealthPorts;
+  #awaits: 'nothing' | 'report' | 'read' = 'nothing';
+  #silentTicks = 0;
+  #wasUrgent = false;
+
+  constructor(electionTicks: number, ports: PeerHealthPorts) {
+    this.#electionTicks = electionTicks;
+    this.#ports = ports;
+  }
+
+  tick(check: PeerCheck): void {
+    if (check.isUrgent && !this.#wasUrgent) {
+      this.report = {};
+      if (this.contact === 'silent') this.contact = 'unknown';
+    }
+    this.#wasUrgent = check.isUrgent;
+    if (!check.reads) this.reads = 0;
+    this.ticks++;
+    if (this.#awaits === 'report' && this.ticks >= SILENT_TICKS) this.contact = 'silent';
+    // A peer that has just connected is asked at once, since it does not count until it responds.
+    const isDue =
+      check.isUrgent ||
+      this.ticks >= this.#electionTicks ||
+      (check.isConnected && this.awaySinceMs !== undefined);
+    this.#silentTicks = this.contact === 'silent' ? this.#silentTicks + 1 : 0;
+    const isAway = !check.isConnected || this.#silentTicks >= AWAY_TIMEOUTS * this.#electionTicks;
+    this.awaySinceMs = isAway ? (this.awaySinceMs ?? check.nowMs) : undefined;
+    if (isAway) this.isSynced = false;
+    else this.hasBeenPresent = true;
+    if (this.#awaits === 'nothing' && isDue) void this.#ask(check);
+  }
+
+  async #ask({ member, reads, dueIndex }: PeerCheck): Promise<void> {
+    const { callPeer, readAtPeer } = this.#ports;
+    this.#awaits = 'report';
+    this.ticks = 0;
+    const report = await requestReport(callPeer, member).catch(() => undefined);
+    this.report = report ?? {};
+    const syncedIndex = report === undefined ? 0 : report.syncedIndex;
+    this.isSynced = syncedIndex === undefined ? undefined : syncedIndex >= Math.max(1, dueIndex);
+    // A host that has vanished is silent at first, and is then reported as unreachable.
+    if (report !== undefined) this.contact = 'responds';
+    else if (this.contact !== 'silent') this.contact = 'refused';
+    if (report === undefined) this.reads = 0;
+    else if (reads) {
+      this.#awaits = 'read';
+      this.ticks = 0;
+      this.reads = (await readAtPeer(member)) ? this.reads + 1 : 0;
+      this.readTicks = this.ticks;
+    }
+    this.#awaits = 'nothing';
+  }
+}

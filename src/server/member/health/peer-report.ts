@@ -1,0 +1,31 @@
+/** The peer request `health`, and the two requests that earlier versions have in its place. */
+import type { LogIndex, Revision } from '../../../base/ids.ts';
+import { RpcError } from '../../../grpc/index.ts';
+import type { ClusterMember } from '../../cluster/member.ts';
+import type { CallPeer } from '../peers/call-peer.ts';
+
+/** As JSON, in which `Infinity` is `null`. etcd reports nothing, and earlier versions the durations. */
+export interface PeerReport {
+  /** The longest recent wait for its disk. Infinity while its state is in doubt, as is `syncMs`. */
+  readonly waitMs?: number | undefined;
+  /** Its worst recent fsync latency. */
+  readonly syncMs?: number | undefined;
+  /** The end of its synced log; 0 if it is stalled or cut off. */
+  readonly syncedIndex?: LogIndex;
+  readonly compactRevision?: Revision;
+}
+
+/** Rejects if `peer` cannot be reached. A 404 shows that it can. */
+export async function requestReport(callPeer: CallPeer, peer: ClusterMember): Promise<PeerReport> {
+  const ask = (rpc: 'health' | 'wait-ms' | 'sync-ms'): Promise<string | undefined> =>
+    callPeer(peer, rpc, '').catch((error: unknown) => {
+      if (error instanceof RpcError && error.code === 'Unimplemented') return undefined;
+      throw error;
+    });
+  const text = await ask('health');
+  if (text !== undefined)
+    return { ...JSON.parse(text, (_, value: unknown) => value ?? Infinity) } as PeerReport;
+  const texts = await Promise.all([ask('wait-ms'), ask('sync-ms')]);
+  const [waitMs, syncMs] = texts.map((ms) => (ms === undefined ? undefined : Number(ms)));
+  return { waitMs, syncMs };
+}

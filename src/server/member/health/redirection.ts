@@ -1,0 +1,138 @@
+/**
+ * Decides whether this member sends its clients elsewhere (decision 0026): only while it is in
+ * trouble itself, and other members serve or may serve. `api/redirect` acts on the decision.
+ */
+import type { Revision } from '../../../base/ids.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import type { MemberEvents } from '../member-events.ts';
+import { CONDITIONS, type HealthConditions } from './conditions.ts';
+import type { Health, HealthOptions, HealthPorts } from './health.ts';
+import type { PeerHealth } from './peer-health.ts';
+import type { Trouble, TroubleKind } from './self-check.ts';
+
+/** While the trouble lasts, a verdict outlasts its evidence by this many ticks, so as not to flap. */
+const LINGER_TICKS = 20;
+/** One read may complete just as an election ends, a moment before this member learns of it. */
+const READS_MIN = 2;
+/** A peer is healthier if this member has waited this many times as long. */
+const WAIT_RATIO_MIN = 3;
+
+const TROUBLE_TEXTS: Readonly<Record<TroubleKind, string>> = {
+  'cut-off': 'it is cut off from the leader or the quorum',
+  lagging: 'it lags behind the leader',
+  disk: 'its disk does not keep up',
+};
+
+/**
+ * - `confirmed`: a peer serves.
+ * - `isolated`: the voters that this member cannot reach are a quorum, and so may be serving.
+ */
+type Verdict = 'confirmed' | 'isolated';
+
+export interface RedirectionPorts extends Pick<HealthPorts, 'state'> {
+  readonly health: Health;
+  readonly events: MemberEvents;
+  readonly conditions: HealthConditions;
+  readonly logger: Logger;
+}
+
+export class Redirection {
+  /** Why this member redirects its clients; undefined if it does not. */
+  cause: { readonly trouble: TroubleKind; readonly verdict: Verdict } | undefined;
+  /** The calls and streams that were sent elsewhere. */
+  redirectedCalls = 0;
+  readonly options: HealthOptions;
+  readonly #ports: RedirectionPorts;
+  /** The revision at each tick of the last two election timeouts without a trouble. */
+  readonly #revisions: Revision[] = [];
+  #lingerTicks = 0;
+  /** The troubles that were logged since redirection began. They can alternate under load. */
+  readonly #logged = new Set<TroubleKind>();
+  #isStarted = false;
+
+  constructor(options: HealthOptions, ports: RedirectionPorts) {
+    this.options = options;
+    this.#ports = ports;
+  }
+
+  /** The revision two election timeouts before the trouble. */
+  get recentRevision(): Revision {
+    return this.#revisions[0] ?? Infinity;
+  }
+
+  /** The cluster's compact revision, if a peer that serves has just reported it. */
+  get peerCompactRevision(): Revision | undefined {
+    const reported = [...this.#ports.health.peers.values()].flatMap(({ reads, ticks, report }) =>
+      reads >= READS_MIN && ticks <= 1 ? (report.compactRevision ?? []) : [],
+    );
+    return reported.length === 0 ? undefined : Math.max(...reported);
+  }
+
+  /** To be called when the member begins to serve clients. */
+  start(): void {
+    this.#isStarted = this.options.redirectClients;
+  }
+
+  /** To be called at each tick of raft, after that of `Health`. */
+  tick(): void {
+    const { events, health, state } = this.#ports;
+    const { trouble } = health.self;
+    if (trouble === undefined) this.#revisions.push(state().store.currentRevision);
+    if (this.#revisions.length > 2 * this.options.electionTicks) this.#revisions.shift();
+    const previous = this.cause;
+    const cause = trouble && this.#findCause(trouble);
+    if (cause?.trouble !== previous?.trouble || cause?.verdict !== previous?.verdict) {
+      this.cause = cause;
+      this.#report();
+      events.redirectionChanged.emit();
+    }
+    if (cause !== undefined) events.redirecting.emit();
+  }
+
+  #findCause(trouble: Trouble): Redirection['cause'] {
+    const { members, isLearner } = this.#ports.state().cluster;
+    if (!this.#isStarted || isLearner) return undefined;
+    const { peers } = this.#ports.health;
+    const voters = members.flatMap(({ id, isLearner: is }) => (is ? [] : (peers.get(id) ?? [])));
+    const found = this.#judge(trouble, voters);
+    this.#lingerTicks = found === undefined ? this.#lingerTicks - 1 : LINGER_TICKS;
+    const verdict = found ?? (this.#lingerTicks > 0 ? this.cause?.verdict : undefined);
+    return verdict && { trouble: trouble.kind, verdict };
+  }
+
+  #judge(trouble: Trouble, voters: readonly PeerHealth[]): Verdict | undefined {
+    const { heartbeatIntervalMs } = this.options;
+    const serves = ({ reads, ticks, readTicks, report }: PeerHealth): boolean => {
+      if (reads < READS_MIN || report.waitMs === Infinity) return false;
+      // Even a peer with a slow disk is better than a member that is cut off.
+      const pastMs =
+        trouble.kind === 'cut-off'
+          ? 0
+          : Math.max(readTicks * heartbeatIntervalMs, report.waitMs ?? 0);
+      return WAIT_RATIO_MIN * Math.max(ticks * heartbeatIntervalMs, pastMs) <= trouble.durationMs;
+    };
+    if (voters.some(serves)) return 'confirmed';
+    // A partition or a firewall treats all peers alike. A mix of both is rather a paused member
+    // beside a stopped one, and a retry could land on the paused one.
+    const isQuorum = (contact: PeerHealth['contact']): boolean =>
+      2 * voters.filter((peer) => peer.contact === contact).length > voters.length + 1;
+    const isIsolated = trouble.kind === 'cut-off' && (isQuorum('silent') || isQuorum('refused'));
+    return isIsolated ? 'isolated' : undefined;
+  }
+
+  #report(): void {
+    const { conditions, logger } = this.#ports;
+    const { cause } = this;
+    conditions.redirect = cause && `redirecting clients: ${TROUBLE_TEXTS[cause.trouble]}`;
+    if (cause === undefined) {
+      this.#logged.clear();
+      return logger.info('stopped redirecting clients');
+    }
+    if (this.#logged.has(cause.trouble)) return;
+    this.#logged.add(cause.trouble);
+    logger.warn(CONDITIONS.redirect.log, {
+      reason: cause.trouble,
+      'peer-confirmed': cause.verdict === 'confirmed',
+    });
+  }
+}
