@@ -21,7 +21,10 @@ async function saveSnapshot(from: MemberProcess): Promise<string> {
 async function restore({ members }: LiveCluster, member: MemberProcess, file: string) {
   rmSync(member.dataDir, { recursive: true });
   const { code, stderr } = await run(realTool('etcdutl') ?? 'etcdutl', [
-    ...['snapshot', 'restore', file, `--data-dir=${member.dataDir}`],
+    'snapshot',
+    'restore',
+    file,
+    `--data-dir=${member.dataDir}`,
     `--name=m${members.indexOf(member)}`,
     `--initial-advertise-peer-urls=${member.peerUrl}`,
     `--initial-cluster=${members.map(({ peerUrl }, at) => `m${at}=${peerUrl}`).join()}`,

@@ -110,6 +110,7 @@ async function sampleMemory(members: readonly MemberProcess[]): Promise<number[]
       assert.ok(member.isRunning, `a member has exited:\n${member.log.slice(-2000)}`);
       samples[at]?.push(memoryMib(member));
     }
+    if (second % 10 === 0) cluster.checkNoDivergence();
     if (second % 60 > 0) continue;
     console.log(
       `minute ${second / 60}: ${samples.map((own) => median(own.slice(-60))).join(', ')} MiB`,

@@ -153,7 +153,17 @@ export class LiveCluster {
         return new Set(seen).size === 1;
       },
     );
+    this.checkNoDivergence();
     return seen[0] ?? '';
+  }
+
+  /** Fails if the divergence check of any member has found a difference since that member's start. */
+  checkNoDivergence(): void {
+    for (const { log } of this.members)
+      assert.deepEqual(
+        log.split('\n').filter((line) => line.includes('state differs from')),
+        [],
+      );
   }
 
   async dispose(): Promise<void> {

@@ -129,6 +129,6 @@ function badMember(json: string): MembershipError {
 }
 
 /** The name of a member, or its ID if it has not started yet. */
-export function nameOf({ name, id }: ClusterMember): string {
+export function nameOf({ name, id }: Pick<ClusterMember, 'name' | 'id'>): string {
   return name || hexId(id);
 }

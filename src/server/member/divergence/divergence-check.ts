@@ -211,6 +211,6 @@ export class DivergenceCheck implements PeriodicTask {
 
   #names(ids: readonly MemberId[]): string {
     const { cluster } = this.#ports.state;
-    return ids.map((id) => cluster.member(id)?.name || hexId(id)).join(', ');
+    return ids.map((id) => nameOf(cluster.member(id) ?? { id, name: '' })).join(', ');
   }
 }

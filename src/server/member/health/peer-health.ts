@@ -66,16 +66,18 @@ export class PeerHealth {
     this.ticks++;
     if (this.#awaits === 'report' && this.ticks >= SILENT_TICKS) this.contact = 'silent';
     // A peer that has just connected is asked at once, since it does not count until it responds.
-    const isDue =
-      check.isUrgent ||
-      this.ticks >= this.#electionTicks ||
-      (check.isConnected && this.awaySinceMs !== undefined);
+    const isBack = check.isConnected && this.awaySinceMs !== undefined;
+    this.#checkPresence(check);
+    const isDue = check.isUrgent || isBack || this.ticks >= this.#electionTicks;
+    if (this.#awaits === 'nothing' && isDue) void this.#ask(check);
+  }
+
+  #checkPresence({ isConnected, nowMs }: PeerCheck): void {
     this.#silentTicks = this.contact === 'silent' ? this.#silentTicks + 1 : 0;
-    const isAway = !check.isConnected || this.#silentTicks >= AWAY_TIMEOUTS * this.#electionTicks;
-    this.awaySinceMs = isAway ? (this.awaySinceMs ?? check.nowMs) : undefined;
+    const isAway = !isConnected || this.#silentTicks >= AWAY_TIMEOUTS * this.#electionTicks;
+    this.awaySinceMs = isAway ? (this.awaySinceMs ?? nowMs) : undefined;
     if (isAway) this.isSynced = false;
     else this.hasBeenPresent = true;
-    if (this.#awaits === 'nothing' && isDue) void this.#ask(check);
   }
 
   async #ask({ member, reads, dueIndex }: PeerCheck): Promise<void> {
