@@ -16,7 +16,7 @@ export interface QuorumView {
   readonly cluster: Pick<Cluster, 'members' | 'member' | 'localId'>;
   readonly peers: PeerActivity;
   /** Whether a member's disk keeps up. etcd counts a connected member even if its disk hangs. */
-  readonly isSynced: (id: MemberId) => boolean;
+  readonly keepsUp: (id: MemberId) => boolean;
   /** Monotonic time. */
   readonly nowMs: number;
 }
@@ -48,9 +48,10 @@ export function checkMayRemove(id: MemberId, view: QuorumView): void {
   // Removing a disconnected member cannot break the active quorum.
   if (id !== cluster.localId && peers.activeSince(id) === undefined) return;
   if (countConnected(voters, view) - 1 < majority(voters.length - 1)) throw unhealthyError();
-  // Without a member that is not synced itself, the cluster is no worse off.
-  const synced = others.filter((voter) => view.isSynced(voter.id));
-  if (view.isSynced(id) && synced.length < majority(others.length)) throw unhealthyError();
+  // Without a member that does not keep up itself, the cluster is no worse off.
+  const synced = others.filter((voter) => view.keepsUp(voter.id));
+  if (view.keepsUp(id) && countConnected(synced, view) < majority(others.length))
+    throw unhealthyError();
 }
 
 /** Throws SERVER_NOT_ENOUGH_STARTED when a learner must not be promoted; it counts as started. */
@@ -64,7 +65,7 @@ export function replacementBlocker({ id }: ClusterMember, view: QuorumView): str
   if (id === view.cluster.localId || view.peers.activeSince(id) !== undefined)
     return 'it is still running';
   const voters = votersOf(view);
-  const synced = voters.filter((voter) => view.isSynced(voter.id));
+  const synced = voters.filter((voter) => view.keepsUp(voter.id));
   const [healthy, needed] = [countConnected(synced, view), majority(voters.length)];
   if (healthy >= needed) return undefined;
   return `${healthy} of ${voters.length} voters are healthy, and the quorum is ${needed}`;

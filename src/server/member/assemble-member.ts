@@ -113,7 +113,7 @@ export function assembleMember(
       linearizable: (read) => raft.linearizable(read),
       propose: (change, done) => confChanges.propose(change, done),
       promoteAtLeader,
-      isSynced: (id) => health.isSynced(id),
+      keepsUp: (id) => health.keepsUp(id),
       promotions: meters.promotions,
     },
   );

@@ -72,7 +72,7 @@ export async function readmit(
   const blocker = replacementBlocker(old, {
     cluster: member.cluster,
     peers,
-    isSynced: (id) => member.health.isSynced(id),
+    keepsUp: (id) => member.health.keepsUp(id),
     nowMs: clock.monotonicMs(),
   });
   if (blocker !== undefined) throw new RepairError(blocker);

@@ -86,18 +86,24 @@ export class Health {
     };
   }
 
-  /**
-   * Whether a member would count towards a quorum: it is neither away, cut off nor stalled, and has
-   * synced what was committed an election timeout ago. Of etcd, only a leader knows the latter.
-   */
+  /** Whether a member would count towards a quorum: it responds, and {@link keepsUp}. */
   isSynced(id: MemberId): boolean {
+    return (
+      (id === this.#ports.raft.id || this.peers.get(id)?.responds === true) && this.keepsUp(id)
+    );
+  }
+
+  /**
+   * False if a member is known to be cut off or stalled, or not to have synced what was committed an
+   * election timeout ago. Without a report, as of etcd, only a leader knows the latter.
+   */
+  keepsUp(id: MemberId): boolean {
     const { raft } = this.#ports;
     const dueIndex = this.#commits[0] ?? 0;
     if (id === raft.id) return this.report.syncedIndex >= Math.max(1, dueIndex);
     const peer = this.peers.get(id);
-    if (peer === undefined || peer.awaySinceMs !== undefined) return false;
-    const isWaiting = (peer.report.waitMs ?? 0) >= this.#options.electionTimeoutMs;
-    return peer.isSynced ?? (!isWaiting && (raft.progressOf(id)?.match ?? dueIndex) >= dueIndex);
+    const isWaiting = (peer?.report.waitMs ?? 0) >= this.#options.electionTimeoutMs;
+    return peer?.isSynced ?? (!isWaiting && (raft.progressOf(id)?.match ?? dueIndex) >= dueIndex);
   }
 
   /** Waits, for at most a request timeout, until no stage is stalled and all committed entries are synced. */

@@ -35,7 +35,7 @@ export class PeerHealth {
   /** Empty if the last request failed, or predates this member's sickness. */
   report: PeerReport = {};
   /** Whether it had synced what was due, by its last report; undefined if that does not say. */
-  isSynced: boolean | undefined = false;
+  isSynced: boolean | undefined;
   /** The monotonic time since which it has been disconnected or silent. */
   awaySinceMs: number | undefined;
   hasBeenPresent = false;
@@ -54,6 +54,12 @@ export class PeerHealth {
   constructor(electionTicks: number, ports: PeerHealthPorts) {
     this.#electionTicks = electionTicks;
     this.#ports = ports;
+  }
+
+  get responds(): boolean {
+    return (
+      this.awaySinceMs === undefined && this.contact !== 'unknown' && this.contact !== 'refused'
+    );
   }
 
   tick(check: PeerCheck): void {
@@ -76,8 +82,7 @@ export class PeerHealth {
     this.#silentTicks = this.contact === 'silent' ? this.#silentTicks + 1 : 0;
     const isAway = !isConnected || this.#silentTicks >= AWAY_TIMEOUTS * this.#electionTicks;
     this.awaySinceMs = isAway ? (this.awaySinceMs ?? nowMs) : undefined;
-    if (isAway) this.isSynced = false;
-    else this.hasBeenPresent = true;
+    this.hasBeenPresent ||= !isAway;
   }
 
   async #ask({ member, reads, dueIndex }: PeerCheck): Promise<void> {
@@ -86,7 +91,7 @@ export class PeerHealth {
     this.ticks = 0;
     const report = await requestReport(callPeer, member).catch(() => undefined);
     this.report = report ?? {};
-    const syncedIndex = report === undefined ? 0 : report.syncedIndex;
+    const syncedIndex = report?.syncedIndex;
     this.isSynced = syncedIndex === undefined ? undefined : syncedIndex >= Math.max(1, dueIndex);
     // A host that has vanished is silent at first, and is then reported as unreachable.
     if (report !== undefined) this.contact = 'responds';

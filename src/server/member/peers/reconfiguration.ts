@@ -47,7 +47,7 @@ export interface ReconfigurationPorts {
     matchOf(id: MemberId): number | undefined;
   };
   readonly peers: PeerActivity;
-  readonly isSynced: (id: MemberId) => boolean;
+  readonly keepsUp: (id: MemberId) => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Runs `read` once all currently committed entries are applied. */
@@ -190,9 +190,9 @@ export class Reconfiguration {
     check: (view: Parameters<typeof checkMayPromote>[0]) => void,
   ): Error | undefined {
     if (!this.#isStrict) return undefined;
-    const { member, peers, isSynced, clock, logger } = this.#ports;
+    const { member, peers, keepsUp, clock, logger } = this.#ports;
     try {
-      check({ cluster: member.cluster, peers, isSynced, nowMs: clock.monotonicMs() });
+      check({ cluster: member.cluster, peers, keepsUp, nowMs: clock.monotonicMs() });
       return undefined;
     } catch (error) {
       if (!(error instanceof ServerError)) throw error;

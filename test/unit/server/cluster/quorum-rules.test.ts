@@ -37,7 +37,7 @@ function viewOf(letters: string): QuorumView {
       activeSince: (id) => since[letters[Number(id) - 1] as keyof typeof since],
       activePeers: 0,
     },
-    isSynced: (id) => 'vnl'.includes(letters[Number(id) - 1] ?? '?'),
+    keepsUp: (id) => 'vnl'.includes(letters[Number(id) - 1] ?? '?'),
     nowMs: NOW_MS,
   };
 }
