@@ -169,10 +169,16 @@ export class WatchStream implements StreamPort {
     this.#commits.release();
     for (const watcher of this.#watchers.values())
       if (!this.#canResume(watcher, limits)) return false;
+    this.sendLastProgress();
+    return true;
+  }
+
+  /** Before the stream ends: lets each watcher that has requested progress resume at this revision. */
+  sendLastProgress(): void {
+    this.#commits.release();
     for (const watcher of this.#watchers.values())
       if (this.#expectsProgress(watcher)) this.#sendControl({ watchId: watcher.id });
     this.#backlog.flush();
-    return true;
   }
 
   /** A client resumes after its last response, which for a quiet key may be compacted by now. */

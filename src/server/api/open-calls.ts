@@ -23,6 +23,8 @@ export class OpenCalls {
   leaderTimeoutsLeft: number = TIMEOUTS_WITHOUT_LEADER;
   /** Emitted just before they are. */
   readonly leaderOverdue: Signal = new Signal();
+  /** For a call that has something to send before that. */
+  readonly beforeLeaderAbort: WeakMap<Call, () => void> = new WeakMap();
   readonly #all = new Set<Call>();
   /** Calls with the `hasleader` metadata (`WithRequireLeader` in etcd's Go client). */
   readonly #needingLeader = new Set<Call>();
@@ -53,7 +55,10 @@ export class OpenCalls {
   /** Aborts the calls that require a leader, after too long without one. */
   abortRequiringLeader(): void {
     this.leaderOverdue.emit();
-    for (const call of this.#needingLeader) call.abort(failureOf('SERVER_NO_LEADER'));
+    for (const call of this.#needingLeader) {
+      this.beforeLeaderAbort.get(call)?.();
+      call.abort(failureOf('SERVER_NO_LEADER'));
+    }
   }
 }
 

@@ -10,7 +10,7 @@ import { type WatchCreateRequest, WatchRequest } from '../../pb/index.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
 import type { Callers } from './callers.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
-import type { StreamAudit } from './open-calls.ts';
+import type { OpenCalls, StreamAudit } from './open-calls.ts';
 import type { MovableWatch, Redirector } from './redirect/redirector.ts';
 import { rpcFailure } from './rpc-errors.ts';
 
@@ -24,6 +24,7 @@ export interface WatchServicePorts {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly callers: Callers;
+  readonly calls: Pick<OpenCalls, 'beforeLeaderAbort'>;
   readonly redirector: Pick<Redirector, 'watches'>;
   /** A function, because installing a snapshot replaces the auth store. */
   readonly auth: () => AuthStore;
@@ -84,6 +85,10 @@ class WatchCall implements MovableWatch {
     this.#call.onMessage((bytes) => this.#accept(bytes));
     this.#call.onDrain(() => this.#onDrain());
     this.#call.onCancel(() => this.#close());
+    // The gRPC proxy resumes its watchers, and a quiet one's last event may be compacted by now.
+    this.#ports.calls.beforeLeaderAbort.set(this.#call, () => {
+      if (this.#sender?.isBusy !== true) this.#stream.sendLastProgress();
+    });
     if (this.#call.redirect !== undefined) this.#ports.redirector.watches.set(this.#call, this);
   }
 

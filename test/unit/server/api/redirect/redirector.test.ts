@@ -292,6 +292,9 @@ describe('redirection: a member that is cut off', () => {
     };
     const stayed = keepAlive({});
     const quiet = watch(sick, { key: utf8Bytes('idle') }, { ...GO, hasleader: 'true' });
+    const proxied = [true, false].map((progressNotify) =>
+      watch(sick, { progressNotify }, { hasleader: 'true' }),
+    );
     let moved = keepAlive(GO);
     let returns = 0;
     isolate(sick);
@@ -306,6 +309,13 @@ describe('redirection: a member that is cut off', () => {
       [stayed.failure, 'etcdserver: no leader'],
     );
     assert.ok(returns > 1);
+    assert.deepEqual(
+      proxied.map(({ failure, sent }) => [failure, sent.length]),
+      [
+        [stayed.failure, 2],
+        [stayed.failure, 1],
+      ],
+    );
     assert.deepEqual(quiet.failure, REDIRECTED);
     assert.deepEqual(keepAlive(GO).failure, stayed.failure);
     assert.deepEqual(watch(sick, {}, { ...GO, hasleader: 'true' }).failure, REDIRECTED);
