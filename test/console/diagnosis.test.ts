@@ -1,12 +1,18 @@
-/** The console names the cause of a fault: an expired certificate, or a noisy client. */
+/** The console names the cause of a fault: an expired certificate, a noisy client, a hung disk, or diverged data. */
 import assert from 'node:assert/strict';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { PRODUCT_VERSION } from '../../src/server/cluster/release.ts';
 import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
+import { FreezableDisk, freezableDiskSkipReason } from '../support/freezable-disk.ts';
 import { call, grpcClient } from '../support/grpc-client.ts';
-import { freePort, MemberProcess } from '../support/processes.ts';
+import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
+import { ctl, utl } from '../support/self-healing.ts';
 import { Authority } from '../support/tls/certificates.ts';
 import { TlsFiles } from '../support/tls/tls-files.ts';
+import { until } from '../support/until.ts';
 
 describe('the console names causes', () => {
   it('the peer certificate expires -> named with the failing connections, until it is renewed', async (t) => {
@@ -18,7 +24,7 @@ describe('the console names causes', () => {
           commonName: 'peer',
           ips: ['127.0.0.1'],
           usages: ['server', 'client'],
-          validDays: [-2, days],
+          validDays: [-100, days],
         }),
       );
     await issue(10);
@@ -80,6 +86,87 @@ describe('the console names causes', () => {
       await v.seesNo('secret');
       await v.seesNo('Session');
       await v.isAccessible();
+    });
+  });
+
+  it('a disk hangs -> its member is named, and no longer counts towards the fault tolerance', {
+    skip: freezableDiskSkipReason(),
+  }, async (t) => {
+    const disk = new FreezableDisk();
+    const [member] = await ConsoleMember.startThree(t, [], { folder: disk.folder }).finally(() =>
+      t.after(() => disk.dispose()),
+    );
+    await Visitor.visit(t, member, async (v) => {
+      await v.open('cluster');
+      await v.role('row', new RegExp(`^m3 Up .* etcd-ts ${PRODUCT_VERSION}`)).waitFor();
+      disk.freeze();
+      try {
+        // If m3 leads, writes fail until it has transferred leadership.
+        await until('a write succeeds', () =>
+          member.api('kv/put', { key: 'k' }).then(
+            () => true,
+            () => false,
+          ),
+        );
+        await v.role('alert').getByText('m3 is stalled').waitFor();
+        await v.sees('WAL has made no progress');
+        await v.sees('One more failure stops all writes');
+        await v.sees('not known to have synced recent writes: m3.');
+        await v.role('row', /^m3 Not synced Follower [1-9]/).waitFor();
+        await v.isAccessible();
+      } finally {
+        disk.thaw();
+      }
+      await v.seesNo('One more failure');
+      await v.seesNo('is stalled');
+    });
+  });
+
+  it('a member is restored alone -> a tie names both sides, and a quorum only the diverged member', {
+    skip: liveSkipReason('etcdctl'),
+  }, async (t) => {
+    const [member, second, third] = await ConsoleMember.startThree(t);
+    const { members } = await member.call('Members', {});
+    await member.api('kv/put', { key: 'k', value: 'v' });
+    const file = join(third.folder, 'snapshot.db');
+    assert.match(await ctl(member.process, 'snapshot', 'save', file), /Snapshot saved/);
+    // The next leader knows nothing of the log that m3 had.
+    await Promise.all([member.process, second, third].map((one) => one.kill()));
+    rmSync(third.dataDir, { recursive: true });
+    const restored = await utl(
+      ...['snapshot', 'restore', file, '--name=m3', `--data-dir=${third.dataDir}`],
+      `--initial-advertise-peer-urls=${third.peerUrl}`,
+      `--initial-cluster=${members.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join()}`,
+    );
+    assert.match(restored, /^0 /);
+    await Promise.all([member.process.restart(), third.restart()]);
+    await Visitor.visit(t, member, async (v) => {
+      await v.open('cluster');
+      await v.role('alert').getByText('Members have different data: m1, m3').waitFor();
+      await second.restart();
+      await v.role('alert').getByText('The data of m3 differs from that of a quorum').waitFor();
+      await v.seesNo('Members have different data');
+      await v.seesNo('is repairing');
+    });
+  });
+
+  it('members of other releases -> an unknown condition and an unknown version are shown', async (t) => {
+    await Visitor.visit(t, await ConsoleMember.start(t), async (v) => {
+      await v.page.route(/console\/members/i, async (route) => {
+        const { members, ...rest } = (await (await route.fetch()).json()) as {
+          members: { facts: object }[];
+        };
+        const conditions = [{ name: 'future', text: 'the text of the server', is_error: true }];
+        const changed = members.map((one) => ({
+          ...one,
+          facts: { ...one.facts, conditions, product_version: '' },
+        }));
+        await route.fulfill({ json: { ...rest, members: changed } });
+      });
+      await v.open('cluster');
+      await v.role('alert').getByText('m1 reports the condition “future”').waitFor();
+      await v.sees('the text of the server');
+      await v.sees('etcd-ts ≤ 0.6.0');
     });
   });
 });

@@ -135,7 +135,11 @@ const CASES: Cases = {
   'charts -> all fit a laptop screen, with their current values': async (v) => {
     await v.page.setViewportSize({ width: 1366, height: 680 });
     await v.open('charts');
-    await v.page.locator('.plot canvas').nth(7).waitFor();
+    await v.page.locator('.plot canvas').nth(8).waitFor();
+    assert.match(
+      await v.page.locator('[aria-label="Fault tolerance"] .legend').innerText(),
+      /Spare voters\s+0$/,
+    );
     assert.match(await v.page.locator('[aria-label=Memory] .legend').innerText(), /\d MB/);
     assert.ok(
       await v.page.evaluate<boolean>('document.documentElement.scrollHeight <= innerHeight'),

@@ -101,6 +101,7 @@ describe('the console during outages', () => {
       await v.confirm('Close');
       await second.kill();
       await v.sees('quorum is lost');
+      await v.sees('docs/guide/lost-quorum.md');
       await v.seesNo('One more failure');
       await v.isAccessible();
     });

@@ -1,4 +1,4 @@
-/** Eight charts of the metrics that the members record themselves, with their current values. */
+/** Charts of the metrics that the members record themselves, with their current values. */
 import { ChartLine, Copy, Table2 } from 'lucide';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import { call } from '../api/calls.ts';
@@ -68,6 +68,7 @@ const CHARTS = [
     format: brief,
     query: 'etcd_server_proposals_pending',
   },
+  { name: 'tolerance', measures: ['spare'], format: brief, query: 'etcd_ts_spare_voters' },
 ] as const;
 
 type ChartKind = (typeof CHARTS)[number];

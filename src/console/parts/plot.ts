@@ -48,7 +48,7 @@ export function mountPlot(
       cursor: { sync: { key: 'all' }, drag: { x: false }, y: false },
       legend: { show: false },
       hooks: { setCursor: [({ cursor }) => onCursor(cursor.idx ?? undefined)] },
-      scales: { y: { range: (_, __, max) => [0, max * 1.1 || 1] } },
+      scales: { y: { range: (_, min, max) => [Math.min(0, min), max > 0 ? max * 1.1 : 1] } },
       axes: [
         { ...axis, size: 24, space: 70, values: (_, ticks) => times(ticks) },
         { ...axis, size: 58, values: (_, ticks) => ticks.map(format) },

@@ -2076,6 +2076,7 @@ export function writeTask(m: Task, w: Writer): void {
 
 /** etcdts.MemberFacts. */
 export interface MemberFacts {
+  /** The compatible etcd release, which the consoles of 0.6.0 and earlier show. */
   version: string;
   size: number;
   sizeInUse: number;
@@ -2090,12 +2091,17 @@ export interface MemberFacts {
   redirectReason: string;
   /** The estimated database size on etcd; 0 outside a trial period. */
   rollbackSize: number;
-  /** The certificates and CAs that have expired, or will within 30 days. */
+  /** The certificates and CAs that have expired, or soon will. */
   expiring: Certificate[];
   /** The member's state differs from that of a quorum. */
   isDiverged: boolean;
   /** The members whose state differs from this member's. */
   differing: bigint[];
+  /** The version of etcd-ts. Up to 0.6.0, members send neither this nor the following fields. */
+  productVersion: string;
+  /** The last index that is synced to the WAL. */
+  synced: number;
+  conditions: ActiveCondition[];
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -2116,8 +2122,11 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'expiring', name: 'expiring', number: 13, kind: 'message', presence: 'repeated', message: () => Certificate },
     { protoName: 'is_diverged', name: 'isDiverged', number: 14, kind: 'bool', presence: 'implicit' },
     { protoName: 'differing', name: 'differing', number: 15, kind: 'uint64', presence: 'repeated' },
+    { protoName: 'product_version', name: 'productVersion', number: 16, kind: 'string', presence: 'implicit' },
+    { protoName: 'synced', name: 'synced', number: 17, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'conditions', name: 'conditions', number: 18, kind: 'message', presence: 'repeated', message: () => ActiveCondition },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [] }),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [], productVersion: given.productVersion ?? '', synced: given.synced ?? 0, conditions: given.conditions ?? [] }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -2133,10 +2142,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [] };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [], productVersion: '', synced: 0, conditions: [] };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -2216,6 +2225,22 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         r.leave(outer);
         break;
       }
+      case 130: {
+        m.productVersion = r.string();
+        break;
+      }
+      case 136: {
+        m.synced = r.int64Counter();
+        break;
+      }
+      case 146: {
+        const item = newActiveCondition();
+        const outer = r.enter();
+        mergeActiveCondition(item, r);
+        r.leave(outer);
+        m.conditions.push(item);
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -2223,6 +2248,20 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  for (let i = m.conditions.length - 1; i >= 0; i--) {
+    const mark = w.length;
+    writeActiveCondition(m.conditions[i] as ActiveCondition, w);
+    w.delimit(mark);
+    w.tag(146);
+  }
+  if (m.synced !== 0) {
+    w.int64Counter(m.synced);
+    w.tag(136);
+  }
+  if (m.productVersion !== '') {
+    w.string(m.productVersion);
+    w.tag(130);
+  }
   if (m.differing.length !== 0) {
     const mark = w.length;
     for (let i = m.differing.length - 1; i >= 0; i--) {
@@ -2289,6 +2328,81 @@ export function writeMemberFacts(m: MemberFacts, w: Writer): void {
   }
   if (m.version !== '') {
     w.string(m.version);
+    w.tag(10);
+  }
+}
+
+/**
+ * A health condition. It carries its text and severity, since an older console may not know it.
+ * etcdts.ActiveCondition.
+ */
+export interface ActiveCondition {
+  name: string;
+  text: string;
+  isError: boolean;
+}
+
+export const ActiveCondition: MessageCodec<ActiveCondition> = {
+  typeName: 'etcdts.ActiveCondition',
+  fields: [
+    { protoName: 'name', name: 'name', number: 1, kind: 'string', presence: 'implicit' },
+    { protoName: 'text', name: 'text', number: 2, kind: 'string', presence: 'implicit' },
+    { protoName: 'is_error', name: 'isError', number: 3, kind: 'bool', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ name: given.name ?? '', text: given.text ?? '', isError: given.isError ?? false }),
+  decode: (bytes) => ActiveCondition.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newActiveCondition();
+    mergeActiveCondition(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeActiveCondition(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeActiveCondition,
+};
+
+export function newActiveCondition(): ActiveCondition {
+  return { name: '', text: '', isError: false };
+}
+
+const ActiveCondition_NUMBERS: readonly number[] = [1, 2, 3];
+
+export function mergeActiveCondition(m: ActiveCondition, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 10: {
+        m.name = r.string();
+        break;
+      }
+      case 18: {
+        m.text = r.string();
+        break;
+      }
+      case 24: {
+        m.isError = r.bool();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, ActiveCondition_NUMBERS);
+    }
+  }
+}
+
+export function writeActiveCondition(m: ActiveCondition, w: Writer): void {
+  if (m.isError) {
+    w.bool(m.isError);
+    w.tag(24);
+  }
+  if (m.text !== '') {
+    w.string(m.text);
+    w.tag(18);
+  }
+  if (m.name !== '') {
+    w.string(m.name);
     w.tag(10);
   }
 }
@@ -2565,7 +2679,7 @@ export interface MemberRow {
   peerUrls: string[];
   isLearner: boolean;
   isConnected: boolean;
-  /** Entries; -1: not known. */
+  /** Committed entries that it has not both synced and applied; -1: not known. */
   behind: number;
   /** Absent if the member does not respond, or runs etcd. */
   facts: MemberFacts | undefined;
@@ -2577,6 +2691,8 @@ export interface MemberRow {
   isDownSinceStart: boolean;
   /** Why the status request failed. If is_connected is set too, only new connections fail. */
   error: string;
+  /** Whether it would count towards a quorum. */
+  isSynced: boolean;
 }
 
 export const MemberRow: MessageCodec<MemberRow> = {
@@ -2593,8 +2709,9 @@ export const MemberRow: MessageCodec<MemberRow> = {
     { protoName: 'down_ms', name: 'downMs', number: 9, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'is_down_since_start', name: 'isDownSinceStart', number: 10, kind: 'bool', presence: 'implicit' },
     { protoName: 'error', name: 'error', number: 11, kind: 'string', presence: 'implicit' },
+    { protoName: 'is_synced', name: 'isSynced', number: 12, kind: 'bool', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ id: given.id ?? 0n, name: given.name ?? '', peerUrls: given.peerUrls ?? [], isLearner: given.isLearner ?? false, isConnected: given.isConnected ?? false, behind: given.behind ?? 0, facts: given.facts, clientUrls: given.clientUrls ?? [], downMs: given.downMs ?? 0, isDownSinceStart: given.isDownSinceStart ?? false, error: given.error ?? '' }),
+  create: (given = {}) => ({ id: given.id ?? 0n, name: given.name ?? '', peerUrls: given.peerUrls ?? [], isLearner: given.isLearner ?? false, isConnected: given.isConnected ?? false, behind: given.behind ?? 0, facts: given.facts, clientUrls: given.clientUrls ?? [], downMs: given.downMs ?? 0, isDownSinceStart: given.isDownSinceStart ?? false, error: given.error ?? '', isSynced: given.isSynced ?? false }),
   decode: (bytes) => MemberRow.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberRow();
@@ -2610,10 +2727,10 @@ export const MemberRow: MessageCodec<MemberRow> = {
 };
 
 export function newMemberRow(): MemberRow {
-  return { id: 0n, name: '', peerUrls: [], isLearner: false, isConnected: false, behind: 0, facts: undefined, clientUrls: [], downMs: 0, isDownSinceStart: false, error: '' };
+  return { id: 0n, name: '', peerUrls: [], isLearner: false, isConnected: false, behind: 0, facts: undefined, clientUrls: [], downMs: 0, isDownSinceStart: false, error: '', isSynced: false };
 }
 
-const MemberRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+const MemberRow_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
 
 export function mergeMemberRow(m: MemberRow, r: Reader): void {
   while (!r.done) {
@@ -2666,6 +2783,10 @@ export function mergeMemberRow(m: MemberRow, r: Reader): void {
         m.error = r.string();
         break;
       }
+      case 96: {
+        m.isSynced = r.bool();
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberRow_NUMBERS);
     }
@@ -2673,6 +2794,10 @@ export function mergeMemberRow(m: MemberRow, r: Reader): void {
 }
 
 export function writeMemberRow(m: MemberRow, w: Writer): void {
+  if (m.isSynced) {
+    w.bool(m.isSynced);
+    w.tag(96);
+  }
   if (m.error !== '') {
     w.string(m.error);
     w.tag(90);
@@ -2789,6 +2914,8 @@ export interface MembersResponse {
   alarms: RaisedAlarm[];
   leader: bigint;
   ledMs: number;
+  /** As etcd_ts_spare_voters. */
+  spareVoters: number;
 }
 
 export const MembersResponse: MessageCodec<MembersResponse> = {
@@ -2798,8 +2925,9 @@ export const MembersResponse: MessageCodec<MembersResponse> = {
     { protoName: 'alarms', name: 'alarms', number: 2, kind: 'message', presence: 'repeated', message: () => RaisedAlarm },
     { protoName: 'leader', name: 'leader', number: 3, kind: 'uint64', presence: 'implicit' },
     { protoName: 'led_ms', name: 'ledMs', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'spare_voters', name: 'spareVoters', number: 5, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (given = {}) => ({ members: given.members ?? [], alarms: given.alarms ?? [], leader: given.leader ?? 0n, ledMs: given.ledMs ?? 0 }),
+  create: (given = {}) => ({ members: given.members ?? [], alarms: given.alarms ?? [], leader: given.leader ?? 0n, ledMs: given.ledMs ?? 0, spareVoters: given.spareVoters ?? 0 }),
   decode: (bytes) => MembersResponse.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMembersResponse();
@@ -2815,10 +2943,10 @@ export const MembersResponse: MessageCodec<MembersResponse> = {
 };
 
 export function newMembersResponse(): MembersResponse {
-  return { members: [], alarms: [], leader: 0n, ledMs: 0 };
+  return { members: [], alarms: [], leader: 0n, ledMs: 0, spareVoters: 0 };
 }
 
-const MembersResponse_NUMBERS: readonly number[] = [1, 2, 3, 4];
+const MembersResponse_NUMBERS: readonly number[] = [1, 2, 3, 4, 5];
 
 export function mergeMembersResponse(m: MembersResponse, r: Reader): void {
   while (!r.done) {
@@ -2848,6 +2976,10 @@ export function mergeMembersResponse(m: MembersResponse, r: Reader): void {
         m.ledMs = r.int64Counter();
         break;
       }
+      case 40: {
+        m.spareVoters = r.int64Counter();
+        break;
+      }
       default:
         r.skipUnknown(tag, MembersResponse_NUMBERS);
     }
@@ -2855,6 +2987,10 @@ export function mergeMembersResponse(m: MembersResponse, r: Reader): void {
 }
 
 export function writeMembersResponse(m: MembersResponse, w: Writer): void {
+  if (m.spareVoters !== 0) {
+    w.int64Counter(m.spareVoters);
+    w.tag(40);
+  }
   if (m.ledMs !== 0) {
     w.int64Counter(m.ledMs);
     w.tag(32);

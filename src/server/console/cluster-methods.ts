@@ -29,6 +29,7 @@ import { SLOW_CALLS_MAX } from '../meters/slow-calls.ts';
 import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
 import type { ConsoleMethods } from './console-method.ts';
 import type { MemberStatusHandler, StatusRpc } from './member-status-handler.ts';
+import { withConditions } from './shown-conditions.ts';
 
 /** Timeouts for the remote work only; `ExtensionRpcClient` adds an allowance for network delay. */
 const TIMEOUTS_MS: Readonly<Record<StatusRpc, number>> = {
@@ -50,6 +51,11 @@ export interface ClusterMethodPorts {
 }
 
 type MemberProgress = Pick<MemberRow, 'facts' | 'behind' | 'isConnected' | 'error'>;
+
+/** Apply runs ahead of a slow WAL, so either can be the one that lags. */
+function reachedIndex({ applied, synced }: MemberFacts): number {
+  return synced === 0 ? applied : Math.min(applied, synced);
+}
 
 export class ClusterMethods {
   readonly #ports: ClusterMethodPorts;
@@ -96,7 +102,7 @@ export class ClusterMethods {
   }
 
   async #members(): Promise<MembersResponse> {
-    const { cluster, raft, alarms, clock } = this.#ports.member;
+    const { cluster, raft, alarms, clock, health } = this.#ports.member;
     const nowMs = clock.monotonicMs();
     if (nowMs >= this.#cachedAtMs + STATUS_CACHE_MS) {
       this.#cache.clear();
@@ -110,6 +116,7 @@ export class ClusterMethods {
         .map(({ memberID, alarm }) => ({ member: memberID, name: alarmName(alarm) })),
       leader: raft.leader,
       ledMs: Math.max(0, Math.round(nowMs - raft.leaderKnownSinceMs)),
+      spareVoters: health.spareVoters,
     };
   }
 
@@ -117,25 +124,33 @@ export class ClusterMethods {
     const progress = this.#cache.get(id) ?? this.#progressOf(id);
     this.#cache.set(id, progress);
     const urls = { peerUrls: [...peerURLs], clientUrls: [...clientURLs] };
-    return { id, name, isLearner, ...urls, ...(await progress), ...this.#outageOf(id) };
+    return { id, name, isLearner, ...urls, ...(await progress), ...this.#healthOf(id) };
   }
 
-  #outageOf(id: MemberId): Pick<MemberRow, 'downMs' | 'isDownSinceStart'> {
+  #healthOf(id: MemberId): Pick<MemberRow, 'downMs' | 'isDownSinceStart' | 'isSynced'> {
     const { health, clock } = this.#ports.member;
     const peer = health.peers.get(id);
     const nowMs = clock.monotonicMs();
     const downMs = Math.round(nowMs - (peer?.awaySinceMs ?? nowMs));
-    return { downMs, isDownSinceStart: peer?.hasBeenPresent === false };
+    return {
+      downMs,
+      isDownSinceStart: peer?.hasBeenPresent === false,
+      isSynced: health.isSynced(id),
+    };
   }
 
   async #progressOf(id: MemberId): Promise<MemberProgress> {
     const { raft } = this.#ports.member;
     const committed = raft.committedIndex;
     const { facts, isConnected, error } = await this.#callMember(id, 'facts')
-      .then((body) => ({ facts: MemberFacts.decode(body), isConnected: true, error: '' }))
+      .then((body) => ({
+        facts: withConditions(MemberFacts.decode(body)),
+        isConnected: true,
+        error: '',
+      }))
       .catch((failure: unknown) => ({ facts: undefined, ...this.#afterFailure(id, failure) }));
     // A new leader has a match index of 0 for a member that it has not reached yet.
-    const reached = facts?.applied ?? raft.matchOf(id) ?? 0;
+    const reached = facts === undefined ? (raft.matchOf(id) ?? 0) : reachedIndex(facts);
     const behind = reached === 0 ? -1 : Math.max(0, committed - reached);
     return { facts, isConnected, behind, error };
   }

@@ -14,9 +14,10 @@ import {
   SlowRequestsResponse,
   type Task,
 } from '../../pb/generated/console.ts';
-import { ETCD_VERSION } from '../cluster/release.ts';
+import { ETCD_VERSION, PRODUCT_VERSION } from '../cluster/release.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { Config } from '../config/config.ts';
+import type { Member } from '../member/member.ts';
 import type { MemberView } from '../member/member-view.ts';
 import { transferLeadership } from '../member/tasks/async-calls.ts';
 import type { MemberTasks } from '../member/tasks/member-tasks.ts';
@@ -26,6 +27,7 @@ import type { DiskMeters } from '../metrics/disk-series.ts';
 import type { CertificateExpiry } from '../net/tls/certificate-expiry.ts';
 import { auditedChange } from './audit-search.ts';
 import type { RecordedSeries } from './recorded-series.ts';
+import { shownConditions } from './shown-conditions.ts';
 
 /**
  * The names are on the wire. `facts` is the member's status, `series` its recorded metrics,
@@ -38,7 +40,8 @@ export type StatusRpc = 'facts' | 'series' | 'origin' | 'slow' | 'defragment' | 
 const DISK_PERIOD_MS = 60_000;
 
 export interface MemberStatusPorts {
-  readonly member: MemberView & { readonly tasks: Pick<MemberTasks, 'rollbackSize'> };
+  readonly member: MemberView &
+    Pick<Member, 'raft'> & { readonly tasks: Pick<MemberTasks, 'rollbackSize'> };
   readonly disk: DiskMeters;
   readonly certificates: CertificateExpiry;
   /** Brings the member's meters up to date. */
@@ -91,11 +94,14 @@ export class MemberStatusHandler {
     }
     return {
       version: ETCD_VERSION,
+      productVersion: PRODUCT_VERSION,
       size: size.totalBytes,
       sizeInUse: Math.round(size.inUseBytes),
       rollbackSize: this.#member.tasks.rollbackSize?.bytes ?? 0,
       quota: quota.bytes,
       applied: raft.appliedIndex,
+      synced: raft.status.persistedIndex,
+      conditions: shownConditions(conditions),
       syncP99Us: Math.round(1e6 * deltaQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),
       tasks: [...store.tasks, ...this.downloads],
       isRepairing: health.doubts.isInDoubt,

@@ -58,6 +58,7 @@ function readings({ member, disk, connections }: SeriesSources): Record<string, 
     watchers: () => member.hub.counts().watchers,
     pending: () => member.writes.pending,
     elections: () => raft.leaderChanges,
+    spare: () => member.health.spareVoters,
   };
 }
 

@@ -47,7 +47,11 @@ export class ConsoleMember {
   }
 
   /** Three members, of which only the first has a console. */
-  static async startThree(t: TestContext, flags: readonly string[] = []) {
+  static async startThree(
+    t: TestContext,
+    flags: readonly string[] = [],
+    third: Partial<MemberOptions> = {},
+  ) {
     const ports = [await freePort(), await freePort(), await freePort()] as const;
     const initialCluster = ports.map((port, at) => `m${at + 1}=http://127.0.0.1:${port}`).join();
     const other = async (at: 1 | 2): Promise<MemberProcess> => {
@@ -57,6 +61,7 @@ export class ConsoleMember {
         peerPort: ports[at],
         initialCluster,
         flags,
+        ...(at === 2 ? third : {}),
       });
       t.after(() => process.dispose());
       return process;

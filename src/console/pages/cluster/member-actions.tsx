@@ -69,14 +69,16 @@ function askToDefragment(member: ShownMember): void {
 function askToRemove(member: ShownMember, { members }: ClusterFacts): void {
   const title = t.removeTitle(nameOf(member));
   const after = quorumOf(members.filter(({ id }) => id !== member.id));
-  if (after.spare < 0)
+  if (after.up < after.needed)
     return ask({ title, body: <p class="box bad">{t.removeRefused(after.up, after.voters)}</p> });
   ask({
     title,
     body: (
       <>
         <p>{t.removeMeans}</p>
-        {!member.isLearner && <p>{t.afterRemoval(after.voters, after.spare)}</p>}
+        {!member.isLearner && (
+          <p>{t.afterRemoval(after.voters, Math.max(0, after.synced - after.needed))}</p>
+        )}
         {member.id === session().member && <p class="box warn">{t.removesSelf}</p>}
       </>
     ),

@@ -35,15 +35,20 @@ export function MemberTable({ cluster }: { cluster: ClusterFacts }) {
 }
 
 function Status({
-  member: { isConnected, clientUrls, downMs, isDownSinceStart },
+  member: { isConnected, isSynced, clientUrls, downMs, isDownSinceStart },
+  hasLeader,
 }: {
   member: ShownMember;
+  hasLeader: boolean;
 }) {
   const sinceMs = useMemo(() => nowMs() - downMs, [downMs]);
-  const severity = (isStale.value && 'unknown') || (isConnected && 'good') || 'bad';
+  // Without a leader no member counts as synced.
+  const connected = isSynced || !hasLeader ? 'good' : 'warn';
+  const severity = (isStale.value && 'unknown') || (isConnected && connected) || 'bad';
   const texts = {
     unknown: t.notKnown,
     good: t.up,
+    warn: t.notSynced,
     bad: clientUrls.length === 0 ? t.notStarted : t.down,
   };
   return (
@@ -65,6 +70,11 @@ function roleOf({ id, isLearner, isConnected }: ShownMember, { leader }: Cluster
   return t.memberRoles[id === leader ? 'leader' : 'follower'];
 }
 
+function versionOf({ facts, error }: ShownMember): string {
+  if (facts === undefined) return error === '' ? t.runsEtcd : '–';
+  return `etcd-ts ${facts.productVersion || '≤ 0.6.0'}`;
+}
+
 function Usage({ facts }: Pick<ShownMember, 'facts'>) {
   if (facts === undefined) return '–';
   if (facts.quota < 0) return size(facts.size);
@@ -77,7 +87,7 @@ function Usage({ facts }: Pick<ShownMember, 'facts'>) {
 }
 
 function Row({ member, cluster }: { member: ShownMember; cluster: ClusterFacts }) {
-  const { id, facts, behind, isConnected, error } = member;
+  const { id, facts, behind, isConnected } = member;
   const syncP99Us = facts?.syncP99Us ?? 0;
   const hasLag = behind >= 0 && cluster.leader !== 0n && id !== cluster.leader;
   return (
@@ -87,7 +97,7 @@ function Row({ member, cluster }: { member: ShownMember; cluster: ClusterFacts }
         {id === session().member && <small>{t.thisOne}</small>}
       </th>
       <td>
-        <Status member={member} />
+        <Status member={member} hasLeader={cluster.leader !== 0n} />
       </td>
       <td data-label={t.role}>{roleOf(member, cluster)}</td>
       <td data-label={t.behind}>{hasLag ? count(behind) : '–'}</td>
@@ -97,7 +107,7 @@ function Row({ member, cluster }: { member: ShownMember; cluster: ClusterFacts }
       <td data-label={t.diskP99}>
         <data>{syncP99Us === 0 ? '–' : millis(syncP99Us / 1000)}</data>
       </td>
-      <td data-label={t.version}>{facts?.version ?? (error === '' ? t.runsEtcd : '–')}</td>
+      <td data-label={t.version}>{versionOf(member)}</td>
       <td class="end">
         <Menu subject={nameOf(member)} of={memberActions(member, cluster)} />
       </td>

@@ -32,26 +32,35 @@ interface Finding {
 const reclaim = (): NonNullable<Finding['remedy']> =>
   mayAdminister() && [t.reclaim, () => go('care')];
 
-function availability({ members, leader }: ClusterFacts): Finding | false {
-  const { voters, up, needed, spare } = quorumOf(members);
+function availability({ members, leader, spareVoters }: ClusterFacts): Finding | false {
+  const { voters, up, synced, needed } = quorumOf(members);
   const down = members.filter(({ isConnected, isLearner }) => !isConnected && !isLearner);
   const [first] = down;
   const detail = `${first === undefined ? '' : t.membersDown(down.map(nameOf).sort())} ${t.votersReached(up, voters, needed)}`;
   const details = [detail, ...down.map(({ error }) => error)];
-  if (spare < 0 && leader === 0n)
+  // Without a leader no member counts as synced, so only the connections tell these two apart.
+  if (up < needed && leader === 0n)
     return { severity: 'bad', words: [t.verdicts.noQuorum, ...details], steps: t.noQuorumSteps };
   if (leader === 0n)
     return { severity: 'bad', words: [t.verdicts.election, ...details], steps: t.electionSteps };
-  if (first === undefined) return false;
+  if (synced === voters) return false;
+  const unsynced = members.filter((one) => one.isConnected && !one.isSynced && !one.isLearner);
+  // The console's own request can find a member frozen before `spareVoters` does.
+  const spare = Math.min(spareVoters, synced - needed);
   // With a leader but no reachable majority, either this member is partly cut off or the leader is about to step down.
   const verdict =
-    (spare < 0 && t.verdicts.cutOff) ||
+    (up < needed && t.verdicts.cutOff) ||
+    (spare < 0 && t.verdicts.tooFewSynced) ||
     (spare === 0 && t.verdicts.lastFailure) ||
     t.verdicts.reduced(spare);
   return {
     severity: spare < 0 ? 'bad' : 'warn',
-    words: [verdict, ...details],
-    remedy: [t.troubleshoot, () => showTroubleshooting(first)],
+    words: [
+      verdict,
+      ...(unsynced.length > 0 ? [t.membersUnsynced(unsynced.map(nameOf).sort())] : []),
+      ...(first === undefined ? [] : details),
+    ],
+    remedy: first !== undefined && [t.troubleshoot, () => showTroubleshooting(first)],
   };
 }
 
@@ -77,22 +86,47 @@ function alarmFindings(cluster: ClusterFacts): (Finding | false)[] {
   ];
 }
 
-/** A diverged member explains why the others differ from it. */
-function stateFindings({ members }: ClusterFacts): (Finding | false)[] {
-  const diverged = members.filter(({ facts }) => facts?.isDiverged === true);
-  const isUnexplained = (id: bigint): boolean => !diverged.some((member) => member.id === id);
-  const disputing = members.filter(
+/** The members whose state differs from another's, unless a diverged member explains that. */
+function disputing({ members }: ClusterFacts): ShownMember[] {
+  const isUnexplained = (id: bigint): boolean =>
+    !members.some((member) => member.id === id && member.facts?.isDiverged === true);
+  return members.filter(
     ({ id, facts }) => isUnexplained(id) && facts?.differing.some(isUnexplained) === true,
   );
-  return [
-    ...diverged.map(
-      (member): Finding => ({ severity: 'bad', words: t.findings.diverged(nameOf(member)) }),
-    ),
-    disputing.length > 0 && {
-      severity: 'bad',
-      words: t.findings.differing(disputing.map(nameOf).sort().join(', ')),
-    },
-  ];
+}
+
+/** False if another finding covers the condition. A newer member may report an unknown one. */
+function conditionWords(
+  condition: string,
+  member: ShownMember,
+  cluster: ClusterFacts,
+): readonly string[] | false {
+  const name = nameOf(member);
+  switch (condition) {
+    case 'stall':
+      return t.findings.stalled(name);
+    case 'state':
+      return t.findings[member.facts?.isDiverged === true ? 'diverged' : 'repairing'](name);
+    case 'mismatch': {
+      const all = disputing(cluster);
+      return all[0] === member && t.findings.differing(all.map(nameOf).sort().join(', '));
+    }
+    case 'redirect':
+      return t.findings.redirecting(name, member.facts?.redirectReason ?? '');
+    case 'backup':
+      return t.findings.noBackup(name);
+    default:
+      return t.findings.condition(name, condition);
+  }
+}
+
+function conditionFindings(member: ShownMember, cluster: ClusterFacts): (Finding | false)[] {
+  return (member.facts?.conditions ?? []).map(({ name, text, isError }) => {
+    const words = conditionWords(name, member, cluster);
+    // The text speaks of "this member", which need not be the one that serves the console.
+    const detail = text === '' ? [] : [`${nameOf(member)}: ${text}`];
+    return words && { severity: isError ? 'bad' : 'warn', words: [...words, ...detail] };
+  });
 }
 
 function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding | false)[] {
@@ -117,8 +151,7 @@ function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding
       member.error !== '' && warn([...t.findings.noNewConnections(name), member.error]),
       behind,
     ];
-  const { size, quota, syncP99Us, isRepairing, redirectReason, isBackupFailing, backupError } =
-    member.facts;
+  const { size, quota, syncP99Us } = member.facts;
   const rollbackShare = member.facts.rollbackSize / quota;
   return [
     ...member.facts.expiring.map(({ file, subject, notAfterMs }): Finding => {
@@ -133,17 +166,14 @@ function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding
       size / quota <= NEARLY_FULL &&
       rollbackShare > NEARLY_FULL &&
       warn(t.findings.nearlyFullOnEtcd(name, rollbackShare), reclaim()),
-    isRepairing && !member.facts.isDiverged && warn(t.findings.repairing(name)),
-    redirectReason !== '' && warn(t.findings.redirecting(name, redirectReason)),
-    isBackupFailing && warn([...t.findings.noBackup(name), backupError]),
     behind,
     syncP99Us > SLOW_SYNC_US && warn(t.findings.slowDisk(name, syncP99Us / 1000), charts),
   ];
 }
 
-function healthy({ members, leader, ledMs }: ClusterFacts): Finding {
+function healthy({ members, leader, ledMs, spareVoters }: ClusterFacts): Finding {
   const [name = ''] = members.filter(({ id }) => id === leader).map(nameOf);
-  const summary = `${t.ledBy(members.length, name, ledMs)} ${t.tolerates(quorumOf(members).spare)}`;
+  const summary = `${t.ledBy(members.length, name, ledMs)} ${t.tolerates(spareVoters)}`;
   return { severity: 'good', words: [t.verdicts.healthy, summary] };
 }
 
@@ -158,7 +188,7 @@ export function Verdict({ cluster, isCurrent }: { cluster: ClusterFacts; isCurre
   const findings = [
     availability(cluster),
     ...alarmFindings(cluster),
-    ...stateFindings(cluster),
+    ...cluster.members.flatMap((member) => conditionFindings(member, cluster)),
     ...cluster.members.flatMap((member) => memberFindings(member, cluster)),
   ]
     .filter((finding) => finding !== false)

@@ -9,6 +9,7 @@ export const cluster = {
     noQuorum: 'No leader: quorum is lost, and all writes fail',
     election: 'No leader: writes wait for an election',
     cutOff: 'This member cannot reach a quorum',
+    tooFewSynced: 'Too few members are synced: writes may stall',
     lastFailure: 'One more failure stops all writes',
     reduced: (spare: number) => `Fault tolerance is reduced to ${some(spare, 'more failure')}`,
   },
@@ -21,12 +22,14 @@ export const cluster = {
       : `It tolerates ${some(spare, 'member failure')}.`,
   membersDown: (names: readonly string[]) =>
     `${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} unreachable.`,
+  membersUnsynced: (names: readonly string[]) =>
+    `Connected, but not known to have synced recent writes: ${names.join(', ')}. Stop no other member until that is resolved.`,
   votersReached: (up: number, voters: number, needed: number) =>
     `This member reaches ${up} of ${some(voters, 'voting member')}, including itself. A quorum is ${needed}.`,
   noQuorumSteps: [
     'Check another member. If it has a leader, only this member is cut off.',
     'Start the members that are down with their data directories, and check the network between the peer URLs. The cluster then recovers by itself.',
-    'Only if a majority is lost for good, restore from a backup or a snapshot (etcdutl-ts restore).',
+    'Only if a majority is lost for good, follow “Recover from a lost quorum” in the manual (docs/guide/lost-quorum.md). It keeps the data of a surviving member, which is usually newer than a backup.',
   ],
   electionSteps: [
     'An election normally takes a few seconds. This page updates by itself.',
@@ -67,7 +70,18 @@ export const cluster = {
     ],
     behind: (name: string, n: number) => [
       `${name} is ${count(n)} raft entries behind`,
-      'Its clients wait, or read stale data. Check its disk and its network.',
+      'Its clients may wait, or read stale data. Check its disk and its network.',
+    ],
+    stalled: (name: string) => [
+      `${name} is stalled; its disk may hang`,
+      'It does not count towards the quorum. Check its disk, or replace the member.',
+    ],
+    condition: (name: string, condition: string) => [
+      {
+        space: `${name} is above its quota`,
+        members: `${name} reports an absent member`,
+        disk: `The disk of ${name} is slower than --slow-disk-threshold`,
+      }[condition] ?? `${name} reports the condition “${condition}”`,
     ],
     redirecting: (name: string, reason: string) => [
       `${name} is redirecting its clients to other members`,
@@ -102,6 +116,7 @@ export const cluster = {
   thisOne: 'this member',
   status: 'Status',
   up: 'Up',
+  notSynced: 'Not synced',
   down: 'Unreachable',
   notStarted: 'Not started',
   notKnown: 'Unknown',
@@ -223,6 +238,7 @@ export const cluster = {
     memory: 'Memory',
     connections: 'Clients',
     raft: 'Raft',
+    tolerance: 'Fault tolerance',
   },
   measures: {
     puts: 'Puts/s',
@@ -241,5 +257,6 @@ export const cluster = {
     watchers: 'Watchers',
     pending: 'Pending proposals',
     elections: 'Leader changes',
+    spare: 'Spare voters',
   },
 };

@@ -8,6 +8,7 @@ export const cluster: typeof english = {
     noQuorum: '没有领导者：已失去法定人数，所有写入都会失败',
     election: '没有领导者：写入正在等待选举',
     cutOff: '此成员无法连接到法定人数的成员',
+    tooFewSynced: '已同步的成员过少：写入可能停滞',
     lastFailure: '再有一个成员故障，所有写入都将停止',
     reduced: (spare) => `容错能力已下降：还能容忍 ${spare} 个成员故障`,
   },
@@ -17,12 +18,14 @@ export const cluster: typeof english = {
   tolerates: (spare) =>
     spare === 0 ? '集群没有容错能力（至少需要 3 个投票成员）。' : `可容忍 ${spare} 个成员故障。`,
   membersDown: (names) => `无法连接 ${names.join('、')}。`,
+  membersUnsynced: (names) =>
+    `已连接，但无法确认已将最近的写入同步到磁盘：${names.join('、')}。问题解决之前，请勿停止其他成员。`,
   votersReached: (up, voters, needed) =>
     `此成员能连接到 ${voters} 个投票成员中的 ${up} 个（含自身），法定人数为 ${needed}。`,
   noQuorumSteps: [
     '检查其他成员。如果它有领导者，则只是此成员被隔离。',
     '使用原数据目录启动已停止的成员，并检查各 peer URL 之间的网络。集群随后会自动恢复。',
-    '仅当多数成员永久丢失时，才从备份或快照恢复（etcdutl-ts restore）。',
+    '仅当多数成员永久丢失时，才按照手册中的法定人数丢失恢复指南（docs/guide/lost-quorum.md）操作。该方法会保留幸存成员的数据，这些数据通常比备份更新。',
   ],
   electionSteps: [
     '选举通常只需几秒，本页会自动更新。',
@@ -60,7 +63,18 @@ export const cluster: typeof english = {
     ],
     behind: (name, n) => [
       `${name} 落后 ${count(n)} 条日志`,
-      '它的客户端需要等待或会读到旧数据。请检查它的磁盘和网络。',
+      '它的客户端可能需要等待或读到旧数据。请检查它的磁盘和网络。',
+    ],
+    stalled: (name) => [
+      `${name} 已停滞，其磁盘可能已挂起`,
+      '它不计入法定人数。请检查它的磁盘，或替换该成员。',
+    ],
+    condition: (name, condition) => [
+      {
+        space: `${name} 已超出配额`,
+        members: `${name} 报告有成员缺席`,
+        disk: `${name} 的磁盘延迟超过 --slow-disk-threshold`,
+      }[condition] ?? `${name} 报告了异常状况“${condition}”`,
     ],
     redirecting: (name, reason) => [
       `${name} 正在将客户端重定向到其他成员`,
@@ -89,6 +103,7 @@ export const cluster: typeof english = {
   thisOne: '当前成员',
   status: '状态',
   up: '正常',
+  notSynced: '未同步',
   down: '无法连接',
   notStarted: '尚未启动',
   notKnown: '未知',
@@ -203,6 +218,7 @@ export const cluster: typeof english = {
     memory: '内存',
     connections: '客户端',
     raft: 'Raft',
+    tolerance: '容错能力',
   },
   measures: {
     puts: '每秒写入',
@@ -221,5 +237,6 @@ export const cluster: typeof english = {
     watchers: '监听数',
     pending: '待处理提案',
     elections: '领导者变更次数',
+    spare: '冗余投票成员',
   },
 };
