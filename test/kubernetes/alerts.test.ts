@@ -27,6 +27,13 @@ const HEALTHY: Record<string, string> = {
   etcd_mvcc_db_total_size_in_bytes: steady(80),
   etcd_ts_memory_budget_bytes: steady(100),
   etcd_ts_certificate_expiry_timestamp_seconds: steady(31 * 86_400),
+  etcd_ts_voters: steady(3),
+  etcd_ts_spare_voters: steady(1),
+  'etcd_ts_health_condition,condition="stall"': steady(0),
+  'etcd_ts_health_condition,condition="redirect"': steady(0),
+  etcd_ts_state_diverged: steady(0),
+  etcd_ts_state_differing_peers: steady(0),
+  etcd_ts_state_repairing: steady(0),
   etcd_ts_backup_failures_total: steady(0),
   etcd_ts_backup_unsaved_seconds: steady(5),
   // Always just under two intervals of 90 minutes old.
@@ -49,6 +56,9 @@ const FAULTS: Record<string, Record<string, string>> = {
   EtcdTsMembersDiffer: { etcd_ts_state_differing_peers: steady(1) },
   EtcdTsMemberDiverged: { etcd_ts_state_repairing: steady(1) },
   EtcdTsMemberRepaired: { etcd_ts_state_repairs_total: RISING },
+  EtcdTsNoSpareVoter: { etcd_ts_spare_voters: steady(0) },
+  EtcdTsMemberStalled: { 'etcd_ts_health_condition,condition="stall"': steady(1) },
+  EtcdTsMemberRedirecting: { 'etcd_ts_health_condition,condition="redirect"': steady(1) },
   EtcdTsMemberAbsent: { etcd_ts_member_absent_seconds: steady(400) },
   EtcdTsDiskSlow: { etcd_ts_disk_slow: steady(1) },
   EtcdTsRollbackNearQuota: { etcd_ts_rollback_db_size_bytes: steady(85) },
@@ -103,7 +113,19 @@ it("each alert fires for its fault alone, with the release's namespace and job",
   );
   const allFaults = Object.assign({}, ...Object.values(FAULTS)) as Record<string, string>;
   const otherRelease = seriesOf('job="etcd-headless",namespace="other"', allFaults);
+  const spareOf = (voters: number, spare: number) =>
+    seriesOf(OWN, { etcd_ts_voters: steady(voters), etcd_ts_spare_voters: steady(spare) });
+  const shortLived = (warningHours: number) =>
+    seriesOf(OWN, {
+      etcd_ts_certificate_expiry_timestamp_seconds: steady((warningHours + 8) * 3600),
+      etcd_ts_certificate_warning_timestamp_seconds: steady(warningHours * 3600),
+    });
   const tests = [
+    caseOf(spareOf(1, 0), []),
+    caseOf(spareOf(2, 0), []),
+    caseOf(spareOf(5, -1), ['EtcdTsNoSpareVoter']),
+    caseOf(shortLived(16), []),
+    caseOf(shortLived(0), ['EtcdTsCertificateExpiring']),
     caseOf([...seriesOf(OWN, {}), ...otherRelease], []),
     ...Object.entries(FAULTS).map(([alert, fault]) => caseOf(seriesOf(OWN, fault), [alert])),
   ];

@@ -7,7 +7,7 @@ import { ConfigError } from '../config/errors.ts';
 import { JOURNAL } from '../config/log-options.ts';
 import type { TlsConfig } from '../config/tls-config.ts';
 import { openClientTls, openMetricsTls } from '../net/member-listeners.ts';
-import { EXPIRY_WARNING_MS } from '../net/tls/certificate-expiry.ts';
+import { warningTimeMs } from '../net/tls/certificate-expiry.ts';
 import { existingSelfSigned } from '../net/tls/self-signed.ts';
 import type { ServerTls } from '../net/tls/server-tls.ts';
 import { dnsResolver } from '../platform/dns-resolver.ts';
@@ -47,13 +47,13 @@ function checkCertificate(tls: ServerTls | undefined, port: string, report: Repo
   if (tls === undefined) return;
   tls.revoked();
   if (tls.config.requiresClientCert) checkCas(tls.config.trustedCaFile, port, report);
-  const { validFrom, validTo } = new X509Certificate(tls.credentials().cert);
+  const certificate = new X509Certificate(tls.credentials().cert);
+  const { validFrom, validTo } = certificate;
   const text = `${port} certificate: ${tls.files.certFile} is valid from ${validFrom} to ${validTo}`;
-  const remainingMs = Date.parse(validTo) - Date.now();
-  const isValid = remainingMs > 0 && Date.parse(validFrom) <= Date.now();
+  const isValid = Date.parse(validTo) > Date.now() && Date.parse(validFrom) <= Date.now();
   // A generated self-signed certificate is never verified.
   if (!isValid && tls.config.certificate.from === 'files') report.error(text);
-  else if (remainingMs < EXPIRY_WARNING_MS) report.warn(text);
+  else if (warningTimeMs(certificate) < Date.now()) report.warn(text);
   else report.ok(text);
 }
 

@@ -137,8 +137,14 @@ function leaderSeries(member: ServerFacts): NumberSeries[] {
   ];
 }
 
-function conditionSeries({ health, conditions }: ServerFacts): NumberSeries[] {
+function conditionSeries(facts: ServerFacts): NumberSeries[] {
+  const { health, conditions } = facts;
   return [
+    gauge(
+      'etcd_ts_voters',
+      'The number of voting members in the cluster.',
+      () => facts.cluster.members.filter(({ isLearner }) => !isLearner).length,
+    ),
     gauge(
       'etcd_ts_spare_voters',
       'How many more voters the cluster can lose, judged by what they have synced. Negative without a quorum.',

@@ -41,7 +41,7 @@ export function openMonitoring(config: Config, parts: MonitoredParts): Monitorin
       more: [
         threads.metrics,
         { series: v2Series(() => v2.tree?.replica) },
-        { series: [certificateSeries(parts.certificates)] },
+        { series: certificateSeries(parts.certificates) },
         { series: backupSeries(backups) },
         { series: selfHealingSeries(selfHealing) },
         {

@@ -153,8 +153,10 @@ export const SERVED: Readonly<Record<string, SeriesShape>> = {
 /** Of ours that etcd has not: event loop and heap, as Node's usual client has them. */
 export const OWN: Readonly<Record<string, SeriesShape>> = {
   etcd_ts_certificate_expiry_timestamp_seconds: ['gauge', 'file', 'subject', 'use'],
+  etcd_ts_certificate_warning_timestamp_seconds: ['gauge', 'file', 'subject', 'use'],
   etcd_ts_health_condition: ['gauge', 'condition'],
   etcd_ts_spare_voters: ['gauge'],
+  etcd_ts_voters: ['gauge'],
   etcd_ts_memory_budget_bytes: ['gauge'],
   etcd_ts_memory_share_bytes: ['gauge', 'consumer'],
   etcd_ts_memory_spooled_bytes: ['gauge'],
@@ -193,6 +195,7 @@ export const SHOWN_LATER: readonly string[] = [
   'etcd_server_healthchecks_total',
   'etcd_server_learner_promote_failures',
   'etcd_ts_certificate_expiry_timestamp_seconds',
+  'etcd_ts_certificate_warning_timestamp_seconds',
   'etcd_ts_rollback_db_size_bytes',
 ];
 

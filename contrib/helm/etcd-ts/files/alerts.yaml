@@ -83,6 +83,31 @@ groups:
 
   - name: etcd-ts-members
     rules:
+      # One or two voters never have one to spare.
+      - alert: EtcdTsNoSpareVoter
+        expr: etcd_ts_spare_voters < 1 and etcd_ts_voters > 2
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The cluster cannot lose another voter.
+          description: According to {{ $labels.instance }}, too many voters are down or not synced. Stop no healthy member.
+      - alert: EtcdTsMemberStalled
+        expr: etcd_ts_health_condition{condition="stall"} == 1
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: A member is stalled; its disk may hang.
+          description: Member {{ $labels.instance }} does not count towards the quorum, although its clients may not notice.
+      - alert: EtcdTsMemberRedirecting
+        expr: etcd_ts_health_condition{condition="redirect"} == 1
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: A member is redirecting clients to other members.
+          description: Member {{ $labels.instance }} is cut off, lags, or waits for its disk. Its /readyz gives the reason.
       - alert: EtcdTsMemberAbsent
         expr: etcd_ts_member_absent_seconds > 0
         for: 1m
@@ -136,13 +161,16 @@ groups:
         annotations:
           summary: A rate limit keeps rejecting requests.
           description: On {{ $labels.instance }}, the rule "{{ $labels.limit }}" rejects {{ $value | humanize }} requests per second.
+      # The second metric postpones the alert for a short-lived certificate. Members up to 0.6.0 lack it.
       - alert: EtcdTsCertificateExpiring
-        expr: etcd_ts_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        expr: >-
+          etcd_ts_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+          unless etcd_ts_certificate_warning_timestamp_seconds > time()
         for: 30m
         labels:
           severity: warning
         annotations:
-          summary: A certificate expires within 30 days, or has expired.
+          summary: A certificate expires soon, or has expired.
           description: On {{ $labels.instance }}, {{ $labels.subject }} in {{ $labels.file }} has {{ $value | humanizeDuration }} left.
       - alert: EtcdTsReloadFailed
         expr: increase(etcd_ts_reloads_total{result="failed"}[15m]) > 0

@@ -7,7 +7,7 @@ import { ReloadedFiles } from './reloaded-files.ts';
 import { TlsError } from './tls-error.ts';
 
 const DAY_MS = 24 * 3600 * 1000;
-export const EXPIRY_WARNING_MS: number = 30 * DAY_MS;
+const WARNING_MS_MAX = 30 * DAY_MS;
 /** How often {@link CertificateExpiry.warn} is to be called. */
 export const EXPIRY_CHECK_MS = 10_000;
 /** A bundle of public CAs can hold dozens that have expired. */
@@ -22,6 +22,13 @@ export interface CertificateSource {
 export interface Expiry extends CertificateSource {
   readonly subject: string;
   readonly notAfterMs: number;
+  readonly warnFromMs: number;
+}
+
+/** 30 days before the expiry, or a third of the lifetime if that is less. */
+export function warningTimeMs({ validFrom, validTo }: X509Certificate): number {
+  const notAfterMs = Date.parse(validTo);
+  return notAfterMs - Math.min(WARNING_MS_MAX, Math.max(0, notAfterMs - Date.parse(validFrom)) / 3);
 }
 
 export class CertificateExpiry {
@@ -54,10 +61,9 @@ export class CertificateExpiry {
 
   /** The certificates that have expired or soon will. The member's own come before the CAs. */
   expiring(): Expiry[] {
-    const isCa = ({ use }: Expiry): number => Number(use.endsWith('trusted-ca'));
     return this.all()
-      .filter(({ notAfterMs }) => notAfterMs < this.#clock.wallMs() + EXPIRY_WARNING_MS)
-      .sort((a, b) => isCa(a) - isCa(b) || b.notAfterMs - a.notAfterMs)
+      .filter(({ warnFromMs }) => warnFromMs < this.#clock.wallMs())
+      .sort((a, b) => Number(isCaBundle(a)) - Number(isCaBundle(b)) || b.notAfterMs - a.notAfterMs)
       .slice(0, EXPIRING_MAX);
   }
 
@@ -85,13 +91,28 @@ export class CertificateExpiry {
   }
 }
 
-/** Of several certificates with one subject, as during a CA's renewal, the last to expire counts. */
+function isCaBundle({ use }: CertificateSource): boolean {
+  return use.endsWith('trusted-ca');
+}
+
+/**
+ * One expiry per subject, which labels the metric. A CA bundle needs any one certificate of a
+ * subject, as during a renewal, so the last to expire counts. A chain needs all, so the first does.
+ */
 function expiriesOf(source: CertificateSource, certificates: readonly X509Certificate[]): Expiry[] {
-  const bySubject = new Map<string, number>();
-  for (const { subject: lines, validTo } of certificates) {
+  const bySubject = new Map<string, Expiry>();
+  for (const certificate of certificates) {
     // Node has no subject for a certificate that is identified only by its alternative names.
-    const subject = (lines as string | undefined)?.replaceAll('\n', ',') ?? '';
-    bySubject.set(subject, Math.max(bySubject.get(subject) ?? -Infinity, Date.parse(validTo)));
+    const subject = (certificate.subject as string | undefined)?.replaceAll('\n', ',') ?? '';
+    const notAfterMs = Date.parse(certificate.validTo);
+    const otherMs = bySubject.get(subject)?.notAfterMs;
+    if (otherMs === undefined || (isCaBundle(source) ? notAfterMs > otherMs : notAfterMs < otherMs))
+      bySubject.set(subject, {
+        ...source,
+        subject,
+        notAfterMs,
+        warnFromMs: warningTimeMs(certificate),
+      });
   }
-  return [...bySubject].map(([subject, notAfterMs]) => ({ ...source, subject, notAfterMs }));
+  return [...bySubject.values()];
 }

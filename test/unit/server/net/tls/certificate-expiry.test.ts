@@ -7,19 +7,19 @@ import { TlsFiles } from '../../../../support/tls/tls-files.ts';
 
 const DAY_MS = 86_400_000;
 
-async function scene(t: TestContext) {
+async function scene(t: TestContext, use: 'cert' | 'trusted-ca' = 'cert') {
   const files = new TlsFiles();
   t.after(() => files.remove());
   const [authority, startMs] = [await Authority.make('ca'), Date.now()];
   let nowMs = startMs;
-  const expiry = new CertificateExpiry([{ use: 'cert', file: files.certFile }], {
+  const expiry = new CertificateExpiry([{ use, file: files.certFile }], {
     wallMs: () => nowMs,
   });
   return {
     files,
     expiry,
-    pem: async (commonName: string, days: number) =>
-      (await authority.sign({ commonName, validDays: [-1, days] })).certificate,
+    pem: async (commonName: string, days: number, ageDays = 365) =>
+      (await authority.sign({ commonName, validDays: [-ageDays, days] })).certificate,
     warningsAt: (day: number) => {
       const logger = new RecordingLogger();
       nowMs = startMs + day * DAY_MS;
@@ -49,8 +49,25 @@ describe('certificate expiry', () => {
     assert.deepEqual(warningsAt(42), []);
   });
 
-  it('a bundle -> each subject counts, with the last of its certificates to expire', async (t) => {
+  it('a lifetime below 90 days -> warns for its last third', async (t) => {
+    const { files, pem, warningsAt } = await scene(t);
+    files.write(files.certFile, await pem('a', 1, 0));
+    assert.deepEqual([0, 0.66, 0.67].map(warningsAt), [
+      [],
+      [],
+      ['a certificate expires soon: CN=a'],
+    ]);
+  });
+
+  it('a chain with one subject -> the first of its certificates to expire counts', async (t) => {
     const { files, expiry, pem, warningsAt } = await scene(t);
+    files.write(files.certFile, [await pem('etcd', 10), await pem('etcd', 3650)].join('\n'));
+    assert.equal(expiry.all().length, 1);
+    assert.deepEqual(warningsAt(0), ['a certificate expires soon: CN=etcd']);
+  });
+
+  it('a CA bundle -> each subject counts, with the last of its certificates to expire', async (t) => {
+    const { files, expiry, pem, warningsAt } = await scene(t, 'trusted-ca');
     const bundle = [await pem('renewed', 400), await pem('old', 5), await pem('renewed', 5)];
     files.write(files.certFile, bundle.join('\r\n'));
     assert.deepEqual(
