@@ -162,6 +162,12 @@ describe('the Helm chart', { skip: kubernetesSkipReason() }, () => {
     assert.deepEqual(await flags('ETCD_AUTO_RECLAIM_SPACE', 'false'), [periodic]);
   });
 
+  it('readiness, by which the guards count pods, excludes no check but space', async () => {
+    const [{ readinessProbe }] = find(await render({}), 'StatefulSet').spec.template.spec
+      .containers;
+    assert.equal(readinessProbe.httpGet.path, '/readyz?exclude=space');
+  });
+
   it('a pod that may run as root -> rejected, so the level is enforced', async () => {
     const values = { tls: { source: 'none' }, podSecurityContext: { runAsNonRoot: false } };
     const { status, body } = await createPod(

@@ -7,7 +7,14 @@ import { FreezableDisk, freezableDiskSkipReason } from '../support/freezable-dis
 import { call, KV } from '../support/grpc-client.ts';
 import { grant, keepAlive, renew } from '../support/lease/live-leases.ts';
 import { type ClusterOptions, LiveCluster } from '../support/live-cluster.ts';
-import { liveSkipReason, type MemberProcess, temporaryFolder } from '../support/processes.ts';
+import {
+  liveSkipReason,
+  type MemberProcess,
+  realTool,
+  run,
+  temporaryFolder,
+} from '../support/processes.ts';
+import { comes, page } from '../support/self-healing.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { SteadyWriters } from '../support/steady-writers.ts';
 import { until } from '../support/until.ts';
@@ -37,6 +44,33 @@ async function start(t: TestContext, size: number, sick: number, options: Cluste
 }
 
 const get = (member: MemberProcess, path: string) => fetch(`http://${member.endpoint}${path}`);
+
+/** What an operator, a playbook or Kubernetes checks before it stops another member. */
+async function checkIsReported(
+  cluster: LiveCluster,
+  sick: MemberProcess,
+  exporters: readonly MemberProcess[],
+): Promise<void> {
+  // The sick member must fail at any timeout, so only the others need a generous one.
+  const checks = cluster.members.map(async (member) => {
+    const timeout = `--command-timeout=${member === sick ? 2 : 20}s`;
+    const args = [`--endpoints=${member.endpoint}`, timeout, 'endpoint', 'health'];
+    return (await run(realTool('etcdctl') ?? 'etcdctl', args)).code === 0;
+  });
+  assert.deepEqual(
+    await Promise.all(checks),
+    cluster.members.map((member) => member !== sick),
+  );
+  for (const member of exporters) {
+    const metrics = () => page(member, '/metrics');
+    const stall = `etcd_ts_health_condition{condition="stall"} ${Number(member === sick)}\n`;
+    await until(stall, async () => (await metrics()).includes(stall));
+    await comes(/^etcd_ts_spare_voters 0$/m, metrics);
+    assert.match(await metrics(), /^etcd_ts_voters 3$/m);
+  }
+  // The Helm chart's readiness probe, on which its PodDisruptionBudget and quorum guard rely.
+  assert.match(await page(sick, '/readyz?exclude=space'), /^503 .*stall failed/s);
+}
 
 describe('a disk that hangs', { skip: freezableDiskSkipReason() }, () => {
   for (const [stage, others] of [
@@ -94,8 +128,8 @@ describe('a disk that hangs', { skip: freezableDiskSkipReason() }, () => {
   }
 
   for (const others of ['etcd-ts', 'etcd'] as const) {
-    it(`RAFT-I15: the member serves its own clients, under one ${others} leader after the other`, {
-      skip: others === 'etcd' && liveSkipReason('etcd'),
+    it(`RAFT-I15: the member serves its own clients, under one ${others} leader after the other, but is reported`, {
+      skip: liveSkipReason('etcd', 'etcdctl'),
     }, async (t) => {
       const kind = ['etcd-ts', others, others] as const;
       const { cluster, leader: sick, followers, freeze, thaw } = await start(t, 3, 1, { kind });
@@ -111,8 +145,10 @@ describe('a disk that hangs', { skip: freezableDiskSkipReason() }, () => {
       await serve();
       await cluster.moveLeader(followers.find((member) => member !== successor) ?? assert.fail());
       await serve();
+      await checkIsReported(cluster, sick, others === 'etcd' ? [sick] : cluster.members);
       thaw();
       await until('it is ready again', async () => (await get(sick, '/readyz')).ok);
+      await comes(/^etcd_ts_spare_voters 1$/m, () => page(sick, '/metrics'));
     });
   }
 

@@ -23,6 +23,8 @@ export interface PeerView {
   readonly receivedBytes: ReadonlyMap<string, number>;
   /** Before 3.7, etcd adds a member only while it is connected to all voters. */
   readonly needsAllVoters: boolean;
+  /** `etcd_ts_spare_voters`; undefined for etcd, and for etcd-ts up to 0.6.0. */
+  readonly spareVoters: number | undefined;
 }
 
 /** Contacts a specific member, not the session's endpoints. Does not throw if it is unreachable. */
@@ -54,7 +56,9 @@ export function parsePeerView(metrics: string, { ID }: Pick<Member, 'ID'>): Peer
   const received = metrics.matchAll(
     /^etcd_network_peer_received_bytes_total\{From="(\w+)"\} (\S+)/gm,
   );
+  const spare = /^etcd_ts_spare_voters (\S+)/m.exec(metrics)?.[1];
   return {
+    spareVoters: spare === undefined ? undefined : Number(spare),
     receivedBytes: new Map([...received].map(([, id = '', bytes]) => [id, Number(bytes)])),
     isLeader: /^etcd_server_is_leader 1$/m.test(metrics),
     activePeers: [...active].map(([, id = '']) => id),

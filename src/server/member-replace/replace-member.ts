@@ -123,7 +123,7 @@ async function checkQuorum(
   const causes = dead.map((one) => `${namesOf([one])} (${failures[members.indexOf(one)]})`);
   throw new RepairError(
     `${alive} of ${voters.length} voters respond, and the quorum is ${quorum}; not responding: ${causes.join(', ')}. ` +
-      'Start one of them, or restore the cluster from a backup',
+      'Start one of them, or see docs/guide/lost-quorum.md',
   );
 }
 
@@ -147,7 +147,9 @@ async function checkPeerViews(
       (member, at) => witnessOf(member, before[at], after[at]) ?? [],
     );
     const objection =
-      objectToRemoval(oldMember, witnesses) ?? objectToAdd(oldMember, members, witnesses);
+      objectToRemoval(oldMember, witnesses) ??
+      objectToUnsynced(witnesses) ??
+      objectToAdd(oldMember, members, witnesses);
     if (objection === undefined) return;
     if (windows === WINDOWS) throw new RepairError(`${objection}; nothing was changed`);
     before = after;
@@ -181,6 +183,18 @@ function objectToRemoval(oldMember: Member, witnesses: readonly Witness[]): stri
     `failed to confirm that ${name} is down: no other member's /metrics, at its client URL, show a leader that exchanges heartbeats. ` +
     'If you are sure, use etcdctl member remove and member add'
   );
+}
+
+/**
+ * Why the changes might not commit (REPLACE-I3): a voter whose disk hangs still responds and sends
+ * heartbeats. The dead member is already not counted, so no voter needs to be spare. Only the leader
+ * knows what a member of etcd has synced, so its count is preferred.
+ */
+function objectToUnsynced(witnesses: readonly Witness[]): string | undefined {
+  const counting = witnesses.filter(({ spareVoters }) => spareVoters !== undefined);
+  const witness = counting.find(({ isLeader }) => isLeader) ?? counting[0];
+  if (witness?.spareVoters === undefined || witness.spareVoters >= 0) return undefined;
+  return `fewer than a quorum of voters have synced recent writes, according to ${namesOf([witness.member])}. Find the sick member with etcdctl endpoint health --cluster`;
 }
 
 /**

@@ -201,6 +201,7 @@ spec:
             timeoutSeconds: 10
             failureThreshold: 6
           # A full quota affects all members, and clients must still be able to read and delete.
+          # Exclude nothing else: the PodDisruptionBudget and the quorum guard must not count a stalled member.
           readinessProbe:
             httpGet: { path: "/readyz?exclude=space", port: metrics }
             periodSeconds: 5

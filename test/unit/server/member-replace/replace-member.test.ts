@@ -19,6 +19,8 @@ interface Scene {
   readonly leader?: number;
   readonly version?: string;
   readonly name?: string;
+  /** `etcd_ts_spare_voters`, for the members that export it. */
+  readonly spare?: Readonly<Record<number, number>>;
 }
 
 /** Replaces m5; resolves to the changes that were requested, and the error. */
@@ -29,6 +31,7 @@ async function replace({
   leader = 1,
   version = '3.7.0',
   name = '',
+  spare = {},
 }: Scene): Promise<string> {
   const ids = [1, 2, 3, 4, 5];
   const members = ids.map((id) =>
@@ -47,6 +50,7 @@ async function replace({
         `etcd_server_id{server_id="${ID}"} 1`,
         `etcd_server_is_leader ${Number(Number(ID) === leader)}`,
         `etcd_server_version{server_version="${version}"} 1`,
+        Number(ID) in spare ? `etcd_ts_spare_voters ${spare[Number(ID)]}` : '',
         ...ids.map(
           (id) =>
             `etcd_network_active_peers{Local="${ID}",Remote="${id}"} ${Number(!down(pauses).includes(id))}`,
@@ -95,5 +99,15 @@ describe('member replace', () => {
       /^the cluster would reject the new member.* m4/,
     );
     assert.match(await replace({ ...scene, name: 'm2' }), /^another member is named m2/);
+  });
+
+  it('REPLACE-I3: nothing is removed without a synced quorum, which the leader judges if it can', async () => {
+    const scene = { silent: [5], down: () => [5], leader: 2 };
+    assert.equal(await replace({ ...scene, spare: { 1: -1, 2: 0 } }), 'MemberRemove,MemberAdd');
+    assert.match(
+      await replace({ ...scene, spare: { 1: 0, 2: -1 } }),
+      /^fewer than a quorum.* m2\./,
+    );
+    assert.match(await replace({ ...scene, spare: { 3: -1 } }), /^fewer than a quorum.* m3\./);
   });
 });
