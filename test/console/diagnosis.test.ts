@@ -98,7 +98,7 @@ describe('the console names causes', () => {
     );
     await Visitor.visit(t, member, async (v) => {
       await v.open('cluster');
-      await v.role('row', new RegExp(`^m3 Up .* etcd-ts ${PRODUCT_VERSION}`)).waitFor();
+      await v.role('row', new RegExp(`^m3 Up .* ${PRODUCT_VERSION}`)).waitFor();
       disk.freeze();
       try {
         // If m3 leads, writes fail until it has transferred leadership.
@@ -134,7 +134,11 @@ describe('the console names causes', () => {
     await Promise.all([member.process, second, third].map((one) => one.kill()));
     rmSync(third.dataDir, { recursive: true });
     const restored = await utl(
-      ...['snapshot', 'restore', file, '--name=m3', `--data-dir=${third.dataDir}`],
+      'snapshot',
+      'restore',
+      file,
+      '--name=m3',
+      `--data-dir=${third.dataDir}`,
       `--initial-advertise-peer-urls=${third.peerUrl}`,
       `--initial-cluster=${members.map(({ name, peerUrls }) => `${name}=${peerUrls.join()}`).join()}`,
     );
@@ -166,7 +170,7 @@ describe('the console names causes', () => {
       await v.open('cluster');
       await v.role('alert').getByText('m1 reports the condition “future”').waitFor();
       await v.sees('the text of the server');
-      await v.sees('etcd-ts ≤ 0.6.0');
+      await v.sees('≤ 0.6.0');
     });
   });
 });

@@ -72,7 +72,7 @@ function roleOf({ id, isLearner, isConnected }: ShownMember, { leader }: Cluster
 
 function versionOf({ facts, error }: ShownMember): string {
   if (facts === undefined) return error === '' ? t.runsEtcd : '–';
-  return `etcd-ts ${facts.productVersion || '≤ 0.6.0'}`;
+  return facts.productVersion || '≤ 0.6.0';
 }
 
 function Usage({ facts }: Pick<ShownMember, 'facts'>) {

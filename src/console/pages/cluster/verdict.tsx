@@ -32,6 +32,11 @@ interface Finding {
 const reclaim = (): NonNullable<Finding['remedy']> =>
   mayAdminister() && [t.reclaim, () => go('care')];
 
+function toleranceVerdict(spare: number): string {
+  if (spare < 0) return t.verdicts.tooFewSynced;
+  return spare === 0 ? t.verdicts.lastFailure : t.verdicts.reduced(spare);
+}
+
 function availability({ members, leader, spareVoters }: ClusterFacts): Finding | false {
   const { voters, up, synced, needed } = quorumOf(members);
   const down = members.filter(({ isConnected, isLearner }) => !isConnected && !isLearner);
@@ -47,16 +52,11 @@ function availability({ members, leader, spareVoters }: ClusterFacts): Finding |
   const unsynced = members.filter((one) => one.isConnected && !one.isSynced && !one.isLearner);
   // The console's own request can find a member frozen before `spareVoters` does.
   const spare = Math.min(spareVoters, synced - needed);
-  // With a leader but no reachable majority, either this member is partly cut off or the leader is about to step down.
-  const verdict =
-    (up < needed && t.verdicts.cutOff) ||
-    (spare < 0 && t.verdicts.tooFewSynced) ||
-    (spare === 0 && t.verdicts.lastFailure) ||
-    t.verdicts.reduced(spare);
   return {
     severity: spare < 0 ? 'bad' : 'warn',
     words: [
-      verdict,
+      // With a leader but no reachable majority, either this member is partly cut off or the leader is about to step down.
+      up < needed ? t.verdicts.cutOff : toleranceVerdict(spare),
       ...(unsynced.length > 0 ? [t.membersUnsynced(unsynced.map(nameOf).sort())] : []),
       ...(first === undefined ? [] : details),
     ],
@@ -125,7 +125,7 @@ function conditionFindings(member: ShownMember, cluster: ClusterFacts): (Finding
     const words = conditionWords(name, member, cluster);
     // The text speaks of "this member", which need not be the one that serves the console.
     const detail = text === '' ? [] : [`${nameOf(member)}: ${text}`];
-    return words && { severity: isError ? 'bad' : 'warn', words: [...words, ...detail] };
+    return words !== false && { severity: isError ? 'bad' : 'warn', words: [...words, ...detail] };
   });
 }
 
