@@ -33,10 +33,10 @@ export function SlowRequests() {
                       <code>{member}</code>
                     </td>
                     <td>
-                      <code>{remote}</code> {user}
+                      <code>{`${remote} ${user}`.trim()}</code>
                     </td>
                     <td class="wraps">
-                      {path.split('/').at(-1)} <code>{request}</code>
+                      <code>{`${path.split('/').at(-1) ?? ''} ${request}`}</code>
                     </td>
                     <td>
                       <data>{millis(tookMs)}</data>
