@@ -35,6 +35,8 @@ export class Redirector {
   readonly #returning: ReturningCalls;
   /** The hosts with a stream that etcd would have kept open, since the member last found a leader. */
   readonly #movedHosts = new Set<string>();
+  /** The streams that came back until they were stranded, during this redirection. */
+  #returned = new WeakSet<Call>();
   #sinceMs: number | undefined;
 
   constructor(member: Member, calls: OpenCalls) {
@@ -49,6 +51,7 @@ export class Redirector {
     events.redirectionChanged.on(() => {
       if (redirection.cause !== undefined) return;
       this.#returning.clear();
+      this.#returned = new WeakSet();
       this.#sinceMs = undefined;
     });
     events.roleChanged.on(({ leader }) => {
@@ -67,7 +70,8 @@ export class Redirector {
     const content = `${method.path} ${crc32c(request)}`;
     const attempt = { peer: call.peer, timeoutMs: call.timeoutMs, content, isStream: streams };
     if (this.#returning.add(attempt, clock.monotonicMs())) {
-      if (!streams) call.redirect = undefined;
+      if (streams) this.#returned.add(call);
+      else call.redirect = undefined;
       return false;
     }
     if (streams && !peers.leaderWait.isLeaderLost) this.#movedHosts.add(hostOf(call.peer));
@@ -147,6 +151,8 @@ export class Redirector {
       elapsedMs >= QUIET_TIMEOUTS_MAX * electionTimeoutMs ||
       (requiresLeader(call) && this.#calls.leaderTimeoutsLeft <= 0);
     const compactRevision = isOverdue ? 0 : peerCompactRevision;
+    // If this member caught up while the stream was away again, a compaction could cancel it.
+    if (compactRevision === undefined && this.#returned.has(call)) return false;
     return watch.prepareResumption({ recentRevision, compactRevision });
   }
 }

@@ -275,6 +275,21 @@ describe('redirection: a member that is cut off', () => {
     });
   }
 
+  it('a watch stream that keeps coming back is not ended again while no peer reports its compact revision', async () => {
+    const { sim, sick, isolate } = await start();
+    const open = () => watch(sick, { progressNotify: true });
+    let [call, returns] = [open(), 0];
+    sick.host.time.every(25, () => {
+      if (call.isOver) [call, returns] = [open(), returns + 1];
+    });
+    isolate(sick);
+    await sim.pass(3000);
+    const returnsUntilStranded = returns;
+    assert.ok(returnsUntilStranded > 0);
+    await sim.pass(20_000);
+    assert.equal(returns, returnsUntilStranded);
+  });
+
   it('API-I26: a stream that was ended here needs a leader no sooner, and no later, than one that stayed', async () => {
     const { sim, sick, isolate } = await start();
     const { member, calls } = sick.process;
