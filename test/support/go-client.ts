@@ -45,6 +45,8 @@ export class GoProcess {
   constructor(path: string, args: readonly string[]) {
     this.#child = spawn(path, args);
     this.#closed = once(this.#child, 'close');
+    // `checkNotFailed` reports why a program no longer reads its input.
+    this.#child.stdin.on('error', () => undefined);
     createInterface(this.#child.stdout).on('line', (line) => this.lines.push(line));
     this.#child.stderr.on('data', (chunk: Buffer) => {
       this.#log = (this.#log + chunk.toString()).slice(-LOG_CHARACTERS_MAX);
@@ -55,6 +57,11 @@ export class GoProcess {
   checkNotFailed(): void {
     const status = this.#child.exitCode ?? this.#child.signalCode ?? 0;
     if (status !== 0) throw new TypeError(`the Go client failed (${status}):\n${this.#log}`);
+  }
+
+  /** Writes a line to the program's input. */
+  send(line: string): void {
+    this.#child.stdin.write(`${line}\n`);
   }
 
   /** Closes the program's input, and waits for it to succeed. */

@@ -9,6 +9,7 @@ export type Prerequisite =
   | 'systemd'
   | 'docker'
   | 'go'
+  | 'nginx'
   | 'weed'
   | 'h2spec'
   | 'grpcio'

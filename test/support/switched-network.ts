@@ -3,7 +3,8 @@
  * all within reach of this process, and what one sends to another can be lost on the way.
  */
 
-import { execFileSync } from 'node:child_process';
+import { execFile, execFileSync } from 'node:child_process';
+import { promisify } from 'node:util';
 import { skipWithout } from './prerequisites.ts';
 import type { Place } from './processes.ts';
 
@@ -51,6 +52,15 @@ export class SwitchedNetwork {
     return `${this.#subnet}.${BRIDGE_HOST}`;
   }
 
+  /** Gives this process further addresses, so that its clients can appear as different hosts. */
+  addOwnAddresses(count: number): string[] {
+    return Array.from({ length: count }, (_, at) => {
+      const address = `${this.#subnet}.${BRIDGE_HOST - 1 - at}`;
+      ip('address', 'add', `${address}/24`, 'dev', this.#bridge);
+      return address;
+    });
+  }
+
   get places(): Place[] {
     return Array.from({ length: this.#hosts }, (_, host) => ({
       address: this.#address(host),
@@ -82,6 +92,27 @@ export class SwitchedNetwork {
     }
   }
 
+  /**
+   * From now on each of `hosts` reaches no other host, and all others reach each other. It does not
+   * block this process, whose timers may be running other faults.
+   */
+  async isolate(hosts: readonly number[]): Promise<void> {
+    const all = Array.from({ length: this.#hosts }, (_, host) => host);
+    await Promise.all(
+      all.map(async (from) => {
+        const lines = all
+          .filter((to) => to !== from)
+          .map((to) => {
+            const isCut = hosts.includes(from) || hosts.includes(to);
+            return `${this.#neighbour(to, isCut ? NOWHERE : hardware(to)).join(' ')}\n`;
+          });
+        const done = promisify(execFile)('ip', ['-n', this.#namespace(from), '-batch', '-']);
+        done.child.stdin?.end(lines.join(''));
+        await done;
+      }),
+    );
+  }
+
   /** Processes that still run there keep their namespace, but nobody can reach them. */
   dispose(): void {
     for (let host = 0; host < this.#hosts; host++)
@@ -104,8 +135,12 @@ export class SwitchedNetwork {
 
   /** Has `from` send to this hardware address what is for host `to`. */
   #direct(from: number, to: number, lladdr: string): void {
-    const entry = [this.#address(to), 'dev', 'eth0', 'lladdr', lladdr, 'nud', 'permanent'];
-    ip('-n', this.#namespace(from), 'neighbour', 'replace', ...entry);
+    ip('-n', this.#namespace(from), ...this.#neighbour(to, lladdr));
+  }
+
+  #neighbour(host: number, lladdr: string): string[] {
+    const entry = [this.#address(host), 'dev', 'eth0', 'lladdr', lladdr, 'nud', 'permanent'];
+    return ['neighbour', 'replace', ...entry];
   }
 
   #address(host: number): string {
