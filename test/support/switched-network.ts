@@ -4,6 +4,8 @@
  */
 
 import { execFile, execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { skipWithout } from './prerequisites.ts';
 import type { Place } from './processes.ts';
@@ -24,6 +26,10 @@ export function networkSkipReason(): string | false {
   } catch (error) {
     return skipWithout('root', 'needs network namespaces: Linux, iproute2 and root', error);
   }
+}
+
+function runUrgently(commands: readonly string[]) {
+  return promisify(execFile)('nice', ['-n', '-20', 'sh', '-ec', commands.join('\n')]);
 }
 
 export class SwitchedNetwork {
@@ -97,20 +103,25 @@ export class SwitchedNetwork {
    * block this process, whose timers may be running other faults.
    */
   async isolate(hosts: readonly number[]): Promise<void> {
-    const all = Array.from({ length: this.#hosts }, (_, host) => host);
-    await Promise.all(
-      all.map(async (from) => {
-        const lines = all
-          .filter((to) => to !== from)
-          .map((to) => {
-            const isCut = hosts.includes(from) || hosts.includes(to);
-            return `${this.#neighbour(to, isCut ? NOWHERE : hardware(to)).join(' ')}\n`;
-          });
-        const done = promisify(execFile)('ip', ['-n', this.#namespace(from), '-batch', '-']);
-        done.child.stdin?.end(lines.join(''));
-        await done;
-      }),
-    );
+    await runUrgently(this.#isolation(hosts));
+  }
+
+  /**
+   * Isolates `hosts` for `ms`, and runs `meanwhile`. A script times it: on a busy machine, this
+   * process would stretch 1 s to 3 s, after which TCP retransmits too late for raft's streams.
+   */
+  async isolateFor(
+    hosts: readonly number[],
+    ms: number,
+    meanwhile: () => Promise<void>,
+  ): Promise<void> {
+    const done = runUrgently([
+      ...this.#isolation(hosts),
+      'echo isolated',
+      `sleep ${ms / 1000}`,
+      ...this.#isolation([]),
+    ]);
+    await Promise.all([done, once(done.child.stdout as Readable, 'data').then(meanwhile)]);
   }
 
   /** Processes that still run there keep their namespace, but nobody can reach them. */
@@ -136,6 +147,20 @@ export class SwitchedNetwork {
   /** Has `from` send to this hardware address what is for host `to`. */
   #direct(from: number, to: number, lladdr: string): void {
     ip('-n', this.#namespace(from), ...this.#neighbour(to, lladdr));
+  }
+
+  /** The shell commands that isolate `hosts`, and no others. */
+  #isolation(hosts: readonly number[]): string[] {
+    const all = Array.from({ length: this.#hosts }, (_, host) => host);
+    return all.map((from) => {
+      const lines = all
+        .filter((to) => to !== from)
+        .map((to) => {
+          const isCut = hosts.includes(from) || hosts.includes(to);
+          return this.#neighbour(to, isCut ? NOWHERE : hardware(to)).join(' ');
+        });
+      return `echo '${lines.join('\n')}' | ip -n ${this.#namespace(from)} -batch -`;
+    });
   }
 
   #neighbour(host: number, lladdr: string): string[] {

@@ -110,12 +110,7 @@ export class Testbed {
     const network = this.#network;
     switch (fault) {
       case 'short-cut':
-        await network.isolate([0]);
-        await Promise.all([
-          compact('applied'),
-          sleep(SHORT_CUT_MS).then(() => network.isolate([])),
-        ]);
-        return;
+        return network.isolateFor([0], SHORT_CUT_MS, async () => compact('applied'));
       case 'long-cut':
         await network.isolate([0]);
         await Promise.all([
