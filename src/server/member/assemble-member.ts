@@ -119,16 +119,10 @@ export function assembleMember(
   );
   const stalledLeader = new StalledLeader(options, { ...common, member: peers });
   const redirection = new Redirection(options, { ...common, state: () => state.machine.state });
-  const divergence = new DivergenceCheck(options, {
-    ...common,
-    raft: engine,
-    state,
-    peers,
-    doubts: health.doubts,
-  });
+  const { doubts } = health;
   return {
     ...parts,
-    divergence,
+    divergence: new DivergenceCheck(options, { ...common, raft: engine, state, peers, doubts }),
     walCatchUp: compacted,
     logTail: new LogTail({ source, raft: engine, headroom: () => headroom(options, parts) }),
     peers,
