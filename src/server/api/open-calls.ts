@@ -4,6 +4,7 @@
  */
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { Call, RpcFailure } from '../../grpc/index.ts';
+import type { ResumptionLimits } from '../../mvcc/index.ts';
 import type { WatchCreateRequest } from '../../pb/index.ts';
 import { Signal } from '../member/member-events.ts';
 import { failureOf } from './rpc-errors.ts';
@@ -15,6 +16,14 @@ export interface StreamAudit {
   watched(call: Call, request: WatchCreateRequest, denial: string | undefined): void;
 }
 
+/** A watch stream, whose client may resume it after an abort. */
+export interface OpenWatch {
+  readonly watchers: number;
+  /** Prepares the watchers to resume where they are, and returns true, unless one of them cannot. */
+  prepareResumption(limits: ResumptionLimits): boolean;
+  sendLastProgress(): void;
+}
+
 /** Consecutive election timeouts without a leader after which `hasleader` streams are aborted. */
 const TIMEOUTS_WITHOUT_LEADER = 3;
 
@@ -23,11 +32,11 @@ export class OpenCalls {
   leaderTimeoutsLeft: number = TIMEOUTS_WITHOUT_LEADER;
   /** Emitted just before they are. */
   readonly leaderOverdue: Signal = new Signal();
-  /** For a call that has something to send before that. */
-  readonly beforeLeaderAbort: WeakMap<Call, () => void> = new WeakMap();
   readonly #all = new Set<Call>();
   /** Calls with the `hasleader` metadata (`WithRequireLeader` in etcd's Go client). */
   readonly #needingLeader = new Set<Call>();
+  /** Not a WeakMap, whose values would outlive short streams until a full garbage collection. */
+  readonly #watches = new Map<Call, OpenWatch>();
 
   /** Tracks a call until it completes. */
   add(call: Call, needs: { readonly leader: boolean }): void {
@@ -36,7 +45,16 @@ export class OpenCalls {
     call.onEnd(() => {
       this.#all.delete(call);
       this.#needingLeader.delete(call);
+      this.#watches.delete(call);
     });
+  }
+
+  setWatch(call: Call, watch: OpenWatch): void {
+    if (this.#all.has(call)) this.#watches.set(call, watch);
+  }
+
+  watchOf(call: Call): OpenWatch | undefined {
+    return this.#watches.get(call);
   }
 
   get size(): number {
@@ -56,7 +74,8 @@ export class OpenCalls {
   abortRequiringLeader(): void {
     this.leaderOverdue.emit();
     for (const call of this.#needingLeader) {
-      this.beforeLeaderAbort.get(call)?.();
+      // The gRPC proxy resumes its watchers, and a quiet one's last event may be compacted by now.
+      this.#watches.get(call)?.sendLastProgress();
       call.abort(failureOf('SERVER_NO_LEADER'));
     }
   }

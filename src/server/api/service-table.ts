@@ -70,7 +70,6 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
       ...snapshotService(member),
       ...watchService(options, {
         ...ports,
-        redirector,
         hub: member.hub,
         meters: member.meters.watches,
         callers,

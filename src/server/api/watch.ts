@@ -10,8 +10,7 @@ import { type WatchCreateRequest, WatchRequest } from '../../pb/index.ts';
 import type { WatchMeters } from '../meters/watch-meters.ts';
 import type { Callers } from './callers.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
-import type { OpenCalls, StreamAudit } from './open-calls.ts';
-import type { MovableWatch, Redirector } from './redirect/redirector.ts';
+import type { OpenCalls, OpenWatch, StreamAudit } from './open-calls.ts';
 import { rpcFailure } from './rpc-errors.ts';
 
 export interface WatchServiceOptions {
@@ -24,8 +23,7 @@ export interface WatchServicePorts {
   readonly scheduler: Scheduler;
   readonly random: Random;
   readonly callers: Callers;
-  readonly calls: Pick<OpenCalls, 'beforeLeaderAbort'>;
-  readonly redirector: Pick<Redirector, 'watches'>;
+  readonly calls: Pick<OpenCalls, 'setWatch'>;
   /** A function, because installing a snapshot replaces the auth store. */
   readonly auth: () => AuthStore;
   readonly streams?: Pick<StreamAudit, 'watched'> | undefined;
@@ -45,7 +43,7 @@ export function watchService(
 }
 
 /** One Watch stream. It stays open after the client half-closes, to keep delivering events. */
-class WatchCall implements MovableWatch {
+class WatchCall implements OpenWatch {
   readonly #call: BidiCall;
   readonly #ports: WatchServicePorts;
   readonly #stream: WatchStream;
@@ -85,11 +83,7 @@ class WatchCall implements MovableWatch {
     this.#call.onMessage((bytes) => this.#accept(bytes));
     this.#call.onDrain(() => this.#onDrain());
     this.#call.onCancel(() => this.#close());
-    // The gRPC proxy resumes its watchers, and a quiet one's last event may be compacted by now.
-    this.#ports.calls.beforeLeaderAbort.set(this.#call, () => {
-      if (this.#sender?.isBusy !== true) this.#stream.sendLastProgress();
-    });
-    if (this.#call.redirect !== undefined) this.#ports.redirector.watches.set(this.#call, this);
+    this.#ports.calls.setWatch(this.#call, this);
   }
 
   get watchers(): number {
@@ -99,6 +93,10 @@ class WatchCall implements MovableWatch {
   prepareResumption(limits: ResumptionLimits): boolean {
     const isSettled = this.watchers > 0 && this.#sender?.isBusy !== true;
     return isSettled && this.#stream.prepareResumption(limits);
+  }
+
+  sendLastProgress(): void {
+    if (this.#sender?.isBusy !== true) this.#stream.sendLastProgress();
   }
 
   #send(response: SpoolableMessage): boolean {

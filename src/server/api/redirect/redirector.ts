@@ -5,7 +5,6 @@
  */
 import { crc32c } from '../../../base/crc32c.ts';
 import type { Call } from '../../../grpc/index.ts';
-import type { ResumptionLimits } from '../../../mvcc/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { Member } from '../../member/member.ts';
@@ -21,15 +20,7 @@ const RESUME_WATCHER_MS = 1;
 /** After this many election timeouts, a quiet watcher risks a compaction rather than stay silent. */
 const QUIET_TIMEOUTS_MAX = 30;
 
-/** A watch stream of a client that resumes it by itself. */
-export interface MovableWatch {
-  readonly watchers: number;
-  /** Prepares the watchers to resume where they are, and returns true, unless one of them cannot. */
-  prepareResumption(limits: ResumptionLimits): boolean;
-}
-
 export class Redirector {
-  readonly watches: WeakMap<Call, MovableWatch> = new WeakMap();
   readonly #member: Member;
   readonly #calls: OpenCalls;
   readonly #returning: ReturningCalls;
@@ -141,7 +132,7 @@ export class Redirector {
     // A client with a password logs in for each stream, which fails if it has no healthy member.
     if (tokenOf(call) !== undefined || this.#isDue(call)) return false;
     if (call.redirect === 'keep-alive') return true;
-    const watch = this.watches.get(call);
+    const watch = this.#calls.watchOf(call);
     const { options, recentRevision, peerCompactRevision } = this.#member.redirection;
     const { electionTimeoutMs } = options;
     if (watch === undefined || watch.watchers * RESUME_WATCHER_MS > elapsedMs + electionTimeoutMs)
