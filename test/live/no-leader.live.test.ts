@@ -173,6 +173,7 @@ const ROWS: readonly Row[] = [
   },
 ];
 
+const ELECTION_TIMEOUT_MS = 1000;
 /** The request timeout, which is also how long a ReadIndex round lasts without a leader. */
 const ROUND_MS = 7000;
 /** Two calls that are less far apart have waited for the same number of timeouts. */
@@ -230,6 +231,8 @@ async function askedAlone(cluster: LiveCluster, survivor: MemberProcess): Promis
     cluster.members.filter((member) => member !== survivor).map((member) => member.kill()),
   );
   await leaderless(client);
+  // etcd-ts notices a leader's exit at once, but admits streams for as long as etcd would.
+  await sleep(ELECTION_TIMEOUT_MS);
   const ends = await Promise.all(
     ROWS.map(async ({ name, run }) => [name, await run(client)] as const),
   );
