@@ -1,6 +1,6 @@
 /** The command `etcdutl-ts`, after the checks of `etcdutl-ts.ts`. */
 
-import { exitProcess, processHost } from '../src/server/cli/command-host.ts';
+import { exitAfterOutput, processHost } from '../src/server/cli/command-host.ts';
 import { processPorts } from '../src/server/cli/etcdutl/process-ports.ts';
 import { runEtcdutl } from '../src/server/cli/run-etcdutl.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
@@ -9,4 +9,4 @@ import { nameProcess } from '../src/server/platform/process-name.ts';
 nameProcess('etcdutl');
 useHardwareCrc();
 
-void runEtcdutl(processHost(), processPorts()).then(exitProcess);
+void runEtcdutl(processHost(), processPorts()).then(exitAfterOutput);

@@ -6,7 +6,13 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Fields, type GrpcClient, grpcClient, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { liveSkipReason, MemberProcess, temporaryFolder } from '../support/processes.ts';
+import {
+  liveSkipReason,
+  MemberProcess,
+  ownCommand,
+  run,
+  temporaryFolder,
+} from '../support/processes.ts';
 import { S3Server, s3SkipReason } from '../support/s3-server.ts';
 import { clusterWith, comes, ctl, page, utl } from '../support/self-healing.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
@@ -224,4 +230,16 @@ describe('undo', { skip }, () => {
       assert.deepEqual(await content(client), before);
     });
   }
+
+  it('a reader that is slower than the preview gets all of it', async (t) => {
+    const cluster = await LiveCluster.start(1, { kind: 'etcd-ts' });
+    t.after(() => cluster.dispose());
+    const member = await cluster.leader();
+    for (let at = 0; at < 30; at++)
+      await KV.put(cluster.client(member), Buffer.from(`k${at}`.padEnd(5000)), Buffer.from('v'));
+    await ctl(member, 'del', '--prefix', 'k');
+    const undo = [...ownCommand('etcdutl-ts'), 'undo', 'k', `--endpoints=${member.endpoint}`];
+    const { stdout } = await run('sh', ['-c', '"$@" | (sleep 3; cat)', 'sh', ...undo]);
+    assert.match(stdout.slice(-1000), /--apply\n/);
+  });
 });

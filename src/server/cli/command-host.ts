@@ -118,3 +118,10 @@ export function exitProcess(ending: Ending): void {
     process.kill(process.pid, ending.signal);
   }
 }
+
+/** Like {@link exitProcess}, once a slow reader, such as a pager, has taken the queued output. */
+export function exitAfterOutput(ending: Ending): void {
+  const exit = (): void => exitProcess(ending);
+  if (!('code' in ending) || process.stdout.writableLength === 0) exit();
+  else process.stdout.once('error', exit).write('', exit);
+}
