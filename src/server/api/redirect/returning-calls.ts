@@ -14,7 +14,7 @@ const RETURNS_MAX = { connection: 10, host: 18 };
 const RETURN_INTERVAL_MS_MIN = 20;
 /** A call that stays away for this long is forgotten. */
 const REMEMBERED_MS = 500;
-/** Equal calls are told apart by their deadlines, at this resolution. */
+/** Equal calls are distinguished by their deadlines, at this resolution. */
 const DEADLINE_STEP_MS = 100;
 /** A call that cannot be remembered is stranded. */
 const REMEMBERED_MAX = 100_000;
