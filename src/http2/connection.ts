@@ -214,8 +214,8 @@ export class Http2Connection implements Flushable {
     assert(!this.isClosed || this.#table.size === 0, 'connection: closed, with open streams');
   }
 
-  #read(bytes: Uint8Array): void {
-    this.#turn.begin();
+  #read(bytes: Uint8Array, waitedMs = 0): void {
+    this.#turn.begin(waitedMs, this.#shared.deferredReads + 1);
     try {
       const at = this.#reader.read(bytes, this.#turn);
       if (at < bytes.length && !this.isClosed) this.#readLater(bytes.subarray(at));
@@ -229,10 +229,14 @@ export class Http2Connection implements Flushable {
   #readLater(rest: Uint8Array): void {
     this.#deferredInput = rest;
     this.#sink.pause();
-    this.#shared.scheduler.defer(() => {
+    const shared = this.#shared;
+    const sinceMs = shared.clock.monotonicMs();
+    shared.deferredReads++;
+    shared.scheduler.defer(() => {
+      shared.deferredReads--;
       if (this.isClosed) return;
       this.#deferredInput = EMPTY_BYTES;
-      this.#read(rest);
+      this.#read(rest, shared.clock.monotonicMs() - sinceMs);
       if (this.#deferredInput.length === 0) this.#sink.resume();
     });
   }

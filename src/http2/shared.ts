@@ -28,6 +28,8 @@ export class Http2Shared {
   readonly streamsMax: number;
   /** Payload of our SETTINGS. */
   readonly settings: Uint8Array;
+  /** The connections whose input is deferred to the next turn. */
+  deferredReads = 0;
 
   constructor(
     options: Http2Options,

@@ -62,6 +62,16 @@ describe('http2 connection: time slicing', () => {
     assert.equal(peer.sink.isPaused, false);
   });
 
+  it('H2-I8: other work takes a long turn -> deferred input gets as much time', () => {
+    const peer = slowPeer(5);
+    peer.receive(...requests);
+    const before = peer.acceptor.requests.length;
+    peer.nowMs += 100;
+    peer.turn();
+    const taken = peer.acceptor.requests.length - before;
+    assert.ok(taken >= 20 && taken < 30, `${taken} requests`);
+  });
+
   it('fast requests -> all handled in one event loop turn', () => {
     const peer = slowPeer(0);
     peer.receive(...requests);

@@ -81,6 +81,7 @@ export class Health {
     return {
       waitMs: isInDoubt ? Infinity : this.disk.recentWaitMs,
       syncMs: isInDoubt ? Infinity : Math.max(0, ...this.disk.syncsMs),
+      isTimely: this.self.trouble === undefined && this.self.pace === 'timely',
       syncedIndex: this.disk.stall !== undefined || this.self.isCutOff ? 0 : raft.persistedIndex,
       compactRevision: state().store.compactRevision,
     };
@@ -144,6 +145,7 @@ export class Health {
         member,
         isConnected: activeSince(member.id) !== undefined,
         isUrgent: !member.isLearner && (mayRedirect || mayTransfer),
+        pace: this.self.pace,
         reads: !member.isLearner && mayRedirect,
         dueIndex: this.#commits[0] ?? 0,
         nowMs: this.#ticks.now.ms,

@@ -7,6 +7,7 @@ import type { LogIndex } from '../../../base/ids.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 import { type PeerReport, requestReport } from './peer-report.ts';
+import type { SelfCheck } from './self-check.ts';
 
 /** Ticks without a response after which a peer is silent. A new TLS connection takes four round trips. */
 const SILENT_TICKS = 5;
@@ -23,6 +24,7 @@ export interface PeerCheck {
   readonly member: ClusterMember;
   readonly isConnected: boolean;
   readonly isUrgent: boolean;
+  readonly pace: SelfCheck['pace'];
   /** Whether a linearizable read follows the report. */
   readonly reads: boolean;
   /** What every member should have synced by now. */
@@ -50,6 +52,7 @@ export class PeerHealth {
   #awaits: 'nothing' | 'report' | 'read' = 'nothing';
   #silentTicks = 0;
   #wasUrgent = false;
+  #wasTimely = true;
 
   constructor(electionTicks: number, ports: PeerHealthPorts) {
     this.#electionTicks = electionTicks;
@@ -63,10 +66,13 @@ export class PeerHealth {
   }
 
   tick(check: PeerCheck): void {
-    if (check.isUrgent && !this.#wasUrgent) {
-      this.report = {};
-      if (this.contact === 'silent') this.contact = 'unknown';
-    }
+    const isNewlyUrgent = check.isUrgent && !this.#wasUrgent;
+    if (isNewlyUrgent && this.contact === 'silent') this.contact = 'unknown';
+    // The report that follows the first late tick is in time for the verdict at the second.
+    const isOutdated =
+      (check.pace !== 'timely' && this.#wasTimely) || (isNewlyUrgent && check.pace !== 'starved');
+    if (isOutdated) this.report = {};
+    this.#wasTimely = check.pace === 'timely';
     this.#wasUrgent = check.isUrgent;
     if (!check.reads) this.reads = 0;
     this.ticks++;
@@ -74,7 +80,9 @@ export class PeerHealth {
     // A peer that has just connected is asked at once, since it does not count until it responds.
     const isBack = check.isConnected && this.awaySinceMs !== undefined;
     this.#checkPresence(check);
-    const isDue = check.isUrgent || isBack || this.ticks >= this.#electionTicks;
+    // Requests at each tick would take much of the time that a starved member has.
+    const isUrgent = check.isUrgent && !(check.pace === 'starved' && this.report.isTimely === true);
+    const isDue = isOutdated || isUrgent || isBack || this.ticks >= this.#electionTicks;
     if (this.#awaits === 'nothing' && isDue) void this.#ask(check);
   }
 

@@ -21,6 +21,7 @@ const TROUBLE_TEXTS: Readonly<Record<TroubleKind, string>> = {
   'cut-off': 'it is cut off from the leader or the quorum',
   lagging: 'it lags behind the leader',
   disk: 'its disk does not keep up',
+  starved: 'it lacks CPU time',
 };
 
 /**
@@ -102,8 +103,12 @@ export class Redirection {
 
   #judge(trouble: Trouble, voters: readonly PeerHealth[]): Verdict | undefined {
     const { heartbeatIntervalMs } = this.options;
-    const serves = ({ reads, ticks, readTicks, report }: PeerHealth): boolean => {
-      if (reads < READS_MIN || report.waitMs === Infinity) return false;
+    const serves = ({ reads, ticks, readTicks, report, contact }: PeerHealth): boolean => {
+      if (report.waitMs === Infinity) return false;
+      // Two reads would take a starved member many turns, so it relies on the peer's own check.
+      if (this.#ports.health.self.pace === 'starved' && report.isTimely !== undefined)
+        return report.isTimely && contact === 'responds';
+      if (reads < READS_MIN) return false;
       // Even a peer with a slow disk is better than a member that is cut off.
       const pastMs =
         trouble.kind === 'cut-off'

@@ -22,8 +22,9 @@ const UNAPPLIED_MAX = 64;
  * - `cut-off`: no leader with a quorum responds.
  * - `lagging`: committed entries are applied late or not at all.
  * - `disk`: apply is ahead of a slow or hung disk, and will soon have to wait for it.
+ * - `starved`: turn after turn of the event loop is long, as under a CPU limit.
  */
-export const TROUBLE_KINDS = ['cut-off', 'lagging', 'disk'] as const;
+export const TROUBLE_KINDS = ['cut-off', 'lagging', 'disk', 'starved'] as const;
 export type TroubleKind = (typeof TROUBLE_KINDS)[number];
 
 export interface Trouble {
@@ -55,11 +56,15 @@ export interface SelfCheckPorts {
 
 export class SelfCheck {
   trouble: Trouble | undefined;
+  /** `late` for an election timeout after a late tick. One such tick is a pause, which is over by then. */
+  pace: 'timely' | 'late' | 'starved' = 'timely';
   readonly #ports: SelfCheckPorts;
-  readonly #idlePingTicks: number;
+  readonly #electionTicks: number;
   readonly #tickMs: number;
   /** Confirmed read indexes that are not applied, each with the time of its confirmation. */
   readonly #unapplied: { index: LogIndex; readonly at: Moment }[] = [];
+  /** `TickClock.lateMs` at each tick of the last election timeout. */
+  readonly #lateMs: number[] = [];
   #lastPingTick = 0;
   /** The oldest ping since the last ReadIndex response. */
   #unanswered: Moment | undefined;
@@ -70,7 +75,7 @@ export class SelfCheck {
     ports: SelfCheckPorts,
   ) {
     this.#ports = ports;
-    this.#idlePingTicks = options.electionTicks;
+    this.#electionTicks = options.electionTicks;
     this.#tickMs = options.heartbeatIntervalMs;
     ports.events.readIndexConfirmed.on((index) => this.#confirmed(index));
     ports.events.roleChanged.on(({ leader }) => {
@@ -84,15 +89,21 @@ export class SelfCheck {
     return this.#msSince(this.#unanswered) >= CUT_OFF_TICKS * this.#tickMs;
   }
 
+  /** The time that recent late ticks have taken. */
+  get #starvedMs(): number {
+    return this.#lateMs.reduce((a, b) => a + b, 0);
+  }
+
   tick(): void {
     const { raft, ticks, ping } = this.#ports;
+    this.pace = this.#findPace();
     if (raft.isSoleVoter) {
       this.#unanswered = undefined;
       this.trouble = undefined;
       return;
     }
     this.trouble = this.#findTrouble();
-    if (!this.#isInDoubt() && ticks.now.tick < this.#lastPingTick + this.#idlePingTicks) return;
+    if (!this.#isInDoubt() && ticks.now.tick < this.#lastPingTick + this.#electionTicks) return;
     this.#lastPingTick = ticks.now.tick;
     this.#unanswered ??= ticks.now;
     ping();
@@ -120,6 +131,7 @@ export class SelfCheck {
     const { disk, isNearLimit } = this.#ports;
     const hasApplied = this.#dropApplied();
     if (this.isCutOff) return { kind: 'cut-off', durationMs: this.#msSince(this.#unanswered) };
+    if (this.pace === 'starved') return { kind: 'starved', durationMs: this.#starvedMs };
     const lag = { kind: 'lagging', durationMs: this.#msSince(this.#unapplied[0]?.at) } as const;
     if (lag.durationMs >= LAG_TICKS * this.#tickMs) return lag;
     const previous = this.trouble;
@@ -128,6 +140,17 @@ export class SelfCheck {
     // A trouble ends only once the member is seen to keep up. After a partition it has to catch up.
     const keepsUp = hasApplied && lag.durationMs <= this.#tickMs;
     return previous === undefined || keepsUp ? undefined : lag;
+  }
+
+  /** Judged by the ticks alone, since a ping would take a starved member several long turns. */
+  #findPace(): SelfCheck['pace'] {
+    const { ticks, hasCalls } = this.#ports;
+    const isLateAgain = ticks.lateMs > 0 && (this.#lateMs.at(-1) ?? 0) > 0;
+    this.#lateMs.push(ticks.lateMs);
+    if (this.#lateMs.length > this.#electionTicks) this.#lateMs.shift();
+    if (this.#starvedMs === 0) return 'timely';
+    const isLasting = isLateAgain && 2 * this.#starvedMs >= this.#electionTicks * this.#tickMs;
+    return this.pace === 'starved' || (isLasting && hasCalls()) ? 'starved' : 'late';
   }
 
   /** Returns whether any confirmed index was applied since the previous tick. */

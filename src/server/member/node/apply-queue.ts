@@ -30,14 +30,14 @@ export class ApplyQueue {
     this.#committed = [];
   }
 
-  /** Applies entries for the time slice that began at `startMs`. */
-  apply(startMs: number): void {
+  /** Applies entries for the time slice from `startMs` to `endMs`. */
+  apply(startMs: number, endMs: number): void {
     const { clock, canApply } = this.#ports;
     const entries = this.#ports.entries();
     const committed = this.#committed;
     let nowMs = startMs;
     let at = 0;
-    while (at < committed.length && canApply() && nowMs - startMs < APPLY_SLICE_MS) {
+    while (at < committed.length && canApply() && nowMs < endMs) {
       const limit = Math.min(committed.length, at + ENTRIES_PER_CLOCK_READ);
       const end = entries.prefetch(committed, at, limit);
       while (at < end && canApply()) entries.apply(committed[at++] as Entry, nowMs);

@@ -70,6 +70,8 @@ export class MemberNode {
   #mustSendCommit = false;
   #knownLeader: MemberId = NO_MEMBER;
   #leaderLostMs = -Infinity;
+  /** When the last slice ended, if it left work for lack of time. */
+  #yieldedMs = Infinity;
 
   constructor(options: MemberNodeOptions, ports: MemberNodePorts) {
     this.#ports = ports;
@@ -463,17 +465,18 @@ export class MemberNode {
   /**
    * Applies committed entries, then runs the reads whose index is applied. Work that is left after
    * {@link APPLY_SLICE_MS} continues in the next turn, so a backlog cannot starve heartbeats.
+   * It then gets half of the time that it has waited, or new requests would starve those already accepted.
    */
   #applySlice(): void {
     const { raft, clock, coalesce } = this.#ports;
     const startMs = clock.monotonicMs();
-    if (this.#committed.length > 0) coalesce(() => this.#committed.apply(startMs));
-    if (this.#committed.length > 0 && this.#canApply) this.wake();
-    const areReadsLeft = this.#reads.applied(
-      raft.appliedIndex,
-      () => clock.monotonicMs() - startMs >= APPLY_SLICE_MS,
-    );
-    if (areReadsLeft) this.wake();
+    const waitedMs = Math.min(startMs - this.#yieldedMs, this.#options.electionTimeoutMs / 2);
+    const endMs = startMs + Math.max(APPLY_SLICE_MS, waitedMs / 2);
+    if (this.#committed.length > 0) coalesce(() => this.#committed.apply(startMs, endMs));
+    const areReadsLeft = this.#reads.applied(raft.appliedIndex, () => clock.monotonicMs() >= endMs);
+    const isWorkLeft = areReadsLeft || (this.#committed.length > 0 && this.#canApply);
+    this.#yieldedMs = isWorkLeft ? clock.monotonicMs() : Infinity;
+    if (isWorkLeft) this.wake();
     this.#appliedReads.applied(raft.appliedIndex);
     if (this.#hasReady) this.wake();
   }

@@ -437,3 +437,36 @@ describe('redirection: when the other members are no better', () => {
     });
   }
 });
+
+describe('redirection: a member that lacks CPU time', () => {
+  /** Each turn takes 300 ms, and a read waits throughout. */
+  async function starve(sim: SimCluster, machines: readonly SimMachine[], turns: number) {
+    for (let turn = 0; turn < turns; turn++) {
+      for (const machine of machines) {
+        machine.host.time.pause();
+        get(machine);
+      }
+      await sim.pass(300);
+      for (const { host } of machines) host.time.resume();
+      await sim.pass(0.001);
+    }
+  }
+
+  it('redirects within three turns, and stops once its ticks are timely', async () => {
+    const { sim, sick } = await start();
+    await starve(sim, [sick], 3);
+    assert.deepEqual(causeOf(sick), { trouble: 'starved', verdict: 'confirmed' });
+    assert.deepEqual(put(sick, 'v').failure, REDIRECTED);
+    await sim.run(() => causeOf(sick) === undefined, 1500, 'the end of redirection');
+  });
+
+  it('NODE-I40: one pause, or all members starved -> no redirection', async () => {
+    const { sim, sick } = await start();
+    await starve(sim, [sick], 1);
+    await sim.pass(2000);
+    await starve(sim, sim.machines, 8);
+    assert.equal(sick.process.member.health.self.pace, 'starved');
+    for (const { process } of sim.machines)
+      assert.equal(process.member.redirection.redirectedCalls, 0);
+  });
+});
