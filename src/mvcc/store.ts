@@ -57,6 +57,7 @@ import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
 import { CompareEvaluator } from './txn/compare-evaluator.ts';
 import { NeededValues } from './txn/needed-values.ts';
+import { PreviousValues } from './txn/previous-values.ts';
 import { ReadTxns } from './txn/read-txn.ts';
 import { SlicedTxn } from './txn/sliced-txn.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
@@ -74,6 +75,7 @@ export class Store implements History {
   readonly counters: StoreCounters;
   readonly browser: KeyBrowser;
   readonly ranges: RangeReader;
+  readonly previous: PreviousValues;
   readonly #ports: StorePorts;
   readonly #revisions: RevisionState;
   readonly #values: StoredValues;
@@ -111,10 +113,12 @@ export class Store implements History {
       slices,
       sliceKeysMax: options.sliceKeysMax,
     });
+    const previous = (this.previous = new PreviousValues(ports, this.#values, revisions));
     this.#executor = new TxnExecutor({
+      previous,
       index: ports.index,
       leases: ports.leases,
-      compares: new CompareEvaluator(ports.index, this.#values, this.counters),
+      compares: new CompareEvaluator(ports.index, this.#values, previous, this.counters),
       ranges: this.ranges,
       revisions,
       counters: this.counters,
@@ -242,7 +246,7 @@ export class Store implements History {
 
   /**
    * Reads the values that `predict` names into the cache, off the main thread, so that the next
-   * writes need not block. Undefined if all are in memory. Rejects with BackendError.
+   * writes need not wait. Undefined if all are in memory. Rejects with BackendError.
    */
   prefetch(predict: (needed: NeededValues) => void): Promise<void> | undefined {
     const { index, values } = this.#ports;
@@ -253,11 +257,18 @@ export class Store implements History {
     return fetching && this.#track(fetching);
   }
 
-  get prefetchedValues(): number {
-    return this.#values.prefetched;
+  /** To be awaited between the steps of a write, which otherwise block. Rejects with BackendError. */
+  fetchWanted(): Promise<unknown> | undefined {
+    const fetching = this.#values.fetchWanted();
+    return fetching && this.#track(fetching);
   }
 
-  /** Applies a validated put. header.revision is the new revision. */
+  /** Whether a range, a write or a watcher waits for values from the disk. */
+  get isFetching(): boolean {
+    return this.#values.fetches > 0;
+  }
+
+  /** Applies a validated put, after the steps of `previous.forPut`. header.revision is the new revision. */
   put(request: PutRequest, isAwaited = true): OrMvccError<PutResponse> {
     const error = this.#executor.checkPut(request);
     if (error !== undefined) return error;
@@ -274,6 +285,7 @@ export class Store implements History {
   *deleteRange(request: DeleteRangeRequest, isAwaited = true): Steps<DeleteRangeResponse> {
     if (request.rangeEnd.length > 0)
       return yield* this.#beginSliced(isAwaited).deleteRange(request);
+    yield* this.previous.forKey(request.key, request.prevKv && isAwaited) ?? [];
     const txn = this.#begin(isAwaited);
     const response = this.#executor.deleteKey(request, txn);
     this.#commit(txn);

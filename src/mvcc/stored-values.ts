@@ -2,10 +2,13 @@
  * Finds the encoded KeyValue of one change: in the cache of newest values, among the unflushed
  * rows, or in the backend.
  */
+import type { Revision } from '../base/ids.ts';
 import { BackendError, type BackendView, Bucket } from '../base/ports/backend.ts';
+import type { Steps } from '../base/steps.ts';
 import { revisionKey } from './backend/revision-key.ts';
 import type { KeyIndex, RevisionPair, Slot } from './key-index.ts';
 
+import { SLICE_BYTES_MAX } from './range/range-scan.ts';
 import type { StorePorts } from './store-ports.ts';
 import type { PinnedState } from './write-buffer.ts';
 
@@ -18,16 +21,20 @@ export interface Miss extends RevisionPair {
 }
 
 /** Values that a prefetch reads at once. */
-const PREFETCH_ROWS = 16;
+const PREFETCH_ROWS = 128;
 /**
  * The fraction of the cache that one prefetch may fill, so that it does not evict its own values.
  */
 const PREFETCH_SHARE = 1 / 4;
 
 export class StoredValues {
-  /** The number of values that prefetches have read. */
-  prefetched = 0;
+  /** The reads from the backend that are in flight. */
+  fetches = 0;
   readonly #ports: StorePorts;
+  /** What the suspended write waits for. */
+  #wanted: { readonly pairs: readonly RevisionPair[]; rows?: Uint8Array[] } | undefined;
+  /** The rows of the last {@link load}, which may be too many or too long for the cache. */
+  readonly #loaded = new Map<Slot, RevisionPair & { readonly row: Uint8Array }>();
 
   constructor(ports: StorePorts) {
     this.#ports = ports;
@@ -58,13 +65,13 @@ export class StoredValues {
     return this.#ports.values.view(slot);
   }
 
-  /** A view of a live slot's newest value. On a miss, blocks on the disk and caches the result. */
+  /** A view of a live slot's newest value. On a miss, caches the result of {@link fromDisk}. */
   newest(slot: Slot): Uint8Array {
     const { index, values } = this.#ports;
     const cached = values.view(slot);
     if (cached !== undefined) return cached;
     const at = { main: index.modMain(slot), sub: index.modSub(slot) };
-    const encoded = this.#ports.buffer.row(at.main, at.sub)?.kv ?? this.fromDisk(at);
+    const encoded = this.#ports.buffer.row(at.main, at.sub)?.kv ?? this.fromDisk(slot, at);
     values.set(slot, encoded);
     return encoded;
   }
@@ -96,30 +103,80 @@ export class StoredValues {
   }
 
   async #fetch(misses: readonly Miss[], shouldContinue: () => boolean): Promise<void> {
-    const { backend } = this.#ports;
     for (let at = 0; at < misses.length && shouldContinue(); at += PREFETCH_ROWS) {
       const step = misses.slice(at, at + PREFETCH_ROWS);
-      const keys = step.map(({ main, sub }) => revisionKey(main, sub));
-      for (const [i, row] of (await backend.getMany(Bucket.key, keys)).entries()) {
-        if (row !== undefined) this.keep(step[i] as Miss, row, true);
-        this.prefetched++;
-      }
+      for (const [i, row] of (await this.fromBackend(step)).entries())
+        this.keep(step[i] as Miss, row, true);
     }
   }
 
   /** Reads the KeyValues at `pairs` off the main thread, and returns them in the same order. */
-  async fromBackend(pairs: readonly RevisionPair[], view: BackendView): Promise<Uint8Array[]> {
+  async fromBackend(pairs: readonly RevisionPair[], view?: BackendView): Promise<Uint8Array[]> {
     const keys = pairs.map(({ main, sub }) => revisionKey(main, sub));
-    const rows = await this.#ports.backend.getMany(Bucket.key, keys, view);
-    return rows.map((row, i) => row ?? missing(pairs[i]));
+    this.fetches++;
+    try {
+      const rows = await this.#ports.backend.getMany(Bucket.key, keys, view);
+      return rows.map((row, i) => row ?? missing(pairs[i]));
+    } finally {
+      this.fetches--;
+    }
+  }
+
+  /** The slot's put that is visible at `revision`, if its value is neither in memory nor loaded. */
+  missOf(slot: Slot, revision: Revision): Miss | undefined {
+    const at = this.#ports.index.at(slot, revision);
+    if (at === undefined) return undefined;
+    const row = this.inMemory(slot, at, this.#ports.buffer) ?? this.#loadedRow(slot, at);
+    return row === undefined ? { slot, main: at.main, sub: at.sub } : undefined;
   }
 
   /**
-   * Reads the KeyValue at `at` from the backend, blocking; for the apply path. The caller owns it.
+   * Suspends a write for one step, during which its caller awaits {@link fetchWanted}. For a caller
+   * that does not, such as an offline tool, the next step blocks.
    */
-  fromDisk(at: RevisionPair): Uint8Array {
-    const row = this.#ports.backend.getSync(Bucket.key, revisionKey(at.main, at.sub));
-    return row ?? missing(at);
+  *read(pairs: readonly RevisionPair[]): Steps<Uint8Array[]> {
+    this.#wanted = { pairs };
+    yield;
+    const { rows } = this.#wanted;
+    this.#wanted = undefined;
+    return rows ?? pairs.map((at) => this.#readSync(at));
+  }
+
+  /** Reads what the suspended write waits for; undefined if that is nothing. */
+  fetchWanted(): Promise<unknown> | undefined {
+    const wanted = this.#wanted;
+    return wanted && this.fromBackend(wanted.pairs).then((rows) => (wanted.rows = rows));
+  }
+
+  /** {@link read}s the values that `slots` had at `revision`, up to a slice's bytes, for {@link fromDisk}. */
+  *load(slots: Iterable<Slot>, revision: Revision): Steps {
+    this.#loaded.clear();
+    const misses: Miss[] = [];
+    let bytes = 0;
+    for (const slot of slots) {
+      const miss = this.missOf(slot, revision);
+      if (miss === undefined) continue;
+      misses.push(miss);
+      bytes += this.bytesOnDisk(slot, miss);
+      if (bytes >= SLICE_BYTES_MAX) break;
+    }
+    const rows = yield* this.read(misses);
+    for (const [i, { slot, main, sub }] of misses.entries())
+      this.#loaded.set(slot, { main, sub, row: rows[i] as Uint8Array });
+  }
+
+  /** The KeyValue at `at`, whose bytes never change. Blocks unless {@link load} has read it. */
+  fromDisk(slot: Slot, at: RevisionPair): Uint8Array {
+    return this.#loadedRow(slot, at) ?? this.#readSync(at);
+  }
+
+  #loadedRow(slot: Slot, { main, sub }: RevisionPair): Uint8Array | undefined {
+    const loaded = this.#loaded.get(slot);
+    return loaded?.main === main && loaded.sub === sub ? loaded.row : undefined;
+  }
+
+  #readSync(at: RevisionPair): Uint8Array {
+    return this.#ports.backend.getSync(Bucket.key, revisionKey(at.main, at.sub)) ?? missing(at);
   }
 }
 

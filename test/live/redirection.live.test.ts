@@ -224,12 +224,10 @@ describe("etcd's Go client and a member that cannot serve", {
       disk.dispose();
     });
     const fault = { inject: () => disk.freeze(), repair: () => disk.thaw() };
-    // The member redirects only once it has used half of this limit. Reaching the limit in bytes
-    // would take an open-loop load that a busy machine cannot carry.
-    const flags = ['--backend-batch-limit=200'];
-    scene = await startScene({ folders: [disk.folder], flags }, fault);
+    scene = await startScene({ folders: [disk.folder] }, fault);
     await scene.cluster.moveLeader(scene.healthy);
-    await checkAllEndpoints(t, scene, /^(disk|lagging) NOT_SERVING$/, []);
+    // The member redirects only once it has applied megabytes ahead of its disk.
+    await checkAllEndpoints(t, scene, /^(disk|lagging) NOT_SERVING$/, ['-value-bytes=200000']);
   });
 
   it('one endpoint, cut off: local reads are served, and a put waits out 5 s', cuts, async (t) => {

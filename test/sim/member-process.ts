@@ -35,6 +35,7 @@ import { SimThreads } from './sim-threads.ts';
 
 const DATA_DIR = '/data';
 const BACKEND_DIR = `${DATA_DIR}/member/kv`;
+const READ_POLL_MS = 20;
 export const SEGMENT_BYTES = 8192;
 
 export interface MemberProcessPorts {
@@ -77,6 +78,8 @@ export type BeginLog = (opened: OpenedStorage, log: LogWriter) => Promise<Opened
 
 export class MemberProcess {
   threads: SimThreads | undefined;
+  /** How long each read of the backend takes. With Infinity, reads hang until it is lowered. */
+  readMs = 0;
   readonly #options: MemberOptions;
   readonly #ports: MemberProcessPorts;
   readonly #time: LifeTime;
@@ -227,10 +230,16 @@ export class MemberProcess {
     const { files } = disks;
     const ports = { files, folder: BACKEND_DIR, scheduler, random, onPowerLoss };
     const commits = new HeldCommits(memoryPartOf(backend), ports);
+    commits.backend.delayRead = () => (this.readMs > 0 ? this.#delayRead() : undefined);
     commits.isPaused = this.#holdsCommits;
     commits.drawSyncMs = this.#drawSyncMs;
     this.#commits.push(commits);
     return backend;
+  }
+
+  async #delayRead(): Promise<void> {
+    for (let ms = 0; ms < this.readMs; ms += READ_POLL_MS)
+      await new Promise<void>((resolve) => this.#time.after(READ_POLL_MS, resolve));
   }
 
   checkInvariants(): void {

@@ -16,6 +16,7 @@ import {
   Bucket,
   type ScanOptions,
 } from '../../src/base/ports/backend.ts';
+import { ReadProgress } from '../../src/server/backend/rows/read-progress.ts';
 
 /** A row key, bucket number first, and its new value; undefined = removed. */
 interface Operation {
@@ -71,13 +72,16 @@ export class MemoryBackend implements Backend {
   holdCommits = false;
   /** Called when a commit begins to wait. */
   onHeld: () => void = () => undefined;
-  /** True by default, so that tests and simulations take the path that prefetches. */
-  isCold = true;
+  /** If it returns a promise, a read of values waits for it. */
+  delayRead: () => Promise<void> | undefined = () => undefined;
+  /** Calls of `getSync` on bucket `key`, which would have blocked the main thread. */
+  blockingReads = 0;
   /** Views that are not closed. */
   openViews = 0;
 
   readonly #disk: MemoryBackendDisk;
   readonly #held: HeldCommit[] = [];
+  readonly #progress = new ReadProgress();
   #rows: Rows = new Map();
   #rowsAreShared = false;
   /** Bytes of removed and replaced rows by their row key, until {@link compact}. */
@@ -138,6 +142,7 @@ export class MemoryBackend implements Backend {
 
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined {
     this.#assertOpen();
+    if (bucket === Bucket.key) this.blockingReads++;
     return ownedCopy(this.#rows.get(rowKey(bucket, key)));
   }
 
@@ -152,7 +157,14 @@ export class MemoryBackend implements Backend {
   ): Promise<(Uint8Array | undefined)[]> {
     this.#assertOpen();
     const rows = view === undefined ? this.#rows : rowsOf(view);
-    return keys.map((key) => ownedCopy(rows.get(rowKey(bucket, key))));
+    const values = keys.map((key) => ownedCopy(rows.get(rowKey(bucket, key))));
+    const delay = this.delayRead();
+    if (delay !== undefined) await this.#progress.follow(() => delay);
+    return values;
+  }
+
+  get readPosition(): number | undefined {
+    return this.#progress.position;
   }
 
   batch(): BackendBatch {

@@ -59,7 +59,7 @@ export async function openRowFiles(
     removeReader: noThreads,
   });
   const disk = {
-    background: delayed(files.background, host),
+    background: delayed(files.background, host, level),
     list: files.list.bind(files),
     stat: files.stat.bind(files),
     remove: files.remove.bind(files),
@@ -84,6 +84,7 @@ export async function openRowFiles(
 export function delayed(
   files: BackgroundFiles,
   { time, random, onPowerLoss }: BackendHost,
+  reads?: Pick<MemoryBackend, 'delayRead'>,
 ): BackgroundFiles {
   const later = <T>(call: () => Promise<T>, msMax = CALL_MS_MAX): Promise<T> =>
     new Promise((resolve, reject) => {
@@ -101,7 +102,10 @@ export function delayed(
       openPaths.add(path);
       return {
         ...file,
-        read: (target, position) => later(() => file.read(target, position)),
+        read: (target, position) => {
+          const read = (): Promise<number> => later(() => file.read(target, position));
+          return reads?.delayRead()?.then(read) ?? read();
+        },
         write: (parts, position) => later(() => file.write(parts, position)),
         truncate: (sizeBytes) => later(() => file.truncate(sizeBytes)),
         dataSync: () => later(() => file.dataSync(), SYNC_MS_MAX),

@@ -6,6 +6,7 @@ export type Prerequisite =
   | 'etcdctl-v2'
   | 'root'
   | 'loop'
+  | 'fuse'
   | 'systemd'
   | 'docker'
   | 'go'

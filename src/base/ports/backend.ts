@@ -142,7 +142,7 @@ export interface BackendQuota {
 }
 
 export interface Backend {
-  /** Reads one row synchronously. Used by the apply path on a cache miss. */
+  /** Reads one row, and blocks. For startup, shutdown and offline tools. */
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
   /** Reads rows off the main thread; the result is in the order of `keys`. */
   getMany(
@@ -154,8 +154,8 @@ export interface Backend {
    * An upper bound on the length of a value in bucket `key`, for budgeting memory before a read.
    */
   valueBytesMax(key: Uint8Array): number;
-  /** Whether recent reads suggest that {@link getSync} would miss the page cache. */
-  readonly isCold: boolean;
+  /** Changes whenever the oldest read of bucket `key` makes progress; undefined if there is none. */
+  readonly readPosition?: number | undefined;
   batch(): BackendBatch;
   view(): BackendView;
   /** A whole-bucket scan rejects at its end with BACKEND_CORRUPT if it finds lost or extra rows. */

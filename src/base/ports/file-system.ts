@@ -59,12 +59,23 @@ export interface FileStat {
 /** `create` fails when the file exists; `write` opens an existing file for reading and writing. */
 export type OpenMode = 'read' | 'write' | 'create';
 
+/** A read of a short extent. One of its callbacks is called, once, and must not throw. */
+export interface BatchedRead {
+  readonly position: number;
+  readonly length: number;
+  /** `bytes` are valid during the call, and fewer than `length` if the file ends first. */
+  readonly done: (bytes: Uint8Array) => void;
+  readonly fail: (error: unknown) => void;
+}
+
 /** A {@link FileHandle} whose calls, except `readSync`, do not block the calling thread. */
 export interface BackgroundFile {
   /** The size when the file was opened. */
   readonly initialBytes: number;
   /** Fills `target`, unless the file ends first. Returns the number of bytes read. */
   read(target: Uint8Array, position: number): Promise<number>;
+  /** Much cheaper than {@link read} if many are requested in a row. They complete in any order. */
+  readBatched?(read: BatchedRead): void;
   readSync(target: Uint8Array, position: number): number;
   /** Writes all `parts` in sequence. After a failure, any prefix of them may be in the file. */
   write(parts: readonly Uint8Array[], position: number): Promise<void>;

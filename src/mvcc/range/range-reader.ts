@@ -108,7 +108,7 @@ export class RangeReader {
   }
 
   /**
-   * Reads a range for apply, in the slices of its txn; blocks on each value that is not in memory.
+   * Reads a range for apply, in the slices of its txn.
    * Nothing is pinned: no write or new compaction comes between the slices.
    */
   *readInSlices(query: RangeQuery, slice: TxnSlice): Steps<EncodedRangeResponse> {
@@ -117,14 +117,8 @@ export class RangeReader {
     const scan = new RangeScan({ ...this.#sources, revisions }, query);
     for (;;) {
       scan.collect(this.#ports.buffer, true);
-      const fetched: Uint8Array[] = [];
-      for (const at of scan.misses) {
-        if (slice.isFull) yield* slice.pause();
-        const row = this.#values.fromDisk(at);
-        slice.add(1, row.length);
-        fetched.push(row);
-      }
-      scan.settle(fetched);
+      const { misses } = scan;
+      if (misses.length > 0) scan.settle(yield* slice.run(this.#values.read(misses)));
       if (scan.isDone) break;
       scan.offerRows();
       yield* slice.pause();

@@ -7,6 +7,7 @@ import { type KeyIndex, type KeySpan, NO_SLOT, type Slot } from '../key-index.ts
 import { keyOrSpan } from '../range/key-or-span.ts';
 import type { StoreCounters } from '../store-counters.ts';
 import type { StoredValues } from '../stored-values.ts';
+import type { PreviousValues } from './previous-values.ts';
 import type { TxnSlice } from './txn-slice.ts';
 
 /** Keys that a range compare looks up at a time. It stops at the first key that fails. */
@@ -16,8 +17,15 @@ export class CompareEvaluator {
   readonly #index: KeyIndex;
   readonly #values: StoredValues;
   readonly #counters: StoreCounters;
+  readonly #previous: PreviousValues;
 
-  constructor(index: KeyIndex, values: StoredValues, counters: StoreCounters) {
+  constructor(
+    index: KeyIndex,
+    values: StoredValues,
+    previous: PreviousValues,
+    counters: StoreCounters,
+  ) {
+    this.#previous = previous;
     this.#index = index;
     this.#values = values;
     this.#counters = counters;
@@ -29,6 +37,8 @@ export class CompareEvaluator {
       if (slice.isFull) yield* slice.pause();
       slice.add(1);
       const range = keyOrSpan(compare.key, compare.rangeEnd);
+      const loading = range.kind === 'key' ? this.loadingFor(compare) : undefined;
+      if (loading !== undefined) yield* slice.run(loading);
       const holds =
         range.kind === 'span'
           ? yield* this.#holdsInSpan(compare, range.span, slice)
@@ -38,7 +48,12 @@ export class CompareEvaluator {
     return true;
   }
 
-  /** For a compare of a single key. Blocks if it needs a value that is not in memory. */
+  /** The steps that must precede {@link holdsForKey}, if it needs a value that is not in memory. */
+  loadingFor(compare: Compare): Steps | undefined {
+    return readsRow(compare) ? this.#previous.forKey(compare.key, true) : undefined;
+  }
+
+  /** For a compare of a single key. */
   holdsForKey(compare: Compare): boolean {
     this.#counters.ranges++;
     const slot = this.#index.find(compare.key);
@@ -56,6 +71,8 @@ export class CompareEvaluator {
     for (;;) {
       for (let at = 0; at < slots.length; ) {
         if (slice.isFull) yield* slice.pause();
+        const loading = readsRows ? this.#previous.forSlots(slots, at, true) : undefined;
+        if (loading !== undefined) yield* slice.run(loading);
         // If rows are read, any one may fill the slice. Otherwise keys are counted in bulk.
         const slot = slots[at] as Slot;
         const count = readsRows ? 1 : Math.min(slice.keysLeft, slots.length - at);

@@ -22,6 +22,8 @@ export const NEEDED_VALUES_MAX = 4096;
 export class NeededValues {
   /** Live slots, in the order in which apply will read them. */
   readonly slots: Set<Slot> = new Set();
+  /** Whether a client waits for the next request's response. If not, nothing is read for it. */
+  isAwaited = true;
   readonly #ports: Pick<StorePorts, 'index' | 'sink'>;
 
   constructor(ports: Pick<StorePorts, 'index' | 'sink'>) {
@@ -29,12 +31,14 @@ export class NeededValues {
   }
 
   put({ key, prevKv, ignoreValue, ignoreLease }: PutRequest): void {
-    if (prevKv || ignoreValue || ignoreLease || this.#isWatched(key)) this.#addKey(key);
+    if ((prevKv && this.isAwaited) || ignoreValue || ignoreLease || this.#isWatched(key))
+      this.#addKey(key);
   }
 
   deleteRange({ key, rangeEnd, prevKv }: DeleteRangeRequest): void {
     for (const slot of this.#liveSlots(key, rangeEnd)) {
-      if (prevKv || this.#isWatched(this.#ports.index.key(slot))) this.slots.add(slot);
+      if ((prevKv && this.isAwaited) || this.#isWatched(this.#ports.index.key(slot)))
+        this.slots.add(slot);
     }
   }
 
@@ -62,7 +66,13 @@ export class NeededValues {
     if (requestPut !== undefined) this.put(requestPut);
     else if (requestDeleteRange !== undefined) this.deleteRange(requestDeleteRange);
     else if (requestTxn !== undefined) this.txn(requestTxn);
-    else if (range !== undefined && range.revision <= 0 && !range.countOnly && !range.keysOnly) {
+    else if (
+      this.isAwaited &&
+      range !== undefined &&
+      range.revision <= 0 &&
+      !range.countOnly &&
+      !range.keysOnly
+    ) {
       this.#addRange(range.key, range.rangeEnd, range.limit > 0 ? range.limit + 1 : Infinity);
     }
   }

@@ -55,10 +55,11 @@ export class ReadTxns {
     this.#part = { rowsMax: sliceKeysMax, bytesMax: SLICE_BYTES_MAX };
   }
 
-  /** A compare of a single key blocks if it needs a value that is not in memory. */
   serve(request: TxnRequest, caller: Caller | undefined): Response | Promise<Response> {
-    if (comparesRange(request)) return this.#serveInSlices(request, caller);
     const { compares, counters, revisions } = this.#parts;
+    const needsDisk = (compare: Compare): boolean => compares.loadingFor(compare) !== undefined;
+    if (comparesRange(request) || request.compare.some(needsDisk))
+      return this.#serveInSlices(request, caller);
     counters.begin();
     const succeeded = request.compare.every((compare) => compares.holdsForKey(compare));
     const decided = { succeeded, ops: succeeded ? request.success : request.failure, nested: [] };

@@ -22,7 +22,7 @@ import {
   TxnResponse,
 } from '../../pb/index.ts';
 import type { OrMvccError } from '../errors.ts';
-import { NO_SLOT } from '../key-index.ts';
+import { NO_SLOT, type Slot } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
 import { SHORT_RESPONSE_BYTES } from '../range/row-pages.ts';
 import { PrevKvResponse, PrevKvsResponse } from './long-responses.ts';
@@ -78,13 +78,11 @@ export class SlicedTxn {
     const sorted = yield* slice.run(sortInSlices(all, { of: (key) => key, compare: compareBytes }));
     counters.deletes += sorted.length;
     let deleted = 0;
-    for (const key of sorted) {
-      if (slice.isFull) yield* slice.pause();
-      const slot = index.find(key);
-      if (slot === NO_SLOT || !index.isLive(slot)) continue;
-      this.#txn.delete(slot);
-      slice.add(1);
-      deleted++;
+    for (let at = 0; at < sorted.length; at += slice.keysMax) {
+      const slots = sorted.slice(at, at + slice.keysMax).map((key) => index.find(key));
+      const live = [...new Set(slots)].filter((slot) => slot !== NO_SLOT && index.isLive(slot));
+      yield* this.#deleteSlots(live);
+      deleted += live.length;
     }
     this.#commit();
     return deleted;
@@ -117,6 +115,8 @@ export class SlicedTxn {
       else if (requestRange !== undefined) {
         if (this.#txn.isAwaited) response.responseRange = yield* this.#range(requestRange);
       } else if (requestPut !== undefined) {
+        const loading = this.#parts.previous.forPut(requestPut, this.#txn.isAwaited);
+        if (loading !== undefined) yield* this.#slice.run(loading);
         response.responsePut = this.#put(requestPut);
       } else if (requestDeleteRange !== undefined) {
         response.responseDeleteRange = yield* this.#deleteRange(requestDeleteRange);
@@ -143,7 +143,9 @@ export class SlicedTxn {
     return new PrevKvResponse(header, prevKv, this.#spoolOfResponse());
   }
 
-  #deleteKey(request: DeleteRangeRequest): DeleteRangeResponse {
+  *#deleteKey(request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
+    const loading = this.#parts.previous.forKey(request.key, request.prevKv && this.#txn.isAwaited);
+    if (loading !== undefined) yield* this.#slice.run(loading);
     const response = this.#executor.deleteKey(request, this.#txn);
     const [prevKv] = response.prevKvs;
     if (prevKv === undefined || prevKv.length <= SHORT_RESPONSE_BYTES) return response;
@@ -153,6 +155,19 @@ export class SlicedTxn {
     return long;
   }
 
+  /** Deletes the keys of live slots. `following` more will be added to `prevKvs` after them. */
+  *#deleteSlots(slots: readonly Slot[], prevKvs?: PrevKvsResponse, following = 0): Steps {
+    const [txn, slice] = [this.#txn, this.#slice];
+    for (const [at, slot] of slots.entries()) {
+      if (slice.isFull) yield* slice.pause();
+      const loading = this.#parts.previous.forSlots(slots, at, prevKvs !== undefined);
+      if (loading !== undefined) yield* slice.run(loading);
+      prevKvs?.add(txn.value(slot), following + slots.length - at - 1);
+      txn.delete(slot);
+      slice.add(1);
+    }
+  }
+
   #spoolOfResponse(): Spool | undefined {
     return (this.#spool ??= this.#parts.ranges.spoolFor(WAITING_CLIENT, true));
   }
@@ -160,7 +175,7 @@ export class SlicedTxn {
   *#deleteRange(request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
     const [txn, slice] = [this.#txn, this.#slice];
     const range = keyOrSpan(request.key, request.rangeEnd);
-    if (range.kind === 'key') return this.#deleteKey(request);
+    if (range.kind === 'key') return yield* this.#deleteKey(request);
     this.#executor.countDelete(request);
     const { index } = this.#parts;
     const deleted = index.countLive(range.span);
@@ -168,13 +183,9 @@ export class SlicedTxn {
       request.prevKv && txn.isAwaited ? new PrevKvsResponse(this.#spoolOfResponse()) : undefined;
     for (let left = deleted; left > 0; ) {
       // Deleted keys are no longer live, so each search may begin at the start of the span.
-      for (const slot of index.liveSlots(range.span, slice.keysMax)) {
-        if (slice.isFull) yield* slice.pause();
-        left--;
-        withPrevKvs?.add(txn.value(slot), left);
-        txn.delete(slot);
-        slice.add(1);
-      }
+      const slots = index.liveSlots(range.span, slice.keysMax);
+      left -= slots.length;
+      yield* this.#deleteSlots(slots, withPrevKvs, left);
     }
     const response = withPrevKvs ?? DeleteRangeResponse.create({ deleted });
     response.header = ResponseHeader.create({ revision: txn.revision });

@@ -20,6 +20,7 @@ import type { RangeReader } from '../range/range-reader.ts';
 import { checkReadable, type RevisionState } from '../revision-state.ts';
 import type { StoreCounters } from '../store-counters.ts';
 import type { CompareEvaluator } from './compare-evaluator.ts';
+import type { PreviousValues } from './previous-values.ts';
 import type { WriteTxn } from './write-txn.ts';
 
 /** A txn whose compares are evaluated: the branch to run, and the same for each nested txn. */
@@ -34,6 +35,7 @@ export interface ExecutorParts {
   readonly index: KeyIndex;
   readonly leases: LeaseAttacher;
   readonly compares: CompareEvaluator;
+  readonly previous: PreviousValues;
   readonly ranges: RangeReader;
   readonly revisions: RevisionState;
   readonly counters: StoreCounters;

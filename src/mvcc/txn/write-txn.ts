@@ -126,7 +126,7 @@ export class WriteTxn {
     const at = this.#ports.index.at(slot, this.#main - 1);
     if (at === undefined) return undefined;
     const inMemory = this.#values.inMemory(slot, at, this.#ports.buffer);
-    return inMemory === undefined ? this.#values.fromDisk(at) : briefBytes.copy(inMemory);
+    return inMemory === undefined ? this.#values.fromDisk(slot, at) : briefBytes.copy(inMemory);
   }
 
   /** Owned copy of the newest value of a live slot. */

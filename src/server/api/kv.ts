@@ -2,6 +2,7 @@
 
 import type { AuthError, Identity } from '../../auth/index.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { lengthOf } from '../../base/chunks.ts';
 import type { SpoolableMessage } from '../../base/spool.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
@@ -39,14 +40,16 @@ import type { Outcome } from '../apply/requests.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { reply, responder, type ServiceEntry, unary } from './decoded-request.ts';
+import type { Redirector } from './redirect/redirector.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 export function kvService(
   options: { maxTxnOps: number },
   member: MemberView,
   callers: Callers,
+  redirector: Redirector,
 ): ServiceEntry[] {
-  const kv = new KvService(options.maxTxnOps, member, callers);
+  const kv = new KvService(options.maxTxnOps, member, callers, redirector);
   return [
     unary('/etcdserverpb.KV/Range', RangeRequest, (call, request) => kv.range(call, request)),
     unary('/etcdserverpb.KV/Put', PutRequest, (call, request) => kv.put(call, request)),
@@ -71,8 +74,10 @@ class KvService {
   readonly #maxTxnOps: number;
   readonly #member: MemberView;
   readonly #callers: Callers;
+  readonly #redirector: Redirector;
 
-  constructor(maxTxnOps: number, member: MemberView, callers: Callers) {
+  constructor(maxTxnOps: number, member: MemberView, callers: Callers, redirector: Redirector) {
+    this.#redirector = redirector;
     this.#maxTxnOps = maxTxnOps;
     this.#member = member;
     this.#callers = callers;
@@ -86,6 +91,7 @@ class KvService {
       if (this.#rejectIfDenied(call, operation, identity)) return;
       if (isPlainGet(request) && this.#getFromCache(call, request.key)) return;
       this.#respond(call, measuredRange(request, this.#member, call), {
+        key: request.key,
         rejectIfDenied: () => this.#rejectIfDenied(call, operation, identity),
         encode: (response) => response.encode(),
       });
@@ -121,6 +127,7 @@ class KvService {
         const rejectIfDenied = (): boolean => this.#rejectIfDenied(call, operation, identity);
         if (rejectIfDenied()) return;
         this.#respond(call, this.#member.store.readTxn(request, call), {
+          key: request.success[0]?.requestRange?.key,
           rejectIfDenied,
           encode: (response) => encodeResponse(TxnResponse, response),
         });
@@ -203,9 +210,14 @@ class KvService {
   #respond<Response extends WithHeader>(
     call: UnaryCall,
     result: ReadResult<Response>,
-    hooks: { rejectIfDenied: () => boolean; encode: (response: Response) => SpoolableMessage },
+    hooks: {
+      key: Uint8Array | undefined;
+      rejectIfDenied: () => boolean;
+      encode: (response: Response) => SpoolableMessage;
+    },
   ): void {
     if (result instanceof Promise) {
+      this.#redirector.trackRead(call, hooks.key ?? EMPTY_BYTES, result);
       result
         .then((found) => {
           // Permissions may have changed while the disk was read.

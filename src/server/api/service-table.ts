@@ -62,7 +62,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
   };
   const table = withAdmission(
     new Map([
-      ...kvService(options, member, callers),
+      ...kvService(options, member, callers, redirector),
       rangeStreamMethod(options, member, callers),
       ...leaseService(member, callers),
       ...clusterService(member),

@@ -14,6 +14,7 @@ import {
   LeaseGrantResponse,
   type LeaseRevokeRequest,
   LeaseRevokeResponse,
+  type PutRequest,
   ResponseHeader,
 } from '../../pb/index.ts';
 import type { Alarms } from '../cluster/alarms.ts';
@@ -37,7 +38,7 @@ export interface EntryContext {
 
 /**
  * Applies one request. An invalid request yields an error outcome, never an exception. For a
- * request that may cover many keys, returns a generator that has not started yet.
+ * request that may cover many keys, or needs the disk, returns a generator that has not started yet.
  */
 export function applyRequest(
   logged: LoggedRequest,
@@ -50,7 +51,7 @@ export function applyRequest(
   const { store } = state;
   switch (logged.kind) {
     case 'put':
-      return outcomeOf(store.put(logged.request, isAwaited));
+      return applyPut(logged.request, state, isAwaited);
     case 'txn':
       return slicedOutcome(store.txn(logged.request, isAwaited));
     case 'deleteRange':
@@ -74,6 +75,21 @@ export function applyRequest(
     default:
       return applyAuth(logged, state, index);
   }
+}
+
+function applyPut(
+  request: PutRequest,
+  { store }: ReplicatedState,
+  isAwaited: boolean,
+): Outcome | Steps<Outcome> {
+  const loading = store.previous.forPut(request, isAwaited);
+  if (loading === undefined) return outcomeOf(store.put(request, isAwaited));
+  return outcomeAfter(loading, () => store.put(request, isAwaited));
+}
+
+function* outcomeAfter(steps: Steps, apply: () => StoreResult): Steps<Outcome> {
+  yield* steps;
+  return outcomeOf(apply());
 }
 
 /** Requests that are rejected while a CORRUPT alarm is active. */

@@ -6,8 +6,14 @@ import { decodeEntry } from './entry-data.ts';
 import { UnsupportedEntryError } from './entry-errors.ts';
 import type { LoggedRequest } from './requests.ts';
 
-export function predictReads(entry: Entry, lessor: Lessor, needed: NeededValues): void {
+export function predictReads(
+  entry: Entry,
+  lessor: Lessor,
+  needed: NeededValues,
+  isAwaited: (request: LoggedRequest) => boolean,
+): void {
   const logged = loggedRequestOf(entry);
+  needed.isAwaited = logged !== undefined && isAwaited(logged);
   if (logged?.kind === 'put') needed.put(logged.request);
   else if (logged?.kind === 'txn') needed.txn(logged.request);
   else if (logged?.kind === 'deleteRange') needed.deleteRange(logged.request);

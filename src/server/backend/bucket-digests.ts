@@ -3,7 +3,6 @@
  * digest of each bucket, and a scan of a whole bucket must arrive at that digest. This also detects
  * corruption that LevelDB has merged into a new table with valid checksums (docs/decisions/0009).
  */
-import type { Level } from 'level';
 import {
   copyBytes,
   equalBytes,
@@ -16,10 +15,8 @@ import {
 } from '../../base/bytes.ts';
 import { BackendError, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
 import { BATCH_NUMBER_KEY } from '../../mvcc/index.ts';
+import type { Db, LevelViews, Snapshot } from './level-views.ts';
 import { RowSeal, sealOf, unsealed } from './row-seal.ts';
-
-type Db = Level<Uint8Array, Uint8Array>;
-type Snapshot = ReturnType<Db['snapshot']>;
 
 /** The key of the row with all digests. It is in no bucket, so earlier releases never read it. */
 const DIGESTS_KEY = Uint8Array.of(0x00, 0x01);
@@ -79,6 +76,7 @@ export class BatchChanges {
 
 export class BucketDigests {
   readonly #db: Db;
+  readonly #views: LevelViews;
   readonly #seal = new RowSeal();
   /** As of the last commit. Not loaded in a thread that only reads. */
   #current = new Map<number, Digest>();
@@ -87,8 +85,9 @@ export class BucketDigests {
   /** Settles when the last commit has completed. */
   #lastCommit: Promise<unknown> = Promise.resolve();
 
-  constructor(db: Db) {
-    this.#db = db;
+  constructor(views: LevelViews) {
+    this.#db = views.db;
+    this.#views = views;
   }
 
   /** Reads the digests of a store that was just opened, or computes them if it has none. */
@@ -104,6 +103,7 @@ export class BucketDigests {
     this.#unchecked.clear();
     const committed = this.#lastCommit.then(async () => {
       const changes = [...byKey.values()];
+      await this.#views.unlocked();
       const previous = await this.#db.getMany(changes.map(({ key }) => key));
       // A copy: a batch that fails must not change the digests.
       const digests = decodeDigests(this.#encode(this.#current));
@@ -113,6 +113,7 @@ export class BucketDigests {
         if (seal !== undefined) digest.count(1, seal);
         digest.mark = Math.max(digest.mark, mark);
       }
+      this.#views.pinAll();
       await batch.put(DIGESTS_KEY, this.#encode(digests)).write({ sync });
       this.#current = digests;
     });

@@ -35,14 +35,8 @@ import {
 } from './level-errors.ts';
 import { type RowVisitor, visitTableRows } from './level-files/table-rows.ts';
 import { verifyLevelFiles } from './level-files/verify-files.ts';
+import { type Db, LevelView, LevelViews } from './level-views.ts';
 import { RowSeal, unsealed } from './row-seal.ts';
-
-/** A LevelDB store. The types of `level` leave out `compactRange`, which it has on Node only. */
-interface Db extends Level<Uint8Array, Uint8Array> {
-  compactRange(start: Uint8Array, end: Uint8Array): Promise<void>;
-}
-
-type Snapshot = ReturnType<Db['snapshot']>;
 
 interface RowIterator {
   nextv(size: number): Promise<[Uint8Array, Uint8Array][]>;
@@ -94,13 +88,17 @@ export class LevelBackend implements Backend, SharedStore {
   readonly #readers = new Set<StoreReader>();
   readonly #seal = new RowSeal();
   readonly #digests: BucketDigests;
+  readonly #views: LevelViews;
+  /** Whether another thread writes, which would not pin this thread's views first. */
+  #isShared = false;
   /** The last result of {@link sizeBytes}. */
   #sizeBytes = 0;
 
   private constructor(db: Db, directory: string, options: LevelBackendOptions) {
     this.#db = db;
     this.#directory = directory;
-    this.#digests = new BucketDigests(db);
+    this.#views = new LevelViews(db);
+    this.#digests = new BucketDigests(this.#views);
     this.#sync = options.unsafeNoFsync !== true;
     this.#meters = options.meters ?? new BackendMeters();
   }
@@ -130,7 +128,8 @@ export class LevelBackend implements Backend, SharedStore {
       if (mode === 'create') await writeSentinelTable(db);
       checkFormat(db);
       const backend = new LevelBackend(db, directory, options);
-      if (mode === 'shared') return backend;
+      backend.#isShared = mode === 'shared';
+      if (backend.#isShared) return backend;
       await backend.#digests.load();
       await backend.#verifyBuckets(LOADED_BUCKETS);
       return backend;
@@ -159,8 +158,9 @@ export class LevelBackend implements Backend, SharedStore {
     view?: BackendView,
   ): Promise<(Uint8Array | undefined)[]> {
     const rowKeys = keys.map((key) => rowKey(bucket, key));
-    const options = snapshotOption(view);
     return translateErrorsAsync('read', async () => {
+      await this.#views.unlocked();
+      const options = view === undefined ? {} : { snapshot: levelView(view).pin() };
       const values = await this.#db.getMany(rowKeys, options);
       return values.map((value, at) =>
         value === undefined ? undefined : unsealed(rowKeys[at] as Uint8Array, value),
@@ -180,7 +180,16 @@ export class LevelBackend implements Backend, SharedStore {
   }
 
   view(): BackendView {
-    return translateErrors('read', () => new LevelView(this.#db.snapshot(), this.#meters));
+    const view = this.#openView(() => this.#meters.openViews--);
+    this.#meters.openViews++;
+    return view;
+  }
+
+  #openView(onClose?: () => void): LevelView {
+    this.#assertOpen();
+    const view = new LevelView(this.#views, onClose);
+    if (this.#isShared) view.pin();
+    return view;
   }
 
   scan(options: ScanOptions): BackendCursor {
@@ -191,16 +200,15 @@ export class LevelBackend implements Backend, SharedStore {
       reverse,
       highWaterMarkBytes: CURSOR_BYTES_MAX,
     };
-    return translateErrors('read', () => {
-      const pinned = snapshotOption(view);
-      if (from !== undefined || to !== undefined) {
-        return new LevelCursor(this.#db.iterator({ ...range, ...pinned }));
-      }
-      const snapshot = pinned.snapshot ?? this.#db.snapshot();
-      return new LevelCursor(this.#db.iterator({ ...range, snapshot }), {
-        check: (found) => this.#digests.check(bucket, found, snapshot),
-        close: async () => (view === undefined ? snapshot.close() : undefined),
-      });
+    this.#assertOpen();
+    const pinned = view === undefined ? this.#openView() : levelView(view);
+    const isWhole = from === undefined && to === undefined;
+    return new LevelCursor({
+      open: async () => this.#db.iterator({ ...range, snapshot: await pinned.snapshot() }),
+      check: async (found) =>
+        isWhole ? this.#digests.check(bucket, found, pinned.pin()) : undefined,
+      unlocked: () => this.#views.unlocked(),
+      close: async () => (view === undefined ? pinned.close() : undefined),
     });
   }
 
@@ -235,11 +243,6 @@ export class LevelBackend implements Backend, SharedStore {
     const start = from === undefined ? FIRST_KEY : boundKey(from);
     const end = to === undefined ? LAST_KEY : boundKey(to);
     return translateErrorsAsync('compact', () => this.#db.compactRange(start, end));
-  }
-
-  /** Always false: reads are not timed. */
-  get isCold(): boolean {
-    return false;
   }
 
   /** Always true: `PackedBackend` checks the disk space, for LevelDB as well as the row files. */
@@ -335,24 +338,6 @@ function checkFormat(db: Db): void {
   throw new BackendError('BACKEND_CORRUPT', message);
 }
 
-class LevelView implements BackendView {
-  readonly snapshot: Snapshot;
-  readonly #meters: BackendMeters;
-  #isOpen = true;
-
-  constructor(snapshot: Snapshot, meters: BackendMeters) {
-    this.snapshot = snapshot;
-    this.#meters = meters;
-    meters.openViews++;
-  }
-
-  close(): Promise<void> {
-    if (this.#isOpen) this.#meters.openViews--;
-    this.#isOpen = false;
-    return translateErrorsAsync('close', () => this.snapshot.close());
-  }
-}
-
 interface BatchPorts {
   readonly sync: boolean;
   readonly seal: RowSeal;
@@ -422,27 +407,32 @@ class LevelBatch implements BackendBatch {
   }
 }
 
-/** Hooks for a scan of a whole bucket: verify its digest, and release its LevelDB snapshot. */
-interface WholeScan {
+interface LevelScan {
+  open(): Promise<RowIterator>;
+  /** Verifies the digest, if the scan covers a whole bucket. */
   check(found: Digest): Promise<void>;
+  unlocked(): Promise<void>;
+  /** Releases the view, if it is the scan's own. */
   close(): Promise<void>;
 }
 
 class LevelCursor implements BackendCursor {
-  readonly #iterator: RowIterator;
-  readonly #whole: WholeScan | undefined;
+  readonly #scan: LevelScan;
   readonly #found = new Digest();
+  readonly #iterator: Promise<RowIterator>;
 
-  constructor(iterator: RowIterator, whole?: WholeScan) {
-    this.#whole = whole;
-    this.#iterator = iterator;
+  constructor(scan: LevelScan) {
+    this.#scan = scan;
+    this.#iterator = scan.open();
+    // `next` reports the error.
+    this.#iterator.catch(() => undefined);
   }
 
   next(rowsMax: number): Promise<BackendRow[]> {
     return translateErrorsAsync('read', async () => {
-      const entries = await this.#iterator.nextv(rowsMax);
+      const entries = await (await this.#iterator).nextv(rowsMax);
       for (const [key, value] of entries) this.#found.add(key, value);
-      if (entries.length === 0) await this.#whole?.check(this.#found);
+      if (entries.length === 0) await this.#scan.check(this.#found);
       return entries.map(([key, value]) => ({
         key: keyOf(key),
         value: unsealed(key, value),
@@ -452,8 +442,10 @@ class LevelCursor implements BackendCursor {
 
   close(): Promise<void> {
     return translateErrorsAsync('close', async () => {
-      await this.#iterator.close();
-      await this.#whole?.close();
+      const iterator = await this.#iterator.catch(() => undefined);
+      await this.#scan.unlocked();
+      await iterator?.close();
+      await this.#scan.close();
     });
   }
 }
@@ -474,8 +466,7 @@ function keyOf(row: Uint8Array): Uint8Array {
   return new Uint8Array(row.buffer, row.byteOffset + 1, row.length - 1);
 }
 
-function snapshotOption(view: BackendView | undefined): { snapshot?: Snapshot } {
-  if (view === undefined) return {};
+function levelView(view: BackendView): LevelView {
   assert(view instanceof LevelView, 'a view belongs to the backend that made it');
-  return { snapshot: view.snapshot };
+  return view;
 }

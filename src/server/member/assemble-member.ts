@@ -202,10 +202,12 @@ function logParts(
       WAL: raft.walPosition,
       apply: state.machine.applyPosition,
       backend: state.machine.backendPosition,
+      read: state.machine.state.backend.readPosition,
       backlog: raft.appliedIndex < raft.lastIndex ? raft.appliedIndex : undefined,
     }),
     ping: () => raft.ping(),
     hasCalls: () => writes.pending > 0 || raft.hasReads,
+    isFetching: () => state.machine.state.store.isFetching,
     isNearLimit: () => raft.isNearAheadLimit || state.machine.isNearLimit,
   });
   const transport = ports.connect(

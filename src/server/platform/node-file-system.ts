@@ -6,6 +6,7 @@ import { getSystemErrorMap, promisify } from 'node:util';
 import {
   type BackgroundFile,
   type BackgroundFiles,
+  type BatchedRead,
   FileError,
   type FileErrorCode,
   type FileHandle,
@@ -16,6 +17,7 @@ import {
 import { BlockFreeing } from './block-freeing.ts';
 import { tryFallocate } from './fallocate.ts';
 import { CAN_SYNC_DIRECTORIES } from './file-rules.ts';
+import { ReaderThread } from './reader-thread/reader-thread.ts';
 
 export const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
@@ -38,6 +40,9 @@ const ZEROS = new Uint8Array(1024 * 1024);
 
 /** The number of buffers per `writev`. The system's limit (IOV_MAX) is 1,024. */
 const PARTS_PER_WRITE = 1000;
+
+/** One for the process, also if it has several members. */
+const READER = new ReaderThread();
 
 const openAsync = promisify(fs.open);
 const closeAsync = promisify(fs.close);
@@ -303,6 +308,10 @@ class NodeBackgroundFile implements BackgroundFile {
     } catch (cause) {
       throw asFileError('read', this.#handle.path, cause);
     }
+  }
+
+  readBatched(read: BatchedRead): void {
+    READER.add({ file: this, descriptor: this.#descriptor, read });
   }
 
   readSync(target: Uint8Array, position: number): number {

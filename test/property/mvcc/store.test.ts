@@ -205,14 +205,18 @@ class Run {
   }
 
   async do(step: Command): Promise<void> {
-    if ('put' in step) this.#compare(this.#harness.apply(step), this.#model.put(step.put));
+    if ('put' in step)
+      this.#compare(await this.#harness.applyFetching(step), this.#model.put(step.put));
     else if ('deleteRange' in step) {
-      this.#compare(this.#harness.apply(step), this.#model.deleteRange(step.deleteRange));
+      this.#compare(
+        await this.#harness.applyFetching(step),
+        this.#model.deleteRange(step.deleteRange),
+      );
     } else if ('txn' in step) {
       const request = this.#resolved(step.txn);
-      this.#compare(this.#harness.apply({ txn: request }), this.#model.txn(request));
+      this.#compare(await this.#harness.applyFetching({ txn: request }), this.#model.txn(request));
     } else if ('revoke' in step) {
-      const outcome = this.#harness.apply({ deleteKeys: step.revoke });
+      const outcome = await this.#harness.applyFetching({ deleteKeys: step.revoke });
       assert.equal(outcome, this.#model.deleteKeys(step.revoke));
     } else if ('compactBack' in step) this.#compact(step.compactBack);
     else if ('range' in step) {

@@ -154,9 +154,9 @@ export class Faults {
     },
     'slow-disk': () => {
       const machines = this.#random.below(3) === 0 ? this.#cluster.inUse : this.#upMachines();
-      for (const machine of machines) machine.slowDisk(10 + this.#random.below(200));
+      for (const machine of machines) slowDown(machine, 10 + this.#random.below(200));
       this.#later(() => {
-        for (const machine of machines) machine.slowDisk(0);
+        for (const machine of machines) slowDown(machine, 0);
       });
     },
     'hanging-disk': () => {
@@ -167,7 +167,11 @@ export class Faults {
     'hanging-backend': () => {
       const machine = this.#upMachine();
       machine?.hangBackend(true);
-      this.#later(() => machine?.hangBackend(false));
+      machine?.slowReads(Infinity);
+      this.#later(() => {
+        machine?.hangBackend(false);
+        machine?.slowReads(0);
+      });
     },
     stop: () => {
       const machine = this.#upMachine();
@@ -361,4 +365,9 @@ function pairsOf(senders: readonly Host[], receivers: readonly Host[]): (readonl
   return senders.flatMap((from) =>
     receivers.filter((to) => to !== from).map((to) => [from, to] as const),
   );
+}
+
+function slowDown(machine: SimMachine, ms: number): void {
+  machine.slowDisk(ms);
+  machine.slowReads(ms);
 }

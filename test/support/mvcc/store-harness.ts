@@ -2,7 +2,7 @@
 
 import { assert } from '../../../src/base/assert.ts';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
-import { runSteps } from '../../../src/base/steps.ts';
+import { runSteps, type Steps } from '../../../src/base/steps.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import type { OrMvccError } from '../../../src/mvcc/errors.ts';
 import { KeyIndex } from '../../../src/mvcc/key-index.ts';
@@ -254,9 +254,22 @@ export class StoreHarness {
     return this.#applyToStore(entry);
   }
 
+  /** Applies an entry as a member does, and checks that it does not block (MVCC-I12). */
+  async applyFetching(entry: Entry): Promise<EntryOutcome> {
+    const { store, buffer, backend } = this.now;
+    const { blockingReads } = backend;
+    this.log.push(entry);
+    const steps = stepsOf(store, entry);
+    let step = steps.next();
+    for (; step.done !== true; step = steps.next()) await store.fetchWanted();
+    buffer.setApplied(buffer.appliedIndex + 1, 1);
+    assert(backend.blockingReads === blockingReads, 'no read blocks');
+    return step.value;
+  }
+
   #applyToStore(entry: Entry): EntryOutcome {
     const { store, buffer } = this.now;
-    const outcome = run(store, entry);
+    const outcome = runSteps(stepsOf(store, entry));
     buffer.setApplied(buffer.appliedIndex + 1, 1);
     return outcome;
   }
@@ -301,12 +314,13 @@ export class StoreHarness {
   }
 }
 
-function run(store: Store, entry: Entry): EntryOutcome {
-  if ('put' in entry) return store.put(entry.put);
-  if ('deleteRange' in entry) return runSteps(store.deleteRange(entry.deleteRange));
-  if ('txn' in entry) {
-    return runSteps(store.txn(entry.txn));
+function* stepsOf(store: Store, entry: Entry): Steps<EntryOutcome> {
+  if ('put' in entry) {
+    yield* store.previous.forPut(entry.put, true) ?? [];
+    return store.put(entry.put);
   }
+  if ('deleteRange' in entry) return yield* store.deleteRange(entry.deleteRange);
+  if ('txn' in entry) return yield* store.txn(entry.txn);
   if ('compact' in entry) return store.compact(entry.compact);
-  return runSteps(store.deleteKeys(entry.deleteKeys));
+  return yield* store.deleteKeys(entry.deleteKeys);
 }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { NEEDED_VALUES_MAX, type NeededValues } from '../../../src/mvcc/txn/needed-values.ts';
 import { SHORT_BYTES_MAX } from '../../../src/mvcc/value-cache.ts';
-import { CompareTarget } from '../../../src/pb/index.ts';
+import { CompareTarget, type TxnResponse } from '../../../src/pb/index.ts';
 import {
   b,
   compareOf,
@@ -103,6 +103,24 @@ describe('MVCC-I12 prefetch', () => {
     assert.deepEqual([blocking.callCount(), store.currentRevision], [0, 204]);
     harness.put(key(140), 'not announced');
     assert.equal(blocking.callCount(), 1);
+  });
+
+  it('nothing is announced, and the values exceed the cache -> no write or read txn blocks', async (t) => {
+    const { harness, store, blocking } = await restarted(t, 1500);
+    const isLong = (from: number, rangeEnd = '') =>
+      compareOf(key(from), { target: CompareTarget.VALUE, value: b(LONG), rangeEnd: b(rangeEnd) });
+    const hasSucceeded = (outcome: unknown) => (outcome as TxnResponse).succeeded;
+    assert.ok(hasSucceeded(await store.readTxn(txnOf([], [], [isLong(100)]))));
+    const ops = [putOp(key(102), 'v', { prevKv: true }), rangeOp('k', 'l')];
+    const txn = txnOf(ops, [], [isLong(101), isLong(200, 'l')]);
+    assert.ok(hasSucceeded(await harness.applyFetching({ txn })));
+    await harness.applyFetching({ put: putOf(key(103)) });
+    await harness.applyFetching({ deleteRange: deleteOf(key(104)) });
+    await harness.applyFetching({ deleteKeys: [b(key(105)), b(key(106))] });
+    const { mock: fetches } = t.mock.method(harness.now.backend, 'getMany');
+    await harness.applyFetching({ deleteRange: deleteOf('k', 'l') });
+    assert.deepEqual([blocking.callCount(), store.keyCount], [0, 0]);
+    assert.ok(fetches.callCount() <= 8, `3 MB took ${fetches.callCount()} reads`);
   });
 
   it('the previous value is not needed -> nothing is read', async (t) => {

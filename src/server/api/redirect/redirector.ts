@@ -28,6 +28,8 @@ export class Redirector {
   readonly #movedHosts = new Set<string>();
   /** The streams that came back until they were stranded, during this redirection. */
   #returned = new WeakSet<Call>();
+  /** The reads that the store is serving. */
+  readonly #reads = new Set<Call>();
   #sinceMs: number | undefined;
 
   constructor(member: Member, calls: OpenCalls) {
@@ -84,6 +86,37 @@ export class Redirector {
     );
   }
 
+  /** Lets a read be redirected until `result` settles, in case it waits for a disk that hangs. */
+  trackRead(call: Call, key: Uint8Array, result: Promise<unknown>): void {
+    if (call.redirect !== 'call') return;
+    const { peer, timeoutMs } = call;
+    if (this.#areReadsHung) {
+      // Admission has let it pass as a serializable read, so its returns are counted here.
+      const attempt = { peer, timeoutMs, content: `${crc32c(key)}`, isStream: false };
+      if (!this.#returning.add(attempt, this.#member.clock.monotonicMs())) this.#abortRead(call);
+      return;
+    }
+    const forget = (): boolean => this.#reads.delete(call);
+    this.#reads.add(call);
+    result.then(forget, forget);
+  }
+
+  /** A disk that only stutters must not restart a long list again and again. */
+  get #areReadsHung(): boolean {
+    const { health, redirection } = this.#member;
+    return (
+      redirection.cause !== undefined &&
+      health.disk.readWaitMs >= redirection.options.electionTimeoutMs
+    );
+  }
+
+  #abortRead(call: Call): void {
+    this.#reads.delete(call);
+    if (call.cancelled) return;
+    this.#member.redirection.redirectedCalls++;
+    call.abort(failureOf('SERVER_REDIRECTED'));
+  }
+
   /** Lease calls need no disk, so only a member that is cut off or has diverged cannot serve them. */
   #applies({ redirect }: Pick<Call, 'redirect'>): boolean {
     const { redirection, divergence } = this.#member;
@@ -111,6 +144,7 @@ export class Redirector {
     writes.rejectUnsent(leaves, error);
     raft.rejectReads(leaves, error);
     const nowMs = clock.monotonicMs();
+    if (this.#areReadsHung) for (const call of this.#reads) this.#abortRead(call);
     const elapsedMs = nowMs - (this.#sinceMs ??= nowMs);
     // One stream of each kind for each connection and tick, so that few are ended before it is found stranded.
     const ended = new Set<string>();

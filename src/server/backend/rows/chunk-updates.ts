@@ -8,7 +8,6 @@ import { rowBytes, rowsOf } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { CHUNK_BYTES, ChunkBuilder, type Page, type PagePool } from './chunk-builder.ts';
 import type { ChunkDirectory, PlacedChunk } from './chunk-directory.ts';
-import { nextTurn } from './machine.ts';
 import { changedRows, type RowChange } from './row-changes.ts';
 import type { RowFiles } from './row-files.ts';
 
@@ -186,20 +185,11 @@ export class ChunkUpdates {
     splits: boolean,
   ): Promise<void> {
     const files = this.#files;
-    let at = 0;
-    // A compaction has just scanned these chunks. From the page cache, a synchronous read costs far
-    // less than one in the thread pool.
-    for (; at < targets.length && files.pace.mayBlock(files.machine.clock.monotonicMs()); at++) {
-      const target = targets[at] as ChangedChunk;
-      const address = this.#addressOf(target);
-      this.#changeChunk(target, address && files.readSync(address), builder, splits);
-    }
-    if (at === targets.length) return nextTurn(files.machine);
-    const rest = targets.slice(at);
     const buffer = files.buffers.take();
-    const addresses = rest.map((target) => this.#addressOf(target));
+    const addresses = targets.map((target) => this.#addressOf(target));
     const chunks = await files.readEach(addresses, buffer);
-    for (const [i, target] of rest.entries()) this.#changeChunk(target, chunks[i], builder, splits);
+    for (const [i, target] of targets.entries())
+      this.#changeChunk(target, chunks[i], builder, splits);
     files.buffers.release(buffer);
   }
 

@@ -5,7 +5,7 @@ import type { RowFile } from './row-file.ts';
 /** The most bytes of adjacent extents that are merged into one read. */
 const READ_BYTES_MAX = 1024 * 1024;
 /** The limit on concurrent reads. Commits share the thread pool, and queue after these reads. */
-export const PARALLEL_READS = 32;
+const PARALLEL_READS = 32;
 
 /** {@link readScattered} reads across gaps up to this size, which is cheaper than another call. */
 const GAP_BYTES_MAX = 4096;
@@ -28,19 +28,17 @@ interface Run extends Extent {
 export async function readExtents(
   extents: readonly Extent[],
   fileOf: (number: number) => RowFile,
-  target: Uint8Array = EMPTY_BYTES,
+  target?: Uint8Array,
+  onRead?: () => void,
 ): Promise<Uint8Array[]> {
   const runs = runsOf(extents);
-  let used = 0;
-  const allocate = (length: number): Uint8Array => {
-    if (used + length > target.length) return new Uint8Array(length);
-    used += length;
-    return target.subarray(used - length, used);
-  };
+  const allocate = allocatorOf(target);
   const read: Uint8Array[] = [];
   while (read.length < runs.length) {
     const batch = runs.slice(read.length, read.length + PARALLEL_READS);
-    const reads = batch.map(async (run) => fileOf(run.file).read(run.offset, allocate(run.length)));
+    const reads = batch.map(async (run) =>
+      fileOf(run.file).read(run.offset, allocate(run.length)).finally(onRead),
+    );
     read.push(...(await Promise.all(reads)));
   }
   return runs.flatMap((run, at) =>
@@ -77,6 +75,16 @@ export async function readScattered(
     const start = offset - (spans[number] as Extent).offset;
     return (read[number] as Uint8Array).subarray(start, start + length);
   });
+}
+
+/** Returns a function that takes bytes from `target` while they fit, and else allocates them. */
+export function allocatorOf(target: Uint8Array = EMPTY_BYTES): (length: number) => Uint8Array {
+  let used = 0;
+  return (length) => {
+    if (used + length > target.length) return new Uint8Array(length);
+    used += length;
+    return target.subarray(used - length, used);
+  };
 }
 
 function runsOf(extents: readonly Extent[]): Run[] {

@@ -15,10 +15,6 @@ export function realMachine(options: NodeFileSystemOptions): Machine {
   return { disk: new NodeFileSystem(options), clock: realClock, scheduler: realScheduler };
 }
 
-export function nextTurn({ scheduler }: Machine): Promise<void> {
-  return new Promise((resume) => scheduler.defer(resume));
-}
-
 export function sleep({ scheduler }: Machine, ms: number): Promise<void> {
   return new Promise((resume) => scheduler.after(ms, resume));
 }

@@ -165,8 +165,8 @@ export class PackedBackend implements Backend, SharedStore {
     return this.#rows.chunkBytes(key);
   }
 
-  get isCold(): boolean {
-    return this.#files.pace.isCold(this.#files.machine.clock.monotonicMs());
+  get readPosition(): number | undefined {
+    return this.#files.progress.position;
   }
 
   batch(): BackendBatch {

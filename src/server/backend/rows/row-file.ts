@@ -1,7 +1,12 @@
 /** An open row file or key file. Throws BackendErrors, and waits for pending I/O before closing. */
 import { assert } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
-import { type BackgroundFile, FileError, type OpenMode } from '../../../base/ports/file-system.ts';
+import {
+  type BackgroundFile,
+  type BatchedRead,
+  FileError,
+  type OpenMode,
+} from '../../../base/ports/file-system.ts';
 import type { Machine } from './machine.ts';
 
 export class RowFile {
@@ -48,6 +53,25 @@ export class RowFile {
   async read(offset: number, bytes: Uint8Array): Promise<Uint8Array> {
     const count = await this.#use(() => this.#file.read(bytes, offset));
     return count === bytes.length ? bytes : bytes.subarray(0, count);
+  }
+
+  /** See `BackgroundFile.readBatched`. Fails with a FileError or a BackendError. */
+  readBatched({ position, length, done, fail }: BatchedRead): void {
+    if (this.#file.readBatched === undefined || this.#onIdle !== undefined)
+      return void this.read(position, new Uint8Array(length)).then(done, fail);
+    this.#pendingCalls++;
+    this.#file.readBatched({
+      position,
+      length,
+      done: (bytes) => {
+        this.#endCall();
+        done(bytes);
+      },
+      fail: (error) => {
+        this.#endCall();
+        fail(error);
+      },
+    });
   }
 
   readSync(offset: number, bytes: Uint8Array): Uint8Array {

@@ -10,13 +10,14 @@ import { BackendError } from '../../../base/ports/backend.ts';
 import type { OpenMode } from '../../../base/ports/file-system.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
 import type { ChunkAddress } from './chunk-address.ts';
-import { readExtents } from './extent-reader.ts';
+import { allocatorOf, readExtents } from './extent-reader.ts';
 import type { Machine } from './machine.ts';
 import { OpenReads } from './open-reads.ts';
 import { ReadBuffers } from './read-buffers.ts';
-import { ReadPace } from './read-pace.ts';
+import { ReadProgress } from './read-progress.ts';
 import { reclaimError } from './reclaim-error.ts';
 import { RowFile, throwBackendError } from './row-file.ts';
+import { type ChunkVisitor, visitChunks } from './visit-chunks.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
 /** The size at which a new file is started. A file's last batch may exceed it. */
@@ -24,8 +25,6 @@ const FILE_BYTES = 64 * 1024 * 1024;
 /** Garbage in the last file is not collected, so a file takes at most this share of the quota. */
 const FILE_QUOTA_SHARE = 1 / 32;
 const FILE_BYTES_MIN = 1024 * 1024;
-/** The size of the reused buffer for synchronous reads. It fits the default request size limit. */
-const SCRATCH_BYTES = 2 * 1024 * 1024;
 
 export interface RowFilesOptions {
   readonly machine: Machine;
@@ -58,7 +57,7 @@ interface CountedFile {
 export class RowFiles {
   readonly reads: OpenReads = new OpenReads(() => this.#free());
   readonly machine: Machine;
-  readonly pace: ReadPace;
+  readonly progress: ReadProgress = new ReadProgress();
   readonly buffers: ReadBuffers = new ReadBuffers();
   readonly #folder: string;
   readonly #options: RowFilesOptions;
@@ -73,14 +72,11 @@ export class RowFiles {
   /** The last sync of appended pages. */
   #syncing: Promise<void> = Promise.resolve();
   #defersSyncs = false;
-  readonly #scratch = new Uint8Array(SCRATCH_BYTES);
-  #lastRead: { readonly address: ChunkAddress; readonly chunk: Uint8Array } | undefined;
 
   constructor(folder: string, options: RowFilesOptions) {
     this.#folder = folder;
     this.#options = options;
     this.machine = options.machine;
-    this.pace = new ReadPace(options.machine.scheduler);
   }
 
   /** Opens all files for writing. A read-only thread skips this, and opens files on demand. */
@@ -275,23 +271,28 @@ export class RowFiles {
     this.retireEmpty();
   }
 
-  /**
-   * Like {@link read}, but addresses may be unsorted, repeated or undefined. The result for an
-   * undefined address is undefined. Rejects with BACKEND_CORRUPT.
-   */
+  /** See {@link visitChunks}. Rejects with BACKEND_CORRUPT on a checksum mismatch. */
+  visit(addresses: readonly (ChunkAddress | undefined)[], visit: ChunkVisitor): Promise<void> {
+    return this.progress.follow((step) =>
+      visitChunks(addresses, visit, {
+        fileOf: (address) => this.#fileOf(address),
+        verify: (address, bytes) => {
+          step();
+          this.#verifyChunk(address, bytes);
+        },
+      }),
+    );
+  }
+
+  /** Like {@link visit}, but returns copies, which are views of `target` as far as they fit. */
   async readEach(
     addresses: readonly (ChunkAddress | undefined)[],
     target?: Uint8Array,
   ): Promise<(Uint8Array | undefined)[]> {
-    const sorted = addresses
-      .filter((address) => address !== undefined)
-      .sort((a, b) => a.file - b.file || a.offset - b.offset);
-    const distinct = sorted.filter((address, at) => !isSame(address, sorted[at - 1]));
-    const chunks = await this.read(distinct, target);
-    const byLocation = new Map(distinct.map((address, at) => [locationOf(address), chunks[at]]));
-    return addresses.map((address) =>
-      address === undefined ? undefined : byLocation.get(locationOf(address)),
-    );
+    const allocate = allocatorOf(target);
+    const chunks = addresses.map((address) => address && allocate(address.length));
+    await this.visit(addresses, (at, chunk) => chunks[at]?.set(chunk));
+    return chunks;
   }
 
   /**
@@ -304,29 +305,21 @@ export class RowFiles {
       if (files.has(number)) continue;
       files.set(number, (this.#files.get(number) ?? (await this.#add(number, 'read'))).file);
     }
-    const chunks = await readExtents(addresses, (number) => files.get(number) as RowFile, target);
+    const fileOf = (number: number): RowFile => files.get(number) as RowFile;
+    const chunks = await this.progress.follow((step) =>
+      readExtents(addresses, fileOf, target, step),
+    );
     return addresses.map((address, at) => this.#verifyChunk(address, chunks[at] as Uint8Array));
   }
 
-  /**
-   * Returns the chunk as a view that is valid until the next call. The last chunk is cached, since
-   * rows that are read together were often written together.
-   */
+  /** Blocks, so a member that serves must not call it. */
   readSync(address: ChunkAddress): Uint8Array {
-    const last = this.#lastRead;
-    if (last?.address.crc === address.crc && isSame(address, last.address)) return last.chunk;
-    const { file } = defined(this.#files.get(address.file), 'the file of a live chunk is open');
-    const { offset, length } = address;
-    const target =
-      length > SCRATCH_BYTES ? new Uint8Array(length) : this.#scratch.subarray(0, length);
-    this.#lastRead = undefined;
-    const { clock } = this.machine;
-    const startMs = clock.monotonicMs();
-    const bytes = file.readSync(offset, target);
-    this.pace.observe(length, startMs, clock.monotonicMs());
-    const chunk = this.#verifyChunk(address, bytes);
-    this.#lastRead = { address, chunk };
-    return chunk;
+    const bytes = this.#fileOf(address).readSync(address.offset, new Uint8Array(address.length));
+    return this.#verifyChunk(address, bytes);
+  }
+
+  #fileOf({ file }: ChunkAddress): RowFile {
+    return defined(this.#files.get(file), 'the file of a live chunk is open').file;
   }
 
   async close(): Promise<void> {
@@ -453,13 +446,4 @@ function isFreeing({ retiredAt, cuts }: CountedFile): boolean {
 
 function garbageShareOf({ keptBytes, liveBytes }: CountedFile): number {
   return keptBytes === 0 ? 0 : (keptBytes - liveBytes) / keptBytes;
-}
-
-/** Combines a chunk's file and 32-bit offset into one comparable number. */
-function locationOf({ file, offset }: ChunkAddress): number {
-  return file * 2 ** 32 + offset;
-}
-
-function isSame(address: ChunkAddress, other: ChunkAddress | undefined): boolean {
-  return other !== undefined && locationOf(other) === locationOf(address);
 }

@@ -1,5 +1,5 @@
 /**
- * Measures this member's disk: for how long the WAL, apply or the backend has had work without
+ * Measures this member's disk: for how long the WAL, apply, a commit or a read has had work without
  * progress, and how long syncs take. etcd's heartbeats stop with its WAL, whereas this member's do
  * not depend on any disk.
  */
@@ -8,14 +8,14 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import { CONDITIONS, type HealthConditions } from './conditions.ts';
 import type { Moment, TickClock } from './tick-clock.ts';
 
-const STAGES = ['WAL', 'apply', 'backend'] as const;
+const STAGES = ['WAL', 'apply', 'backend', 'read'] as const;
 export type Stage = (typeof STAGES)[number];
 
 /**
  * Election timeouts without progress that make a stall. A backend commit gets more time: it can be
- * large, and delays no request until it blocks apply.
+ * large, and delays no request until it blocks apply. A read may likewise be that of a scan.
  */
-const STALL_TIMEOUTS: Readonly<Record<Stage, number>> = { WAL: 1, apply: 1, backend: 2 };
+const STALL_TIMEOUTS: Readonly<Record<Stage, number>> = { WAL: 1, apply: 1, backend: 2, read: 2 };
 /** Election timeouts that {@link DiskHealth.recentWaitMs} covers. */
 const RECENT_TIMEOUTS = 2;
 const LOG_INTERVAL_MS = 5000;
@@ -47,10 +47,12 @@ export interface DiskHealthPorts {
 }
 
 export class DiskHealth {
-  /** The first stalled stage on the write path, if any. */
+  /** The first stalled stage, if any. */
   stall: Stall | undefined;
   /** Whether a stall keeps entries from being applied. Apply can run ahead of a stalled WAL. */
   blocksApply = false;
+  /** For how long the oldest read has made no progress. */
+  readWaitMs = 0;
   /** The mean fsync latency in each half second of writing, oldest first. An idle disk adds none. */
   readonly syncsMs: number[] = [];
   readonly #electionTicks: number;
@@ -89,6 +91,7 @@ export class DiskHealth {
     }));
     this.#recentMs.push(Math.max(...waits.map(({ durationMs }) => durationMs)));
     if (this.#recentMs.length > RECENT_TIMEOUTS * this.#electionTicks) this.#recentMs.shift();
+    this.readWaitMs = waits.at(-1)?.durationMs ?? 0;
     const previous = this.stall;
     this.stall = waits.find(
       ({ stage, durationMs }) => durationMs >= STALL_TIMEOUTS[stage] * this.#electionTimeoutMs,

@@ -13,7 +13,7 @@ import type { Moment, TickClock } from './tick-clock.ts';
 const CUT_OFF_TICKS = 2;
 /** The time for which a confirmed index may stay unapplied. */
 const LAG_TICKS = 4;
-/** The time for which a disk may make no progress while apply is close to its limit. */
+/** The time for which a disk may make no progress while apply is close to its limit, or a request reads. */
 const DISK_TICKS = 2;
 /** Limit for the confirmed indexes that are kept. Further ones are merged into the newest. */
 const UNAPPLIED_MAX = 64;
@@ -21,7 +21,7 @@ const UNAPPLIED_MAX = 64;
 /**
  * - `cut-off`: no leader with a quorum responds.
  * - `lagging`: committed entries are applied late or not at all.
- * - `disk`: apply is ahead of a slow or hung disk, and will soon have to wait for it.
+ * - `disk`: apply is ahead of a slow or hung disk, and will soon have to wait for it; or reads hang.
  * - `starved`: turn after turn of the event loop is long, as under a CPU limit.
  */
 export const TROUBLE_KINDS = ['cut-off', 'lagging', 'disk', 'starved'] as const;
@@ -48,10 +48,12 @@ export interface SelfCheckPorts {
   readonly ping: () => void;
   /** Whether any write or linearizable read is waiting. */
   readonly hasCalls: () => boolean;
-  readonly disk: Pick<DiskHealth, 'waitMs'>;
+  readonly disk: Pick<DiskHealth, 'waitMs' | 'readWaitMs'>;
   readonly ticks: TickClock;
   /** Whether more than half of the room for applying ahead of the disk is used. */
   readonly isNearLimit: () => boolean;
+  /** Whether a client's request waits for values from the disk. */
+  readonly isFetching: () => boolean;
 }
 
 export class SelfCheck {
@@ -87,6 +89,12 @@ export class SelfCheck {
   /** While true, a write that leaves this member would probably get no response. */
   get isCutOff(): boolean {
     return this.#msSince(this.#unanswered) >= CUT_OFF_TICKS * this.#tickMs;
+  }
+
+  /** A scan gets more time than a read for which a request waits. */
+  get #areReadsStuck(): boolean {
+    const { disk, isFetching } = this.#ports;
+    return disk.readWaitMs >= (isFetching() ? DISK_TICKS : this.#electionTicks) * this.#tickMs;
   }
 
   /** The time that recent late ticks have taken. */
@@ -132,6 +140,7 @@ export class SelfCheck {
     const hasApplied = this.#dropApplied();
     if (this.isCutOff) return { kind: 'cut-off', durationMs: this.#msSince(this.#unanswered) };
     if (this.pace === 'starved') return { kind: 'starved', durationMs: this.#starvedMs };
+    if (this.#areReadsStuck) return { kind: 'disk', durationMs: disk.waitMs };
     const lag = { kind: 'lagging', durationMs: this.#msSince(this.#unapplied[0]?.at) } as const;
     if (lag.durationMs >= LAG_TICKS * this.#tickMs) return lag;
     const previous = this.trouble;

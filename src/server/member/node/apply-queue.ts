@@ -38,11 +38,11 @@ export class ApplyQueue {
     let nowMs = startMs;
     let at = 0;
     while (at < committed.length && canApply() && nowMs < endMs) {
-      const limit = Math.min(committed.length, at + ENTRIES_PER_CLOCK_READ);
-      const end = entries.prefetch(committed, at, limit);
+      const end = Math.min(committed.length, at + ENTRIES_PER_CLOCK_READ);
       while (at < end && canApply()) entries.apply(committed[at++] as Entry, nowMs);
       nowMs = clock.monotonicMs();
     }
+    if (at > 0) entries.prefetch(committed, at);
     // Under backpressure the queue never becomes empty, and would keep all applied entries alive.
     if (at > 0) this.#committed = committed.slice(at);
   }

@@ -13,20 +13,18 @@ import type { RequestIds } from './request-ids.ts';
 /** The state machine, as the Ready loop sees it. */
 export interface EntrySink {
   /**
-   * Applies the next committed entry and calls `raft.applied`. An entry that deletes many keys is
-   * finished in later turns.
+   * Applies the next committed entry and calls `raft.applied`. An entry that deletes many keys,
+   * or needs a value from the disk, is finished in later turns.
    */
   apply(entry: Entry, nowMs: number): void;
   /**
-   * Announces the next entries to apply, `entries[start, end)`. If they need values that are on the
-   * disk, {@link hasRoom} is false until the thread pool has read them. Returns the end of
-   * those that may be applied before the next call.
+   * Announces that the entries from `start` come next. If the unfinished entry waits for values from
+   * the disk, theirs are read meanwhile.
    */
-  prefetch(entries: readonly Entry[], start: number, end: number): number;
+  prefetch(entries: readonly Entry[], start: number): void;
   /**
-   * Backpressure from the backend: false while too many applied changes are unflushed, during a
-   * prefetch, and while an entry is unfinished. No entry is applied then, and the owner must call
-   * `MemberNode.wake` afterwards.
+   * Backpressure from the backend: false while too many applied changes are unflushed, and while an
+   * entry is unfinished. No entry is applied then, and the owner must call `MemberNode.wake` afterwards.
    */
   readonly hasRoom: boolean;
 }

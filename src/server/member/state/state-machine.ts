@@ -23,6 +23,9 @@ import { checkSnapshot } from './checked-snapshot.ts';
 import { type LogSnapshotOptions, LogSnapshots } from './log-snapshots.ts';
 import type { MemberState } from './member-state.ts';
 
+/** How many of the next entries have their values read together with those of a suspended one. */
+const PREFETCH_ENTRIES = 256;
+
 export interface StateMachineOptions {
   readonly backendBatchIntervalMs: number;
   readonly snapshots: LogSnapshotOptions;
@@ -57,7 +60,8 @@ export class StateMachine implements EntrySink {
   readonly #flusher: BackendFlusher;
   readonly #snapshots: LogSnapshots;
   #isHalted = false;
-  #isPrefetching = false;
+  /** The reads from the disk for which the suspended entry waits. */
+  #fetches = 0;
   /** A partly applied entry and its remaining steps, of which one runs per turn. */
   #suspended: { readonly entry: Entry; readonly steps: Steps } | undefined;
   /** The index of the last entry that {@link prefetch} has covered. */
@@ -82,7 +86,7 @@ export class StateMachine implements EntrySink {
   }
 
   get hasRoom(): boolean {
-    return !this.state.buffer.isBlocked && !this.#isPrefetching && this.#suspended === undefined;
+    return !this.state.buffer.isBlocked && this.#suspended === undefined;
   }
 
   /** Whether a commit is in flight, and more than half of the space for further entries is used. */
@@ -92,15 +96,16 @@ export class StateMachine implements EntrySink {
 
   /**
    * Changes whenever apply makes progress; undefined unless apply is waiting for the disk. That
-   * excludes a suspended entry, whose wait for `untilWritable` is bounded.
+   * excludes the wait for `untilWritable`, which is bounded.
    */
   get applyPosition(): number | undefined {
-    const { buffer, store } = this.state;
+    const { buffer, backend } = this.state;
+    if (this.#fetches > 0) return backend.readPosition;
     const { appliedIndex, commitIndex, persistedIndex } = this.#ports.raft;
     if (this.hasRoom || this.#suspended !== undefined || appliedIndex === commitIndex)
       return undefined;
     const walProgress = buffer.isAwaitingWal ? persistedIndex : 0;
-    return appliedIndex + buffer.bytesFlushed + store.prefetchedValues + walProgress;
+    return appliedIndex + buffer.bytesFlushed + walProgress;
   }
 
   /** Changes with each completed backend commit; undefined if none is being written. */
@@ -109,25 +114,24 @@ export class StateMachine implements EntrySink {
     return buffer.isCommitting && !buffer.isAwaitingWal ? buffer.bytesFlushed : undefined;
   }
 
-  prefetch(entries: readonly Entry[], start: number, end: number): number {
-    const prefetched = this.#prefetchedIndex - (entries[start] as Entry).index + 1;
-    if (prefetched > 0) return Math.min(end, start + prefetched);
-    if (this.state.backend.isCold) this.#prefetch(entries.slice(start, end));
-    return end;
+  prefetch(entries: readonly Entry[], start: number): void {
+    if (this.#fetches === 0 || (entries[start]?.index ?? 0) <= this.#prefetchedIndex) return;
+    const { store, lessor } = this.state;
+    const { events } = this.#ports;
+    const next = entries.slice(start, start + PREFETCH_ENTRIES);
+    this.#prefetchedIndex = (next.at(-1) as Entry).index;
+    const fetching = store.prefetch((needed) => {
+      for (const entry of next) predictReads(entry, lessor, needed, (one) => events.isAwaited(one));
+    });
+    if (fetching !== undefined) this.#await(fetching);
   }
 
-  #prefetch(entries: readonly Entry[]): void {
-    const { store, lessor } = this.state;
-    this.#prefetchedIndex = (entries.at(-1) as Entry).index;
-    const fetching = store.prefetch((needed) => {
-      for (const entry of entries) predictReads(entry, lessor, needed);
-    });
-    if (fetching === undefined) return;
-    this.#isPrefetching = true;
+  /** Resumes the suspended entry once all fetches have completed. */
+  #await(fetching: Promise<unknown>): void {
+    this.#fetches++;
     fetching.then(
       () => {
-        this.#isPrefetching = false;
-        if (!this.#isHalted) this.#ports.resumeApply();
+        if (--this.#fetches === 0) this.#resumeLater();
       },
       (error: unknown) => this.#fail(error),
     );
@@ -137,7 +141,13 @@ export class StateMachine implements EntrySink {
     const steps = this.#applier.apply(entry, nowMs);
     if (steps === undefined) return this.#afterApply(entry);
     this.#suspended = { entry, steps };
-    this.#resumeLater();
+    this.#prepareStep();
+  }
+
+  #prepareStep(): void {
+    const fetching = this.state.store.fetchWanted();
+    if (fetching === undefined) this.#resumeLater();
+    else this.#await(fetching);
   }
 
   #resumeLater(): void {
@@ -149,7 +159,7 @@ export class StateMachine implements EntrySink {
 
   #resume(): void {
     if (this.#suspended === undefined) return;
-    if (this.#suspended.steps.next().done !== true) return this.#resumeLater();
+    if (this.#suspended.steps.next().done !== true) return this.#prepareStep();
     this.#finishSuspended();
     this.#ports.resumeApply();
   }

@@ -52,14 +52,14 @@ describe('NODE-I24 the raft log in memory', () => {
 });
 
 describe('member: values on the disk', () => {
-  it('MVCC-I12: a cold backend -> prev_kv is read before apply; a warm one -> during it', async (t) => {
+  it('MVCC-I12: the first entry that misses -> the values of the next ones are read with it', async (t) => {
     const shares = { ...MEMORY_PLAN_DEFAULT.shares, valueCache: 131_072 };
     const sim = new SimMember(1, { memory: { ...MEMORY_PLAN_DEFAULT, shares } });
     await sim.start();
     for (let at = 0; at < 200; at++) await written(sim, `k${at}`, `${at} `.padEnd(3000, '.'));
     await sim.stop();
     await sim.start();
-    const { mock } = t.mock.method(sim.backend, 'getSync');
+    const { mock } = t.mock.method(sim.backend, 'getMany');
     const replace = async (from: number): Promise<void> => {
       const calls = [0, 1, 2].map((at) => put(sim, `k${from + at}`, 'new', { prevKv: true }));
       for (const [at, call] of calls.entries()) {
@@ -68,10 +68,11 @@ describe('member: values on the disk', () => {
       }
     };
     await replace(150);
-    assert.equal(mock.callCount(), 0);
-    sim.backend.isCold = false;
-    await replace(160);
-    assert.equal(mock.callCount(), 3);
+    assert.deepEqual(
+      mock.calls.map((call) => call.arguments[1].length),
+      [1, 2],
+    );
+    assert.equal(sim.backend.blockingReads, 0);
   });
 
   it('the scrub finds a corrupt row -> logged and counted, and the member keeps serving', async (t) => {

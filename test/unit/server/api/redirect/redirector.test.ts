@@ -19,6 +19,7 @@ import {
   WatchResponse,
 } from '../../../../../src/pb/index.ts';
 import { LeaderWatch } from '../../../../../src/server/api/open-calls.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../../../src/server/config/memory-plan.ts';
 import { SimCluster } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
@@ -468,5 +469,64 @@ describe('redirection: a member that lacks CPU time', () => {
     assert.equal(sick.process.member.health.self.pace, 'starved');
     for (const { process } of sim.machines)
       assert.equal(process.member.redirection.redirectedCalls, 0);
+  });
+});
+
+describe('redirection: a member whose reads hang', () => {
+  const shares = { ...MEMORY_PLAN_DEFAULT.shares, valueCache: 1024, writeBuffer: 1024 };
+
+  /** The key's value is too long for the cache, and has left the write buffer. */
+  async function startCold() {
+    const on = await start({ memory: { ...MEMORY_PLAN_DEFAULT, shares } });
+    await on.write('v'.repeat(5000));
+    await on.sim.pass(1000);
+    return on;
+  }
+
+  it('API-I27: waiting and new reads are redirected, and the operator sees a stall', async () => {
+    const { sim, sick, other } = await startCold();
+    sick.slowReads(Infinity);
+    const waiting = [get(sick), get(sick, true)];
+    await sim.pass(1300);
+    for (const call of [...waiting, get(sick), get(sick, true)])
+      assert.deepEqual(call.failure, REDIRECTED);
+    await sim.pass(2500);
+    assert.equal(sick.process.member.health.disk.stall?.stage, 'read');
+    assert.equal(other.process.member.health.spareVoters, 0);
+    sick.slowReads(0);
+    await sim.run(() => causeOf(sick) === undefined, 1000, 'the end of redirection');
+  });
+
+  it('API-I24: a serializable read that keeps coming back waits, as on etcd', async () => {
+    const { sim, sick } = await startCold();
+    sick.slowReads(Infinity);
+    let call = get(sick, true);
+    await sim.pass(1300);
+    for (let attempts = 0; call.isOver; attempts++) {
+      assert.ok(attempts < 12);
+      call = get(sick, true);
+      await sim.pass(25);
+    }
+    await sim.pass(3000);
+    sick.slowReads(0);
+    await sim.run(() => call.response !== undefined, 100, 'the response');
+  });
+
+  it('API-I27: a read that is only slow is served', async () => {
+    const { sim, sick } = await startCold();
+    sick.slowReads(800);
+    const call = get(sick);
+    await sim.run(() => call.response !== undefined, 1000, 'the response');
+  });
+
+  it('NODE-I33: a leader that waits for a previous value hands over, and responds later', async () => {
+    const { sim, leader } = await startCold();
+    leader.slowReads(Infinity);
+    const call = unary(leader, '/etcdserverpb.KV/Put', [PutRequest, { key, prevKv: true }]);
+    await sim.run(() => sim.leaders.some((one) => one !== leader), 1600, 'a transfer');
+    assert.equal(call.isOver, false);
+    leader.slowReads(0);
+    await sim.run(() => call.response !== undefined, 100, 'the response');
+    assert.equal(leader.process.backend.blockingReads, 0);
   });
 });

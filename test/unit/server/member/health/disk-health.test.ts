@@ -12,7 +12,7 @@ function setUp(backlogPosition: () => number | undefined = () => 1) {
   const logger = new RecordingLogger();
   const syncs = { count: 0, sum: 0 };
   const ticks = new TickClock(100, { monotonicMs: () => nowMs });
-  const idle = { WAL: undefined, apply: undefined, backend: undefined };
+  const idle = { WAL: undefined, apply: undefined, backend: undefined, read: undefined };
   const positions = () => ({ ...idle, backlog: backlogPosition(), ...busy });
   const detector = new DiskHealth(
     { electionTimeoutMs: 1000, electionTicks: 10 },

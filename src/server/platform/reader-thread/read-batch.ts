@@ -1,0 +1,23 @@
+/** The shared memory of one batch of reads. Its owner changes with each message that names it. */
+
+export const BATCH_READS_MAX = 64;
+export const BATCH_BYTES_MAX: number = 512 * 1024;
+
+export interface ReadBatch {
+  readonly descriptors: Float64Array;
+  readonly positions: Float64Array;
+  /** The requested lengths. The thread replaces each by the bytes that it has read. */
+  readonly lengths: Float64Array;
+  /** Where each read begins in `bytes`. */
+  readonly starts: Float64Array;
+  readonly bytes: Uint8Array;
+}
+
+/** The thread responds with the batch's number. */
+export type BatchRequest = readonly [batch: number, reads: number];
+
+export function createBatch(): ReadBatch {
+  const column = (): Float64Array => new Float64Array(new SharedArrayBuffer(8 * BATCH_READS_MAX));
+  const bytes = new Uint8Array(new SharedArrayBuffer(BATCH_BYTES_MAX));
+  return { descriptors: column(), positions: column(), lengths: column(), starts: column(), bytes };
+}
