@@ -10,6 +10,7 @@ import { BackendError, type BackendErrorCode, Bucket } from '../../../../src/bas
 import { loadMeta } from '../../../../src/mvcc/backend/meta.ts';
 import { WriteBuffer } from '../../../../src/mvcc/write-buffer.ts';
 import { LevelBackend } from '../../../../src/server/backend/level-backend.ts';
+import type { Db } from '../../../../src/server/backend/level-views.ts';
 import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
 import { BackendMeters } from '../../../../src/server/meters/disk-meters.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
@@ -234,4 +235,37 @@ describe('LevelDB backend: meters', () => {
     assert.equal(meters.openViews, 0);
     await backend.close();
   });
+});
+
+test('LevelDB holds its mutex -> views and scans wait without taking it, and see no later write', async (t) => {
+  const backend = await LevelBackend.open(await temporaryDirectory(t), 'create');
+  let unlock = (): void => undefined;
+  const unlocked = new Promise<number>((resolve) => (unlock = () => resolve(0)));
+  const level = Level.prototype as unknown as Db;
+  t.mock.method(level, 'approximateSize', () => unlocked);
+  const locking = (['snapshot', 'iterator', 'getMany'] as const).map(
+    (name) => t.mock.method(level, name).mock,
+  );
+  const key = Uint8Array.of(1);
+  await backend.view().close();
+  const [view, cursor, batch] = [
+    backend.view(),
+    backend.scan({ bucket: Bucket.meta }),
+    backend.batch(),
+  ];
+  batch.put(Bucket.meta, key, key);
+  const committed = batch.commit();
+  await new Promise(setImmediate);
+  assert.deepEqual(
+    locking.map((mock) => mock.callCount()),
+    [0, 0, 0],
+  );
+  unlock();
+  await committed;
+  assert.deepEqual(
+    [await backend.getMany(Bucket.meta, [key], view), await cursor.next(1)],
+    [[undefined], []],
+  );
+  await Promise.all([view.close(), cursor.close()]);
+  await backend.close();
 });
