@@ -11,6 +11,8 @@ import type { SelfCheck } from './self-check.ts';
 
 /** Ticks without a response after which a peer is silent. A new TLS connection takes four round trips. */
 const SILENT_TICKS = 5;
+/** Ticks between the requests of a starved member, whose ticks are long. */
+const STARVED_TICKS = 4;
 /** Election timeouts of silence after which a peer is away, although its connections are open. */
 const AWAY_TIMEOUTS = 2;
 
@@ -80,9 +82,8 @@ export class PeerHealth {
     // A peer that has just connected is asked at once, since it does not count until it responds.
     const isBack = check.isConnected && this.awaySinceMs !== undefined;
     this.#checkPresence(check);
-    // Requests at each tick would take much of the time that a starved member has.
-    const isUrgent = check.isUrgent && !(check.pace === 'starved' && this.report.isTimely === true);
-    const isDue = isOutdated || isUrgent || isBack || this.ticks >= this.#electionTicks;
+    const intervalTicks = check.pace === 'starved' ? STARVED_TICKS : this.#electionTicks;
+    const isDue = isOutdated || check.isUrgent || isBack || this.ticks >= intervalTicks;
     if (this.#awaits === 'nothing' && isDue) void this.#ask(check);
   }
 

@@ -95,6 +95,11 @@ export class Redirection {
     if (!this.#isStarted || isLearner) return undefined;
     const { peers } = this.#ports.health;
     const voters = members.flatMap(({ id, isLearner: is }) => (is ? [] : (peers.get(id) ?? [])));
+    if (this.#ports.health.isStarvedAlone) {
+      this.#lingerTicks = trouble.kind === 'starved' ? 0 : LINGER_TICKS;
+      return { trouble: trouble.kind, verdict: 'confirmed' };
+    }
+    if (trouble.kind === 'starved') return undefined;
     const found = this.#judge(trouble, voters);
     this.#lingerTicks = found === undefined ? this.#lingerTicks - 1 : LINGER_TICKS;
     const verdict = found ?? (this.#lingerTicks > 0 ? this.cause?.verdict : undefined);
@@ -103,12 +108,8 @@ export class Redirection {
 
   #judge(trouble: Trouble, voters: readonly PeerHealth[]): Verdict | undefined {
     const { heartbeatIntervalMs } = this.options;
-    const serves = ({ reads, ticks, readTicks, report, contact }: PeerHealth): boolean => {
-      if (report.waitMs === Infinity) return false;
-      // Two reads would take a starved member many turns, so it relies on the peer's own check.
-      if (this.#ports.health.self.pace === 'starved' && report.isTimely !== undefined)
-        return report.isTimely && contact === 'responds';
-      if (reads < READS_MIN) return false;
+    const serves = ({ reads, ticks, readTicks, report }: PeerHealth): boolean => {
+      if (reads < READS_MIN || report.waitMs === Infinity) return false;
       // Even a peer with a slow disk is better than a member that is cut off.
       const pastMs =
         trouble.kind === 'cut-off'

@@ -139,7 +139,6 @@ export class SelfCheck {
     const { disk, isNearLimit } = this.#ports;
     const hasApplied = this.#dropApplied();
     if (this.isCutOff) return { kind: 'cut-off', durationMs: this.#msSince(this.#unanswered) };
-    if (this.pace === 'starved') return { kind: 'starved', durationMs: this.#starvedMs };
     if (this.#areReadsStuck) return { kind: 'disk', durationMs: disk.waitMs };
     const lag = { kind: 'lagging', durationMs: this.#msSince(this.#unapplied[0]?.at) } as const;
     if (lag.durationMs >= LAG_TICKS * this.#tickMs) return lag;
@@ -148,7 +147,8 @@ export class SelfCheck {
       return { kind: 'disk', durationMs: disk.waitMs };
     // A trouble ends only once the member is seen to keep up. After a partition it has to catch up.
     const keepsUp = hasApplied && lag.durationMs <= this.#tickMs;
-    return previous === undefined || keepsUp ? undefined : lag;
+    if (previous !== undefined && previous.kind !== 'starved' && !keepsUp) return lag;
+    return this.pace === 'starved' ? { kind: 'starved', durationMs: this.#starvedMs } : undefined;
   }
 
   /** Judged by the ticks alone, since a ping would take a starved member several long turns. */

@@ -461,11 +461,11 @@ describe('redirection: a member that lacks CPU time', () => {
     await sim.run(() => causeOf(sick) === undefined, 1500, 'the end of redirection');
   });
 
-  it('NODE-I40: one pause, or all members starved -> no redirection', async () => {
-    const { sim, sick } = await start();
+  it('NODE-I40: one pause, or another member starved too -> no redirection', async () => {
+    const { sim, sick, other } = await start();
     await starve(sim, [sick], 1);
     await sim.pass(2000);
-    await starve(sim, sim.machines, 8);
+    await starve(sim, [sick, other], 8);
     assert.equal(sick.process.member.health.self.pace, 'starved');
     for (const { process } of sim.machines)
       assert.equal(process.member.redirection.redirectedCalls, 0);
