@@ -65,6 +65,7 @@ export class MemoryFileSystem implements FileSystem {
         close: async () => file.close(),
       };
     },
+    stat: async (path) => this.stat(path),
     list: async (path) => this.list(path),
     removeFile: async (path) => this.remove(path),
     createFile: async (path, content) => {

@@ -92,6 +92,7 @@ export interface BackgroundFile {
  */
 export interface BackgroundFiles {
   open(path: string, mode: OpenMode): Promise<BackgroundFile>;
+  stat(path: string): Promise<FileStat | undefined>;
   /** The names in a directory, in any order. */
   list(path: string): Promise<string[]>;
   /** Removes a file, which must exist; never a directory. */

@@ -2,8 +2,8 @@
 
 import { join } from 'node:path';
 import { BackendError } from '../../base/ports/backend.ts';
-import type { FileSystem } from '../../base/ports/file-system.ts';
-import { freeBytes, noSpaceText } from '../platform/disk-space.ts';
+import type { BackgroundFiles } from '../../base/ports/file-system.ts';
+import { freeBytesAsync, noSpaceText } from '../platform/disk-space.ts';
 import { SpaceReserve } from './space-reserve.ts';
 
 const MIB = 1024 * 1024;
@@ -24,18 +24,14 @@ export interface BackendSpaceOptions {
 
 export class BackendSpace {
   readonly #directory: string;
-  readonly #files: Pick<FileSystem, 'list' | 'stat'>;
-  readonly #freeBytes: () => number;
+  readonly #files: BackgroundFiles;
+  readonly #freeBytes: () => Promise<number>;
   #reserve: SpaceReserve | undefined;
 
-  constructor(
-    directory: string,
-    files: Pick<FileSystem, 'list' | 'stat'>,
-    options: BackendSpaceOptions,
-  ) {
+  constructor(directory: string, files: BackgroundFiles, options: BackendSpaceOptions) {
     this.#files = files;
     this.#directory = directory;
-    this.#freeBytes = options.freeBytes ?? (() => freeBytes(directory));
+    this.#freeBytes = async () => options.freeBytes?.() ?? freeBytesAsync(directory);
     this.#reserve = options.keepsReserve === true ? new SpaceReserve(directory) : undefined;
   }
 
@@ -45,26 +41,33 @@ export class BackendSpace {
     if ((await this.availableBytes(bytes)) >= bytes + PLENTY_BYTES) await this.#reserve?.acquire();
   }
 
-  hasPlenty(bytes: number): boolean {
-    return this.#freeBytes() >= bytes + PLENTY_BYTES;
+  /** The bytes that can be written while plenty of space remains; negative if space is short. */
+  async surplusBytes(): Promise<number> {
+    return (await this.#freeBytes()) - PLENTY_BYTES;
+  }
+
+  async hasPlenty(): Promise<boolean> {
+    return (await this.surplusBytes()) >= 0;
   }
 
   /**
    * The bytes that optional work may write. Releases the reserve if that is below `neededBytes`.
    */
   async availableBytes(neededBytes: number): Promise<number> {
-    const free = this.#freeBytes();
+    const free = await this.#freeBytes();
     if (free >= neededBytes + HEADROOM_BYTES + MERGE_BYTES)
       return free - HEADROOM_BYTES - MERGE_BYTES;
-    const headroom = this.#headroomBytes();
-    if (free - headroom >= neededBytes || this.#reserve === undefined) return free - headroom;
+    const headroom = await this.#headroomBytes();
+    // Measured again, since other files may have grown while LevelDB's were counted.
+    const available = (await this.#freeBytes()) - headroom;
+    if (available >= neededBytes || this.#reserve === undefined) return available;
     await this.#reserve.release();
-    return this.#freeBytes() - headroom;
+    return (await this.#freeBytes()) - headroom;
   }
 
   /** The error for work that needs to write `bytes`, which are not available. */
-  noSpaceError(bytes: number): BackendError {
-    const cause = noSpaceText(bytes + this.#headroomBytes(), this.#freeBytes());
+  async noSpaceError(bytes: number): Promise<BackendError> {
+    const cause = noSpaceText(bytes + (await this.#headroomBytes()), await this.#freeBytes());
     return new BackendError('BACKEND_NO_SPACE', `write ${this.#directory}: ${cause}`);
   }
 
@@ -78,11 +81,13 @@ export class BackendSpace {
    * The space to keep free. LevelDB may rewrite its log and tables at any time, including at
    * startup, and rejects all later writes if that fails.
    */
-  #headroomBytes(): number {
+  async #headroomBytes(): Promise<number> {
     let levelBytes = 0;
     try {
-      for (const name of this.#files.list(this.#directory).filter((one) => LEVEL_FILE.test(one))) {
-        levelBytes += this.#files.stat(join(this.#directory, name))?.sizeBytes ?? 0;
+      const names = await this.#files.list(this.#directory);
+      for (const name of names.filter((one) => LEVEL_FILE.test(one))) {
+        if (levelBytes >= MERGE_BYTES) break;
+        levelBytes += (await this.#files.stat(join(this.#directory, name)))?.sizeBytes ?? 0;
       }
     } catch {
       levelBytes = MERGE_BYTES;

@@ -11,7 +11,7 @@ import { FileError } from '../../base/ports/file-system.ts';
 export const SPACE_MARGIN_BYTES: number = 8 * 1024 * 1024;
 
 /** Free bytes of the file system of `path`, as `df` reports them; Infinity if that is unknown. */
-export function freeBytes(path: string): number {
+function freeBytes(path: string): number {
   try {
     return freeBytesOf(statfsSync(path));
   } catch {
@@ -24,7 +24,7 @@ export function checkSpace(path: string, bytes: number): void {
   checkMargin(path, bytes, freeBytes(path));
 }
 
-/** {@link checkSpace} in the thread pool, for a network file system, which may hang. */
+/** {@link checkSpace} in the thread pool. */
 export async function checkSpaceAsync(path: string, bytes: number): Promise<void> {
   checkMargin(path, bytes, await freeBytesAsync(path));
 }

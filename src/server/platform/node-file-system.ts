@@ -46,6 +46,7 @@ const READER = new ReaderThread();
 
 const openAsync = promisify(fs.open);
 const closeAsync = promisify(fs.close);
+const fstatAsync = promisify(fs.fstat);
 const readAsync = promisify(fs.read);
 const writeAsync = promisify(fs.writev);
 const truncateAsync = promisify(fs.ftruncate);
@@ -133,12 +134,12 @@ function backgroundFiles(syncs: boolean): BackgroundFiles {
   const { open, mkdir, readdir, rename, unlink } = fs.promises;
   return {
     open: (path, mode) =>
-      attemptAsync(
-        'open',
-        path,
-        async () =>
-          new NodeBackgroundFile(path, await openAsync(path, OPEN_FLAGS[mode], FILE_MODE), syncs),
-      ),
+      attemptAsync('open', path, async () => {
+        const descriptor = await openAsync(path, OPEN_FLAGS[mode], FILE_MODE);
+        const size = mode === 'create' ? 0 : (await fstatAsync(descriptor)).size;
+        return new NodeBackgroundFile(path, descriptor, syncs, size);
+      }),
+    stat: statAsync,
     list: (path) => attemptAsync('list', path, () => readdir(path)),
     removeFile: (path) => attemptAsync('remove', path, () => unlink(path)),
     createFile: async (path, content) => {
@@ -165,6 +166,17 @@ function backgroundFiles(syncs: boolean): BackgroundFiles {
         }
       }),
   };
+}
+
+async function statAsync(path: string): Promise<FileStat | undefined> {
+  try {
+    const found = await fs.promises.stat(path);
+    return { isDirectory: found.isDirectory(), sizeBytes: found.size };
+  } catch (cause) {
+    const error = asFileError('stat', path, cause);
+    if (error.code === 'FILE_NOT_FOUND') return undefined;
+    throw error;
+  }
 }
 
 /**
@@ -289,10 +301,10 @@ class NodeBackgroundFile implements BackgroundFile {
   readonly #handle: NodeFileHandle;
   readonly #descriptor: number;
 
-  constructor(path: string, descriptor: number, syncs: boolean) {
+  constructor(path: string, descriptor: number, syncs: boolean, initialBytes: number) {
     this.#handle = new NodeFileHandle(path, descriptor, syncs);
     this.#descriptor = descriptor;
-    this.initialBytes = this.#handle.sizeBytes();
+    this.initialBytes = initialBytes;
   }
 
   async read(target: Uint8Array, position: number): Promise<number> {

@@ -41,6 +41,7 @@ export class SpoolFiles {
   #lastWrite: Promise<unknown> = Promise.resolve();
   #spaceCheck: Timer | undefined;
   #bytes = 0;
+  #isCheckingSpace = false;
 
   constructor(directory: string, ports: SpoolFilesPorts) {
     this.#directory = directory;
@@ -114,7 +115,11 @@ export class SpoolFiles {
 
   /** Deletes files, least recently used first, until half of FREE_BYTES_MIN is free. */
   async #checkSpace(): Promise<void> {
+    // While the disk hangs, further checks would fill the thread pool.
+    if (this.#isCheckingSpace) return;
+    this.#isCheckingSpace = true;
     let missing = FREE_BYTES_MIN / 2 - (await this.#ports.freeBytes(this.#directory));
+    this.#isCheckingSpace = false;
     for (const file of this.#files) {
       if (missing <= 0) return;
       if (file.bytes === 0) continue;

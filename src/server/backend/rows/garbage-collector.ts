@@ -48,9 +48,10 @@ export class GarbageCollector {
     this.#stepBytes = ports.stepBytes ?? STEP_BYTES;
   }
 
-  /** Whether a commit may copy chunks of that size, and so leave their old bytes as garbage. */
-  mayCopy(bytes: number): boolean {
-    return this.#ports.space.hasPlenty(bytes) && this.#fitsQuota(bytes);
+  /** Returns a check of whether this commit may copy chunks, leaving their old bytes as garbage. */
+  async copyCheck(): Promise<(bytes: number) => boolean> {
+    const surplusBytes = await this.#ports.space.surplusBytes();
+    return (bytes) => bytes <= surplusBytes && this.#fitsQuota(bytes);
   }
 
   get #isUrgent(): boolean {
@@ -79,7 +80,7 @@ export class GarbageCollector {
     // A compaction is in progress, and may yet remove the chunks that a step would move.
     if (updates.changed.size > 0 && !isUrgent) return;
     // While an open read pins the garbage of earlier steps, another step would only use more space.
-    if (files.isFreeing && !space.hasPlenty(0)) return;
+    if (files.isFreeing && !(await space.hasPlenty())) return;
     const numbers: number[] = [];
     let [owedBytes, movedBytes] = [isUrgent ? updates.bytes : 0, 0];
     let lastFile: number | undefined;
@@ -125,7 +126,7 @@ export class GarbageCollector {
       for (const file of pending) if (!(await this.#drain(file))) stuck.push(file);
       const [first] = stuck;
       if (first === undefined) return;
-      if (stuck.length === pending.length) throw this.#noSpaceError(first);
+      if (stuck.length === pending.length) throw await this.#noSpaceError(first);
       pending = stuck;
     }
   }
@@ -140,7 +141,7 @@ export class GarbageCollector {
       else if (files.hasChunks(file)) {
         if (waitedMs > 0 && !files.isFreeing) return false;
         // Fail now: the same open reads would block every other file too.
-        if (waitedMs >= READS_WAIT_MS) throw this.#noSpaceError(file);
+        if (waitedMs >= READS_WAIT_MS) throw await this.#noSpaceError(file);
         await sleep(files.machine, POLL_MS);
         waitedMs += POLL_MS;
       }
@@ -151,7 +152,7 @@ export class GarbageCollector {
   async #step(file: number): Promise<boolean> {
     const { directory, files, space, write } = this.#ports;
     // Garbage at the end of the file is freed without a write.
-    if (!space.hasPlenty(0)) files.truncate(file, directory.endOf(file));
+    if (!(await space.hasPlenty())) files.truncate(file, directory.endOf(file));
     const numbers = await this.#nextStep(file, this.#stepBytes, 0);
     if (numbers.length > 0) await write((updates) => this.#move(file, numbers, updates));
     return numbers.length > 0;
@@ -175,7 +176,7 @@ export class GarbageCollector {
     return numbers.sort((a, b) => a - b);
   }
 
-  #noSpaceError(file: number): Error {
+  #noSpaceError(file: number): Promise<Error> {
     const { directory, space } = this.#ports;
     const [last] = directory.lastChunksOf(file);
     return space.noSpaceError(last === undefined ? 0 : directory.addressAt(last).length);

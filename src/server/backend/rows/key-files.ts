@@ -168,13 +168,18 @@ export class KeyFiles {
 
   async #writeMissing(): Promise<void> {
     const { files, space } = this.#ports;
-    while (this.#mayWrite) {
-      const number = files.closedFiles.find((one) => !this.has(one) && !files.isCorrupt(one));
-      if (number === undefined) return;
-      if (!space.hasPlenty(0)) {
+    const next = (): number | undefined =>
+      this.#mayWrite
+        ? files.closedFiles.find((one) => !this.has(one) && !files.isCorrupt(one))
+        : undefined;
+    while (next() !== undefined) {
+      if (!(await space.hasPlenty())) {
         this.#retryAtMs = this.#machine.clock.monotonicMs() + RETRY_MS;
         return;
       }
+      // Chosen only now: a row file may have been removed during the space check.
+      const number = next();
+      if (number === undefined) return;
       // An open read keeps the row file from being truncated or removed during the write.
       const read = files.reads.begin();
       await this.#write(number).finally(() => files.reads.end(read));

@@ -74,7 +74,7 @@ export class PackedBackend implements Backend, SharedStore {
   ) {
     const { meters = new BackendMeters(), onKeyFileError } = options;
     const directory = this.#directory;
-    const space = new BackendSpace(dirPath, machine.disk, options);
+    const space = new BackendSpace(dirPath, machine.disk.background, options);
     const quotaBytes = (): number => this.#quotaBytes;
     const files = new RowFiles(dirPath, {
       machine,
@@ -216,7 +216,7 @@ export class PackedBackend implements Backend, SharedStore {
     const packed = packedPart(span);
     if (packed !== undefined) await this.#keyFiles.pauseDuring(() => this.#rows.compact(packed));
     // LevelDB rejects all later writes if it runs out of space while it merges tables.
-    if ((await this.#space.availableBytes(0)) < 0) throw this.#space.noSpaceError(0);
+    if ((await this.#space.availableBytes(0)) < 0) throw await this.#space.noSpaceError(0);
     await this.#entries.compact(span);
   }
 

@@ -158,8 +158,8 @@ export class PackedRows {
       const updates = new ChunkUpdates(this.#directory, files, this.#pool);
       const { added, others } = changes;
       const startMs = clock.monotonicMs();
-      const mayCopy = (bytes: number): boolean => this.#collector.mayCopy(bytes);
-      const rows = others.length > 0 ? await updates.change(others, added, mayCopy) : added;
+      const mayCopy = others.length > 0 && (await this.#collector.copyCheck());
+      const rows = mayCopy === false ? added : await updates.change(others, added, mayCopy);
       const mergedMs = clock.monotonicMs();
       const changedBytes = updates.bytes;
       updates.add(rows);
