@@ -1,3 +1,4 @@
+import type { BackgroundFile } from '../base/ports/file-system.ts';
 import { BboltError } from './bbolt-error.ts';
 
 /**
@@ -36,4 +37,46 @@ export function readExactly(source: PageSource, position: number, length: number
     filled += read;
   }
   return bytes;
+}
+
+/** Interrupts an attempt of {@link readAsync}. */
+class NotLoaded extends Error {
+  readonly position: number;
+  readonly length: number;
+
+  constructor(position: number, length: number) {
+    super(`${length} bytes at offset ${position} are not loaded`);
+    this.position = position;
+    this.length = length;
+  }
+}
+
+/**
+ * Runs `read` on a file without blocking. It is restarted after each range that has to be loaded,
+ * so it must have no side effects, and need only a few pages.
+ */
+export async function readAsync<T>(
+  file: Pick<BackgroundFile, 'initialBytes' | 'read'>,
+  read: (source: PageSource) => T,
+): Promise<T> {
+  const loaded = new Map<string, Uint8Array>();
+  const source: PageSource = {
+    sizeBytes: () => file.initialBytes,
+    read: (target, position) => {
+      const bytes = loaded.get(`${position}+${target.length}`);
+      if (bytes === undefined) throw new NotLoaded(position, target.length);
+      target.set(bytes);
+      return bytes.length;
+    },
+  };
+  for (;;) {
+    try {
+      return read(source);
+    } catch (error) {
+      if (!(error instanceof NotLoaded)) throw error;
+      const { position, length } = error;
+      const bytes = new Uint8Array(length);
+      loaded.set(`${position}+${length}`, bytes.subarray(0, await file.read(bytes, position)));
+    }
+  }
 }

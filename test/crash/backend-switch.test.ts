@@ -91,9 +91,12 @@ class BackendUser {
       assert.ok(isAllowed, `found ${JSON.stringify(found)}, not ${JSON.stringify(this.allowed)}`);
       const kept = this.#states.keptStates(KV);
       if (this.kept !== undefined)
-        assert.ok(found.index === this.kept || kept.has(this.kept), 'a kept snapshot is lost');
+        assert.ok(
+          found.index === this.kept || (await kept.has(this.kept)),
+          'a kept snapshot is lost',
+        );
       for (const [index, rows] of SNAPSHOTS) {
-        if (!kept.has(index)) continue;
+        if (!(await kept.has(index))) continue;
         assert.deepEqual(await contentOf((await kept.open(index)).backend), { index, rows });
         this.kept = index;
       }

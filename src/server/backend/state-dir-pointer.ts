@@ -14,7 +14,28 @@ const POINTER_NEW = 'current.tmp';
 export function readPointer(files: FileSystem, folder: string): number | undefined {
   const path = `${folder}/${POINTER}`;
   if (files.stat(path) === undefined) return undefined;
-  const text = latin1(files.readFile(path));
+  return parsePointer(files.readFile(path), path);
+}
+
+/** {@link readPointer} for a serving member. */
+export async function readPointerAsync(
+  { background }: FileSystem,
+  folder: string,
+): Promise<number | undefined> {
+  const path = `${folder}/${POINTER}`;
+  if ((await background.stat(path)) === undefined) return undefined;
+  const file = await background.open(path, 'read');
+  try {
+    const bytes = new Uint8Array(file.initialBytes);
+    await file.read(bytes, 0);
+    return parsePointer(bytes, path);
+  } finally {
+    await file.close();
+  }
+}
+
+function parsePointer(bytes: Uint8Array, path: string): number {
+  const text = latin1(bytes);
   if (!/^[1-9][0-9]{0,8}\n$/.test(text)) {
     throw new BackendError(
       'BACKEND_CORRUPT',
@@ -32,7 +53,7 @@ export async function writePointer(
 ): Promise<void> {
   const path = `${folder}/${POINTER_NEW}`;
   // A crash during an earlier call may have left its file.
-  if (files.stat(path) !== undefined) await files.background.remove(path);
+  await files.background.remove(path);
   await files.background.createFile(path, utf8Bytes(`${number}\n`));
   // Sync the numbered directory's entry first: a crash must not keep the new pointer without it.
   await files.background.syncDirectory(folder);

@@ -13,7 +13,7 @@ import type { LogIndex } from '../../base/ids.ts';
 import { type Backend, BackendError } from '../../base/ports/backend.ts';
 import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
 import type { KeptStates, ReadyState, StagedState } from '../snapshot/ports.ts';
-import { readPointer, writePointer } from './state-dir-pointer.ts';
+import { readPointer, readPointerAsync, writePointer } from './state-dir-pointer.ts';
 
 const FIRST_NUMBER = 1;
 const MARKER = /^snapshot-([1-9][0-9]{0,15})$/;
@@ -37,7 +37,7 @@ export async function openStateDir<B extends Backend>(
   files.makeDirectory(path);
   const current = readPointer(files, path);
   const number = current ?? FIRST_NUMBER;
-  checkDirectories(path, current, numberedDirectories(files, path));
+  checkDirectories(path, current, await numberedDirectories(files, path));
   const folder = `${path}/${number}`;
   files.makeDirectory(folder);
   const backend = await openBackend(folder, current === undefined ? 'create' : 'existing');
@@ -65,7 +65,7 @@ export async function openStateDir<B extends Backend>(
  * which this process is about to rely on. Nor does LevelDB sync the entry of its last file.
  */
 async function syncDirectories(files: FileSystem, path: string): Promise<void> {
-  for (const number of numberedDirectories(files, path)) {
+  for (const number of await numberedDirectories(files, path)) {
     await files.background.syncDirectory(`${path}/${number}`);
   }
   await files.background.syncDirectory(path);
@@ -117,7 +117,8 @@ export async function stageState<B extends Backend>(
 
 /** Tries the next number if one is taken: two snapshots may be staged at the same time. */
 async function createNumberedDirectory(files: FileSystem, path: string): Promise<number> {
-  for (let number = Math.max(...numberedDirectories(files, path), FIRST_NUMBER) + 1; ; number++) {
+  const taken = await numberedDirectories(files, path);
+  for (let number = Math.max(...taken, FIRST_NUMBER) + 1; ; number++) {
     try {
       await files.background.createDirectory(`${path}/${number}`);
       return number;
@@ -127,48 +128,44 @@ async function createNumberedDirectory(files: FileSystem, path: string): Promise
   }
 }
 
-/** The states under `path` that {@link StagedState.keep} has marked. Methods throw FileError. */
+/** The states under `path` that {@link StagedState.keep} has marked. Methods reject with FileError. */
 export function keptStates<B extends Backend>(
   path: string,
   files: FileSystem,
   openBackend: OpenBackend<B>,
 ): KeptStates {
   /** The state that `open` returned last. It is being installed, or already is. */
-  let opened: { number: number; index: LogIndex } | undefined;
-  /** The states that are being removed, which may still have their markers. */
-  const removing = new Set<number>();
-  const all = (): { number: number; index: LogIndex }[] =>
-    (isDirectory(files, path) ? othersThan(files, path, readPointer(files, path)) : []).flatMap(
-      (number) => {
-        const index = markedIndex(files, `${path}/${number}`);
-        return index === undefined || removing.has(number) ? [] : [{ number, index }];
-      },
-    );
+  let opened: MarkedState | undefined;
   return {
-    has: (index) => all().some((one) => one.index === index),
+    has: async (index) => (await markedStates(files, path)).some((one) => one.index === index),
     open: async (index) => {
-      const found = all().find((one) => one.index === index);
-      const { number } = defined(found, 'only a kept state is opened');
-      opened = found;
-      return readyState(
-        files,
-        { path, number },
-        await openBackend(`${path}/${number}`, 'existing'),
-      );
+      opened = (await markedStates(files, path)).find((one) => one.index === index);
+      const { number } = defined(opened, 'only a kept state is opened');
+      const backend = await openBackend(`${path}/${number}`, 'existing');
+      return readyState(files, { path, number }, backend);
     },
     removeThrough: async (last) => {
-      const outdated = all().filter(
-        ({ number, index }) =>
-          index <= last && !(number === opened?.number && index === opened.index),
-      );
-      for (const { number } of outdated) removing.add(number);
-      try {
-        for (const { number } of outdated) await removeState(files, `${path}/${number}`);
-      } finally {
-        for (const { number } of outdated) removing.delete(number);
+      for (const { number, index } of await markedStates(files, path)) {
+        const isOpened = number === opened?.number && index === opened.index;
+        if (index <= last && !isOpened) await removeState(files, `${path}/${number}`);
       }
     },
   };
+}
+
+interface MarkedState {
+  readonly number: number;
+  readonly index: LogIndex;
+}
+
+async function markedStates(files: FileSystem, path: string): Promise<MarkedState[]> {
+  if (!(await isDirectory(files, path))) return [];
+  const states: MarkedState[] = [];
+  for (const number of await othersThan(files, path, await readPointerAsync(files, path))) {
+    const index = await markedIndex(files, `${path}/${number}`);
+    if (index !== undefined) states.push({ number, index });
+  }
+  return states;
 }
 
 function readyState(
@@ -182,7 +179,7 @@ function readyState(
   return {
     backend,
     adopt: async () => {
-      previous = readPointer(files, path);
+      previous = await readPointerAsync(files, path);
       // LevelDB does not sync the names of its files.
       await files.background.syncDirectory(folder);
       await writePointer(files, path, number);
@@ -194,7 +191,7 @@ function readyState(
       if (previous === undefined || previous === number) return;
       assert(isAdopted, 'the previous state stays until the new pointer is durable');
       // File by file, so that `yieldTurn` can abort the removal of a large state.
-      for (const name of files.list(`${path}/${previous}`)) {
+      for (const name of await files.background.list(`${path}/${previous}`)) {
         await files.background.remove(`${path}/${previous}/${name}`);
         await yieldTurn();
       }
@@ -203,9 +200,9 @@ function readyState(
   };
 }
 
-function markedIndex(files: FileSystem, folder: string): LogIndex | undefined {
+async function markedIndex(files: FileSystem, folder: string): Promise<LogIndex | undefined> {
   try {
-    const marker = files.list(folder).find((name) => MARKER.test(name));
+    const marker = (await files.background.list(folder)).find((name) => MARKER.test(name));
     return marker === undefined ? undefined : Number(MARKER.exec(marker)?.[1]);
   } catch (error) {
     // Its removal was in progress when the parent was listed.
@@ -215,7 +212,7 @@ function markedIndex(files: FileSystem, folder: string): LogIndex | undefined {
 }
 
 async function removeMarker(files: FileSystem, folder: string): Promise<void> {
-  const index = markedIndex(files, folder);
+  const index = await markedIndex(files, folder);
   if (index === undefined) return;
   await files.background.remove(`${folder}/snapshot-${index}`);
   await files.background.syncDirectory(folder);
@@ -227,16 +224,18 @@ async function removeState(files: FileSystem, folder: string): Promise<void> {
   await files.background.remove(folder);
 }
 
-function numberedDirectories(files: FileSystem, path: string): number[] {
-  return files
-    .list(path)
-    .filter((name) => /^[1-9][0-9]*$/.test(name) && isDirectory(files, `${path}/${name}`))
-    .map(Number);
+async function numberedDirectories(files: FileSystem, path: string): Promise<number[]> {
+  const numbers: number[] = [];
+  for (const name of await files.background.list(path)) {
+    if (/^[1-9][0-9]*$/.test(name) && (await isDirectory(files, `${path}/${name}`)))
+      numbers.push(Number(name));
+  }
+  return numbers;
 }
 
 /** Plain files are ignored: some editors, for example, create probe files with numeric names. */
-function isDirectory(files: FileSystem, path: string): boolean {
-  return files.stat(path)?.isDirectory === true;
+async function isDirectory(files: FileSystem, path: string): Promise<boolean> {
+  return (await files.background.stat(path))?.isDirectory === true;
 }
 
 /**
@@ -261,12 +260,16 @@ function checkDirectories(path: string, current: number | undefined, numbers: nu
 
 /** Needs no sync, like `removePrevious`: the next start removes what a power loss brings back. */
 async function removeOthers(files: FileSystem, path: string, number: number): Promise<void> {
-  const others = othersThan(files, path, number).filter(
-    (other) => markedIndex(files, `${path}/${other}`) === undefined,
-  );
-  for (const other of others) await files.background.remove(`${path}/${other}`);
+  for (const other of await othersThan(files, path, number)) {
+    const folder = `${path}/${other}`;
+    if ((await markedIndex(files, folder)) === undefined) await files.background.remove(folder);
+  }
 }
 
-function othersThan(files: FileSystem, path: string, number: number | undefined): number[] {
-  return numberedDirectories(files, path).filter((other) => other !== number);
+async function othersThan(
+  files: FileSystem,
+  path: string,
+  number: number | undefined,
+): Promise<number[]> {
+  return (await numberedDirectories(files, path)).filter((other) => other !== number);
 }

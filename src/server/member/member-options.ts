@@ -115,8 +115,8 @@ export interface SnapshotStorage {
   /** The received snapshots that are on disk. */
   readonly received: ReceivedSnapshots;
   readonly createFile: CreateFile;
-  /** Throws FILE_NO_SPACE unless the file system of `path` has space for `bytes`. */
-  readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
+  /** Rejects with FILE_NO_SPACE unless the file system of `path` has space for `bytes`. */
+  readonly checkSpace?: ((path: string, bytes: number) => Promise<void>) | undefined;
   readonly stage: StageState;
 }
 

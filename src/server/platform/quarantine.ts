@@ -4,7 +4,7 @@ import { resolve } from 'node:path';
 import type { Config } from '../config/config.ts';
 import { appendChecksum } from '../snapshot/append-checksum.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
-import { freePath } from '../storage/free-path.ts';
+import { freeName } from '../storage/free-path.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 
 /**
@@ -22,7 +22,11 @@ export async function quarantineState(
   try {
     await writeFile(file, appendChecksum(state.chunks()));
     await file.sync();
-    const path = freePath(files, resolve(dataDir, 'wrong-state'), '.db');
+    const names = await files.background.list(dataDir);
+    const path = resolve(
+      dataDir,
+      freeName((name) => names.includes(name), 'wrong-state', '.db'),
+    );
     await files.background.rename(partial, path);
     await files.background.syncDirectory(resolve(dataDir));
     return path;

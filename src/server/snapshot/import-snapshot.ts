@@ -72,12 +72,12 @@ export async function importSnapshot(
  */
 export class SnapshotImporter {
   readonly buffer: WriteBuffer;
-  readonly #beforeCommit: ((bytes: number) => void) | undefined;
+  readonly #beforeCommit: ((bytes: number) => Promise<void>) | undefined;
   readonly #completeSyncs: (() => Promise<void>) | undefined;
   #committing: Promise<void> = Promise.resolve();
 
-  /** `beforeCommit` is given the size of each batch, and may throw to abort the import. */
-  constructor(backend: Backend, beforeCommit?: (bytes: number) => void) {
+  /** `beforeCommit` is given the size of each batch, and may reject to abort the import. */
+  constructor(backend: Backend, beforeCommit?: (bytes: number) => Promise<void>) {
     this.buffer = new WriteBuffer(EMPTY_STATE, backend);
     this.#beforeCommit = beforeCommit;
     this.#completeSyncs = backend.deferSyncs?.();
@@ -110,7 +110,7 @@ export class SnapshotImporter {
 
   async #startCommit(): Promise<void> {
     await this.#committing;
-    this.#beforeCommit?.(this.buffer.bytes);
+    await this.#beforeCommit?.(this.buffer.bytes);
     this.#committing = this.buffer.flush();
     // The next call reports a failure; an aborted import makes no such call.
     this.#committing.catch(() => undefined);

@@ -44,10 +44,13 @@ export type StageState = () => Promise<StagedState>;
 /** A state that is ready to be adopted. */
 export type ReadyState = Pick<StagedState, 'backend' | 'adopt' | 'removePrevious'>;
 
-/** Fully received backends that are waiting to be installed. They survive a restart. */
+/**
+ * Fully received backends that are waiting to be installed. They survive a restart. Calls must not
+ * overlap.
+ */
 export interface KeptStates {
   /** Whether a kept state has the consistent index `index`. */
-  has(index: LogIndex): boolean;
+  has(index: LogIndex): Promise<boolean>;
   /**
    * Opens the state at `index`, which protects it from `removeThrough`. Only one may be open at a
    * time. Rejects with BackendError.

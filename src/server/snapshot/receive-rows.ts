@@ -11,8 +11,8 @@ import { FACT_KEYS, readFacts, receivedMetadata } from './snapshot-facts.ts';
 export interface ReceiveRowsPorts {
   readonly received: ReceivedSnapshots;
   readonly stage: StageState;
-  /** Throws FILE_NO_SPACE unless `bytes` more bytes fit on the disk of `path`. */
-  readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
+  /** Rejects with FILE_NO_SPACE unless `bytes` more bytes fit on the disk of `path`. */
+  readonly checkSpace?: ((path: string, bytes: number) => Promise<void>) | undefined;
   readonly yieldTurn: () => Promise<void>;
 }
 
@@ -28,7 +28,8 @@ export async function receiveRows(
 ): Promise<void> {
   const staged = await stage();
   try {
-    const beforeCommit = (bytes: number): void => checkSpace?.(staged.directory, bytes);
+    const beforeCommit = async (bytes: number): Promise<void> =>
+      checkSpace?.(staged.directory, bytes);
     await importRows(claimed, body, { backend: staged.backend, beforeCommit, yieldTurn });
     if (await received.keepState(staged, claimed.index)) return;
   } catch (error) {
@@ -43,7 +44,7 @@ async function importRows(
   body: AsyncIterable<Uint8Array>,
   ports: {
     readonly backend: Backend;
-    readonly beforeCommit: (bytes: number) => void;
+    readonly beforeCommit: (bytes: number) => Promise<void>;
     readonly yieldTurn: () => Promise<void>;
   },
 ): Promise<void> {

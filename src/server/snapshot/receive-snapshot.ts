@@ -13,8 +13,8 @@ const IMPORT_OVERHEAD = 1.125;
 export interface ReceiveSnapshotPorts {
   readonly received: ReceivedSnapshots;
   readonly createFile: CreateFile;
-  /** Throws FILE_NO_SPACE unless `bytes` more bytes fit on the disk of `path`. */
-  readonly checkSpace?: ((path: string, bytes: number) => void) | undefined;
+  /** Rejects with FILE_NO_SPACE unless `bytes` more bytes fit on the disk of `path`. */
+  readonly checkSpace?: ((path: string, bytes: number) => Promise<void>) | undefined;
   readonly yieldTurn: () => Promise<void>;
 }
 
@@ -65,7 +65,7 @@ async function check(
     const check = new BboltCheck(snapshot.file);
     while (check.step(CHECKED_ROWS) === undefined) await yieldTurn();
     // Once raft has accepted the snapshot, the member cannot continue without importing it.
-    checkSpace?.(path, check.rowBytes * IMPORT_OVERHEAD);
+    await checkSpace?.(path, check.rowBytes * IMPORT_OVERHEAD);
   } finally {
     snapshot.close();
   }

@@ -6,7 +6,7 @@
 import type { LogIndex } from '../../base/ids.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
-import type { KeptStates, StagedState } from './ports.ts';
+import type { KeptStates, ReadyState, StagedState } from './ports.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import { type OpenedSnapshot, openSnapshot } from './snapshot-file.ts';
 
@@ -20,8 +20,7 @@ export class ReceivedSnapshots {
   readonly #directory: string;
   readonly #files: FileSystem;
   readonly #changes = new SerialQueue();
-  /** The index of a snapshot that may have its final name already, but is not durable yet. */
-  #keeping: LogIndex | undefined;
+  readonly #kept = new Set<LogIndex>();
   #temporaries = 0;
 
   /** `directory` is `member/snap`, which must exist. */
@@ -31,9 +30,22 @@ export class ReceivedSnapshots {
     this.#files = files;
   }
 
+  /** Whether this process has received the snapshot, made it durable, and not removed it. */
   has(index: LogIndex): boolean {
-    if (index === this.#keeping) return false;
-    return this.#files.stat(this.#path(index)) !== undefined || this.states.has(index);
+    return this.#kept.has(index);
+  }
+
+  /** Also finds a snapshot that an earlier process received. */
+  async isOnDisk(index: LogIndex): Promise<boolean> {
+    const file = await this.#files.background.stat(this.#path(index));
+    return file !== undefined || this.states.has(index);
+  }
+
+  /** Opens the snapshot at `index`, of either kind, before any later {@link removeThrough} runs. */
+  openToInstall(index: LogIndex): Promise<ReadyState | OpenedSnapshot> {
+    return this.#changes.run(async () =>
+      (await this.states.has(index)) ? this.states.open(index) : this.open(index),
+    );
   }
 
   /** Opens the snapshot at `index`; the caller closes it. Also throws BboltError, SnapshotError. */
@@ -76,7 +88,13 @@ export class ReceivedSnapshots {
 
   /** Removes the snapshots at or before `index`, which are obsolete once `index` is applied. */
   removeThrough(index: LogIndex): Promise<void> {
+    const forget = (): void => {
+      for (const kept of this.#kept) if (kept <= index) this.#kept.delete(kept);
+    };
+    forget();
     return this.#changes.run(async () => {
+      // Again, for a snapshot that was being kept at the time of the call.
+      forget();
       await this.#remove((name) => indexOf(name) <= index);
       await this.states.removeThrough(index);
     });
@@ -90,19 +108,15 @@ export class ReceivedSnapshots {
   #keepOnce(index: LogIndex, keep: () => Promise<void>): Promise<boolean> {
     return this.#changes.run(async () => {
       // Keep the existing snapshot: it may be in use, and has the same rows.
-      if (this.has(index)) return false;
-      this.#keeping = index;
-      try {
-        await keep();
-        return true;
-      } finally {
-        this.#keeping = undefined;
-      }
+      const isNew = !(await this.isOnDisk(index));
+      if (isNew) await keep();
+      this.#kept.add(index);
+      return isNew;
     });
   }
 
   async #remove(isObsolete: (name: string) => boolean): Promise<void> {
-    const obsolete = this.#files.list(this.#directory).filter(isObsolete);
+    const obsolete = (await this.#files.background.list(this.#directory)).filter(isObsolete);
     for (const name of obsolete) await this.#files.background.remove(`${this.#directory}/${name}`);
     if (obsolete.length > 0) await this.#files.background.syncDirectory(this.#directory);
   }

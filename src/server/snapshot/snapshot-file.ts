@@ -18,12 +18,17 @@ export function openSnapshot(files: FileSystem, path: string): OpenedSnapshot {
   const close = (): void => handle.close();
   try {
     const file = BboltFile.open(handle);
-    const meta = file.bucket(utf8Bytes('meta'));
-    return { file, facts: readAnyFacts(FACT_KEYS.map((key) => meta?.get(key))), close };
+    return { file, facts: factsIn(file), close };
   } catch (error) {
     close();
     throw withFilePath(error, path);
   }
+}
+
+/** Throws BboltError or SnapshotError. */
+export function factsIn(file: BboltFile): SnapshotFacts {
+  const meta = file.bucket(utf8Bytes('meta'));
+  return readAnyFacts(FACT_KEYS.map((key) => meta?.get(key)));
 }
 
 /** Prefixes a BboltError or SnapshotError with `path`. Returns other errors unchanged. */

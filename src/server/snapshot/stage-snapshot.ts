@@ -32,8 +32,8 @@ export async function stageSnapshot(
   claimed: SnapshotMetadata,
   { received, stage, yieldTurn }: StageSnapshotPorts,
 ): Promise<StagedSnapshot> {
-  if (received.states.has(claimed.index)) return openKept(claimed, received);
-  const snapshot = received.open(claimed.index);
+  const snapshot = await received.openToInstall(claimed.index);
+  if ('backend' in snapshot) return loadKept(claimed, snapshot);
   try {
     const place = receivedMetadata(snapshot.facts, claimed);
     const membership = correctedMembership(membershipIn(snapshot.file), place.confState);
@@ -54,11 +54,7 @@ export async function stageSnapshot(
   }
 }
 
-async function openKept(
-  claimed: SnapshotMetadata,
-  { states }: ReceivedSnapshots,
-): Promise<StagedSnapshot> {
-  const kept = await states.open(claimed.index);
+async function loadKept(claimed: SnapshotMetadata, kept: ReadyState): Promise<StagedSnapshot> {
   try {
     const facts = readFacts(await kept.backend.getMany(Bucket.meta, FACT_KEYS));
     return { ...kept, place: receivedMetadata(facts, claimed), meta: await loadMeta(kept.backend) };

@@ -11,7 +11,7 @@ import { memberOptions } from '../member/member-options.ts';
 import { ResponseMemory } from '../member/response-memory.ts';
 import { peerVersionFetcher } from '../member/tasks/version-monitor.ts';
 import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
-import { checkSpace, freeBytesAsync } from '../platform/disk-space.ts';
+import { checkSpaceAsync, freeBytesAsync } from '../platform/disk-space.ts';
 import { growingFiles } from '../platform/growing-file.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
@@ -84,7 +84,11 @@ function diskPorts({ config, storage, log, listeners, logger: serverLogger }: St
     log,
     walFiles: new NodeFileSystem(config).background,
     etcdDbFiles: storage.etcdDbFiles,
-    snapshotStorage: { ...storage, checkSpace, createFile: growingFiles({ unsafeNoFsync }) },
+    snapshotStorage: {
+      ...storage,
+      checkSpace: checkSpaceAsync,
+      createFile: growingFiles({ unsafeNoFsync }),
+    },
     takeSnapshot: takeSnapshotInThread(logger),
     databaseFile: new DatabaseFile(storage.snapshotDirectory, {
       files: new NodeFileSystem({ unsafeNoFsync }),

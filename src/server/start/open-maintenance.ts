@@ -29,11 +29,13 @@ export function openBackups(
 ): Backups | undefined {
   const { backup, dataDir } = config;
   const { member, extensionRpc, logger } = parts;
+  // Read at startup, where the main thread may wait for the disk.
+  const restoredFrom = backup && readRestoredFrom(dataDir);
   const ports = {
     member,
     openStore,
     random: realRandom,
-    restoredFrom: () => readRestoredFrom(dataDir),
+    restoredFrom: () => restoredFrom,
     peers: parts.transport,
     callPeer: extensionRpc.callText,
     scheduler: realScheduler,

@@ -6,17 +6,18 @@
 import type { Backend } from '../../base/ports/backend.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import { BboltFile, readAsync } from '../../bbolt/index.ts';
 import type { WriteBuffer } from '../../mvcc/index.ts';
 import type { StateWriting, WriteState } from '../snapshot/ports.ts';
-import { openSnapshot } from '../snapshot/snapshot-file.ts';
+import { factsIn, withFilePath } from '../snapshot/snapshot-file.ts';
 import { isUnreadable } from './database-choice.ts';
 import {
   type DbFingerprint,
   fingerprintOf,
-  knownFingerprints,
+  isKnownDatabase,
   storeFingerprints,
 } from './db-fingerprint.ts';
-import { DATABASE, EtcdDbFiles } from './etcd-db-files.ts';
+import { DATABASE } from './etcd-db-files.ts';
 
 /** The temporary file being written. Both etcd-ts and etcd remove a leftover one at startup. */
 const TEMP_FILE = 'tmp-image-db';
@@ -51,8 +52,8 @@ export class DatabaseFile {
     const { files, logger } = this.#ports;
     const { backend, buffer } = state;
     await buffer.flush();
-    const previous = readableFingerprint(EtcdDbFiles.find(this.#directory, files, logger));
-    const isKnown = previous !== undefined && knownFingerprints(backend).includes(previous.digest);
+    const previous = await readableFingerprint(`${this.#directory}/${DATABASE}`, files);
+    const isKnown = previous !== undefined && (await isKnownDatabase(backend, previous));
     if (isKnown && previous.index === buffer.durableIndex) return;
     const path = `${this.#directory}/${TEMP_FILE}`;
     await files.background.remove(path);
@@ -72,7 +73,7 @@ export class DatabaseFile {
     }
   }
 
-  /** The size so far of the file that {@link write} is writing; 0 if there is none. */
+  /** The size so far of the file that {@link write} is writing; 0 if there is none. For shutdown. */
   get writtenBytes(): number {
     return this.#ports.files.stat(`${this.#directory}/${TEMP_FILE}`)?.sizeBytes ?? 0;
   }
@@ -87,7 +88,7 @@ export class DatabaseFile {
     previous: DbFingerprint | undefined,
   ): Promise<void> {
     const { files } = this.#ports;
-    const fingerprint = fingerprintAt(path, files);
+    const fingerprint = await fingerprintAt(path, files);
     storeFingerprints(buffer, previous === undefined ? [fingerprint] : [fingerprint, previous]);
     await buffer.flush();
     await files.background.rename(path, `${this.#directory}/${DATABASE}`);
@@ -96,20 +97,29 @@ export class DatabaseFile {
 }
 
 /** A database that cannot be read is replaced like any other outdated one. */
-function readableFingerprint(previous: EtcdDbFiles | undefined): DbFingerprint | undefined {
+async function readableFingerprint(
+  path: string,
+  files: FileSystem,
+): Promise<DbFingerprint | undefined> {
+  if ((await files.background.stat(path)) === undefined) return undefined;
   try {
-    return previous?.fingerprint;
+    return await fingerprintAt(path, files);
   } catch (error) {
     if (isUnreadable(error)) return undefined;
     throw error;
   }
 }
 
-function fingerprintAt(path: string, files: FileSystem): DbFingerprint {
-  const opened = openSnapshot(files, path);
+async function fingerprintAt(path: string, files: FileSystem): Promise<DbFingerprint> {
+  const opened = await files.background.open(path, 'read');
   try {
-    return fingerprintOf(opened.file, opened.facts.index);
+    return await readAsync(opened, (source) => {
+      const file = BboltFile.open(source);
+      return fingerprintOf(file, factsIn(file).index);
+    });
+  } catch (error) {
+    throw withFilePath(error, path);
   } finally {
-    opened.close();
+    await opened.close();
   }
 }

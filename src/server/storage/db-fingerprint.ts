@@ -38,8 +38,20 @@ export function fingerprintOf({ source, meta }: BboltFile, index: LogIndex): DbF
 }
 
 /** The digests stored in `backend`. Throws BackendError. */
-export function knownFingerprints(backend: Pick<Backend, 'getSync'>): readonly string[] {
-  const row = backend.getSync(Bucket.own, KNOWN_KEY);
+function knownFingerprints(backend: Pick<Backend, 'getSync'>): readonly string[] {
+  return digestsIn(backend.getSync(Bucket.own, KNOWN_KEY));
+}
+
+/** Whether `backend` stores this fingerprint. Rejects with BackendError. */
+export async function isKnownDatabase(
+  backend: Backend,
+  { digest }: DbFingerprint,
+): Promise<boolean> {
+  const [row] = await backend.getMany(Bucket.own, [KNOWN_KEY]);
+  return digestsIn(row).includes(digest);
+}
+
+function digestsIn(row: Uint8Array | undefined): readonly string[] {
   return row === undefined ? [] : (utf8Text(row) ?? '').split(' ');
 }
 

@@ -115,7 +115,7 @@ export class EtcdDbFiles {
       for (const name of inOrder) {
         const path = `${this.#directory}/${name}`;
         // A snapshot that a newer one superseded has been removed already.
-        if (this.#files.stat(path) === undefined) continue;
+        if ((await this.#files.background.stat(path)) === undefined) continue;
         await this.#files.background.remove(path);
         await this.#files.background.syncDirectory(this.#directory);
       }

@@ -36,7 +36,7 @@ export async function recoverState(
 ): Promise<OpenState> {
   const metadata = snapshot?.metadata;
   const isBehind = metadata !== undefined && metadata.index > current.meta.consistentIndex;
-  if (!isBehind || !received.has(metadata.index)) return current;
+  if (!isBehind || !(await received.isOnDisk(metadata.index))) return current;
   logger.info('installing a received snapshot', { 'snapshot-index': metadata.index });
   const staged = await stageSnapshot(metadata, { received, stage, yieldTurn });
   return replaceBackend(current, staged, yieldTurn);

@@ -5,7 +5,7 @@ import type { StoragePorts } from '../../../src/server/storage/open-storage.ts';
 
 /** For tests that receive no snapshot in the row stream format. */
 export const NO_KEPT_STATES: KeptStates = {
-  has: () => false,
+  has: () => Promise.resolve(false),
   open: () => assert.fail('no state is kept'),
   removeThrough: () => Promise.resolve(),
 };

@@ -160,7 +160,7 @@ async function checkWalMatchesBackend(
   const { snapshot, lastIndex: last } = log;
   const kept = keptStates(paths.kv, ports.files, ports.openBackend);
   const received = new ReceivedSnapshots(paths.snapshots, ports.files, kept);
-  if (index < snapshot.index && received.has(snapshot.index)) {
+  if (index < snapshot.index && (await received.isOnDisk(snapshot.index))) {
     await checkReceived(received, snapshot.index, context);
   } else {
     const text = 'meta/consistent_index';
@@ -206,7 +206,7 @@ async function checkReceived(
 ): Promise<void> {
   const where = `${paths.snapshots}, snapshot of entry ${index}`;
   await findings.of(where, async () => {
-    if (received.states.has(index)) {
+    if (await received.states.has(index)) {
       const { backend } = await received.states.open(index);
       try {
         await loadMeta(backend);

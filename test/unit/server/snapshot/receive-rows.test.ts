@@ -35,7 +35,7 @@ async function member(state: FilledState, checkSpace?: (path: string, bytes: num
   const ports = { received, stage: () => disks.stageBackend(KV), yieldTurn: noPause };
   const exchange = new MemberSnapshotExchange({
     ...ports,
-    checkSpace,
+    checkSpace: async (path: string, bytes: number) => checkSpace?.(path, bytes),
     createFile: memoryGrowingFiles(disks.files),
     stateSnapshot: (format) => snapshotOf(state, format),
     appliedIndex: () => 0,

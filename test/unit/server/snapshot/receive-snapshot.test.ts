@@ -72,7 +72,7 @@ describe('save a snapshot', () => {
       received: snapshotsOn(files),
       createFile: memoryGrowingFiles(files),
       yieldTurn: noPause,
-      checkSpace: (path, needed) => {
+      checkSpace: async (path, needed) => {
         if (needed > 300 * 20) throw new FileError('FILE_NO_SPACE', { path, message: 'full' });
       },
     });
@@ -145,7 +145,7 @@ describe('save a snapshot', () => {
       else await save(files);
       const left = files.afterPowerLoss(new SeededRandom(count));
       const snapshots = snapshotsOn(left);
-      if (snapshots.has(PLACE.index)) {
+      if (await snapshots.isOnDisk(PLACE.index)) {
         kept++;
         assert.deepEqual(left.readFile(`${SNAP}/${NAME}`), bytes);
       } else {

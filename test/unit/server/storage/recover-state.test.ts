@@ -131,7 +131,9 @@ describe('recover state: a start after a crash while a snapshot was being instal
     file.truncate(8192);
     await assert.rejects(new SimMember(2, {}, disks).start());
     assert.equal(
-      new ReceivedSnapshots(SNAP, disks.files, NO_KEPT_STATES).has(Number.parseInt(name ?? '', 16)),
+      await new ReceivedSnapshots(SNAP, disks.files, NO_KEPT_STATES).isOnDisk(
+        Number.parseInt(name ?? '', 16),
+      ),
       true,
     );
     assert.deepEqual(disks.files.list(KV), ['1', 'current']);
