@@ -66,51 +66,54 @@ function restoreCorruption(error: Error): Error {
 
 /** The main thread's side; `ReadOnlyStore` is the worker's. `Message` is what the worker sends. */
 export class BackendReaderThread<Message> implements StoreReader {
-  readonly #worker: Worker;
+  #worker: Worker | undefined;
   readonly #exited: Promise<void>;
   /** Messages not yet passed to {@link receive}. The worker's backpressure bounds their number. */
   readonly #messages: Message[] = [];
   #failure: Error | undefined;
   #hasStarted = false;
+  #isReleased = false;
   #hasExited = false;
   /** Wakes a pending {@link receive}. */
   #wake: (() => void) | undefined;
 
-  /** Throws ThreadStartError, or BACKEND_CLOSED. */
-  constructor(store: SharedStore, { script, name, data, limits = {} }: ThreadOptions) {
-    const workerData = { ...data, directory: store.addReader(this) };
-    try {
-      this.#worker = script.start({ workerData, name, resourceLimits: limits });
-    } catch (error) {
-      store.removeReader(this);
-      throw new ThreadStartError(name, error);
-    }
-    this.#worker.once('message', () => {
-      // An upgrade may have replaced the files while the thread was loading them.
-      const change = script.findChange();
-      this.#hasStarted = change === undefined;
-      if (change === undefined) return;
-      this.#failure = new ThreadStartError(name, change);
-      void this.#worker.terminate();
-    });
-    this.#worker.on('message', (message: Message) => {
-      if (!this.#hasStarted) return;
-      this.#messages.push(message);
-      this.#wake?.();
-    });
-    this.#worker.on('error', (error: Error) => {
-      this.#failure ??= this.#hasStarted
-        ? restoreCorruption(error)
-        : new ThreadStartError(name, error);
-    });
-    this.#exited = new Promise((resolve) => {
-      this.#worker.once('exit', () => {
+  /** Throws BACKEND_CLOSED. If the thread cannot start, {@link receive} rejects with ThreadStartError. */
+  constructor(store: SharedStore, options: ThreadOptions) {
+    this.#exited = this.#run(store.addReader(this), options)
+      .catch((error: unknown) => {
+        this.#failure = new ThreadStartError(options.name, error);
+      })
+      .then(() => {
         this.#hasExited = true;
         store.removeReader(this);
         this.#wake?.();
-        resolve();
       });
+  }
+
+  /** Settles once no thread runs any more; rejects if it failed to start. */
+  async #run(directory: string, { script, name, data, limits = {} }: ThreadOptions): Promise<void> {
+    const workerData = { ...data, directory };
+    const worker = await script.start({ workerData, name, resourceLimits: limits });
+    this.#worker = worker;
+    if (this.#isReleased) this.#send({ kind: 'close' });
+    worker.on('message', (message: Message) => {
+      this.#messages.push(message);
+      this.#wake?.();
     });
+    worker.on('error', (error: Error) => {
+      this.#failure ??= restoreCorruption(error);
+    });
+    const exited = new Promise((resolve) => worker.once('exit', resolve));
+    await Promise.race([exited, new Promise((resolve) => worker.once('message', resolve))]);
+    // An upgrade may have replaced the files while the thread was loading them.
+    const failure = this.#messages.length === 0 ? this.#failure : await script.findChange();
+    if (failure !== undefined) {
+      await worker.terminate();
+      throw failure;
+    }
+    this.#hasStarted = true;
+    this.#wake?.();
+    await exited;
   }
 
   /**
@@ -118,13 +121,13 @@ export class BackendReaderThread<Message> implements StoreReader {
    * call may be pending at a time.
    */
   async receive(): Promise<Message> {
-    while (this.#messages.length === 0 && !this.#hasExited) {
+    while ((!this.#hasStarted || this.#messages.length === 0) && !this.#hasExited) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
     }
     const message = this.#messages.shift();
-    if (message !== undefined) return message;
+    if (this.#hasStarted && message !== undefined) return message;
     throw (
       this.#failure ?? new BackendError('BACKEND_CLOSED', 'the backend was closed during the read')
     );
@@ -137,11 +140,12 @@ export class BackendReaderThread<Message> implements StoreReader {
   }
 
   release(): Promise<void> {
+    this.#isReleased = true;
     this.#send({ kind: 'close' });
     return this.#exited;
   }
 
   #send(command: ReaderCommand, buffers: readonly ArrayBuffer[] = []): void {
-    this.#worker.postMessage(command, buffers);
+    this.#worker?.postMessage(command, buffers);
   }
 }

@@ -37,7 +37,8 @@ interface Job {
 }
 
 interface Thread {
-  readonly worker: Worker;
+  /** Undefined until the script has been checked. */
+  worker: Worker | undefined;
   job: Job | undefined;
 }
 
@@ -97,7 +98,7 @@ export class PasswordThreads implements Bcrypt {
     const idle = [...this.#threads].find((thread) => thread.job === undefined) ?? this.#newThread();
     if (idle !== undefined) {
       idle.job = this.#waiting.shift();
-      idle.worker.postMessage(job.task);
+      idle.worker?.postMessage(job.task);
     } else if (this.#threads.size === 0 && this.#localJob === undefined) {
       this.#localJob = this.#waiting.shift();
       void runPasswordTask(job.task)
@@ -111,27 +112,31 @@ export class PasswordThreads implements Bcrypt {
 
   #newThread(): Thread | undefined {
     if (this.#hasThreadFailed || this.#threads.size >= this.concurrency) return undefined;
-    let worker: Worker;
-    try {
-      worker = SCRIPT.start({ name: 'passwords' });
-    } catch (error) {
-      this.#noteFailure(error);
-      return undefined;
-    }
-    worker.unref();
-    const thread: Thread = { worker, job: undefined };
-    worker.once('message', () => {
-      const change = SCRIPT.findChange();
-      if (change !== undefined) this.#drop(thread, change);
-    });
-    worker.on('message', (result: PasswordResult) => {
-      thread.job?.resolve(result);
-      thread.job = undefined;
-      this.#dispatch();
-    });
-    worker.on('error', (error) => this.#drop(thread, error));
+    const thread: Thread = { worker: undefined, job: undefined };
     this.#threads.add(thread);
+    this.#start(thread).catch((error: unknown) => this.#drop(thread, error));
     return thread;
+  }
+
+  /** Starts the worker, and runs the job that the thread has been given meanwhile. */
+  async #start(thread: Thread): Promise<void> {
+    const worker = await SCRIPT.start({ name: 'passwords' });
+    thread.worker = worker;
+    worker.unref();
+    worker.on('error', (error) => this.#drop(thread, error));
+    if (this.#isClosed) return void worker.terminate();
+    worker.postMessage(thread.job?.task);
+    const first = await new Promise<PasswordResult>((resolve) => worker.once('message', resolve));
+    const change = await SCRIPT.findChange();
+    if (change !== undefined) throw change;
+    worker.on('message', (result: PasswordResult) => this.#complete(thread, result));
+    this.#complete(thread, first);
+  }
+
+  #complete(thread: Thread, result: PasswordResult): void {
+    thread.job?.resolve(result);
+    thread.job = undefined;
+    this.#dispatch();
   }
 
   /** Terminates a failed thread and puts its job at the front of the queue. */
@@ -141,7 +146,7 @@ export class PasswordThreads implements Bcrypt {
     this.#threads.delete(thread);
     if (thread.job !== undefined) this.#waiting.unshift(thread.job);
     thread.job = undefined;
-    void thread.worker.terminate();
+    void thread.worker?.terminate();
     this.#dispatch();
   }
 
@@ -159,7 +164,7 @@ export class PasswordThreads implements Bcrypt {
     const threads = [...this.#threads];
     const jobs = [...this.#waiting.splice(0), ...threads.map(({ job }) => job), this.#localJob];
     for (const job of jobs) job?.reject(new ServerError('SERVER_STOPPED', 'server stopped'));
-    await Promise.all(threads.map(({ worker }) => worker.terminate()));
+    await Promise.all(threads.map(async ({ worker }) => worker?.terminate()));
   }
 }
 

@@ -4,14 +4,18 @@
  */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
 import { FileError } from '../../base/ports/file-system.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 
 export class WorkerScript {
   readonly #url: URL;
   /** The SHA-256 of each file when this object was made; undefined if it was unreadable. */
   readonly #digests: ReadonlyMap<string, string | undefined>;
+  /** One at a time, so that a hung disk occupies only one thread of the pool. */
+  readonly #reads = new SerialQueue();
 
   /**
    * Call this at process start. The script's digest also covers the chunks that it loads, since
@@ -24,32 +28,52 @@ export class WorkerScript {
   }
 
   /**
-   * Throws the error of {@link findChange}, or if no thread can be created. Files can still change
-   * while the thread loads them: call `findChange` again at the thread's first message.
+   * Rejects with the error of {@link findChange}, or if no thread can be created. Files can still
+   * change while the thread loads them: call `findChange` again at the thread's first message.
    */
-  start(options: WorkerOptions): Worker {
-    const change = this.findChange();
+  async start(options: WorkerOptions): Promise<Worker> {
+    const change = await this.findChange();
     if (change !== undefined) throw change;
+    return this.#newWorker(options);
+  }
+
+  /** {@link start} for a member that does not serve yet. */
+  startSync(options: WorkerOptions): Worker {
+    for (const [path, digest] of this.#digests) {
+      if (digest === undefined || digestOf(path) !== digest) throw changeError(path);
+    }
+    return this.#newWorker(options);
+  }
+
+  /** Resolves to an error for the first file that is unreadable or has changed since process start. */
+  async findChange(): Promise<FileError | undefined> {
+    for (const [path, digest] of this.#digests) {
+      const found = await this.#reads.run(() => readFile(path)).then(sha256, () => undefined);
+      if (digest === undefined || found !== digest) return changeError(path);
+    }
+    return undefined;
+  }
+
+  #newWorker(options: WorkerOptions): Worker {
     // The options of a host program, such as `--input-type` or a loader, are not meant for this script.
     const execArgv = process.execArgv.filter((option) => option === '--enable-source-maps');
     return new Worker(this.#url, { ...options, execArgv });
   }
+}
 
-  /** Returns an error for the first file that is unreadable or has changed since process start. */
-  findChange(): FileError | undefined {
-    for (const [path, digest] of this.#digests) {
-      if (digest !== undefined && digestOf(path) === digest) continue;
-      const message = `${path} is unreadable, or has changed since this process started`;
-      return new FileError('FILE_NOT_FOUND', { path, message });
-    }
-    return undefined;
-  }
+function changeError(path: string): FileError {
+  const message = `${path} is unreadable, or has changed since this process started`;
+  return new FileError('FILE_NOT_FOUND', { path, message });
 }
 
 function digestOf(path: string): string | undefined {
   try {
-    return createHash('sha256').update(readFileSync(path)).digest('hex');
+    return sha256(readFileSync(path));
   } catch {
     return undefined;
   }
+}
+
+function sha256(bytes: Uint8Array): string {
+  return createHash('sha256').update(bytes).digest('hex');
 }

@@ -5,6 +5,7 @@
 import type { Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Worker } from 'node:worker_threads';
+import { defined } from '../../base/assert.ts';
 import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
@@ -71,7 +72,10 @@ export class ConnectionThread {
   readonly #sender = new SocketSender();
   readonly #connections = new Int32Array(new SharedArrayBuffer(4));
   readonly #relay: RelayServer;
-  readonly #worker: Worker;
+  /** Undefined until the script has been checked. */
+  #worker: Worker | undefined;
+  /** Messages that were sent before there was a worker. */
+  readonly #unsent: ToThread[] = [];
   readonly #exited: Promise<void>;
   /** One resolver per `count` message in flight; the thread responds in order. */
   readonly #countWaiters: (() => void)[] = [];
@@ -79,7 +83,7 @@ export class ConnectionThread {
   readonly #heldSockets: (readonly [socket: Socket, point: number])[] = [];
   #phase: Phase = 'starting';
 
-  /** Starts the worker. Throws if the script has changed, or the OS cannot create a thread. */
+  /** Starts the worker. That fails if the script has changed, or the OS cannot create a thread. */
   constructor(
     data: Omit<ConnectionThreadData, 'plan' | 'handoff' | 'connections'>,
     ports: ConnectionThreadPorts,
@@ -93,7 +97,7 @@ export class ConnectionThread {
       scheduler: realScheduler,
       post: (batch) => {
         held.add(batch.length, true);
-        postBatch(this.#worker, batch);
+        postBatch(defined(this.#worker, 'only a started thread relays calls'), batch);
       },
       shared: ports.shared,
       onHandlerError: ports.onHandlerError,
@@ -104,25 +108,7 @@ export class ConnectionThread {
       handoff: this.#sender.handoff,
       connections: this.#connections,
     };
-    try {
-      // V8's limit covers three semi-spaces rather than two: the third is for large objects.
-      const maxYoungGenerationSizeMb = (1.5 * data.config.memory.shares.youngGeneration) / 2 ** 20;
-      this.#worker = SCRIPT.start({
-        workerData,
-        name: `connections ${data.number}`,
-        resourceLimits: { maxYoungGenerationSizeMb },
-      });
-    } catch (error) {
-      this.#sender.close();
-      throw error;
-    }
-    this.#worker.on('message', (message: ArrayBuffer | FromThread) => {
-      if (message instanceof ArrayBuffer) this.#relay.receive(new Uint8Array(message));
-      else this.#receive(message);
-    });
-    this.#worker.on('error', (error) => this.#fail(error));
-    this.#worker.once('exit', (code) => this.#fail(`it exited with code ${code}`));
-    this.#exited = new Promise((resolve) => this.#worker.once('exit', () => resolve()));
+    this.#exited = this.#runWorker(workerData).catch((error: unknown) => this.#fail(error));
     const connected = this.#sender.connected.then(
       () => this.#run(),
       (error: unknown) => this.#fail(error),
@@ -157,7 +143,8 @@ export class ConnectionThread {
   }
 
   send(message: ToThread): void {
-    this.#worker.postMessage(message);
+    if (this.#worker === undefined) this.#unsent.push(message);
+    else this.#worker.postMessage(message);
   }
 
   /**
@@ -170,16 +157,37 @@ export class ConnectionThread {
     if (isRunning) {
       this.send({ kind: 'close', graceMs });
       await this.#exited;
-    } else void this.#worker.terminate();
+    } else void this.#worker?.terminate();
     this.#sender.close();
     this.#relay.close();
   }
 
+  /** Resolves when the worker has exited; rejects if none was created. */
+  async #runWorker(workerData: ConnectionThreadData): Promise<void> {
+    const { youngGeneration } = workerData.config.memory.shares;
+    const worker = await SCRIPT.start({
+      workerData,
+      name: `connections ${this.number}`,
+      // V8's limit covers three semi-spaces rather than two: the third is for large objects.
+      resourceLimits: { maxYoungGenerationSizeMb: (1.5 * youngGeneration) / 2 ** 20 },
+    });
+    this.#worker = worker;
+    worker.on('message', (message: ArrayBuffer | FromThread) => {
+      if (message instanceof ArrayBuffer) this.#relay.receive(new Uint8Array(message));
+      else this.#receive(message);
+    });
+    worker.on('error', (error) => this.#fail(error));
+    for (const message of this.#unsent.splice(0)) this.send(message);
+    if (this.#phase === 'closed') void worker.terminate();
+    const code = await new Promise<number>((resolve) => worker.once('exit', resolve));
+    this.#fail(`it exited with code ${code}`);
+  }
+
   /** Called when the thread has connected to the handoff socket, and so has loaded its code. */
-  #run(): void {
-    if (this.#phase === 'closed') return;
+  async #run(): Promise<void> {
     // An upgrade may have replaced the script between the first check and the thread's read of it.
-    const change = SCRIPT.findChange();
+    const change = await SCRIPT.findChange();
+    if (this.#phase === 'closed') return;
     if (change !== undefined) return this.#fail(change);
     this.#phase = 'running';
     this.#releaseSockets((socket, point) => this.take(socket, point));
@@ -212,7 +220,7 @@ export class ConnectionThread {
         return void http.emit('connection', socket);
       }
       case 'closed':
-        return void this.#worker.terminate();
+        return void this.#worker?.terminate();
     }
   }
 

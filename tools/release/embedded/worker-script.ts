@@ -12,13 +12,17 @@ export class WorkerScript implements Pick<Installed.WorkerScript, keyof Installe
     this.#asset = `./${basename(url.pathname)}`;
   }
 
-  start(options: WorkerOptions): Worker {
+  async start(options: WorkerOptions): Promise<Worker> {
+    return this.startSync(options);
+  }
+
+  startSync(options: WorkerOptions): Worker {
     extractAddons();
     return new Worker(getAsset('loader', 'utf8'), { ...options, eval: true, argv: [this.#asset] });
   }
 
   /** The kernel keeps the image of a running executable, even after an upgrade has replaced it. */
-  findChange(): undefined {
+  async findChange(): Promise<undefined> {
     return undefined;
   }
 }

@@ -36,7 +36,7 @@ export class LogThread {
 
   private constructor(outputs: readonly string[], rotation: LogRotation | undefined) {
     const script = new WorkerScript(new URL('./log-thread-worker.js', import.meta.url));
-    this.#worker = script.start({
+    this.#worker = script.startSync({
       name: 'log',
       workerData: { outputs, rotation, backlog: this.#backlog } satisfies LogThreadData,
       resourceLimits: { maxYoungGenerationSizeMb: 3 },

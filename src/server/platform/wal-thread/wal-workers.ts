@@ -52,7 +52,7 @@ export async function releaseWalWorker(worker: WalWorker): Promise<void> {
 
 function startWorker(): WalWorker {
   const data: WalWorkerData = { sent: new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT) };
-  const thread = SCRIPT.start({
+  const thread = SCRIPT.startSync({
     workerData: data,
     name: 'wal',
     // Nothing in this thread outlives a batch, so a small young generation costs no time.

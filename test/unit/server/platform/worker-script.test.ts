@@ -23,16 +23,18 @@ describe('worker script', () => {
     const { path, script } = install(t);
     rmSync(path);
     writeFileSync(path, SOURCE);
-    assert.deepEqual(await once(script.start({}), 'message'), ['ran']);
+    assert.deepEqual(await once(await script.start({}), 'message'), ['ran']);
   });
 
-  it('the script or a dependency replaced or removed -> not started; the error names the file', (t) => {
+  it('the script or a dependency replaced or removed -> not started; the error names the file', async (t) => {
     for (const which of ['path', 'dependency'] as const) {
       const { script, [which]: path } = install(t);
       writeFileSync(path, '1');
-      assert.throws(() => script.start({}), { path });
+      assert.throws(() => script.startSync({}), { path });
+      await assert.rejects(script.start({}), { path });
       rmSync(path);
-      assert.throws(() => script.start({}), { path });
+      assert.throws(() => script.startSync({}), { path });
+      await assert.rejects(script.start({}), { path });
     }
   });
 });
