@@ -1,5 +1,6 @@
 /** A command's interface to its process: arguments, output and signals. Tests inject a fake. */
 import { readFileSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { findDefaultHost } from '../platform/default-host.ts';
 import { flushLogs } from '../platform/logging/last-lines.ts';
 import {
@@ -19,6 +20,7 @@ export interface CommandHost {
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string | undefined>>;
   readonly readFile: (path: string) => Uint8Array;
+  readonly readFileAsync?: (path: string) => Promise<Uint8Array>;
   readonly defaultHost: () => string | undefined;
   readonly print: (text: string) => void;
   readonly printError: (text: string) => void;
@@ -57,6 +59,7 @@ export function processHost(): CommandHost {
     argv: process.argv.slice(2),
     environment: process.env,
     readFile: (path) => readFileSync(path),
+    readFileAsync: (path) => readFile(path),
     defaultHost: findDefaultHost,
     print: (text) => process.stdout.write(text),
     printError: (text) => process.stderr.write(text),

@@ -38,6 +38,8 @@ export class Connection {
   /** The session for new calls, from the moment it is dialled until it is lost. */
   #session: ClientHttp2Session | undefined = undefined;
   #isReady = false;
+  /** The check of the TLS files that a dial is waiting for. */
+  #refresh: Promise<void> | undefined = undefined;
   /** All open sessions, including previous ones that are still draining. */
   readonly #open = new Set<ClientHttp2Session>();
   /** The number of calls in flight. */
@@ -58,7 +60,7 @@ export class Connection {
   }
 
   get isDialling(): boolean {
-    return this.#session !== undefined && !this.#isReady;
+    return this.#refresh !== undefined || (this.#session !== undefined && !this.#isReady);
   }
 
   /** Whether any session is open, including one that is only draining. */
@@ -68,7 +70,19 @@ export class Connection {
 
   /** Connects, unless there is a session already or it is being dialled. */
   dial(): void {
-    if (this.#session !== undefined) return;
+    if (this.#session !== undefined || this.#refresh !== undefined) return;
+    const refresh = this.#rules.tls?.refresh?.();
+    if (refresh === undefined) return this.#dialNow();
+    this.#refresh = refresh;
+    void refresh.then(() => {
+      if (this.#refresh !== refresh) return;
+      this.#refresh = undefined;
+      this.#dialNow();
+      if (this.#session === undefined) this.#ports.onDialled();
+    });
+  }
+
+  #dialNow(): void {
     try {
       this.#start(this.#connect());
     } catch (error) {
@@ -155,6 +169,7 @@ export class Connection {
   }
 
   #clearSession(): void {
+    this.#refresh = undefined;
     this.#session = undefined;
     this.#isReady = false;
     this.#keepAlive?.cancel();

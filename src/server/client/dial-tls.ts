@@ -17,5 +17,5 @@ export async function clientDialTls(client: ClientTls, logger: Logger): Promise<
     maxVersion: 'TLSv1.3',
   } as const;
   const tls = await PeerTls.open({ accepting: undefined, dialling }, logger);
-  return (to) => tls.connect(to);
+  return tls.connect;
 }

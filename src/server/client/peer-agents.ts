@@ -1,21 +1,17 @@
 /** Keeps Node's agents for HTTP requests to peers, one for `http` URLs and one for `https` ones. */
-import { Agent, type AgentOptions, type RequestOptions } from 'node:http';
+import { Agent, type AgentOptions, type ClientRequest, type RequestOptions } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions as HttpsRequestOptions } from 'node:https';
 import { connect, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import type { ConnectionOptions } from 'node:tls';
 import { CodedError } from '../../base/coded-error.ts';
 import { isSecure } from '../config/listen-points.ts';
 import type { MemberUrl } from '../config/member-url.ts';
-import { dialTls } from '../net/tls/dialled-tls.ts';
+import { type DialTls, dialTls } from '../net/tls/dialled-tls.ts';
 import { systemAuthorities } from '../net/tls/system-authorities.ts';
 import { DIALLING, prepared, TCP_KEEPALIVE_MS } from '../platform/dialling.ts';
 
-/**
- * Opens a TLS connection. Data may be written immediately, but is sent only after the server's
- * certificate is verified. Throws TlsError if the TLS files are unusable.
- */
-export type DialTls = (to: ConnectionOptions) => TLSSocket;
+export type { DialTls };
 
 /** Presents no client certificate, and trusts the system's CAs. */
 export const defaultDialTls: DialTls = (to) => {
@@ -47,7 +43,7 @@ export class PeerAgents {
     };
   }
 
-  /** Opens an unpooled connection to `url`. Throws TlsError. */
+  /** Opens an unpooled connection to `url`, with the TLS files as last read. Throws TlsError. */
   connect(url: MemberUrl): Socket {
     const to = 'path' in url ? { path: url.path } : { host: url.host, port: url.port };
     return prepared((isSecure(url) ? this.#tls : connect)({ ...to, ...DIALLING }));
@@ -67,12 +63,50 @@ class PlainAgent extends Agent {
   }
 }
 
-class TlsAgent extends HttpsAgent {
+/** The undocumented method through which a request gets its socket. Node 20 to 26 have it. */
+interface RequestQueue {
+  addRequest(request: ClientRequest, options: RequestOptions): void;
+}
+
+/** Fails a request that has no socket, in the way that Node's agent does. */
+function failRequest(request: ClientRequest, error?: unknown): void {
+  request.destroy(error as Error | undefined);
+  request.onSocket(undefined as unknown as Socket);
+}
+
+class TlsAgent extends HttpsAgent implements RequestQueue {
   readonly #tls: DialTls;
+  /** The requests that wait for the TLS files to be checked. */
+  readonly #waiting = new Set<ClientRequest>();
 
   constructor(tls: DialTls, options: AgentOptions) {
     super(options);
     this.#tls = tls;
+  }
+
+  /** Waits here, since `maxSockets` does not count an asynchronous {@link createConnection}. */
+  addRequest(request: ClientRequest, options: RequestOptions): void {
+    const add = (): void => {
+      (HttpsAgent.prototype as HttpsAgent & RequestQueue).addRequest.call(this, request, options);
+    };
+    const origin = `${options.host}:${options.port}:`;
+    const isPooled = Object.keys(this.freeSockets).some((name) => name.startsWith(origin));
+    if (isPooled || this.#tls.refresh === undefined) return add();
+    this.#waiting.add(request);
+    this.#tls
+      .refresh()
+      .then(() => {
+        if (!this.#waiting.delete(request)) return;
+        if (request.destroyed) failRequest(request);
+        else add();
+      })
+      .catch((error: unknown) => failRequest(request, error));
+  }
+
+  override destroy(): void {
+    for (const request of this.#waiting) failRequest(request);
+    this.#waiting.clear();
+    super.destroy();
   }
 
   override createConnection(

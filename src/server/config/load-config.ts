@@ -28,6 +28,8 @@ export interface ConfigSources {
   readonly environment: Environment;
   /** Content of a file; throws when it cannot be read. */
   readonly readFile: (path: string) => Uint8Array;
+  /** Reads the configuration file in place of `readFile`, so that a reload does not block. */
+  readonly readFileAsync?: (path: string) => Promise<Uint8Array>;
   /** Address of this machine on its default route. */
   readonly defaultHost: () => string | undefined;
 }
@@ -99,7 +101,7 @@ function filePath({ environment }: ConfigSources, given: Arguments): string {
 async function readSources(sources: ConfigSources, given: Arguments): Promise<SourcedFlags> {
   const path = filePath(sources, given);
   if (path !== '') {
-    const { assignments, notices } = await readConfigFile(contentOf(sources, path));
+    const { assignments, notices } = await readConfigFile(await contentOf(sources, path));
     const variable = environmentName(MAX_VERSION_FLAG);
     const flags = given.assignments.filter(({ flag }) => flag.name === MAX_VERSION_FLAG);
     const variables = Object.entries(sources.environment).filter(([name]) => name === variable);
@@ -122,9 +124,9 @@ function lastValue(given: Arguments, name: string): unknown {
   return given.assignments.findLast(({ flag }) => flag.name === name)?.value;
 }
 
-function contentOf(sources: ConfigSources, path: string): Uint8Array {
+async function contentOf(sources: ConfigSources, path: string): Promise<Uint8Array> {
   try {
-    return sources.readFile(path);
+    return await (sources.readFileAsync ?? sources.readFile)(path);
   } catch (error) {
     throw new ConfigError('CONFIG_FILE', messageOf(error), error);
   }

@@ -135,7 +135,7 @@ export class MemberListeners {
         peer,
         client: await all.open({ points, tls: clientTls }),
         certificate: clientTls?.files,
-        certificates: new CertificateExpiry(sources, realClock),
+        certificates: await CertificateExpiry.load(sources, realClock),
         console: await all.open({ points: consolePoints, tls: clientTls }),
         metrics: await all.open({
           points: listenPoints([], config.listenMetricsUrls),

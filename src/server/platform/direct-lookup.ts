@@ -1,25 +1,38 @@
 /**
  * Looks up a host as Go's resolver does, in `/etc/hosts` and then in DNS. Unlike `dns.lookup`, it
- * needs no thread of libuv's pool, but it does not know the system's other sources of names.
+ * works while libuv's pool is full, but it does not know the system's other sources of names.
  */
 import type { LookupAddress } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
+import { readFile } from 'node:fs/promises';
 import { isIP, type LookupFunction } from 'node:net';
 import { firstResolved, searchedNames, systemFile } from './dns-resolver.ts';
+import { boundedRefresh } from './file-refresh.ts';
 
-/** `servers` (`address:port`) replaces the system's name servers; `read` returns a file's text. */
+/** A cached configuration file of the system. */
+export interface SystemFile {
+  text: string;
+  readonly refresh: () => Promise<void>;
+}
+
+/** Call this at startup, since it reads files. `servers` (`address:port`) replaces the system's. */
 export function directLookup(
   servers?: readonly string[],
-  read: (path: string) => string = systemFile,
+  open: (path: string) => SystemFile = openSystemFile,
 ): LookupFunction {
+  const [hosts, settings] = [open('/etc/hosts'), open('/etc/resolv.conf')];
+  let dns = { settings: settings.text, resolver: newResolver(servers) };
   const find = async (name: string, family: number): Promise<LookupAddress[]> => {
     const matchesFamily = (address: string): boolean =>
       isIP(address) !== 0 && (family === 0 || isIP(address) === family);
-    let addresses = hostsEntries(name, read('/etc/hosts')).filter(matchesFamily);
+    await Promise.all([hosts.refresh(), settings.refresh()]);
+    let addresses = hostsEntries(name, hosts.text).filter(matchesFamily);
     if (addresses.length === 0) {
-      const resolver = new Resolver();
-      if (servers !== undefined) resolver.setServers(servers);
-      const names = searchedNames(name, read('/etc/resolv.conf'));
+      // A new Resolver reads the settings synchronously, so it is made only when they change.
+      if (dns.settings !== settings.text)
+        dns = { settings: settings.text, resolver: newResolver(servers) };
+      const { resolver } = dns;
+      const names = searchedNames(name, settings.text);
       addresses = await firstResolved(names, (each) => query(resolver, each, family));
     }
     return addresses.map((address) => ({ address, family: isIP(address) }));
@@ -34,6 +47,22 @@ export function directLookup(
       (error: Error) => done(error, ''),
     );
   };
+}
+
+function openSystemFile(path: string): SystemFile {
+  const file: SystemFile = {
+    text: systemFile(path),
+    refresh: boundedRefresh(async () => {
+      file.text = await readFile(path, 'utf8').catch(() => '');
+    }),
+  };
+  return file;
+}
+
+function newResolver(servers: readonly string[] | undefined): Resolver {
+  const resolver = new Resolver();
+  if (servers !== undefined) resolver.setServers(servers);
+  return resolver;
 }
 
 /** The addresses that a hosts file lists for `name`. */

@@ -59,16 +59,24 @@ export function withBypass(system: Lookup, direct: Lookup): LookupFunction {
       clearTimeout(timer);
       callback(...result);
     };
+    let bypassed: Promise<void> | undefined;
     const bypass = (): void => {
       clearTimeout(timer);
-      sharedDirect(name, options, (error, address, family) => {
-        if (error === null) finish(null, address, family);
+      bypassed = new Promise((resolve) => {
+        sharedDirect(name, options, (error, address, family) => {
+          if (error === null) finish(null, address, family);
+          resolve();
+        });
       });
     };
     const timer = setTimeout(bypass, SYSTEM_LOOKUP_WAIT_MS).unref();
-    sharedSystem(name, options, finish);
-    // Unlike Go, the system finds no name with a final dot in `/etc/hosts`.
-    if (inFlight > SYSTEM_LOOKUPS_MAX || name.endsWith('.')) bypass();
+    // Unlike Go, the system finds no name with a final dot in `/etc/hosts`, so its failure is not final.
+    const isAbsolute = name.endsWith('.');
+    sharedSystem(name, options, (...result) => {
+      if (result[0] === null || !isAbsolute || bypassed === undefined) finish(...result);
+      else void bypassed.then(() => finish(...result));
+    });
+    if (inFlight > SYSTEM_LOOKUPS_MAX || isAbsolute) bypass();
   };
 }
 

@@ -102,7 +102,7 @@ async function dialTls(config: DialTlsConfig, logger: NamedLogger): Promise<Dial
     );
   }
   const tls = await PeerTls.open({ accepting: undefined, dialling: config }, logger);
-  return (to) => tls.connect(to);
+  return tls.connect;
 }
 
 /** Rejects a certificate with a common name: see PROXY_NAMED_CERTIFICATE. */

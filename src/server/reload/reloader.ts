@@ -5,6 +5,7 @@
  */
 
 import type { Timer } from '../../base/ports/scheduler.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { ConfigError } from '../config/errors.ts';
 import type { Invocation, RunInvocation } from '../config/load-config.ts';
 import type { ReloadMeters } from '../metrics/reload-series.ts';
@@ -37,20 +38,21 @@ export class Reloader {
   #last: RunInvocation;
   #target: Reloadable | undefined;
   #timer: Timer | undefined;
-  #queue: Promise<void> = Promise.resolve();
-  readonly #stamps: { read: string; seen: string };
+  /** Polls and reloads, so that a hung disk occupies only one thread of the pool. */
+  readonly #queue = new SerialQueue();
+  readonly #stamps = { read: '', seen: '' };
 
   constructor(first: RunInvocation, load: () => Promise<Invocation>, logger: NamedLogger) {
     this.#first = first;
     this.#last = first;
     this.#load = load;
     this.#logger = logger;
-    this.#stamps = { read: this.#stamp(), seen: '' };
+    void this.#queue.run(() => this.#markRead());
   }
 
   start(target: Reloadable): void {
     this.#target = target;
-    if (this.#stamps.read !== '') this.#timer = realScheduler.every(POLL_MS, () => this.#poll());
+    if (this.#paths.length > 0) this.#schedulePoll();
   }
 
   stop(): void {
@@ -61,9 +63,8 @@ export class Reloader {
   reload(cause: string): void {
     const target = this.#target;
     if (target === undefined) return;
-    this.#stamps.read = this.#stamp();
-    this.#queue = this.#queue
-      .then(() => this.#reload(target, cause))
+    this.#queue
+      .run(() => this.#reload(target, cause))
       .catch((error: unknown) => {
         target.autoReload.results.failed++;
         this.#logger.error(
@@ -73,27 +74,35 @@ export class Reloader {
       });
   }
 
-  #stamp(): string {
+  get #paths(): string[] {
     const { tokens, limitsFile } = this.#last.config;
     const keys = tokens.kind === 'jwt' ? [tokens.jwt.publicKeyPath, tokens.jwt.privateKeyPath] : [];
     const paths = [
       limitsFile,
       ...(this.#first.config.autoReload ? [this.#first.file, ...keys] : []),
     ];
-    return paths
-      .filter((path) => path !== '')
-      .map(stampOf)
-      .join();
+    return paths.filter((path) => path !== '');
   }
 
-  #poll(): void {
-    const stamp = this.#stamp();
+  async #markRead(): Promise<void> {
+    this.#stamps.read = await stampOf(this.#paths);
+  }
+
+  #schedulePoll(): void {
+    this.#timer = realScheduler.after(POLL_MS, () => void this.#queue.run(() => this.#poll()));
+  }
+
+  async #poll(): Promise<void> {
+    const stamp = await stampOf(this.#paths);
+    if (this.#target === undefined) return;
+    this.#schedulePoll();
     if (stamp === this.#stamps.seen && stamp !== this.#stamps.read)
       this.reload('a file has changed');
     this.#stamps.seen = stamp;
   }
 
   async #reload(target: Reloadable, cause: string): Promise<void> {
+    await this.#markRead();
     const first = this.#first;
     const { autoReload } = first.config;
     const next = autoReload ? await this.#load() : first;

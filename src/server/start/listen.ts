@@ -30,10 +30,11 @@ export async function listen(prepared: Prepared, attempt: Attempt): Promise<List
   attempt.stack.push(() => profiler?.close());
   const listeners = await MemberListeners.open(config, peerTls, logger);
   attempt.stack.push(() => listeners.close(0));
+  const { certificates } = listeners;
   // Not among the member's periodic tasks: an expired certificate can keep a start from getting there.
-  const checkExpiry = (): void => listeners.certificates.warn(logger);
+  const checkExpiry = (): void => void certificates.refresh().then(() => certificates.warn(logger));
   const expiryTimer = realScheduler.every(EXPIRY_CHECK_MS, checkExpiry);
   attempt.stack.push(() => expiryTimer.cancel());
-  checkExpiry();
+  certificates.warn(logger);
   return { ...prepared, attempt, listeners, walThread, profiler };
 }

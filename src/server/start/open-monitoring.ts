@@ -41,7 +41,10 @@ export function openMonitoring(config: Config, parts: MonitoredParts): Monitorin
       more: [
         threads.metrics,
         { series: v2Series(() => v2.tree?.replica) },
-        { series: certificateSeries(parts.certificates) },
+        {
+          refresh: () => parts.certificates.refresh(),
+          series: certificateSeries(parts.certificates),
+        },
         { series: backupSeries(backups) },
         { series: selfHealingSeries(selfHealing) },
         {

@@ -28,7 +28,7 @@ export async function prepare(
   await checkRecipients(config.backup?.recipients ?? []);
   const peerTls = await PeerTls.open(config.peerTls, logger);
   const settings = await openLiveSettings(config, logger);
-  const dialTls: DialTls = (to) => peerTls.connect(to);
+  const dialTls: DialTls = peerTls.connect;
   const bootstrapPorts: BootstrapPorts = {
     names,
     remote: new HttpRemoteCluster(dialTls),

@@ -87,7 +87,9 @@ void serve();
 async function serve(): Promise<void> {
   const points = listenPoints(config.listenClientUrls, config.listenClientHttpUrls);
   const tls =
-    data.certificate && config.clientTls && new ServerTls(config.clientTls, data.certificate);
+    data.certificate &&
+    config.clientTls &&
+    (await ServerTls.load(config.clientTls, data.certificate));
   const port = await ports.open({ points, tls, listens: false });
   const status = new SharedStatus(member.status);
   const access = new HttpAccess(config, () => ({ isEnabled: status.load().isAuthEnabled }));

@@ -37,7 +37,16 @@ export class CertificateExpiry {
   /** When each current warning was last logged. */
   #warnedMs = new Map<string, number>();
 
-  constructor(sources: readonly CertificateSource[], clock: Pick<Clock, 'wallMs'>) {
+  static async load(
+    sources: readonly CertificateSource[],
+    clock: Pick<Clock, 'wallMs'>,
+  ): Promise<CertificateExpiry> {
+    const expiry = new CertificateExpiry(sources, clock);
+    for (const file of expiry.#files) await file.load();
+    return expiry;
+  }
+
+  private constructor(sources: readonly CertificateSource[], clock: Pick<Clock, 'wallMs'>) {
     this.#clock = clock;
     this.#files = sources.map(
       (source) =>
@@ -47,7 +56,12 @@ export class CertificateExpiry {
     );
   }
 
-  /** From the files as they are now. Omits an unusable file, which each handshake reports. */
+  /** Reloads the files that have changed. Never rejects. */
+  async refresh(): Promise<void> {
+    await Promise.all(this.#files.map((file) => file.refresh()));
+  }
+
+  /** As of the last {@link refresh}. Omits an unusable file, which each handshake reports. */
   all(): Expiry[] {
     return this.#files.flatMap((file) => {
       try {

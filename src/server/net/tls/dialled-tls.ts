@@ -13,6 +13,16 @@ import { isAllowed, NOT_ALLOWED } from './subject-names.ts';
 import { CertificateError } from './tls-error.ts';
 import { checkTrust } from './trusted-chain.ts';
 
+export interface DialTls {
+  /**
+   * Opens a TLS connection. Data may be written immediately, but is sent only after the server's
+   * certificate is verified. Throws TlsError if the TLS files are unusable.
+   */
+  (to: ConnectionOptions): TLSSocket;
+  /** To be awaited before dialling: reloads the TLS files that have changed. Never rejects. */
+  readonly refresh?: () => Promise<void>;
+}
+
 export interface DialRules {
   /** Our certificate, versions and cipher suites. */
   readonly context: SecureContextOptions;

@@ -12,7 +12,7 @@ import {
   readAuthorities,
   readCredentials,
 } from './credentials.ts';
-import { dialTls } from './dialled-tls.ts';
+import { type DialTls, dialTls } from './dialled-tls.ts';
 import { ReloadedFiles } from './reloaded-files.ts';
 import { ServerTls } from './server-tls.ts';
 import { systemAuthorities } from './system-authorities.ts';
@@ -40,6 +40,7 @@ export class PeerTls {
         'cipher-suites': dialling.cipherSuites,
       });
     }
+    await tls.#credentials.load();
     tls.#credentials.current();
     if (server !== undefined) tls.#trusted();
     return tls;
@@ -53,11 +54,12 @@ export class PeerTls {
     this.#unusable = shown && new UnusableFiles('client', shown, logger);
   }
 
-  /**
-   * Dials a peer using the current files. The connection fails as described at {@link dialTls}.
-   * Throws TlsError if the files are unusable.
-   */
-  connect(to: ConnectionOptions): TLSSocket {
+  /** Dials a peer. The connection fails as described at {@link dialTls}. */
+  readonly connect: DialTls = Object.assign((to: ConnectionOptions) => this.#connect(to), {
+    refresh: () => this.#credentials.refresh(),
+  });
+
+  #connect(to: ConnectionOptions): TLSSocket {
     return dialTls(to, {
       context: contextOptions(this.#config, this.#current()),
       trusted: this.#trusted(),

@@ -1,9 +1,11 @@
 /**
  * Reloads small files when they change, since certificates and CRLs are updated while the server
- * runs. Every handshake checks for changes; that takes microseconds, so it is synchronous.
+ * runs. Every handshake checks for changes, in the thread pool.
  */
 
-import { readFileSync, statSync } from 'node:fs';
+import { readFile, stat } from 'node:fs/promises';
+import { defined } from '../../../base/assert.ts';
+import { boundedRefresh } from '../../platform/file-refresh.ts';
 import { stampOf } from '../../platform/file-stamp.ts';
 import { TlsError } from './tls-error.ts';
 
@@ -25,36 +27,45 @@ export class ReloadedFiles<T> {
     this.#build = build;
   }
 
-  /**
-   * The value for the current files, cached until one of them changes. A read error (TlsError) or
-   * an error from `build` is cached too, and thrown by each call.
-   */
-  current(): T {
+  /** Like {@link load}, but keeps the previous value for as long as the disk does not respond. */
+  readonly refresh: () => Promise<void> = boundedRefresh((onProgress) => this.load(onProgress));
+
+  /** Reads the files if they have changed. Must complete once before any other call. Never rejects. */
+  async load(onProgress?: () => void): Promise<void> {
     // Stat before reading, so that the next call detects a change made during the read.
-    const stamp = this.#paths.map(stampOf).join();
-    if (this.#outcome === undefined || stamp !== this.#stamp) {
-      this.#outcome = this.#load();
-      this.#stamp = stamp;
-    }
-    if ('error' in this.#outcome) throw this.#outcome.error;
-    return this.#outcome.value;
+    const stamp = await stampOf(this.#paths);
+    if (stamp === this.#stamp) return;
+    this.#outcome = await this.#read(onProgress);
+    this.#stamp = stamp;
   }
 
-  #load(): ReloadOutcome<T> {
+  /** The value for the files as last read. Throws their read error (TlsError), or that of `build`. */
+  current(): T {
+    const outcome = defined(this.#outcome, 'the files are loaded before they are used');
+    if ('error' in outcome) throw outcome.error;
+    return outcome.value;
+  }
+
+  async #read(onProgress?: () => void): Promise<ReloadOutcome<T>> {
     try {
-      return { value: this.#build(this.#paths.map(contentsOf)) };
+      const contents: Buffer[] = [];
+      for (const path of this.#paths) {
+        onProgress?.();
+        contents.push(await contentsOf(path));
+      }
+      return { value: this.#build(contents) };
     } catch (error) {
       return { error };
     }
   }
 }
 
-function contentsOf(path: string): Buffer {
+async function contentsOf(path: string): Promise<Buffer> {
   try {
-    if (statSync(path).size > TLS_FILE_BYTES_MAX) {
+    if ((await stat(path)).size > TLS_FILE_BYTES_MAX) {
       throw new TlsError('TLS_FILE', `read ${path}: larger than ${TLS_FILE_BYTES_MAX} bytes`);
     }
-    return readFileSync(path);
+    return await readFile(path);
   } catch (error) {
     throw error instanceof TlsError ? error : fileError(path, error as NodeJS.ErrnoException);
   }

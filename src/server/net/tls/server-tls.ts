@@ -19,22 +19,29 @@ export class ServerTls {
   readonly #revoked: ReloadedFiles<ReadonlySet<string>> | undefined;
 
   /**
-   * Generates the self-signed certificate if one is configured and missing. Like etcd, reads all
-   * files except the CRL. Throws TlsError.
+   * Generates the self-signed certificate if one is configured and missing. Like etcd, throws
+   * TlsError if any file except the CRL is unusable.
    */
   static async open(config: TlsConfig, logger: Logger): Promise<ServerTls> {
     const { certificate } = config;
     const files =
       certificate.from === 'files' ? certificate : await selfSigned(certificate, logger);
-    const tls = new ServerTls(config, files);
+    const tls = await ServerTls.load(config, files);
     tls.credentials();
     // Loading the system's CAs is slow, so do it before the first handshake.
     if (config.requiresClientCert) tls.trusted();
     return tls;
   }
 
-  /** Reads nothing before the first handshake. */
-  constructor(config: TlsConfig, files: CertificateFiles) {
+  /** Reads the files. An unusable one is reported only when it is used. */
+  static async load(config: TlsConfig, files: CertificateFiles): Promise<ServerTls> {
+    const tls = new ServerTls(config, files);
+    await tls.#credentials.load();
+    await tls.#revoked?.load();
+    return tls;
+  }
+
+  private constructor(config: TlsConfig, files: CertificateFiles) {
     this.config = config;
     this.files = files;
     const { trustedCaFile, crlFile } = config;
@@ -50,6 +57,11 @@ export class ServerTls {
     this.#revoked = new ReloadedFiles([crlFile], ([list]) =>
       revokedSerials(defined(list, ALL_FILES_READ)),
     );
+  }
+
+  /** To be awaited before each handshake: reloads the files that have changed. Never rejects. */
+  async refresh(): Promise<void> {
+    await Promise.all([this.#credentials.refresh(), this.#revoked?.refresh()]);
   }
 
   /**

@@ -67,8 +67,13 @@ export class TlsAcceptor {
 
   /** Takes ownership of `socket` and starts the handshake, including already buffered bytes. */
   handshake(socket: Socket): void {
+    void this.#tls.refresh().then(() => this.#start(socket));
+  }
+
+  #start(socket: Socket): void {
+    if (socket.destroyed) return;
     try {
-      this.#refresh();
+      this.#applyCredentials();
     } catch (error) {
       this.#unusable.report(error);
       const text = messageOf(error);
@@ -82,7 +87,7 @@ export class TlsAcceptor {
     else this.#server.emit('connection', socket);
   }
 
-  #refresh(): void {
+  #applyCredentials(): void {
     const credentials = this.#tls.credentials();
     if (credentials === this.#applied) return;
     this.#server.setSecureContext(contextOptions(this.#tls.config, credentials));

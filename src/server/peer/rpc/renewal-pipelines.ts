@@ -100,6 +100,7 @@ export class RenewalPipelines {
     for (const each of this.#connections) if (each.inFlight < (least?.inFlight ?? 0)) least = each;
     const isFull = this.#connections.length >= PIPELINES_MAX;
     if (least !== undefined && (least.inFlight === 0 || isFull)) return least;
+    // If the TLS files are out of date, the caller's retry through the agent reloads them.
     const opened = new PipelinedConnection(this.#agents.connect(url), timeouts);
     this.#connections.push(opened);
     return opened;

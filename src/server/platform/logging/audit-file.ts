@@ -4,11 +4,11 @@
  * such as `{"lost":3}` in the file once it is writable again.
  */
 
-import { open, write } from 'node:fs';
+import { fstat, open, write } from 'node:fs';
 import { promisify } from 'node:util';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { LogRotation } from '../../config/log-rotation.ts';
-import { RotatingFile } from './rotating-file.ts';
+import { type OpenedFile, RotatingFile } from './rotating-file.ts';
 
 /** Limits the queue for a slow disk. New lines are dropped while it is full. */
 export const AUDIT_WAITING_BYTES_MAX: number = 16 * 1024 * 1024;
@@ -35,14 +35,16 @@ export class AuditFile {
   #onIdle: (() => void) | undefined;
 
   /** Opens the file, or throws the system's error. */
-  constructor(path: string, rotation: LogRotation, logger: Logger, descriptor?: number) {
-    this.#file = new RotatingFile(path, { rotation, mode: MODE, descriptor });
+  constructor(path: string, rotation: LogRotation, logger: Logger, opened?: OpenedFile) {
+    this.#file = new RotatingFile(path, { rotation, mode: MODE, opened });
     this.#logger = logger;
   }
 
   /** As the constructor, but without blocking a serving member. */
   static async open(path: string, rotation: LogRotation, logger: Logger): Promise<AuditFile> {
-    return new AuditFile(path, rotation, logger, await promisify(open)(path, 'a', MODE));
+    const descriptor = await promisify(open)(path, 'a', MODE);
+    const { size: bytes } = await promisify(fstat)(descriptor);
+    return new AuditFile(path, rotation, logger, { descriptor, bytes });
   }
 
   /** Queues any number of newline-terminated lines. */

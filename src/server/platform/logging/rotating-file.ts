@@ -8,6 +8,7 @@ import {
   closeSync,
   createReadStream,
   createWriteStream,
+  fstat,
   fstatSync,
   open,
   openSync,
@@ -28,7 +29,12 @@ export interface RotatingFileOptions {
   /** The mode of a new file. */
   readonly mode?: number;
   /** The file, if the caller has opened it for appending. */
-  readonly descriptor?: number | undefined;
+  readonly opened?: OpenedFile | undefined;
+}
+
+export interface OpenedFile {
+  readonly descriptor: number;
+  readonly bytes: number;
 }
 
 export class RotatingFile {
@@ -42,14 +48,14 @@ export class RotatingFile {
   /** Opens or makes the file, or throws the system's error. Without `rotation` it just grows. */
   constructor(
     path: string,
-    { rotation, mode = 0o666, descriptor }: RotatingFileOptions,
+    { rotation, mode = 0o666, opened }: RotatingFileOptions,
     now: () => number = Date.now,
   ) {
     this.#path = path;
     this.#rotation = rotation;
     this.#now = now;
-    this.#descriptor = descriptor ?? openSync(path, 'a', mode);
-    this.#bytes = fstatSync(this.#descriptor).size;
+    this.#descriptor = opened?.descriptor ?? openSync(path, 'a', mode);
+    this.#bytes = opened?.bytes ?? fstatSync(this.#descriptor).size;
     if (rotation !== undefined) this.#scheduleCleanup(rotation);
   }
 
@@ -90,7 +96,8 @@ export class RotatingFile {
   async #rotateAsync(rotation: LogRotation): Promise<void> {
     await rename(this.#path, backupPath(this.#path, this.#now(), rotation));
     const previous = this.#descriptor;
-    this.#descriptor = await promisify(open)(this.#path, 'a', fstatSync(previous).mode);
+    const { mode } = await promisify(fstat)(previous);
+    this.#descriptor = await promisify(open)(this.#path, 'a', mode);
     await promisify(close)(previous);
     this.#scheduleCleanup(rotation);
   }

@@ -14,7 +14,7 @@ export async function memberTls(
   peerTls: PeerTls,
   logger: Logger,
 ): Promise<DialTls> {
-  if (own === undefined) return (to) => peerTls.connect(to);
+  if (own === undefined) return peerTls.connect;
   const { trustedCaFile, certificate } = own.config;
   const isVerifiable = certificate.from === 'files';
   const rules = { trustedCaFile, serverName: '', verifiesServer: isVerifiable };

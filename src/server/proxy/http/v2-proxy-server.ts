@@ -117,7 +117,7 @@ export class V2ProxyServer {
       logger,
     });
     return new MemberList(peerUrls, this.#config.v2Proxy.refreshIntervalMs, {
-      remote: new HttpRemoteCluster((to) => tls.connect(to)),
+      remote: new HttpRemoteCluster(tls.connect),
       endpoints: this.#endpoints,
       file,
       scheduler: realScheduler,

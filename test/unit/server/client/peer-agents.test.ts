@@ -4,6 +4,7 @@ import { createServer, type RequestListener, request } from 'node:http';
 import { createServer as createHttpsServer } from 'node:https';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import { describe, it } from 'node:test';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect, type TLSSocket } from 'node:tls';
 import { type DialTls, PeerAgents } from '../../../../src/server/client/peer-agents.ts';
 import { parseMemberUrl } from '../../../../src/server/config/member-url.ts';
@@ -72,6 +73,38 @@ describe('PeerAgents', () => {
     }
     assert.deepEqual([dials, connections.length], [4, 4]);
     server.close();
+  });
+
+  it('TLS-I1: checks the TLS files before it dials, and stays within maxSockets', async () => {
+    const { url, server } = await peer('https');
+    const events: string[] = [];
+    const dial: DialTls = (to) => {
+      events.push('dial');
+      return trusting(to);
+    };
+    const refresh = (): Promise<void> => nextTurn().then(() => void events.push('checked'));
+    const agents = new PeerAgents(Object.assign(dial, { refresh }), {
+      keepAlive: true,
+      maxSockets: 1,
+    });
+    await Promise.all([get(agents, url), get(agents, url)]);
+    await nextTurn();
+    await get(agents, url);
+    assert.deepEqual(events, ['checked', 'dial', 'checked']);
+    agents.destroy();
+    server.close();
+  });
+
+  it('a request or its agent is destroyed during that check -> it fails without a dial', async () => {
+    for (const which of ['outgoing', 'agents'] as const) {
+      const agents = new PeerAgents(
+        Object.assign(() => assert.fail('dialled'), { refresh: () => nextTurn() }),
+      );
+      const outgoing = request(agents.to(parseMemberUrl('https://127.0.0.1:1'))).end();
+      const failed = assert.rejects(once(outgoing, 'response'), { code: 'ECONNRESET' });
+      ({ outgoing, agents })[which].destroy();
+      await failed;
+    }
   });
 
   it('unusable TLS files fail the request without opening a connection', async () => {

@@ -13,7 +13,10 @@ it('a direct lookup uses the hosts file, then DNS with the search domains', asyn
   const hosts = { 'm1.x.example': '10.0.1.1', 'm2.x.example': '10.0.1.2' };
   const dns = await DnsServer.start({ hosts });
   t.after(() => dns.close());
-  const lookup = directLookup([dns.address], (path) => FILES[path] ?? '');
+  const lookup = directLookup([dns.address], (path) => ({
+    text: FILES[path] ?? '',
+    refresh: () => Promise.resolve(),
+  }));
   const find = (name: string, options: LookupOptions = {}) =>
     new Promise((resolve) => lookup(name, options, (error, found) => resolve(error ?? found)));
 

@@ -12,11 +12,14 @@ async function scene(t: TestContext, use: 'cert' | 'trusted-ca' = 'cert') {
   t.after(() => files.remove());
   const [authority, startMs] = [await Authority.make('ca'), Date.now()];
   let nowMs = startMs;
-  const expiry = new CertificateExpiry([{ use, file: files.certFile }], {
+  const expiry = await CertificateExpiry.load([{ use, file: files.certFile }], {
     wallMs: () => nowMs,
   });
   return {
-    files,
+    write: (pem: string) => {
+      files.write(files.certFile, pem);
+      return expiry.refresh();
+    },
     expiry,
     pem: async (commonName: string, days: number, ageDays = 365) =>
       (await authority.sign({ commonName, validDays: [-ageDays, days] })).certificate,
@@ -33,8 +36,8 @@ async function scene(t: TestContext, use: 'cert' | 'trusted-ca' = 'cert') {
 
 describe('certificate expiry', () => {
   it('warns daily from 30 days before, at once after the expiry, and no more after a renewal', async (t) => {
-    const { files, pem, warningsAt } = await scene(t);
-    files.write(files.certFile, await pem('a', 40));
+    const { write, pem, warningsAt } = await scene(t);
+    await write(await pem('a', 40));
     const [soon, expired] = ['a certificate expires soon: CN=a', 'a certificate has expired: CN=a'];
     assert.deepEqual([9.9, 10.1, 11, 11.2, 39.9, 40.1, 40.2].map(warningsAt), [
       [],
@@ -45,13 +48,13 @@ describe('certificate expiry', () => {
       [expired],
       [],
     ]);
-    files.write(files.certFile, await pem('a', 400));
+    await write(await pem('a', 400));
     assert.deepEqual(warningsAt(42), []);
   });
 
   it('a lifetime below 90 days -> warns for its last third', async (t) => {
-    const { files, pem, warningsAt } = await scene(t);
-    files.write(files.certFile, await pem('a', 1, 0));
+    const { write, pem, warningsAt } = await scene(t);
+    await write(await pem('a', 1, 0));
     assert.deepEqual([0, 0.66, 0.67].map(warningsAt), [
       [],
       [],
@@ -60,16 +63,16 @@ describe('certificate expiry', () => {
   });
 
   it('a chain with one subject -> the first of its certificates to expire counts', async (t) => {
-    const { files, expiry, pem, warningsAt } = await scene(t);
-    files.write(files.certFile, [await pem('etcd', 10), await pem('etcd', 3650)].join('\n'));
+    const { write, expiry, pem, warningsAt } = await scene(t);
+    await write([await pem('etcd', 10), await pem('etcd', 3650)].join('\n'));
     assert.equal(expiry.all().length, 1);
     assert.deepEqual(warningsAt(0), ['a certificate expires soon: CN=etcd']);
   });
 
   it('a CA bundle -> each subject counts, with the last of its certificates to expire', async (t) => {
-    const { files, expiry, pem, warningsAt } = await scene(t, 'trusted-ca');
+    const { write, expiry, pem, warningsAt } = await scene(t, 'trusted-ca');
     const bundle = [await pem('renewed', 400), await pem('old', 5), await pem('renewed', 5)];
-    files.write(files.certFile, bundle.join('\r\n'));
+    await write(bundle.join('\r\n'));
     assert.deepEqual(
       expiry.all().map(({ subject }) => subject),
       ['CN=renewed', 'CN=old'],
@@ -78,11 +81,11 @@ describe('certificate expiry', () => {
   });
 
   it('a missing or malformed file -> omitted, until it is usable again', async (t) => {
-    const { files, expiry, pem } = await scene(t);
+    const { write, expiry, pem } = await scene(t);
     assert.deepEqual(expiry.all(), []);
-    files.write(files.certFile, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
+    await write('-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n');
     assert.deepEqual(expiry.all(), []);
-    files.write(files.certFile, await pem('a', 1));
+    await write(await pem('a', 1));
     assert.equal(expiry.all().length, 1);
   });
 });

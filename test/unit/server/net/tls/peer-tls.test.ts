@@ -69,6 +69,7 @@ async function withPeer(
   const log = new RecordingLogger();
   const tls = await PeerTls.open((setup.config ?? configOf)(files), log);
   const dial = async (): Promise<string> => {
+    await tls.connect.refresh?.();
     const socket = tls.connect({ host: '127.0.0.1', port });
     // Write before the handshake completes, as real requests do.
     socket.write('sent');
@@ -234,15 +235,15 @@ describe('PeerTls: files', () => {
   });
 
   it('TLS-I2: files become unusable -> dialling fails, one warning per change', async () => {
-    await withPeer({}, async ({ files, tls, dial, log }) => {
+    await withPeer({}, async ({ files, dial, log }) => {
       const before = log.lines.length;
       rmSync(files.certFile);
       const missing = { code: 'TLS_FILE_MISSING' };
-      assert.throws(() => tls.connect({}), missing);
-      assert.throws(() => tls.connect({}), missing);
+      await assert.rejects(dial(), missing);
+      await assert.rejects(dial(), missing);
       const pair = await member({ commonName: 'back' });
       files.write(files.certFile, pair.certificate);
-      assert.throws(() => tls.connect({}), { code: 'TLS_CREDENTIALS' });
+      await assert.rejects(dial(), { code: 'TLS_CREDENTIALS' });
       assert.deepEqual(
         log.lines.slice(before).map(({ level, message }) => [level, message]),
         [

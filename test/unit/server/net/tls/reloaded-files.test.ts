@@ -7,58 +7,63 @@ import {
 } from '../../../../../src/server/net/tls/reloaded-files.ts';
 import { TlsFiles } from '../../../../support/tls/tls-files.ts';
 
-async function withFiles(use: (files: TlsFiles) => void): Promise<void> {
+async function withFiles(use: (files: TlsFiles) => Promise<void>): Promise<void> {
   const files = new TlsFiles();
   try {
-    use(files);
+    await use(files);
   } finally {
     files.remove();
   }
+}
+
+async function current<T>(files: ReloadedFiles<T>): Promise<T> {
+  await files.load();
+  return files.current();
 }
 
 const joined = (contents: readonly Buffer[]): { text: string } => ({ text: contents.join() });
 
 describe('ReloadedFiles', () => {
   it('unchanged files -> the cached object', async () => {
-    await withFiles((files) => {
+    await withFiles(async (files) => {
       files.write(files.certFile, 'a');
       files.write(files.keyFile, 'b');
       const reloaded = new ReloadedFiles([files.certFile, files.keyFile], joined);
-      assert.equal(reloaded.current().text, 'a,b');
-      assert.equal(reloaded.current(), reloaded.current());
+      assert.equal((await current(reloaded)).text, 'a,b');
+      assert.equal(await current(reloaded), await current(reloaded));
     });
   });
 
   it('TLS-I1: a file changes, even if its size does not -> reloaded', async () => {
-    await withFiles((files) => {
+    await withFiles(async (files) => {
       files.write(files.certFile, 'a');
       files.write(files.keyFile, 'b');
       const reloaded = new ReloadedFiles([files.certFile, files.keyFile], joined);
-      const before = reloaded.current();
+      const before = await current(reloaded);
       files.write(files.keyFile, 'c');
-      assert.equal(reloaded.current().text, 'a,c');
-      assert.notEqual(reloaded.current(), before);
+      assert.equal((await current(reloaded)).text, 'a,c');
+      assert.notEqual(await current(reloaded), before);
     });
   });
 
   it("a missing file -> etcd's error message; loaded once it exists", async () => {
-    await withFiles((files) => {
+    await withFiles(async (files) => {
       const reloaded = new ReloadedFiles([files.certFile], joined);
       const missing = {
         code: 'TLS_FILE_MISSING',
         message: `open ${files.certFile}: no such file or directory`,
       };
-      assert.throws(() => reloaded.current(), missing);
-      assert.throws(() => reloaded.current(), missing);
+      await assert.rejects(current(reloaded), missing);
+      await assert.rejects(current(reloaded), missing);
       files.write(files.certFile, 'a');
-      assert.equal(reloaded.current().text, 'a');
+      assert.equal((await current(reloaded)).text, 'a');
       rmSync(files.certFile);
-      assert.throws(() => reloaded.current(), missing);
+      await assert.rejects(current(reloaded), missing);
     });
   });
 
   it('an error from `build` is cached and rethrown until a file changes', async () => {
-    await withFiles((files) => {
+    await withFiles(async (files) => {
       let built = 0;
       const reloaded = new ReloadedFiles([files.certFile], ([contents]) => {
         built++;
@@ -66,34 +71,34 @@ describe('ReloadedFiles', () => {
         return built;
       });
       files.write(files.certFile, 'bad');
-      assert.throws(() => reloaded.current(), RangeError);
-      assert.throws(() => reloaded.current(), RangeError);
+      await assert.rejects(current(reloaded), RangeError);
+      await assert.rejects(current(reloaded), RangeError);
       assert.equal(built, 1);
       files.write(files.certFile, 'good');
-      assert.equal(reloaded.current(), 2);
+      assert.equal(await current(reloaded), 2);
     });
   });
 
   it('a directory, or a file larger than TLS_FILE_BYTES_MAX -> TLS_FILE', async () => {
-    await withFiles((files) => {
+    await withFiles(async (files) => {
       mkdirSync(files.certFile);
       const directory = new ReloadedFiles([files.certFile], joined);
       const message = `read ${files.certFile}: is a directory`;
-      assert.throws(() => directory.current(), { code: 'TLS_FILE', message });
+      await assert.rejects(current(directory), { code: 'TLS_FILE', message });
       files.write(files.keyFile, '');
       truncateSync(files.keyFile, TLS_FILE_BYTES_MAX + 1);
       const large = new ReloadedFiles([files.keyFile], joined);
-      assert.throws(() => large.current(), { code: 'TLS_FILE', message: /larger than/ });
+      await assert.rejects(current(large), { code: 'TLS_FILE', message: /larger than/ });
     });
   });
 
   it('an unreadable file -> TLS_FILE', { skip: process.getuid?.() === 0 }, async () => {
-    await withFiles((files) => {
+    await withFiles(async (files) => {
       files.write(files.keyFile, 'secret');
       chmodSync(files.keyFile, 0);
       const reloaded = new ReloadedFiles([files.keyFile], joined);
       const message = `open ${files.keyFile}: permission denied`;
-      assert.throws(() => reloaded.current(), { code: 'TLS_FILE', message });
+      await assert.rejects(current(reloaded), { code: 'TLS_FILE', message });
     });
   });
 });

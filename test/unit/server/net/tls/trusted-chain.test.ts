@@ -69,8 +69,16 @@ const KEY_TYPES = [
   ['Ed25519', ED25519, 'x509: Ed25519 verification failure'],
 ] as const;
 
-for (const [type, algorithm, signatureError] of KEY_TYPES) {
-  const chains = await judgedChains(algorithm);
+// Before any test starts: generating keys fills the thread pool, in which the CA file is reloaded.
+const cases = await Promise.all(
+  KEY_TYPES.map(async ([type, algorithm, signatureError]) => ({
+    type,
+    signatureError,
+    chains: await judgedChains(algorithm),
+  })),
+);
+
+for (const { type, signatureError, chains } of cases) {
   const goResult = (name: string) => goVerdicts[name]?.replace(KEY_TYPES[0][2], signatureError);
 
   describe(`chain verification with ${type} keys matches Go`, () => {
