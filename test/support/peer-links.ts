@@ -89,8 +89,13 @@ export class PeerLinks {
     return this.#link(from.peerUrl, to.peerUrl);
   }
 
-  dispose(): void {
+  /** Closes all connections; the members dial again. */
+  disconnect(): void {
     for (const socket of this.#sockets) socket.destroy();
+  }
+
+  dispose(): void {
+    this.disconnect();
     for (const server of this.#servers) server.close();
   }
 
