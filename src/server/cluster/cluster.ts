@@ -193,8 +193,8 @@ export class Cluster {
 
   /** Loads the membership and the versions stored in the backend. */
   async restore(backend: Backend): Promise<void> {
+    const [storageVersion] = await backend.getMany(Bucket.meta, [STORAGE_VERSION]);
     this.assume(await storedMembership(backend));
-    const storageVersion = backend.getSync(Bucket.meta, STORAGE_VERSION);
     const stored = storageVersion === undefined ? undefined : rowText(storageVersion);
     const isDecided = this.#version !== undefined && this.#version !== VERSION_UNDECIDED;
     this.#storageVersion = stored ?? (isDecided ? STORAGE_VERSION_DEFAULT : undefined);
