@@ -39,7 +39,8 @@ function afterUpgrade(text: string): string {
     fs.readFileSync = (path, ...rest) =>
       String(path).endsWith('connection-worker.js') && fs.existsSync(__dirname + '/upgraded')
         ? ${text}
-        : readInstalled(path, ...rest);`;
+        : readInstalled(path, ...rest);
+    fs.promises.readFile = async (...args) => fs.readFileSync(...args);`;
 }
 
 /** Runs `code` first in those connection threads whose number `n` fulfils `condition`. */

@@ -18,7 +18,7 @@ const waiters = new Set<(() => void)[]>();
 let ticksWithoutProgress = 0;
 
 /**
- * A call of the result resolves after a refresh that began after the call, or as soon as any
+ * A call of the result resolves after a refresh that began after the call, or as soon as some
  * refresh hangs.
  */
 export function boundedRefresh(refresh: Refresh): () => Promise<void> {
