@@ -21,6 +21,11 @@ export const CONTINUATION_FRAMES_MAX = 64;
  * larger trailers reset the stream with ENHANCE_YOUR_CALM. SSO tokens and cookies reach 100 KB.
  */
 export const HEADER_LIST_BYTES_MAX = 262_144;
+/**
+ * What a request above that limit costs in the flood guard. Its block can take longer to decode
+ * than one token takes to refill, so at one token each a flood would never empty the bucket.
+ */
+const TOO_LARGE_TOKENS = 100;
 
 const PRIORITY_BYTES = 5;
 const FIELDS_TOO_LARGE = encodeHeaderBlock([[':status', '431']]);
@@ -186,7 +191,7 @@ export class HeaderReceiver {
   }
 
   #respondTooLarge(streamId: number, endsStream: boolean): void {
-    this.#guard.count('badRequests');
+    this.#guard.count('badRequests', TOO_LARGE_TOKENS);
     const stream = this.#table.open(streamId, 0);
     stream.isRequestEnded = endsStream;
     stream.endWithTrailers(FIELDS_TOO_LARGE);

@@ -194,6 +194,18 @@ describe('http2 requests: H2-I6 limits', () => {
     assert.ok(!large.connection.isClosed);
   });
 
+  it('H2-I6: oversized header lists, 10 ms apart -> ENHANCE_YOUR_CALM', () => {
+    const peer = TestPeer.greeted();
+    const many: Fields = Array.from({ length: 4400 }, () => ['accept-encoding', 'gzip, deflate']);
+    const block = encodeHeaderBlock(many);
+    const flags = FrameFlag.END_HEADERS | FrameFlag.END_STREAM;
+    for (let streamId = 1; streamId < 1000 && !peer.connection.isClosed; streamId += 2) {
+      peer.nowMs += 10;
+      peer.send(frame({ type: FrameType.HEADERS, streamId, flags }, block));
+    }
+    assert.match(peer.read().at(-1) ?? '', /ENHANCE_YOUR_CALM too many: badRequests$/);
+  });
+
   it('oversized trailers -> ENHANCE_YOUR_CALM on the stream', () => {
     const peer = TestPeer.greeted();
     const many: Fields = Array.from({ length: 4400 }, () => ['accept-encoding', 'gzip, deflate']);
