@@ -26,15 +26,10 @@ import {
 } from '../support/http2/frames.ts';
 import { RawClient } from '../support/http2/raw-client.ts';
 import { grpcFrame } from '../support/http2-client.ts';
-import { CONNECTION_THREADS, MemberProcess } from '../support/processes.ts';
+import { MemberProcess } from '../support/processes.ts';
 
 /** CPU time that the member may spend on others during one put of the bystander. */
 const STALL_MS_MAX = 1000;
-/**
- * The relay does not queue bidi streams per connection, so with threads a put can wait until a whole
- * burst of them is open. That takes about 1 s for 20,000.
- */
-const STREAM_BURST_STALL_MS_MAX = CONNECTION_THREADS > 0 ? 3000 : STALL_MS_MAX;
 /** The member's memory where nothing large is held: some 40 MiB when idle, and V8's waste. */
 const MEMORY_MIB_MAX = 256;
 const MIB = 1024 * 1024;
@@ -110,14 +105,14 @@ async function attacker(...first: readonly Uint8Array[]): Promise<RawClient> {
 async function unharmed(
   t: TestContext,
   harm: () => Promise<void>,
-  { memoryMibMax = MEMORY_MIB_MAX, stallMsMax = STALL_MS_MAX } = {},
+  { memoryMibMax = MEMORY_MIB_MAX } = {},
 ): Promise<void> {
   const beforeMib = memoryMib(member);
   const { calls, slowestMs, highestMib } = await observe(member, harm);
   const afterMib = memoryMib(member);
   t.diagnostic(`${calls} puts, slowest ${Math.round(slowestMs)} ms`);
   t.diagnostic(`memory ${beforeMib} MiB before, ${highestMib} at most, ${afterMib} after`);
-  assert.ok(slowestMs <= stallMsMax, `a put took ${slowestMs} ms`);
+  assert.ok(slowestMs <= STALL_MS_MAX, `a put took ${slowestMs} ms`);
   assert.ok(highestMib <= memoryMibMax, `${highestMib} MiB is more than ${memoryMibMax}`);
 }
 
@@ -353,21 +348,19 @@ describe('hostile HTTP/2 clients', () => {
     beforeEach(restart);
 
     it('20,000 streams that stay open -> memory stays bounded', (t) =>
-      unharmed(
-        t,
-        async () => {
-          const client = await attacker();
-          for (let at = 0; at < 20_000; at += BURST) {
-            await client.write(
-              many(BURST, (place) => headers(2 * (at + place) + 1, grpc(WATCH), 'open')),
-            );
-          }
-          await client.write(ping());
-          await client.untilFrame(/PING ack/);
-          client.destroy();
-        },
-        { stallMsMax: STREAM_BURST_STALL_MS_MAX },
-      ));
+      unharmed(t, async () => {
+        const client = await attacker();
+        for (let at = 0; at < 20_000; at += BURST) {
+          await client.write(
+            many(BURST, (place) => headers(2 * (at + place) + 1, grpc(WATCH), 'open')),
+          );
+        }
+        // Streams start in order, so all are open when the last one responds.
+        const create = encode('etcdserverpb.WatchRequest', { createRequest: { key: 'last' } });
+        await client.write(data(39_999, grpcFrame(create), 'open'));
+        await client.untilFrame(/^DATA 39999 /);
+        client.destroy();
+      }));
 
     it('300 large incomplete requests -> at most HELD_BYTES_MAX is buffered', (t) =>
       unharmed(

@@ -101,9 +101,7 @@ export class RelayServer {
     scope.calls[id] = call;
     call.deadlineMs = this.#deadlineMs;
     this.#deadlineMs = Infinity;
-    // A bidi stream is never queued: its MESSAGE records may follow in this batch, and the handler
-    // must have registered its listeners by then.
-    const isQueued = method.kind !== 'bidi' && !this.#turns.hasTime() && method.isShared !== true;
+    const isQueued = !this.#turns.hasTime() && method.isShared !== true;
     if (isQueued) this.#turns.wait(caller.connection, () => handle(method, call, request));
     else handle(method, call, request);
   }
@@ -116,4 +114,5 @@ function handle(method: ServiceMethod, call: RelayedCall, request: Uint8Array): 
   } catch (error) {
     call.handleError(error);
   }
+  if (method.kind === 'bidi') (call as RelayedStream).startDelivery();
 }

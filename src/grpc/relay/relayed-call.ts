@@ -223,6 +223,8 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
   /** Whether `send` has returned false, and the window has not reopened since. */
   #isBlocked = false;
   #isPaused = false;
+  /** Whether the handler has run. Messages can arrive earlier, while the call is queued. */
+  #isStarted = false;
   /** Keeps `#deliver` from being re-entered when a listener calls `resume`. */
   #isDelivering = false;
   #drainListener: (() => void) | undefined = undefined;
@@ -287,6 +289,12 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
     this.#deliver();
   }
 
+  /** Call once the handler has registered its listeners. */
+  startDelivery(): void {
+    this.#isStarted = true;
+    this.#deliver();
+  }
+
   /** Handles a MESSAGE of the client, or HALF_CLOSE if `message` is undefined. */
   handleMessage(message: Uint8Array | undefined): void {
     // Copied, because a view would keep the whole batch in memory while the message is retained.
@@ -310,7 +318,7 @@ export class RelayedStream extends RelayedCall implements BidiCall, ServerStream
   }
 
   #deliver(): void {
-    if (this.#isDelivering) return;
+    if (this.#isDelivering || !this.#isStarted) return;
     this.#isDelivering = true;
     while (this.isOpen && !this.#isPaused && this.#inbox.length > 0) {
       const message = this.#inbox.shift();

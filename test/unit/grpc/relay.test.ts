@@ -101,6 +101,23 @@ describe('a relay between threads', () => {
     for (let seed = 1; seed <= 100; seed++) randomStreams(new SeededRandom(seed));
   });
 
+  it('a burst of bidi streams -> queued streams keep their messages, and cancelled ones never start', () => {
+    let started = 0;
+    const handler = (call: BidiCall): void => {
+      started++;
+      relay.seen.nowMs += 10;
+      echo(call);
+    };
+    const relay = relayTo({ kind: 'bidi', handler });
+    for (let at = 0; at < 1000; at++) relay.open(new FakeBidiCall()).cancel();
+    const last = relay.open(new FakeBidiCall());
+    const messages = [Uint8Array.of(1), Uint8Array.of(2)];
+    for (const message of messages) last.receive(message);
+    relay.settle();
+    assert.deepEqual(last.take(), messages);
+    assert.ok(started < 10, `${started} handlers ran`);
+  });
+
   it('RELAY-I1: a response races with a cancellation -> the next call gets its own response', () => {
     const relay = relayTo({ kind: 'unary', handler: (call, request) => call.reply([request]) });
     relay.open(new FakeUnaryCall(), Uint8Array.of(1)).cancel();
