@@ -10,6 +10,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
+import { u64BeBytes } from '../../src/base/bytes.ts';
 import { Message, MessageType } from '../../src/pb/index.ts';
 import { type CallError, call, KV } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
@@ -25,6 +26,15 @@ const RETRY_LOG = 'waiting for ReadIndex response took too long, retrying';
 function readIndexMarker(id: string): Uint8Array {
   const message = Message.create({ type: MessageType.MsgReadIndex, to: BigInt(id) });
   return Message.encode(message).subarray(0, 10);
+}
+
+/**
+ * The contexts of the requests that `member` has retried, oldest first. They tell a read's request
+ * from the pings of the self-check, which are MsgReadIndex too.
+ */
+function retriedContexts(member: MemberProcess): Uint8Array[] {
+  const retries = member.log.matchAll(new RegExp(`${RETRY_LOG}.*"sent-request-id":(\\d+),`, 'g'));
+  return [...retries].map(([, id = '']) => u64BeBytes(BigInt(id)));
 }
 
 /** Resolves to the value, or to the error of a read that the server has rejected. */
@@ -46,7 +56,11 @@ async function readOnDeposedLeader(cluster: LiveCluster, links: PeerLinks): Prom
   slowLink.hold();
   await KV.put(cluster.client(old), KEY, Buffer.from('old'));
   const first = read(cluster, slow);
-  await until('the follower retries', () => slowLink.releaseBeforeSecond(readIndexMarker(oldId)));
+  await until('the follower retries', () =>
+    retriedContexts(slow).some((context) =>
+      slowLink.releaseBefore(readIndexMarker(oldId), context),
+    ),
+  );
   assert.equal(await first, 'old', 'the response to the first request still counts');
 
   // A transfer replaces the leader long before CheckQuorum makes it step down, as a pause does.

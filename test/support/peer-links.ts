@@ -27,19 +27,24 @@ export class Link {
     this.#held = undefined;
   }
 
-  /** Delivers the bytes before the second occurrence of `marker`; false if it has not come yet. */
-  releaseBeforeSecond(marker: Uint8Array): boolean {
+  /**
+   * Delivers the bytes before the first `marker` that follows `after`. Returns false, and delivers
+   * nothing, if there is none yet.
+   */
+  releaseBefore(marker: Uint8Array, after: Uint8Array): boolean {
     const held = this.#held ?? [];
-    let seen = 0;
+    let isAfter = false;
     for (const [index, chunk] of held.entries()) {
       const { to, bytes = Buffer.alloc(0) } = chunk;
-      for (let at = bytes.indexOf(marker); at >= 0; at = bytes.indexOf(marker, at + 1)) {
-        if (++seen < 2) continue;
-        for (const earlier of held.splice(0, index)) deliver(earlier);
-        deliver({ to, bytes: bytes.subarray(0, at) });
-        chunk.bytes = bytes.subarray(at);
-        return true;
-      }
+      const start = isAfter ? 0 : bytes.indexOf(after);
+      if (start < 0) continue;
+      isAfter = true;
+      const at = bytes.indexOf(marker, start);
+      if (at < 0) continue;
+      for (const earlier of held.splice(0, index)) deliver(earlier);
+      deliver({ to, bytes: bytes.subarray(0, at) });
+      chunk.bytes = bytes.subarray(at);
+      return true;
     }
     return false;
   }
