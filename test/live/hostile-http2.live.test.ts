@@ -43,6 +43,8 @@ const UNSENT_BYTES = 4 * MIB - 65_535;
 const MIBS_READ_MAX = 1024;
 /** Frames, or requests, that are sent at once. */
 const BURST = 500;
+/** Frames, or requests, within which a flood must close its connection. */
+const FLOOD_MAX = 500_000;
 /** Connections of each kind of slowness. */
 const SLOW = 200;
 
@@ -148,7 +150,6 @@ describe('hostile HTTP/2 clients', () => {
       ['PING', open, () => ping(), 'too_many_pings'],
       ['PING acknowledged unasked', open, () => ping(FrameFlag.ACK), 'too many: pings'],
       ['SETTINGS', open, () => settings([Setting.MAX_FRAME_SIZE, 16_384]), 'too many: settings'],
-      ['WINDOW_UPDATE', open, () => windowUpdate(0, 1), 'too many: windowUpdates'],
       ['empty DATA', open, () => data(1, NONE, 'open'), 'too many: emptyData'],
       [
         'PRIORITY',
@@ -173,7 +174,7 @@ describe('hostile HTTP/2 clients', () => {
         unharmed(t, async () => {
           const client = await attacker(first);
           for (let at = 0; !client.isOver; at += BURST) {
-            assert.ok(at < 500_000, 'no end of the flood');
+            assert.ok(at < FLOOD_MAX, 'no end of the flood');
             await client.write(many(BURST, (place) => next(at + place)));
             await nextTurn();
           }
@@ -181,6 +182,19 @@ describe('hostile HTTP/2 clients', () => {
         }),
       );
     }
+
+    // In one write: in bursts, a busy machine sends hardly more than the permitted 100,000 a second.
+    it('WINDOW_UPDATE', (t) =>
+      unharmed(t, async () => {
+        const update = windowUpdate(0, 1);
+        const client = await attacker(
+          open,
+          Buffer.alloc(FLOOD_MAX * update.length, update),
+          ping(),
+        );
+        await assert.rejects(client.untilFrame(/PING ack/), 'no end of the flood');
+        assert.equal(await client.end(), 'ENHANCE_YOUR_CALM too many: windowUpdates');
+      }));
   });
 
   describe('invalid frames -> the connection closes with the matching error code', () => {
