@@ -40,6 +40,7 @@ async function traceMainThread({ pid, folder }: MemberProcess): Promise<() => Pr
   return async () => {
     tracer.kill();
     await closed;
+    assert.match(output, /^writev?\(/m, 'the trace has the writes to sockets');
     return output.split('\n').filter((line) => line.includes(folder));
   };
 }
@@ -81,7 +82,6 @@ it('the main thread of a serving member changes no file', { skip }, async (t) =>
 
   for (const endTrace of traces) {
     const calls = await endTrace();
-    assert.ok(calls.length > 0, 'the trace has the reads');
     assert.deepEqual(
       calls.filter((line) => CHANGE.test(line)),
       [],

@@ -60,8 +60,6 @@ export async function openRowFiles(
   });
   const disk = {
     background: delayed(files.background, host, level),
-    list: files.list.bind(files),
-    stat: files.stat.bind(files),
     remove: files.remove.bind(files),
   };
   const machine = { disk, clock: host.time, scheduler: host.time };

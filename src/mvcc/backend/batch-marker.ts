@@ -59,7 +59,7 @@ export class BatchMarker {
 
 /** The number of the last batch; throws BACKEND_CORRUPT when a batch before it is missing. */
 export async function verifyBatches(backend: Backend): Promise<BatchNumber> {
-  const stored = backend.getSync(Bucket.own, BATCH_NUMBER_KEY);
+  const [stored] = await backend.getMany(Bucket.own, [BATCH_NUMBER_KEY]);
   const last = stored === undefined ? 0 : batchNumber(stored);
   const tokens = await readTokens(backend);
   const expected = last === 0 ? [] : [0];

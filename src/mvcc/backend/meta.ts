@@ -49,13 +49,13 @@ export interface BackendMeta {
 export async function loadMeta(backend: Backend): Promise<BackendMeta> {
   const batch = await verifyBatches(backend);
   const lastMain = await lastRowRevision(backend);
-  const version = metaRow(backend, MetaKey.storageVersion);
-  const scheduledCompactRev = revision(backend, MetaKey.scheduledCompactRev);
-  const finishedCompactRev = revision(backend, MetaKey.finishedCompactRev);
+  const version = await metaRow(backend, MetaKey.storageVersion);
+  const scheduledCompactRev = await revision(backend, MetaKey.scheduledCompactRev);
+  const finishedCompactRev = await revision(backend, MetaKey.finishedCompactRev);
   return {
-    consistentIndex: counter(backend, MetaKey.consistentIndex),
-    term: counter(backend, MetaKey.term),
-    confState: metaRow(backend, MetaKey.confState),
+    consistentIndex: await counter(backend, MetaKey.consistentIndex),
+    term: await counter(backend, MetaKey.term),
+    confState: await metaRow(backend, MetaKey.confState),
     storageVersion: version === undefined ? undefined : text(version),
     scheduledCompactRev,
     finishedCompactRev,
@@ -64,20 +64,20 @@ export async function loadMeta(backend: Backend): Promise<BackendMeta> {
   };
 }
 
-function metaRow(backend: Backend, key: Uint8Array): Uint8Array | undefined {
-  return backend.getSync(Bucket.meta, key);
+async function metaRow(backend: Backend, key: Uint8Array): Promise<Uint8Array | undefined> {
+  return (await backend.getMany(Bucket.meta, [key]))[0];
 }
 
-function counter(backend: Backend, key: Uint8Array): number {
-  const bytes = metaRow(backend, key);
+async function counter(backend: Backend, key: Uint8Array): Promise<number> {
+  const bytes = await metaRow(backend, key);
   if (bytes === undefined) return 0;
   const value = bytes.length === 8 ? readU64Be(bytes, 0) : Number.NaN;
   if (!Number.isSafeInteger(value)) throw corruptMeta(key);
   return value;
 }
 
-function revision(backend: Backend, key: Uint8Array): Revision | undefined {
-  const bytes = metaRow(backend, key);
+async function revision(backend: Backend, key: Uint8Array): Promise<Revision | undefined> {
+  const bytes = await metaRow(backend, key);
   return bytes === undefined ? undefined : readRevisionKey(bytes).main;
 }
 

@@ -92,7 +92,7 @@ export class BucketDigests {
 
   /** Reads the digests of a store that was just opened, or computes them if it has none. */
   async load(): Promise<void> {
-    const row = this.#db.getSync(DIGESTS_KEY);
+    const row = await this.#db.get(DIGESTS_KEY);
     if (row === undefined) return this.#rebuild();
     this.#current = decodeDigests(row);
     this.#unchecked.add(Bucket.own).add(Bucket.key);

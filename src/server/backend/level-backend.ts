@@ -126,7 +126,7 @@ export class LevelBackend implements Backend, SharedStore {
       db = new Level<Uint8Array, Uint8Array>(directory, levelOptions) as Db;
       await db.open();
       if (mode === 'create') await writeSentinelTable(db);
-      checkFormat(db);
+      await checkFormat(db);
       const backend = new LevelBackend(db, directory, options);
       backend.#isShared = mode === 'shared';
       if (backend.#isShared) return backend;
@@ -329,9 +329,9 @@ async function writeSentinelTable(db: Db): Promise<void> {
   await db.compactRange(FIRST_KEY, LAST_KEY);
 }
 
-/** Throws BACKEND_CORRUPT unless the store's format is ROW_FORMAT. */
-function checkFormat(db: Db): void {
-  const format = db.getSync(FIRST_KEY);
+/** Rejects with BACKEND_CORRUPT unless the store's format is ROW_FORMAT. */
+async function checkFormat(db: Db): Promise<void> {
+  const format = await db.get(FIRST_KEY);
   if (format !== undefined && equalBytes(format, ROW_FORMAT)) return;
   const message =
     'the backend is corrupt, or in the format of an earlier etcd-ts version; in that case, save a snapshot with that version and restore it';

@@ -6,7 +6,7 @@ import { NodeFileSystem, type NodeFileSystemOptions } from '../../platform/node-
 import { realClock, realScheduler } from '../../platform/real-ports.ts';
 
 export interface Machine {
-  readonly disk: Pick<FileSystem, 'background' | 'list' | 'stat' | 'remove'>;
+  readonly disk: Pick<FileSystem, 'background' | 'remove'>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
 }
