@@ -2087,7 +2087,7 @@ export interface MemberFacts {
   isRepairing: boolean;
   isBackupFailing: boolean;
   backupError: string;
-  /** Why the member redirects its clients: `cut-off`, `lagging`, `disk` or `starved`. Empty if it does not. */
+  /** Why the member redirects its clients: `cut-off`, `lagging` or `disk`. Empty if it does not. */
   redirectReason: string;
   /** The estimated database size on etcd; 0 outside a trial period. */
   rollbackSize: number;

@@ -85,11 +85,8 @@ export const cluster = {
     ],
     redirecting: (name: string, reason: string) => [
       `${name} is redirecting its clients to other members`,
-      {
-        disk: 'Its disk does not keep up.',
-        lagging: 'It lags behind the leader.',
-        starved: 'It lacks CPU time.',
-      }[reason] ?? 'It is cut off from the leader or the quorum.',
+      { disk: 'Its disk does not keep up.', lagging: 'It lags behind the leader.' }[reason] ??
+        'It is cut off from the leader or the quorum.',
     ],
     diverged: (name: string) => [
       `The data of ${name} differs from that of a quorum`,

@@ -78,9 +78,8 @@ export const cluster: typeof english = {
     ],
     redirecting: (name, reason) => [
       `${name} 正在将客户端重定向到其他成员`,
-      { disk: '它的磁盘跟不上写入。', lagging: '它落后于领导者。', starved: '它的 CPU 时间不足。' }[
-        reason
-      ] ?? '它与领导者或多数成员失去了联系。',
+      { disk: '它的磁盘跟不上写入。', lagging: '它落后于领导者。' }[reason] ??
+        '它与领导者或多数成员失去了联系。',
     ],
     diverged: (name) => [
       `${name} 的数据与多数成员不一致`,

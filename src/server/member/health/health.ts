@@ -74,16 +74,6 @@ export class Health {
     return voters.filter(({ id }) => this.isSynced(id)).length - (voters.length >> 1) - 1;
   }
 
-  /** Whether this member lacks CPU time, while the voters that report no problem are a quorum. */
-  get isStarvedAlone(): boolean {
-    if (this.self.pace !== 'starved') return false;
-    const voters = this.#ports.state().cluster.members.filter(({ isLearner }) => !isLearner);
-    const timely = voters
-      .map(({ id }) => this.peers.get(id))
-      .filter((peer) => peer?.contact === 'responds' && peer.report.isTimely === true);
-    return 2 * timely.length > voters.length;
-  }
-
   /** The response to the peer request `health`. */
   get report(): Required<PeerReport> {
     const { raft, state } = this.#ports;
@@ -91,7 +81,6 @@ export class Health {
     return {
       waitMs: isInDoubt ? Infinity : this.disk.recentWaitMs,
       syncMs: isInDoubt ? Infinity : Math.max(0, ...this.disk.syncsMs),
-      isTimely: !isInDoubt && this.self.trouble === undefined && this.self.pace === 'timely',
       syncedIndex: this.disk.stall !== undefined || this.self.isCutOff ? 0 : raft.persistedIndex,
       compactRevision: state().store.compactRevision,
     };
@@ -144,9 +133,7 @@ export class Health {
     this.#release();
     this.#commits.push(raft.commitIndex);
     if (this.#commits.length > electionTicks + 1) this.#commits.shift();
-    // Requests at each tick would take much of the time that a starved member has.
-    const needsReads = (this.self.trouble?.kind ?? 'starved') !== 'starved' && !this.isStarvedAlone;
-    const mayRedirect = redirectClients && needsReads && !cluster.isLearner;
+    const mayRedirect = redirectClients && this.self.trouble !== undefined && !cluster.isLearner;
     const mayTransfer = this.disk.stall !== undefined && raft.role === 'leader';
     for (const id of this.peers.keys()) if (cluster.member(id) === undefined) this.peers.delete(id);
     for (const member of cluster.members) {
@@ -157,7 +144,6 @@ export class Health {
         member,
         isConnected: activeSince(member.id) !== undefined,
         isUrgent: !member.isLearner && (mayRedirect || mayTransfer),
-        pace: this.self.pace,
         reads: !member.isLearner && mayRedirect,
         dueIndex: this.#commits[0] ?? 0,
         nowMs: this.#ticks.now.ms,

@@ -7,12 +7,9 @@ import type { LogIndex } from '../../../base/ids.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 import { type PeerReport, requestReport } from './peer-report.ts';
-import type { SelfCheck } from './self-check.ts';
 
 /** Ticks without a response after which a peer is silent. A new TLS connection takes four round trips. */
 const SILENT_TICKS = 5;
-/** Ticks between the requests of a starved member, whose ticks are long. */
-const STARVED_TICKS = 4;
 /** Election timeouts of silence after which a peer is away, although its connections are open. */
 const AWAY_TIMEOUTS = 2;
 
@@ -26,7 +23,6 @@ export interface PeerCheck {
   readonly member: ClusterMember;
   readonly isConnected: boolean;
   readonly isUrgent: boolean;
-  readonly pace: SelfCheck['pace'];
   /** Whether a linearizable read follows the report. */
   readonly reads: boolean;
   /** What every member should have synced by now. */
@@ -54,7 +50,6 @@ export class PeerHealth {
   #awaits: 'nothing' | 'report' | 'read' = 'nothing';
   #silentTicks = 0;
   #wasUrgent = false;
-  #wasTimely = true;
 
   constructor(electionTicks: number, ports: PeerHealthPorts) {
     this.#electionTicks = electionTicks;
@@ -68,13 +63,10 @@ export class PeerHealth {
   }
 
   tick(check: PeerCheck): void {
-    const isNewlyUrgent = check.isUrgent && !this.#wasUrgent;
-    if (isNewlyUrgent && this.contact === 'silent') this.contact = 'unknown';
-    // The report that follows the first late tick is in time for the verdict at the second.
-    const isOutdated =
-      (check.pace !== 'timely' && this.#wasTimely) || (isNewlyUrgent && check.pace !== 'starved');
-    if (isOutdated) this.report = {};
-    this.#wasTimely = check.pace === 'timely';
+    if (check.isUrgent && !this.#wasUrgent) {
+      this.report = {};
+      if (this.contact === 'silent') this.contact = 'unknown';
+    }
     this.#wasUrgent = check.isUrgent;
     if (!check.reads) this.reads = 0;
     this.ticks++;
@@ -82,8 +74,7 @@ export class PeerHealth {
     // A peer that has just connected is asked at once, since it does not count until it responds.
     const isBack = check.isConnected && this.awaySinceMs !== undefined;
     this.#checkPresence(check);
-    const intervalTicks = check.pace === 'starved' ? STARVED_TICKS : this.#electionTicks;
-    const isDue = isOutdated || check.isUrgent || isBack || this.ticks >= intervalTicks;
+    const isDue = check.isUrgent || isBack || this.ticks >= this.#electionTicks;
     if (this.#awaits === 'nothing' && isDue) void this.#ask(check);
   }
 

@@ -10,8 +10,6 @@ export interface PeerReport {
   readonly waitMs?: number | undefined;
   /** Its worst recent fsync latency. */
   readonly syncMs?: number | undefined;
-  /** Whether it has no trouble, and none of its recent ticks was late. */
-  readonly isTimely?: boolean;
   /** The end of its synced log; 0 if it is stalled or cut off. */
   readonly syncedIndex?: LogIndex;
   readonly compactRevision?: Revision;

@@ -21,7 +21,6 @@ const TROUBLE_TEXTS: Readonly<Record<TroubleKind, string>> = {
   'cut-off': 'it is cut off from the leader or the quorum',
   lagging: 'it lags behind the leader',
   disk: 'its disk does not keep up',
-  starved: 'it lacks CPU time',
 };
 
 /**
@@ -95,11 +94,6 @@ export class Redirection {
     if (!this.#isStarted || isLearner) return undefined;
     const { peers } = this.#ports.health;
     const voters = members.flatMap(({ id, isLearner: is }) => (is ? [] : (peers.get(id) ?? [])));
-    if (this.#ports.health.isStarvedAlone) {
-      this.#lingerTicks = trouble.kind === 'starved' ? 0 : LINGER_TICKS;
-      return { trouble: trouble.kind, verdict: 'confirmed' };
-    }
-    if (trouble.kind === 'starved') return undefined;
     const found = this.#judge(trouble, voters);
     this.#lingerTicks = found === undefined ? this.#lingerTicks - 1 : LINGER_TICKS;
     const verdict = found ?? (this.#lingerTicks > 0 ? this.cause?.verdict : undefined);

@@ -22,9 +22,8 @@ const UNAPPLIED_MAX = 64;
  * - `cut-off`: no leader with a quorum responds.
  * - `lagging`: committed entries are applied late or not at all.
  * - `disk`: apply is ahead of a slow or hung disk, and will soon have to wait for it; or reads hang.
- * - `starved`: turn after turn of the event loop is long, as under a CPU limit.
  */
-export const TROUBLE_KINDS = ['cut-off', 'lagging', 'disk', 'starved'] as const;
+export const TROUBLE_KINDS = ['cut-off', 'lagging', 'disk'] as const;
 export type TroubleKind = (typeof TROUBLE_KINDS)[number];
 
 export interface Trouble {
@@ -58,15 +57,11 @@ export interface SelfCheckPorts {
 
 export class SelfCheck {
   trouble: Trouble | undefined;
-  /** `late` for an election timeout after a late tick. One such tick is a pause, which is over by then. */
-  pace: 'timely' | 'late' | 'starved' = 'timely';
   readonly #ports: SelfCheckPorts;
   readonly #electionTicks: number;
   readonly #tickMs: number;
   /** Confirmed read indexes that are not applied, each with the time of its confirmation. */
   readonly #unapplied: { index: LogIndex; readonly at: Moment }[] = [];
-  /** `TickClock.lateMs` at each tick of the last election timeout. */
-  readonly #lateMs: number[] = [];
   #lastPingTick = 0;
   /** The oldest ping since the last ReadIndex response. */
   #unanswered: Moment | undefined;
@@ -97,14 +92,8 @@ export class SelfCheck {
     return disk.readWaitMs >= (isFetching() ? DISK_TICKS : this.#electionTicks) * this.#tickMs;
   }
 
-  /** The time that recent late ticks have taken. */
-  get #starvedMs(): number {
-    return this.#lateMs.reduce((a, b) => a + b, 0);
-  }
-
   tick(): void {
     const { raft, ticks, ping } = this.#ports;
-    this.pace = this.#findPace();
     if (raft.isSoleVoter) {
       this.#unanswered = undefined;
       this.trouble = undefined;
@@ -147,19 +136,7 @@ export class SelfCheck {
       return { kind: 'disk', durationMs: disk.waitMs };
     // A trouble ends only once the member is seen to keep up. After a partition it has to catch up.
     const keepsUp = hasApplied && lag.durationMs <= this.#tickMs;
-    if (previous !== undefined && previous.kind !== 'starved' && !keepsUp) return lag;
-    return this.pace === 'starved' ? { kind: 'starved', durationMs: this.#starvedMs } : undefined;
-  }
-
-  /** Judged by the ticks alone, since a ping would take a starved member several long turns. */
-  #findPace(): SelfCheck['pace'] {
-    const { ticks, hasCalls } = this.#ports;
-    const isLateAgain = ticks.lateMs > 0 && (this.#lateMs.at(-1) ?? 0) > 0;
-    this.#lateMs.push(ticks.lateMs);
-    if (this.#lateMs.length > this.#electionTicks) this.#lateMs.shift();
-    if (this.#starvedMs === 0) return 'timely';
-    const isLasting = isLateAgain && 2 * this.#starvedMs >= this.#electionTicks * this.#tickMs;
-    return this.pace === 'starved' || (isLasting && hasCalls()) ? 'starved' : 'late';
+    return previous === undefined || keepsUp ? undefined : lag;
   }
 
   /** Returns whether any confirmed index was applied since the previous tick. */

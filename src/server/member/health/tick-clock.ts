@@ -8,8 +8,6 @@ export interface Moment {
 
 export class TickClock {
   now: Moment;
-  /** The time since the previous tick, if a whole tick was missed in between; otherwise 0. */
-  lateMs = 0;
   readonly #intervalMs: number;
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   #previousMs = 0;
@@ -23,8 +21,6 @@ export class TickClock {
   tick(): void {
     this.#previousMs = this.now.ms;
     this.now = { tick: this.now.tick + 1, ms: this.#clock.monotonicMs() };
-    const elapsedMs = this.now.ms - this.#previousMs;
-    this.lateMs = elapsedMs >= 2 * this.#intervalMs ? elapsedMs : 0;
   }
 
   /**
