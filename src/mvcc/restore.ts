@@ -20,6 +20,12 @@ export interface RestoreProgress {
   readonly rowBytes: number;
 }
 
+/** Inputs of `Store.restore` other than the rows of bucket `key`. */
+export interface StoreStart {
+  readonly meta: CompactionMeta;
+  readonly onProgress: (progress: RestoreProgress) => void;
+}
+
 export interface RestoredState extends RevisionState {
   /** Total size, keys and values, of all rows in the bucket. */
   readonly rowBytes: number;

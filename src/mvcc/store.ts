@@ -38,12 +38,7 @@ import { Pauses } from './pauses.ts';
 import type { Caller, History } from './ports.ts';
 import { RangeReader, type RangeResult } from './range/range-reader.ts';
 import { type RangePart, SLICE_BYTES_MAX } from './range/range-scan.ts';
-import {
-  type CompactionMeta,
-  type RestoredState,
-  type RestoreProgress,
-  restoreState,
-} from './restore.ts';
+import { type RestoredState, restoreState, type StoreStart } from './restore.ts';
 import {
   COMPACT_NONE,
   checkReadable,
@@ -64,12 +59,6 @@ import { TxnExecutor } from './txn/txn-executor.ts';
 import { isReadTxn } from './txn/txn-request.ts';
 import { WriteTxn } from './txn/write-txn.ts';
 import { type VerifiedRows, verifyRows } from './verify-rows.ts';
-
-/** Inputs of {@link Store.restore} other than the rows of bucket `key`. */
-export interface StoreStart {
-  readonly meta: CompactionMeta;
-  readonly onProgress: (progress: RestoreProgress) => void;
-}
 
 export class Store implements History {
   readonly counters: StoreCounters;

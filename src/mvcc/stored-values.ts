@@ -91,9 +91,11 @@ export class StoredValues {
   prefetch(slots: Iterable<Slot>, shouldContinue: () => boolean): Promise<void> | undefined {
     const { index, buffer, values } = this.#ports;
     let bytesLeft = PREFETCH_SHARE * values.bytesMax;
+    const wanted = new Set(this.#wanted?.pairs.map(({ main, sub }) => `${main}/${sub}`));
     const misses = [...slots]
       .map((slot) => ({ slot, main: index.modMain(slot), sub: index.modSub(slot) }))
       .filter((miss) => this.inMemory(miss.slot, miss, buffer) === undefined)
+      .filter(({ main, sub }) => !wanted.has(`${main}/${sub}`))
       .filter(({ slot }) => {
         const hasRoom = bytesLeft > 0;
         bytesLeft -= index.rowBytes(slot);

@@ -14,7 +14,9 @@ import {
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 import { TIMEOUT_MS, until } from '../support/until.ts';
 
-const skip = liveSkipReason('etcdctl') || hangingDeviceSkipReason();
+const skip =
+  [liveSkipReason('etcdctl'), hangingDeviceSkipReason()].find((reason) => reason !== false) ??
+  false;
 /** 20 MB, where the cache has 4. */
 const KEYS = 400;
 const key = (number: number): Buffer => Buffer.from(`k${number}`);

@@ -53,6 +53,14 @@ export class CompareEvaluator {
     return readsRow(compare) ? this.#previous.forKey(compare.key, true) : undefined;
   }
 
+  /** Caches the values that the compares of single keys need, in one read. */
+  prefetch(compares: readonly Compare[]): Promise<void> | undefined {
+    const slots = compares
+      .filter((compare) => compare.rangeEnd.length === 0 && this.loadingFor(compare) !== undefined)
+      .map(({ key }) => this.#index.find(key));
+    return this.#values.prefetch(slots, () => true);
+  }
+
   /** For a compare of a single key. */
   holdsForKey(compare: Compare): boolean {
     this.#counters.ranges++;

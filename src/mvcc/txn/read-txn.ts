@@ -90,6 +90,8 @@ export class ReadTxns {
       current,
     );
     return ranges.keepReadable(oldest, async (nextSlice) => {
+      const fetching = this.#parts.compares.prefetch(compare);
+      if (fetching !== undefined) await fetching;
       let holds: OrMvccError<boolean> = true;
       let evaluated = 0;
       for (const one of compare) {

@@ -224,8 +224,11 @@ class KvService {
           if (!call.cancelled && !hooks.rejectIfDenied()) this.#respond(call, found, hooks);
         })
         .catch((error: unknown) => call.fail(unexpectedFailure(error, this.#member)));
-    } else if (result instanceof MvccError) call.fail(rpcFailure(result));
-    else replyToRead(call, hooks.encode(this.#fillHeader(result)));
+    } else if (result instanceof MvccError) {
+      if (result.code === 'MVCC_TOO_MANY_READS')
+        this.#redirector.rejectRead(call, hooks.key ?? EMPTY_BYTES);
+      if (!call.cancelled) call.fail(rpcFailure(result));
+    } else replyToRead(call, hooks.encode(this.#fillHeader(result)));
   }
 
   /** Completes the header of a response, and encodes it. */

@@ -167,10 +167,10 @@ export class Faults {
     'hanging-backend': () => {
       const machine = this.#upMachine();
       machine?.hangBackend(true);
-      machine?.slowReads(Infinity);
+      slowReads(machine, Infinity);
       this.#later(() => {
         machine?.hangBackend(false);
-        machine?.slowReads(0);
+        slowReads(machine, 0);
       });
     },
     stop: () => {
@@ -369,5 +369,9 @@ function pairsOf(senders: readonly Host[], receivers: readonly Host[]): (readonl
 
 function slowDown(machine: SimMachine, ms: number): void {
   machine.slowDisk(ms);
-  machine.slowReads(ms);
+  slowReads(machine, ms);
+}
+
+function slowReads(machine: SimMachine | undefined, ms: number): void {
+  if (machine?.member !== undefined) machine.process.readMs = ms;
 }

@@ -259,15 +259,10 @@ export class SimMachine {
     if (this.member !== undefined) this.process.holdsCommits = isHanging;
   }
 
-  /** Each read of the backend takes so long; Infinity makes reads hang. */
-  slowReads(ms: number): void {
-    if (this.member !== undefined) this.process.readMs = ms;
-  }
-
   /** Forgets the faults that were planned. */
   calmDown(): void {
     this.slowDisk(0);
-    this.slowReads(0);
+    if (this.member !== undefined) this.process.readMs = 0;
     this.hangDisk(false);
     this.hangBackend(false);
     this.disks.files.forgetFaults();

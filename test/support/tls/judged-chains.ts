@@ -91,9 +91,8 @@ async function renewal(): Promise<Chains> {
   const namesSerial = await leaf(old, signerSerial(old));
   const identified = await authority('ca', { extensions: [await keyId(replaced)] });
   const crossed = await authority('root', { by: other, keys: root.keys });
-  const many = await Promise.all(
-    Array.from({ length: 101 }, () => authority('ca', { keys: other.keys })),
-  );
+  const many: Made[] = [];
+  while (many.length < 101) many.push(await authority('ca', { keys: other.keys }));
   const [oldIssuing, newIssuing] = [await authority('issuing', { by: root }), issuing];
   return {
     'a renewed authority, the old serial named': { shown: [namesSerial], trusted: [renewed] },

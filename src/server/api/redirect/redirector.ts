@@ -89,16 +89,18 @@ export class Redirector {
   /** Lets a read be redirected until `result` settles, in case it waits for a disk that hangs. */
   trackRead(call: Call, key: Uint8Array, result: Promise<unknown>): void {
     if (call.redirect !== 'call') return;
-    const { peer, timeoutMs } = call;
-    if (this.#areReadsHung) {
-      // Admission has let it pass as a serializable read, so its returns are counted here.
-      const attempt = { peer, timeoutMs, content: `${crc32c(key)}`, isStream: false };
-      if (!this.#returning.add(attempt, this.#member.clock.monotonicMs())) this.#abortRead(call);
-      return;
-    }
+    if (this.#areReadsHung) return this.rejectRead(call, key);
     const forget = (): boolean => this.#reads.delete(call);
     this.#reads.add(call);
     result.then(forget, forget);
+  }
+
+  /** Redirects a read that needs a hung disk. Admission lets serializable ones pass, so their returns are counted here. */
+  rejectRead(call: Call, key: Uint8Array): void {
+    if (call.redirect !== 'call' || !this.#areReadsHung) return;
+    const { peer, timeoutMs } = call;
+    const attempt = { peer, timeoutMs, content: `${crc32c(key)}`, isStream: false };
+    if (!this.#returning.add(attempt, this.#member.clock.monotonicMs())) this.#abortRead(call);
   }
 
   /** A disk that only stutters must not restart a long list again and again. */

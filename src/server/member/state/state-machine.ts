@@ -63,7 +63,7 @@ export class StateMachine implements EntrySink {
   /** The reads from the disk for which the suspended entry waits. */
   #fetches = 0;
   /** A partly applied entry and its remaining steps, of which one runs per turn. */
-  #suspended: { readonly entry: Entry; readonly steps: Steps } | undefined;
+  #suspended: { readonly entry: Entry; readonly steps: Steps; hasMissed: boolean } | undefined;
   /** The index of the last entry that {@link prefetch} has covered. */
   #prefetchedIndex: LogIndex = 0;
 
@@ -116,10 +116,14 @@ export class StateMachine implements EntrySink {
 
   prefetch(entries: readonly Entry[], start: number): void {
     if (this.#fetches === 0 || (entries[start]?.index ?? 0) <= this.#prefetchedIndex) return;
-    const { store, lessor } = this.state;
-    const { events } = this.#ports;
     const next = entries.slice(start, start + PREFETCH_ENTRIES);
     this.#prefetchedIndex = (next.at(-1) as Entry).index;
+    this.#prefetch(next);
+  }
+
+  #prefetch(next: readonly Entry[]): void {
+    const { store, lessor } = this.state;
+    const { events } = this.#ports;
     const fetching = store.prefetch((needed) => {
       for (const entry of next) predictReads(entry, lessor, needed, (one) => events.isAwaited(one));
     });
@@ -140,14 +144,18 @@ export class StateMachine implements EntrySink {
   apply(entry: Entry, nowMs: number): void {
     const steps = this.#applier.apply(entry, nowMs);
     if (steps === undefined) return this.#afterApply(entry);
-    this.#suspended = { entry, steps };
+    this.#suspended = { entry, steps, hasMissed: false };
     this.#prepareStep();
   }
 
   #prepareStep(): void {
     const fetching = this.state.store.fetchWanted();
-    if (fetching === undefined) this.#resumeLater();
-    else this.#await(fetching);
+    if (fetching === undefined) return this.#resumeLater();
+    this.#await(fetching);
+    // A txn would otherwise wait once for each of its keys.
+    if (this.#suspended?.hasMissed !== false) return;
+    this.#suspended.hasMissed = true;
+    this.#prefetch([this.#suspended.entry]);
   }
 
   #resumeLater(): void {

@@ -38,16 +38,21 @@ function readAhead({ descriptors, positions, lengths }: ReadBatch, from: number,
   }
 }
 
+/** Whether the previous batch has waited for the disk. */
+let wasCold = false;
+
 parentPort?.on('message', ([number, reads]: BatchRequest) => {
   const batch = batches[number] as ReadBatch;
+  if (wasCold) readAhead(batch, 0, reads);
   let isCold = false;
   for (let at = 0; at < reads; at++) {
     const startMs = performance.now();
     const length = (batch.lengths[at] = read(batch, at));
     if (isCold || performance.now() - startMs < CACHED_MS + length * CACHED_MS_PER_BYTE) continue;
     isCold = true;
-    readAhead(batch, at, reads);
+    if (!wasCold) readAhead(batch, at, reads);
   }
+  wasCold = isCold;
   parentPort?.postMessage(number);
 });
 parentPort?.postMessage('started');

@@ -20,7 +20,7 @@ const SCRIPT = new WorkerScript(new URL('./reader-thread-worker.js', import.meta
 const BATCHES = 4;
 /** Half of libuv's threads, so that reads that hang leave the others free. */
 const POOL_READS_MAX = 2;
-/** While the thread is busy, as with a list, this many reads may pass it through the pool. */
+/** While the thread has several batches, as of a list, this many reads may pass it through the pool. */
 const PASSING_READS_MAX = 16;
 
 export interface FileRead {
@@ -55,9 +55,10 @@ export class ReaderThread {
     const reads = this.#requested;
     this.#requested = [];
     const poolReads = this.#poolReads + this.#forPool.length + reads.length;
-    const isIdle = this.#worker !== undefined && this.#sent.size === 0;
-    const isFew = poolReads <= (isIdle ? POOL_READS_MAX : PASSING_READS_MAX);
-    let [batch, bytes]: [FileRead[], number] = [[], Infinity];
+    const isFew = poolReads <= (this.#sent.size > 1 ? PASSING_READS_MAX : POOL_READS_MAX);
+    let batch = this.#queued.at(-1) ?? [];
+    let bytes =
+      batch.length === 0 ? Infinity : batch.reduce((sum, one) => sum + aligned(one.read.length), 0);
     for (const one of reads) {
       const length = aligned(one.read.length);
       if (isFew || length > BATCH_BYTES_MAX) {
@@ -78,7 +79,9 @@ export class ReaderThread {
   #advance(): void {
     const worker = this.#worker;
     for (let number = 0; worker !== undefined && number < BATCHES; number++) {
-      const reads = this.#sent.has(number) ? undefined : this.#queued.shift();
+      // The last batch can still grow, and the disk serves the reads of one batch in parallel.
+      const isDue = this.#sent.size === 0 || this.#queued.length > 1;
+      const reads = isDue && !this.#sent.has(number) ? this.#queued.shift() : undefined;
       if (reads !== undefined) this.#send(worker, number, reads);
     }
     while (this.#poolReads < POOL_READS_MAX) {

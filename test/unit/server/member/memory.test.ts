@@ -3,9 +3,16 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BackendError } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
-import { KeyValue, PutResponse } from '../../../../src/pb/index.ts';
+import {
+  CompareTarget,
+  KeyValue,
+  PutResponse,
+  TxnRequest,
+  TxnResponse,
+} from '../../../../src/pb/index.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../../../src/server/config/memory-plan.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
+import { compareOf, putOp, txnOf } from '../../../support/mvcc/requests.ts';
 import { assertEqual, writeMany } from '../../../support/server/installs.ts';
 import { MemberPair } from '../../../support/server/member-pair.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';
@@ -72,6 +79,20 @@ describe('member: values on the disk', () => {
       mock.calls.map((call) => call.arguments[1].length),
       [1, 2],
     );
+
+    // So are the other values of a txn, whether it writes or not.
+    for (const [from, success] of [
+      [100, [putOp('other')]],
+      [110, []],
+    ] as const) {
+      mock.resetCalls();
+      const compare = [0, 1, 2, 3, 4].map((at) =>
+        compareOf(`k${from + at}`, { target: CompareTarget.LEASE }),
+      );
+      const call = sim.unary('/etcdserverpb.KV/Txn', TxnRequest, txnOf([...success], [], compare));
+      assert.ok((await answered(sim, call, TxnResponse)).succeeded);
+      assert.equal(mock.callCount(), 1 + success.length);
+    }
     assert.equal(sim.backend.blockingReads, 0);
   });
 

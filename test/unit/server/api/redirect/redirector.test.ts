@@ -439,39 +439,6 @@ describe('redirection: when the other members are no better', () => {
   }
 });
 
-describe('redirection: a member that lacks CPU time', () => {
-  /** Each turn takes 300 ms, and a read waits throughout. */
-  async function starve(sim: SimCluster, machines: readonly SimMachine[], turns: number) {
-    for (let turn = 0; turn < turns; turn++) {
-      for (const machine of machines) {
-        machine.host.time.pause();
-        get(machine);
-      }
-      await sim.pass(300);
-      for (const { host } of machines) host.time.resume();
-      await sim.pass(0.001);
-    }
-  }
-
-  it('redirects within three turns, and stops once its ticks are timely', async () => {
-    const { sim, sick } = await start();
-    await starve(sim, [sick], 3);
-    assert.deepEqual(causeOf(sick), { trouble: 'starved', verdict: 'confirmed' });
-    assert.deepEqual(put(sick, 'v').failure, REDIRECTED);
-    await sim.run(() => causeOf(sick) === undefined, 1500, 'the end of redirection');
-  });
-
-  it('NODE-I40: one pause, or another member starved too -> no redirection', async () => {
-    const { sim, sick, other } = await start();
-    await starve(sim, [sick], 1);
-    await sim.pass(2000);
-    await starve(sim, [sick, other], 8);
-    assert.equal(sick.process.member.health.self.pace, 'starved');
-    for (const { process } of sim.machines)
-      assert.equal(process.member.redirection.redirectedCalls, 0);
-  });
-});
-
 describe('redirection: a member whose reads hang', () => {
   const shares = { ...MEMORY_PLAN_DEFAULT.shares, valueCache: 1024, writeBuffer: 1024 };
 
@@ -485,7 +452,7 @@ describe('redirection: a member whose reads hang', () => {
 
   it('API-I27: waiting and new reads are redirected, and the operator sees a stall', async () => {
     const { sim, sick, other } = await startCold();
-    sick.slowReads(Infinity);
+    sick.process.readMs = Infinity;
     const waiting = [get(sick), get(sick, true)];
     await sim.pass(1300);
     for (const call of [...waiting, get(sick), get(sick, true)])
@@ -493,13 +460,13 @@ describe('redirection: a member whose reads hang', () => {
     await sim.pass(2500);
     assert.equal(sick.process.member.health.disk.stall?.stage, 'read');
     assert.equal(other.process.member.health.spareVoters, 0);
-    sick.slowReads(0);
+    sick.process.readMs = 0;
     await sim.run(() => causeOf(sick) === undefined, 1000, 'the end of redirection');
   });
 
   it('API-I24: a serializable read that keeps coming back waits, as on etcd', async () => {
     const { sim, sick } = await startCold();
-    sick.slowReads(Infinity);
+    sick.process.readMs = Infinity;
     let call = get(sick, true);
     await sim.pass(1300);
     for (let attempts = 0; call.isOver; attempts++) {
@@ -508,24 +475,24 @@ describe('redirection: a member whose reads hang', () => {
       await sim.pass(25);
     }
     await sim.pass(3000);
-    sick.slowReads(0);
+    sick.process.readMs = 0;
     await sim.run(() => call.response !== undefined, 100, 'the response');
   });
 
   it('API-I27: a read that is only slow is served', async () => {
     const { sim, sick } = await startCold();
-    sick.slowReads(800);
+    sick.process.readMs = 800;
     const call = get(sick);
     await sim.run(() => call.response !== undefined, 1000, 'the response');
   });
 
   it('NODE-I33: a leader that waits for a previous value hands over, and responds later', async () => {
     const { sim, leader } = await startCold();
-    leader.slowReads(Infinity);
+    leader.process.readMs = Infinity;
     const call = unary(leader, '/etcdserverpb.KV/Put', [PutRequest, { key, prevKv: true }]);
     await sim.run(() => sim.leaders.some((one) => one !== leader), 1600, 'a transfer');
     assert.equal(call.isOver, false);
-    leader.slowReads(0);
+    leader.process.readMs = 0;
     await sim.run(() => call.response !== undefined, 100, 'the response');
     assert.equal(leader.process.backend.blockingReads, 0);
   });

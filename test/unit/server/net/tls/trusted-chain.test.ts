@@ -70,13 +70,9 @@ const KEY_TYPES = [
 ] as const;
 
 // Before any test starts: generating keys fills the thread pool, in which the CA file is reloaded.
-const cases = await Promise.all(
-  KEY_TYPES.map(async ([type, algorithm, signatureError]) => ({
-    type,
-    signatureError,
-    chains: await judgedChains(algorithm),
-  })),
-);
+const cases = [];
+for (const [type, algorithm, signatureError] of KEY_TYPES)
+  cases.push({ type, signatureError, chains: await judgedChains(algorithm) });
 
 for (const { type, signatureError, chains } of cases) {
   const goResult = (name: string) => goVerdicts[name]?.replace(KEY_TYPES[0][2], signatureError);
