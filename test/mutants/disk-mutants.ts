@@ -47,9 +47,8 @@ export const DISK_MUTANTS: readonly Mutant[] = [
   {
     name: 'rows-removed-at-start',
     file: 'src/server/backend/state-dir.ts',
-    text: '  for (const other of others) await files.background.remove(',
-    replacement:
-      '  for (const other of othersThan(files, path, number)) await files.background.remove(',
+    text: 'if ((await markedIndex(files, folder)) === undefined) await',
+    replacement: 'await',
     breaks: 'removes a received row stream at startup, although the WAL already depends on it',
   },
   {
