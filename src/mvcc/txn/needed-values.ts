@@ -32,7 +32,7 @@ export class NeededValues {
 
   put({ key, prevKv, ignoreValue, ignoreLease }: PutRequest): void {
     if ((prevKv && this.isAwaited) || ignoreValue || ignoreLease || this.#isWatched(key))
-      this.#addKey(key);
+      this.addKey(key);
   }
 
   deleteRange({ key, rangeEnd, prevKv }: DeleteRangeRequest): void {
@@ -47,7 +47,7 @@ export class NeededValues {
     let left = this.#remaining;
     for (const key of keys) {
       if (left-- === 0) return;
-      if (this.#isWatched(key)) this.#addKey(key);
+      if (this.#isWatched(key)) this.addKey(key);
     }
   }
 
@@ -88,7 +88,7 @@ export class NeededValues {
     return this.#ports.sink.interest(key) === 'event-with-prev';
   }
 
-  #addKey(key: Uint8Array): void {
+  addKey(key: Uint8Array): void {
     const slot = this.#liveSlot(key);
     if (slot !== NO_SLOT && this.#remaining > 0) this.slots.add(slot);
   }

@@ -31,6 +31,8 @@ export interface RaftStatus {
   readonly isLeader: boolean;
   readonly committedIndex: LogIndex;
   readonly appliedIndex: LogIndex;
+  /** Whether any linearizable read is waiting. */
+  readonly hasReads: boolean;
 }
 
 export interface MemberView {

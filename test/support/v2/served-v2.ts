@@ -13,7 +13,14 @@ import { LocalTree } from './local-tree.ts';
 
 const LOCAL = memberId(['http://localhost:2380'], 'etcd-cluster');
 const CLUSTER = clusterId([LOCAL]);
-const RAFT = { term: 2, leader: LOCAL, isLeader: true, committedIndex: 9, appliedIndex: 9 };
+const RAFT = {
+  term: 2,
+  leader: LOCAL,
+  isLeader: true,
+  hasReads: false,
+  committedIndex: 9,
+  appliedIndex: 9,
+};
 
 /** Keeps passwords as they are. */
 const PLAIN: Passwords = {
