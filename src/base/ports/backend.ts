@@ -144,7 +144,7 @@ export interface BackendQuota {
 export interface Backend {
   /** Reads one row, and blocks. For startup, shutdown and offline tools. */
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
-  /** Reads rows off the main thread; the result is in the order of `keys`. */
+  /** Reads rows off the main thread; the result is in the order of `keys`. Reads without a view, as of apply, go first. */
   getMany(
     bucket: Bucket,
     keys: readonly Uint8Array[],

@@ -63,6 +63,8 @@ export type OpenMode = 'read' | 'write' | 'create';
 export interface BatchedRead {
   readonly position: number;
   readonly length: number;
+  /** Passes the reads that are waiting. */
+  readonly isUrgent?: boolean | undefined;
   /** `bytes` are valid during the call, and fewer than `length` if the file ends first. */
   readonly done: (bytes: Uint8Array) => void;
   readonly fail: (error: unknown) => void;

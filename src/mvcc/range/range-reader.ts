@@ -121,7 +121,7 @@ export class RangeReader {
       if (misses.length > 0) scan.settle(yield* slice.run(this.#values.read(misses)));
       if (scan.isDone) break;
       scan.offerRows();
-      yield* slice.pause();
+      if (misses.length === 0) yield* slice.pause();
     }
     const response = yield* slice.run(scan.respond());
     slice.add(response.count, scan.bytes);

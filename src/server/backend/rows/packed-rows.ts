@@ -204,6 +204,7 @@ export class PackedRows {
         this.#ports.files,
         keys,
         keys.map((key) => this.#addressFor(key, end)),
+        view === undefined,
       );
     }
     // Looking up an address in the view costs a LevelDB iterator, so try the directory first. It

@@ -13,11 +13,16 @@ export async function readValues(
   files: RowFiles,
   keys: readonly Uint8Array[],
   addresses: readonly (ChunkAddress | undefined)[],
+  isUrgent = false,
 ): Promise<(Uint8Array | undefined)[]> {
   const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
-  await files.visit(addresses, (at, chunk) => {
-    const value = valueIn(chunk, keys[at] as Uint8Array);
-    values[at] = value && briefBytes.copy(value);
-  });
+  await files.visit(
+    addresses,
+    (at, chunk) => {
+      const value = valueIn(chunk, keys[at] as Uint8Array);
+      values[at] = value && briefBytes.copy(value);
+    },
+    isUrgent,
+  );
   return values;
 }

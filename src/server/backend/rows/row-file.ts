@@ -56,13 +56,14 @@ export class RowFile {
   }
 
   /** See `BackgroundFile.readBatched`. Fails with a FileError or a BackendError. */
-  readBatched({ position, length, done, fail }: BatchedRead): void {
+  readBatched({ position, length, isUrgent, done, fail }: BatchedRead): void {
     if (this.#file.readBatched === undefined || this.#onIdle !== undefined)
       return void this.read(position, new Uint8Array(length)).then(done, fail);
     this.#pendingCalls++;
     this.#file.readBatched({
       position,
       length,
+      isUrgent,
       done: (bytes) => {
         this.#endCall();
         done(bytes);

@@ -272,10 +272,15 @@ export class RowFiles {
   }
 
   /** See {@link visitChunks}. Rejects with BACKEND_CORRUPT on a checksum mismatch. */
-  visit(addresses: readonly (ChunkAddress | undefined)[], visit: ChunkVisitor): Promise<void> {
+  visit(
+    addresses: readonly (ChunkAddress | undefined)[],
+    visit: ChunkVisitor,
+    isUrgent: boolean,
+  ): Promise<void> {
     return this.progress.follow((step) =>
       visitChunks(addresses, visit, {
         fileOf: (address) => this.#fileOf(address),
+        isUrgent,
         verify: (address, bytes) => {
           step();
           this.#verifyChunk(address, bytes);
@@ -284,14 +289,14 @@ export class RowFiles {
     );
   }
 
-  /** Like {@link visit}, but returns copies, which are views of `target` as far as they fit. */
+  /** For commits. Like {@link visit}, but returns copies, which are views of `target` as far as they fit. */
   async readEach(
     addresses: readonly (ChunkAddress | undefined)[],
     target?: Uint8Array,
   ): Promise<(Uint8Array | undefined)[]> {
     const allocate = allocatorOf(target);
     const chunks = addresses.map((address) => address && allocate(address.length));
-    await this.visit(addresses, (at, chunk) => chunks[at]?.set(chunk));
+    await this.visit(addresses, (at, chunk) => chunks[at]?.set(chunk), true);
     return chunks;
   }
 

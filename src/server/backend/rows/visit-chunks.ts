@@ -7,6 +7,7 @@ export type ChunkVisitor = (at: number, chunk: Uint8Array) => void;
 
 export interface ChunkSource {
   readonly fileOf: (address: ChunkAddress) => RowFile;
+  readonly isUrgent: boolean;
   readonly verify: (address: ChunkAddress, bytes: Uint8Array) => void;
 }
 
@@ -19,7 +20,7 @@ interface Lookup {
 export function visitChunks(
   addresses: readonly (ChunkAddress | undefined)[],
   visit: ChunkVisitor,
-  { fileOf, verify }: ChunkSource,
+  { fileOf, isUrgent, verify }: ChunkSource,
 ): Promise<void> {
   const lookups = lookupsOf(addresses);
   let left = lookups.length;
@@ -35,7 +36,13 @@ export function visitChunks(
           fail(error);
         }
       };
-      fileOf(address).readBatched({ position: address.offset, length: address.length, done, fail });
+      fileOf(address).readBatched({
+        position: address.offset,
+        length: address.length,
+        isUrgent,
+        done,
+        fail,
+      });
     }
   }).catch(throwBackendError);
 }

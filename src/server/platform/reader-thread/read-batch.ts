@@ -21,3 +21,8 @@ export function createBatch(): ReadBatch {
   const bytes = new Uint8Array(new SharedArrayBuffer(BATCH_BYTES_MAX));
   return { descriptors: column(), positions: column(), lengths: column(), starts: column(), bytes };
 }
+
+/** V8 copies from shared memory byte by byte, unless both sides are aligned. */
+export function aligned(length: number): number {
+  return length + (-length & 7);
+}

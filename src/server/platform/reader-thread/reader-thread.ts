@@ -5,29 +5,23 @@
  */
 import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
-import type { BackgroundFile, BatchedRead } from '../../../base/ports/file-system.ts';
 import { WorkerScript } from '../worker-script.ts';
 import {
+  aligned,
   BATCH_BYTES_MAX,
-  BATCH_READS_MAX,
   type BatchRequest,
   createBatch,
   type ReadBatch,
 } from './read-batch.ts';
+import { type FileRead, ReadQueue } from './read-queue.ts';
 
 const SCRIPT = new WorkerScript(new URL('./reader-thread-worker.js', import.meta.url));
 /** The thread reads the next batches while the results of the first are used. */
 const BATCHES = 4;
-/** Half of libuv's threads, so that reads that hang leave the others free. */
-const POOL_READS_MAX = 2;
+/** Fewer than libuv's four threads, since reads can hang. */
+const POOL_READS_MAX = { urgent: 1, other: 2 };
 /** While the thread has several batches, as of a list, this many reads may pass it through the pool. */
 const PASSING_READS_MAX = 16;
-
-export interface FileRead {
-  readonly file: Pick<BackgroundFile, 'read'>;
-  readonly descriptor: number;
-  readonly read: BatchedRead;
-}
 
 export class ReaderThread {
   readonly #script: Pick<WorkerScript, 'start' | 'findChange'>;
@@ -35,12 +29,10 @@ export class ReaderThread {
   #worker: Worker | undefined;
   #batches: readonly ReadBatch[] = [];
   #scratch = new Uint8Array(0);
-  #requested: FileRead[] = [];
-  /** The reads of the batches that wait, and of those that the thread has, by batch number. */
-  readonly #queued: FileRead[][] = [];
+  readonly #urgent = new ReadQueue(POOL_READS_MAX.urgent);
+  readonly #other = new ReadQueue(POOL_READS_MAX.other);
+  /** The reads that the thread has, by batch number. */
   readonly #sent = new Map<number, FileRead[]>();
-  readonly #forPool: FileRead[] = [];
-  #poolReads = 0;
 
   constructor(script: Pick<WorkerScript, 'start' | 'findChange'> = SCRIPT) {
     this.#script = script;
@@ -48,58 +40,52 @@ export class ReaderThread {
 
   /** The file must stay open until the read has completed. */
   add(read: FileRead): void {
-    if (this.#requested.push(read) === 1) queueMicrotask(() => this.#distribute());
+    const queue = read.read.isUrgent === true ? this.#urgent : this.#other;
+    if (queue.requested.push(read) === 1) queueMicrotask(() => this.#distribute(queue));
   }
 
-  #distribute(): void {
-    const reads = this.#requested;
-    this.#requested = [];
-    const poolReads = this.#poolReads + this.#forPool.length + reads.length;
-    const isFew = poolReads <= (this.#sent.size > 1 ? PASSING_READS_MAX : POOL_READS_MAX);
-    let batch = this.#queued.at(-1) ?? [];
-    let bytes =
-      batch.length === 0 ? Infinity : batch.reduce((sum, one) => sum + aligned(one.read.length), 0);
-    for (const one of reads) {
-      const length = aligned(one.read.length);
-      if (isFew || length > BATCH_BYTES_MAX) {
-        this.#forPool.push(one);
-        continue;
-      }
-      if (batch.length === BATCH_READS_MAX || bytes + length > BATCH_BYTES_MAX) {
-        [batch, bytes] = [[], 0];
-        this.#queued.push(batch);
-      }
-      batch.push(one);
-      bytes += length;
-    }
-    if (this.#queued.length > 0 && this.#batches.length === 0) this.#start().catch(() => undefined);
+  #distribute(queue: ReadQueue): void {
+    queue.distribute(queue === this.#other && this.#sent.size > 1 ? PASSING_READS_MAX : undefined);
+    if (queue.batches.length > 0 && this.#batches.length === 0)
+      this.#start().catch(() => undefined);
     this.#advance();
   }
 
   #advance(): void {
     const worker = this.#worker;
     for (let number = 0; worker !== undefined && number < BATCHES; number++) {
-      // The last batch can still grow, and the disk serves the reads of one batch in parallel.
-      const isDue = this.#sent.size === 0 || this.#queued.length > 1;
-      const reads = isDue && !this.#sent.has(number) ? this.#queued.shift() : undefined;
+      const reads = this.#sent.has(number) ? undefined : this.#nextBatch(number);
       if (reads !== undefined) this.#send(worker, number, reads);
     }
-    while (this.#poolReads < POOL_READS_MAX) {
-      if (worker === undefined && this.#forPool.length === 0)
-        this.#forPool.push(...(this.#queued.shift() ?? []));
-      const next = this.#forPool.shift();
+    this.#fillPool(this.#urgent);
+    this.#fillPool(this.#other);
+  }
+
+  /** One batch prefers the other reads, so that urgent ones cannot starve them. */
+  #nextBatch(number: number): FileRead[] | undefined {
+    const [urgent, other] = [this.#urgent.batches, this.#other.batches];
+    if (urgent.length > 0) return (number === 0 ? other.shift() : undefined) ?? urgent.shift();
+    // The last batch can still grow, and the disk serves the reads of one batch in parallel.
+    return this.#sent.size === 0 || other.length > 1 ? other.shift() : undefined;
+  }
+
+  #fillPool(queue: ReadQueue): void {
+    while (queue.poolReads < queue.poolReadsMax) {
+      if (this.#worker === undefined && queue.forPool.length === 0)
+        queue.forPool.push(...(queue.batches.shift() ?? []));
+      const next = queue.forPool.shift();
       if (next === undefined) return;
-      void this.#readInPool(next);
+      void this.#readInPool(next, queue);
     }
   }
 
-  async #readInPool({ file, read }: FileRead): Promise<void> {
+  async #readInPool({ file, read }: FileRead, queue: ReadQueue): Promise<void> {
     const bytes = new Uint8Array(read.length);
-    this.#poolReads++;
+    queue.poolReads++;
     await file
       .read(bytes, read.position)
       .then((count) => read.done(bytes.subarray(0, count)), read.fail);
-    this.#poolReads--;
+    queue.poolReads--;
     this.#advance();
   }
 
@@ -125,7 +111,7 @@ export class ReaderThread {
       if (lengths[at] === length) {
         this.#scratch.set(bytes.subarray(start, start + length));
         one.read.done(this.#scratch.subarray(0, length));
-      } else this.#forPool.push(one);
+      } else this.#other.forPool.push(one);
     }
     this.#sent.delete(number);
     this.#advance();
@@ -147,7 +133,7 @@ export class ReaderThread {
       .on('exit', () => {
         hasExited = true;
         this.#worker = undefined;
-        this.#queued.unshift(...this.#sent.values());
+        this.#other.batches.unshift(...this.#sent.values());
         this.#sent.clear();
         this.#advance();
       });
@@ -158,9 +144,4 @@ export class ReaderThread {
     this.#worker = worker;
     this.#advance();
   }
-}
-
-/** V8 copies from shared memory byte by byte, unless both sides are aligned. */
-function aligned(length: number): number {
-  return length + (-length & 7);
 }

@@ -26,19 +26,23 @@ async function start(t: TestContext, reader = new ReaderThread()) {
     const reading = handle.read(target, 0, target.length, position);
     return (await reading.finally(() => pool.busy--)).bytesRead;
   };
-  const readOne = ([position, length]: Extent) =>
+  const readOne = ([position, length]: Extent, isUrgent = false) =>
     new Promise<boolean>((resolve, fail) => {
       const done = (bytes: Uint8Array) =>
         resolve(CONTENT.subarray(position, position + length).equals(bytes));
-      reader.add({ file: { read }, descriptor: handle.fd, read: { position, length, done, fail } });
+      reader.add({
+        file: { read },
+        descriptor: handle.fd,
+        read: { position, length, isUrgent, done, fail },
+      });
     });
   /** Checks the bytes, and returns how many of the reads went to the pool. */
   const check = async (extents: readonly Extent[]): Promise<number> => {
     pool.reads = 0;
-    assert.ok((await Promise.all(extents.map(readOne))).every(Boolean));
+    assert.ok((await Promise.all(extents.map((extent) => readOne(extent)))).every(Boolean));
     return pool.reads;
   };
-  return { handle, pool, check };
+  return { handle, pool, check, readOne };
 }
 
 describe('ReaderThread', () => {
@@ -50,6 +54,17 @@ describe('ReaderThread', () => {
     assert.equal(pool.busyMax, 2);
     await handle.close();
     await assert.rejects(check(MANY), { code: 'EBADF' });
+  });
+
+  it('urgent reads pass those that wait', async (t) => {
+    const { check, readOne } = await start(t);
+    await until('the thread runs', async () => (await check(MANY)) === 0);
+    let completed = 0;
+    const others = MANY.map((extent) => readOne(extent).then(() => completed++));
+    await Promise.all(MANY.slice(0, 50).map((extent) => readOne(extent, true)));
+    const before = completed;
+    await Promise.all(others);
+    assert.ok(before < MANY.length / 2, `${before} reads came first`);
   });
 
   it('the thread exits with reads in flight -> the pool takes over', async (t) => {
