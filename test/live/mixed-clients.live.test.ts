@@ -22,8 +22,8 @@ const VALUES = randomBytes(1_400_000);
 const KEYS = 6000;
 const LIST = prefix('/big/');
 const CLIENTS = 16;
-/** Writes wait for the txns that list. On a busy machine that takes more than the default 7 s. */
-const PATIENT = '--election-timeout=15000';
+/** Requests wait for several txns that each list 280 MB, in up to 20 s on a busy machine. This allows 95 s. */
+const PATIENT = '--election-timeout=45000';
 
 const keyOf = (number: number): string => `/big/${String(number).padStart(5, '0')}`;
 
@@ -124,7 +124,7 @@ for (const { name: setup, mib, mibMax, valueOf, options: given } of SETUPS) {
       assert.ok(peakMib <= mibMax, `a member took ${peakMib} MiB`);
 
     before(async () => {
-      // The patient member would take half a minute to campaign, so it is handed the leadership.
+      // The patient member would take a minute to campaign, so it is handed the leadership.
       cluster = await LiveCluster.start(2, { ...given, memberFlags: [[PATIENT]] });
       member = await cluster.leader();
       const patient = cluster.members[0] as MemberProcess;
