@@ -1,7 +1,7 @@
 /**
  * Passes accepted sockets to another thread, as file descriptors over a Unix socket (SCM_RIGHTS).
  * Node's public API does this only between processes, so this file uses the internal libuv handles,
- * through `process.binding`. `docs/decisions/0014-connection-threads.md` has the alternatives.
+ * through `process.binding`. The README of this directory has the alternatives.
  */
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
