@@ -1,6 +1,6 @@
 /** `npm run bench:uneven`: the server's CPU time for uneven requests, at 1 and 10 times their size. */
 import { parseArgs } from 'node:util';
-import { BenchError } from './bench-error.ts';
+import { chosen } from './run/chosen.ts';
 import { startServer } from './run/servers.ts';
 import { auth, leases, locks, watches } from './uneven/coordination.ts';
 import { hotKey, randomKeys, skewedValues } from './uneven/keys.ts';
@@ -22,14 +22,6 @@ const { values } = parseArgs({
     scales: { type: 'string', default: '1,10' },
   },
 });
-
-function chosen<Name extends string>(list: string, known: readonly Name[]): Name[] {
-  return list.split(',').map((name) => {
-    const found = known.find((one) => one === name);
-    if (found !== undefined) return found;
-    throw new BenchError('BENCH_OPTIONS', `${name} is none of ${known.join(', ')}`);
-  });
-}
 
 function printRow(name: string, cells: readonly string[]): void {
   console.log(name.padEnd(60) + cells.map((cell) => cell.padStart(13)).join(''));

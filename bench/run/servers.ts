@@ -3,7 +3,7 @@ import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { LiveCluster } from '../../test/support/live-cluster.ts';
+import { type ClusterOptions, LiveCluster } from '../../test/support/live-cluster.ts';
 import { type MemberOptions, realTool } from '../../test/support/processes.ts';
 import { Authority } from '../../test/support/tls/certificates.ts';
 import { TlsFiles } from '../../test/support/tls/tls-files.ts';
@@ -56,7 +56,7 @@ const TRIVIAL_SERVER = fileURLToPath(new URL('../trivial-server.js', import.meta
 const NO_OP_SERVER = fileURLToPath(new URL('../no-op-server.js', import.meta.url));
 
 /** How servers are started. */
-export interface ServerOptions {
+export interface ServerOptions extends Pick<ClusterOptions, 'links'> {
   readonly members: number;
   readonly flags: readonly string[];
   /** Clients have to speak TLS. */
@@ -135,7 +135,11 @@ async function startStore(
     syncDelayMs,
   };
   const fault = options.fault === undefined ? {} : prepareFault(options.fault, syncDelayMs);
-  const cluster = await LiveCluster.start(members, { ...memberOptions, ...fault.clusterOptions });
+  const cluster = await LiveCluster.start(members, {
+    ...memberOptions,
+    links: options.links,
+    ...fault.clusterOptions,
+  });
   await pause(IDLE_MS);
   const plain = cluster.members.map(({ endpoint }) => parseEndpoint(endpoint));
   return {

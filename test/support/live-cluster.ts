@@ -19,7 +19,7 @@ export interface ClusterOptions extends Pick<MemberOptions, 'servesTls'> {
   /** Of all members, or of each. */
   readonly kind?: MemberOptions['kind'] | readonly MemberOptions['kind'][];
   /** Relays all peer connections. */
-  readonly links?: PeerLinks;
+  readonly links?: Pick<PeerLinks, 'relay'> | undefined;
   readonly flags?: readonly string[];
   /** Further flags of the first members. */
   readonly memberFlags?: readonly (readonly string[])[];
