@@ -20,3 +20,4 @@ export type { ReadState } from './read-only-queue.ts';
 export type { Ready, SoftState, VolatileReady } from './ready.ts';
 export { newestMessages } from './ready.ts';
 export { NO_MEMBER, type RoleName } from './role.ts';
+export type { TermProof } from './term-proof.ts';

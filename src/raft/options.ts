@@ -50,6 +50,8 @@ export interface RaftOptions {
    * {@link Raft.broadcastCommit}.
    */
   readonly defersCommit: boolean;
+  /** Whether requests to the leader carry a `TermProof`, and whether a leader counts one (RAFT-I16). */
+  readonly followerConfirmation: boolean;
   /**
    * Maximum pending ReadIndex requests on the leader. Further ones are dropped as `too-many-reads`.
    */
@@ -69,6 +71,7 @@ export const RAFT_DEFAULTS: Omit<RaftOptions, 'id'> = {
   unappliedBytesMax: 256 * 1024 * 1024,
   aheadBytesMax: 0,
   defersCommit: false,
+  followerConfirmation: false,
   pendingReadsMax: 65_536,
 };
 

@@ -40,6 +40,7 @@ import { type Ready, ReadyBuilder, type VolatileReady } from './ready.ts';
 import { acknowledgeOwnLog } from './replication.ts';
 import { NO_MEMBER, type RoleName } from './role.ts';
 import { step } from './step.ts';
+import { ownTermProof, provenFollower, type TermProof } from './term-proof.ts';
 import { type TransferOutcome, transferLeadership } from './transfer.ts';
 
 /**
@@ -198,7 +199,7 @@ export class Raft {
    * too: leaders before etcd 3.7 confirm reads by it (RAFT-I13).
    */
   readIndex(context: Uint8Array): ReadOutcome {
-    return requestRead(this.#state, { context, from: this.#state.id });
+    return requestRead(this.#state, context);
   }
 
   /**
@@ -221,6 +222,22 @@ export class Raft {
   get confirmedHeartbeat(): number {
     const { role, configuration } = this.#state;
     return role.name === 'leader' ? role.reads.confirmedNumber(configuration) : 0;
+  }
+
+  /** For a request to the leader that bypasses raft. Valid only for calls that have already arrived. */
+  get termProof(): TermProof | undefined {
+    return ownTermProof(this.#state);
+  }
+
+  /** The sender of `proof`, if it counts in this term; otherwise 0. */
+  provenFollower(proof: TermProof | undefined): MemberId {
+    return provenFollower(this.#state, proof);
+  }
+
+  /** Whether this leader, a {@link provenFollower} and the members that echoed `number` are a quorum. */
+  isConfirmed(number: number, follower: MemberId): boolean {
+    const { role, configuration } = this.#state;
+    return role.name === 'leader' && role.reads.isConfirmed(configuration, number, follower);
   }
 
   /** Whether this leader has deferred a commit index; see {@link RaftOptions.defersCommit}. */

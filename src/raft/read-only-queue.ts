@@ -12,7 +12,7 @@
 import { assert } from '../base/assert.ts';
 import { readU64Be, writeU64Be } from '../base/bytes.ts';
 import type { LogIndex, MemberId } from '../base/ids.ts';
-import { quorumIndex, type Voters } from './quorum.ts';
+import { isQuorum, quorumIndex, type Voters } from './quorum.ts';
 
 const HEARTBEAT_CONTEXT_BYTES = 8;
 
@@ -21,11 +21,14 @@ export interface ReadRequest {
   readonly context: Uint8Array;
   /** The requester: the leader itself or a follower. */
   readonly from: MemberId;
+  /** The follower that has confirmed the leader by sending this request, or NO_MEMBER. */
+  readonly confirmedBy: MemberId;
 }
 
 export interface PendingRead extends ReadRequest {
   /** The commit index when the read was queued. */
   readonly index: LogIndex;
+  readonly number: number;
 }
 
 /** A read that may be served once `index` is applied. */
@@ -38,9 +41,7 @@ export interface ReadState {
 /** Belongs to one term of one leader. Only responses of that term may be passed to it. */
 export class ReadOnlyQueue {
   readonly #leader: MemberId;
-  readonly #pending: PendingRead[] = [];
-  /** Parallel to `#pending`. */
-  readonly #numbers: number[] = [];
+  #pending: PendingRead[] = [];
   /** The newest number, counted from 1. */
   #newest = 0;
   /** Set by {@link nextNumber}: from then on, every heartbeat has a context. */
@@ -56,6 +57,11 @@ export class ReadOnlyQueue {
     return this.#pending.length;
   }
 
+  /** Whether a read from `number` on is still unconfirmed. */
+  hasPendingFrom(number: number): boolean {
+    return (this.#pending.at(-1)?.number ?? 0) >= number;
+  }
+
   /** The context for a heartbeat that is sent now; undefined if nothing needs confirming. */
   get heartbeatContext(): Uint8Array | undefined {
     if (this.#pending.length === 0 && !this.#numbersAll) return undefined;
@@ -64,11 +70,12 @@ export class ReadOnlyQueue {
     return context;
   }
 
-  /** Appends a read at the commit index `index`. The leader acknowledges it at once. */
-  add({ from, context }: ReadRequest, index: LogIndex): void {
+  /** Appends a read at the commit index `index`, and returns its number. The leader acknowledges it at once. */
+  add({ from, context, confirmedBy }: ReadRequest, index: LogIndex): number {
     assert(index >= (this.#pending.at(-1)?.index ?? 0), 'commit indexes of reads never go back');
-    this.#pending.push({ from, context, index });
-    this.#numbers.push(this.#advance());
+    const number = this.#advance();
+    this.#pending.push({ from, context, confirmedBy, index, number });
+    return number;
   }
 
   /** Takes a number without a read, for a caller that polls {@link confirmedNumber}. */
@@ -87,6 +94,13 @@ export class ReadOnlyQueue {
     return quorumIndex(voters, this.#acknowledged);
   }
 
+  /** Whether the leader, `follower` and the members that have acknowledged `number` are a quorum. */
+  isConfirmed(voters: Voters, number: number, follower: MemberId): boolean {
+    const members = new Set([this.#leader, follower]);
+    for (const [id, { match }] of this.#acknowledged) if (match >= number) members.add(id);
+    return isQuorum(voters, members);
+  }
+
   /** Records a heartbeat response. Ignores a context that this queue cannot have generated. */
   acknowledge(from: MemberId, context: Uint8Array): void {
     if (context.length !== HEARTBEAT_CONTEXT_BYTES) return;
@@ -95,13 +109,19 @@ export class ReadOnlyQueue {
     this.#acknowledged.set(from, { match });
   }
 
-  /** Removes and returns, oldest first, the reads that a quorum of `voters` has acknowledged. */
+  /** Removes and returns, oldest first, the reads that a quorum of `voters` has confirmed. */
   takeConfirmed(voters: Voters): readonly PendingRead[] {
-    const confirmed = this.confirmedNumber(voters);
-    let count = 0;
-    while (count < this.size && (this.#numbers[count] as number) <= confirmed) count++;
-    this.#numbers.splice(0, count);
-    return this.#pending.splice(0, count);
+    const confirmed: PendingRead[] = [];
+    // Reads with the same `confirmedBy` are confirmed in order.
+    const waiting: MemberId[] = [];
+    this.#pending = this.#pending.filter((read) => {
+      if (waiting.includes(read.confirmedBy)) return true;
+      const isConfirmed = this.isConfirmed(voters, read.number, read.confirmedBy);
+      if (isConfirmed) confirmed.push(read);
+      else waiting.push(read.confirmedBy);
+      return !isConfirmed;
+    });
+    return confirmed;
   }
 
   checkInvariants(): void {

@@ -12,35 +12,43 @@ import { broadcastHeartbeat } from './heartbeat.ts';
 import type { RaftState } from './raft-state.ts';
 import type { PendingRead, ReadRequest } from './read-only-queue.ts';
 import { type LeaderRole, NO_MEMBER } from './role.ts';
+import { ownTermProof, provenFollower } from './term-proof.ts';
 
 /** `pending`: a ReadState with the context comes later, or never if the leader changes. */
 export type ReadOutcome = 'pending' | 'no-leader' | 'too-many-reads';
 
-/**
- * Requests a read index: locally on the leader, otherwise by forwarding the request to the leader.
- */
-export function requestRead(state: RaftState, request: ReadRequest): ReadOutcome {
-  const { role } = state;
-  if (role.name === 'leader') return acceptRead(state, role, request);
-  if (state.leader === NO_MEMBER) return 'no-leader';
-  const entries = [Entry.create({ data: request.context })];
-  state.forward({
-    type: MessageType.MsgReadIndex,
-    to: state.leader,
-    from: request.from,
-    entries,
-  });
-  return 'pending';
+/** Requests a read index for this member. */
+export function requestRead(state: RaftState, context: Uint8Array): ReadOutcome {
+  const { id: from, role } = state;
+  if (role.name === 'leader')
+    return acceptRead(state, role, { context, from, confirmedBy: NO_MEMBER });
+  const entries = [Entry.create({ data: context })];
+  return forwardRead(state, { from, entries, logTerm: ownTermProof(state)?.term ?? 0 });
 }
 
 /**
- * Handles MsgReadIndex from a peer, or forwards it to the leader. If it is dropped, the requester
+ * Handles MsgReadIndex from a peer, or relays it to the leader. If it is dropped, the requester
  * retries.
  */
-export function handleReadIndex(state: RaftState, message: Message): void {
-  const context = message.entries[0]?.data;
+export function handleReadIndex(state: RaftState, { entries, from, logTerm }: Message): void {
+  const context = entries[0]?.data;
   if (context === undefined) return;
-  requestRead(state, { context, from: message.from });
+  if (state.role.name === 'leader') {
+    const confirmedBy = provenFollower(state, { from, term: logTerm });
+    acceptRead(state, state.role, { context, from, confirmedBy });
+  } else {
+    forwardRead(state, { from, entries, logTerm: 0 });
+  }
+}
+
+/** `logTerm` is the term of the requester's `TermProof`, or 0. */
+function forwardRead(
+  state: RaftState,
+  request: Pick<Message, 'from' | 'entries' | 'logTerm'>,
+): ReadOutcome {
+  if (state.leader === NO_MEMBER) return 'no-leader';
+  state.forward({ type: MessageType.MsgReadIndex, to: state.leader, ...request });
+  return 'pending';
 }
 
 function acceptRead(state: RaftState, leader: LeaderRole, request: ReadRequest): ReadOutcome {
@@ -59,12 +67,12 @@ export function releaseEarlyReads(state: RaftState, leader: LeaderRole): void {
   startReads(state, leader, leader.earlyReads.splice(0));
 }
 
-/** Reads that start together share one round of heartbeats. */
+/** Reads that start together share one round of heartbeats, if they need any. */
 function startReads(state: RaftState, leader: LeaderRole, requests: readonly ReadRequest[]): void {
-  if (requests.length === 0) return;
-  for (const request of requests) leader.reads.add(request, state.log.commit);
+  const [first] = requests.map((request) => leader.reads.add(request, state.log.commit));
+  if (first === undefined) return;
   releaseConfirmedReads(state, leader);
-  if (leader.reads.size > 0) broadcastHeartbeat(state, leader);
+  if (leader.reads.hasPendingFrom(first)) broadcastHeartbeat(state, leader);
 }
 
 /**

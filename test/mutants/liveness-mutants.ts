@@ -49,15 +49,15 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'renews-unconfirmed',
     file: CONFIRMATION,
-    text: 'this.#ports.raft.isSoleVoter',
+    text: 'raft.isConfirmed(UNSENT, raft.provenFollower(proof))',
     replacement: 'true',
     breaks: 'a leader that is cut off renews a lease that its successor has revoked',
   },
   {
     name: 'trusts-last-confirmation',
     file: CONFIRMATION,
-    text: 'this.#ports.raft.isSoleVoter',
-    replacement: 'this.#ports.raft.isSoleVoter || this.wasConfirmed',
+    text: 'raft.isConfirmed(UNSENT, raft.provenFollower(proof))',
+    replacement: 'raft.isConfirmed(UNSENT, raft.provenFollower(proof)) || this.wasConfirmed',
     moreEdits: [
       {
         file: CONFIRMATION,
@@ -71,8 +71,9 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'joins-earlier-round',
     file: CONFIRMATION,
-    text: 'this.#nextRound.push(done);',
-    replacement: '(this.#round?.calls ?? this.#nextRound).push(done);',
+    text: 'this.#nextRound.push({ done, proof });',
+    replacement:
+      'this.#rounds[0]?.calls.get(0n)?.push(done) ?? this.#nextRound.push({ done, proof });',
     breaks: 'a lease call is confirmed by heartbeats that were sent before it arrived',
   },
   {

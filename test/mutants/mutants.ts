@@ -11,11 +11,13 @@ import { REDIRECT_MUTANTS } from './redirect-mutants.ts';
 import { REPAIR_MUTANTS } from './repair-mutants.ts';
 import { STATE_MUTANTS } from './state-mutants.ts';
 import { SYNC_MUTANTS } from './sync-mutants.ts';
+import { TERM_PROOF_MUTANTS } from './term-proof-mutants.ts';
 import { UNDO_MUTANTS } from './undo-mutants.ts';
 
 /** The safety lines that the simulator has to miss when they are gone. */
 export const MUTANTS: readonly Mutant[] = [
   ...RAFT_MUTANTS,
+  ...TERM_PROOF_MUTANTS,
   ...DISK_MUTANTS,
   ...SYNC_MUTANTS,
   ...AHEAD_MUTANTS,

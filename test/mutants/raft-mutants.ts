@@ -131,8 +131,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'reads-unconfirmed',
     file: 'src/raft/read-only-queue.ts',
-    text: 'const confirmed = this.confirmedNumber(voters);',
-    replacement: 'const confirmed = Infinity;',
+    text: 'this.isConfirmed(voters, read.number, read.confirmedBy)',
+    replacement: 'true',
     breaks: 'a leader answers reads without knowing that it still leads',
   },
   {
@@ -146,12 +146,13 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
         file: 'src/raft/read-only-queue.ts',
         text: 'const match = readU64Be(context, 0);',
         replacement: `const at = this.#pending.findIndex((read) => read.context.join() === context.join());
-          const match = at < 0 ? readU64Be(context, 0) : this.#numbers[at];`,
+          const match = at < 0 ? readU64Be(context, 0) : this.#pending[at].number;`,
       },
       {
         file: 'src/server/member/node/reads.ts',
-        text: 'round.requestIds.push(this.#ports.requestReadIndex());',
-        replacement: 'this.#ports.repeat(readContext(round.requestIds[0]));',
+        text: 'const requestId = this.#ports.requestReadIndex();',
+        replacement: `const [requestId] = this.#unconfirmed.at(-1).requestIds;
+          this.#ports.repeat(readContext(requestId));`,
       },
       {
         file: 'src/server/member/node/member-node.ts',
@@ -172,8 +173,8 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   {
     name: 'reads-before-applied',
     file: 'src/server/member/node/reads.ts',
-    text: 'r.index !== undefined && r.index <= index',
-    replacement: 'r.index !== undefined',
+    text: 'r.index <= index',
+    replacement: 'true',
     breaks: 'serves a confirmed read before the entries up to its index are applied',
   },
 ];

@@ -53,6 +53,7 @@ type ConfiguredOptions = Pick<
   | 'redirectClients'
   | 'divergenceCheck'
   | 'fastLeaseKeepAlive'
+  | 'followerConfirmation'
   | 'authTokenTtlMs'
   | 'quotaBackendBytes'
   | 'backendBatchIntervalMs'

@@ -4,17 +4,20 @@
  *
  * - The index covers every entry that any member had committed when the read was requested.
  * - The leader has received heartbeat responses from a quorum that were sent after the read was
- *   requested (Raft thesis §6.4). This catches a bug without a second leader at the right moment.
+ *   requested (Raft thesis §6.4); the requester counts if it was in the leader's term (RAFT-I16).
+ *   This catches a bug without a second leader at the right moment.
  */
 import assert from 'node:assert/strict';
 import { latin1 } from '../../../src/base/bytes.ts';
-import type { LogIndex, MemberId } from '../../../src/base/ids.ts';
+import type { LogIndex, MemberId, Term } from '../../../src/base/ids.ts';
 import { type Message, MessageType } from '../../../src/pb/index.ts';
 import { Raft, type Ready } from '../../../src/raft/index.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 
 interface Request {
   readonly sequence: number;
+  readonly from: MemberId;
+  readonly term: Term;
   /** The highest commit index of any member at that time. */
   readonly commit: LogIndex;
 }
@@ -57,7 +60,12 @@ export class ReadMonitor {
     };
     const readIndex = raft.readIndex.bind(raft);
     raft.readIndex = (context) => {
-      const request = { sequence: ++this.#sequence, commit: this.#commit };
+      const request = {
+        sequence: ++this.#sequence,
+        from: raft.id,
+        term: raft.term,
+        commit: this.#commit,
+      };
       if (!this.#requests.has(latin1(context))) this.#requests.set(latin1(context), request);
       return readIndex(context);
     };
@@ -100,23 +108,29 @@ export class ReadMonitor {
       if (message.type === MessageType.MsgHeartbeatResp) {
         this.#responses.set(responseKey(message), ++this.#sequence);
       } else if (message.type === MessageType.MsgReadIndexResp) {
-        this.#check(observed, contextOf(message), message.index);
+        this.#check(observed, contextOf(message), message);
       }
     }
     for (const state of readStates) {
       const context = latin1(state.context);
-      if (!observed.forwarded.has(context)) this.#check(observed, context, state.index);
+      if (!observed.forwarded.has(context)) this.#check(observed, context, { index: state.index });
     }
   }
 
-  #check({ id, acknowledged, voters, failed }: Observed, context: string, index: LogIndex): void {
+  #check(
+    { id, acknowledged, voters, failed }: Observed,
+    context: string,
+    { index, term }: { index: LogIndex; term?: Term },
+  ): void {
     const request = this.#requests.get(context);
     assert(request !== undefined, 'a read is requested before it is confirmed');
     if (index < request.commit) {
       failed(`confirms index ${index} for a read requested after ${request.commit} was committed`);
     }
     const confirms = (voter: MemberId): boolean =>
-      voter === id || (acknowledged.get(voter) ?? 0) > request.sequence;
+      voter === id ||
+      (voter === request.from && term === request.term) ||
+      (acknowledged.get(voter) ?? 0) > request.sequence;
     if (!voters().some((ids) => ids.filter(confirms).length > ids.length / 2)) {
       failed(`confirms index ${index} without a quorum's responses that are newer than the read`);
     }

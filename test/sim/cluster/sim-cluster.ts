@@ -30,7 +30,11 @@ type DrawnOptions = Pick<
   Partial<
     Pick<
       MemberOptions,
-      'corruptCheckTimeMs' | 'compactHashCheckTimeMs' | 'leaseCheckpoints' | 'quotaBackendBytes'
+      | 'corruptCheckTimeMs'
+      | 'compactHashCheckTimeMs'
+      | 'leaseCheckpoints'
+      | 'followerConfirmation'
+      | 'quotaBackendBytes'
     >
   >;
 

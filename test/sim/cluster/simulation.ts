@@ -102,6 +102,7 @@ class Simulation {
       members: {
         ...(comparesStates === true && COMPARING),
         electionTicks: 3 + random.below(8),
+        followerConfirmation: seed % 7 !== 3,
         preVote: random.chance(600),
         replication: replicationOf(random),
         strictReconfigCheck: random.chance(500),

@@ -3,6 +3,7 @@
 import type { ClusterId, LeaseId, MemberId } from '../../../src/base/ids.ts';
 import { RpcError } from '../../../src/grpc/index.ts';
 import type { LeaseInfo } from '../../../src/lease/index.ts';
+import type { TermProof } from '../../../src/raft/index.ts';
 import type { ClusterMember } from '../../../src/server/cluster/member.ts';
 import { ETCD_VERSION } from '../../../src/server/cluster/release.ts';
 import { ServerError } from '../../../src/server/cluster/server-error.ts';
@@ -34,16 +35,19 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
     this.#timeoutMs = timeoutMs;
   }
 
-  renew(peerURLs: readonly string[], id: LeaseId): Promise<number> {
-    return this.#askAboutLease(peerURLs, ({ leases }) => leases.renew(id));
+  renew(peerURLs: readonly string[], id: LeaseId, proof?: TermProof): Promise<number> {
+    return this.#askAboutLease(peerURLs, ({ leases }) => leases.renew(id, proof));
   }
 
   timeToLive(
     peerURLs: readonly string[],
     id: LeaseId,
     withKeys: boolean,
+    proof?: TermProof,
   ): Promise<LeaseInfo | undefined> {
-    return this.#askAboutLease(peerURLs, ({ leases }) => leases.timeToLive(id, { withKeys }));
+    return this.#askAboutLease(peerURLs, ({ leases }) =>
+      leases.timeToLive(id, { withKeys }, proof),
+    );
   }
 
   promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]> {

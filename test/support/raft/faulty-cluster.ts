@@ -87,6 +87,7 @@ export class FaultyCluster {
           inflightBytesMax: 200,
           readyBytesMax: 100,
           aheadBytesMax: (seed % 3) * 200,
+          followerConfirmation: (seed + Number(id)) % 7 !== 0,
           random: seededRandom(seed + Number(id)),
           ...options,
         }),

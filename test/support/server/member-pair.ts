@@ -50,6 +50,7 @@ const OPTIONS: Omit<MemberOptions, 'attributes'> = {
   maxLearners: 3,
   priorityRequest: false,
   fastLeaseKeepAlive: true,
+  followerConfirmation: true,
   redirectClients: true,
   divergenceCheck: true,
   maxRequestBytes: 1_572_864,

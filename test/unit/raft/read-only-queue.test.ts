@@ -11,7 +11,7 @@ const THREE = votersOf([1n, 2n, 3n]);
 
 /** Adds a read, and returns the context of the heartbeat that follows it. */
 function add(reads: ReadOnlyQueue, index: number, from = 1n): Uint8Array {
-  reads.add({ context: Uint8Array.of(7), from }, index);
+  reads.add({ context: Uint8Array.of(7), from, confirmedBy: 0n }, index);
   assert.ok(reads.heartbeatContext !== undefined);
   return reads.heartbeatContext;
 }
@@ -89,6 +89,13 @@ describe('read-only queue', () => {
     assert.deepEqual(confirmed(reads, joint), []);
     reads.acknowledge(5n, heartbeat);
     assert.deepEqual(confirmed(reads, joint), [10]);
+  });
+
+  it("RAFT-I16: a joint configuration -> a follower's request counts only in its own voter sets", () => {
+    const reads = new ReadOnlyQueue(1n);
+    for (const from of [2n, 3n, 4n])
+      reads.add({ context: Uint8Array.of(7), from, confirmedBy: from }, Number(from));
+    assert.deepEqual(confirmed(reads, votersOf([1n, 2n, 3n], [1n, 3n, 4n])), [3]);
   });
 
   it('voters that have acknowledged nothing join -> the next read waits for the new quorum', () => {

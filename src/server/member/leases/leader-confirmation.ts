@@ -3,33 +3,56 @@
  * a leader that was replaced without its knowledge would serve them from a stale state.
  *
  * As with ReadIndex, a call is confirmed only by responses to heartbeats that were sent after it
- * arrived, so no clock is involved. Unlike a read, it does not then wait for apply.
+ * arrived, and by the follower that forwarded it. No clock is involved. Unlike a read, it does not
+ * then wait for apply.
  */
-import type { Term } from '../../../base/ids.ts';
-import type { Raft } from '../../../raft/index.ts';
+import type { MemberId, Term } from '../../../base/ids.ts';
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { Raft, TermProof } from '../../../raft/index.ts';
 import type { MemberEvents } from '../member-events.ts';
+import { RoundPacer, type RoundPacerPorts } from '../node/round-pacer.ts';
 
 /** Called once: with false if this member does not lead, or stops leading before a confirmation. */
 type Confirmed = (isLeader: boolean) => void;
 
-export interface LeaderConfirmationPorts {
+/** A heartbeat number that no member has echoed. */
+const UNSENT = Infinity;
+
+export interface LeaderConfirmationPorts extends Pick<RoundPacerPorts, 'scheduler'> {
   readonly raft: Pick<
     Raft,
-    'role' | 'term' | 'isSoleVoter' | 'numberHeartbeats' | 'sendHeartbeats' | 'confirmedHeartbeat'
+    | 'role'
+    | 'term'
+    | 'numberHeartbeats'
+    | 'sendHeartbeats'
+    | 'confirmedHeartbeat'
+    | 'provenFollower'
+    | 'isConfirmed'
   >;
   readonly events: MemberEvents;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+}
+
+interface Round {
+  readonly term: Term;
+  readonly number: number;
+  readonly startMs: number;
+  /** The unconfirmed calls, by their `Raft.provenFollower`. */
+  readonly calls: Map<MemberId, Confirmed[]>;
 }
 
 export class LeaderConfirmation {
   readonly #ports: LeaderConfirmationPorts;
-  /** The unconfirmed round. If its heartbeats are lost, those of the next tick confirm it. */
-  #round: { readonly term: Term; readonly number: number; readonly calls: Confirmed[] } | undefined;
-  readonly #nextRound: Confirmed[] = [];
+  readonly #pacer: RoundPacer;
+  /** Oldest first. If a round's heartbeats are lost, any later ones confirm it. */
+  #rounds: Round[] = [];
+  readonly #nextRound: { readonly done: Confirmed; readonly proof: TermProof | undefined }[] = [];
   #confirmedAtTick = 0;
   #isStopped = false;
 
   constructor(ports: LeaderConfirmationPorts) {
     this.#ports = ports;
+    this.#pacer = new RoundPacer({ ...ports, wake: () => ports.events.work.emit() });
     ports.events.stepped.on(() => this.#advance());
   }
 
@@ -37,10 +60,13 @@ export class LeaderConfirmation {
     return this.#ports.raft.role === 'leader' && !this.#isStopped;
   }
 
-  confirm(done: Confirmed): void {
-    if (!this.#isLeader || this.#ports.raft.isSoleVoter) return done(this.#isLeader);
-    this.#nextRound.push(done);
-    this.#ports.events.work.emit();
+  /** `proof` is that of a forwarded call. */
+  confirm(proof: TermProof | undefined, done: Confirmed): void {
+    const { raft, events } = this.#ports;
+    if (!this.#isLeader) return done(false);
+    if (raft.isConfirmed(UNSENT, raft.provenFollower(proof))) return done(true);
+    this.#nextRound.push({ done, proof });
+    events.work.emit();
   }
 
   /**
@@ -61,18 +87,37 @@ export class LeaderConfirmation {
   }
 
   #advance(): void {
-    const { raft } = this.#ports;
-    const round = this.#round;
-    if (round !== undefined) {
-      const stillLeads = this.#isLeader && raft.term === round.term;
-      if (stillLeads && raft.confirmedHeartbeat < round.number) return;
-      this.#round = undefined;
-      for (const done of round.calls) done(stillLeads);
+    if (this.#rounds.length > 0) {
+      for (const round of this.#rounds) this.#release(round);
+      this.#rounds = this.#rounds.filter(({ calls }) => calls.size > 0);
     }
     if (this.#nextRound.length === 0) return;
-    const calls = this.#nextRound.splice(0);
-    if (!this.#isLeader) return calls.forEach((done) => done(false));
-    this.#round = { term: raft.term, number: raft.numberHeartbeats(), calls };
+    if (this.#isLeader) this.#startRound();
+    else for (const { done } of this.#nextRound.splice(0)) done(false);
+  }
+
+  #release({ term, number, calls }: Round): void {
+    const { raft } = this.#ports;
+    const stillLeads = this.#isLeader && raft.term === term;
+    for (const [follower, waiting] of calls) {
+      if (stillLeads && !raft.isConfirmed(number, follower)) continue;
+      calls.delete(follower);
+      for (const done of waiting) done(stillLeads);
+    }
+  }
+
+  #startRound(): void {
+    const { raft, clock } = this.#ports;
+    const startMs = clock.monotonicMs();
+    if (!this.#pacer.admit(this.#rounds, startMs)) return;
+    const calls: Round['calls'] = new Map();
+    for (const { done, proof } of this.#nextRound.splice(0)) {
+      const follower = raft.provenFollower(proof);
+      const waiting = calls.get(follower);
+      if (waiting === undefined) calls.set(follower, [done]);
+      else waiting.push(done);
+    }
+    this.#rounds.push({ term: raft.term, number: raft.numberHeartbeats(), startMs, calls });
     raft.sendHeartbeats();
   }
 }

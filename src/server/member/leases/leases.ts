@@ -8,7 +8,7 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { LeaseError, type LeaseInfo, type Lessor } from '../../../lease/index.ts';
 import type { Caller } from '../../../mvcc/index.ts';
-import type { Raft } from '../../../raft/index.ts';
+import type { Raft, TermProof } from '../../../raft/index.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { WaitingRead } from '../node/reads.ts';
@@ -74,7 +74,7 @@ export class Leases {
       {
         caller,
         here: (served) => this.renewAsLeader(id, served),
-        there: (leader, peerURLs) => leader.renew(peerURLs, id),
+        there: (leader, peerURLs) => this.#forward((proof) => leader.renew(peerURLs, id, proof)),
       },
       done,
     );
@@ -91,18 +91,28 @@ export class Leases {
       {
         caller,
         here: (served) => this.timeToLiveAsLeader(id, withKeys, served),
-        there: (leader, peerURLs) => leader.timeToLive(peerURLs, id, withKeys),
+        there: (leader, peerURLs) =>
+          this.#forward((proof) => leader.timeToLive(peerURLs, id, withKeys, proof)),
       },
       done,
     );
   }
 
+  /** Sends a request with this member's proof. It is retried if that is out of date at its response. */
+  #forward<T>(send: (proof: TermProof | undefined) => Promise<T>): Promise<T> {
+    const { raft } = this.#ports;
+    const proof = raft.termProof;
+    return send(proof).finally(() => {
+      if (proof !== undefined && proof.term !== raft.term) throw notPrimary();
+    });
+  }
+
   /** Like {@link renew}, but fails with LEASE_NOT_PRIMARY instead of forwarding the request. */
-  renewAsLeader(id: LeaseId, done: LeaderDone<number>): void {
+  renewAsLeader(id: LeaseId, done: LeaderDone<number>, proof?: TermProof): void {
     const { member, clock } = this.#ports;
     // The lease must not expire while its renewal waits.
     member.lessor.extend(id, clock.monotonicMs());
-    this.#whenCurrent(id, !this.#options.fastLeaseKeepAlive, done, () =>
+    this.#whenCurrent({ id, proof, needsAll: !this.#options.fastLeaseKeepAlive }, done, () =>
       this.#checkpoints.reset(id, (error) => {
         if (error !== undefined || !member.lessor.isPrimary) done({ error: notPrimary() });
         else done({ value: member.lessor.renew(id, clock.monotonicMs()) });
@@ -115,9 +125,10 @@ export class Leases {
     id: LeaseId,
     withKeys: boolean,
     done: LeaderDone<LeaseInfo | undefined>,
+    proof?: TermProof,
   ): void {
     const { member, clock } = this.#ports;
-    this.#whenCurrent(id, withKeys, done, () => {
+    this.#whenCurrent({ id, proof, needsAll: withKeys }, done, () => {
       if (!member.lessor.isPrimary) done({ error: notPrimary() });
       else done({ value: member.lessor.timeToLive(id, clock.monotonicMs(), withKeys) });
     });
@@ -150,9 +161,13 @@ export class Leases {
    * Calls `serve` once this member is confirmed as the leader, and has applied every committed
    * grant and revocation of the lease or, with `needsAll`, every committed entry (NODE-I30).
    */
-  #whenCurrent(id: LeaseId, needsAll: boolean, done: LeaderDone<never>, serve: () => void): void {
+  #whenCurrent(
+    { id, proof, needsAll }: { id: LeaseId; proof: TermProof | undefined; needsAll: boolean },
+    done: LeaderDone<never>,
+    serve: () => void,
+  ): void {
     const { raft, whenApplied } = this.#ports;
-    this.#confirmation.confirm((isLeader) => {
+    this.#confirmation.confirm(proof, (isLeader) => {
       if (!isLeader) return done({ error: notPrimary() });
       if (!needsAll && !this.#unapplied.has(id)) return serve();
       // This wait times out about when a stalled leader steps down. Its successor can serve then.

@@ -80,7 +80,8 @@ export class MemberNode {
     this.#quickElection = new QuickElection(options, { ...ports, wake: () => this.wake() });
     this.#membership = new MembershipCommit(ports.raft.commitIndex);
     this.#reads = new LinearizableReads(options.requestTimeoutMs, {
-      logger: ports.logger,
+      ...ports,
+      wake: () => this.wake(),
       requestReadIndex: () => this.#requestReadIndex(),
     });
     const canApply = (): boolean => this.#canApply;
@@ -321,7 +322,7 @@ export class MemberNode {
       else if (message.entries.length > 0) this.#received.push(message);
     }
     events.stepped.emit();
-    if (this.#reads.canStartRound) this.#reads.startRound(clock.monotonicMs());
+    if (this.#reads.hasReads) this.#reads.startRound(clock.monotonicMs());
     this.#advance();
   }
 
@@ -396,7 +397,7 @@ export class MemberNode {
       this.#ports.transport.send(messages);
     }
     for (const { context, index } of readStates) {
-      this.#reads.confirmed(readContextId(context), index);
+      this.#reads.confirmed(readContextId(context), index, this.#ports.clock.monotonicMs());
       this.#ports.events.readIndexConfirmed.emit(index);
     }
     for (const entry of committedEntries) this.#committed.push(entry);

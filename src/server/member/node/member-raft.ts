@@ -14,7 +14,7 @@ import type { MemberOptions, MemberPorts } from '../member-options.ts';
 const AHEAD_SHARE = 1 / 4;
 
 export function memberRaft(
-  { electionTicks, preVote, replication, memory }: MemberOptions,
+  { electionTicks, preVote, followerConfirmation, replication, memory }: MemberOptions,
   storage: OpenedStorage,
   {
     random,
@@ -41,6 +41,7 @@ export function memberRaft(
       id: storage.member,
       electionTicks,
       preVote,
+      followerConfirmation,
     },
     { ...storage, applied, hardState: withLastRemovalCommitted(storage, applied) },
     { random, logger, snapshots: source, compacted },

@@ -6,9 +6,9 @@
  * runs once that index is applied locally. As in etcd's `linearizableReadLoop`, reads are batched:
  * a *round* is one ReadIndex request, its retries, and the reads that share them. A read never
  * joins a round that has started, because that round's index may predate a write that the read must
- * see.
+ * see. Unlike etcd's, rounds overlap.
  */
-import { assert, defined } from '../../../base/assert.ts';
+import { defined } from '../../../base/assert.ts';
 import { readU32Be, u64BeBytes } from '../../../base/bytes.ts';
 import { goDurationText } from '../../../base/go-duration.ts';
 import { uint64Of } from '../../../base/halves.ts';
@@ -16,6 +16,7 @@ import type { LogIndex } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Call } from '../../../grpc/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
+import { RoundPacer, type RoundPacerPorts } from './round-pacer.ts';
 
 /** Limit for the waiting reads of each class below; more fail with SERVER_TOO_MANY_REQUESTS. */
 export const READS_WAITING_MAX = 200_000;
@@ -37,7 +38,7 @@ export interface WaitingRead {
   fail(error: ServerError): void;
 }
 
-export interface LinearizableReadsPorts {
+export interface LinearizableReadsPorts extends RoundPacerPorts {
   readonly logger: Pick<Logger, 'warn'>;
   /** Sends a ReadIndex request with an ID that was never used before (NODE-I26), and returns it. */
   readonly requestReadIndex: () => bigint;
@@ -49,19 +50,20 @@ interface Round {
    * otherwise a round trip above {@link RETRY_MS} would confirm none.
    */
   readonly requestIds: bigint[];
-  readonly deadlineMs: number;
+  readonly startMs: number;
+  deadlineMs: number;
   reads: readonly WaitingRead[];
   /** How many of `reads` have run. A large round can take several turns. */
   ran: number;
   /** When the ReadIndex request was last sent. */
   sentMs: number;
-  /** The read index; undefined until the leader has confirmed it. */
-  index: LogIndex | undefined;
+  /** The read index; Infinity until the leader has confirmed it. */
+  index: LogIndex;
 }
 
 /**
- * At most one round is unconfirmed at a time, while any number of confirmed rounds may wait for
- * their index to be applied (NODE-I2).
+ * A round's timeout starts when all earlier rounds have been confirmed or have timed out, which is
+ * when etcd would send it. Overlapping thus fails no read sooner than etcd does (NODE-I2).
  */
 export class LinearizableReads {
   /** Rounds that timed out unconfirmed: `etcd_server_slow_read_indexes_total`. */
@@ -70,14 +72,13 @@ export class LinearizableReads {
   failedRounds = 0;
   readonly #timeoutMs: number;
   readonly #ports: LinearizableReadsPorts;
-  /**
-   * Reads for the next round. Their timeout starts with that round; until then, the timeout of the
-   * unconfirmed round bounds their wait.
-   */
+  readonly #pacer: RoundPacer;
   #nextRound: WaitingRead[] = [];
-  /** Rounds that wait for confirmation or for their index to be applied, oldest first. */
-  readonly #rounds: Round[] = [];
-  /** The number of reads in `#rounds` and `#nextRound` that have not run. */
+  /** Rounds that wait for their read index, oldest first. */
+  #unconfirmed: Round[] = [];
+  /** Rounds that wait for their read index to be applied, oldest first. */
+  #confirmed: Round[] = [];
+  /** The number of reads that have not run. */
   #waiting = 0;
   /** The request IDs of the last round that timed out unconfirmed, to log a late response. */
   #timedOutIds: readonly bigint[] = [];
@@ -85,11 +86,7 @@ export class LinearizableReads {
   constructor(timeoutMs: number, ports: LinearizableReadsPorts) {
     this.#timeoutMs = timeoutMs;
     this.#ports = ports;
-  }
-
-  /** Whether reads are waiting for a round, and no round is unconfirmed. */
-  get canStartRound(): boolean {
-    return this.#nextRound.length > 0 && this.#unconfirmed === undefined;
+    this.#pacer = new RoundPacer(ports);
   }
 
   get hasReads(): boolean {
@@ -106,27 +103,35 @@ export class LinearizableReads {
     this.#nextRound.push(read);
   }
 
-  /** Starts a round with all queued reads, and sends its request. */
+  /** Starts a round with all queued reads, if there are any and the pacer admits it. */
   startRound(nowMs: number): void {
-    assert(this.canStartRound, 'a round has reads, and the previous round is confirmed');
     const reads = this.#nextRound;
+    if (reads.length === 0 || !this.#pacer.admit(this.#unconfirmed, nowMs)) return;
     this.#nextRound = [];
-    const requestIds = [this.#ports.requestReadIndex()];
-    const deadlineMs = nowMs + this.#timeoutMs;
-    this.#rounds.push({ requestIds, deadlineMs, reads, ran: 0, sentMs: nowMs, index: undefined });
+    this.#unconfirmed.push({
+      requestIds: [this.#ports.requestReadIndex()],
+      startMs: nowMs,
+      deadlineMs: nowMs + this.#timeoutMs,
+      reads,
+      ran: 0,
+      sentMs: nowMs,
+      index: Infinity,
+    });
   }
 
-  /** Sends another request for the unconfirmed round, if there is one. */
+  /** Sends one more request for all unconfirmed rounds, if there are any. */
   retry(nowMs: number): void {
-    const round = this.#unconfirmed;
-    if (round === undefined) return;
-    round.requestIds.push(this.#ports.requestReadIndex());
-    round.sentMs = nowMs;
+    if (this.#unconfirmed.length === 0) return;
+    const requestId = this.#ports.requestReadIndex();
+    for (const round of this.#unconfirmed) {
+      round.requestIds.push(requestId);
+      round.sentMs = nowMs;
+    }
   }
 
-  /** Retries if the last request has had no response for {@link RETRY_MS}. */
+  /** Retries if a round's last request has had no response for {@link RETRY_MS}. */
   retryIfOverdue(nowMs: number): void {
-    const round = this.#unconfirmed;
+    const [round] = this.#unconfirmed;
     if (round === undefined || nowMs < round.sentMs + RETRY_MS) return;
     this.#ports.logger.warn('waiting for ReadIndex response took too long, retrying', {
       'sent-request-id': round.requestIds.at(-1),
@@ -135,22 +140,25 @@ export class LinearizableReads {
     this.retry(nowMs);
   }
 
-  /** The round that waits for its read index. Only the newest round can. */
-  get #unconfirmed(): Round | undefined {
-    const round = this.#rounds.at(-1);
-    return round?.index === undefined ? round : undefined;
-  }
-
-  /** Handles a ReadState. Retries can yield several for one round; the first is kept. */
-  confirmed(requestId: bigint, index: LogIndex): void {
-    const round = this.#unconfirmed;
-    if (round?.requestIds.includes(requestId) === true) round.index = index;
-    else if (this.#timedOutIds.includes(requestId)) {
+  /**
+   * Handles a ReadState. It also confirms the earlier rounds, whose reads had arrived when its
+   * request was sent. Retries can yield several for one round; the first is kept.
+   */
+  confirmed(requestId: bigint, index: LogIndex, nowMs: number): void {
+    if (this.#timedOutIds.includes(requestId)) {
       this.#ports.logger.warn(
         'ignored out-of-date read index response; local node read indexes queueing up and waiting to be in sync with leader',
         { 'received-request-id': requestId },
       );
     }
+    const last = this.#unconfirmed.findLastIndex((round) => round.requestIds.includes(requestId));
+    if (last < 0) return;
+    for (const round of this.#unconfirmed.slice(1)) round.deadlineMs = nowMs + this.#timeoutMs;
+    for (const round of this.#unconfirmed.splice(0, last + 1)) {
+      round.index = index;
+      this.#confirmed.push(round);
+    }
+    if (this.#nextRound.length > 0) this.#ports.wake();
   }
 
   /**
@@ -160,32 +168,42 @@ export class LinearizableReads {
    */
   applied(index: LogIndex, isOver: () => boolean = () => false): boolean {
     for (let ran = 1; ; ran++) {
-      const round = this.#rounds.find((r) => r.index !== undefined && r.index <= index);
+      const round = this.#confirmed.find((r) => r.index <= index);
       if (round === undefined) return false;
       const read = defined(round.reads[round.ran], 'a round with nothing left to run is forgotten');
       this.#waiting -= 1;
-      if (++round.ran === round.reads.length) this.#rounds.splice(this.#rounds.indexOf(round), 1);
+      if (++round.ran === round.reads.length)
+        this.#confirmed.splice(this.#confirmed.indexOf(round), 1);
       read.run();
       if (ran % READS_PER_CLOCK_READ === 0 && isOver()) return true;
     }
   }
 
-  /** Fails the remaining reads of every round that is past its deadline, confirmed or not. */
+  /**
+   * Fails the remaining reads of every round that is past its deadline. If that round is
+   * unconfirmed, the reads of all later ones are queued for a new round.
+   */
   expire(nowMs: number): void {
-    for (const round of this.#rounds.filter((candidate) => candidate.deadlineMs <= nowMs)) {
-      this.#rounds.splice(this.#rounds.indexOf(round), 1);
-      if (round.index === undefined) this.#timedOut(round);
-      const error = new ServerError('SERVER_TIMEOUT', 'request timed out');
-      this.#fail(round.reads.slice(round.ran), error);
+    const expired = this.#confirmed.filter((round) => round.deadlineMs <= nowMs);
+    this.#confirmed = this.#confirmed.filter((round) => round.deadlineMs > nowMs);
+    const [oldest, ...later] = this.#unconfirmed;
+    if (oldest !== undefined && oldest.deadlineMs <= nowMs) {
+      this.#unconfirmed = [];
+      this.#nextRound = later.flatMap((round) => round.reads).concat(this.#nextRound);
+      this.#timedOut(oldest);
+      expired.push(oldest);
+    }
+    for (const { reads, ran } of expired) {
+      this.#fail(reads.slice(ran), new ServerError('SERVER_TIMEOUT', 'request timed out'));
     }
   }
 
   /**
-   * Repeats the unconfirmed round's request, since the old leader will not respond. Confirmed
+   * Repeats the request of the unconfirmed rounds, since the old leader will not respond. Confirmed
    * rounds need nothing: their index is committed, whichever member leads.
    */
   leaderChanged(nowMs: number): void {
-    if (this.#unconfirmed !== undefined) this.failedRounds++;
+    if (this.#unconfirmed.length > 0) this.failedRounds++;
     this.retry(nowMs);
   }
 
@@ -197,11 +215,13 @@ export class LinearizableReads {
       if (fails) failed.push(read);
       return !fails;
     };
-    for (const round of this.#rounds.splice(0)) {
+    const keepsAny = (round: Round): boolean => {
       round.reads = round.reads.slice(round.ran).filter(keeps);
       round.ran = 0;
-      if (round.reads.length > 0) this.#rounds.push(round);
-    }
+      return round.reads.length > 0;
+    };
+    this.#confirmed = this.#confirmed.filter(keepsAny);
+    this.#unconfirmed = this.#unconfirmed.filter(keepsAny);
     this.#nextRound = this.#nextRound.filter(keeps);
     this.#fail(failed, error);
   }

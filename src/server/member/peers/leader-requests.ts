@@ -8,7 +8,7 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
 import type { Caller } from '../../../mvcc/index.ts';
-import { NO_MEMBER } from '../../../raft/index.ts';
+import { NO_MEMBER, type TermProof } from '../../../raft/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import { callCancelled, ServerError, serverStopped } from '../../cluster/server-error.ts';
@@ -22,12 +22,13 @@ const RETRY_MS = 50;
  */
 export interface LeaderRequests {
   /** Renews a lease, and resolves with its new TTL in seconds. */
-  renew(peerURLs: readonly string[], id: LeaseId): Promise<number>;
+  renew(peerURLs: readonly string[], id: LeaseId, proof?: TermProof): Promise<number>;
   /** Resolves to undefined if the lease does not exist. */
   timeToLive(
     peerURLs: readonly string[],
     id: LeaseId,
     withKeys: boolean,
+    proof?: TermProof,
   ): Promise<LeaseInfo | undefined>;
   /** Promotes a learner to a voter, and resolves to the new member list. */
   promote(

@@ -10,6 +10,7 @@ import {
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
 } from '../../../pb/index.ts';
+import type { TermProof } from '../../../raft/index.ts';
 import { decodeInternalResponse } from '../../api/lease-keys.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { type PeerRequest, type PeerResponse, requestPeer } from '../../client/peer-request.ts';
@@ -17,6 +18,7 @@ import { type ClusterMember, parseMembers } from '../../cluster/member.ts';
 import { MembershipError } from '../../cluster/membership-error.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { LeaderRequests } from '../../member/peers/leader-requests.ts';
+import { termProofHeaders } from '../wire/term-proof.ts';
 import { CONNECTIONS_MAX, ConnectionSlots } from './connection-slots.ts';
 import { type LeaderTimeouts, RENEW_PATH, RenewalPipelines } from './renewal-pipelines.ts';
 
@@ -49,12 +51,13 @@ export class HttpLeaderRequests implements LeaderRequests {
     this.#promoteAgents = new PeerAgents(tls);
   }
 
-  async renew(peerURLs: readonly string[], ID: LeaseId): Promise<number> {
+  async renew(peerURLs: readonly string[], ID: LeaseId, proof?: TermProof): Promise<number> {
+    const headers = termProofHeaders(proof);
     const body = LeaseKeepAliveRequest.encode({ ID });
     const start = this.#start();
     const response = await this.#renewals
-      .post(this.#renewals.inOrder(peerURLs)[0] ?? '', body)
-      .catch(() => this.#postLease(peerURLs, { path: RENEW_PATH, body }, start));
+      .post(this.#renewals.inOrder(peerURLs)[0] ?? '', body, headers)
+      .catch(() => this.#postLease(peerURLs, { path: RENEW_PATH, body, headers }, start));
     if (response.status === 404) throw noLease();
     return LeaseKeepAliveResponse.decode(bodyOf(response)).TTL;
   }
@@ -63,12 +66,14 @@ export class HttpLeaderRequests implements LeaderRequests {
     peerURLs: readonly string[],
     ID: LeaseId,
     keys: boolean,
+    proof?: TermProof,
   ): Promise<LeaseInfo | undefined> {
     const leaseTimeToLiveRequest = LeaseTimeToLiveRequest.create({ ID, keys });
     const body = LeaseInternalRequest.encode({ leaseTimeToLiveRequest });
     const response = await this.#postLease(peerURLs, {
       path: '/leases/internal',
       body,
+      headers: termProofHeaders(proof),
       responseBytesMax: LEASE_KEYS_BYTES_MAX,
     });
     if (response.status === 404) return undefined;
@@ -121,15 +126,16 @@ export class HttpLeaderRequests implements LeaderRequests {
 
   #postLease(
     peerURLs: readonly string[],
-    content: Pick<PeerRequest, 'path' | 'body' | 'responseBytesMax'>,
+    content: Pick<PeerRequest, 'path' | 'body' | 'headers' | 'responseBytesMax'>,
     { aborts, queuedMs } = this.#start(),
   ): Promise<PeerResponse> {
+    const headers = { ...POST.headers, ...content.headers };
     return this.#slots.run(() => {
       const timeoutMs = Math.ceil(this.#timeouts.requestMs - (performance.now() - queuedMs));
       return this.#firstResponse(peerURLs, (to) => {
         if (aborts !== this.#aborts) throw leaderError('has changed');
         if (timeoutMs <= 0) throw leaderError('did not respond in time');
-        return requestPeer({ ...POST, ...content, ...to, timeoutMs }, this.#leaseAgents);
+        return requestPeer({ ...POST, ...content, ...to, headers, timeoutMs }, this.#leaseAgents);
       });
     });
   }

@@ -59,9 +59,15 @@ export class RenewalPipelines {
     return peerURLs.toSorted((a, b) => failedAtMs(a) - failedAtMs(b));
   }
 
-  async post(peerURL: string, body: Uint8Array): Promise<PipelinedResponse> {
+  async post(
+    peerURL: string,
+    body: Uint8Array,
+    headers: Readonly<Record<string, string>> = {},
+  ): Promise<PipelinedResponse> {
     const leader = this.#leaderAt(peerURL);
-    const head = Buffer.from(`${leader.requestHead}Content-Length: ${body.length}\r\n\r\n`);
+    let fields = leader.requestHead;
+    for (const [name, value] of Object.entries(headers)) fields += `${name}: ${value}\r\n`;
+    const head = Buffer.from(`${fields}Content-Length: ${body.length}\r\n\r\n`);
     const connection = this.#leastBusy(leader);
     const response = await connection.send(Buffer.concat([head, body])).catch((error: unknown) => {
       const isUnreachable = !connection.hasConnected && leader === this.#leader;

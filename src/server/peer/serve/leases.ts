@@ -18,6 +18,7 @@ import { sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
 import { PIPELINING_HEADER } from '../rpc/renewal-pipelines.ts';
 import { decodeAs } from '../wire/message-bytes.ts';
+import { parseTermProof } from '../wire/term-proof.ts';
 import type { PeerCall } from './peer-call.ts';
 import { readWholeBody } from './request-body.ts';
 
@@ -29,12 +30,12 @@ const NOT_PRIMARY = 'not a primary lessor\n';
 const NOT_APPLIED = 'waiting for node to catch up its applied index has timed out\n';
 
 export async function serveLeaseKeepAlive(call: PeerCall): Promise<void> {
-  const { response, services } = call;
+  const { request, response, services } = call;
   response.setHeader(PIPELINING_HEADER, '1');
   const leaseRequest = await readRequest(call, LeaseKeepAliveRequest);
   if (leaseRequest === undefined) return;
   try {
-    const TTL = await services.leases.renew(leaseRequest.ID);
+    const TTL = await services.leases.renew(leaseRequest.ID, parseTermProof(request.headers));
     sendProtobuf(response, [
       LeaseKeepAliveResponse.encode({ header: undefined, ID: leaseRequest.ID, TTL }),
     ]);
@@ -47,7 +48,7 @@ export async function serveLeaseKeepAlive(call: PeerCall): Promise<void> {
 }
 
 export async function serveLeaseTimeToLive(call: PeerCall): Promise<void> {
-  const { response, services } = call;
+  const { request, response, services } = call;
   const leaseRequest = await readRequest(call, LeaseInternalRequest);
   if (leaseRequest === undefined) return;
   const { leaseTimeToLiveRequest } = leaseRequest;
@@ -57,7 +58,11 @@ export async function serveLeaseTimeToLive(call: PeerCall): Promise<void> {
   }
   const { ID, keys: withKeys } = leaseTimeToLiveRequest;
   try {
-    const lease = await services.leases.timeToLive(ID, { withKeys });
+    const lease = await services.leases.timeToLive(
+      ID,
+      { withKeys },
+      parseTermProof(request.headers),
+    );
     if (lease === undefined) {
       sendText(response, 404, NOT_FOUND);
       return;

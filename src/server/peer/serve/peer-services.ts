@@ -3,6 +3,7 @@ import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
 import type { Caller, Store } from '../../../mvcc/index.ts';
 import { MvccError } from '../../../mvcc/index.ts';
+import type { TermProof } from '../../../raft/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { VersionView } from '../../http/responses.ts';
 import type { PeerHash } from '../../member/corruption/peer-hashes.ts';
@@ -58,12 +59,16 @@ export interface PeerLeases {
    * Renews a lease; resolves with its TTL in seconds. Rejects with LEASE_NOT_FOUND or
    * LEASE_NOT_PRIMARY.
    */
-  renew(id: LeaseId): Promise<number>;
+  renew(id: LeaseId, proof?: TermProof): Promise<number>;
   /**
    * The remaining TTL and the keys of a lease; undefined if the lease does not exist. Rejects with
    * LEASE_NOT_PRIMARY.
    */
-  timeToLive(id: LeaseId, options: { withKeys: boolean }): Promise<LeaseInfo | undefined>;
+  timeToLive(
+    id: LeaseId,
+    options: { withKeys: boolean },
+    proof?: TermProof,
+  ): Promise<LeaseInfo | undefined>;
   readonly visitKeys: Store['visitKeys'];
 }
 
@@ -84,9 +89,9 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
     },
     hashes: { hashAt: (revision, caller) => hashAt(member, revision, caller) },
     leases: {
-      renew: (id) => promised((done) => leases.renewAsLeader(id, done)),
-      timeToLive: (id, { withKeys }) =>
-        promised((done) => leases.timeToLiveAsLeader(id, withKeys, done)),
+      renew: (id, proof) => promised((done) => leases.renewAsLeader(id, done, proof)),
+      timeToLive: (id, { withKeys }, proof) =>
+        promised((done) => leases.timeToLiveAsLeader(id, withKeys, done, proof)),
       visitKeys: (keys, visit) => member.store.visitKeys(keys, visit),
     },
     respond: (rpc, text) => respond(member, rpc, text),

@@ -164,8 +164,10 @@ describe('lease service', () => {
 
   it('a paused leader -> confirms that it leads before it serves a forwarded request', async (t) => {
     const sim = await started();
-    t.mock.method(LeaderConfirmation.prototype, 'confirm', (done: (leads: boolean) => void) =>
-      done(false),
+    t.mock.method(
+      LeaderConfirmation.prototype,
+      'confirm',
+      (_: unknown, done: (leads: boolean) => void) => done(false),
     );
     const version = { clusterVersion: undefined, storageVersion: undefined };
     await assert.rejects(memberServices(sim.member, version).leases.renew(7n), {

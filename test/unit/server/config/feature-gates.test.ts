@@ -14,6 +14,7 @@ describe('feature-gates', () => {
     assert.deepEqual(on, [
       'DivergenceCheck',
       'FastLeaseKeepAlive',
+      'FollowerConfirmation',
       'RedirectClients',
       'TxnModeWriteWithSharedBuffer',
     ]);

@@ -12,18 +12,23 @@ function setUp() {
     term: 2,
     isSoleVoter: false,
     confirmedHeartbeat: 0,
+    provenFollower: () => 0n,
+    isConfirmed: (number: number): boolean => raft.isSoleVoter || raft.confirmedHeartbeat >= number,
     numberHeartbeats: () => ++newest,
     sendHeartbeats: () => void sent.push(newest),
   };
   const events = new MemberEvents();
-  const confirmation = new LeaderConfirmation({ raft, events });
+  const clock = { nowMs: 0, monotonicMs: (): number => clock.nowMs };
+  const scheduler = { after: () => ({ cancel: () => undefined }) };
+  const confirmation = new LeaderConfirmation({ raft, events, clock, scheduler });
   const seen: string[] = [];
-  const ask = (name: string) => confirmation.confirm((leads) => seen.push(`${name} ${leads}`));
+  const ask = (name: string) =>
+    confirmation.confirm(undefined, (leads) => seen.push(`${name} ${leads}`));
   const turn = (changes: Partial<typeof raft> = {}) => {
     Object.assign(raft, changes);
     events.stepped.emit();
   };
-  return { raft, confirmation, sent, seen, ask, turn };
+  return { raft, clock, confirmation, sent, seen, ask, turn };
 }
 
 describe('leader confirmation', () => {
@@ -45,6 +50,18 @@ describe('leader confirmation', () => {
     );
     turn({ confirmedHeartbeat: 2 });
     assert.deepEqual([sent, seen.at(-1)], [[1, 2], 'c true']);
+  });
+
+  it('NODE-I13: rounds overlap, and each needs its own heartbeats', () => {
+    const { clock, sent, seen, ask, turn } = setUp();
+    for (const name of ['a', 'b', 'c']) {
+      ask(name);
+      turn();
+      clock.nowMs += 5;
+    }
+    assert.deepEqual(sent, [1, 2, 3]);
+    turn({ confirmedHeartbeat: 2 });
+    assert.deepEqual(seen, ['a true', 'b true']);
   });
 
   it('NODE-I13: responses to heartbeats from before a call do not confirm it', () => {

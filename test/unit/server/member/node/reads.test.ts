@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, mock } from 'node:test';
 import {
   AppliedReads,
   LinearizableReads,
@@ -30,13 +30,55 @@ describe('linearizable reads', () => {
     reads.add(read('b'));
     reads.startRound(0);
     reads.add(read('c'));
-    assert.equal(reads.canStartRound, false, 'one round is in flight at a time');
-    reads.confirmed(1n, 5);
-    assert.equal(reads.canStartRound, true);
+    reads.confirmed(1n, 5, 0);
     reads.applied(4);
     assert.deepEqual(seen, []);
     reads.applied(5);
     assert.deepEqual(seen, ['a', 'b']);
+  });
+
+  it('reads are queued when a round is confirmed -> their round does not wait for other input', () => {
+    const { reads, read, wake } = withReads();
+    reads.add(read('a'));
+    reads.startRound(0);
+    reads.add(read('b'));
+    reads.confirmed(1n, 5, 0);
+    assert.equal(wake.mock.callCount(), 1);
+  });
+
+  it('NODE-I2: rounds overlap -> a response confirms its own and the earlier ones', () => {
+    const { seen, reads } = withThreeRounds();
+    reads.confirmed(2n, 5, 40);
+    reads.confirmed(1n, 4, 40);
+    reads.applied(5);
+    assert.deepEqual(seen, ['a', 'b']);
+  });
+
+  it('rounds overlap -> they share one retry', () => {
+    const { seen, sent, reads } = withThreeRounds();
+    for (const nowMs of [500, 600]) reads.retryIfOverdue(nowMs);
+    reads.confirmed(4n, 5, 700);
+    reads.applied(5);
+    assert.deepEqual([sent.length, seen], [4, ['a', 'b', 'c']]);
+  });
+
+  it('NODE-I2: the oldest round times out -> the later ones get a full timeout together, as in etcd', () => {
+    const { seen, reads } = withThreeRounds();
+    reads.expire(1100);
+    reads.startRound(1100);
+    reads.expire(2099);
+    assert.deepEqual(seen, ['a: SERVER_TIMEOUT']);
+    reads.expire(2100);
+    assert.deepEqual([seen.length, reads.slowRounds], [3, 2]);
+  });
+
+  it('NODE-I2: the oldest round is confirmed late -> the timeouts of the later ones start then', () => {
+    const { seen, reads } = withThreeRounds();
+    reads.confirmed(2n, 5, 900);
+    reads.expire(1899);
+    assert.deepEqual(seen, ['a: SERVER_TIMEOUT']);
+    reads.expire(1900);
+    assert.equal(seen.length, 3);
   });
 
   it("a retry, a timeout and a late ReadIndex response -> etcd's log messages", () => {
@@ -46,8 +88,8 @@ describe('linearizable reads', () => {
     reads.retryIfOverdue(499);
     reads.retryIfOverdue(500);
     reads.expire(1000);
-    reads.confirmed(6n, 1);
-    reads.confirmed(2n, 1);
+    reads.confirmed(6n, 1, 0);
+    reads.confirmed(2n, 1, 0);
     assert.deepEqual(
       logger.lines.map(({ message, fields }) => [message, fields]),
       [
@@ -71,7 +113,7 @@ describe('linearizable reads', () => {
     const { seen, reads, read } = withReads();
     for (let at = 0; at < 10; at++) reads.add(read(String(at)));
     reads.startRound(0);
-    reads.confirmed(1n, 5);
+    reads.confirmed(1n, 5, 0);
     assert.equal(
       reads.applied(5, () => true),
       true,
@@ -93,9 +135,9 @@ describe('linearizable reads', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('a'));
     reads.startRound(0);
-    reads.confirmed(1n, 5);
-    reads.confirmed(1n, 3);
-    reads.confirmed(9n, 1);
+    reads.confirmed(1n, 5, 0);
+    reads.confirmed(1n, 3, 0);
+    reads.confirmed(9n, 1, 0);
     reads.applied(4);
     assert.deepEqual(seen, []);
   });
@@ -109,13 +151,12 @@ describe('linearizable reads', () => {
     assert.deepEqual(seen, []);
     reads.expire(1000);
     assert.deepEqual(seen, ['asked: SERVER_TIMEOUT']);
-    assert.equal(reads.canStartRound, true, 'the next round gets a full timeout');
     reads.startRound(1000);
     reads.expire(1999);
     assert.equal(seen.length, 1);
     reads.expire(2000);
     assert.deepEqual(seen, ['asked: SERVER_TIMEOUT', 'forming: SERVER_TIMEOUT']);
-    reads.confirmed(1n, 1);
+    reads.confirmed(1n, 1, 0);
     reads.applied(1);
     assert.equal(seen.length, 2, 'a late response is ignored');
     assert.deepEqual([reads.slowRounds, reads.failedRounds], [2, 0], 'counted by round');
@@ -125,14 +166,14 @@ describe('linearizable reads', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('confirmed'));
     reads.startRound(0);
-    reads.confirmed(1n, 7);
+    reads.confirmed(1n, 7, 0);
     reads.add(read('asked'));
     reads.startRound(0);
     reads.add(read('forming'));
     reads.leaderChanged(100);
     reads.applied(7);
-    assert.deepEqual([seen, reads.canStartRound], [['confirmed'], false]);
-    reads.confirmed(3n, 8);
+    assert.deepEqual(seen, ['confirmed']);
+    reads.confirmed(3n, 8, 0);
     reads.applied(8);
     assert.deepEqual(seen, ['confirmed', 'asked']);
     assert.deepEqual([reads.slowRounds, reads.failedRounds], [0, 1], 'counted by round');
@@ -147,12 +188,12 @@ describe('linearizable reads', () => {
       reads.retryIfOverdue(599);
       assert.deepEqual(sent, [1n, 2n], 'any retry restarts the timer');
       reads.retryIfOverdue(600);
-      reads.confirmed(id, 1);
+      reads.confirmed(id, 1, 0);
       reads.retry(700);
       assert.deepEqual(sent, [1n, 2n, 3n], 'a confirmed round is not retried');
       reads.add(read('b'));
       reads.startRound(700);
-      for (const late of [1n, 2n, 3n]) reads.confirmed(late, 1);
+      for (const late of [1n, 2n, 3n]) reads.confirmed(late, 1, 0);
       reads.applied(1);
       assert.deepEqual(seen, ['a']);
     });
@@ -165,7 +206,7 @@ describe('linearizable reads', () => {
     reads.add(read('one more'));
     assert.deepEqual(seen, ['one more: SERVER_TOO_MANY_REQUESTS']);
     reads.startRound(0);
-    reads.confirmed(1n, 1);
+    reads.confirmed(1n, 1, 0);
     reads.applied(1);
     reads.add(read('then'));
     assert.equal(seen.length, 1);
@@ -218,9 +259,19 @@ describe('applied reads', () => {
   });
 });
 
+function withThreeRounds() {
+  const parts = withReads();
+  for (const [at, name] of ['a', 'b', 'c'].entries()) {
+    parts.reads.add(parts.read(name));
+    parts.reads.startRound(10 * at);
+  }
+  return parts;
+}
+
 function withReads() {
   const recorder = new ReadRecorder();
   const logger = new RecordingLogger();
+  const wake = mock.fn();
   const sent: bigint[] = [];
   const requestReadIndex = (): bigint => {
     const id = BigInt(sent.length + 1);
@@ -231,7 +282,13 @@ function withReads() {
     seen: recorder.seen,
     logger,
     sent,
-    reads: new LinearizableReads(1000, { logger, requestReadIndex }),
+    reads: new LinearizableReads(1000, {
+      logger,
+      requestReadIndex,
+      scheduler: { after: () => ({ cancel: () => undefined }) },
+      wake,
+    }),
+    wake,
     read: (name: string) => recorder.read(name),
   };
 }

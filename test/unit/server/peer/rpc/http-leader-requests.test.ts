@@ -66,6 +66,21 @@ describe('requests to a leader', () => {
     await assert.rejects(requests.renew(urls, 2n), { code: 'LEASE_NOT_FOUND' });
   });
 
+  it('a term proof -> reaches the leader, pipelined or not', async (t) => {
+    const proof = { from: 2n ** 64n - 1n, term: 12 };
+    const renew = t.mock.method(services.leases, 'renew');
+    const timeToLive = t.mock.method(services.leases, 'timeToLive');
+    await requests.renew(['http://127.0.0.1:2', leader.url], 1n, proof);
+    await requests.renew([leader.url], 1n, proof);
+    await requests.renew([leader.url], 1n);
+    await requests.timeToLive(urls, 1n, false, proof);
+    assert.deepEqual(
+      renew.mock.calls.map((call) => call.arguments[1]),
+      [proof, proof, undefined],
+    );
+    assert.deepEqual(timeToLive.mock.calls[0]?.arguments[2], proof);
+  });
+
   it('time to live -> includes the keys if requested; an unknown lease -> undefined', async () => {
     const { keys, ...lease } = (await requests.timeToLive(urls, 1n, true)) ?? { keys: [] };
     assert.deepEqual(lease, { remainingTtlS: 9, grantedTtlS: 10 });
