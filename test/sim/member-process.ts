@@ -76,11 +76,16 @@ export type ClusterPorts = Partial<
 /** Writes what has to stand in a log before a member runs on it. */
 export type BeginLog = (opened: OpenedStorage, log: LogWriter) => Promise<OpenedStorage>;
 
+export interface ProcessOptions extends MemberOptions {
+  /** The memory for watch backlogs; none unless given. */
+  readonly backlogBytes?: number | undefined;
+}
+
 export class MemberProcess {
   threads: SimThreads | undefined;
   /** How long each read of the backend takes. With Infinity, reads hang until it is lowered. */
   readMs = 0;
-  readonly #options: MemberOptions;
+  readonly #options: ProcessOptions;
   readonly #ports: MemberProcessPorts;
   readonly #time: LifeTime;
   readonly #calls = new OpenCalls();
@@ -93,7 +98,7 @@ export class MemberProcess {
   #member: Member | undefined;
   #table: ServiceTable | undefined;
 
-  constructor(options: MemberOptions, ports: MemberProcessPorts) {
+  constructor(options: ProcessOptions, ports: MemberProcessPorts) {
     this.#options = options;
     this.#ports = ports;
     this.#time = new LifeTime(ports.time);
@@ -184,7 +189,7 @@ export class MemberProcess {
     const common = { logger, clock: time, scheduler: time, random };
     const member = await Member.start(this.#options, storage, {
       ...common,
-      ...stubMemberPorts(opened, time),
+      ...stubMemberPorts(opened, time, this.#options.backlogBytes),
       ...cluster,
       ...(this.#options.writeDbIntervalMs > 0 && { databaseFile: this.#databaseFile(opened) }),
       etcdDbFiles: opened.etcdDbFiles,

@@ -9,6 +9,7 @@ import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import type { MemberOptions } from '../../../src/server/member/member-options.ts';
 import { load } from '../../support/config-sources.ts';
+import type { ProcessOptions } from '../member-process.ts';
 import { type Host, SimNetwork } from '../network/sim-network.ts';
 import { type ClockSkew, ProcessTime } from '../process-time.ts';
 import type { SeededRandom } from '../seeded-random.ts';
@@ -29,7 +30,8 @@ type DrawnOptions = Pick<
 > &
   Partial<
     Pick<
-      MemberOptions,
+      ProcessOptions,
+      | 'backlogBytes'
       | 'corruptCheckTimeMs'
       | 'compactHashCheckTimeMs'
       | 'leaseCheckpoints'

@@ -66,6 +66,8 @@ const CRAMPED = {
  * selects them, since a draw would change the runs of all other seeds.
  */
 const SLICED = { sliceKeysMax: 1 };
+/** Half of the seeds have watch backlogs: ample ones, or ones that overflow. */
+const BACKLOG_BYTES = [0, 0, 1 << 20, 2048];
 /** A quarter of the seeds, by their remainder of 8: members run the real backend. */
 const ROW_FILES = new Map([
   [1, AMPLE_SPACE],
@@ -102,6 +104,7 @@ class Simulation {
       members: {
         ...(comparesStates === true && COMPARING),
         electionTicks: 3 + random.below(8),
+        backlogBytes: BACKLOG_BYTES[seed % 4],
         followerConfirmation: seed % 7 !== 3,
         preVote: random.chance(600),
         replication: replicationOf(random),

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import type { PeerTransport } from '../../../src/base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../src/base/ports/scheduler.ts';
+import { BacklogMemory } from '../../../src/mvcc/index.ts';
 import { unlimitedRoom } from '../../../src/mvcc/response-room.ts';
 import type { Message } from '../../../src/pb/index.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
@@ -36,6 +37,7 @@ export const NO_VERSIONS: FetchPeerVersions = (members, done) => done(members.ma
 export function stubMemberPorts(
   storage: OpenedStorage,
   scheduler: Scheduler,
+  backlogBytes = 0,
 ): Omit<MemberPorts, 'logger' | 'clock' | 'scheduler' | 'random' | 'log' | 'walFiles' | 'fatal'> {
   const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
   return {
@@ -56,13 +58,13 @@ export function stubMemberPorts(
     takeSnapshot: (backend, format) => BackendSnapshot.open({ backend, yieldTurn }, format),
     etcdDbFiles: undefined,
     databaseFile: { writtenBytes: 0, write: () => Promise.resolve() },
-    responses: responsesInMemory(scheduler),
+    responses: responsesInMemory(scheduler, backlogBytes),
     inspect: () => Promise.resolve(),
   };
 }
 
-/** Without backlogs, so that a slow client's watchers become unsynced at once. */
-function responsesInMemory(scheduler: Scheduler): ResponseMemory {
+/** Without `backlogBytes`, a slow client's watchers become unsynced at once. */
+function responsesInMemory(scheduler: Scheduler, backlogBytes: number): ResponseMemory {
   const memory = new ResponseMemory(MEMORY_PLAN_DEFAULT.shares, {
     clock: new ManualTime(),
     scheduler,
@@ -70,7 +72,10 @@ function responsesInMemory(scheduler: Scheduler): ResponseMemory {
     files: { bytes: 0, create: () => assert.fail('unexpected spool'), closeAll: () => undefined },
   });
   const room = unlimitedRoom();
-  return Object.assign(memory, { backlogs: room.backlogs, spool: () => room.spool() });
+  return Object.assign(memory, {
+    backlogs: new BacklogMemory(() => backlogBytes),
+    spool: () => room.spool(),
+  });
 }
 
 function rejectPeerRequest(): Promise<never> {
