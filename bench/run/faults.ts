@@ -2,6 +2,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { FreezableDisk, freezableDiskSkipReason } from '../../test/support/freezable-disk.ts';
+import { HangingDevice, hangingDeviceSkipReason } from '../../test/support/hanging-device.ts';
 import type { ClusterOptions } from '../../test/support/live-cluster.ts';
 import type { MemberProcess } from '../../test/support/processes.ts';
 import { networkSkipReason, SwitchedNetwork } from '../../test/support/switched-network.ts';
@@ -16,7 +17,13 @@ export const FAULTS = [
   'slow-disk',
   'rolling-restart',
 ] as const;
-export type FaultName = (typeof FAULTS)[number] | 'crash' | 'stop' | 'cut-link' | 'slowing-disk';
+export type FaultName =
+  | (typeof FAULTS)[number]
+  | 'crash'
+  | 'stop'
+  | 'cut-link'
+  | 'slowing-disk'
+  | 'hung-device';
 
 /** A fault of one of three members. Faults of the disk and the network hit the first member only. */
 export interface Fault {
@@ -30,7 +37,7 @@ export interface Fault {
 const SLOW_SYNC_MS = 400;
 
 /** `syncDelayMs` is that of a healthy disk. Throws BENCH_OPTIONS if a prerequisite is missing. */
-export function prepareFault(name: FaultName, syncDelayMs: number): Fault {
+export async function prepareFault(name: FaultName, syncDelayMs: number): Promise<Fault> {
   switch (name) {
     case 'kill':
       return { inject: (member) => member.kill(), repair: (member) => member.restart() };
@@ -46,6 +53,9 @@ export function prepareFault(name: FaultName, syncDelayMs: number): Fault {
     case 'hung-disk':
       checkPrerequisite(name, freezableDiskSkipReason());
       return prepareHungDisk();
+    case 'hung-device':
+      checkPrerequisite(name, hangingDeviceSkipReason());
+      return prepareHungDevice();
     case 'cut-off':
     case 'cut-link':
       checkPrerequisite(name, networkSkipReason());
@@ -66,18 +76,33 @@ export function prepareFault(name: FaultName, syncDelayMs: number): Fault {
 
 function prepareHungDisk(): Fault {
   const disk = new FreezableDisk();
+  return hangOf({
+    folder: disk.folder,
+    hang: () => disk.freeze(),
+    resume: () => disk.thaw(),
+    dispose: () => disk.dispose(),
+  });
+}
+
+async function prepareHungDevice(): Promise<Fault> {
+  const device = new HangingDevice();
+  await device.mount();
+  return hangOf(device);
+}
+
+function hangOf(disk: Omit<HangingDevice, 'mount'>): Fault {
   const release = releaseOnce(() => disk.dispose());
   let isDisposing = false;
   return {
     clusterOptions: { folders: [disk.folder] },
     inject() {
-      if (!isDisposing) disk.freeze();
+      if (!isDisposing) disk.hang();
     },
-    repair: () => disk.thaw(),
+    repair: () => disk.resume(),
     dispose(disposeCluster) {
-      // A process cannot be killed, nor its directory removed, while the disk is frozen.
+      // A process cannot be killed, nor its directory removed, while the disk hangs.
       isDisposing = true;
-      disk.thaw();
+      disk.resume();
       return disposeCluster().finally(release);
     },
   };

@@ -15,6 +15,10 @@ import type { ServerRounds } from './table.ts';
 export const SCENARIO_FAULTS = {
   'follower-disk-hangs': 'hung-disk',
   'leader-disk-hangs': 'hung-disk',
+  'follower-device-hangs': 'hung-device',
+  'leader-device-hangs': 'hung-device',
+  'follower-freezes': 'pause',
+  'leader-freezes': 'pause',
   'follower-disk-slow': 'slowing-disk',
   'leader-disk-slow': 'slowing-disk',
   'follower-cut-from-leader': 'cut-link',
@@ -58,6 +62,8 @@ export interface AllEndpointsResult {
 }
 
 export const ALL_ENDPOINTS_VALUE_BYTES = 1000;
+/** Of 5 kB each: more than the value cache holds by default. */
+const OLD_VALUES = 20_000;
 const WARM_UP_MS = 1500;
 /** Spreads the faults of concurrent trials, and their position between two heartbeats. */
 const JITTER_MS = 2000;
@@ -97,6 +103,7 @@ async function runTrial(
   await cluster.moveLeader(leader);
   const client = new SteadyGoClient(program, [
     `-value-bytes=${objectBytes ?? ALL_ENDPOINTS_VALUE_BYTES}`,
+    `-old-values=${SCENARIO_FAULTS[scenario] === 'hung-device' ? OLD_VALUES : 0}`,
     ...cluster.members.map(({ endpoint }) => endpoint),
   ]);
   try {

@@ -134,7 +134,7 @@ async function startStore(
     servesTls: tls !== undefined,
     syncDelayMs,
   };
-  const fault = options.fault === undefined ? {} : prepareFault(options.fault, syncDelayMs);
+  const fault = options.fault === undefined ? {} : await prepareFault(options.fault, syncDelayMs);
   const cluster = await LiveCluster.start(members, {
     ...memberOptions,
     links: options.links,

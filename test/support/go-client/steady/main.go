@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"math/rand/v2"
 	"os"
 	"strconv"
 	"strings"
@@ -31,6 +32,7 @@ const (
 
 var (
 	valueBytes = flag.Int("value-bytes", 1000, "size of a value")
+	oldValues  = flag.Int("old-values", 0, "values of 5 kB to write first, which the calls then read and update")
 	timeout    = flag.Duration("timeout", 5*time.Second, "deadline of a put or get")
 	ttl        = flag.Int64("ttl", 5, "TTL of the leases in seconds")
 	caFile     = flag.String("ca-file", "", "CA of the members; enables TLS")
@@ -43,6 +45,7 @@ func main() {
 	endpoints := flag.Args()
 	setup := time.AfterFunc(patience, func() { log.Fatal("the setup timed out") })
 	client := connect(endpoints)
+	writeOldValues(client)
 	var revision int64
 	for seen := map[uint64]bool{}; len(seen) < len(endpoints); {
 		header := must(client.Get(background, prefix)).Header
@@ -78,6 +81,17 @@ func connect(endpoints []string) *clientv3.Client {
 	return must(clientv3.New(config))
 }
 
+func writeOldValues(client *clientv3.Client) {
+	var puts []clientv3.Op
+	for at, number := range rand.Perm(*oldValues) {
+		puts = append(puts, clientv3.OpPut(fmt.Sprint(prefix, number), strings.Repeat("o", 5000)))
+		if len(puts) == 100 || at == *oldValues-1 {
+			must(client.Txn(background).Then(puts...).Commit())
+			puts = nil
+		}
+	}
+}
+
 // sendUntilEOF is an open loop. A put has a key of its own, and its value is the time of sending.
 func sendUntilEOF(client *clientv3.Client) {
 	var isClosed atomic.Bool
@@ -98,9 +112,14 @@ func sendUntilEOF(client *clientv3.Client) {
 	for number := 0; !isClosed.Load(); number++ {
 		value := fmt.Sprint((<-ticks).UnixMicro(), " ")
 		value += strings.Repeat("v", max(0, *valueBytes-len(value)))
+		put, get := clientv3.OpPut(fmt.Sprint(prefix, number), value), clientv3.OpGet(prefix)
+		if *oldValues > 0 {
+			put = clientv3.OpPut(fmt.Sprint(prefix, number), value, clientv3.WithPrevKV())
+			get = clientv3.OpGet(fmt.Sprint(prefix, rand.IntN(*oldValues)))
+		}
 		calls.Add(2)
-		go send("put", number, clientv3.OpPut(fmt.Sprint(prefix, number), value))
-		go send("get", number, clientv3.OpGet(prefix))
+		go send("put", number, put)
+		go send("get", number, get)
 	}
 	calls.Wait()
 }
@@ -119,9 +138,13 @@ func watch(ctx context.Context, client *clientv3.Client, number int, revision in
 			for response := range responses {
 				for _, event := range response.Events {
 					var err error
+					version := int64(1)
+					if event.Kv.CreateRevision <= revision {
+						version = 2
+					}
 					if event.Kv.ModRevision != last.Load()+1 {
 						err = errors.New("an event was repeated or skipped")
-					} else if event.Kv.Version != 1 {
+					} else if event.Kv.Version != version {
 						err = errors.New("a put was applied twice")
 					}
 					micros, _, _ := strings.Cut(string(event.Kv.Value), " ")
