@@ -18,6 +18,12 @@ export function broadcastHeartbeat(state: RaftState, leader: LeaderRole): void {
   }
 }
 
+/** Sends heartbeats for a new read number. They replace any that no Ready has taken yet. */
+export function requestConfirmation(state: RaftState, leader: LeaderRole): void {
+  state.messages = state.messages.filter(({ type }) => type !== MessageType.MsgHeartbeat);
+  broadcastHeartbeat(state, leader);
+}
+
 /**
  * Advances the commit index and responds. Throws RAFT_LOG_LOST if the leader's commit index for
  * this member is beyond its log, which means that acknowledged entries were lost.

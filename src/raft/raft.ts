@@ -22,7 +22,7 @@ import { configurationOf, confStateOf } from './configuration.ts';
 import { campaign, countOwnVote, forgetLeader, tick } from './election.ts';
 import type { EntryId } from './entry-buffer.ts';
 import { RaftError } from './errors.ts';
-import { broadcastHeartbeat } from './heartbeat.ts';
+import { requestConfirmation } from './heartbeat.ts';
 import { applyConfChange, maybeLeaveJoint } from './membership.ts';
 import type { RaftOptions, RaftPorts } from './options.ts';
 import type { ProgressState } from './progress.ts';
@@ -215,7 +215,7 @@ export class Raft {
   /** Sends this leader's heartbeats now, in addition to those of its ticks. */
   sendHeartbeats(): void {
     const { role } = this.#state;
-    if (role.name === 'leader') broadcastHeartbeat(this.#state, role);
+    if (role.name === 'leader') requestConfirmation(this.#state, role);
   }
 
   /** The highest heartbeat number of this term that a quorum has echoed; 0 unless leader. */

@@ -8,7 +8,7 @@
 
 import { Entry, type Message, MessageType } from '../pb/index.ts';
 import { maybeSendCommit } from './appends.ts';
-import { broadcastHeartbeat } from './heartbeat.ts';
+import { requestConfirmation } from './heartbeat.ts';
 import type { RaftState } from './raft-state.ts';
 import type { PendingRead, ReadRequest } from './read-only-queue.ts';
 import { type LeaderRole, NO_MEMBER } from './role.ts';
@@ -72,7 +72,7 @@ function startReads(state: RaftState, leader: LeaderRole, requests: readonly Rea
   const [first] = requests.map((request) => leader.reads.add(request, state.log.commit));
   if (first === undefined) return;
   releaseConfirmedReads(state, leader);
-  if (leader.reads.hasPendingFrom(first)) broadcastHeartbeat(state, leader);
+  if (leader.reads.hasPendingFrom(first)) requestConfirmation(state, leader);
 }
 
 /**

@@ -28,6 +28,7 @@ const COMPILED = [
   'test/unit/wal',
   'test/unit/server/backend',
   'test/unit/server/member/catch-up',
+  'test/unit/server/member/leases',
   'test/unit/server/member/node',
 ];
 

@@ -55,7 +55,7 @@ export const OPTIONS_DEFAULT: MemberOptions = {
   maxRequestBytes: 1_572_864,
   priorityRequest: false,
   fastLeaseKeepAlive: true,
-  followerConfirmation: true,
+  fastLeaderConfirmation: true,
   redirectClients: true,
   divergenceCheck: true,
   quotaBackendBytes: 2 * 1024 ** 3,

@@ -33,6 +33,11 @@ export interface PeerTransport<Message> {
    * can be stale, but a term-bound proposal is never delivered to a process without that support.
    */
   supportsFailover(id: MemberId): boolean;
+  /**
+   * Whether each reachable peer {@link supportsFailover}, and has streams in both directions. Frequent
+   * heartbeats are cheap only then: the pipeline carries few messages, and etcd repeats appends for each.
+   */
+  readonly isFullyStreamed: boolean;
   /** The number of peers reachable now. */
   readonly activePeers: number;
   /** Closes all connections, and resolves when nothing is in flight. No events fire afterwards. */

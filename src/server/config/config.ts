@@ -136,8 +136,8 @@ export interface Config {
   readonly maxTxnOps: number;
   readonly maxRequestBytes: number;
   readonly fastLeaseKeepAlive: boolean;
-  /** Whether a follower's request counts as its confirmation of the leader. */
-  readonly followerConfirmation: boolean;
+  /** Whether rounds of leader confirmation overlap, and a follower's request counts in one. */
+  readonly fastLeaderConfirmation: boolean;
   /** A member that cannot serve sends its clients to other members. */
   readonly redirectClients: boolean;
   /** Members compare summaries of their states, and one that differs from a quorum serves no keys. */
@@ -364,7 +364,7 @@ function limits(values: FlagValues) {
     redirectClients: gateEnabled(values['feature-gates'], 'RedirectClients'),
     divergenceCheck: gateEnabled(values['feature-gates'], 'DivergenceCheck'),
     fastLeaseKeepAlive: gateEnabled(values['feature-gates'], 'FastLeaseKeepAlive'),
-    followerConfirmation: gateEnabled(values['feature-gates'], 'FollowerConfirmation'),
+    fastLeaderConfirmation: gateEnabled(values['feature-gates'], 'FastLeaderConfirmation'),
     priorityRequest: gateEnabled(values['feature-gates'], 'PriorityRequest'),
     leaseCheckpoints: leaseCheckpoints(values['feature-gates']),
     maxConcurrentStreams: values['max-concurrent-streams'],

@@ -12,8 +12,8 @@ interface GateSpec {
 const GATES = {
   CompactHashCheck: { stage: 'alpha', enabled: false, isBuilt: true },
   DivergenceCheck: { stage: 'beta', enabled: true, isBuilt: true },
+  FastLeaderConfirmation: { stage: 'beta', enabled: true, isBuilt: true },
   FastLeaseKeepAlive: { stage: 'beta', enabled: true, isBuilt: true },
-  FollowerConfirmation: { stage: 'beta', enabled: true, isBuilt: true },
   InitialCorruptCheck: { stage: 'alpha', enabled: false, isBuilt: true },
   LeaseCheckpoint: { stage: 'alpha', enabled: false, isBuilt: true },
   LeaseCheckpointPersist: { stage: 'alpha', enabled: false, isBuilt: true },

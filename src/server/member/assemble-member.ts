@@ -91,7 +91,8 @@ export function assembleMember(
   });
   ports.events.roleChanged.on(() => compacted.reset());
   const engine: Raft = memberRaft(options, storage, { ...ports, compacted });
-  const parts = logParts(options, { ...restored, engine }, ports);
+  const mayOverlap = (): boolean => options.fastLeaderConfirmation && transport.isFullyStreamed;
+  const parts: LogParts = logParts(options, { ...restored, engine }, { ...ports, mayOverlap });
   const { raft, state, transport, writes, confChanges, health } = parts;
   const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
   const common = {
@@ -102,6 +103,7 @@ export function assembleMember(
     transport,
     peers: transport,
     whenApplied,
+    mayOverlap,
   };
   const peers = new MemberPeers(options, { ...common, requests: ports.atLeader });
   const { atLeader, promoteAtLeader } = peers;
@@ -150,7 +152,7 @@ function headroom({ memory }: Options, { state, quota }: LogParts): Headroom {
 function logParts(
   options: Options,
   { engine, ...restored }: RestoredParts & { readonly engine: Raft },
-  ports: AssemblyPorts,
+  ports: AssemblyPorts & { readonly mayOverlap: () => boolean },
 ): LogParts {
   const { clock, events } = ports;
   const { meters, storage } = restored;

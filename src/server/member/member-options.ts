@@ -53,7 +53,7 @@ type ConfiguredOptions = Pick<
   | 'redirectClients'
   | 'divergenceCheck'
   | 'fastLeaseKeepAlive'
-  | 'followerConfirmation'
+  | 'fastLeaderConfirmation'
   | 'authTokenTtlMs'
   | 'quotaBackendBytes'
   | 'backendBatchIntervalMs'

@@ -102,6 +102,10 @@ export class HttpPeerTransport implements PeerTransport<Message> {
     return this.#peers.get(id)?.status.lastError;
   }
 
+  get isFullyStreamed(): boolean {
+    return [...this.#peers.values()].every(({ status }) => status.isFullyStreamedOrDown);
+  }
+
   supportsFailover(id: MemberId): boolean {
     return this.#peers.get(id)?.status.supportsFailover === true;
   }

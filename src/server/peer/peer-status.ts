@@ -6,6 +6,7 @@ import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { hexId } from '../cluster/member.ts';
 import type { PeerCounters } from './peer-meters.ts';
+import { STREAM_KINDS } from './wire/stream-codec.ts';
 
 /** A failure of the connection to a peer. The fields make up etcd's log message. */
 export interface PeerFailure {
@@ -49,6 +50,12 @@ export class PeerStatus {
 
   get isActive(): boolean {
     return this.#activeSinceMs !== undefined;
+  }
+
+  /** See `PeerTransport.isFullyStreamed`. */
+  get isFullyStreamedOrDown(): boolean {
+    if (this.#openStreams === 0) return !this.isActive;
+    return this.supportsFailover && this.#openStreams >= 2 * STREAM_KINDS.length;
   }
 
   activate(): void {

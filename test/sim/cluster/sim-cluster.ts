@@ -35,7 +35,7 @@ type DrawnOptions = Pick<
       | 'corruptCheckTimeMs'
       | 'compactHashCheckTimeMs'
       | 'leaseCheckpoints'
-      | 'followerConfirmation'
+      | 'fastLeaderConfirmation'
       | 'quotaBackendBytes'
     >
   >;

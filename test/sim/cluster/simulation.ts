@@ -105,7 +105,7 @@ class Simulation {
         ...(comparesStates === true && COMPARING),
         electionTicks: 3 + random.below(8),
         backlogBytes: BACKLOG_BYTES[seed % 4],
-        followerConfirmation: seed % 7 !== 3,
+        fastLeaderConfirmation: seed % 7 !== 3,
         preVote: random.chance(600),
         replication: replicationOf(random),
         strictReconfigCheck: random.chance(500),

@@ -89,6 +89,12 @@ export class SimPeerTransport implements PeerTransport<Message> {
     return this.#peers.get(id)?.activeSinceMs;
   }
 
+  get isFullyStreamed(): boolean {
+    return [...this.#peers.values()].every(
+      (peer) => peer.supportsFailover || peer.activeSinceMs === undefined,
+    );
+  }
+
   supportsFailover(id: MemberId): boolean {
     return this.#peers.get(id)?.supportsFailover === true;
   }

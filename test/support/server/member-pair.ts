@@ -50,7 +50,7 @@ const OPTIONS: Omit<MemberOptions, 'attributes'> = {
   maxLearners: 3,
   priorityRequest: false,
   fastLeaseKeepAlive: true,
-  followerConfirmation: true,
+  fastLeaderConfirmation: true,
   redirectClients: true,
   divergenceCheck: true,
   maxRequestBytes: 1_572_864,

@@ -23,6 +23,7 @@ export const NO_TRANSPORT: PeerTransport<Message> = {
   removeAllPeers: () => undefined,
   activeSince: () => undefined,
   supportsFailover: () => false,
+  isFullyStreamed: true,
   activePeers: 0,
   stop: () => Promise.resolve(),
 };

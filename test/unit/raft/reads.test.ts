@@ -92,6 +92,15 @@ describe('reads', () => {
     assert.deepEqual(takeReadStates(leader), []);
   });
 
+  it('several reads before a Ready -> one heartbeat for each follower', () => {
+    const leader = new Network(3).elect(1n);
+    for (const byte of [1, 2, 3]) leader.raft.readIndex(context(byte));
+    assert.deepEqual(
+      leader.sent().map(({ to }) => to),
+      [2n, 3n],
+    );
+  });
+
   it('a lost heartbeat round -> the next heartbeat confirms the read', () => {
     const network = new Network(3);
     const leader = network.elect(1n);

@@ -18,7 +18,7 @@ type Confirmed = (isLeader: boolean) => void;
 /** A heartbeat number that no member has echoed. */
 const UNSENT = Infinity;
 
-export interface LeaderConfirmationPorts extends Pick<RoundPacerPorts, 'scheduler'> {
+export interface LeaderConfirmationPorts extends Omit<RoundPacerPorts, 'wake'> {
   readonly raft: Pick<
     Raft,
     | 'role'

@@ -12,6 +12,7 @@ import type { Raft, TermProof } from '../../../raft/index.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { WaitingRead } from '../node/reads.ts';
+import type { RoundPacerPorts } from '../node/round-pacer.ts';
 import type { LeaderDone, LeaderRequestHandler } from '../peers/leader-requests.ts';
 import type { Writes } from '../writes/writes.ts';
 import { LeaderConfirmation } from './leader-confirmation.ts';
@@ -32,7 +33,7 @@ export interface LeasesOptions {
   readonly fastLeaseKeepAlive: boolean;
 }
 
-export interface LeasesPorts {
+export interface LeasesPorts extends Pick<RoundPacerPorts, 'mayOverlap'> {
   readonly member: { readonly lessor: Lessor; readonly auth: Pick<AuthStore, 'root'> };
   readonly raft: Raft;
   readonly events: MemberEvents;

@@ -397,7 +397,7 @@ export class MemberNode {
       this.#ports.transport.send(messages);
     }
     for (const { context, index } of readStates) {
-      this.#reads.confirmed(readContextId(context), index, this.#ports.clock.monotonicMs());
+      this.#reads.confirmed(readContextId(context), index);
       this.#ports.events.readIndexConfirmed.emit(index);
     }
     for (const entry of committedEntries) this.#committed.push(entry);

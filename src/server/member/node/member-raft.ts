@@ -14,7 +14,7 @@ import type { MemberOptions, MemberPorts } from '../member-options.ts';
 const AHEAD_SHARE = 1 / 4;
 
 export function memberRaft(
-  { electionTicks, preVote, followerConfirmation, replication, memory }: MemberOptions,
+  { electionTicks, preVote, fastLeaderConfirmation, replication, memory }: MemberOptions,
   storage: OpenedStorage,
   {
     random,
@@ -41,7 +41,7 @@ export function memberRaft(
       id: storage.member,
       electionTicks,
       preVote,
-      followerConfirmation,
+      followerConfirmation: fastLeaderConfirmation,
     },
     { ...storage, applied, hardState: withLastRemovalCommitted(storage, applied) },
     { random, logger, snapshots: source, compacted },

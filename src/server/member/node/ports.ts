@@ -9,6 +9,7 @@ import type { Raft } from '../../../raft/index.ts';
 import type { LogWriter } from '../../../wal/index.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { RequestIds } from './request-ids.ts';
+import type { RoundPacerPorts } from './round-pacer.ts';
 
 /** The state machine, as the Ready loop sees it. */
 export interface EntrySink {
@@ -41,7 +42,7 @@ export interface SnapshotInstaller {
   install(metadata: SnapshotMetadata, done: () => void): void;
 }
 
-export interface MemberNodePorts {
+export interface MemberNodePorts extends Pick<RoundPacerPorts, 'mayOverlap'> {
   /** Runs `apply`, and lets the watch hub deliver the events of all its entries together. */
   readonly coalesce: (apply: () => void) => void;
   readonly raft: Raft;

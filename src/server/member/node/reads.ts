@@ -62,8 +62,8 @@ interface Round {
 }
 
 /**
- * A round's timeout starts when all earlier rounds have been confirmed or have timed out, which is
- * when etcd would send it. Overlapping thus fails no read sooner than etcd does (NODE-I2).
+ * A round's timeout does not run while an earlier round is unconfirmed, since etcd would not have
+ * sent it yet. Otherwise, reads would fail in outages that they outlast in etcd (NODE-I2).
  */
 export class LinearizableReads {
   /** Rounds that timed out unconfirmed: `etcd_server_slow_read_indexes_total`. */
@@ -144,7 +144,7 @@ export class LinearizableReads {
    * Handles a ReadState. It also confirms the earlier rounds, whose reads had arrived when its
    * request was sent. Retries can yield several for one round; the first is kept.
    */
-  confirmed(requestId: bigint, index: LogIndex, nowMs: number): void {
+  confirmed(requestId: bigint, index: LogIndex): void {
     if (this.#timedOutIds.includes(requestId)) {
       this.#ports.logger.warn(
         'ignored out-of-date read index response; local node read indexes queueing up and waiting to be in sync with leader',
@@ -153,7 +153,6 @@ export class LinearizableReads {
     }
     const last = this.#unconfirmed.findLastIndex((round) => round.requestIds.includes(requestId));
     if (last < 0) return;
-    for (const round of this.#unconfirmed.slice(1)) round.deadlineMs = nowMs + this.#timeoutMs;
     for (const round of this.#unconfirmed.splice(0, last + 1)) {
       round.index = index;
       this.#confirmed.push(round);
@@ -187,6 +186,7 @@ export class LinearizableReads {
     const expired = this.#confirmed.filter((round) => round.deadlineMs <= nowMs);
     this.#confirmed = this.#confirmed.filter((round) => round.deadlineMs > nowMs);
     const [oldest, ...later] = this.#unconfirmed;
+    for (const round of later) round.deadlineMs = nowMs + this.#timeoutMs;
     if (oldest !== undefined && oldest.deadlineMs <= nowMs) {
       this.#unconfirmed = [];
       this.#nextRound = later.flatMap((round) => round.reads).concat(this.#nextRound);

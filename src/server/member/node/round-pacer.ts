@@ -11,6 +11,8 @@ const INTERVAL_MS_MIN = 1;
 
 export interface RoundPacerPorts {
   readonly scheduler: Pick<Scheduler, 'after'>;
+  /** If false, a round waits for the previous one, as in etcd. */
+  readonly mayOverlap: () => boolean;
   /** Makes the owner call {@link RoundPacer.admit} again. */
   readonly wake: () => void;
 }
@@ -31,7 +33,7 @@ export class RoundPacer {
     const oldest = unconfirmed[0];
     const newest = unconfirmed.at(-1);
     if (oldest === undefined || newest === undefined) return true;
-    if (unconfirmed.length >= UNCONFIRMED_ROUNDS_MAX) return false;
+    if (unconfirmed.length >= UNCONFIRMED_ROUNDS_MAX || !this.#ports.mayOverlap()) return false;
     const intervalMs = (newest.startMs - oldest.startMs) / ROUNDS_PER_ROUND_TRIP;
     const waitMs = newest.startMs + Math.max(intervalMs, INTERVAL_MS_MIN) - nowMs;
     if (waitMs <= 0) return true;

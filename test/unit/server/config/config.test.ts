@@ -81,8 +81,8 @@ describe('config', () => {
       gatedFeatures: [
         { name: 'CompactHashCheck', stage: 'alpha', isEnabled: false },
         { name: 'DivergenceCheck', stage: 'beta', isEnabled: true },
+        { name: 'FastLeaderConfirmation', stage: 'beta', isEnabled: true },
         { name: 'FastLeaseKeepAlive', stage: 'beta', isEnabled: true },
-        { name: 'FollowerConfirmation', stage: 'beta', isEnabled: true },
         { name: 'InitialCorruptCheck', stage: 'alpha', isEnabled: false },
         { name: 'LeaseCheckpoint', stage: 'alpha', isEnabled: false },
         { name: 'LeaseCheckpointPersist', stage: 'alpha', isEnabled: false },
@@ -110,7 +110,7 @@ describe('config', () => {
       maxTxnOps: 128,
       maxRequestBytes: 1_572_864,
       fastLeaseKeepAlive: true,
-      followerConfirmation: true,
+      fastLeaderConfirmation: true,
       redirectClients: true,
       divergenceCheck: true,
       priorityRequest: false,

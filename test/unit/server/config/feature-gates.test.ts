@@ -13,8 +13,8 @@ describe('feature-gates', () => {
     const on = FEATURE_GATES.filter((gate) => gateEnabled({}, gate));
     assert.deepEqual(on, [
       'DivergenceCheck',
+      'FastLeaderConfirmation',
       'FastLeaseKeepAlive',
-      'FollowerConfirmation',
       'RedirectClients',
       'TxnModeWriteWithSharedBuffer',
     ]);

@@ -76,9 +76,21 @@ describe('the peer transport in a failover', () => {
     const sink = new PassThrough();
     a.transport.attach(B, 'message', sink, false);
     assert.equal(a.transport.supportsFailover(B), false);
+    assert.equal(a.transport.isFullyStreamed, false);
     a.transport.send([BOUND]);
     await until('the POST', () => posts.length > 0);
     assert.deepEqual([posts, sink.readableLength], [['/etcd-ts/proposal'], 0]);
+  });
+
+  it('isFullyStreamed -> false while a peer lacks a stream, but not if it is down', async (t) => {
+    const { a, b, time } = await pair(t);
+    const seen = [a.transport.isFullyStreamed];
+    await b.stopServing();
+    await failRedials(a, time);
+    seen.push(a.transport.isFullyStreamed);
+    assert.deepEqual(seen, [true, false]);
+    await b.transport.stop();
+    await redialUntil(time, 'the peer is down', () => a.transport.isFullyStreamed);
   });
 
   it('PEER-I12: all connections are reset, and the redials succeed -> the peer is not gone', async (t) => {

@@ -18,10 +18,10 @@ const TTL = 60;
 const WAIT_MS = 20_000;
 const CALLER = { cancelled: false };
 
-async function start(founders = 3, followerConfirmation = true) {
+async function start(founders = 3, fastLeaderConfirmation = true) {
   const sim = new SimCluster(
     new SeededRandom(1),
-    { founders, members: { ...OPTIONS_DEFAULT, followerConfirmation } },
+    { founders, members: { ...OPTIONS_DEFAULT, fastLeaderConfirmation } },
     { events: { applied: () => {}, snapshotSaved: () => {}, ended: () => {} } },
   );
   sim.found(() => ({ rate: 1, wallOffsetMs: 0 }));
@@ -41,7 +41,7 @@ describe('forwarded lease calls', () => {
     [3, false, 2],
     [5, true, 2],
   ] as const) {
-    it(`NODE-I13: ${voters} voters, FollowerConfirmation=${isOn} -> two calls take ${rounds} rounds of heartbeats`, async (t) => {
+    it(`NODE-I13: ${voters} voters, FastLeaderConfirmation=${isOn} -> two calls take ${rounds} rounds of heartbeats`, async (t) => {
       const { sim, follower, renew } = await start(voters, isOn);
       const { mock } = t.mock.method(Raft.prototype, 'sendHeartbeats');
       assert.deepEqual(await sim.settled(renew()), { value: TTL });

@@ -20,7 +20,13 @@ function setUp() {
   const events = new MemberEvents();
   const clock = { nowMs: 0, monotonicMs: (): number => clock.nowMs };
   const scheduler = { after: () => ({ cancel: () => undefined }) };
-  const confirmation = new LeaderConfirmation({ raft, events, clock, scheduler });
+  const confirmation = new LeaderConfirmation({
+    raft,
+    events,
+    clock,
+    scheduler,
+    mayOverlap: () => true,
+  });
   const seen: string[] = [];
   const ask = (name: string) =>
     confirmation.confirm(undefined, (leads) => seen.push(`${name} ${leads}`));

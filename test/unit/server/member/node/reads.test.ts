@@ -30,7 +30,7 @@ describe('linearizable reads', () => {
     reads.add(read('b'));
     reads.startRound(0);
     reads.add(read('c'));
-    reads.confirmed(1n, 5, 0);
+    reads.confirmed(1n, 5);
     reads.applied(4);
     assert.deepEqual(seen, []);
     reads.applied(5);
@@ -42,14 +42,14 @@ describe('linearizable reads', () => {
     reads.add(read('a'));
     reads.startRound(0);
     reads.add(read('b'));
-    reads.confirmed(1n, 5, 0);
+    reads.confirmed(1n, 5);
     assert.equal(wake.mock.callCount(), 1);
   });
 
   it('NODE-I2: rounds overlap -> a response confirms its own and the earlier ones', () => {
     const { seen, reads } = withThreeRounds();
-    reads.confirmed(2n, 5, 40);
-    reads.confirmed(1n, 4, 40);
+    reads.confirmed(2n, 5);
+    reads.confirmed(1n, 4);
     reads.applied(5);
     assert.deepEqual(seen, ['a', 'b']);
   });
@@ -57,7 +57,7 @@ describe('linearizable reads', () => {
   it('rounds overlap -> they share one retry', () => {
     const { seen, sent, reads } = withThreeRounds();
     for (const nowMs of [500, 600]) reads.retryIfOverdue(nowMs);
-    reads.confirmed(4n, 5, 700);
+    reads.confirmed(4n, 5);
     reads.applied(5);
     assert.deepEqual([sent.length, seen], [4, ['a', 'b', 'c']]);
   });
@@ -74,7 +74,8 @@ describe('linearizable reads', () => {
 
   it('NODE-I2: the oldest round is confirmed late -> the timeouts of the later ones start then', () => {
     const { seen, reads } = withThreeRounds();
-    reads.confirmed(2n, 5, 900);
+    reads.expire(900);
+    reads.confirmed(2n, 5);
     reads.expire(1899);
     assert.deepEqual(seen, ['a: SERVER_TIMEOUT']);
     reads.expire(1900);
@@ -88,8 +89,8 @@ describe('linearizable reads', () => {
     reads.retryIfOverdue(499);
     reads.retryIfOverdue(500);
     reads.expire(1000);
-    reads.confirmed(6n, 1, 0);
-    reads.confirmed(2n, 1, 0);
+    reads.confirmed(6n, 1);
+    reads.confirmed(2n, 1);
     assert.deepEqual(
       logger.lines.map(({ message, fields }) => [message, fields]),
       [
@@ -113,7 +114,7 @@ describe('linearizable reads', () => {
     const { seen, reads, read } = withReads();
     for (let at = 0; at < 10; at++) reads.add(read(String(at)));
     reads.startRound(0);
-    reads.confirmed(1n, 5, 0);
+    reads.confirmed(1n, 5);
     assert.equal(
       reads.applied(5, () => true),
       true,
@@ -135,9 +136,9 @@ describe('linearizable reads', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('a'));
     reads.startRound(0);
-    reads.confirmed(1n, 5, 0);
-    reads.confirmed(1n, 3, 0);
-    reads.confirmed(9n, 1, 0);
+    reads.confirmed(1n, 5);
+    reads.confirmed(1n, 3);
+    reads.confirmed(9n, 1);
     reads.applied(4);
     assert.deepEqual(seen, []);
   });
@@ -156,7 +157,7 @@ describe('linearizable reads', () => {
     assert.equal(seen.length, 1);
     reads.expire(2000);
     assert.deepEqual(seen, ['asked: SERVER_TIMEOUT', 'forming: SERVER_TIMEOUT']);
-    reads.confirmed(1n, 1, 0);
+    reads.confirmed(1n, 1);
     reads.applied(1);
     assert.equal(seen.length, 2, 'a late response is ignored');
     assert.deepEqual([reads.slowRounds, reads.failedRounds], [2, 0], 'counted by round');
@@ -166,14 +167,14 @@ describe('linearizable reads', () => {
     const { seen, reads, read } = withReads();
     reads.add(read('confirmed'));
     reads.startRound(0);
-    reads.confirmed(1n, 7, 0);
+    reads.confirmed(1n, 7);
     reads.add(read('asked'));
     reads.startRound(0);
     reads.add(read('forming'));
     reads.leaderChanged(100);
     reads.applied(7);
     assert.deepEqual(seen, ['confirmed']);
-    reads.confirmed(3n, 8, 0);
+    reads.confirmed(3n, 8);
     reads.applied(8);
     assert.deepEqual(seen, ['confirmed', 'asked']);
     assert.deepEqual([reads.slowRounds, reads.failedRounds], [0, 1], 'counted by round');
@@ -188,12 +189,12 @@ describe('linearizable reads', () => {
       reads.retryIfOverdue(599);
       assert.deepEqual(sent, [1n, 2n], 'any retry restarts the timer');
       reads.retryIfOverdue(600);
-      reads.confirmed(id, 1, 0);
+      reads.confirmed(id, 1);
       reads.retry(700);
       assert.deepEqual(sent, [1n, 2n, 3n], 'a confirmed round is not retried');
       reads.add(read('b'));
       reads.startRound(700);
-      for (const late of [1n, 2n, 3n]) reads.confirmed(late, 1, 0);
+      for (const late of [1n, 2n, 3n]) reads.confirmed(late, 1);
       reads.applied(1);
       assert.deepEqual(seen, ['a']);
     });
@@ -206,7 +207,7 @@ describe('linearizable reads', () => {
     reads.add(read('one more'));
     assert.deepEqual(seen, ['one more: SERVER_TOO_MANY_REQUESTS']);
     reads.startRound(0);
-    reads.confirmed(1n, 1, 0);
+    reads.confirmed(1n, 1);
     reads.applied(1);
     reads.add(read('then'));
     assert.equal(seen.length, 1);
@@ -285,6 +286,7 @@ function withReads() {
     reads: new LinearizableReads(1000, {
       logger,
       requestReadIndex,
+      mayOverlap: () => true,
       scheduler: { after: () => ({ cancel: () => undefined }) },
       wake,
     }),

@@ -5,7 +5,7 @@ import {
   UNCONFIRMED_ROUNDS_MAX,
 } from '../../../../../src/server/member/node/round-pacer.ts';
 
-function setUp() {
+function setUp(mayOverlap = true) {
   const timers: [number, () => void][] = [];
   const woken = { times: 0 };
   const after = (ms: number, run: () => void) => {
@@ -15,13 +15,17 @@ function setUp() {
   return {
     timers,
     woken,
-    pacer: new RoundPacer({ scheduler: { after }, wake: () => woken.times++ }),
+    pacer: new RoundPacer({
+      scheduler: { after },
+      mayOverlap: () => mayOverlap,
+      wake: () => woken.times++,
+    }),
   };
 }
 
 /** The rounds that start in one second, if calls arrive all the time. */
-function roundsAt(roundTripMs: number): number {
-  const { pacer } = setUp();
+function roundsAt(roundTripMs: number, mayOverlap = true): number {
+  const { pacer } = setUp(mayOverlap);
   const rounds: { startMs: number }[] = [];
   for (let nowMs = 0; nowMs < 1000; nowMs += 0.125) {
     const unconfirmed = rounds.filter(({ startMs }) => startMs + roundTripMs > nowMs);
@@ -36,6 +40,10 @@ describe('round pacer', () => {
     assert.equal(roundsAt(2), 1000);
     const perRoundTrip = roundsAt(40) / 25;
     assert.ok(perRoundTrip >= 16 && perRoundTrip <= 19, String(perRoundTrip));
+  });
+
+  it('rounds may not overlap -> one for each round trip', () => {
+    assert.equal(roundsAt(40, false), 25);
   });
 
   it('no response -> UNCONFIRMED_ROUNDS_MAX rounds', () => {
