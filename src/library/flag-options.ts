@@ -69,6 +69,8 @@ export interface FlagOptions {
   readonly strictReconfigCheck?: boolean | undefined;
   /** `--pre-vote`: Use the Raft pre-vote phase, so that a member that returns from a network partition does not force an election. */
   readonly preVote?: boolean | undefined;
+  /** `--leader-priority`: A leader transfers leadership to a healthy voter with a higher priority. A negative value keeps leadership away from this member, but never prevents its election. */
+  readonly leaderPriority?: number | undefined;
   /** `--auto-compaction-mode`: How --auto-compaction-retention is read: "periodic" keeps a span of time, "revision" keeps a number of revisions. */
   readonly autoCompactionMode?: string | undefined;
   /** `--auto-compaction-retention`: Key history that automatic compaction keeps: a number of hours or a duration such as 30m in periodic mode, a number of revisions in revision mode. 0 disables automatic compaction. */

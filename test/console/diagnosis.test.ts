@@ -93,9 +93,9 @@ describe('the console names causes', () => {
     skip: freezableDiskSkipReason(),
   }, async (t) => {
     const disk = new FreezableDisk();
-    const [member] = await ConsoleMember.startThree(t, [], { folder: disk.folder }).finally(() =>
-      t.after(() => disk.dispose()),
-    );
+    const [member] = await ConsoleMember.startThree(t, ['--leader-priority=-1'], {
+      folder: disk.folder,
+    }).finally(() => t.after(() => disk.dispose()));
     await Visitor.visit(t, member, async (v) => {
       await v.open('cluster');
       await v.role('row', new RegExp(`^m3 Up .* ${PRODUCT_VERSION}`)).waitFor();
@@ -112,7 +112,7 @@ describe('the console names causes', () => {
         await v.sees('WAL has made no progress');
         await v.sees('One more failure stops all writes');
         await v.sees('not known to have synced recent writes: m3.');
-        await v.role('row', /^m3 Not synced Follower [1-9]/).waitFor();
+        await v.role('row', /^m3 Not synced Follower priority -1 [1-9]/).waitFor();
         await v.isAccessible();
       } finally {
         disk.thaw();

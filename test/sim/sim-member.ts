@@ -45,6 +45,7 @@ export const OPTIONS_DEFAULT: MemberOptions = {
   heartbeatIntervalMs: 100,
   electionTicks: 10,
   preVote: true,
+  leaderPriority: 0,
   initialElectionTickAdvance: true,
   strictReconfigCheck: true,
   maxLearners: 1,

@@ -2102,6 +2102,7 @@ export interface MemberFacts {
   /** The last index that is synced to the WAL. */
   synced: number;
   conditions: ActiveCondition[];
+  leaderPriority: number;
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -2125,8 +2126,9 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'product_version', name: 'productVersion', number: 16, kind: 'string', presence: 'implicit' },
     { protoName: 'synced', name: 'synced', number: 17, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'conditions', name: 'conditions', number: 18, kind: 'message', presence: 'repeated', message: () => ActiveCondition },
+    { protoName: 'leader_priority', name: 'leaderPriority', number: 19, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [], productVersion: given.productVersion ?? '', synced: given.synced ?? 0, conditions: given.conditions ?? [] }),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [], productVersion: given.productVersion ?? '', synced: given.synced ?? 0, conditions: given.conditions ?? [], leaderPriority: given.leaderPriority ?? 0 }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -2142,10 +2144,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [], productVersion: '', synced: 0, conditions: [] };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [], productVersion: '', synced: 0, conditions: [], leaderPriority: 0 };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -2241,6 +2243,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         m.conditions.push(item);
         break;
       }
+      case 152: {
+        m.leaderPriority = r.int64Counter();
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -2248,6 +2254,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  if (m.leaderPriority !== 0) {
+    w.int64Counter(m.leaderPriority);
+    w.tag(152);
+  }
   for (let i = m.conditions.length - 1; i >= 0; i--) {
     const mark = w.length;
     writeActiveCondition(m.conditions[i] as ActiveCondition, w);

@@ -145,10 +145,14 @@ function moveLeader(call: UnaryCall, target: bigint, member: MemberView): void {
     call.fail(rpcFailure(error));
     return;
   }
-  member.moveLeader(target, (error) => {
-    if (error !== undefined) call.fail(rpcFailure(error));
-    else call.reply(MoveLeaderResponse.encode(MoveLeaderResponse.create({})));
-  });
+  member.moveLeader(
+    target,
+    (error) => {
+      if (error !== undefined) call.fail(rpcFailure(error));
+      else call.reply(MoveLeaderResponse.encode(MoveLeaderResponse.create({})));
+    },
+    'operator',
+  );
 }
 
 function status(member: MemberView): StatusResponse {

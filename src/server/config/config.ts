@@ -78,6 +78,7 @@ export interface Config {
   /** Whether to skip most of the first election timeout; see `advanceElectionTicks`. */
   readonly initialElectionTickAdvance: boolean;
   readonly preVote: boolean;
+  readonly leaderPriority: number;
   readonly strictReconfigCheck: boolean;
   readonly maxLearners: number;
   /** Defragment at startup if that frees at least this many bytes; 0 disables. */
@@ -305,6 +306,7 @@ function timing(values: FlagValues) {
     electionTicks: Math.floor(values['election-timeout'] / values['heartbeat-interval']),
     initialElectionTickAdvance: values['initial-election-tick-advance'],
     preVote: values['pre-vote'],
+    leaderPriority: values['leader-priority'],
     strictReconfigCheck: values['strict-reconfig-check'],
     maxLearners: values['max-learners'],
     bootstrapDefragThresholdBytes: values['bootstrap-defrag-threshold-megabytes'] * 1024 * 1024,

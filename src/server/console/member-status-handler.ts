@@ -102,6 +102,7 @@ export class MemberStatusHandler {
       applied: raft.appliedIndex,
       synced: raft.status.persistedIndex,
       conditions: shownConditions(conditions),
+      leaderPriority: this.#member.leaderPriority.priority,
       syncP99Us: Math.round(1e6 * deltaQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),
       tasks: [...store.tasks, ...this.downloads],
       isRepairing: health.doubts.isInDoubt,
@@ -140,6 +141,6 @@ export class MemberStatusHandler {
     if (!raft.isLeader) throw new ServerError('SERVER_NOT_LEADER', 'not leader');
     if (cluster.member(id)?.isLearner !== false)
       throw new ServerError('SERVER_BAD_LEADER_TRANSFEREE', 'bad leader transferee');
-    return transferLeadership(this.#member, id).then(() => EMPTY_BYTES);
+    return transferLeadership(this.#member, id, 'operator').then(() => EMPTY_BYTES);
   }
 }

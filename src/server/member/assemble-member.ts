@@ -13,6 +13,7 @@ import { WalCatchUp } from './catch-up/wal-catch-up.ts';
 import { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import { Health } from './health/health.ts';
+import { LeaderPriority } from './health/leader-priority.ts';
 import { Redirection } from './health/redirection.ts';
 import { StalledLeader } from './health/stalled-leader.ts';
 import { Leases } from './leases/leases.ts';
@@ -26,6 +27,7 @@ import { RequestIds } from './node/request-ids.ts';
 import { MemberPeers, peerCallbacks } from './peers/member-peers.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
+import { markAutomatic } from './peers/transfer-mark.ts';
 import { applyEvents } from './state/apply-events.ts';
 import { CurrentState } from './state/current-state.ts';
 import { Quota } from './state/quota.ts';
@@ -54,6 +56,7 @@ export interface MemberParts extends LogParts {
   readonly redirection: Redirection;
   readonly reconfiguration: Reconfiguration;
   readonly stalledLeader: StalledLeader;
+  readonly leaderPriority: LeaderPriority;
   readonly divergence: DivergenceCheck;
 }
 
@@ -92,7 +95,8 @@ export function assembleMember(
   ports.events.roleChanged.on(() => compacted.reset());
   const engine: Raft = memberRaft(options, storage, { ...ports, compacted });
   const mayOverlap = (): boolean => options.fastLeaderConfirmation && transport.isFullyStreamed;
-  const parts: LogParts = logParts(options, { ...restored, engine }, { ...ports, mayOverlap });
+  const marksTransfer = (): boolean => leaderPriority.isInUse && peers.initiator === 'member';
+  const parts = logParts(options, { ...restored, engine }, { ...ports, mayOverlap, marksTransfer });
   const { raft, state, transport, writes, confChanges, health } = parts;
   const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
   const common = {
@@ -121,6 +125,7 @@ export function assembleMember(
   );
   const stalledLeader = new StalledLeader(options, { ...common, member: peers });
   const redirection = new Redirection(options, { ...common, state: () => state.machine.state });
+  const leaderPriority = new LeaderPriority(options, { ...common, member: peers, redirection });
   const { doubts } = health;
   return {
     ...parts,
@@ -132,6 +137,7 @@ export function assembleMember(
     redirection,
     reconfiguration,
     stalledLeader,
+    leaderPriority,
   };
 }
 
@@ -152,7 +158,7 @@ function headroom({ memory }: Options, { state, quota }: LogParts): Headroom {
 function logParts(
   options: Options,
   { engine, ...restored }: RestoredParts & { readonly engine: Raft },
-  ports: AssemblyPorts & { readonly mayOverlap: () => boolean },
+  ports: AssemblyPorts & Readonly<Record<'mayOverlap' | 'marksTransfer', () => boolean>>,
 ): LogParts {
   const { clock, events } = ports;
   const { meters, storage } = restored;
@@ -160,7 +166,7 @@ function logParts(
   const wake = (): void => events.work.emit();
   // The transport is connected last, since it calls into the other parts.
   const sender: Pick<PeerTransport<Message>, 'send' | 'supportsFailover'> = {
-    send: (messages) => transport.send(messages),
+    send: (messages) => transport.send(ports.marksTransfer() ? markAutomatic(messages) : messages),
     supportsFailover: (id) => transport.supportsFailover(id),
   };
   const writes = new Writes(

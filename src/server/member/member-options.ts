@@ -41,6 +41,7 @@ type ConfiguredOptions = Pick<
   | 'heartbeatIntervalMs'
   | 'electionTicks'
   | 'preVote'
+  | 'leaderPriority'
   | 'initialElectionTickAdvance'
   | 'strictReconfigCheck'
   | 'maxLearners'

@@ -25,6 +25,7 @@ import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import { isFatal } from './fatal-errors.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import type { Health } from './health/health.ts';
+import type { LeaderPriority } from './health/leader-priority.ts';
 import type { Redirection } from './health/redirection.ts';
 import type { StalledLeader } from './health/stalled-leader.ts';
 import type { Leases } from './leases/leases.ts';
@@ -39,6 +40,7 @@ import type { TransferDone } from './peers/leader-transfer.ts';
 import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
+import type { Initiator } from './peers/transfer-mark.ts';
 import { CompactionLog } from './state/compaction-report.ts';
 import type { Closing, CurrentState } from './state/current-state.ts';
 import { defragmentAtStart } from './state/defragmentation.ts';
@@ -63,6 +65,7 @@ export class Member implements MemberView {
   readonly redirection: Redirection;
   readonly health: Health;
   readonly stalledLeader: StalledLeader;
+  readonly leaderPriority: LeaderPriority;
   readonly divergence: DivergenceCheck;
   readonly logTail: MemberView['logTail'];
   readonly peers: MemberPeers;
@@ -161,6 +164,7 @@ export class Member implements MemberView {
     this.redirection = parts.redirection;
     this.health = parts.health;
     this.stalledLeader = parts.stalledLeader;
+    this.leaderPriority = parts.leaderPriority;
     this.divergence = parts.divergence;
     this.logTail = parts.logTail;
     this.peers = parts.peers;
@@ -229,8 +233,8 @@ export class Member implements MemberView {
     return this.#state.snapshots.exchange;
   }
 
-  moveLeader(to: MemberId, done: TransferDone): void {
-    this.peers.moveLeader(to, done);
+  moveLeader(to: MemberId, done: TransferDone, initiator?: Initiator): void {
+    this.peers.moveLeader(to, done, initiator);
   }
 
   /**
@@ -238,7 +242,8 @@ export class Member implements MemberView {
    * Does nothing on a follower, or if no other voter is connected.
    */
   handOver(): Promise<void> {
-    return this.peers.handOver();
+    this.leaderPriority.stop();
+    return this.peers.handOver((id) => this.leaderPriority.rankOf(id));
   }
 
   defragment(): Promise<void> {
@@ -341,7 +346,10 @@ export class Member implements MemberView {
     this.tasks.start();
     this.raft.wake();
     this.#publisher.publish(options.attributes);
-    void this.published.then(() => this.redirection.start());
+    void this.published.then(() => {
+      this.redirection.start();
+      this.leaderPriority.start();
+    });
   }
 
   #halt(): void {

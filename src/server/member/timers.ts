@@ -30,7 +30,7 @@ export function startTimers(
   { scheduler, periodic }: { readonly scheduler: Scheduler; readonly periodic: PeriodicTasks },
 ): Timer | undefined {
   const { raft, writes, confChanges, leases, peers, state, transport } = parts;
-  const { health, stalledLeader, redirection } = parts;
+  const { health, stalledLeader, redirection, leaderPriority } = parts;
   const every = (intervalMs: number, purpose: string, run: () => void): void =>
     periodic.atFixedRate({ purpose, intervalMs, isEssential: true, run });
 
@@ -39,6 +39,7 @@ export function startTimers(
     stalledLeader.tick(health.disk.stall);
     leases.tick(!health.disk.blocksApply);
     redirection.tick();
+    leaderPriority.tick();
     raft.tick();
   });
   every(SWEEP_MS, 'time out requests', () => {

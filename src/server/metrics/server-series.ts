@@ -5,6 +5,7 @@ import { hexId } from '../cluster/member.ts';
 import { minorText } from '../cluster/versions.ts';
 import type { GatedFeature } from '../config/feature-gates.ts';
 import { CONDITION_NAMES } from '../member/health/conditions.ts';
+import { PRIORITY_STATES } from '../member/health/leader-priority.ts';
 import { TROUBLE_KINDS } from '../member/health/self-check.ts';
 import type { Member } from '../member/member.ts';
 import type { HealthCheckCounts, HealthMeters } from '../meters/health-meters.ts';
@@ -32,6 +33,7 @@ export type ServerFacts = Pick<
   | 'meters'
   | 'writes'
   | 'redirection'
+  | 'leaderPriority'
   | 'divergence'
   | 'health'
   | 'conditions'
@@ -44,6 +46,7 @@ export function serverSeries(member: ServerFacts): SeriesGroup {
       ...identitySeries(member),
       ...leaderSeries(member),
       ...conditionSeries(member),
+      ...prioritySeries(member),
       ...redirectionSeries(member),
       ...divergenceSeries(member),
       ...promotionSeries(member),
@@ -158,6 +161,36 @@ function conditionSeries(facts: ServerFacts): NumberSeries[] {
         CONDITION_NAMES.map((condition) => ({
           labels: { condition },
           value: Number(conditions[condition] !== undefined),
+        })),
+    },
+  ];
+}
+
+function prioritySeries({ leaderPriority }: ServerFacts): NumberSeries[] {
+  return [
+    gauge(
+      'etcd_ts_leader_priority',
+      "This member's --leader-priority.",
+      () => leaderPriority.priority,
+    ),
+    {
+      type: 'gauge',
+      name: 'etcd_ts_leader_priority_state',
+      help: '1 for the current state, otherwise 0. In held, backoff and waiting, this member leads although a voter has a higher priority.',
+      read: () =>
+        PRIORITY_STATES.map((state) => ({
+          labels: { state },
+          value: Number(leaderPriority.state === state),
+        })),
+    },
+    {
+      type: 'counter',
+      name: 'etcd_ts_leader_priority_transfers_total',
+      help: 'Leadership transfers from this member to a voter with a higher priority.',
+      read: () =>
+        Object.entries(leaderPriority.transfers).map(([result, value]) => ({
+          labels: { result },
+          value,
         })),
     },
   ];

@@ -37,7 +37,7 @@ export async function limitsOf({ limitsFile }: Config): Promise<LimitRule[]> {
 
 /** The startup configuration `first`, with the reloadable settings taken from `next`. */
 export function liveConfig(first: Config, next: Config): Config {
-  const { logLevel, quotaBackendBytes, auditLog, limitsFile } = next;
+  const { logLevel, quotaBackendBytes, auditLog, limitsFile, leaderPriority } = next;
   const tokens = next.tokens.kind === first.tokens.kind ? next.tokens : first.tokens;
   return {
     ...first,
@@ -46,6 +46,7 @@ export function liveConfig(first: Config, next: Config): Config {
     auditLog,
     tokens,
     limitsFile,
+    leaderPriority,
   };
 }
 
@@ -57,5 +58,11 @@ export function needsRestart(name: FlagName, first: Config, next: Config): boole
   if (name === 'auth-token') return first.tokens.kind !== next.tokens.kind;
   // New rotation settings apply to the audit log immediately, but not to the server log.
   if (name === 'log-rotation-config-json') return first.logRotation !== undefined;
-  return !['log-level', 'quota-backend-bytes', 'audit-log-path', 'limits-file'].includes(name);
+  return ![
+    'log-level',
+    'quota-backend-bytes',
+    'audit-log-path',
+    'limits-file',
+    'leader-priority',
+  ].includes(name);
 }

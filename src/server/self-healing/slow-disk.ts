@@ -46,6 +46,8 @@ export class SlowDisk implements PeriodicTask {
     const wasSlow = this.isSlow;
     const samples = member.health.disk.syncsMs.slice(-SLOW_SAMPLES);
     this.isSlow = samples.filter((ms) => ms >= this.#thresholdMs).length === SLOW_SAMPLES;
+    // During the cooldown, this member could not transfer leadership away again.
+    member.leaderPriority.hasSlowDisk = this.isSlow || nowMs < this.#cooldownUntilMs;
     const took = goDurationText(Math.round(samples.at(-1) ?? 0));
     member.conditions.disk = this.isSlow ? `WAL fsync takes ${took}` : undefined;
     if (this.isSlow && !wasSlow) logger.warn(CONDITIONS.disk.log, { took });

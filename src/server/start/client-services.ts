@@ -118,6 +118,7 @@ export class ClientServices {
     this.settings = settings;
     logger.setLevel(config.logLevel);
     member.quota.bytes = config.quotaBackendBytes;
+    member.leaderPriority.priority = config.leaderPriority;
     this.limits.use(limits);
     this.requestLog.use(config);
     this.threads.use(config);

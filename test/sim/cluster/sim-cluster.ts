@@ -47,6 +47,8 @@ export interface SimClusterOptions {
   /** Connection threads of each member. */
   readonly threads?: number | undefined;
   readonly members: DrawnOptions;
+  /** `--leader-priority` of the first machines. */
+  readonly priorities?: readonly number[] | undefined;
   readonly selfHealing?: SimSelfHealing;
   /** Interval between the members' checks of their invariants. */
   readonly invariantsMs?: number;
@@ -287,6 +289,7 @@ export class SimCluster {
       ...this.#options.members,
       attributes: { name, clientURLs: [`http://${name}:2379`] },
       maxLearners: 2,
+      leaderPriority: this.#options.priorities?.[this.machines.length] ?? 0,
     };
   }
 

@@ -101,6 +101,7 @@ class Simulation {
       threads,
       rowFiles: ROW_FILES.get(seed % 8),
       legacyPermille: legacyPermilleOf(seed),
+      priorities: seed % 7 === 6 ? [-1, 0, 2, 1, 2, 3] : undefined,
       members: {
         ...(comparesStates === true && COMPARING),
         electionTicks: 3 + random.below(8),

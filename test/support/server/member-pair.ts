@@ -45,6 +45,7 @@ const OPTIONS: Omit<MemberOptions, 'attributes'> = {
   heartbeatIntervalMs: 100,
   electionTicks: 10,
   preVote: true,
+  leaderPriority: 0,
   initialElectionTickAdvance: false,
   strictReconfigCheck: false,
   maxLearners: 3,

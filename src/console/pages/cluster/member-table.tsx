@@ -89,6 +89,7 @@ function Usage({ facts }: Pick<ShownMember, 'facts'>) {
 function Row({ member, cluster }: { member: ShownMember; cluster: ClusterFacts }) {
   const { id, facts, behind, isConnected } = member;
   const syncP99Us = facts?.syncP99Us ?? 0;
+  const priority = facts?.leaderPriority ?? 0;
   const hasLag = behind >= 0 && cluster.leader !== 0n && id !== cluster.leader;
   return (
     <tr class={isConnected ? '' : 'down'}>
@@ -99,7 +100,10 @@ function Row({ member, cluster }: { member: ShownMember; cluster: ClusterFacts }
       <td>
         <Status member={member} hasLeader={cluster.leader !== 0n} />
       </td>
-      <td data-label={t.role}>{roleOf(member, cluster)}</td>
+      <td data-label={t.role}>
+        {roleOf(member, cluster)}
+        {priority !== 0 && <small> {t.leaderPriority(priority)}</small>}
+      </td>
       <td data-label={t.behind}>{hasLag ? count(behind) : '–'}</td>
       <td data-label={t.sizeOfQuota}>
         <Usage facts={facts} />

@@ -125,6 +125,7 @@ export const cluster = {
   downAtLeast: (ms: number) => `for at least ${duration(ms)}`,
   role: 'Role',
   memberRoles: { leader: 'Leader', follower: 'Follower', learner: 'Learner', voter: 'Voter' },
+  leaderPriority: (priority: number) => `priority ${priority}`,
   behind: 'Raft lag',
   sizeOfQuota: 'Database size',
   partOf: (part: number, whole: number) => `${size(part)} of ${size(whole)}`,

@@ -112,6 +112,7 @@ export const cluster: typeof english = {
   downAtLeast: (ms) => `至少 ${duration(ms)}`,
   role: '角色',
   memberRoles: { leader: '领导者', follower: '跟随者', learner: '学习者', voter: '投票成员' },
+  leaderPriority: (priority) => `优先级 ${priority}`,
   behind: '日志落后',
   sizeOfQuota: '数据库大小',
   partOf: (part, whole) => `${size(part)} / ${size(whole)}`,

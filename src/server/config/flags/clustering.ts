@@ -1,7 +1,7 @@
 /** Flags of bootstrap, discovery and the cluster. */
 import { flag } from '../flag.ts';
 import { quoted } from '../go-values.ts';
-import { bool, choice, duration, fail, type Kind, strings, text, urls } from '../kinds.ts';
+import { bool, choice, duration, fail, int, type Kind, strings, text, urls } from '../kinds.ts';
 import { parseUrlList } from '../member-url.ts';
 import { choiceHint } from '../value-hints.ts';
 
@@ -55,6 +55,11 @@ export const CLUSTERING_FLAGS = {
     bool,
     true,
     'Use the Raft pre-vote phase, so that a member that returns from a network partition does not force an election.',
+  ),
+  'leader-priority': flag(
+    int,
+    0,
+    'A leader transfers leadership to a healthy voter with a higher priority. A negative value keeps leadership away from this member, but never prevents its election.',
   ),
   'auto-compaction-mode': flag(
     text,

@@ -75,7 +75,7 @@ export class Health {
   }
 
   /** The response to the peer request `health`. */
-  get report(): Required<PeerReport> {
+  get report(): Required<Omit<PeerReport, 'leadership'>> {
     const { raft, state } = this.#ports;
     const { isInDoubt } = this.doubts;
     return {

@@ -34,6 +34,10 @@ export class PeerHealth {
   contact: 'unknown' | 'responds' | 'refused' | 'silent' = 'unknown';
   /** Empty if the last request failed, or predates this member's sickness. */
   report: PeerReport = {};
+  /** Ticks since `report` was received. */
+  reportTicks = Infinity;
+  /** Its last known `--leader-priority`, which is kept while it is away. */
+  priority = 0;
   /** Whether it had synced what was due, by its last report; undefined if that does not say. */
   isSynced: boolean | undefined;
   /** The monotonic time since which it has been disconnected or silent. */
@@ -70,6 +74,7 @@ export class PeerHealth {
     this.#wasUrgent = check.isUrgent;
     if (!check.reads) this.reads = 0;
     this.ticks++;
+    this.reportTicks++;
     if (this.#awaits === 'report' && this.ticks >= SILENT_TICKS) this.contact = 'silent';
     // A peer that has just connected is asked at once, since it does not count until it responds.
     const isBack = check.isConnected && this.awaySinceMs !== undefined;
@@ -85,12 +90,18 @@ export class PeerHealth {
     this.hasBeenPresent ||= !isAway;
   }
 
+  #keep(report: PeerReport | undefined): void {
+    this.report = report ?? {};
+    this.reportTicks = 0;
+    if (report !== undefined) this.priority = report.leadership?.priority ?? 0;
+  }
+
   async #ask({ member, reads, dueIndex }: PeerCheck): Promise<void> {
     const { callPeer, readAtPeer } = this.#ports;
     this.#awaits = 'report';
     this.ticks = 0;
     const report = await requestReport(callPeer, member).catch(() => undefined);
-    this.report = report ?? {};
+    this.#keep(report);
     const syncedIndex = report?.syncedIndex;
     this.isSynced = syncedIndex === undefined ? undefined : syncedIndex >= Math.max(1, dueIndex);
     // A host that has vanished is silent at first, and is then reported as unreachable.

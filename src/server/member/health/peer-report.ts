@@ -4,6 +4,17 @@ import { RpcError } from '../../../grpc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 
+/** What `--leader-priority` needs to know of a member. IDs are hexadecimal. */
+export interface LeadershipReport {
+  readonly priority: number;
+  /** Whether it serves, and has had no recent problem. */
+  readonly canLead: boolean;
+  /** The members that respond to it. */
+  readonly reaches: readonly string[];
+  /** The members that are in backoff, by its record. */
+  readonly delays: readonly string[];
+}
+
 /** As JSON, in which `Infinity` is `null`. etcd reports nothing, and earlier versions the durations. */
 export interface PeerReport {
   /** The longest recent wait for its disk. Infinity while its state is in doubt, as is `syncMs`. */
@@ -13,6 +24,16 @@ export interface PeerReport {
   /** The end of its synced log; 0 if it is stalled or cut off. */
   readonly syncedIndex?: LogIndex;
   readonly compactRevision?: Revision;
+  /** Sent only while some member has a priority. */
+  readonly leadership?: LeadershipReport | undefined;
+}
+
+function parseReport(text: string): PeerReport {
+  const report = { ...JSON.parse(text, (_, value: unknown) => value ?? Infinity) } as PeerReport;
+  if (report.leadership === undefined) return report;
+  const { priority, reaches, delays } = report.leadership;
+  const isValid = Number.isInteger(priority) && Array.isArray(reaches) && Array.isArray(delays);
+  return isValid ? report : { ...report, leadership: undefined };
 }
 
 /** Rejects if `peer` cannot be reached. A 404 shows that it can. */
@@ -23,8 +44,7 @@ export async function requestReport(callPeer: CallPeer, peer: ClusterMember): Pr
       throw error;
     });
   const text = await ask('health');
-  if (text !== undefined)
-    return { ...JSON.parse(text, (_, value: unknown) => value ?? Infinity) } as PeerReport;
+  if (text !== undefined) return parseReport(text);
   const texts = await Promise.all([ask('wait-ms'), ask('sync-ms')]);
   const [waitMs, syncMs] = texts.map((ms) => (ms === undefined ? undefined : Number(ms)));
   return { waitMs, syncMs };

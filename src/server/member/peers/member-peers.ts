@@ -19,7 +19,8 @@ import { LeaderWait } from './leader-wait.ts';
 import { PeerLinks } from './peer-links.ts';
 import type { PromoteAtLeader, ReconfigurationDone } from './reconfiguration.ts';
 import type { Removal } from './removal.ts';
-import { chooseSuccessor } from './successor.ts';
+import { chooseSuccessor, type SuccessorCriteria } from './successor.ts';
+import { type Initiator, initiatorOf } from './transfer-mark.ts';
 
 export interface MemberPeersPorts {
   readonly raft: MemberNode;
@@ -35,6 +36,8 @@ export interface MemberPeersPorts {
 export class MemberPeers {
   /** The peers that last reported a diverged state. They ignore a leadership transfer. */
   diverged: readonly MemberId[] = [];
+  /** Who wanted the latest leadership transfer that this member started. */
+  initiator: Initiator = 'member';
   readonly atLeader: LeaderRequestHandler;
   readonly leaderWait: LeaderWait;
   /** Forwards a learner promotion to the leader. Undefined without `ports.requests`. */
@@ -82,20 +85,24 @@ export class MemberPeers {
   }
 
   /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
-  moveLeader(to: MemberId, done: TransferDone): void {
+  moveLeader(to: MemberId, done: TransferDone, initiator: Initiator = 'member'): void {
     if (this.#isStopped) done(serverStopped());
     else if (this.diverged.includes(to))
       done(new ServerError('SERVER_BAD_LEADER_TRANSFEREE', 'bad leader transferee'));
-    else this.#transfers.begin(to, done);
+    else {
+      if (to !== this.raft.id) this.initiator = initiator;
+      else this.#ports.events.leadershipOffered.emit({ isByOperator: initiator === 'operator' });
+      this.#transfers.begin(to, done);
+    }
   }
 
   /**
    * Transfers leadership to another voter, if this member leads. Resolves when that voter leads, at
    * the latest after an election timeout, when raft aborts the transfer.
    */
-  async handOver(): Promise<void> {
+  async handOver(rank?: SuccessorCriteria['rank']): Promise<void> {
     const accepts = (id: MemberId): boolean => !this.diverged.includes(id);
-    const to = chooseSuccessor(this, this.#ports.transport, { accepts })?.id;
+    const to = chooseSuccessor(this, this.#ports.transport, { accepts, rank })?.id;
     if (to === undefined || !this.raft.isLeader) return;
     await new Promise<void>((resolve) => {
       const timer = this.#ports.scheduler.after(this.#electionTimeoutMs, resolve);
@@ -143,12 +150,14 @@ export function peerCallbacks(
     member,
     removal,
     disk,
+    events,
     fatal,
   }: {
     readonly raft: MemberNode;
     readonly member: { readonly cluster: Cluster };
     readonly removal: Removal;
     readonly disk: { readonly blocksApply: boolean };
+    readonly events: MemberEvents;
     readonly fatal: (error: unknown) => void;
   },
   snapshots: SnapshotExchange<Message>,
@@ -159,11 +168,17 @@ export function peerCallbacks(
     disk.blocksApply && raft.status.isLogFull
       ? messages.filter(({ type }) => type !== MessageType.MsgApp)
       : messages;
+  const receive = (messages: readonly Message[]): void => {
+    const initiator = initiatorOf(messages);
+    if (initiator !== undefined)
+      events.leadershipOffered.emit({ isByOperator: initiator === 'operator' });
+    raft.received(acceptable(messages));
+  };
   return {
     isRemoved: (id) => member.cluster.isRemoved(id),
     snapshots,
     events: {
-      received: (messages) => guard(() => raft.received(acceptable(messages))),
+      received: (messages) => guard(() => receive(messages)),
       unreachable: (id) => guard(() => raft.unreachable(id)),
       gone: (id) => guard(() => raft.peerGone(id)),
       snapshotSent: (id, isSaved) => guard(() => raft.snapshotSent(id, isSaved)),

@@ -14,6 +14,8 @@ export interface SuccessorCriteria {
   /** Whether a connected voter qualifies; by default, each does. */
   readonly accepts?: (id: MemberId, match: LogIndex) => boolean;
   readonly latencyMs?: (id: MemberId) => number;
+  /** Among voters that are equally quick, the highest rank is chosen. */
+  readonly rank?: ((id: MemberId) => number) | undefined;
   /** If set, nobody is chosen unless the qualified voters make a quorum. */
   readonly quorum?: 'without leader' | 'with leader';
   /** The targets of earlier transfers that failed, in order. */
@@ -30,7 +32,13 @@ export function connectedVoters({ raft, cluster }: LeaderView, peers: Peers): Cl
 export function chooseSuccessor(
   leader: LeaderView,
   peers: Peers,
-  { accepts = () => true, latencyMs = () => 0, quorum, tried = [] }: SuccessorCriteria = {},
+  {
+    accepts = () => true,
+    latencyMs = () => 0,
+    rank = () => 0,
+    quorum,
+    tried = [],
+  }: SuccessorCriteria = {},
 ): ClusterMember | undefined {
   const { raft, cluster } = leader;
   const match = (id: MemberId): LogIndex => raft.status.progressOf(id)?.match ?? 0;
@@ -45,6 +53,7 @@ export function chooseSuccessor(
       tried.lastIndexOf(a) - tried.lastIndexOf(b) ||
       lags(a) - lags(b) ||
       latencyMs(a) - latencyMs(b) ||
+      rank(b) - rank(a) ||
       match(b) - match(a) ||
       (peers.activeSince(a) ?? 0) - (peers.activeSince(b) ?? 0),
   )[0];

@@ -119,7 +119,7 @@ function respond(
     case 'sync-ms':
       return String(member.health.report.syncMs);
     case 'health':
-      return JSON.stringify(member.health.report);
+      return JSON.stringify({ ...member.health.report, leadership: member.leaderPriority.report });
     case 'summary':
       return member.divergence.respond(text);
     default:

@@ -54,6 +54,7 @@ describe('config', () => {
       electionTicks: 10,
       initialElectionTickAdvance: true,
       preVote: true,
+      leaderPriority: 0,
       strictReconfigCheck: true,
       maxLearners: 1,
       bootstrapDefragThresholdBytes: 0,

@@ -157,6 +157,7 @@ const OWN_FLAGS: Readonly<Record<string, string>> = {
   'auto-rejoin': 'false',
   'auto-repair-interval': '0s',
   'slow-disk-threshold': '0s',
+  'leader-priority': '0',
   'limits-file': '',
   'auto-reload': 'false',
   console: 'false',
