@@ -29,6 +29,7 @@ const COMPILED = [
   'test/unit/server/backend',
   'test/unit/server/member/catch-up',
   'test/unit/server/member/leases',
+  'test/unit/server/member/health',
   'test/unit/server/member/node',
 ];
 

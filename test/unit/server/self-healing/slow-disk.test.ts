@@ -10,6 +10,7 @@ function leaderWithFollowers(...othersMs: [number, number]) {
   const moves: bigint[] = [];
   const member = {
     conditions: {},
+    leaderPriority: { hasSlowDisk: false },
     clock: { monotonicMs: () => 500 * syncsMs.length },
     health: {
       disk: { syncsMs },
@@ -37,7 +38,7 @@ function leaderWithFollowers(...othersMs: [number, number]) {
       await disk.run();
     }
   };
-  return { disk, moves, sync };
+  return { member, disk, moves, sync };
 }
 
 describe('a leader with a slow disk', () => {
@@ -49,6 +50,15 @@ describe('a leader with a slow disk', () => {
     assert.deepEqual(moves, [1n]);
     await sync(1, 1);
     assert.equal(disk.isSlow, false);
+  });
+
+  it('priority does not return leadership while it could not be transferred again', async () => {
+    const { member, sync } = leaderWithFollowers(20, 2);
+    await sync(300, 4);
+    await sync(1, 119);
+    assert.equal(member.leaderPriority.hasSlowDisk, true);
+    await sync(1, 1);
+    assert.equal(member.leaderPriority.hasSlowDisk, false);
   });
 
   it('no peer has a clearly faster disk -> an error, and no transfer', async () => {
