@@ -198,10 +198,11 @@ describe('health outranks priority', () => {
   });
 
   it('HEALTH-I6: it left for --slow-disk-threshold -> no return while its disk is slow', async () => {
-    const config = { ...SELF_HEALING, autoRepairIntervalMs: 0, slowDiskThresholdMs: 30 };
+    const config = { ...SELF_HEALING, autoRepairIntervalMs: 0, slowDiskThresholdMs: 15 };
     const { sim, a, b, elected, leads, staysFor } = await start([1], { selfHealing: { config } });
     keepWriting(b, 150);
-    a.slowDisk(200);
+    // Quick enough to keep up, so only the threshold makes it unfit.
+    a.slowDisk(80);
     await sim.run(() => elected.length > 0, 10_000, 'a transfer');
     await staysFor(80_000);
     a.slowDisk(0);
