@@ -18,32 +18,6 @@ export function broadcastAppend(state: RaftState, leader: LeaderRole): void {
   }
 }
 
-/**
- * Sends a new commit index to all followers, except where it can be deferred to the next append.
- */
-export function announceCommit(state: RaftState, leader: LeaderRole): void {
-  for (const [id, progress] of leader.progress) {
-    if (id !== state.id && !canDeferCommit(state, progress)) sendAppend(state, id, progress);
-  }
-}
-
-/**
- * Whether an append to this follower would carry only a commit index that it is not waiting for.
- */
-export function canDeferCommit({ options, log }: RaftState, progress: Progress): boolean {
-  const isUpToDate = progress.state === 'replicate' && progress.next > log.lastIndex;
-  return options.defersCommit && isUpToDate && !progress.awaitsCommit;
-}
-
-/** Whether some follower could commit more entries if it were sent the current commit index. */
-export function hasUnsentCommit(state: RaftState, leader: LeaderRole): boolean {
-  const { commit } = state.log;
-  for (const [id, progress] of leader.progress) {
-    if (id !== state.id && !progress.isPaused && progress.canBumpCommit(commit)) return true;
-  }
-  return false;
-}
-
 /** Sends the commit index to `to`, if that lets it commit more entries. */
 export function maybeSendCommit(state: RaftState, to: MemberId, progress: Progress): void {
   if (to !== state.id && progress.canBumpCommit(state.log.commit)) sendAppend(state, to, progress);

@@ -43,13 +43,6 @@ export interface RaftOptions {
    * committed entries at once, and asks its leader for more (RAFT-I15). 0 disables both.
    */
   readonly aheadBytesMax: number;
-  /**
-   * Whether a leader may defer a new commit index, and piggyback it on the next append. With one
-   * write at a time, commit-only messages would otherwise be half of all messages. Followers that
-   * are waiting for the commit get it at once; for the others, the caller must eventually call
-   * {@link Raft.broadcastCommit}.
-   */
-  readonly defersCommit: boolean;
   /** Whether requests to the leader carry a `TermProof`, and whether a leader counts one (RAFT-I16). */
   readonly followerConfirmation: boolean;
   /**
@@ -70,7 +63,6 @@ export const RAFT_DEFAULTS: Omit<RaftOptions, 'id'> = {
   readyBytesMax: 16 * 1024 * 1024,
   unappliedBytesMax: 256 * 1024 * 1024,
   aheadBytesMax: 0,
-  defersCommit: false,
   followerConfirmation: false,
   pendingReadsMax: 65_536,
 };

@@ -34,11 +34,6 @@ export class Progress {
   #snapshotIndex: LogIndex = 0;
   /** The highest commit index sent to the follower. Lowered when appends may have been lost. */
   #sentCommit: LogIndex = 0;
-  /**
-   * Index of the last entry that the follower forwarded as a proposal, and so is waiting to see
-   * committed.
-   */
-  #proposedIndex: LogIndex = 0;
   /** In `replicate`: the index of the latest receipt, or 0. */
   #receivedIndex: LogIndex = 0;
 
@@ -104,16 +99,6 @@ export class Progress {
   /** Whether sending `commit` would let the follower commit more entries. */
   canBumpCommit(commit: LogIndex): boolean {
     return commit > this.#sentCommit && this.#sentCommit < this.#next - 1;
-  }
-
-  /** Records that the follower forwarded the proposals that end at `index`. */
-  forwardedProposal(index: LogIndex): void {
-    this.#proposedIndex = index;
-  }
-
-  /** Whether the follower forwarded proposals whose commit has not been sent to it yet. */
-  get awaitsCommit(): boolean {
-    return this.#proposedIndex > this.#sentCommit;
   }
 
   /** Handles an acknowledgement of the log up to `index`. Returns false if it changes nothing. */

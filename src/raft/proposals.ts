@@ -109,7 +109,6 @@ export function handleProposal(state: RaftState, message: Message): void {
     if (type === EntryType.EntryNormal) append(state, type, data);
     else handleForwardedConfChange(state, role, { type, data });
   }
-  role.progress.get(message.from)?.forwardedProposal(state.log.lastIndex);
   broadcastAppend(state, role);
 }
 

@@ -17,7 +17,7 @@ import {
   type HardState,
   type Message,
 } from '../pb/index.ts';
-import { hasUnsentCommit, maybeSendCommit, sendBacklog } from './appends.ts';
+import { sendBacklog } from './appends.ts';
 import { configurationOf, confStateOf } from './configuration.ts';
 import { campaign, countOwnVote, forgetLeader, tick } from './election.ts';
 import type { EntryId } from './entry-buffer.ts';
@@ -238,19 +238,6 @@ export class Raft {
   isConfirmed(number: number, follower: MemberId): boolean {
     const { role, configuration } = this.#state;
     return role.name === 'leader' && role.reads.isConfirmed(configuration, number, follower);
-  }
-
-  /** Whether this leader has deferred a commit index; see {@link RaftOptions.defersCommit}. */
-  get hasUnsentCommit(): boolean {
-    const { role } = this.#state;
-    return role.name === 'leader' && hasUnsentCommit(this.#state, role);
-  }
-
-  /** Sends the commit index to all followers that have not been sent it yet. */
-  broadcastCommit(): void {
-    const { role } = this.#state;
-    if (role.name !== 'leader') return;
-    for (const [id, progress] of role.progress) maybeSendCommit(this.#state, id, progress);
   }
 
   hasReady(): boolean {

@@ -2,13 +2,7 @@
 
 import type { LogIndex } from '../base/ids.ts';
 import type { Message } from '../pb/index.ts';
-import {
-  announceCommit,
-  canDeferCommit,
-  maybeSendCommit,
-  sendAppend,
-  sendBacklog,
-} from './appends.ts';
+import { broadcastAppend, maybeSendCommit, sendAppend, sendBacklog } from './appends.ts';
 import { quorumIndex } from './quorum.ts';
 import type { RaftState } from './raft-state.ts';
 import { releaseConfirmedReads, releaseEarlyReads } from './reads.ts';
@@ -20,7 +14,7 @@ import type { LeaderRole } from './role.ts';
  */
 export function acknowledgeOwnLog(state: RaftState, leader: LeaderRole): void {
   leader.progress.get(state.id)?.maybeUpdate(state.log.persisted);
-  if (advanceCommit(state, leader)) announceCommit(state, leader);
+  if (advanceCommit(state, leader)) broadcastAppend(state, leader);
 }
 
 /**
@@ -59,8 +53,8 @@ export function handleAppendResponse(
   const isUpdated = progress.maybeUpdate(response.index);
   if (!isUpdated && !isReceipt) return false;
   if (isUpdated && progress.match + 1 >= state.log.firstIndex) progress.abortSnapshot();
-  if (advanceCommit(state, leader)) announceCommit(state, leader);
-  else if (!canDeferCommit(state, progress)) maybeSendCommit(state, response.from, progress);
+  if (advanceCommit(state, leader)) broadcastAppend(state, leader);
+  else maybeSendCommit(state, response.from, progress);
   sendBacklog(state, response.from, progress);
   return isUpdated;
 }

@@ -101,6 +101,19 @@ describe('reads', () => {
     );
   });
 
+  it('a commit -> the Ready that applies it also sends it to all followers, for their serializable reads', () => {
+    const leader = new Network(3).elect(1n);
+    leader.raft.propose([payload('a')]);
+    leader.sent();
+    leader.receive({ type: MessageType.MsgAppResp, from: 2n, index: 2 });
+    const { committedEntries, messages } = leader.take();
+    assert.equal(committedEntries.length, 1);
+    assert.deepEqual(
+      messages.map(({ to, commit }) => `${to}: ${commit}`),
+      ['2: 2', '3: 2'],
+    );
+  });
+
   it('a lost heartbeat round -> the next heartbeat confirms the read', () => {
     const network = new Network(3);
     const leader = network.elect(1n);

@@ -16,10 +16,8 @@ import {
   type SoftState,
   type VolatileReady,
 } from '../../../raft/index.ts';
-import { isDataWrite } from '../../apply/requests.ts';
 import { type ServerError, serverStopped } from '../../cluster/server-error.ts';
 import { APPLY_SLICE_MS, ApplyQueue } from './apply-queue.ts';
-import { CommitBroadcastTimer } from './commit-broadcast-timer.ts';
 import { guarded } from './guarded.ts';
 import { LateHeartbeatDetector } from './late-heartbeat-detector.ts';
 import { MembershipCommit } from './membership-commit.ts';
@@ -59,15 +57,12 @@ export class MemberNode {
   readonly #appliedReads = new AppliedReads();
   readonly #afterPersist: MessagesAfterPersist;
   readonly #heartbeats: LateHeartbeatDetector;
-  readonly #commitBroadcast: CommitBroadcastTimer;
   readonly #committed: ApplyQueue;
   readonly #membership: MembershipCommit;
   /** Peer messages that the next turn steps into raft. */
   readonly #received: Message[] = [];
   #isTurnScheduled = false;
   #isStopped = false;
-  /** Set by `#broadcastCommit`: raft has MsgApps that must be sent before client responses are. */
-  #mustSendCommit = false;
   #knownLeader: MemberId = NO_MEMBER;
   #leaderLostMs = -Infinity;
   /** When the last slice ended, if it left work for lack of time. */
@@ -89,13 +84,8 @@ export class MemberNode {
     this.resync = new StateResync({ ...ports, wake: () => this.wake() });
     this.#afterPersist = new MessagesAfterPersist(ports.transport);
     this.#heartbeats = new LateHeartbeatDetector(options.heartbeatIntervalMs, ports);
-    this.#commitBroadcast = new CommitBroadcastTimer({ ...ports, wake: () => this.wake() });
     const { events } = ports;
     events.work.on(() => this.wake());
-    events.reconfigured.on(() => this.#broadcastCommit());
-    events.requestApplied.on((request) => {
-      if (!isDataWrite(request)) this.#broadcastCommit();
-    });
     // A new leader holds ReadIndex requests until its first commit, or drops them.
     events.termStarted.on(() => {
       this.#reads.retry(ports.clock.monotonicMs());
@@ -226,17 +216,6 @@ export class MemberNode {
     this.wake();
   }
 
-  /**
-   * Sends a deferred commit index to the followers before the client gets its response, for
-   * an entry that the client may rely on at another member right away, such as a login.
-   */
-  #broadcastCommit(): void {
-    const { raft } = this.#ports;
-    if (!raft.hasUnsentCommit) return;
-    raft.broadcastCommit();
-    this.#mustSendCommit = true;
-  }
-
   /** Starts a leadership transfer to the voter `to`. */
   transferLeadership(to: MemberId): void {
     this.#ports.raft.transferLeadership(to);
@@ -352,15 +331,8 @@ export class MemberNode {
       // `readyBytesMax` may have left some behind.
       if (volatile.committedEntries.length > 0) this.wake();
     }
-    this.#commitBroadcast.check();
     this.#applySlice();
     this.resync.check();
-    // Client responses are written at the end of the turn, so these MsgApps are sent before them.
-    if (this.#mustSendCommit) {
-      this.#mustSendCommit = false;
-      while (this.#hasReady) this.#handle(raft.ready());
-      this.wake();
-    }
     this.#campaignIfSoleVoter();
   }
 

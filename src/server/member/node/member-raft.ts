@@ -34,7 +34,6 @@ export function memberRaft(
   const raft = new Raft(
     {
       ...RAFT_DEFAULTS,
-      defersCommit: true,
       unappliedBytesMax: memory.shares.requestQueue,
       aheadBytesMax: AHEAD_SHARE * memory.shares.raftLog,
       ...replication,
