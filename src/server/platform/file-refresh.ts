@@ -45,6 +45,11 @@ export function boundedRefresh(refresh: Refresh): () => Promise<void> {
     });
 }
 
+/** How long the refresh in progress has made no progress. */
+export function refreshStalledMs(): number {
+  return ticksWithoutProgress * TICK_MS;
+}
+
 function noteProgress(): void {
   ticksWithoutProgress = 0;
 }

@@ -2,15 +2,19 @@
 import { defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { CertificateFiles, TlsConfig } from '../../config/tls-config.ts';
+import { refreshStalledMs } from '../../platform/file-refresh.ts';
 import type { AuthorityPool } from './authority-pool.ts';
 import { type Credentials, readCredentials } from './credentials.ts';
 import { ReloadedFiles } from './reloaded-files.ts';
 import { revokedSerials } from './revocation-list.ts';
 import { selfSigned } from './self-signed.ts';
 import { systemAuthorities } from './system-authorities.ts';
+import { TlsError } from './tls-error.ts';
 
 const ALL_FILES_READ = 'each configured TLS file has been read';
 const NO_SERIALS: ReadonlySet<string> = new Set();
+/** A hung data disk can fill the thread pool, and must not hide a revocation for longer than this. */
+const CRL_UNCHECKED_MS_MAX = 5000;
 
 export class ServerTls {
   readonly config: TlsConfig;
@@ -79,7 +83,12 @@ export class ServerTls {
 
   /** The serial numbers, in upper-case hex, of revoked certificates. Throws TlsError. */
   revoked(): ReadonlySet<string> {
-    return this.#revoked?.current() ?? NO_SERIALS;
+    if (this.#revoked === undefined) return NO_SERIALS;
+    if (refreshStalledMs() < CRL_UNCHECKED_MS_MAX) return this.#revoked.current();
+    throw new TlsError(
+      'TLS_FILE',
+      `failed to check ${this.config.crlFile} for changes: a disk does not respond`,
+    );
   }
 
   /**
