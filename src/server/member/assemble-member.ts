@@ -179,6 +179,7 @@ function logParts(
     ...ports,
     writes,
     state: () => state,
+    isLeader: () => engine.role === 'leader',
     isCompacting: () => state.machine.state.store.tasks.some(({ kind }) => kind === 'compaction'),
   });
   const removal = new Removal(options, ports);

@@ -27,6 +27,7 @@ export interface QuotaPorts {
     readonly alarms: Pick<Alarms, 'has'>;
   };
   readonly isCompacting: () => boolean;
+  readonly isLeader: () => boolean;
   readonly writes: Pick<Writes, 'propose'>;
   readonly logger: Logger;
 }
@@ -55,10 +56,12 @@ export class Quota implements SpaceCheck {
 
   /**
    * Whether a write that another member has admitted may exceed the quota here. A follower that
-   * catches up applies writes at once, but their compactions only in the background.
+   * catches up applies writes at once, but their compactions only in the background. A leader does
+   * not catch up, and so enforces the quota for the cluster.
    */
   excusesReplay(): boolean {
-    this.#hasOutrunCompaction = this.#ports.isCompacting() && this.#mayFitSoon(0);
+    const { isLeader, isCompacting } = this.#ports;
+    this.#hasOutrunCompaction = !isLeader() && isCompacting() && this.#mayFitSoon(0);
     return this.#hasOutrunCompaction;
   }
 

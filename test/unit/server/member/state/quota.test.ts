@@ -66,17 +66,18 @@ const alarm = (sim: SimMember, action: number, memberID: bigint): Promise<AlarmR
   );
 
 describe('quota: a follower that replays writes faster than it compacts', () => {
-  function replaying() {
+  function replaying(isLeader = false) {
     const state = { totalBytes: 1.5 * QUOTA, inUseBytes: 1.5 * QUOTA, isCompacting: true };
     const quota = new Quota(QUOTA, {
       state: () => ({ cluster: { localId: 1n }, size: state, alarms: { has: () => false } }),
       isCompacting: () => state.isCompacting,
+      isLeader: () => isLeader,
       writes: { propose: () => assert.fail('unexpected alarm') },
       logger: new RecordingLogger(),
     });
     assert.deepEqual(
       [quota.hasRoomFor(1), quota.excusesReplay(), quota.hasRoomFor(1)],
-      [false, true, true],
+      [false, !isLeader, !isLeader],
     );
     return { state, quota };
   }
@@ -89,6 +90,10 @@ describe('quota: a follower that replays writes faster than it compacts', () => 
     assert.ok(quota.hasRoomFor(1));
     Object.assign(state, { totalBytes: QUOTA, inUseBytes: QUOTA, isCompacting: true });
     assert.ok(!quota.hasRoomFor(1));
+  });
+
+  it('is no excuse for the leader', () => {
+    assert.ok(!replaying(true).quota.hasRoomFor(1));
   });
 
   it('has none if the compaction frees too little, or at twice the quota', () => {
