@@ -8,8 +8,8 @@ import { judge, type OwnSummary, type Verdict } from './verdict.ts';
 
 /** A peer that has not applied the index is asked again after each of these delays. */
 const RETRY_DELAYS_MS = [5, 20, 75, 200, 700, 2000, 4000];
-/** A start does not wait for longer delays than this, or a lagging peer could hold it up. */
-const START_DELAY_MS_MAX = 700;
+/** Neither a start nor a confirmed round waits for longer delays, or a lagging peer could hold it up. */
+const BRIEF_DELAY_MS_MAX = 700;
 
 export interface SummaryRoundPorts {
   readonly callPeer: CallPeer;
@@ -60,10 +60,11 @@ export class SummaryRound {
       const response = await requestSummary(callPeer, peer, this.#own.index);
       if (response !== undefined) this.responses.set(peer.id, response);
       const isBehind = response !== undefined && response.appliedIndex < this.#own.index;
-      if (!isBehind || delayMs > START_DELAY_MS_MAX) this.#awaited.delete(peer.id);
+      if (!isBehind || delayMs > BRIEF_DELAY_MS_MAX) this.#awaited.delete(peer.id);
       report();
       const { isConfirmed, outvotedBy } = this.verdict;
-      if (!isBehind || isConfirmed || outvotedBy.length > 0 || delayMs === Infinity) return;
+      if (!isBehind || outvotedBy.length > 0 || delayMs === Infinity) return;
+      if (isConfirmed && delayMs > BRIEF_DELAY_MS_MAX) return;
       await new Promise<void>((resolve) => scheduler.after(delayMs, resolve));
     }
   }

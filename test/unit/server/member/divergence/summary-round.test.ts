@@ -62,6 +62,12 @@ describe('a round of summaries', () => {
     assert.deepEqual(await settle(has(B), has(B, 50)), [100, 2]);
   });
 
+  it('DIVERGE-I4: a slower peer is still compared after a quorum has confirmed this member', async (t) => {
+    const slower = t.mock.fn(has(B, 50));
+    assert.deepEqual(await settle(has(A), slower), [0, 0]);
+    assert.deepEqual(slower.mock.calls.at(-1)?.result, { summary: B });
+  });
+
   it('peers that lag for long delay a start by a second, and are still compared', async () => {
     assert.deepEqual(await settle(has(B, 5000), has(B, 5000)), [1000, 2]);
   });
