@@ -24,6 +24,9 @@ import { holdsForRow, readsRow } from './compare-evaluator.ts';
 import type { ExecutorParts, TxnExecutor } from './txn-executor.ts';
 import { comparesRange } from './txn-request.ts';
 
+/** Prefetches are outside the range budget, and would pile up while the disk hangs. */
+export const TXN_PREFETCHES_MAX = 16;
+
 type Response = OrMvccError<TxnResponse>;
 type NextSlice = () => Promise<void>;
 
@@ -48,6 +51,7 @@ export class ReadTxns {
   readonly #parts: ExecutorParts;
   /** The batch size of a range compare, which stops at the first key that fails. */
   readonly #part: RangePart;
+  #prefetches = 0;
 
   constructor(executor: TxnExecutor, sliceKeysMax: number) {
     this.#executor = executor;
@@ -90,7 +94,7 @@ export class ReadTxns {
       current,
     );
     return ranges.keepReadable(oldest, async (nextSlice) => {
-      const fetching = this.#parts.compares.prefetch(compare);
+      const fetching = this.#prefetch(compare);
       if (fetching !== undefined) await fetching;
       let holds: OrMvccError<boolean> = true;
       let evaluated = 0;
@@ -106,6 +110,13 @@ export class ReadTxns {
       counters.end();
       return branch.error ?? this.#respond(branch, at);
     });
+  }
+
+  #prefetch(compares: readonly Compare[]): Promise<void> | undefined {
+    if (this.#prefetches >= TXN_PREFETCHES_MAX) return undefined;
+    const fetching = this.#parts.compares.prefetch(compares);
+    if (fetching !== undefined) this.#prefetches++;
+    return fetching?.finally(() => this.#prefetches--);
   }
 
   /** Whether the compare holds for all of its keys. An empty range counts as one missing key. */

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CompareEvaluator } from '../../../src/mvcc/txn/compare-evaluator.ts';
+import { TXN_PREFETCHES_MAX } from '../../../src/mvcc/txn/read-txn.ts';
 import { isReadTxn, isSerializableTxn } from '../../../src/mvcc/txn/txn-request.ts';
 import {
   type Compare,
@@ -334,6 +336,23 @@ describe('txn: read-only', () => {
         [4, 1],
       ],
     );
+    await harness.close();
+  });
+
+  it('TXN_PREFETCHES_MAX txns wait for compared values -> further ones read within the range budget', async (t) => {
+    const harness = await StoreHarness.open({ valueBytesMax: VALUE_BYTES_TINY });
+    for (const key of ['a', 'b', 'c']) harness.put(key, 'v'.repeat(400));
+    await harness.now.buffer.flush();
+    await harness.restart();
+    const { mock } = t.mock.method(CompareEvaluator.prototype, 'prefetch');
+    const compare = ['a', 'b', 'c'].map((key) =>
+      compareOf(key, { target: VALUE, value: b('v'.repeat(400)) }),
+    );
+    const responses = Array.from({ length: 50 }, async () =>
+      harness.store.readTxn({ ...txnOf([]), compare }),
+    );
+    for (const response of await Promise.all(responses)) assert.ok(ok(response).succeeded);
+    assert.equal(mock.callCount(), TXN_PREFETCHES_MAX);
     await harness.close();
   });
 
