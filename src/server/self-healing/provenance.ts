@@ -57,8 +57,9 @@ export class Provenance {
    */
   admitSnapshot: () => Promise<void> = () => Promise.resolve();
   /**
-   * The revision at which the member started, if a majority of the voters had reached it then. Not
-   * saved. A member that was restored alone replays the log on top of it, and so gets ahead.
+   * The highest revision that the member can have served before its start, if a majority of the voters
+   * had reached it then. Not saved.
+   * A member that was restored alone replays the log on top of it, and so gets ahead.
    */
   coveredRevision: Revision | undefined;
   readonly #files: FileSystem;

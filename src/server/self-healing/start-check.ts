@@ -3,6 +3,7 @@
  * leader could overwrite its log or its state, which may be the only correct one.
  */
 import type { Logger } from '../../base/ports/logger.ts';
+import { type Entry, EntryType } from '../../pb/index.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { type ComparedState, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
@@ -13,6 +14,8 @@ export interface StartCheckPorts extends HashVotePorts {
   readonly others: readonly ClusterMember[];
   /** Mount points of this member's data, for the peers to remember. */
   readonly mountPoints: readonly string[];
+  /** The entries of this member's WAL. */
+  readonly entries: readonly Entry[];
   /** Auto-repair is on. */
   readonly comparesHashes: boolean;
   readonly logger: Logger;
@@ -48,13 +51,18 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
     );
   }
   if (members.length === 0 || !ports.comparesHashes) return false;
-  const { currentRevision } = state.store;
+  // After a crash, each request in the WAL may be an acknowledged write that the backend lacks.
+  const unapplied = ports.entries.filter(
+    ({ index, type, data }) =>
+      index > state.appliedIndex && type === EntryType.EntryNormal && (data?.length ?? 0) > 0,
+  );
+  const revision = state.store.currentRevision + unapplied.length;
   const covering = peers.filter(({ isLearner }, at) => {
     const report = reports[at];
-    return !isLearner && typeof report === 'object' && report.revision >= currentRevision;
+    return !isLearner && typeof report === 'object' && report.revision >= revision;
   });
   if (2 * covering.length > members.filter(({ isLearner }) => !isLearner).length)
-    provenance.coveredRevision = currentRevision;
+    provenance.coveredRevision = revision;
   // Skip the peers that did not respond, so that startup does not wait for a second timeout.
   const reachable = peers.filter((_, at) => reports[at] !== 'silent');
   if (reachable.length === 0) return false;

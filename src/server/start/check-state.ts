@@ -27,6 +27,7 @@ export async function checkState(
         askPeers,
         provenance,
         others,
+        entries: storage.entries,
         callPeer: extensionRpc.callText,
         mountPoints: new DataVolumes(config).mountPoints,
         comparesHashes: config.selfHealing.autoRepairIntervalMs > 0,

@@ -339,7 +339,7 @@ export class SimMachine {
 
   /** What the server plugs into a member with auto-rejoin. */
   #repairHooks(
-    { meta }: OpenedStorage,
+    { meta, entries }: OpenedStorage,
     questions: PeerRpc,
     origin: Origin & Pick<BootstrapPlan, 'others'>,
   ) {
@@ -351,7 +351,7 @@ export class SimMachine {
     const inspect: ClusterPorts['inspect'] = async (state) => {
       await checkStart(
         { ...state, appliedIndex: meta.consistentIndex, clock: time },
-        { ...origin, askPeers, comparesHashes, logger, scheduler: time },
+        { ...origin, askPeers, entries, comparesHashes, logger, scheduler: time },
       );
     };
     const guard = (ends: PeerCallbacks): PeerCallbacks => ({
