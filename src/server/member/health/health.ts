@@ -78,10 +78,12 @@ export class Health {
   get report(): Required<Omit<PeerReport, 'leadership'>> {
     const { raft, state } = this.#ports;
     const { isInDoubt } = this.doubts;
+    // A ping can take two round trips, so distant members are briefly `isCutOff` without any fault.
+    const isCutOff = this.self.silenceMs >= this.#options.electionTimeoutMs / 2;
     return {
       waitMs: isInDoubt ? Infinity : this.disk.recentWaitMs,
       syncMs: isInDoubt ? Infinity : Math.max(0, ...this.disk.syncsMs),
-      syncedIndex: this.disk.stall !== undefined || this.self.isCutOff ? 0 : raft.persistedIndex,
+      syncedIndex: this.disk.stall !== undefined || isCutOff ? 0 : raft.persistedIndex,
       compactRevision: state().store.compactRevision,
     };
   }

@@ -81,9 +81,14 @@ export class SelfCheck {
     });
   }
 
+  /** How long the oldest ping has had no response. */
+  get silenceMs(): number {
+    return this.#msSince(this.#unanswered);
+  }
+
   /** While true, a write that leaves this member would probably get no response. */
   get isCutOff(): boolean {
-    return this.#msSince(this.#unanswered) >= CUT_OFF_TICKS * this.#tickMs;
+    return this.silenceMs >= CUT_OFF_TICKS * this.#tickMs;
   }
 
   /** A scan gets more time than a read for which a request waits. */
@@ -127,7 +132,7 @@ export class SelfCheck {
   #findTrouble(): Trouble | undefined {
     const { disk, isNearLimit } = this.#ports;
     const hasApplied = this.#dropApplied();
-    if (this.isCutOff) return { kind: 'cut-off', durationMs: this.#msSince(this.#unanswered) };
+    if (this.isCutOff) return { kind: 'cut-off', durationMs: this.silenceMs };
     if (this.#areReadsStuck) return { kind: 'disk', durationMs: disk.waitMs };
     const lag = { kind: 'lagging', durationMs: this.#msSince(this.#unapplied[0]?.at) } as const;
     if (lag.durationMs >= LAG_TICKS * this.#tickMs) return lag;

@@ -4,7 +4,7 @@
  */
 
 import { messageOf } from '../../../base/error-text.ts';
-import type { ClusterId } from '../../../base/ids.ts';
+import type { ClusterId, MemberId } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { requestPeer } from '../../client/peer-request.ts';
@@ -19,6 +19,7 @@ export class ExtensionRpcClient {
   readonly #headers: Readonly<Record<string, string>>;
   readonly #agents: PeerAgents;
   readonly #networkMs: number;
+  readonly #lastWorkingUrls = new Map<MemberId, string>();
 
   /**
    * `networkMs` is added to each timeout. A request may open a connection, so with TLS it takes
@@ -36,7 +37,7 @@ export class ExtensionRpcClient {
   }
 
   /**
-   * Tries the member's peer URLs in order, each with `timeoutMs` to respond, and resolves to the
+   * Tries the member's peer URLs, the last that worked first, each with `timeoutMs` to respond. Resolves to the
    * response body. Rejects with an RpcError that names the member: Unimplemented for a 404 (etcd, or the
    * feature is off there), and Unavailable for all else, including a request that the peer
    * rejected. Its cause is the last URL's network error, if there was one.
@@ -56,11 +57,13 @@ export class ExtensionRpcClient {
       timeoutMs: timeoutMs + this.#networkMs,
     } as const;
     let cause: unknown = '';
-    for (const peerURL of member.peerURLs) {
+    const rank = (url: string): number => (url === this.#lastWorkingUrls.get(member.id) ? 0 : 1);
+    for (const peerURL of member.peerURLs.toSorted((a, b) => rank(a) - rank(b))) {
       const response = await requestPeer({ ...request, peerURL }, this.#agents).catch(
         (error: unknown) => void (cause = error),
       );
       if (response === undefined) continue;
+      this.#lastWorkingUrls.set(member.id, peerURL);
       if (response.status === 200) return new Uint8Array(response.body);
       if (response.status === 404)
         throw new RpcError('Unimplemented', `${who} does not support this peer request`);
