@@ -27,7 +27,7 @@ import { RequestIds } from './node/request-ids.ts';
 import { MemberPeers, peerCallbacks } from './peers/member-peers.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
-import { markAutomatic } from './peers/transfer-mark.ts';
+import { markRequested } from './peers/transfer-mark.ts';
 import { applyEvents } from './state/apply-events.ts';
 import { CurrentState } from './state/current-state.ts';
 import { Quota } from './state/quota.ts';
@@ -95,7 +95,7 @@ export function assembleMember(
   ports.events.roleChanged.on(() => compacted.reset());
   const engine: Raft = memberRaft(options, storage, { ...ports, compacted });
   const mayOverlap = (): boolean => options.fastLeaderConfirmation && transport.isFullyStreamed;
-  const marksTransfer = (): boolean => leaderPriority.isInUse && peers.initiator === 'member';
+  const marksTransfer = (): boolean => leaderPriority.isInUse && peers.initiator === 'operator';
   const parts = logParts(options, { ...restored, engine }, { ...ports, mayOverlap, marksTransfer });
   const { raft, state, transport, writes, confChanges, health } = parts;
   const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
@@ -166,7 +166,7 @@ function logParts(
   const wake = (): void => events.work.emit();
   // The transport is connected last, since it calls into the other parts.
   const sender: Pick<PeerTransport<Message>, 'send' | 'supportsFailover'> = {
-    send: (messages) => transport.send(ports.marksTransfer() ? markAutomatic(messages) : messages),
+    send: (messages) => transport.send(ports.marksTransfer() ? markRequested(messages) : messages),
     supportsFailover: (id) => transport.supportsFailover(id),
   };
   const writes = new Writes(

@@ -62,8 +62,9 @@ export class LeaderPriority {
   readonly #lastIndexes: LogIndex[] = [];
   #phase: 'starting' | 'serving' | 'stopping' = 'starting';
   #ticks = 0;
-  #lastProblem = 0;
-  #heldUntil = 0;
+  #lastProblem = -Infinity;
+  /** An operator's choice of this leader, which a lower priority revokes. */
+  #hold = { until: 0, priority: 0 };
   #lastLeader = NO_MEMBER;
   #isTransferring = false;
   /** While `waiting`: the fit voters with a higher priority, and since when each has been fit. */
@@ -79,7 +80,7 @@ export class LeaderPriority {
     ports.events.roleChanged.on(({ leader }) => this.#noteLeader(leader));
     ports.events.leadershipOffered.on(({ isByOperator }) => {
       const holds = isByOperator && this.#higherVoters().length > 0;
-      this.#heldUntil = holds ? this.#now + HOLD_TIMEOUTS : 0;
+      this.#hold = { until: holds ? this.#now + HOLD_TIMEOUTS : 0, priority: this.priority };
     });
   }
 
@@ -115,7 +116,9 @@ export class LeaderPriority {
     if (!this.isInUse) return 0;
     const isHealthy =
       this.#reportOf(id) === undefined ? this.#ports.health.isSynced(id) : this.#isFit(id);
-    if (!isHealthy) return -Number.MAX_VALUE;
+    // A stop has one attempt, and cannot wait for a report that shows a voter to be paused.
+    const isRecent = (this.#ports.member.raft.matchOf(id) ?? 0) >= (this.#lastIndexes.at(-2) ?? 0);
+    if (!isHealthy || !isRecent) return -Number.MAX_VALUE;
     // In a rolling restart, the previous leader is still better than a member that should not lead.
     return this.#isDelayed(id) ? Math.min(this.#priorityOf(id), 0) - 0.5 : this.#priorityOf(id);
   }
@@ -125,7 +128,8 @@ export class LeaderPriority {
     const { member } = this.#ports;
     this.#ticks++;
     this.isInUse = member.cluster.members.some(({ id }) => this.#priorityOf(id) !== 0);
-    if (this.#hasProblem()) this.#lastProblem = this.#now;
+    // In a rolling restart, the next leader stops as soon as this member is ready.
+    if (this.#phase !== 'starting' && this.#hasProblem()) this.#lastProblem = this.#now;
     this.#lastIndexes.push(member.raft.lastIndex);
     if (this.#lastIndexes.length > 1 + this.#options.electionTicks / 2) this.#lastIndexes.shift();
     const higher = this.#higherVoters();
@@ -144,7 +148,7 @@ export class LeaderPriority {
     if (!this.#ports.member.raft.isLeader) return 'following';
     if (this.#isTransferring) return 'transferring';
     if (higher.length === 0) return 'preferred';
-    if (this.#now < this.#heldUntil) return 'held';
+    if (this.#now < this.#hold.until && this.priority >= this.#hold.priority) return 'held';
     return higher.every((id) => this.#isDelayed(id)) ? 'backoff' : 'waiting';
   }
 

@@ -1,6 +1,6 @@
 /**
  * Lets the target of a leadership transfer know who wanted it. A member marks the MsgTimeoutNow of
- * its own transfers, so that etcd's, which have no mark, count as an operator's. Raft ignores the mark.
+ * an operator's transfer. Raft ignores the mark.
  */
 import { equalBytes } from '../../../base/bytes.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
@@ -9,13 +9,13 @@ import { type Message, MessageType } from '../../../pb/index.ts';
 export type Initiator = 'operator' | 'member';
 
 /** On the wire, as the message's context. */
-const AUTOMATIC = utf8Bytes('Automatic');
+const REQUESTED = utf8Bytes('Requested');
 
 const isTimeoutNow = ({ type }: Message): boolean => type === MessageType.MsgTimeoutNow;
 
-export function markAutomatic(messages: readonly Message[]): readonly Message[] {
+export function markRequested(messages: readonly Message[]): readonly Message[] {
   if (!messages.some(isTimeoutNow)) return messages;
-  return messages.map((one) => (isTimeoutNow(one) ? { ...one, context: AUTOMATIC } : one));
+  return messages.map((one) => (isTimeoutNow(one) ? { ...one, context: REQUESTED } : one));
 }
 
 /** Undefined unless one of `messages` transfers leadership. */
@@ -23,5 +23,5 @@ export function initiatorOf(messages: readonly Message[]): Initiator | undefined
   const message = messages.find(isTimeoutNow);
   if (message === undefined) return undefined;
   const { context } = message;
-  return context !== undefined && equalBytes(context, AUTOMATIC) ? 'member' : 'operator';
+  return context !== undefined && equalBytes(context, REQUESTED) ? 'operator' : 'member';
 }

@@ -144,7 +144,7 @@ describe('leader priority', () => {
   });
 
   it('HEALTH-I5: no priorities -> nothing is added to reports or raft messages', async () => {
-    const { a, restart } = await start([]);
+    const { a, b, moveLeader } = await start([]);
     assert.doesNotMatch(
       defined(await a.host.services?.respond('health', ''), 'a report'),
       /leadership/,
@@ -154,7 +154,7 @@ describe('leader priority', () => {
       contexts.push(message.context);
       return [message];
     });
-    await restart(a, 'stop');
+    await moveLeader(b);
     assert.deepEqual(contexts, [undefined]);
   });
 
@@ -207,6 +207,23 @@ describe('health outranks priority', () => {
     await staysFor(80_000);
     a.slowDisk(0);
     await leads(a, 20_000);
+  });
+
+  it('a leader that stops passes over a preferred voter that has just fallen silent', async () => {
+    const { sim, a, b, c, leads } = await start([1, 1, 0]);
+    keepWriting(a, 20);
+    sim.network.cut(a.host, b.host, 'silent');
+    await sim.pass(300);
+    a.stop(() => {});
+    await leads(c, 100);
+  });
+
+  it('a rolling restart -> leadership returns to a member that has just started', async () => {
+    const { a, b, leader, leads, restart } = await start([1, 1, -1]);
+    await restart(a, 'stop');
+    assert.equal(leader(), b);
+    b.stop(() => {});
+    await leads(a, 100);
   });
 
   it('a leader that stops chooses the highest priority among the fit voters', async () => {
@@ -272,13 +289,17 @@ describe('move-leader with priorities', () => {
     await leads(a, 15_000);
   });
 
-  it('HEALTH-I8: a stop causes no hold, unless its transfer is unmarked like those of etcd', async () => {
-    for (const expected of ['backoff', 'held']) {
-      const { a, leader, restart } = await start([1]);
-      if (expected === 'held') onTimeoutNow(a, (message) => [{ ...message, context: undefined }]);
-      await restart(a, 'stop');
-      assert.equal(ruleOf(leader()).state, expected);
-    }
+  it('HEALTH-I8: a stop causes no hold', async () => {
+    const { a, leader, restart } = await start([1]);
+    await restart(a, 'stop');
+    assert.equal(ruleOf(leader()).state, 'backoff');
+  });
+
+  it("HEALTH-I8: lowering the leader's priority ends the hold", async () => {
+    const { b, c, leads, moveLeader } = await start([1]);
+    await moveLeader(b);
+    ruleOf(b).priority = -1;
+    await leads(c, 15_000);
   });
 
   it('to the preferred member -> a later change of priorities takes effect', async () => {
