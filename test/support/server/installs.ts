@@ -106,6 +106,8 @@ export const FROM_WAL = {
 /** A pair, cut apart, whose follower lacks several WAL segments of entries, and less than all data. */
 export async function away(options = FROM_WAL, rowFiles?: RowFileSettings): Promise<MemberPair> {
   const pair = await MemberPair.start(1, options, rowFiles);
+  // While a log snapshot of the start is being saved, the next entry causes none.
+  if (options.snapshots.snapshotCount === 0) await pair.pass(500);
   await writeTxn(pair, ['a', 'b', 'c'], 'v'.repeat(10_000));
   await pair.caughtUp();
   // A new member may get one.

@@ -115,9 +115,11 @@ describe('CATCHUP-I1 catch-up from the WAL', () => {
       let left = opens;
       background.open = (path, mode) =>
         open(path.startsWith(WAL) && --left <= 0 ? `${path}.gone` : path, mode);
-      const [snapshots] = await comeBack(pair);
-      assert.equal(snapshots === 0, left > 0);
-      if (left > 0) return assert.ok(opens > 6);
+      const [snapshots, ...lines] = await comeBack(pair);
+      // A last read can end when the follower no longer needs it.
+      assert.equal(snapshots > 0, lines.includes('they are purged; see --max-wals'));
+      assert.ok(snapshots > 0 || opens > 20);
+      if (left > 0) return assert.equal(snapshots, 0);
     }
   });
 
