@@ -17,8 +17,8 @@ export interface Extent {
 }
 
 /** Adjacent extents that are merged into one read. */
-interface Run extends Extent {
-  readonly parts: readonly Extent[];
+export interface Run<Part extends Extent> extends Extent {
+  readonly parts: readonly Part[];
 }
 
 /**
@@ -87,8 +87,8 @@ export function allocatorOf(target: Uint8Array = EMPTY_BYTES): (length: number) 
   };
 }
 
-function runsOf(extents: readonly Extent[]): Run[] {
-  const runs: { file: number; offset: number; length: number; parts: Extent[] }[] = [];
+export function runsOf<Part extends Extent>(extents: readonly Part[]): Run<Part>[] {
+  const runs: { file: number; offset: number; length: number; parts: Part[] }[] = [];
   for (const extent of extents) {
     const { file, offset, length } = extent;
     const last = runs.at(-1);

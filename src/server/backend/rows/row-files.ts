@@ -10,7 +10,7 @@ import { BackendError } from '../../../base/ports/backend.ts';
 import type { OpenMode } from '../../../base/ports/file-system.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
 import type { ChunkAddress } from './chunk-address.ts';
-import { allocatorOf, readExtents } from './extent-reader.ts';
+import { allocatorOf, readExtents, runsOf } from './extent-reader.ts';
 import type { Machine } from './machine.ts';
 import { OpenReads } from './open-reads.ts';
 import { ReadBuffers } from './read-buffers.ts';
@@ -37,6 +37,12 @@ export interface RowFilesOptions {
   /** Called with the number of a file from which a corrupt chunk was read. */
   readonly onCorrupt?: (number: number) => void;
 }
+
+/**
+ * A commit makes this many reads one after another in libuv's pool. Only more scattered chunks are
+ * worth starting the reader thread, which takes about 10 MiB.
+ */
+const SERIAL_READS_MAX = 8;
 
 /** A row file, and how much of it is in use. */
 interface CountedFile {
@@ -295,6 +301,14 @@ export class RowFiles {
     target?: Uint8Array,
   ): Promise<(Uint8Array | undefined)[]> {
     const allocate = allocatorOf(target);
+    const wanted = addresses.filter((address) => address !== undefined);
+    const runs = runsOf(wanted);
+    if (runs.length <= SERIAL_READS_MAX) {
+      const read: Uint8Array[][] = [];
+      for (const { parts, length } of runs) read.push(await this.read(parts, allocate(length)));
+      const found = read.flat().values();
+      return addresses.map((address) => address && found.next().value);
+    }
     const chunks = addresses.map((address) => address && allocate(address.length));
     await this.visit(addresses, (at, chunk) => chunks[at]?.set(chunk), true);
     return chunks;
