@@ -90,7 +90,11 @@ export class CurrentState {
       stateSnapshot: (format) =>
         ports.isDiverged() ? rejectSnapshot() : this.#machine.snapshot(format),
       appliedIndex: () => ports.raft.appliedIndex,
-      restore: (staged) => restore(staged, this.#machine.state),
+      restore: async (staged) => {
+        // `#replace` would otherwise finish the entry with blocking reads.
+        await this.#machine.untilEntryFinished();
+        return restore(staged, this.#machine.state);
+      },
       replace: (next, index) => this.#replace(next, index),
     });
   }

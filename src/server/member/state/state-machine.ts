@@ -64,6 +64,8 @@ export class StateMachine implements EntrySink {
   #fetches = 0;
   /** A partly applied entry and its remaining steps, of which one runs per turn. */
   #suspended: { readonly entry: Entry; readonly steps: Steps; hasMissed: boolean } | undefined;
+  /** Resolves the promise of {@link untilEntryFinished}. */
+  #onEntryFinished: (() => void) | undefined;
   /** The index of the last entry that {@link prefetch} has covered. */
   #prefetchedIndex: LogIndex = 0;
 
@@ -176,6 +178,7 @@ export class StateMachine implements EntrySink {
     if (this.#suspended === undefined) return;
     const { entry, steps } = this.#suspended;
     this.#suspended = undefined;
+    this.#onEntryFinished?.();
     runSteps(steps);
     this.#afterApply(entry);
   }
@@ -231,6 +234,14 @@ export class StateMachine implements EntrySink {
     this.#snapshots.purge();
   }
 
+  /** Resolves once the suspended entry, if any, is finished or abandoned. One caller at a time. */
+  untilEntryFinished(): Promise<void> {
+    return new Promise((resolve) => {
+      if (this.#suspended === undefined) resolve();
+      else this.#onEntryFinished = resolve;
+    });
+  }
+
   /** Finishes a suspended entry, and stops flushing. Nothing may be applied after this. */
   halt(): void {
     guarded(
@@ -250,6 +261,7 @@ export class StateMachine implements EntrySink {
    */
   abandon(): void {
     this.#suspended = undefined;
+    this.#onEntryFinished?.();
     this.state.buffer.abandon();
   }
 

@@ -10,38 +10,25 @@ import {
   LeaseTimeToLiveRequest,
   LockRequest,
   MemberListRequest,
-  type MessageCodec,
   PutRequest,
-  RangeRequest,
   ServingStatus,
   WatchCreateRequest,
   WatchRequest,
   WatchResponse,
 } from '../../../../../src/pb/index.ts';
 import { LeaderWatch } from '../../../../../src/server/api/open-calls.ts';
-import { MEMORY_PLAN_DEFAULT } from '../../../../../src/server/config/memory-plan.ts';
-import { SimCluster } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
-import { SeededRandom } from '../../../../sim/seeded-random.ts';
-import { OPTIONS_DEFAULT } from '../../../../sim/sim-member.ts';
-import { FakeBidiCall, FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
-
-const GO = { 'client-api-version': '3.7' };
-const REDIRECTED = { code: 'Unavailable', message: 'there is no connection available' };
-const key = utf8Bytes('k');
-
-function unary<T>(
-  at: SimMachine,
-  path: string,
-  [codec, fields]: [MessageCodec<T>, Partial<T>],
-  headers: Record<string, string> = GO,
-) {
-  const method = at.process.services.get(path);
-  assert.ok(method?.kind === 'unary');
-  const call = new FakeUnaryCall(headers);
-  method.handler(call, codec.encode(codec.create(fields)));
-  return call;
-}
+import { FakeBidiCall } from '../../../../support/server/fake-calls.ts';
+import {
+  causeOf,
+  GO,
+  get,
+  key,
+  put,
+  REDIRECTED,
+  start,
+  unary,
+} from '../../../../support/server/sick-member.ts';
 
 function stream(
   at: SimMachine,
@@ -57,10 +44,6 @@ function stream(
   return call;
 }
 
-const put = (at: SimMachine, value: string, headers?: Record<string, string>) =>
-  unary(at, '/etcdserverpb.KV/Put', [PutRequest, { key, value: utf8Bytes(value) }], headers);
-const get = (at: SimMachine, serializable = false) =>
-  unary(at, '/etcdserverpb.KV/Range', [RangeRequest, { key, serializable }]);
 const watchRequest = (fields: Partial<WatchCreateRequest>) =>
   WatchRequest.encode(
     WatchRequest.create({ createRequest: WatchCreateRequest.create({ key, ...fields }) }),
@@ -69,43 +52,6 @@ const watch = (at: SimMachine, fields = {}, headers?: Record<string, string>) =>
   stream(at, '/etcdserverpb.Watch/Watch', watchRequest(fields), headers);
 const healthOf = ({ sent }: FakeBidiCall) =>
   sent.map((bytes) => HealthCheckResponse.decode(bytes).status);
-const causeOf = ({ process }: SimMachine) => process.member.redirection.cause;
-
-async function start(options = {}, { founders = 3, threads = 0 } = {}) {
-  const sim = new SimCluster(
-    new SeededRandom(1),
-    { founders, threads, members: { ...OPTIONS_DEFAULT, ...options } },
-    { events: { applied: () => {}, snapshotSaved: () => {}, ended: () => {} } },
-  );
-  sim.found(() => ({ rate: 1, wallOffsetMs: 0 }));
-  await sim.run(() => sim.machines.every(({ isPublished }) => isPublished), 20_000, 'a cluster');
-  const leader = defined(sim.leaders[0], 'a member leads');
-  const [sick, other] = sim.machines.filter((machine) => machine !== leader) as [
-    SimMachine,
-    SimMachine,
-  ];
-  const write = async (value: string): Promise<void> => {
-    const call = put(leader, value);
-    await sim.run(() => call.response !== undefined, 5000, 'a put');
-  };
-  await write('first');
-  await sim.pass(1000);
-  const link = (a: SimMachine, b: SimMachine, isCut: boolean): void => {
-    for (const [from, to] of [
-      [a.host, b.host],
-      [b.host, a.host],
-    ] as const) {
-      if (isCut) sim.network.cut(from, to, 'silent');
-      else sim.network.heal(from, to);
-    }
-  };
-  const isolate = (machine: SimMachine, isCut = true): void => {
-    for (const peer of sim.machines) if (peer !== machine) link(machine, peer, isCut);
-  };
-  const redirects = (machine: SimMachine) =>
-    sim.run(() => causeOf(machine) !== undefined, 1200, 'redirection');
-  return { sim, leader, sick, other, write, link, isolate, redirects };
-}
 
 describe('redirection: a member that is cut off', () => {
   for (const threads of [0, 1]) {
@@ -437,63 +383,4 @@ describe('redirection: when the other members are no better', () => {
       assert.equal(on.sick.process.member.redirection.redirectedCalls, 0);
     });
   }
-});
-
-describe('redirection: a member whose reads hang', () => {
-  const shares = { ...MEMORY_PLAN_DEFAULT.shares, valueCache: 1024, writeBuffer: 1024 };
-
-  /** The key's value is too long for the cache, and has left the write buffer. */
-  async function startCold() {
-    const on = await start({ memory: { ...MEMORY_PLAN_DEFAULT, shares } });
-    await on.write('v'.repeat(5000));
-    await on.sim.pass(1000);
-    return on;
-  }
-
-  it('API-I27: waiting and new reads are redirected, and the operator sees a stall', async () => {
-    const { sim, sick, other } = await startCold();
-    sick.process.readMs = Infinity;
-    const waiting = [get(sick), get(sick, true)];
-    await sim.pass(1300);
-    for (const call of [...waiting, get(sick), get(sick, true)])
-      assert.deepEqual(call.failure, REDIRECTED);
-    await sim.pass(2500);
-    assert.equal(sick.process.member.health.disk.stall?.stage, 'read');
-    assert.equal(other.process.member.health.spareVoters, 0);
-    sick.process.readMs = 0;
-    await sim.run(() => causeOf(sick) === undefined, 1000, 'the end of redirection');
-  });
-
-  it('API-I24: a serializable read that keeps coming back waits, as on etcd', async () => {
-    const { sim, sick } = await startCold();
-    sick.process.readMs = Infinity;
-    let call = get(sick, true);
-    await sim.pass(1300);
-    for (let attempts = 0; call.isOver; attempts++) {
-      assert.ok(attempts < 12);
-      call = get(sick, true);
-      await sim.pass(25);
-    }
-    await sim.pass(3000);
-    sick.process.readMs = 0;
-    await sim.run(() => call.response !== undefined, 100, 'the response');
-  });
-
-  it('API-I27: a read that is only slow is served', async () => {
-    const { sim, sick } = await startCold();
-    sick.process.readMs = 800;
-    const call = get(sick);
-    await sim.run(() => call.response !== undefined, 1000, 'the response');
-  });
-
-  it('NODE-I33: a leader that waits for a previous value hands over, and responds later', async () => {
-    const { sim, leader } = await startCold();
-    leader.process.readMs = Infinity;
-    const call = unary(leader, '/etcdserverpb.KV/Put', [PutRequest, { key, prevKv: true }]);
-    await sim.run(() => sim.leaders.some((one) => one !== leader), 1600, 'a transfer');
-    assert.equal(call.isOver, false);
-    leader.process.readMs = 0;
-    await sim.run(() => call.response !== undefined, 100, 'the response');
-    assert.equal(leader.process.backend.blockingReads, 0);
-  });
 });
