@@ -19,6 +19,7 @@ import { PeerLinks } from '../support/peer-links.ts';
 import { skipWithout } from '../support/prerequisites.ts';
 import {
   ETCDCTL_TIMEOUTS,
+  etcdLine,
   freePort,
   liveSkipReason,
   MemberProcess,
@@ -106,6 +107,27 @@ it('the main threads of a leader and a follower touch no disk under a mixed load
 
   const [ofLeader, ofFollower] = await Promise.all(traces.map((endTrace) => endTrace()));
   assert.deepEqual({ ofLeader, ofFollower }, { ofLeader: [], ofFollower: [] });
+});
+
+it('the main thread of a follower touches no disk while it installs a snapshot from etcd', {
+  skip: skip || liveSkipReason('etcd'),
+}, async (t) => {
+  const links = new PeerLinks();
+  t.after(() => links.dispose());
+  const cluster = await LiveCluster.start(3, {
+    kind: ['etcd', 'etcd', 'etcd-ts'],
+    links,
+    flags: ['--snapshot-count=10', '--election-timeout=3000'],
+    memberFlags: [[`--${etcdLine() === '3.5' ? 'experimental-' : ''}snapshot-catchup-entries=1`]],
+  });
+  t.after(() => cluster.dispose());
+  const [leader = assert.fail(), , follower = assert.fail()] = cluster.members;
+  await cluster.moveLeader(leader);
+  await evictOldValues(cluster.client(leader));
+  const endTrace = await traceDiskCalls(follower);
+  await forceSnapshot(cluster, links, leader, follower);
+  await cluster.equalHash();
+  assert.deepEqual(await endTrace(), []);
 });
 
 /** Replaces the certificate, the CRL and the rate limits. */

@@ -99,9 +99,9 @@ async function inAndOut(from: string, to: string, folder: string): Promise<void>
   const [snap, kv] = [join(folder, 'snap'), join(folder, 'kv')];
   mkdirSync(snap, { recursive: true });
   const received = new ReceivedSnapshots(snap, files, NO_KEPT_STATES);
-  const saved = received.openFile(from);
+  const saved = await received.openFile(from);
   const place = placeOf(saved.facts);
-  saved.close();
+  await saved.close();
   const body: AsyncIterable<Buffer> = createReadStream(from, {
     end: statSync(from).size - DIGEST_BYTES - 1,
   });

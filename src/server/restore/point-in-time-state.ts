@@ -2,6 +2,7 @@
  * Executes a restore plan: imports a snapshot into a scratch backend, and replays the archived log
  * up to the target with the apply code of a running member.
  */
+
 import { humanBytes } from '../../base/human-bytes.ts';
 import type { LogIndex } from '../../base/ids.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
@@ -17,6 +18,7 @@ import type { OfflinePorts } from '../offline/ports.ts';
 import { importSnapshot } from '../snapshot/import-snapshot.ts';
 import { placeOf } from '../snapshot/snapshot-facts.ts';
 import { openSnapshot } from '../snapshot/snapshot-file.ts';
+import { rowsIn } from '../snapshot/snapshot-rows.ts';
 import { archivedEntries, type BackupSource } from './archived-log.ts';
 import { type RestorePlan, restorePointText } from './restore-plan.ts';
 
@@ -96,7 +98,7 @@ export class PointInTimeState {
     const snapshot = openSnapshot(files, path);
     try {
       const position = placeOf(snapshot.facts);
-      await importSnapshot(snapshot.file, position, {
+      await importSnapshot(rowsIn(snapshot.file), position, {
         backend,
         yieldTurn,
         onProgress: ({ rows }) => this.#logProgress('reading the snapshot', { rows }),

@@ -1,19 +1,12 @@
 /** Imports a snapshot's rows into a new backend in batches, without blocking the event loop. */
 import { equalBytes } from '../../base/bytes.ts';
-import { type Backend, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
-import { utf8Bytes } from '../../base/utf8.ts';
-import type { BboltBucket, BboltFile, BboltRow } from '../../bbolt/index.ts';
+import { type Backend, Bucket } from '../../base/ports/backend.ts';
 import { MetaKey, WriteBuffer } from '../../mvcc/index.ts';
 import type { SnapshotMetadata } from '../../pb/index.ts';
 import { confStateJson } from '../apply/conf-state-json.ts';
 import { isMembershipRow, type Membership, writeMembership } from '../cluster/stored-membership.ts';
-import { SnapshotError } from './snapshot-error.ts';
+import type { SnapshotRows } from './snapshot-rows.ts';
 
-/**
- * Rows imported per event loop turn, fewer if they are large. Four times as many would lengthen the
- * turns and also slow down the whole import.
- */
-const SLICE_ROWS = 128;
 const EMPTY_STATE = { consistentIndex: 0, term: 0, currentRevision: 1, batch: 0 };
 /** The rows that record the applied raft position. Written last, to mark the import complete. */
 const POSITION_KEYS = [MetaKey.consistentIndex, MetaKey.term, MetaKey.confState];
@@ -34,34 +27,29 @@ export interface ImportProgress {
 }
 
 /**
- * Imports `file` into `backend`, which must be empty. Everything is durable when this resolves;
+ * Imports `rows` into `backend`, which must be empty. Everything is durable when this resolves;
  * until then the backend records no entry as applied. Batches get the same markers as those of a
  * running member. Rejects with BboltError, SnapshotError or BackendError.
  */
 export async function importSnapshot(
-  file: BboltFile,
+  rows: SnapshotRows,
   position: SnapshotMetadata,
   { backend, yieldTurn, membership, onProgress }: ImportPorts,
 ): Promise<void> {
   const importer = new SnapshotImporter(backend);
   let imported = 0;
-  for (const [name, bucket] of NAMED_BUCKETS) {
-    for (const rows of slices(file.bucket(utf8Bytes(name)))) {
-      for (const { key, value, isBucket } of rows) {
-        if (isBucket)
-          throw new SnapshotError(
-            'SNAPSHOT_BAD_ROW',
-            'the snapshot has an unexpected nested bucket',
-          );
-        const isReplaced = membership !== undefined && isMembershipRow(bucket, key);
-        if (!isReplaced) importer.put(bucket, key, value);
-      }
-      imported += rows.length;
+  await rows(
+    (bucket, key, value) => {
+      const isReplaced = membership !== undefined && isMembershipRow(bucket, key);
+      if (!isReplaced) importer.put(bucket, key, value);
+      imported++;
+    },
+    async () => {
       onProgress?.({ rows: imported, bytes: importer.bytes });
       await importer.commitIfFull();
       await yieldTurn();
-    }
-  }
+    },
+  );
   if (membership !== undefined) writeMembership(importer.buffer, membership);
   await importer.finish(position);
 }
@@ -114,14 +102,5 @@ export class SnapshotImporter {
     this.#committing = this.buffer.flush();
     // The next call reports a failure; an aborted import makes no such call.
     this.#committing.catch(() => undefined);
-  }
-}
-
-/** Yields a bucket's rows in batches. A snapshot from an older etcd may lack the bucket. */
-function* slices(bucket: BboltBucket | undefined): Generator<BboltRow[], void, undefined> {
-  const cursor = bucket?.rows();
-  if (cursor === undefined) return;
-  for (let rows = cursor.next(SLICE_ROWS); rows.length > 0; rows = cursor.next(SLICE_ROWS)) {
-    yield rows;
   }
 }

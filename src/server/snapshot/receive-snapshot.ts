@@ -1,12 +1,9 @@
 /** Receives a bbolt snapshot from another member. It is either verified and durable, or deleted. */
-import { BboltCheck } from '../../bbolt/index.ts';
 import type { SnapshotMetadata } from '../../pb/index.ts';
 import type { CreateFile } from './ports.ts';
 import type { ReceivedSnapshots } from './received-snapshots.ts';
 import { receivedMetadata } from './snapshot-facts.ts';
 
-/** Rows that are checked in one turn, however large they are. */
-const CHECKED_ROWS = 32;
 /** Disk space of imported rows, as a multiple of their keys and values. */
 const IMPORT_OVERHEAD = 1.125;
 
@@ -59,14 +56,14 @@ async function check(
   claimed: SnapshotMetadata,
   { received, yieldTurn, checkSpace }: ReceiveSnapshotPorts,
 ): Promise<void> {
-  const snapshot = received.openFile(path);
+  const snapshot = await received.openFile(path);
   try {
     receivedMetadata(snapshot.facts, claimed);
-    const check = new BboltCheck(snapshot.file);
-    while (check.step(CHECKED_ROWS) === undefined) await yieldTurn();
+    let rowBytes = await snapshot.checkStep();
+    for (; rowBytes === undefined; rowBytes = await snapshot.checkStep()) await yieldTurn();
     // Once raft has accepted the snapshot, the member cannot continue without importing it.
-    await checkSpace?.(path, check.rowBytes * IMPORT_OVERHEAD);
+    await checkSpace?.(path, rowBytes * IMPORT_OVERHEAD);
   } finally {
-    snapshot.close();
+    await snapshot.close();
   }
 }

@@ -8,7 +8,11 @@ import type { FileSystem } from '../../base/ports/file-system.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
 import type { KeptStates, ReadyState, StagedState } from './ports.ts';
 import { SnapshotError } from './snapshot-error.ts';
-import { type OpenedSnapshot, openSnapshot } from './snapshot-file.ts';
+import {
+  type OpenSnapshotReader,
+  openBlockingReader,
+  type SnapshotReader,
+} from './snapshot-reader.ts';
 
 const SNAPSHOT_NAME = /^([0-9a-f]{16})\.snap\.db$/;
 /** The prefix of files that are still being received. etcd also removes such files at startup. */
@@ -19,15 +23,22 @@ export class ReceivedSnapshots {
   readonly states: KeptStates;
   readonly #directory: string;
   readonly #files: FileSystem;
+  readonly #openReader: OpenSnapshotReader;
   readonly #changes = new SerialQueue();
   readonly #kept = new Set<LogIndex>();
   #temporaries = 0;
 
   /** `directory` is `member/snap`, which must exist. */
-  constructor(directory: string, files: FileSystem, states: KeptStates) {
+  constructor(
+    directory: string,
+    files: FileSystem,
+    states: KeptStates,
+    openReader: OpenSnapshotReader = openBlockingReader,
+  ) {
     this.states = states;
     this.#directory = directory;
     this.#files = files;
+    this.#openReader = openReader;
   }
 
   /** Whether this process has received the snapshot, made it durable, and not removed it. */
@@ -42,22 +53,22 @@ export class ReceivedSnapshots {
   }
 
   /** Opens the snapshot at `index`, of either kind, before any later {@link removeThrough} runs. */
-  openToInstall(index: LogIndex): Promise<ReadyState | OpenedSnapshot> {
+  openToInstall(index: LogIndex): Promise<ReadyState | SnapshotReader> {
     return this.#changes.run(async () =>
       (await this.states.has(index)) ? this.states.open(index) : this.open(index),
     );
   }
 
   /** Opens the snapshot at `index`; the caller closes it. Also throws BboltError, SnapshotError. */
-  open(index: LogIndex): OpenedSnapshot {
+  open(index: LogIndex): Promise<SnapshotReader> {
     return this.openFile(this.#path(index));
   }
 
   /** Like {@link open}, but by path, for a file that still has its temporary name. */
-  openFile(path: string): OpenedSnapshot {
-    const snapshot = openSnapshot(this.#files, path);
+  async openFile(path: string): Promise<SnapshotReader> {
+    const snapshot = await this.#openReader(this.#files, path);
     if (snapshot.facts.index > 0) return snapshot;
-    snapshot.close();
+    await snapshot.close();
     throw new SnapshotError('SNAPSHOT_NO_INDEX', 'the snapshot has no consistent index');
   }
 

@@ -11,8 +11,7 @@
 
 import { concatBytes, EMPTY_BYTES, readU32Le } from '../../base/bytes.ts';
 import { crc32c } from '../../base/crc32c.ts';
-import { Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
-import type { DatabaseSource } from './backend-source.ts';
+import { type BackendRow, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
 import { SnapshotError } from './snapshot-error.ts';
 
 const HEADER_BYTES = 9;
@@ -25,9 +24,13 @@ export const STREAM_ROW_BYTES_MAX: number = 1 << 30;
 const REVISION_KEY_LENGTHS = [17, 18];
 const BUCKETS: ReadonlySet<number> = new Set(NAMED_BUCKETS.map(([, bucket]) => bucket));
 
+interface RowSource {
+  rows(bucket: string): AsyncIterable<readonly BackendRow[]> | Iterable<readonly BackendRow[]>;
+}
+
 /** The stream without its checksum, as lists of parts, each valid until the next is requested. */
 export async function* encodeRows(
-  source: DatabaseSource,
+  source: RowSource,
   yieldTurn: () => Promise<void>,
 ): AsyncGenerator<Uint8Array[], void, undefined> {
   for (const [name, bucket] of NAMED_BUCKETS) {

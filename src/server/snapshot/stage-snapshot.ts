@@ -9,7 +9,7 @@ import { importSnapshot } from './import-snapshot.ts';
 import type { ReadyState, StageState } from './ports.ts';
 import type { ReceivedSnapshots } from './received-snapshots.ts';
 import { FACT_KEYS, readFacts, receivedMetadata } from './snapshot-facts.ts';
-import { correctedMembership, membershipIn } from './snapshot-membership.ts';
+import { correctedMembership } from './snapshot-membership.ts';
 
 export interface StageSnapshotPorts {
   readonly received: ReceivedSnapshots;
@@ -36,10 +36,10 @@ export async function stageSnapshot(
   if ('backend' in snapshot) return loadKept(claimed, snapshot);
   try {
     const place = receivedMetadata(snapshot.facts, claimed);
-    const membership = correctedMembership(membershipIn(snapshot.file), place.confState);
+    const membership = correctedMembership(await snapshot.membership(), place.confState);
     const staged = await stage();
     try {
-      await importSnapshot(snapshot.file, place, {
+      await importSnapshot(snapshot.rows, place, {
         backend: staged.backend,
         yieldTurn,
         membership,
@@ -50,7 +50,7 @@ export async function stageSnapshot(
       throw error;
     }
   } finally {
-    snapshot.close();
+    await snapshot.close();
   }
 }
 

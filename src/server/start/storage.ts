@@ -1,4 +1,5 @@
 /** Phase 4: locks and opens the backend and the WAL, and writes a new member's first entries. */
+
 import { resolve } from 'node:path';
 import { isCorruption } from '../../base/ports/backend.ts';
 import type { Entry } from '../../pb/index.ts';
@@ -12,6 +13,7 @@ import type { Config } from '../config/config.ts';
 import { urlTexts } from '../config/member-url.ts';
 import { BackendMeters } from '../meters/disk-meters.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
+import { readSnapshotsInThread } from '../platform/import-thread/import-thread.ts';
 import { linuxFileLocks } from '../platform/linux-file-locks.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
@@ -107,6 +109,7 @@ function openFiles(
       logger,
       openBackend: (path) => openStateDir(path, files, openBackend),
       stageBackend: (path) => stageState(path, files, openBackend),
+      openSnapshotReader: readSnapshotsInThread(logger),
       keptStates: (path) => keptStates(path, files, openBackend),
       leftovers: (path) => leftoverLogs(path, files),
       locks: linuxFileLocks,

@@ -4,6 +4,7 @@
  * or creates them for a new member. If a repair could lose acknowledged writes, the start fails
  * instead.
  */
+
 import { dirname } from 'node:path';
 import type { ClusterId, LogIndex, MemberId } from '../../base/ids.ts';
 import type { Backend } from '../../base/ports/backend.ts';
@@ -34,6 +35,7 @@ import { parseConfState } from '../apply/conf-state-json.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { KeptStates, StagedState, StageState } from '../snapshot/ports.ts';
 import { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
+import type { OpenSnapshotReader } from '../snapshot/snapshot-reader.ts';
 import { chooseDatabase, type DatabaseChoice } from './database-choice.ts';
 import { mkdirDurable } from './durable-mkdir.ts';
 import { EtcdDbFiles } from './etcd-db-files.ts';
@@ -75,6 +77,8 @@ export interface StoragePorts {
   stageBackend(directory: string): Promise<StagedState>;
   /** The staged backends in `directory` that are waiting to be installed. */
   keptStates(directory: string): KeptStates;
+  /** By default, received snapshot files are read on the calling thread. */
+  readonly openSnapshotReader?: OpenSnapshotReader;
   /**
    * Finds files in `directory` that are newer than the rest of the backend, before it is opened.
    */
@@ -150,7 +154,13 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     }
     const where = { ...segments, directory: walDirectory, isJustCreated: needsWal };
     const snapshot = newestSnapshot(paths, ports, found.consistentIndex);
-    const received = new ReceivedSnapshots(snapshotDirectory, files, ports.keptStates(kvDirectory));
+    const states = ports.keptStates(kvDirectory);
+    const received = new ReceivedSnapshots(
+      snapshotDirectory,
+      files,
+      states,
+      ports.openSnapshotReader,
+    );
     const stage = (): Promise<StagedState> => ports.stageBackend(kvDirectory);
     const current = { backend, meta: found };
     const wal = {

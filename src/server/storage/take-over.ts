@@ -22,6 +22,7 @@ import { type ImportProgress, importSnapshot } from '../snapshot/import-snapshot
 import type { StageState } from '../snapshot/ports.ts';
 import { type OpenedSnapshot, openSnapshot, withFilePath } from '../snapshot/snapshot-file.ts';
 import { membershipIn } from '../snapshot/snapshot-membership.ts';
+import { rowsIn } from '../snapshot/snapshot-rows.ts';
 import type { StagedSnapshot } from '../snapshot/stage-snapshot.ts';
 import { type DbFingerprint, storeFingerprints } from './db-fingerprint.ts';
 import type { EtcdDbFiles } from './etcd-db-files.ts';
@@ -272,7 +273,7 @@ async function importDatabase(
   const report = new Reporter(logger);
   try {
     const onProgress = (progress: ImportProgress): void => report.progress(progress);
-    await importSnapshot(state.file, place, { backend, yieldTurn, membership, onProgress });
+    await importSnapshot(rowsIn(state.file), place, { backend, yieldTurn, membership, onProgress });
     report.end();
     await storeMigrationRows(fingerprint, tree, backend);
     return { ...staged, place, meta: await loadMeta(backend) };

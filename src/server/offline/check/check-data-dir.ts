@@ -215,16 +215,16 @@ async function checkReceived(
       }
       return;
     }
-    const opened = received.open(index);
+    const opened = await received.open(index);
     try {
       if (opened.facts.index !== index)
         findings.add(
           where,
           `its consistent index is ${opened.facts.index}, which does not match its name`,
         );
-      await checkPages(opened.file, ports.yieldTurn);
+      while ((await opened.checkStep()) === undefined) await ports.yieldTurn();
     } finally {
-      opened.close();
+      await opened.close();
     }
   });
   findings.note(where, 'received from the leader; the next start installs it');

@@ -61,9 +61,9 @@ describe('save a snapshot', () => {
     await save(files);
     assert.deepEqual(files.list(SNAP), [NAME]);
     assert.deepEqual(files.readFile(`${SNAP}/${NAME}`), bytes);
-    const snapshot = snapshotsOn(files).open(PLACE.index);
+    const snapshot = await snapshotsOn(files).open(PLACE.index);
     assert.deepEqual(snapshot.facts, { ...PLACE, storageVersion: '3.6.0' });
-    snapshot.close();
+    await snapshot.close();
   });
 
   it('a snapshot is rejected and deleted if the disk has no space to import it', async () => {
