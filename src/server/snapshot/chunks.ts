@@ -9,14 +9,14 @@ export function freshChunk(bytes: number): Uint8Array {
 
 /** Repacks `parts` into chunks of `chunkBytes`. The last chunk may be shorter; none is empty. */
 export async function* inChunks(
-  parts: AsyncIterable<readonly Uint8Array[]>,
+  parts: AsyncIterable<Uint8Array | readonly Uint8Array[]>,
   chunkBytes: number,
   newChunk: NewChunk = freshChunk,
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let chunk = newChunk(chunkBytes);
   let filled = 0;
   for await (const batch of parts) {
-    for (const part of batch) {
+    for (const part of batch instanceof Uint8Array ? [batch] : batch) {
       for (let at = 0; at < part.length; ) {
         const taken = part.subarray(at, at + chunkBytes - filled);
         chunk.set(taken, filled);

@@ -1,9 +1,12 @@
 /** Receives a bbolt snapshot from another member. It is either verified and durable, or deleted. */
 import type { SnapshotMetadata } from '../../pb/index.ts';
+import { inChunks } from './chunks.ts';
 import type { CreateFile } from './ports.ts';
 import type { ReceivedSnapshots } from './received-snapshots.ts';
 import { receivedMetadata } from './snapshot-facts.ts';
 
+/** Each append costs two handoffs to libuv's pool, and a socket delivers at most 64 KiB at a time. */
+const APPEND_BYTES = 1024 * 1024;
 /** Disk space of imported rows, as a multiple of their keys and values. */
 const IMPORT_OVERHEAD = 1.125;
 
@@ -44,7 +47,8 @@ async function write(
 ): Promise<void> {
   const file = await createFile(path);
   try {
-    for await (const chunk of body) await file.append(chunk);
+    const buffer = new Uint8Array(APPEND_BYTES);
+    for await (const chunk of inChunks(body, APPEND_BYTES, () => buffer)) await file.append(chunk);
     await file.sync();
   } finally {
     await file.close();
