@@ -110,7 +110,7 @@ it('the main threads of a leader and a follower touch no disk under a mixed load
 });
 
 it('the main thread of a follower touches no disk while it installs a snapshot from etcd', {
-  skip: skip || liveSkipReason('etcd'),
+  skip: typeof skip === 'string' ? skip : liveSkipReason('etcd'),
 }, async (t) => {
   const links = new PeerLinks();
   t.after(() => links.dispose());
@@ -118,13 +118,16 @@ it('the main thread of a follower touches no disk while it installs a snapshot f
     kind: ['etcd', 'etcd', 'etcd-ts'],
     links,
     flags: ['--snapshot-count=10', '--election-timeout=3000'],
-    memberFlags: [[`--${etcdLine() === '3.5' ? 'experimental-' : ''}snapshot-catchup-entries=1`]],
+    // Enough entries that no snapshot is sent early: etcd then keeps its raft log for 30 s.
+    memberFlags: [[`--${etcdLine() === '3.5' ? 'experimental-' : ''}snapshot-catchup-entries=300`]],
   });
   t.after(() => cluster.dispose());
   const [leader = assert.fail(), , follower = assert.fail()] = cluster.members;
   await cluster.moveLeader(leader);
   await evictOldValues(cluster.client(leader));
+  await cluster.equalHash();
   const endTrace = await traceDiskCalls(follower);
+  assert.doesNotMatch(follower.log, /receiving database snapshot/);
   await forceSnapshot(cluster, links, leader, follower);
   await cluster.equalHash();
   assert.deepEqual(await endTrace(), []);
@@ -255,7 +258,10 @@ async function forceSnapshot(
   // Otherwise the entries would wait in its sockets. All members now dial with the renewed files.
   links.disconnect();
   const { applied } = await cluster.status(leader);
+  const logged = leader.log.length;
   await until('the leader has truncated its raft log', async () => {
+    // etcd truncates no further while it sends a snapshot.
+    if (leader.log.includes('skip compaction', logged)) return true;
     await Promise.all(Array.from({ length: 20 }, () => kv(client, 'Put', { key: 'missed' })));
     const indexes = [...leader.log.matchAll(/"compact-index":(\d+)/g)];
     return indexes.some(([, index]) => Number(index) > applied + 200);

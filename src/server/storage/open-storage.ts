@@ -154,13 +154,7 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     }
     const where = { ...segments, directory: walDirectory, isJustCreated: needsWal };
     const snapshot = newestSnapshot(paths, ports, found.consistentIndex);
-    const states = ports.keptStates(kvDirectory);
-    const received = new ReceivedSnapshots(
-      snapshotDirectory,
-      files,
-      states,
-      ports.openSnapshotReader,
-    );
+    const received = receivedSnapshots(snapshotDirectory, kvDirectory, ports);
     const stage = (): Promise<StagedState> => ports.stageBackend(kvDirectory);
     const current = { backend, meta: found };
     const wal = {
@@ -393,4 +387,9 @@ function confStateOf(meta: BackendMeta, snapshot: Snapshot | undefined): ConfSta
 
 function startupError(message: string): ServerError {
   return new ServerError('SERVER_START_REFUSED', message);
+}
+
+function receivedSnapshots(snapshots: string, kv: string, ports: StoragePorts): ReceivedSnapshots {
+  const states = ports.keptStates(kv);
+  return new ReceivedSnapshots(snapshots, ports.files, states, ports.openSnapshotReader);
 }

@@ -41,6 +41,6 @@ export function errorOf({ name, code, message }: ImportFailure, path: string): E
     case 'MembershipError':
       return new MembershipError(code as MembershipError['code'], message);
     default:
-      return new Error(`failed to read ${path}: ${message}`);
+      return new FileError('FILE_IO', { path, message: `failed to read ${path}: ${message}` });
   }
 }
