@@ -39,8 +39,12 @@ const backups = temporaryFolder();
 const ownFlags = ['--memory-budget=1GiB', '--connection-threads=2', `--backup-url=${backups}`];
 const flags = ['--auth-token-ttl=86400', ...(kind === 'etcd' ? [] : ownFlags)];
 const faults = await SoakFaults.prepare();
-process.once('exit', () => faults.dispose());
-const cluster = await LiveCluster.start(3, { kind, flags, ...faults.clusterOptions });
+const cluster = await LiveCluster.start(3, { kind, flags, ...faults.clusterOptions }).catch(
+  (error: unknown) => {
+    faults.dispose();
+    throw error;
+  },
+);
 const stop = new AbortController();
 setMaxListeners(Infinity, stop.signal);
 process.once('SIGINT', () => stop.abort());
@@ -52,6 +56,7 @@ try {
   stop.abort();
   faults.repair();
   await cluster.dispose();
+  faults.dispose();
   rmSync(backups, { recursive: true, force: true });
 }
 

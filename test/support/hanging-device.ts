@@ -43,11 +43,13 @@ export class HangingDevice {
     this.#daemon?.kill('SIGCONT');
   }
 
-  /** `bindfs` exits once the loop device has released its image. */
+  /** `bindfs` exits once the loop device has released its image. After Ctrl-C, it has unmounted already. */
   dispose(): void {
     this.resume();
     this.#daemon?.unref();
-    this.#shell('umount --lazy mount fuse');
+    this.#shell(
+      'umount --lazy mount; if grep -q " $(pwd -P)/fuse " /proc/mounts; then umount --lazy fuse; fi',
+    );
     rmSync(this.#parent, { recursive: true });
   }
 
