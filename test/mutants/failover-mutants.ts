@@ -178,7 +178,7 @@ const LIVENESS: readonly Mutant[] = [
     file: `${NODE}/reads.ts`,
     text: 'this.failedRounds++;',
     replacement:
-      "this.#fail(this.#rounds.pop().reads, new ServerError('SERVER_TIMEOUT', 'request timed out'));",
+      "this.#fail(this.#unconfirmed.pop().reads, new ServerError('SERVER_TIMEOUT', 'request timed out'));",
     breaks: 'a read fails at a leader change',
   },
   {

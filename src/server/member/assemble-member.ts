@@ -207,13 +207,7 @@ function logParts(
     raft: engine,
     state: () => state.machine.state,
     activeSince: (id) => transport.activeSince(id),
-    positions: () => ({
-      WAL: raft.walPosition,
-      apply: state.machine.applyPosition,
-      backend: state.machine.backendPosition,
-      read: state.machine.state.backend.readPosition,
-      backlog: raft.appliedIndex < raft.lastIndex ? raft.appliedIndex : undefined,
-    }),
+    positions: () => diskPositions(raft, state),
     ping: () => raft.ping(),
     hasCalls: () => writes.pending > 0 || raft.hasReads,
     isFetching: () => state.machine.state.store.isFetching,
@@ -226,4 +220,14 @@ function logParts(
     ),
   );
   return { ids, writes, confChanges, quota, state, removal, raft, health, transport };
+}
+
+function diskPositions(raft: MemberNode, { machine }: CurrentState) {
+  return {
+    WAL: raft.walPosition,
+    apply: machine.applyPosition,
+    backend: machine.backendPosition,
+    read: machine.state.backend.readPosition,
+    backlog: raft.appliedIndex < raft.lastIndex ? raft.appliedIndex : undefined,
+  };
 }
