@@ -4,6 +4,6 @@ export { BboltFile } from './bbolt-file.ts';
 export { type BboltPlan, BboltWriter } from './bbolt-writer.ts';
 export { BboltBucket, type BboltRow } from './bucket.ts';
 export { EtcdLayout } from './etcd-layout.ts';
-export { encodeMetaPages } from './meta-page.ts';
+export { chooseMeta, encodeMetaPages } from './meta-page.ts';
 export { KEY_BYTES_MAX } from './page-format.ts';
 export { bytesSource, readAsync } from './page-source.ts';

@@ -1,13 +1,13 @@
 /** Measures etcd's database in constant memory, since etcd may share a memory limit with this process. */
 import { compareBytes, keySuccessor } from '../../base/bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
-import type { BboltBucket, BboltRow } from '../../bbolt/index.ts';
+import { type BboltBucket, type BboltRow, chooseMeta } from '../../bbolt/index.ts';
 import { MetaKey, readRevisionKey } from '../../mvcc/index.ts';
 import { KeyValue } from '../../pb/index.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { openSnapshot } from '../snapshot/snapshot-file.ts';
 import { DistinctKeys } from './distinct-keys.ts';
-import { readConsistently } from './live-files.ts';
+import { readUntilStable } from './live-files.ts';
 
 /** Rows that are read from one version of the file: few enough to finish before etcd reuses its pages. */
 const BATCH_ROWS = 2048;
@@ -56,18 +56,20 @@ export function readBucket<T>(
   name: string,
   read: (bucket: BboltBucket) => T,
 ): Promise<T | undefined> {
-  return readConsistently(() => {
+  return readUntilStable(() => {
     const database = openSnapshot(new NodeFileSystem(), path);
     try {
       const bucket = database.file.bucket(utf8Bytes(name));
-      return bucket && read(bucket);
+      const value = bucket && read(bucket);
+      const { source, meta } = database.file;
+      return { value, hasRaced: chooseMeta(source).txid !== meta.txid };
     } finally {
       database.close();
     }
   });
 }
 
-/** Yields a bucket's rows in batches, until it passes the row that was last when the scan began. */
+/** Yields a bucket's rows in batches, up to the row that was last when the scan began. */
 async function* scan<T>(
   path: string,
   name: string,
@@ -77,7 +79,7 @@ async function* scan<T>(
   let from: Uint8Array = new Uint8Array();
   while (last !== undefined && compareBytes(from, last) <= 0) {
     const batch = await readBucket(path, name, (bucket) => {
-      const rows = readBatch(bucket, from);
+      const rows = readBatch(bucket, from).filter(({ key }) => compareBytes(key, last) <= 0);
       return { end: rows.at(-1)?.key, decoded: rows.map(decode) };
     });
     if (batch?.end === undefined) return;

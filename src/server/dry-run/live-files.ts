@@ -1,5 +1,6 @@
 /** Reads the files of an etcd that may be running, without a lock and without changing them. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../base/assert.ts';
 import type { FileHandle, OpenMode } from '../../base/ports/file-system.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
@@ -44,4 +45,18 @@ export async function readConsistently<T>(read: () => T): Promise<T> {
     }
   }
   return read();
+}
+
+/**
+ * A page that etcd has reused is valid, so a read can also skip rows without any error. One that
+ * raced with a commit counts only if the next read agrees, or if the rows themselves keep changing.
+ */
+export async function readUntilStable<T>(read: () => { value: T; hasRaced: boolean }): Promise<T> {
+  let result = await readConsistently(read);
+  for (let attempt = 1; result.hasRaced && attempt < ATTEMPTS; attempt++) {
+    const previous = result.value;
+    result = await readConsistently(read);
+    if (isDeepStrictEqual(result.value, previous)) break;
+  }
+  return result.value;
 }
