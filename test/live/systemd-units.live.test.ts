@@ -158,7 +158,8 @@ describe('systemd units', { skip: systemdSkipReason() }, () => {
 
   it('the watchdog restarts a hung member, but not a healthy one', async () => {
     await sleep(1000 * (WATCHDOG_S + 1));
-    assert.equal(await machine.show(OURS, 'NRestarts'), '0');
+    const { stdout: log } = await machine.run('cat', '/run/etcd-ts.log');
+    assert.equal(await machine.show(OURS, 'NRestarts'), '0', log);
     await machine.run('systemctl', 'kill', '--kill-whom=main', '--signal=STOP', OURS);
     await untilRestarted(1);
     assert.match(await version(ports.ours), /^3\.7/);
