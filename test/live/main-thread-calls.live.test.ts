@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { PIPELINE_QUEUE_MAX } from '../../src/server/peer/dial/pipeline.ts';
 import { traceDiskCalls } from '../support/disk-calls.ts';
 import {
   call,
@@ -257,6 +258,8 @@ async function forceSnapshot(
   follower.signal('SIGSTOP');
   // Otherwise the entries would wait in its sockets. All members now dial with the renewed files.
   links.disconnect();
+  // The leader now queues its messages, and would deliver them all later unless that queue overflows.
+  for (let put = 0; put < 2 * PIPELINE_QUEUE_MAX; put++) await kv(client, 'Put', { key: 'missed' });
   const { applied } = await cluster.status(leader);
   const logged = leader.log.length;
   await until('the leader has truncated its raft log', async () => {
