@@ -6,7 +6,7 @@
 import { readFile, stat } from 'node:fs/promises';
 import { defined } from '../../../base/assert.ts';
 import { boundedRefresh } from '../../platform/file-refresh.ts';
-import { stampOf } from '../../platform/file-stamp.ts';
+import { stampInThread, stampOf } from '../../platform/file-stamp.ts';
 import { TlsError } from './tls-error.ts';
 
 /** A larger file is rejected with TLS_FILE. */
@@ -37,6 +37,11 @@ export class ReloadedFiles<T> {
     if (stamp === this.#stamp) return;
     this.#outcome = await this.#read(onProgress);
     this.#stamp = stamp;
+  }
+
+  /** Whether the files are known to be as last read. Expensive, but does not need the pool. */
+  async areUnchanged(): Promise<boolean> {
+    return (await stampInThread(this.#paths)) === this.#stamp;
   }
 
   /** The value for the files as last read. Throws their read error (TlsError), or that of `build`. */

@@ -1,4 +1,5 @@
 /** The server-side TLS settings of a port, with files that are reloaded when they change. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { CertificateFiles, TlsConfig } from '../../config/tls-config.ts';
@@ -15,12 +16,18 @@ const ALL_FILES_READ = 'each configured TLS file has been read';
 const NO_SERIALS: ReadonlySet<string> = new Set();
 /** A hung data disk can fill the thread pool, and must not hide a revocation for longer than this. */
 const CRL_UNCHECKED_MS_MAX = 5000;
+/** While the pool is full: how often a thread checks the CRL, and how long a handshake waits for it. */
+const CRL_CHECK_MS = 1000;
 
 export class ServerTls {
   readonly config: TlsConfig;
   readonly files: CertificateFiles;
   readonly #credentials: ReloadedFiles<Credentials>;
   readonly #revoked: ReloadedFiles<ReadonlySet<string>> | undefined;
+  /** The check of the CRL outside the pool, while it runs or is recent. */
+  #crlCheck: Promise<unknown> | undefined;
+  /** When such a check last found the CRL unchanged. */
+  #crlUnchangedMs = -Infinity;
 
   /**
    * Generates the self-signed certificate if one is configured and missing. Like etcd, throws
@@ -66,6 +73,19 @@ export class ServerTls {
   /** To be awaited before each handshake: reloads the files that have changed. Never rejects. */
   async refresh(): Promise<void> {
     await Promise.all([this.#credentials.refresh(), this.#revoked?.refresh()]);
+    if (this.#revoked !== undefined && refreshStalledMs() >= CRL_CHECK_MS)
+      await (this.#crlCheck ??= this.#checkCrl(this.#revoked));
+  }
+
+  /** The disk that fills the pool is seldom the CRL's, and etcd would go on reading that. */
+  #checkCrl(crl: ReloadedFiles<unknown>): Promise<unknown> {
+    const startMs = performance.now();
+    const checked = crl.areUnchanged().then((isUnchanged) => {
+      this.#crlUnchangedMs = isUnchanged ? startMs : -Infinity;
+    });
+    const due = sleep(CRL_CHECK_MS, undefined, { ref: false });
+    void Promise.all([checked, due]).then(() => (this.#crlCheck = undefined));
+    return Promise.race([checked, due]);
   }
 
   /**
@@ -84,7 +104,8 @@ export class ServerTls {
   /** The serial numbers, in upper-case hex, of revoked certificates. Throws TlsError. */
   revoked(): ReadonlySet<string> {
     if (this.#revoked === undefined) return NO_SERIALS;
-    if (refreshStalledMs() < CRL_UNCHECKED_MS_MAX) return this.#revoked.current();
+    const uncheckedMs = Math.min(refreshStalledMs(), performance.now() - this.#crlUnchangedMs);
+    if (uncheckedMs < CRL_UNCHECKED_MS_MAX) return this.#revoked.current();
     throw new TlsError(
       'TLS_FILE',
       `failed to check ${this.config.crlFile} for changes: a disk does not respond`,

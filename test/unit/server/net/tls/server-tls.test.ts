@@ -5,8 +5,9 @@ import { ServerTls } from '../../../../../src/server/net/tls/server-tls.ts';
 import { boundedRefresh } from '../../../../../src/server/platform/file-refresh.ts';
 import { Authority } from '../../../../support/tls/certificates.ts';
 import { TlsFiles } from '../../../../support/tls/tls-files.ts';
+import { until } from '../../../../support/until.ts';
 
-it('a CRL cannot be checked for 5 s -> it is not trusted until the disk responds', async (t) => {
+it('the pool hangs for 5 s -> a CRL is trusted only while a thread finds it unchanged', async (t) => {
   const files = new TlsFiles();
   t.after(() => files.remove());
   files.write(files.crlFile, (await (await Authority.make('ca')).revoke('0a')).der);
@@ -21,7 +22,16 @@ it('a CRL cannot be checked for 5 s -> it is not trusted until the disk responds
   t.mock.timers.tick(50);
   assert.throws(() => withCrl.revoked(), /a disk does not respond/);
   assert.equal(without.revoked().size, 0);
+  const isTrusted = () =>
+    withCrl
+      .refresh()
+      .then(() => withCrl.revoked())
+      .then(Boolean, () => false);
+  await until('the CRL is trusted', isTrusted);
+  files.write(files.crlFile, (await (await Authority.make('ca')).revoke('0b')).der);
+  await until('the changed CRL is not trusted', async () => !(await isTrusted()));
   respond();
   await nextTurn();
-  assert.equal(withCrl.revoked().size, 1);
+  await withCrl.refresh();
+  assert.match([...withCrl.revoked()].join(), /^0?B$/);
 });
