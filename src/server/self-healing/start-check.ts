@@ -2,6 +2,7 @@
  * What a member with auto-rejoin checks before it joins raft. Afterwards it would be too late: a
  * leader could overwrite its log or its state, which may be the only correct one.
  */
+import type { MemberId } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { type Entry, EntryType } from '../../pb/index.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
@@ -69,7 +70,10 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
   const vote = await holdHashVote(state, ports, reachable);
   if (vote === undefined || vote.isConfirmed) return vote !== undefined;
   if (vote.donors.length > 0) {
-    provenance.update({ isOutvoted: true, dissenters: [] });
+    // If the majority may lack writes of the WAL, `StateRepair` decides once they are applied.
+    const isOutvoted = unapplied.length === 0 || provenance.coveredRevision !== undefined;
+    if (isOutvoted) provenance.update({ isOutvoted, dissenters: [] });
+    else addDissenters(ports, vote.donors);
     return true;
   }
   if (vote.dissenters.length > 0) {
@@ -77,8 +81,12 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
       'KV hashes differ between members, and no majority agrees on one; cannot repair automatically',
       voteFields(vote),
     );
-    const dissenters = [...provenance.record.dissenters, ...vote.dissenters.map(hexId)];
-    provenance.update({ dissenters: [...new Set(dissenters)] });
+    addDissenters(ports, vote.dissenters);
   }
   return false;
+}
+
+function addDissenters({ provenance }: StartCheckPorts, ids: readonly MemberId[]): void {
+  const dissenters = [...provenance.record.dissenters, ...ids.map(hexId)];
+  provenance.update({ dissenters: [...new Set(dissenters)] });
 }

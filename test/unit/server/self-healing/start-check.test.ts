@@ -26,29 +26,30 @@ it('an earlier version has recorded different bootstraps -> the member fails to 
 });
 
 it('requests in the WAL may be acknowledged writes -> the majority must have reached them too', async () => {
-  const covered = async (requests: number) => {
+  const check = async (requests: number) => {
     const members = [1n, 2n, 3n].map((id) => ({ id, name: '' }));
-    const noVote = new Error('the hash vote is not part of this test');
-    const store = { currentRevision: 10, scanHashKv: () => Promise.reject(noVote) };
+    const hashed = { hash: 1, compactRevision: 0, isComparable: true };
     const state = {
-      cluster: { id: 7n, localId: 1n, members },
-      store,
+      cluster: { id: 7n, localId: 1n, members, member: (id: bigint) => members[Number(id) - 1] },
+      store: { currentRevision: 10, scanHashKv: async () => hashed },
       appliedIndex: 20,
       clock: { monotonicMs: () => 0 },
     };
+    const record = { history: '', isOutvoted: false, dissenters: [] };
+    const update = (change: object) => Object.assign(record, change);
     const ports = {
-      callPeer: () => Promise.resolve(JSON.stringify({ ...REPORT, revision: 12 })),
-      provenance: { record: { history: '' }, coveredRevision: undefined },
+      callPeer: async () => JSON.stringify({ ...REPORT, appliedIndex: 22, revision: 12 }),
+      askPeers: async () => [2n, 3n].map((id) => ({ id, hash: { ...hashed, hash: 2 } })),
+      provenance: { record, update, coveredRevision: undefined },
       entries: Array.from({ length: requests + 1 }, (_, at) =>
         Entry.create({ index: 20 + at, data: Uint8Array.of(1) }),
       ),
       comparesHashes: true,
     };
-    await assert.rejects(
-      checkStart(...([state, ports] as unknown as Parameters<typeof checkStart>)),
-      noVote,
-    );
-    return ports.provenance.coveredRevision;
+    assert.ok(await checkStart(...([state, ports] as unknown as Parameters<typeof checkStart>)));
+    return [ports.provenance.coveredRevision, record.isOutvoted, record.dissenters];
   };
-  assert.deepEqual(await Promise.all([0, 2, 3].map(covered)), [10, 12, undefined]);
+  assert.deepEqual(await check(0), [10, true, []]);
+  assert.deepEqual(await check(2), [12, true, []]);
+  assert.deepEqual(await check(3), [undefined, false, ['2', '3']]);
 });
