@@ -63,7 +63,9 @@ export class ExtensionRpcClient {
         (error: unknown) => void (cause = error),
       );
       if (response === undefined) continue;
-      this.#lastWorkingUrls.set(member.id, peerURL);
+      // etcd responds with 404, but so may whatever else listens at an outdated URL.
+      if (response.status === 200 || !this.#lastWorkingUrls.has(member.id))
+        this.#lastWorkingUrls.set(member.id, peerURL);
       if (response.status === 200) return new Uint8Array(response.body);
       if (response.status === 404)
         throw new RpcError('Unimplemented', `${who} does not support this peer request`);
