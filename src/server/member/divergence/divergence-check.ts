@@ -167,6 +167,9 @@ export class DivergenceCheck implements PeriodicTask {
     this.#reportDiffering();
     const diverged = [...responses.values()].filter(({ isDiverged }) => isDiverged);
     this.#ports.peers.diverged = diverged.map(({ id }) => id);
+    // A peer that always lags is never compared from here, but knows its own verdict.
+    for (const { id, summary } of diverged)
+      if (verdict.isConfirmed && summary === undefined) this.#outvoted.add(id);
   }
 
   #reportDiffering(): void {

@@ -57,7 +57,8 @@ export class Quota implements SpaceCheck {
   /**
    * Whether a write that another member has admitted may exceed the quota here. A follower that
    * catches up applies writes at once, but their compactions only in the background. A leader does
-   * not catch up, and so enforces the quota for the cluster.
+   * not catch up, and so enforces the quota for the cluster. One that was elected beyond the quota
+   * stays excused while it compacts, or its election would raise NOSPACE.
    */
   excusesReplay(): boolean {
     const { isLeader, isCompacting } = this.#ports;
