@@ -120,7 +120,10 @@ export class PasswordThreads implements Bcrypt {
 
   /** Starts the worker, and runs the job that the thread has been given meanwhile. */
   async #start(thread: Thread): Promise<void> {
-    const worker = await SCRIPT.start({ name: 'passwords' });
+    const worker = await SCRIPT.start({
+      name: 'passwords',
+      resourceLimits: { maxYoungGenerationSizeMb: 1 },
+    });
     thread.worker = worker;
     worker.unref();
     worker.on('error', (error) => this.#drop(thread, error));
