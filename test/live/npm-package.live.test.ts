@@ -5,10 +5,11 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { cpSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { build } from 'rolldown';
+import { INSTALL, runNode, USERS, useLibrary } from '../support/package-user.ts';
 import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../support/processes.ts';
 import { networkSkipReason } from '../support/switched-network.ts';
 import { until } from '../support/until.ts';
@@ -40,53 +41,7 @@ async function health(url: string): Promise<unknown> {
   return response.json();
 }
 
-/** What users install beside the package. Later versions of Vitest do not run on Node.js 20. */
-const USERS = ['etcd3@1.1.2', 'vitest@3.2.4'];
 const JESTS = ['jest@30.0.5', 'jest29@npm:jest@29.7.0'];
-const INSTALL = ['install', '--no-audit', '--no-fund', '--prefer-offline'];
-
-const COMMON_JS = `const { startEtcd } = require('etcd-ts');
-const { Etcd3 } = require('etcd3');
-startEtcd().then(async (etcd) => {
-  const client = new Etcd3({ hosts: etcd.endpoints });
-  await client.put('k').value('from CommonJS');
-  console.log(await client.get('k'));
-  client.close();
-  await etcd.stop();
-});`;
-
-const TYPED = `import { type EtcdMember, startCluster, startEtcd } from 'etcd-ts';
-export async function use(): Promise<EtcdMember> {
-  await using _one = await startEtcd({ maxTxnOps: 1, initialClusterState: 'new', cipherSuites: ['a'] });
-  // @ts-expect-error a duration has a unit
-  await startEtcd({ scrubInterval: 5 });
-  // @ts-expect-error each member has its own directory
-  return (await startCluster(3, { dataDir: 'x' })).leader();
-}`;
-
-async function runNode(folder: string, ...args: string[]): Promise<string> {
-  // Without the variable by which Node's test runner recognizes its own child processes.
-  const command = ['-C', folder, '-u', 'NODE_TEST_CONTEXT', process.execPath, ...args];
-  const { code, stdout, stderr } = await run('env', command, { timeoutMs: 240_000 });
-  assert.equal(code, 0, stdout + stderr);
-  return stdout;
-}
-
-/** Uses the library that is installed in `folder`: as its guide does, from CommonJS, and with types. */
-async function useLibrary(folder: string): Promise<void> {
-  const guide = readFileSync(join(ROOT, 'docs/library.md'), 'utf8');
-  const files = { 'user.cjs': COMMON_JS, 'typed.mts': TYPED, 'typed.cts': TYPED };
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-  for (const [, text = '', name = ''] of guide.matchAll(/```[jt]s\n(\/\/ (\S+),[^]*?)```/g))
-    writeFileSync(join(folder, name), text);
-  const node = (...args: string[]) => runNode(folder, ...args);
-  assert.equal(await node('user.cjs'), 'from CommonJS\n');
-  assert.match(await node('--test', '--test-reporter=tap', 'failover.test.mjs'), /^# pass 1$/m);
-  const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--testTimeout=60000', '--no-color'];
-  assert.match(await node(...vitest, 'greeting.test.ts'), /Tests +1 passed/);
-  const compiler = join(ROOT, 'node_modules/typescript/bin/tsc');
-  await node(compiler, '--noEmit', '--strict', '--module', 'nodenext', 'typed.mts', 'typed.cts');
-}
 
 describe('the npm package', () => {
   const folder = temporaryFolder();
@@ -161,15 +116,6 @@ describe('the npm package', () => {
       assert.ok(JSON.parse(await runNode(folder, ...args)).numPassedTests >= 7);
     });
   }
-
-  it('also works when installed from a git URL', async (t) => {
-    const other = temporaryFolder();
-    t.after(() => rmSync(other, { recursive: true }));
-    const args = ['--prefix', other, ...INSTALL, ...USERS, `git+file://${ROOT}`];
-    const installed = await run('npm', args, { timeoutMs: 600_000 });
-    assert.equal(installed.code, 0, installed.stderr);
-    await useLibrary(other);
-  });
 });
 
 describe('scripts that start members', () => {

@@ -1,6 +1,6 @@
 /**
  * Many kinds of clients go through the same faults on etcd and on etcd-ts, and none may fare worse
- * on etcd-ts. `LIVE_MATRIX=all` runs further rounds, with other combinations of their options.
+ * on etcd-ts. `LIVE_MATRIX=more` runs the further rounds, with other combinations of their options.
  */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
@@ -23,7 +23,7 @@ import { Testbed } from '../support/matrix/testbed.ts';
 import { liveSkipReason, temporaryFolder } from '../support/processes.ts';
 import { networkSkipReason } from '../support/switched-network.ts';
 
-const ROUNDS = process.env['LIVE_MATRIX'] === 'all' ? ROUNDS_MAX : 1;
+const [FIRST_ROUND, ROUNDS] = process.env['LIVE_MATRIX'] === 'more' ? [1, ROUNDS_MAX] : [0, 1];
 /** Time for the clients to reach their other endpoints, and for busy watchers to get events. */
 const WARM_UP_MS = 2000;
 
@@ -85,7 +85,7 @@ describe('no client fares worse than on etcd', { skip: skip ?? false }, () => {
     });
   }
 
-  for (let round = 0; round < ROUNDS; round++) {
+  for (let round = FIRST_ROUND; round < ROUNDS; round++) {
     for (const fault of OPTIONS.fault) {
       it(`${fault}, round ${round + 1}`, async () => {
         const breaches = await findBreaches(round, fault);
