@@ -63,10 +63,11 @@ export class ExtensionRpcClient {
         (error: unknown) => void (cause = error),
       );
       if (response === undefined) continue;
-      // etcd responds with 404, but so may whatever else listens at an outdated URL.
-      if (response.status === 200 || !this.#lastWorkingUrls.has(member.id))
+      if (response.status === 200) {
         this.#lastWorkingUrls.set(member.id, peerURL);
-      if (response.status === 200) return new Uint8Array(response.body);
+        return new Uint8Array(response.body);
+      }
+      // This may be etcd, or a stranger at an outdated URL, so the URL is not remembered.
       if (response.status === 404)
         throw new RpcError('Unimplemented', `${who} does not support this peer request`);
       cause = response.body.toString('utf8', 0, 200).trim();

@@ -43,11 +43,10 @@ it('the first peer URL fails -> later requests start with the one that worked', 
   assert.equal(first.mock.callCount(), 1);
 });
 
-it('a peer restarts, and a stranger responds at its other URL -> the peer is asked again', async (t) => {
+it('a peer is down, and a stranger responds at its other URL -> the peer is asked again', async (t) => {
   const first = t.mock.fn(succeed);
-  first.mock.mockImplementationOnce(reset, 1);
+  first.mock.mockImplementationOnce(reset);
   const ask = await peerWith(t, first, (_, response) => response.writeHead(404).end());
-  assert.equal(await ask(), 'ok');
   await assert.rejects(ask(), { code: 'Unimplemented' });
   assert.equal(await ask(), 'ok');
 });
