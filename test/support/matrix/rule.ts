@@ -47,11 +47,16 @@ export function breachesOf(cell: Cell, etcd: Report, own: Report): string[] {
   );
   return [
     ...(own.attempts.length === 0 ? ['did no work'] : []),
-    ...own.violations,
+    ...own.violations.filter((violation) => !isCausedByClient(cell, violation)),
     ...worse.map((one) => `${describe(one)}; on etcd: ${OUTCOMES[worstOnEtcd(one.kind)]}`),
     ...leaderBreaches(cell, etcd, own),
     ...redirectionBreaches(cell, own),
   ];
+}
+
+/** After a restart of either server, the Go client resumes an idle watcher at the revision of its creation. */
+function isCausedByClient({ fault }: Cell, violation: string): boolean {
+  return fault === 'rolling-restart' && violation === 'the event that preceded its creation';
 }
 
 /** Whether etcd can fail in this way too, depending on a race that one run may have won. */

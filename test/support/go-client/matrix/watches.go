@@ -16,6 +16,8 @@ type expectation struct {
 	progress bool
 	// The watch is complete after this many events, or else with lastValue.
 	events int
+	// The revision of the watcher's creation, until it has had another response.
+	created int64
 }
 
 // Watches a key that is written just before the watcher is created, and next after the fault.
@@ -54,9 +56,11 @@ func (c *client) watch(key string, expected expectation) {
 		options = append(options, clientv3.WithProgressNotify())
 	}
 	responses := c.Watch(c.context(longDeadline), key, options...)
-	if created := <-responses; !created.Created {
+	created := <-responses
+	if !created.Created {
 		check(errors.Join(errors.New("the watcher was not created"), created.Err()))
 	}
+	expected.created = created.Header.Revision
 	c.attempt("watch", func() error { return c.follow(responses, expected) })
 }
 
@@ -70,7 +74,7 @@ func (c *client) follow(responses clientv3.WatchChan, expected expectation) erro
 			if !expected.progress || !response.IsProgressNotify() {
 				c.violate("a response without events that was not requested")
 			}
-			expected.revision = max(expected.revision, response.Header.Revision)
+			expected.revision, expected.created = max(expected.revision, response.Header.Revision), 0
 			continue
 		}
 		c.mutex.Lock()
@@ -79,12 +83,14 @@ func (c *client) follow(responses clientv3.WatchChan, expected expectation) erro
 		last = time.Now()
 		for _, event := range response.Events {
 			kv := event.Kv
-			if kv.ModRevision <= expected.revision {
+			if kv.ModRevision == expected.revision && kv.ModRevision == expected.created {
+				c.violate("the event that preceded its creation")
+			} else if kv.ModRevision <= expected.revision {
 				c.violate("a repeated or premature event: revision %d after %d", kv.ModRevision, expected.revision)
 			} else if expected.version != 0 && kv.Version != expected.version+1 {
 				c.violate("a lost event: version %d after %d", kv.Version, expected.version)
 			}
-			expected.revision, expected.version = kv.ModRevision, kv.Version
+			expected.revision, expected.version, expected.created = kv.ModRevision, kv.Version, 0
 			if expected.events--; expected.events == 0 || string(kv.Value) == lastValue {
 				return nil
 			}
