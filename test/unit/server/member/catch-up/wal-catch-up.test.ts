@@ -88,13 +88,14 @@ describe('CATCHUP-I1 catch-up from the WAL', () => {
   });
 
   it('a member without a log -> a snapshot, since a restored log lacks the first data', async () => {
-    const pair = await away();
+    // With a lower limit, the first probe would fail for lack of a proof, before it finds the log empty.
+    const pair = await away(withLog({ snapshotCatchupEntries: 5000 }));
     await pair.follower.stop();
     await pair.leader.stop();
     pair.follower.disks = new SimDisks();
     await pair.leader.start();
     await pair.follower.start();
-    assert.equal((await comeBack(pair))[0], 1);
+    assert.deepEqual(await comeBack(pair), [1]);
   });
 
   it('the segments are purged -> a snapshot', async () => {
