@@ -70,7 +70,7 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
   const vote = await holdHashVote(state, ports, reachable);
   if (vote === undefined || vote.isConfirmed) return vote !== undefined;
   if (vote.donors.length > 0) {
-    // If the majority may lack writes of the WAL, `StateRepair` decides once they are applied.
+    // If the majority may lack writes of the WAL, a later comparison by `StateRepair` decides.
     const isOutvoted = unapplied.length === 0 || provenance.coveredRevision !== undefined;
     if (isOutvoted) provenance.update({ isOutvoted, dissenters: [] });
     else addDissenters(ports, vote.donors);
