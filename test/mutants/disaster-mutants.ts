@@ -3,7 +3,7 @@ import type { Mutant } from './mutant.ts';
 
 const LOG_TAIL = 'src/server/member/catch-up/log-tail.ts';
 const CHECK = 'src/server/member/divergence/divergence-check.ts';
-const VERDICT = 'src/server/member/divergence/verdict.ts';
+const JUDGE = 'src/server/member/divergence/judge.ts';
 
 /** A log without a request passes as proof, if its first index meets `condition`. */
 const provesWithoutRequest = (condition: string) => ({
@@ -43,14 +43,14 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'serves-before-comparison',
     file: CHECK,
-    text: 'this.#onSettled = resolve;',
-    replacement: 'this.#onSettled = resolve; resolve();',
+    text: 'this.whenCompared(resolve);',
+    replacement: 'resolve();',
     breaks: 'serves a diverged state until its first comparison',
   },
   {
     name: 'stops-without-quorum',
-    file: VERDICT,
-    text: '(opponents ?? witnesses)',
+    file: JUDGE,
+    text: '(opponents ?? [])',
     replacement: '(opponents ?? differing)',
     breaks: 'stops serving because any one peer differs',
   },

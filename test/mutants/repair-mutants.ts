@@ -2,6 +2,7 @@
 import type { Mutant } from './mutant.ts';
 
 const SELF_HEALING = 'src/server/self-healing';
+const PROVENANCE = 'src/server/member/divergence/provenance.ts';
 
 export const REPAIR_MUTANTS: readonly Mutant[] = [
   {
@@ -36,13 +37,13 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
   {
     name: 'copy-is-witness',
     file: `${SELF_HEALING}/repair-decision.ts`,
-    text: "typeof report === 'object' && !report.isCopy",
-    replacement: "typeof report === 'object'",
+    text: 'report.isCopy)',
+    replacement: 'false)',
     breaks: 'counts the copy of a diverged state as a second witness',
   },
   {
     name: 'copy-mark-not-kept',
-    file: `${SELF_HEALING}/provenance.ts`,
+    file: PROVENANCE,
     text: 'this.#record = this.#load();',
     replacement: 'this.#record = { ...this.#load(), copyIndex: 0 };',
     breaks: 'forgets at a restart that its state is a copy',
@@ -56,14 +57,14 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'doubt-not-kept',
-    file: `${SELF_HEALING}/provenance.ts`,
+    file: PROVENANCE,
     text: 'this.#record = this.#load();',
     replacement: 'this.#record = { ...this.#load(), dissenters: [] };',
     breaks: 'serves a disputed state after a restart, while the other side is down',
   },
   {
     name: 'snapshot-ends-dispute',
-    file: `${SELF_HEALING}/provenance.ts`,
+    file: PROVENANCE,
     text: 'await this.admitSnapshot();',
     replacement: '',
     breaks: "lets raft's snapshot overwrite a state that may be the only correct one",

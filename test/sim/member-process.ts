@@ -61,6 +61,7 @@ export interface MemberProcessPorts {
 export type ClusterPorts = Partial<
   Pick<
     MemberPorts,
+    | 'provenance'
     | 'inspect'
     | 'connect'
     | 'others'

@@ -2,6 +2,7 @@
 import { type Call, RpcError } from '../../grpc/index.ts';
 import { RangeRequest } from '../../pb/index.ts';
 import { spaceCost, spaceCostMax } from '../apply/space-cost.ts';
+import type { DivergenceCheck } from '../member/divergence/divergence-check.ts';
 import type { LeaderWait } from '../member/peers/leader-wait.ts';
 import type { Quota } from '../member/state/quota.ts';
 import type { MemberStatus } from '../member/state/shared-state.ts';
@@ -38,7 +39,7 @@ export interface AdmissionPorts {
   readonly limits: { enforce(pending: PendingCall): void };
   readonly leaderWait: Pick<LeaderWait, 'add' | 'isLeaderLost'>;
   readonly redirector: Pick<Redirector, 'reject' | 'isResumed'>;
-  readonly divergence: { readonly isDiverged: boolean };
+  readonly divergence: Pick<DivergenceCheck, 'isDiverged' | 'whenCompared'>;
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
   /** Notified when a stream opens. For a stream rejected before that, only its end is logged. */
@@ -68,6 +69,13 @@ const clusterVersion: Check = {
   appliesTo: () => true,
   passes: (status) => status.hasClusterVersion,
   enforce: rejectWith('API_NOT_CAPABLE'),
+};
+
+/** The peer port opens before the client port. So does the console, to show why a start waits. */
+const firstComparison: Check = {
+  appliesTo: (method) => method.duringRepair !== true,
+  passes: (status, call) => status.awaitsComparison !== true || call.via === 'console',
+  enforce: ({ call, resume }, { divergence }) => call.onCancel(divergence.whenCompared(resume)),
 };
 
 const repair: Check = {
@@ -175,6 +183,7 @@ const quota: Check = {
 export const CLIENT_CHECKS: readonly Check[] = [
   rateLimits,
   clusterVersion,
+  firstComparison,
   redirect,
   repair,
   learner,

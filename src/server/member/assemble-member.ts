@@ -10,6 +10,7 @@ import { electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
 import { askLogTail, LogTail } from './catch-up/log-tail.ts';
 import { type Headroom, headroomOf } from './catch-up/replay-budget.ts';
 import { WalCatchUp } from './catch-up/wal-catch-up.ts';
+import { askPeersOver } from './corruption/peer-hashes.ts';
 import { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import { Health } from './health/health.ts';
@@ -90,6 +91,9 @@ export function assembleMember(
     snapshotBytes: () => state.size.inUseBytes,
     activeSince: (id) => transport.activeSince(id),
     askLogTail: (id) => askLogTail(ports.callPeer, state.cluster.member(id)),
+    electionTimeoutMs: options.electionTimeoutMs,
+    trust: () => divergence.trust,
+    isNeeded: (id) => health.spareVoters < 0 && state.cluster.member(id)?.isLearner === false,
     onLoaded: () => raft.resumeAppends(),
   });
   ports.events.roleChanged.on(() => compacted.reset());
@@ -126,10 +130,12 @@ export function assembleMember(
   const stalledLeader = new StalledLeader(options, { ...common, member: peers });
   const redirection = new Redirection(options, { ...common, state: () => state.machine.state });
   const leaderPriority = new LeaderPriority(options, { ...common, member: peers, redirection });
-  const { doubts } = health;
+  const askPeers = askPeersOver(ports.remoteHashes, ports.logger);
+  const checked = { raft: engine, state, peers, doubts: health.doubts, askPeers };
+  const divergence: DivergenceCheck = new DivergenceCheck(options, { ...common, ...checked });
   return {
     ...parts,
-    divergence: new DivergenceCheck(options, { ...common, raft: engine, state, peers, doubts }),
+    divergence,
     walCatchUp: compacted,
     logTail: new LogTail({ source, raft: engine, headroom: () => headroom(options, parts) }),
     peers,
@@ -216,7 +222,7 @@ function logParts(
   const transport = ports.connect(
     peerCallbacks(
       { ...ports, raft, member: state, removal, disk: health.disk },
-      state.snapshots.exchange,
+      ports.provenance.guard(state.snapshots.exchange),
     ),
   );
   return { ids, writes, confChanges, quota, state, removal, raft, health, transport };

@@ -22,6 +22,7 @@ import type { TakeSnapshot } from '../snapshot/state-snapshot.ts';
 import type { DatabaseFile } from '../storage/database-file.ts';
 import type { EtcdDbFiles } from '../storage/etcd-db-files.ts';
 import type { RemoteHashes } from './corruption/peer-hashes.ts';
+import type { Provenance } from './divergence/provenance.ts';
 import type { SyncTotals } from './health/disk-health.ts';
 import type { PeerHealthPorts } from './health/peer-health.ts';
 import type { CallPeer } from './peers/call-peer.ts';
@@ -104,6 +105,8 @@ export interface MemberPorts {
   readonly fetchPeerVersions: FetchPeerVersions;
   /** Fetches the KV hashes of the peers, for the corruption checks. */
   readonly remoteHashes: RemoteHashes;
+  /** Where the state came from, and what comparisons have found about it. */
+  readonly provenance: Provenance;
   /** The member closes it when it stops. */
   readonly responses: ResponseMemory;
   /** Checks the restored state before raft starts. The start fails if this rejects. */

@@ -51,7 +51,7 @@ export interface MemberView {
   readonly meters: MemberMeters;
   readonly reconfiguration: Reconfiguration;
   readonly leases: Leases;
-  readonly divergence: Pick<DivergenceCheck, 'respond' | 'isDiverged' | 'differing'>;
+  readonly divergence: Pick<DivergenceCheck, 'respond' | 'isCompared' | 'isDiverged' | 'differing'>;
   readonly redirection: Pick<Redirection, 'cause'>;
   readonly health: Health;
   readonly leaderPriority: Pick<LeaderPriority, 'priority' | 'report'>;

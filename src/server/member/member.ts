@@ -185,11 +185,11 @@ export class Member implements MemberView {
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
     });
     // A member that lacks restored data lacks the cluster version too, until it is repaired.
-    const outvoted = new Promise<void>((resolve) =>
-      events.servingChanged.on(() => {
-        if (this.divergence.isDiverged) resolve();
-      }),
-    );
+    const outvoted = new Promise<void>((resolve) => {
+      const check = (): void => (this.divergence.isDiverged ? resolve() : undefined);
+      events.servingChanged.on(check);
+      check();
+    });
     this.published = publisher.applied
       .then(() => this.divergence.start(this.tasks.periodic))
       .then(() => Promise.race([publisher.published, outvoted]));

@@ -5,34 +5,29 @@
  *
  * The "vote" is local: it is no raft election, and each member holds its own about its own state.
  */
-import { CodedError } from '../../base/coded-error.ts';
 import type { LogIndex, MemberId, Revision } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
-import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { MvccError, type Store } from '../../mvcc/index.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
-import type { AskPeers, PeerReply } from '../member/corruption/peer-hashes.ts';
+import type { PeerReply } from '../member/corruption/peer-hashes.ts';
+import {
+  type AskHashes,
+  collectHashes,
+  comparableHash,
+  type HashRoundPorts,
+  isBehind,
+} from '../member/divergence/hash-round.ts';
+import type { Verdict } from '../member/divergence/judge.ts';
+import type { Provenance } from '../member/divergence/provenance.ts';
 import type { CallPeer } from '../member/peers/call-peer.ts';
-import { sleep } from '../member/tasks/async-calls.ts';
 import { type ReportOutcome, requestReport } from './member-report.ts';
-import type { Provenance } from './provenance.ts';
-import { type Ballot, countBallots, type OwnBallot, type Tally } from './repair-decision.ts';
+import { type Ballot, countBallots, type OwnBallot } from './repair-decision.ts';
 
-/**
- * A peer may apply an entry shortly after this member. One that has not reached the revision is
- * asked again this many times, {@link CATCH_UP_MS} apart.
- */
-const CATCH_UP_TRIES = 3;
-const CATCH_UP_MS = 100;
-
-export interface HashVotePorts {
-  /** Requests KV hashes, which etcd serves too. */
-  readonly askPeers: AskPeers;
+export interface HashVotePorts extends HashRoundPorts {
   /** Sends the peer request `report`, which only etcd-ts with auto-rejoin serves. */
   readonly callPeer: CallPeer;
   readonly provenance: Provenance;
-  readonly scheduler: Scheduler;
 }
 
 /** The local side of a comparison. `appliedIndex` must match the store's current revision. */
@@ -44,14 +39,12 @@ export interface ComparedState extends Pick<OwnBallot, 'outvotedBy' | 'ownRevisi
 }
 
 /** The result of a comparison, with the revision and applied index at which it was made. */
-export interface HashVote extends Tally {
+export interface HashVote extends Verdict {
   readonly revision: Revision;
   readonly appliedIndex: LogIndex;
   /** KV hashes by member, including this one. A peer's hash is omitted if it is inconclusive. */
   readonly hashes: ReadonlyMap<MemberId, number>;
 }
-
-type AskHashes = (peers: readonly { id: MemberId }[], at: Revision) => ReturnType<AskPeers>;
 
 /**
  * Compares this member's state with those of `peers`, learners included. Every member that
@@ -65,33 +58,11 @@ export async function holdHashVote(
   ports: HashVotePorts,
   peers: readonly ClusterMember[] = cluster.members,
 ): Promise<HashVote | undefined> {
-  const { askPeers, provenance, scheduler } = ports;
-  const sinceMs = clock.monotonicMs();
+  const { provenance } = ports;
   const revision = store.currentRevision;
-  const hashed = await store.scanHashKv(revision);
-  if (hashed instanceof MvccError) return undefined;
-  // Extend the timeout by what hashing took here. A peer hashes for one request at a time, and all
-  // members may be asking it at once.
-  const moreMs = 2 * cluster.members.length * (clock.monotonicMs() - sinceMs);
-  const ask: AskHashes = (some, at) => {
-    const members = some.flatMap(({ id }) => cluster.member(id) ?? []);
-    return askPeers({ id: cluster.id, localId: cluster.localId, members }, at, { moreMs });
-  };
-  let replies = await ask(peers, revision);
-  for (let tries = 0; tries < CATCH_UP_TRIES && replies.some(isBehind); tries++) {
-    await sleep(scheduler, CATCH_UP_MS);
-    replies = withNewer(replies, await ask(replies.filter(isBehind), revision));
-  }
-  if (hashed.compactRevision === revision) {
-    // A peer that has cached the hash of this compaction responds with that hash, which has the
-    // previous compact revision. Asking for revision 0 forces a new scan. Waiting for the next
-    // revision is not an option, because a CORRUPT alarm blocks writes.
-    const isAtRevision = ({ hash }: PeerReply): boolean => hash?.currentRevision === revision;
-    const stale = replies.filter(
-      (one) => isAtRevision(one) && one.hash?.compactRevision !== revision,
-    );
-    replies = withNewer(replies, (await ask(stale, 0)).filter(isAtRevision));
-  }
+  const round = await collectHashes({ store, cluster, clock }, ports, peers);
+  if (round === undefined) return undefined;
+  const { hashed, replies, ask } = round;
   const ballots = await Promise.all(
     replies.map(async (reply): Promise<Ballot> => {
       const { id, hash } = reply;
@@ -99,8 +70,7 @@ export async function holdHashVote(
       const isReachable = hash !== undefined || isBehind(reply) || outvotedBy.includes(id);
       const report = await fetchReport(isReachable ? cluster.member(id) : undefined, ports);
       if (report === 'stranger') return { id, hash: undefined, report };
-      // A KV hash depends on the compact revision, so hashes are comparable only if that is equal.
-      if (hash?.compactRevision === hashed.compactRevision) return { id, hash: hash.hash, report };
+      if (comparableHash(reply, hashed) !== undefined) return { id, hash: hash?.hash, report };
       // A lagging peer with an unresolved hash mismatch rejects snapshots, so it may never reach
       // this revision. Compare at the peer's revision instead, or the mismatch could never be
       // resolved.
@@ -135,11 +105,6 @@ export async function holdHashVote(
   return { ...countBallots(own, ballots, voters), revision, appliedIndex, hashes };
 }
 
-/** `replies`, each replaced by the same peer's reply in `newer` if there is one. */
-function withNewer(replies: readonly PeerReply[], newer: readonly PeerReply[]): PeerReply[] {
-  return replies.map((reply) => newer.find(({ id }) => id === reply.id) ?? reply);
-}
-
 /**
  * Whether `peer` and this member have the same hash at an earlier revision. Undefined if either has
  * no hash there, their compact revisions differ, or the hashes differ but are not comparable.
@@ -167,12 +132,6 @@ async function fetchReport(
   { callPeer }: HashVotePorts,
 ): Promise<ReportOutcome> {
   return peer === undefined ? 'silent' : requestReport(callPeer, peer);
-}
-
-/** Whether the peer responded that it has not reached the requested revision. */
-function isBehind({ error }: PeerReply): boolean {
-  if (!(error instanceof CodedError)) return false;
-  return error.code === 'CORRUPTION_PEER_BEHIND' || error.code === 'MVCC_FUTURE_REVISION';
 }
 
 /** The log fields that describe a comparison. */

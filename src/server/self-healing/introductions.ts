@@ -5,10 +5,10 @@
  */
 import type { MemberId } from '../../base/ids.ts';
 import { hexId } from '../cluster/member.ts';
+import type { Provenance } from '../member/divergence/provenance.ts';
 import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
 import { type MemberReport, parseIntroduction, requestReport } from './member-report.ts';
-import type { Provenance } from './provenance.ts';
 
 export interface IntroductionsPorts extends TaskPorts {
   readonly provenance: Provenance;
@@ -59,7 +59,7 @@ export class Introductions implements PeriodicTask {
       id: hexId(member.raft.id),
       hasData: hasSnapshot || member.raft.term > 1,
       history,
-      isOutvoted,
+      isOutvoted: isOutvoted || member.divergence.isDiverged,
       mountPoints,
       nonces: [],
       isCopy: copyIndex > 0,

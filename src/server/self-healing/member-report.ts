@@ -7,10 +7,11 @@
  * JSON, so their field names are part of the wire format.
  */
 import type { LogIndex, Revision, Term } from '../../base/ids.ts';
+import { parseLike } from '../../base/parse-like.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
+import type { ProvenanceRecord } from '../member/divergence/provenance.ts';
 import type { CallPeer } from '../member/peers/call-peer.ts';
-import { type ProvenanceRecord, parseLike } from './provenance.ts';
 
 /** The response of a running member. The inherited fields come from its provenance record. */
 export interface MemberReport

@@ -6,12 +6,14 @@
  * new address. A voter is replaced by a voter, not by a learner: the old member was not voting
  * either, so the quorum ends up as it was.
  */
+
+import { parseLike } from '../../base/parse-like.ts';
 import { retry } from '../../base/retry.ts';
 import { hexId } from '../cluster/member.ts';
 import { replacementBlocker } from '../cluster/quorum-rules.ts';
+import type { Provenance } from '../member/divergence/provenance.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
 import { awaitReadIndex, reconfigure, sleep } from '../member/tasks/async-calls.ts';
-import { type Provenance, parseLike } from './provenance.ts';
 import { RepairError } from './repair-error.ts';
 
 /**

@@ -1,16 +1,17 @@
 /**
- * Decides what the KV hashes and reports of the members prove about this member's state. Pure:
- * `hash-vote.ts` collects the input, and `state-repair.ts` acts on the result.
- *
- * A state *prevails* if all voters have it, or if the voters that have it independently are a
- * majority of all voters. A state is independent unless it is an unconfirmed copy from a snapshot.
- * If copies counted, a diverged leader could send a snapshot to one follower, and the two would
- * outvote the only correct member of three (CARE-I6).
- *
- * Learners are compared, but never counted. A voter that does not respond counts for neither side,
- * and does not lower the majority.
+ * Turns the KV hashes and reports of the members into evidence for the judge. Pure: `hash-vote.ts`
+ * collects the input, and `state-repair.ts` acts on the result. A repair destroys data, so unlike
+ * in the divergence check, only a state that is at least as far along is a rival (CARE-I7).
  */
+
 import type { MemberId, Revision } from '../../base/ids.ts';
+import {
+  type Evidence,
+  judge,
+  type Standing,
+  standingOf,
+  type Verdict,
+} from '../member/divergence/judge.ts';
 import type { MemberReport, ReportOutcome } from './member-report.ts';
 
 /** One peer's responses in a KV hash comparison. */
@@ -47,27 +48,6 @@ export interface OwnBallot extends Pick<MemberReport, 'isCopy' | 'appliedIndex' 
 }
 
 /**
- * The result of a KV hash comparison. Inconclusive if `isConfirmed` is false and `donors` empty.
- */
-export interface Tally {
-  /**
-   * All voters have this member's KV hash, or a majority has it without counting snapshot copies.
-   */
-  readonly isConfirmed: boolean;
-  /**
-   * The voters from which this member may be repaired: they form a majority with a different hash,
-   * and have at least its applied index and revision (CARE-I1, CARE-I7). Otherwise empty.
-   */
-  readonly donors: readonly MemberId[];
-  /** Peers with this member's state, or with an earlier revision of it. */
-  readonly agreeing: readonly MemberId[];
-  /** Peers, learners included, whose state is known to differ. */
-  readonly differing: readonly MemberId[];
-  /** The voters in `differing`, except any that already report their own data as diverged. */
-  readonly dissenters: readonly MemberId[];
-}
-
-/**
  * Tallies one comparison. `ballots` are the peers'; `voters` are all voters of the cluster, whether
  * or not they responded, including this member unless it is a learner.
  */
@@ -75,57 +55,31 @@ export function countBallots(
   own: OwnBallot,
   ballots: readonly Ballot[],
   voters: readonly MemberId[],
-): Tally {
-  const differing = ballots.filter((ballot) => differs(own, ballot));
-  const agreeing = ballots.filter((one) => one.hash === own.hash && !differing.includes(one));
-  const countVoters = (ids: readonly MemberId[]): number =>
-    voters.filter((id) => ids.includes(id)).length;
-  // Copies count when all voters agree, since no voter is left for them to outvote. Otherwise a
-  // cluster that grew from one member by snapshots could never confirm its state.
-  const prevails = (all: readonly MemberId[], independent: readonly MemberId[]): boolean =>
-    voters.length > 0 &&
-    (countVoters(all) === voters.length || countVoters(independent) > voters.length / 2);
-  // A peer that does not serve `report` cannot say whether its data came from a snapshot. It may
-  // confirm this member's data, which destroys nothing, but never counts towards replacing it.
-  const witnesses = agreeing.filter(
-    ({ report }) => report === 'unsupported' || isIndependent(report),
-  );
+): Verdict {
+  const evidence = ballots.map((ballot) => evidenceOf(own, ballot));
+  const verdict = judge({ id: own.id, standing: standingOf(false, own.isCopy) }, evidence, voters);
+  // An earlier revision of this state ends a dispute with that peer, but confirms nothing.
+  const earlier = ballots.filter((one) => one.isPrefix === true && !differs(own, one));
+  return { ...verdict, agreeing: [...verdict.agreeing, ...earlier.map(({ id }) => id)] };
+}
+
+function evidenceOf(own: OwnBallot, ballot: Ballot): Evidence {
+  const { id, hash, report } = ballot;
+  const party = { id, standing: standingIn(report) };
+  const isKnown = hash !== undefined || outvotes(ballot, own);
+  const rival = isKnown && mayReplace(own, ballot) ? String(hash) : undefined;
+  if (differs(own, ballot)) return { ...party, relation: 'differs', rival };
+  if (hash === own.hash) return { ...party, relation: 'same' };
   // If the last key is deleted after a mismatch was found, no hash can prove that mismatch again. A
   // member with `isSuspect` then accepts repair from any majority with another hash, or it would
   // never serve clients again.
-  const sources = ballots
-    .filter((one) => differing.includes(one) || (own.isSuspect && one.hash !== own.hash))
-    .filter((one) => mayReplace(own, one));
-  const donors = sources
-    .map(({ hash }) =>
-      sources.filter(
-        (other) => other.hash === hash && (hash !== undefined || outvotes(other, own)),
-      ),
-    )
-    .find((same) =>
-      prevails(idsOf(same), idsOf(same.filter(({ report }) => isIndependent(report)))),
-    );
-  return {
-    isConfirmed: prevails(
-      [own.id, ...idsOf(agreeing)],
-      [...(own.isCopy ? [] : [own.id]), ...idsOf(witnesses)],
-    ),
-    donors: idsOf(donors ?? []).filter((id) => voters.includes(id)),
-    agreeing: idsOf(
-      ballots.filter(
-        (one) => !differing.includes(one) && (one.hash === own.hash || one.isPrefix === true),
-      ),
-    ),
-    differing: idsOf(differing),
-    dissenters: idsOf(
-      differing.filter(({ report }) => typeof report !== 'object' || !report.isOutvoted),
-    ).filter((id) => voters.includes(id)),
-  };
+  return { ...party, relation: 'unproven', rival: own.isSuspect ? rival : undefined };
 }
 
-/** Whether the peer reports that its data is not an unconfirmed copy from a snapshot. */
-function isIndependent(report: ReportOutcome): boolean {
-  return typeof report === 'object' && !report.isCopy;
+/** A peer that could say where its state came from, but did not, may have a copy. */
+function standingIn(report: ReportOutcome): Standing {
+  if (typeof report === 'object') return standingOf(report.isOutvoted, report.isCopy);
+  return report === 'unsupported' ? 'unknown' : 'copy';
 }
 
 /**
@@ -155,8 +109,4 @@ function mayReplace(own: OwnBallot, { report }: Ballot): boolean {
 
 function outvotes({ id }: Ballot, own: OwnBallot): boolean {
   return own.outvotedBy?.includes(id) === true;
-}
-
-function idsOf(ballots: readonly Ballot[]): MemberId[] {
-  return ballots.map(({ id }) => id);
 }

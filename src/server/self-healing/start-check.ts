@@ -69,11 +69,11 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
   if (reachable.length === 0) return false;
   const vote = await holdHashVote(state, ports, reachable);
   if (vote === undefined || vote.isConfirmed) return vote !== undefined;
-  if (vote.donors.length > 0) {
+  if (vote.outvotedBy.length > 0) {
     // If the majority may lack writes of the WAL, a later comparison by `StateRepair` decides.
     const isOutvoted = unapplied.length === 0 || provenance.coveredRevision !== undefined;
     if (isOutvoted) provenance.update({ isOutvoted, dissenters: [] });
-    else addDissenters(ports, vote.donors);
+    else addDissenters(ports, vote.outvotedBy);
     return true;
   }
   if (vote.dissenters.length > 0) {

@@ -187,7 +187,7 @@ export class StateRepair implements PeriodicTask {
     this.#dueMs = this.#ports.member.clock.monotonicMs() + this.#retryMs;
     this.#retryMs = Math.min(2 * this.#retryMs, this.#autoRepairIntervalMs);
     if (vote?.isConfirmed === true) return this.#handleConfirmed(vote);
-    if (vote !== undefined && vote.donors.length > 0) return this.#handleOutvoted(vote);
+    if (vote !== undefined && vote.outvotedBy.length > 0) return this.#handleOutvoted(vote);
     this.comparisons.undecided++;
     if (vote !== undefined) this.#handleUndecided(vote);
   }
@@ -300,7 +300,7 @@ export class StateRepair implements PeriodicTask {
   #handleOutvoted(vote: HashVote): void {
     const { provenance, logger } = this.#ports;
     this.comparisons.different++;
-    this.#donors = vote.donors;
+    this.#donors = vote.outvotedBy;
     this.#tieSinceMs = undefined;
     provenance.update({ isOutvoted: true, dissenters: [] });
     this.#updateServing();

@@ -5,6 +5,7 @@ import { writeStateInThread } from '../backend/database-thread.ts';
 import { takeSnapshotInThread } from '../backend/snapshot-thread.ts';
 import type { ClusterMember } from '../cluster/member.ts';
 import { type Config, requestTimeoutMs } from '../config/config.ts';
+import { Provenance } from '../member/divergence/provenance.ts';
 import { peerReadTimeoutMs } from '../member/health/health.ts';
 import { Member } from '../member/member.ts';
 import { memberOptions } from '../member/member-options.ts';
@@ -17,7 +18,6 @@ import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
 import { realClock, realRandom, realScheduler } from '../platform/real-ports.ts';
 import { SpoolFiles } from '../platform/spool-files.ts';
-import { Provenance } from '../self-healing/provenance.ts';
 import { DatabaseFile } from '../storage/database-file.ts';
 import { checkState } from './check-state.ts';
 import { openPeerClients, openTransport, type PeerClients } from './peer-clients.ts';
@@ -35,6 +35,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
   const { config, storage, attempt, logger } = stored;
   const provenance = new Provenance(new NodeFileSystem(config), resolve(config.dataDir, 'member'));
   attempt.stack.push(() => provenance.settled());
+  if (config.forceNewCluster) await provenance.acquit();
   const peerClients = openPeerClients(stored);
   attempt.stack.push(() => peerClients.close());
   let connected: HttpPeerTransport | undefined;
@@ -44,6 +45,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
     scheduler: realScheduler,
     ...peerClients,
     logger: logger.named('member'),
+    provenance,
     random: realRandom,
     others: stored.others,
     syncs: stored.disk.wal.syncSeconds,
@@ -62,7 +64,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
       attempt.throwIfFailed();
     },
     connect: (ends) => {
-      connected = openTransport(stored, { ...ends, snapshots: provenance.guard(ends.snapshots) });
+      connected = openTransport(stored, ends);
       return connected;
     },
   });

@@ -16,6 +16,7 @@ import type { BackupConfig } from '../../../src/server/config/backup-config.ts';
 import { type Config, requestTimeoutMs } from '../../../src/server/config/config.ts';
 import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
 import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.ts';
+import { Provenance } from '../../../src/server/member/divergence/provenance.ts';
 import { peerReadTimeoutMs } from '../../../src/server/member/health/health.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import {
@@ -24,7 +25,6 @@ import {
 } from '../../../src/server/member/member-options.ts';
 import { peerVersionFetcher } from '../../../src/server/member/tasks/version-monitor.ts';
 import { memberServices } from '../../../src/server/peer/serve/peer-services.ts';
-import { Provenance } from '../../../src/server/self-healing/provenance.ts';
 import { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
 import { RepairError } from '../../../src/server/self-healing/repair-error.ts';
 import {
@@ -294,14 +294,17 @@ export class SimMachine {
     let storage = opened;
     const begin: BeginLog = async (found, log) => {
       if (plan !== undefined) storage = await bootstrap(found, plan, log);
-      else if (this.flags.forceNewCluster === true)
+      else if (this.flags.forceNewCluster === true) {
         storage = await forceNewCluster(found, [this.peerUrl], log);
+        await provenance.acquit();
+      }
       return storage;
     };
     const member = await process.run(opened, begin, {
-      connect: (ends) => this.#connect(process, opened, repair?.guard(ends) ?? ends),
+      connect: (ends) => this.#connect(process, opened, ends),
+      provenance,
       others,
-      ...(repair && { inspect: repair.inspect }),
+      ...repair,
       snapshotStorage: { ...opened, createFile: memoryGrowingFiles(this.disks.files) },
       atLeader: questions,
       callPeer,
@@ -354,11 +357,7 @@ export class SimMachine {
         { ...origin, askPeers, entries, comparesHashes, logger, scheduler: time },
       );
     };
-    const guard = (ends: PeerCallbacks): PeerCallbacks => ({
-      ...ends,
-      snapshots: origin.provenance.guard(ends.snapshots),
-    });
-    return { inspect, guard };
+    return { inspect };
   }
 
   #openSelfHealing({ member }: MemberProcess, questions: PeerRpc, origin: Origin): void {

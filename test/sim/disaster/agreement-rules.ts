@@ -38,6 +38,7 @@ export class AgreementRules {
     const witnesses = this.#ports.replicas.filter(
       (other) =>
         other.isServing &&
+        other.isWitness &&
         other.servingSinceMs + CONNECT_MS < replica.startedMs &&
         other.leadership === replica.leadership &&
         other.agreesWith(replica) === false,
@@ -86,7 +87,9 @@ export class AgreementRules {
         problems.push(`false-alarm: ${name} reports ${other.name}, which has the same state`);
     }
     const hasQuorum = (one: Replica): boolean =>
-      replica.hasQuorumIn(differing.filter((other) => other.agreesWith(one) === true));
+      replica.hasQuorumIn(
+        differing.filter((other) => other.isWitness && other.agreesWith(one) === true),
+      );
     if (differing.some(hasQuorum)) problems.push(`not-stopped: ${name} differs from a quorum`);
     return problems;
   }

@@ -80,6 +80,11 @@ export class Replica {
     return this.member.divergence.isDiverged;
   }
 
+  /** Its state is no unconfirmed copy. */
+  get isWitness(): boolean {
+    return JSON.parse(this.member.divergence.respond('0') ?? '{}').isCopy === false;
+  }
+
   get isServing(): boolean {
     return this.isRunning && servingMember(this.machine) !== undefined;
   }

@@ -6,11 +6,13 @@ import { BacklogMemory } from '../../../src/mvcc/index.ts';
 import { unlimitedRoom } from '../../../src/mvcc/response-room.ts';
 import type { Message } from '../../../src/pb/index.ts';
 import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
+import { Provenance } from '../../../src/server/member/divergence/provenance.ts';
 import type { MemberPorts } from '../../../src/server/member/member-options.ts';
 import { ResponseMemory } from '../../../src/server/member/response-memory.ts';
 import type { FetchPeerVersions } from '../../../src/server/member/tasks/version-monitor.ts';
 import { BackendSnapshot } from '../../../src/server/snapshot/backend-snapshot.ts';
 import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
+import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import { ManualTime } from '../peer/manual-time.ts';
 
 /** Connects to no peer, and drops all messages. */
@@ -44,6 +46,7 @@ export function stubMemberPorts(
   return {
     connect: () => NO_TRANSPORT,
     others: [],
+    provenance: volatileProvenance(),
     atLeader: {
       renew: rejectPeerRequest,
       timeToLive: rejectPeerRequest,
@@ -62,6 +65,10 @@ export function stubMemberPorts(
     responses: responsesInMemory(scheduler, backlogBytes),
     inspect: () => Promise.resolve(),
   };
+}
+
+function volatileProvenance(): Provenance {
+  return new Provenance(new MemoryFileSystem(), '/');
 }
 
 /** Without `backlogBytes`, a slow client's watchers become unsynced at once. */

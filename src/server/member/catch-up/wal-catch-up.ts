@@ -3,9 +3,7 @@
  * Decides when a follower gets a snapshot instead; `README.md` has the rules.
  */
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
-import type { Clock } from '../../../base/ports/clock.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
 import type { Entry } from '../../../pb/index.ts';
 import type { CompactedLog, EntryId, Raft } from '../../../raft/index.ts';
 import { StoredLog, type StoredLogSource, WalError } from '../../../wal/index.ts';
@@ -13,13 +11,14 @@ import { hexId } from '../../cluster/member.ts';
 import type { StateMachine } from '../state/state-machine.ts';
 import { sharesHistory, type TailReport } from './log-tail.ts';
 import { ReplayBudget } from './replay-budget.ts';
+import { SnapshotHold, type SnapshotHoldPorts } from './snapshot-hold.ts';
 
 /** After a read has hung for this long, followers get snapshots until it completes. */
 export const WAL_READ_TIMEOUT_MS = 5000;
 
 const UNPROVEN = 'the follower has not shown that it shares this history';
 
-export interface WalCatchUpPorts {
+export interface WalCatchUpPorts extends SnapshotHoldPorts {
   readonly source: StoredLogSource;
   readonly raft: () => Pick<Raft, 'base' | 'appliedIndex' | 'lastIndex' | 'entryAt'>;
   readonly floors: () => Pick<StateMachine, 'catchUpFloor' | 'unprovenFloor'>;
@@ -30,8 +29,6 @@ export interface WalCatchUpPorts {
   readonly askLogTail: (id: MemberId) => Promise<TailReport | undefined>;
   /** Called when a read or a peer request has completed or failed, so that raft asks again. */
   readonly onLoaded: () => void;
-  readonly clock: Clock;
-  readonly logger: Logger;
   readonly fatal: (error: unknown) => void;
 }
 
@@ -45,6 +42,7 @@ interface Feed {
   refusedIndex?: LogIndex;
   /** Set from the peer request until its response is verified. */
   report?: TailReport | 'asking' | undefined;
+  hold?: SnapshotHold;
   budget?: ReplayBudget;
   /** Unset during a read: a scan changes the log, so nothing may be served from it meanwhile. */
   log?: StoredLog | undefined;
@@ -80,6 +78,11 @@ export class WalCatchUp implements CompactedLog {
     }
     const result = this.#serve(feed, index);
     if (result !== undefined) return result;
+    const hold = (feed.hold ??= new SnapshotHold(to, this.#ports));
+    const decision = hold.decide();
+    if (decision === 'retry') this.#feeds.set(to, { to, activeSince, provenIndex: Infinity, hold });
+    // Raft asks again at each response to a heartbeat.
+    if (decision !== 'send') return 'loading';
     // The snapshot has this history. A follower that had to prove that might get one after another.
     const provenIndex = this.#ports.raft().appliedIndex;
     this.#feeds.set(to, { to, activeSince, provenIndex, refusedIndex: index });
@@ -99,11 +102,18 @@ export class WalCatchUp implements CompactedLog {
     this.#feeds.clear();
   }
 
+  /** In bytes. No saving is worth a snapshot of a state that is in question. */
+  get #snapshotCost(): number {
+    return this.#ports.trust() === 'trusted' ? this.#ports.snapshotBytes() : Infinity;
+  }
+
   #serve(feed: Feed, index: LogIndex): Result {
     const { catchUpFloor, unprovenFloor } = this.#ports.floors();
     // A member without a log needs a snapshot: the log of a restored cluster lacks its first data.
-    if (index === 0 || index < catchUpFloor || index === feed.refusedIndex) return undefined;
-    if (index < unprovenFloor && index < feed.provenIndex) return this.#prove(feed, index);
+    if (index === 0 || index === feed.refusedIndex) return undefined;
+    if (index < catchUpFloor && this.#ports.trust() === 'trusted') return undefined;
+    if (index < Math.max(catchUpFloor, unprovenFloor) && index < feed.provenIndex)
+      return this.#prove(feed, index);
     if (index >= this.#ports.raft().base.index) return 'in-memory';
     const { entries = [] } = feed;
     const logTerm = feed.log?.term(index);
@@ -159,7 +169,7 @@ export class WalCatchUp implements CompactedLog {
     const raft = this.#ports.raft();
     const { base, lastIndex } = raft;
     const { first, commit, tail } = report;
-    const budget = new ReplayBudget(this.#ports.snapshotBytes(), report);
+    const budget = new ReplayBudget(this.#snapshotCost, report);
     budget.countedIndex = commit;
     // Memory first: it may be compacted during the scan.
     const own = new Map<LogIndex, Entry>();
@@ -183,11 +193,11 @@ export class WalCatchUp implements CompactedLog {
   }
 
   async #readAfter(feed: Feed, index: LogIndex): Read {
-    const { source, snapshotBytes, logger } = this.#ports;
+    const { source, logger } = this.#ports;
     const log = feed.log?.term(index) === undefined ? new StoredLog(source) : feed.log;
     feed.log = undefined;
     if (log.lastIndex <= index) {
-      const budget = feed.budget ?? new ReplayBudget(snapshotBytes());
+      const budget = feed.budget ?? new ReplayBudget(this.#snapshotCost);
       const reason = await this.#scan(feed, log, { after: index, budget });
       if (reason !== undefined) return reason;
       budget.countedIndex = Math.max(budget.countedIndex, log.lastIndex);

@@ -5,10 +5,11 @@
  */
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
+import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import type { Raft } from '../../../raft/index.ts';
 import { hexId, nameOf } from '../../cluster/member.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
+import type { StateTrust } from '../catch-up/snapshot-hold.ts';
 import { CONDITIONS, type HealthConditions } from '../health/conditions.ts';
 import type { StateDoubts } from '../health/state-doubts.ts';
 import type { MemberEvents } from '../member-events.ts';
@@ -16,18 +17,23 @@ import type { MemberPeers } from '../peers/member-peers.ts';
 import { chooseSuccessor } from '../peers/successor.ts';
 import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
 import type { CurrentState } from '../state/current-state.ts';
+import { afterHashes, afterSummaries, countOf, type Findings, NO_FINDINGS } from './findings.ts';
+import { HashReview, type HashReviewPorts } from './hash-review.ts';
+import { standingOf } from './judge.ts';
+import type { Provenance, ProvenanceRecord } from './provenance.ts';
 import { SummaryHistory } from './summary-history.ts';
 import { SummaryRound, type SummaryRoundPorts } from './summary-round.ts';
-import type { PeerSummary, SummaryResponse } from './summary-rpc.ts';
-import type { OwnSummary, Verdict } from './verdict.ts';
+import type { SummaryResponse } from './summary-rpc.ts';
 
 /** The time between two comparisons. */
 export const COMPARE_INTERVAL_MS = 2000;
 
+const OUTVOTED = "this member's state differs from that of a quorum";
 const REMEDY =
   'stop this member and keep a copy of its data directory. If the other members have the right data, replace it with "etcdutl-ts member replace". If it has the right data itself, stop the others, and start it once with --force-new-cluster';
 
-export interface DivergenceCheckPorts extends SummaryRoundPorts {
+export interface DivergenceCheckPorts extends SummaryRoundPorts, HashReviewPorts {
+  readonly provenance: Provenance;
   readonly raft: Pick<Raft, 'id' | 'role' | 'lastIndex' | 'avoidLeadership'>;
   readonly state: CurrentState;
   readonly peers: MemberPeers;
@@ -45,30 +51,58 @@ export class DivergenceCheck implements PeriodicTask {
   readonly intervalMs = 250;
   /** The comparisons in which a peer's state differed. */
   mismatches = 0;
-  /** The quorum that has contradicted this member's state; empty unless it has diverged. */
-  outvotedBy: readonly MemberId[] = [];
+  /** Whether the first comparison is settled, or the check is off. */
+  isCompared: boolean;
   /** Whether the check has kept the member from serving clients ever since its start. */
   hasNeverServed: boolean;
-  /** The peers whose state differed when it was last compared. */
-  readonly differing = new Set<MemberId>();
-  /** The peers that differed while a quorum agreed with this member, and have not agreed since. */
-  readonly #outvoted = new Set<MemberId>();
+  /** The peers whose summary differed when it was last compared. */
+  readonly #unequal = new Set<MemberId>();
+  #findings = NO_FINDINGS;
+  readonly #review: HashReview;
   readonly #isEnabled: boolean;
   readonly #ports: DivergenceCheckPorts;
   readonly #history = new SummaryHistory();
   #dueMs = -Infinity;
-  /** Set by {@link start}, and called when the first comparison is settled. */
-  #onSettled: (() => void) | undefined;
+  readonly #waiting = new Set<() => void>();
+  #hasCaughtUp = false;
   #isTransferring = false;
 
   constructor(options: { readonly divergenceCheck: boolean }, ports: DivergenceCheckPorts) {
     this.#isEnabled = options.divergenceCheck;
     this.hasNeverServed = this.#isEnabled;
     this.#ports = ports;
+    this.isCompared = !this.#isEnabled;
+    this.#review = new HashReview(ports);
+    ports.events.stateReplaced.on(() => this.#stateReplaced());
     if (!this.#isEnabled) return;
+    this.#enforce(ports.provenance.findings, { 'recorded-in': 'member/provenance.json' });
     this.#remember(ports.state.machine.state.buffer.appliedIndex);
     ports.events.entryApplied.on(({ index }) => this.#remember(index));
-    ports.events.stateReplaced.on(() => this.#stateReplaced());
+  }
+
+  /** Empty unless this member has diverged. */
+  get outvotedBy(): readonly MemberId[] {
+    return this.#findings.outvotedBy;
+  }
+
+  /** Whether a mismatch with another voter is open. */
+  get isContested(): boolean {
+    return this.#findings.undecided.length > 0;
+  }
+
+  get trust(): StateTrust {
+    if (this.#ports.doubts.isInDoubt) return 'doubted';
+    return this.isContested ? 'contested' : 'trusted';
+  }
+
+  /** The peers whose state is known to differ from this member's. */
+  get differing(): ReadonlySet<MemberId> {
+    return new Set([...this.#unequal, ...this.#findings.undecided]);
+  }
+
+  get #isCopy(): boolean {
+    const { copyIndex, confirmedCopyIndex } = this.#ports.provenance.record;
+    return copyIndex > 0 && copyIndex !== confirmedCopyIndex;
   }
 
   get isDiverged(): boolean {
@@ -82,11 +116,23 @@ export class DivergenceCheck implements PeriodicTask {
   start(periodic: PeriodicTasks): Promise<void> {
     if (!this.#isEnabled) return Promise.resolve();
     return new Promise((resolve) => {
-      this.#onSettled = resolve;
+      this.#hasCaughtUp = true;
+      this.whenCompared(resolve);
       void periodic.withFixedDelay(this);
+      periodic.atFixedRate({
+        purpose: 'write member/provenance.json',
+        intervalMs: COMPARE_INTERVAL_MS,
+        run: () => this.#ports.provenance.save(),
+      });
       const run = (): void => this.#stepDown();
       periodic.atFixedRate({ purpose: 'transfer leadership', intervalMs: this.intervalMs, run });
     });
+  }
+
+  /** Calls `resume` when {@link isCompared} becomes true. Returns a function that cancels that. */
+  whenCompared(resume: () => void): () => void {
+    this.#waiting.add(resume);
+    return () => void this.#waiting.delete(resume);
   }
 
   async run(): Promise<void> {
@@ -96,19 +142,24 @@ export class DivergenceCheck implements PeriodicTask {
     if (clock.monotonicMs() < this.#dueMs || summary === undefined) return;
     const { machine, cluster } = state;
     const voters = cluster.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
-    const own = { id: raft.id, index, summary, isDiverged: this.isDiverged, voters };
-    const round = new SummaryRound(own, this.#ports);
+    const standing = standingOf(this.isDiverged, this.#isCopy);
+    const round = new SummaryRound({ id: raft.id, index, summary, standing, voters }, this.#ports);
     const peers = cluster.members.filter(({ id }) => id !== raft.id);
     await round.run(peers, (isSettled) => {
       if (state.machine !== machine) return;
-      this.#judged(own, round.verdict);
+      this.#judge(round);
       if (!isSettled) return;
       this.hasNeverServed &&= this.isDiverged;
-      this.#onSettled?.();
+      this.isCompared = true;
+      for (const resume of this.#waiting) resume();
+      this.#waiting.clear();
     });
     if (state.machine !== machine) return;
     this.#dueMs = clock.monotonicMs() + COMPARE_INTERVAL_MS;
-    this.#roundEnded(round);
+    this.#finish(round);
+    const verdict = await this.#review.run(machine.state, round, this.#findings);
+    if (verdict !== undefined && state.machine === machine)
+      this.#record(afterHashes(this.#findings, verdict), { evidence: 'KV hashes' });
   }
 
   /** Serves the peer request `summary`. Undefined if the check is off, so that peers skip it. */
@@ -119,9 +170,10 @@ export class DivergenceCheck implements PeriodicTask {
       id: hexId(id),
       summary: this.#history.at(Number(request)),
       appliedIndex: this.#history.lastIndex,
-      lastIndex: this.#onSettled === undefined ? undefined : lastIndex,
+      lastIndex: this.#hasCaughtUp ? lastIndex : undefined,
       isDiverged: this.isDiverged,
-      outvoted: [...this.#outvoted].map(hexId),
+      isCopy: this.#isCopy,
+      isContested: this.isContested,
     } satisfies SummaryResponse);
   }
 
@@ -134,42 +186,70 @@ export class DivergenceCheck implements PeriodicTask {
     this.#history.clear();
     this.#remember(this.#ports.state.machine.state.buffer.appliedIndex);
     this.#dueMs = -Infinity;
-    this.differing.clear();
-    this.#outvoted.clear();
-    this.#reportDiffering();
-    this.#setOutvoted([]);
+    this.#unequal.clear();
+    this.#record(NO_FINDINGS);
   }
 
-  /** An inconclusive comparison leaves the previous result in place. */
-  #judged(own: OwnSummary, verdict: Verdict): void {
-    const { logger } = this.#ports;
-    const { isConfirmed, outvotedBy, agreeing, differing } = verdict;
-    if (outvotedBy.length > 0 && !this.isDiverged)
-      logger.error("this member's state differs from that of a quorum; rejecting clients", {
-        ...this.#fields(own, outvotedBy),
-        remedy: REMEDY,
-      });
-    if (isConfirmed || outvotedBy.length > 0) this.#setOutvoted(outvotedBy.map(({ id }) => id));
-    const found = differing.filter(({ id }) => !this.differing.has(id));
-    if (found.length > 0 && !this.isDiverged)
-      logger.error(CONDITIONS.mismatch.log, this.#fields(own, found));
-    for (const { id } of found) this.differing.add(id);
-    if (isConfirmed) for (const { id } of differing) this.#outvoted.add(id);
-    for (const { id } of agreeing)
-      for (const ids of [this.differing, this.#outvoted]) ids.delete(id);
-    this.#reportDiffering();
+  /** To be called after each response of a round. */
+  #judge(round: SummaryRound): void {
+    const { own, responses, verdict } = round;
+    const { outvotedBy, undecided } = afterSummaries(this.#findings, verdict);
+    const found = verdict.differing.filter((id) => !this.#unequal.has(id));
+    if (found.length > 0 && outvotedBy.length === 0)
+      this.#ports.logger.error(CONDITIONS.mismatch.log, fieldsOf(round, found));
+    for (const id of found) this.#unequal.add(id);
+    for (const id of verdict.agreeing) this.#unequal.delete(id);
+    // Silence decides nothing, but a removal does, and so does a peer's own verdict.
+    const isOpen = (id: MemberId): boolean =>
+      own.voters.includes(id) && responses.get(id)?.isDiverged !== true;
+    this.#record({ outvotedBy, undecided: undecided.filter(isOpen) }, fieldsOf(round, outvotedBy));
   }
 
-  /** Forgets the peers that did not respond: they may be removed, or have the check turned off. */
-  #roundEnded({ responses, verdict }: SummaryRound): void {
+  #finish({ own, responses, verdict }: SummaryRound): void {
+    const { peers, provenance } = this.#ports;
     if (verdict.differing.length + verdict.outvotedBy.length > 0) this.mismatches++;
-    for (const id of this.differing) if (!responses.has(id)) this.differing.delete(id);
+    // A peer that did not respond may be removed, or have the check turned off.
+    for (const id of this.#unequal) if (!responses.has(id)) this.#unequal.delete(id);
     this.#reportDiffering();
-    const diverged = [...responses.values()].filter(({ isDiverged }) => isDiverged);
-    this.#ports.peers.diverged = diverged.map(({ id }) => id);
-    // A peer that always lags is never compared from here, but knows its own verdict.
-    for (const { id, summary } of diverged)
-      if (verdict.isConfirmed && summary === undefined) this.#outvoted.add(id);
+    const others = [...responses.values()];
+    peers.diverged = others.filter(({ isDiverged }) => isDiverged).map(({ id }) => id);
+    // During a mismatch, equal summaries may be a coincidence.
+    const isCalm = countOf(this.#findings) === 0 && !others.some((one) => one.isContested === true);
+    const { copyIndex } = provenance.record;
+    if (this.#isCopy && verdict.isConfirmed && isCalm && own.index >= copyIndex)
+      this.#save({ confirmedCopyIndex: copyIndex });
+  }
+
+  #record(findings: Findings, evidence: LogFields = {}): void {
+    const { outvotedBy, undecided } = findings;
+    if (countOf(findings) + countOf(this.#ports.provenance.findings) > 0)
+      this.#save({
+        outvotedBy: outvotedBy.map(hexId).sort(),
+        undecided: undecided.map(hexId).sort(),
+      });
+    this.#enforce(findings, evidence);
+  }
+
+  /** Nothing waits for the disk. The task that {@link start} adds logs a failure, and retries. */
+  #save(change: Partial<ProvenanceRecord>): void {
+    const { provenance } = this.#ports;
+    if (provenance.update(change)) provenance.save().catch(() => undefined);
+  }
+
+  #enforce(findings: Findings, evidence: LogFields): void {
+    const { raft, doubts, logger } = this.#ports;
+    const wasDiverged = this.isDiverged;
+    this.#findings = findings;
+    const { isDiverged, outvotedBy } = this;
+    if (isDiverged && !wasDiverged)
+      logger.error(`${OUTVOTED}; rejecting clients`, { ...evidence, remedy: REMEDY });
+    if (wasDiverged && !isDiverged) {
+      logger.info("this member's state no longer differs from that of a quorum");
+      if (this.isCompared) this.hasNeverServed = false;
+    }
+    raft.avoidLeadership(isDiverged);
+    doubts.set('summary', isDiverged ? `${OUTVOTED}: ${this.#names(outvotedBy)}` : undefined);
+    this.#reportDiffering();
   }
 
   #reportDiffering(): void {
@@ -177,16 +257,6 @@ export class DivergenceCheck implements PeriodicTask {
       this.differing.size === 0 || this.isDiverged
         ? undefined
         : `this member's state differs from that of ${this.#names([...this.differing])}`;
-  }
-
-  #setOutvoted(by: readonly MemberId[]): void {
-    const { raft, doubts, logger } = this.#ports;
-    if (this.isDiverged && by.length === 0)
-      logger.info("this member's state no longer differs from that of a quorum");
-    this.outvotedBy = by;
-    raft.avoidLeadership(this.isDiverged);
-    const reason = `this member's state differs from that of a quorum: ${this.#names(by)}`;
-    doubts.set('summary', this.isDiverged ? reason : undefined);
   }
 
   /** Waits for a successor that has caught up, since a transfer that fails blocks writes. */
@@ -205,15 +275,16 @@ export class DivergenceCheck implements PeriodicTask {
     });
   }
 
-  #fields({ index, summary }: OwnSummary, peers: readonly PeerSummary[]) {
-    const summaries = peers.map(
-      (peer) => [hexId(peer.id), peer.summary ?? { 'last-index': peer.lastIndex }] as const,
-    );
-    return { 'applied-index': index, local: summary, peers: Object.fromEntries(summaries) };
-  }
-
   #names(ids: readonly MemberId[]): string {
     const { cluster } = this.#ports.state;
     return ids.map((id) => nameOf(cluster.member(id) ?? { id, name: '' })).join(', ');
   }
+}
+
+function fieldsOf({ own, responses }: SummaryRound, ids: readonly MemberId[]): LogFields {
+  const summaries = ids.map((id) => {
+    const peer = responses.get(id);
+    return [hexId(id), peer?.summary ?? { 'last-index': peer?.lastIndex }] as const;
+  });
+  return { 'applied-index': own.index, local: own.summary, peers: Object.fromEntries(summaries) };
 }

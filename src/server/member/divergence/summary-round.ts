@@ -1,10 +1,11 @@
 /** Collects the peers' summaries at one applied index. */
-import type { MemberId } from '../../../base/ids.ts';
+import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
+import { type Evidence, judge, type Party, type Verdict } from './judge.ts';
+import type { Summary } from './summary-history.ts';
 import { type PeerSummary, requestSummary } from './summary-rpc.ts';
-import { judge, type OwnSummary, type Verdict } from './verdict.ts';
 
 /** A peer that has not applied the index is asked again after each of these delays. */
 const RETRY_DELAYS_MS = [5, 20, 75, 200, 700, 2000, 4000];
@@ -16,21 +17,42 @@ export interface SummaryRoundPorts {
   readonly scheduler: Scheduler;
 }
 
+/** This member's side of a comparison. */
+export interface OwnSummary extends Party {
+  readonly index: LogIndex;
+  readonly summary: Summary;
+  /** The voters as of `index`. */
+  readonly voters: readonly MemberId[];
+}
+
 export class SummaryRound {
   /** The latest response of each peer. */
   readonly responses = new Map<MemberId, PeerSummary>();
-  readonly #own: OwnSummary;
+  readonly own: OwnSummary;
+  /** The peers that run etcd, or have the check turned off. */
+  readonly #unsupported: Evidence[] = [];
   readonly #ports: SummaryRoundPorts;
   /** The voters whose response is outstanding, and worth waiting for during a start. */
   readonly #awaited = new Set<MemberId>();
 
   constructor(own: OwnSummary, ports: SummaryRoundPorts) {
-    this.#own = own;
+    this.own = own;
     this.#ports = ports;
   }
 
   get verdict(): Verdict {
-    return judge(this.#own, [...this.responses.values()]);
+    return judge(this.own, this.#evidence, this.own.voters);
+  }
+
+  /** The voters that may have this member's KV hash, each as if it had. */
+  get unrefuted(): Evidence[] {
+    return [...this.#evidence, ...this.#unsupported].filter(
+      ({ id, relation }) => relation === 'same' && this.own.voters.includes(id),
+    );
+  }
+
+  get #evidence(): Evidence[] {
+    return [...this.responses.values()].map((peer) => evidenceOf(peer, this.own));
   }
 
   /**
@@ -38,7 +60,7 @@ export class SummaryRound {
    * whether the outstanding ones could still outvote this member.
    */
   async run(peers: readonly ClusterMember[], onProgress: (isSettled: boolean) => void) {
-    for (const { id } of peers) if (this.#own.voters.includes(id)) this.#awaited.add(id);
+    for (const { id } of peers) if (this.own.voters.includes(id)) this.#awaited.add(id);
     const report = (): void => onProgress(this.#isSettled);
     report();
     await Promise.all(peers.map((peer) => this.#ask(peer, report)));
@@ -50,16 +72,18 @@ export class SummaryRound {
     return (
       outvotedBy.length > 0 ||
       this.#awaited.size === 0 ||
-      2 * opponentsMax <= this.#own.voters.length
+      2 * opponentsMax <= this.own.voters.length
     );
   }
 
   async #ask(peer: ClusterMember, report: () => void): Promise<void> {
     const { callPeer, scheduler } = this.#ports;
     for (const delayMs of [...RETRY_DELAYS_MS, Infinity]) {
-      const response = await requestSummary(callPeer, peer, this.#own.index);
-      if (response !== undefined) this.responses.set(peer.id, response);
-      const isBehind = response !== undefined && response.appliedIndex < this.#own.index;
+      const response = await requestSummary(callPeer, peer, this.own.index);
+      if (response === 'unsupported')
+        this.#unsupported.push({ id: peer.id, standing: 'unknown', relation: 'same' });
+      else if (response !== undefined) this.responses.set(peer.id, response);
+      const isBehind = typeof response === 'object' && response.appliedIndex < this.own.index;
       if (!isBehind || delayMs > BRIEF_DELAY_MS_MAX) this.#awaited.delete(peer.id);
       report();
       const { isConfirmed, outvotedBy } = this.verdict;
@@ -68,4 +92,20 @@ export class SummaryRound {
       await new Promise<void>((resolve) => scheduler.after(delayMs, resolve));
     }
   }
+}
+
+function evidenceOf({ id, standing, summary, lastIndex }: PeerSummary, own: OwnSummary): Evidence {
+  if (summary === undefined) {
+    // Each quorum includes a member that has a committed entry. If one lacks `own.index`, that entry
+    // is from another history, as when the others were restored while this member kept running.
+    const rival = (lastIndex ?? Infinity) < own.index ? 'a shorter log' : undefined;
+    return { id, standing, relation: 'unproven', rival };
+  }
+  const rival = textOf(summary);
+  if (rival === textOf(own.summary)) return { id, standing, relation: 'same' };
+  return { id, standing, relation: 'differs', rival };
+}
+
+function textOf({ revision, keys, digest }: Summary): string {
+  return [revision, keys, digest].join();
 }

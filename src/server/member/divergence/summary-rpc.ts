@@ -1,7 +1,9 @@
 /** The peer request `summary`. Its body is an applied index, and its response is JSON. */
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
+import { RpcError } from '../../../grpc/index.ts';
 import { type ClusterMember, hexId } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
+import { type Standing, standingOf } from './judge.ts';
 import type { Summary } from './summary-history.ts';
 
 export interface SummaryResponse {
@@ -17,28 +19,31 @@ export interface SummaryResponse {
   readonly lastIndex?: LogIndex | undefined;
   /** It has found that it differs from a quorum. */
   readonly isDiverged: boolean;
-  /** The members, in hex, that differed from it while a quorum agreed with it. */
-  readonly outvoted?: readonly string[];
+  /** Its state is an unconfirmed copy. Version 0.7 omits this, and counts as independent. */
+  readonly isCopy?: boolean;
+  /** It has an open mismatch. */
+  readonly isContested?: boolean;
 }
 
 export interface PeerSummary extends Omit<SummaryResponse, 'id'> {
   readonly id: MemberId;
+  readonly standing: Standing;
 }
 
-/** Undefined if `peer` lacks the request, is silent, or responds with anything else. */
+/** Undefined if `peer` is silent, or its response is invalid. */
 export async function requestSummary(
   callPeer: CallPeer,
   peer: ClusterMember,
   index: LogIndex,
-): Promise<PeerSummary | undefined> {
+): Promise<PeerSummary | 'unsupported' | undefined> {
   try {
     const response = JSON.parse(await callPeer(peer, 'summary', String(index))) as SummaryResponse;
-    const { summary, appliedIndex, lastIndex = 0, outvoted = [] } = response;
+    const { summary, appliedIndex, lastIndex = 0, isDiverged, isCopy = false } = response;
     const fields = summary === undefined ? [] : [summary.revision, summary.keys, summary.digest];
-    const isValid =
-      Array.isArray(outvoted) && [appliedIndex, lastIndex, ...fields].every(Number.isInteger);
-    return isValid && response.id === hexId(peer.id) ? { ...response, id: peer.id } : undefined;
-  } catch {
-    return undefined;
+    const isValid = [appliedIndex, lastIndex, ...fields].every(Number.isInteger);
+    if (!isValid || response.id !== hexId(peer.id)) return undefined;
+    return { ...response, id: peer.id, standing: standingOf(isDiverged, isCopy) };
+  } catch (error) {
+    return error instanceof RpcError && error.code === 'Unimplemented' ? 'unsupported' : undefined;
   }
 }

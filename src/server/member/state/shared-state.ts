@@ -22,6 +22,8 @@ type StatusFlags = Readonly<Record<(typeof FLAGS)[number], boolean>>;
 
 /** The facts about a member on which the admission of a call depends. */
 export interface MemberStatus extends StatusFlags {
+  /** DIVERGE-I3. Not shared, since connection threads start after the first comparison. */
+  readonly awaitsComparison?: boolean;
   /** Whether the backend quota allows `cost` more bytes. */
   hasSpaceFor(cost: number): boolean;
 }
@@ -118,6 +120,10 @@ export class SharedState implements MemberStatus {
       if (!isDataWrite(request)) this.changed();
     });
     events.stateReplaced.on(() => this.#replaced());
+  }
+
+  get awaitsComparison(): boolean {
+    return !this.#member.divergence.isCompared && !this.isRepairing;
   }
 
   get hasClusterVersion(): boolean {

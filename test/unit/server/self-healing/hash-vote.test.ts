@@ -66,15 +66,18 @@ describe('hash vote', () => {
     const [ahead, lagging] = [await open(t), await open(t)];
     await compact(ahead);
     for (const found of [await vote(ahead, [lagging]), await vote(lagging, [ahead])]) {
-      assert.deepEqual([found.differing, found.donors, [...found.hashes.keys()]], [[], [], [1n]]);
+      assert.deepEqual(
+        [found.differing, found.outvotedBy, [...found.hashes.keys()]],
+        [[], [], [1n]],
+      );
     }
   });
 
   it('CARE-I13: the last deletion is compacted on both peers -> the lagging member is not outvoted', async (t) => {
     const peers = [await open(t), await open(t)];
     for (const peer of peers) await compact(peer);
-    const { differing, donors } = await vote(await open(t), peers);
-    assert.deepEqual([differing, donors], [[], []]);
+    const { differing, outvotedBy } = await vote(await open(t), peers);
+    assert.deepEqual([differing, outvotedBy], [[], []]);
   });
 
   it('CARE-I14: equal hashes of an empty keyspace end a dispute', async (t) => {
@@ -85,9 +88,9 @@ describe('hash vote', () => {
   it('CARE-I14: a diverged member with an empty keyspace is repaired only from a majority', async (t) => {
     const own = await open(t, { value: 'diverged' });
     const peers = [await open(t), await open(t)];
-    assert.deepEqual((await vote(own, peers, ['2'])).donors, [2n, 3n]);
-    const { isConfirmed, agreeing, donors } = await vote(own, peers.slice(0, 1), ['2']);
-    assert.deepEqual([isConfirmed, agreeing, donors], [false, [], []]);
+    assert.deepEqual((await vote(own, peers, ['2'])).outvotedBy, [2n, 3n]);
+    const { isConfirmed, agreeing, outvotedBy } = await vote(own, peers.slice(0, 1), ['2']);
+    assert.deepEqual([isConfirmed, agreeing, outvotedBy], [false, [], []]);
   });
 
   for (const keepsKey of [false, true]) {

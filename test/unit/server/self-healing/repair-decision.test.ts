@@ -20,15 +20,15 @@ function count(ballots: Ballot[], own: Partial<OwnBallot> = {}) {
 
 describe('countBallots', () => {
   it('CARE-I1: two independent voters that agree on another hash become repair sources; one alone does not', () => {
-    assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222)]).donors, [2n, 3n]);
+    assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222)]).outvotedBy, [2n, 3n]);
     for (const third of [ballot(3n, 333), ballot(4n, 222)]) {
-      const { donors, dissenters, isConfirmed } = count([ballot(2n, 222), third]);
-      assert.deepEqual([donors, dissenters[0], isConfirmed], [[], 2n, false]);
+      const { outvotedBy, dissenters, isConfirmed } = count([ballot(2n, 222), third]);
+      assert.deepEqual([outvotedBy, dissenters[0], isConfirmed], [[], 2n, false]);
     }
   });
 
   it('CARE-I6: a member whose data was copied from a peer neither outvotes a member nor confirms that peer', () => {
-    assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222, { isCopy: true })]).donors, []);
+    assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222, { isCopy: true })]).outvotedBy, []);
     assert.equal(count([ballot(2n, 222), ballot(3n, 111, { isCopy: true })]).isConfirmed, false);
     assert.equal(count([ballot(2n, 111), ballot(3n, 222)], { isCopy: true }).isConfirmed, false);
   });
@@ -47,22 +47,22 @@ describe('countBallots', () => {
     ];
     assert.equal(count(third(111, 'unsupported')).isConfirmed, true);
     assert.equal(count(third(111, 'silent')).isConfirmed, false);
-    assert.deepEqual(count(third(222, 'unsupported')).donors, []);
+    assert.deepEqual(count(third(222, 'unsupported')).outvotedBy, []);
   });
 
   it('CARE-I7: a majority with a lower applied index or revision is not used as a repair source', () => {
     for (const report of [{ appliedIndex: 9 }, { revision: 4 }]) {
-      const { donors, dissenters } = count([ballot(2n, 222, report), ballot(3n, 222, report)]);
-      assert.deepEqual([donors, dissenters], [[], [2n, 3n]]);
+      const { outvotedBy, dissenters } = count([ballot(2n, 222, report), ballot(3n, 222, report)]);
+      assert.deepEqual([outvotedBy, dissenters], [[], [2n, 3n]]);
     }
   });
 
   it('a quorum with another summary is a repair source without comparable hashes, unless it is a copy', () => {
     const own = { outvotedBy: [2n, 3n] };
     const ballots = [ballot(2n, undefined), ballot(3n, undefined)];
-    assert.deepEqual([count(ballots).donors, count(ballots, own).donors], [[], [2n, 3n]]);
+    assert.deepEqual([count(ballots).outvotedBy, count(ballots, own).outvotedBy], [[], [2n, 3n]]);
     assert.deepEqual(
-      count([ballot(2n, undefined), ballot(3n, undefined, { isCopy: true })], own).donors,
+      count([ballot(2n, undefined), ballot(3n, undefined, { isCopy: true })], own).outvotedBy,
       [],
     );
     assert.equal(count([ballot(2n, 111), ballot(3n, 111)], own).isConfirmed, false);
@@ -71,9 +71,9 @@ describe('countBallots', () => {
   it('CARE-I7: a member that is ahead is repaired only if it replayed the log onto a revision that the others have', () => {
     const ballots = [ballot(2n, undefined), ballot(3n, undefined)];
     const own = { outvotedBy: [2n, 3n], revision: REPORT.revision + 5 };
-    assert.deepEqual(count(ballots, own).donors, []);
-    assert.deepEqual(count(ballots, { ...own, ownRevision: REPORT.revision + 1 }).donors, []);
-    assert.deepEqual(count(ballots, { ...own, ownRevision: REPORT.revision }).donors, [2n, 3n]);
+    assert.deepEqual(count(ballots, own).outvotedBy, []);
+    assert.deepEqual(count(ballots, { ...own, ownRevision: REPORT.revision + 1 }).outvotedBy, []);
+    assert.deepEqual(count(ballots, { ...own, ownRevision: REPORT.revision }).outvotedBy, [2n, 3n]);
   });
 
   it('CARE-I7: a peer with a lower revision counts as disagreeing, unless it merely lags', () => {

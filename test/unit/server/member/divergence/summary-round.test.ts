@@ -23,7 +23,7 @@ async function settle(...peers: Peer[]): Promise<[number | undefined, number]> {
   const startMs = time.monotonicMs();
   const nowMs = (): number => time.monotonicMs() - startMs;
   const round = new SummaryRound(
-    { id: 1n, index: 10, summary: A, isDiverged: false, voters: [1n, 2n, 3n] },
+    { id: 1n, index: 10, summary: A, standing: 'independent', voters: [1n, 2n, 3n] },
     {
       scheduler: time,
       callPeer: ({ id }) =>

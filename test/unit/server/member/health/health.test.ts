@@ -157,20 +157,6 @@ describe('the report of a peer', () => {
     assert.deepEqual(spare(leader), [0]);
   });
 
-  it('DIVERGE-I4: it has diverged, and always lags -> the others remember that until it agrees', async (t) => {
-    const { sim, leader, sick } = await start();
-    const id = sick.process.member.raft.id.toString(16);
-    const outvoted = () => JSON.parse(leader.process.member.divergence.respond('0') ?? '').outvoted;
-    const lagging = t.mock.method(sick.process.member.divergence, 'respond', () =>
-      JSON.stringify({ id, appliedIndex: 1, isDiverged: true }),
-    );
-    await sim.pass(5000);
-    assert.deepEqual(outvoted(), [id]);
-    lagging.mock.restore();
-    await sim.pass(5000);
-    assert.deepEqual(outvoted(), []);
-  });
-
   it('etcd has none, but is reachable; any other failure rejects', async () => {
     const failing = (code: RpcError['code']) => () => Promise.reject(new RpcError(code, ''));
     assert.deepEqual(await requestReport(failing('Unimplemented'), PEER), {

@@ -1,19 +1,28 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { judge } from '../../../../../src/server/member/divergence/verdict.ts';
+import { SummaryRound } from '../../../../../src/server/member/divergence/summary-round.ts';
 
 const A = { revision: 5, keys: 2, digest: 7 };
 const B = { ...A, revision: 6 };
-const peer = (id: bigint, more: object) => ({ id, appliedIndex: 10, isDiverged: false, ...more });
+const peer = (id: bigint, more: object) => ({
+  id,
+  appliedIndex: 10,
+  isDiverged: false,
+  standing: 'independent' as const,
+  ...more,
+});
 
 /** The verdict for member 1, which has `A` at index 10. Peers are numbered from 2. */
 function verdict(voters: number, peers: object[], own = {}): string {
   const ids = Array.from({ length: voters }, (_, at) => BigInt(at + 1));
-  const { isConfirmed, outvotedBy } = judge(
-    { id: 1n, index: 10, summary: A, isDiverged: false, voters: ids, ...own },
-    peers.map((more, at) => peer(BigInt(at + 2), more)),
+  const round = new SummaryRound(
+    { id: 1n, index: 10, summary: A, standing: 'independent', voters: ids, ...own },
+    undefined as never,
   );
-  return isConfirmed ? 'confirmed' : outvotedBy.map(({ id }) => id).join() || 'inconclusive';
+  for (const [at, more] of peers.entries())
+    round.responses.set(BigInt(at + 2), peer(BigInt(at + 2), more));
+  const { isConfirmed, outvotedBy } = round.verdict;
+  return isConfirmed ? 'confirmed' : outvotedBy.join() || 'inconclusive';
 }
 
 describe('the verdict on a summary', () => {
@@ -33,23 +42,26 @@ describe('the verdict on a summary', () => {
 
   it('DIVERGE-I2: learners and outvoted members do not count', () => {
     assert.equal(verdict(1, [{ summary: B }, { summary: B }]), 'confirmed');
-    assert.equal(verdict(3, [{ summary: B }, { summary: B, isDiverged: true }]), 'inconclusive');
+    assert.equal(
+      verdict(3, [{ summary: B }, { summary: B, standing: 'outvoted' }]),
+      'inconclusive',
+    );
     assert.equal(verdict(0, [{ summary: B }], { voters: [2n] }), '2');
   });
 
   it('DIVERGE-I4: an outvoted member needs a quorum without itself, or all voters', () => {
-    const own = { isDiverged: true };
+    const own = { standing: 'outvoted' };
     assert.equal(verdict(3, [{ summary: A }], own), 'inconclusive');
     assert.equal(verdict(3, [{ summary: A }, { summary: A, ...own }], own), 'confirmed');
     assert.equal(verdict(1, [], own), 'confirmed');
   });
 
-  it('DIVERGE-I4: a peer that remembers the verdict of a quorum suffices, if it still differs', () => {
-    const outvoted = ['1'];
-    assert.equal(verdict(3, [{ summary: B, outvoted }]), '2');
-    assert.equal(verdict(3, [{ summary: B, outvoted: ['3'] }]), 'inconclusive');
-    assert.equal(verdict(3, [{ outvoted }]), 'inconclusive');
-    assert.equal(verdict(3, [{ summary: B, outvoted }, { summary: A }]), 'confirmed');
+  it('DIVERGE-I2: a copy neither outvotes nor confirms, unless all voters agree', () => {
+    const standing = 'copy';
+    assert.equal(verdict(3, [{ summary: B }, { summary: B, standing }]), 'inconclusive');
+    assert.equal(verdict(3, [{ summary: B }, { summary: A, standing }]), 'inconclusive');
+    assert.equal(verdict(3, [{ summary: A }], { standing }), 'inconclusive');
+    assert.equal(verdict(3, [{ summary: A }, { summary: A, standing }], { standing }), 'confirmed');
   });
 
   it('a quorum whose logs lack an applied entry outvotes; a minority, or starting members, do not', () => {

@@ -8,11 +8,13 @@
  * counts as having an independent state.
  */
 
-import type { LogIndex, Revision } from '../../base/ids.ts';
-import type { FileSystem } from '../../base/ports/file-system.ts';
-import type { SnapshotExchange } from '../../base/ports/peer-transport.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
-import type { Message } from '../../pb/index.ts';
+import type { LogIndex, MemberId, Revision } from '../../../base/ids.ts';
+import { parseLike } from '../../../base/parse-like.ts';
+import type { FileSystem } from '../../../base/ports/file-system.ts';
+import type { SnapshotExchange } from '../../../base/ports/peer-transport.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
+import type { Message } from '../../../pb/index.ts';
+import { countOf, type Findings } from './findings.ts';
 
 /** The content of the file. The field names are its JSON keys, and member IDs are in hex. */
 export interface ProvenanceRecord {
@@ -36,6 +38,11 @@ export interface ProvenanceRecord {
    * volume is not mounted looks wiped to itself, so its peers keep this evidence for it.
    */
   readonly mountPoints: Readonly<Record<string, readonly string[]>>;
+  /** The `copyIndex` of a copy whose summary has been confirmed. Its values have not. */
+  readonly confirmedCopyIndex?: LogIndex;
+  /** The {@link Findings} of the divergence check. Earlier versions keep them, and ignore them. */
+  readonly outvotedBy?: readonly string[];
+  readonly undecided?: readonly string[];
 }
 
 const INDEPENDENT: ProvenanceRecord = {
@@ -48,7 +55,7 @@ const INDEPENDENT: ProvenanceRecord = {
 
 /**
  * The record in memory, and its file. Changes become durable only with {@link save}, which
- * {@link guard} calls before each snapshot, and `StateRepair` periodically.
+ * {@link guard} calls before each snapshot, and the checks after a change.
  */
 export class Provenance {
   /**
@@ -81,9 +88,26 @@ export class Provenance {
     return this.#record;
   }
 
-  /** Changes the record in memory; {@link save} writes it. */
-  update(change: Partial<ProvenanceRecord>): void {
+  get findings(): Findings {
+    const { outvotedBy, undecided } = this.#record;
+    return { outvotedBy: parseIds(outvotedBy), undecided: parseIds(undecided) };
+  }
+
+  /** Changes the record in memory; {@link save} writes it. Returns whether it differs now. */
+  update(change: Partial<ProvenanceRecord>): boolean {
+    const previous = JSON.stringify(this.#record);
     this.#record = { ...this.#record, ...change };
+    return JSON.stringify(this.#record) !== previous;
+  }
+
+  /**
+   * For `--force-new-cluster`, by which an operator declares this state to be the right one. The
+   * periodic {@link save} reports a failure to write that.
+   */
+  async acquit(): Promise<void> {
+    if (countOf(this.findings) === 0) return;
+    this.update({ outvotedBy: [], undecided: [] });
+    await this.save().catch(() => undefined);
   }
 
   /** Records, in memory, that member `id` has run with its data under these mount points. */
@@ -102,7 +126,7 @@ export class Provenance {
       save: async (message, ...args) => {
         await this.admitSnapshot();
         const index = message.snapshot?.metadata.index ?? 0;
-        this.update({ copyIndex: Math.max(index, this.#record.copyIndex) });
+        this.update({ copyIndex: Math.max(index, this.#record.copyIndex), confirmedCopyIndex: 0 });
         await this.save();
         return exchange.save(message, ...args);
       },
@@ -123,6 +147,8 @@ export class Provenance {
     const text = JSON.stringify(this.#record);
     if (text === this.#saved) return;
     const temporary = `${this.#path}.tmp`;
+    // A write that fails may still have replaced the file.
+    this.#saved = '';
     await this.#files.background.remove(temporary);
     await this.#files.background.createFile(temporary, Buffer.from(text));
     await this.#files.background.rename(temporary, this.#path);
@@ -142,17 +168,7 @@ export class Provenance {
   }
 }
 
-/**
- * Parses a JSON object that has every field of `model`, with the same type; otherwise returns
- * undefined. The check is shallow, and extra fields are allowed, so later versions can add some.
- */
-export function parseLike<T extends object>(model: T, text: string): T | undefined {
-  const kindOf = (value: unknown): string => Object.prototype.toString.call(value);
-  try {
-    const parsed = JSON.parse(text) as Record<string, unknown>;
-    const fits = Object.entries(model).every(([key, one]) => kindOf(parsed[key]) === kindOf(one));
-    return fits ? (parsed as T) : undefined;
-  } catch {
-    return undefined;
-  }
+function parseIds(texts: unknown): MemberId[] {
+  if (!Array.isArray(texts)) return [];
+  return texts.map(String).flatMap((text) => (/^[\da-f]+$/.test(text) ? BigInt(`0x${text}`) : []));
 }

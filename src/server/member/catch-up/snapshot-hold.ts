@@ -1,0 +1,59 @@
+/**
+ * Keeps a leader whose state is in question from overwriting a follower's, which may be the
+ * evidence that decides the question.
+ */
+import type { MemberId } from '../../../base/ids.ts';
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import { hexId } from '../../cluster/member.ts';
+
+/** Election timeouts for which the quorum must lack the follower. Another voter may be restarting. */
+const NEEDED_TIMEOUTS = 5;
+/** The interval between attempts to send entries after all, each of which can scan the WAL. */
+export const HOLD_RETRY_MS = 10_000;
+
+/** `contested`: a mismatch is open. `doubted`: the member rejects clients. */
+export type StateTrust = 'trusted' | 'contested' | 'doubted';
+
+const REASONS = {
+  contested:
+    "this member's state differs from another voter's, and no quorum has decided which is right; remove the member with the wrong data",
+  doubted: "this member's state may have diverged; start a member that has the right data",
+};
+
+export interface SnapshotHoldPorts {
+  readonly trust: () => StateTrust;
+  /** Whether `id` is a voter, and too few others keep up to make a quorum. */
+  readonly isNeeded: (id: MemberId) => boolean;
+  readonly electionTimeoutMs: number;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** For one follower that needs a snapshot. */
+export class SnapshotHold {
+  readonly #to: MemberId;
+  readonly #ports: SnapshotHoldPorts;
+  #retryMs: number | undefined;
+  #neededSinceMs: number | undefined;
+
+  constructor(to: MemberId, ports: SnapshotHoldPorts) {
+    this.#to = to;
+    this.#ports = ports;
+  }
+
+  /** `retry` also withholds the snapshot. */
+  decide(): 'send' | 'withhold' | 'retry' {
+    const { isNeeded, electionTimeoutMs, clock, logger } = this.#ports;
+    const trust = this.#ports.trust();
+    if (trust === 'trusted') return 'send';
+    const nowMs = clock.monotonicMs();
+    this.#neededSinceMs = isNeeded(this.#to) ? (this.#neededSinceMs ?? nowMs) : undefined;
+    const neededMs = nowMs - (this.#neededSinceMs ?? nowMs);
+    if (trust === 'contested' && neededMs >= NEEDED_TIMEOUTS * electionTimeoutMs) return 'send';
+    if (nowMs < (this.#retryMs ?? 0)) return 'withhold';
+    this.#retryMs = nowMs + HOLD_RETRY_MS;
+    logger.warn('withholding a snapshot', { member: hexId(this.#to), reason: REASONS[trust] });
+    return 'retry';
+  }
+}

@@ -1,0 +1,54 @@
+/** Compares KV hashes when the summaries no longer show a difference that they have shown before. */
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { Store } from '../../../mvcc/index.ts';
+import type { Cluster } from '../../cluster/cluster.ts';
+import type { CallPeer } from '../peers/call-peer.ts';
+import { afterHashes, countOf, type Findings } from './findings.ts';
+import { collectHashes, comparableHash, type HashRoundPorts } from './hash-round.ts';
+import { type Evidence, judge, type Verdict } from './judge.ts';
+import type { SummaryRound } from './summary-round.ts';
+import { requestSummary } from './summary-rpc.ts';
+
+/** The pause after a review, as a multiple of its duration. Hashes can differ for ever. */
+const PAUSE_FACTOR = 20;
+
+export interface HashReviewPorts extends HashRoundPorts {
+  readonly callPeer: CallPeer;
+  readonly clock: Clock;
+}
+
+export class HashReview {
+  readonly #ports: HashReviewPorts;
+  #dueMs = -Infinity;
+
+  constructor(ports: HashReviewPorts) {
+    this.#ports = ports;
+  }
+
+  /** Reads nothing, and resolves to undefined, unless equal hashes would end one of `findings`. */
+  async run(
+    { store, cluster }: { readonly store: Store; readonly cluster: Cluster },
+    { own, unrefuted }: SummaryRound,
+    findings: Findings,
+  ): Promise<Verdict | undefined> {
+    const { clock, callPeer } = this.#ports;
+    const sinceMs = clock.monotonicMs();
+    const atBest = afterHashes(findings, judge(own, unrefuted, own.voters));
+    if (countOf(atBest) === countOf(findings) || sinceMs < this.#dueMs) return undefined;
+    const round = await collectHashes({ store, cluster, clock }, this.#ports, unrefuted);
+    this.#dueMs = clock.monotonicMs() + PAUSE_FACTOR * (clock.monotonicMs() - sinceMs);
+    if (round === undefined) return undefined;
+    const { hashed, replies } = round;
+    const evidence = replies.map(async (reply): Promise<Evidence[]> => {
+      const { id } = reply;
+      const [peer, hash] = [cluster.member(id), comparableHash(reply, hashed)];
+      // Asked again, since the hash may be that of a snapshot which the peer has just installed.
+      const response = peer && (await requestSummary(callPeer, peer, own.index));
+      if (hash === undefined || response === undefined) return [];
+      const standing = response === 'unsupported' ? 'unknown' : response.standing;
+      if (hash === hashed.hash) return [{ id, standing, relation: 'same' }];
+      return hashed.isComparable ? [{ id, standing, relation: 'differs', rival: `${hash}` }] : [];
+    });
+    return judge(own, (await Promise.all(evidence)).flat(), own.voters);
+  }
+}

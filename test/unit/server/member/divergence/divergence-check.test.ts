@@ -1,0 +1,158 @@
+/** What follows a mismatch, in a simulated cluster of which one member is restored alone. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { fromLatin1 } from '../../../../../src/base/bytes.ts';
+import { FileError } from '../../../../../src/base/ports/file-system.ts';
+import { Store } from '../../../../../src/mvcc/index.ts';
+import { CompactionRequest, RangeRequest } from '../../../../../src/pb/index.ts';
+import { propose } from '../../../../../src/server/member/tasks/async-calls.ts';
+import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
+import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
+import { outvoted, restoredAlone, tied } from '../../../../support/server/restored-alone.ts';
+
+const trustOf = (...machines: SimMachine[]) =>
+  machines.map(({ member }) => member?.divergence.trust).join();
+const isCopy = ({ member }: SimMachine) => JSON.parse(member?.divergence.respond('0') ?? '').isCopy;
+
+function withoutProof({ host }: SimMachine): void {
+  let { services } = host;
+  const respond = (rpc: string, text: string) =>
+    rpc === 'log-tail' ? undefined : services?.respond(rpc, text);
+  Object.defineProperty(host, 'services', {
+    get: () => services && { ...services, respond },
+    set: (next) => (services = next),
+  });
+}
+
+describe('DIVERGE-I4 a verdict', () => {
+  it('outlasts equal summaries, and ends when the KV hashes are equal', async () => {
+    const { sim, wrong, right, swap, put } = await outvoted();
+    await swap();
+    await sim.pass(10_000);
+    assert.equal(wrong.member?.store.keyDigest, right.member?.store.keyDigest);
+    assert.equal(trustOf(wrong, right), 'doubted,trusted');
+    await put('k');
+    const { member } = right.process;
+    const revision = member.store.currentRevision;
+    await sim.settled(propose(member, 'compaction', CompactionRequest.create({ revision })));
+    await sim.run(() => trustOf(wrong) === 'trusted', 20_000, 'equal hashes');
+  });
+
+  it('causes no scan while the summaries differ', async (t) => {
+    const scans = t.mock.method(Store.prototype, 'scanHashKv');
+    await (await outvoted()).sim.pass(20_000);
+    assert.equal(scans.mock.callCount(), 0);
+  });
+
+  it('outlasts a power loss of all members, and ends with --force-new-cluster', async () => {
+    const { sim, wrong, right, boot } = await outvoted();
+    for (const machine of sim.machines) machine.crash('power');
+    await boot(wrong, right);
+    assert.equal(trustOf(wrong, right), 'doubted,trusted');
+    right.crash('kill');
+    for (const forceNewCluster of [true, false]) {
+      wrong.crash('power');
+      wrong.flags = { forceNewCluster };
+      await boot(wrong);
+      assert.equal(trustOf(wrong), 'trusted');
+    }
+  });
+
+  it('holds in memory while it cannot be written, and is written later', async (t) => {
+    const { sim, wrong, third, boot, lines } = await restoredAlone();
+    const { background } = wrong.disks.files;
+    const create = background.createFile.bind(background);
+    const full = t.mock.method(background, 'createFile', (path: string, bytes: Uint8Array) =>
+      path.includes('provenance')
+        ? Promise.reject(new FileError('FILE_NO_SPACE', { path, message: 'full' }))
+        : create(path, bytes),
+    );
+    await boot(wrong);
+    assert.equal(trustOf(wrong), 'doubted');
+    assert.equal(lines('failed to write member/provenance.json'), 1);
+    full.mock.restore();
+    await sim.pass(3000);
+    for (const machine of [wrong, third]) machine.crash('power');
+    await boot(wrong);
+    assert.equal(trustOf(wrong), 'doubted');
+  });
+
+  it('ends with a snapshot, which the others confirm', async () => {
+    const { wrong, fill, boot } = await outvoted();
+    wrong.crash('kill');
+    await fill();
+    await boot(wrong);
+    assert.deepEqual([trustOf(wrong), isCopy(wrong)], ['trusted', false]);
+  });
+});
+
+describe('DIVERGE-I6 an open mismatch', () => {
+  for (const sendsOlderEntries of [true, false])
+    it(`the third member gets entries, and decides; --snapshot-catchup-entries is ${sendsOlderEntries ? 'not ' : ''}set`, async () => {
+      const { wrong, right, third, fill, lead, boot, lines } = await tied({ sendsOlderEntries });
+      await fill();
+      await lead(wrong);
+      await boot(third);
+      assert.equal(trustOf(wrong, right, third), 'doubted,trusted,trusted');
+      assert.equal(lines('sending snapshot'), 0);
+    });
+
+  it('outlasts equal summaries and restarts, and is then decided by hashes', async () => {
+    const { sim, wrong, right, third, swap, boot } = await tied();
+    await swap();
+    for (const machine of [wrong, right]) machine.crash('power');
+    await boot(wrong, right);
+    assert.equal(trustOf(wrong, right), 'contested,contested');
+    await boot(third);
+    await sim.pass(10_000);
+    assert.equal(trustOf(wrong, right, third), 'doubted,trusted,trusted');
+  });
+
+  it('a snapshot is withheld until the quorum needs the follower, whose copy outvotes nobody', async () => {
+    const { sim, wrong, right, third, fill, lead, boot, lines } = await tied();
+    await fill();
+    await lead(wrong);
+    withoutProof(third);
+    third.boot();
+    await sim.pass(25_000);
+    assert.deepEqual([lines('withholding a snapshot'), lines('sending snapshot')], [3, 0]);
+    right.crash('kill');
+    await boot(right);
+    assert.equal(lines('sending snapshot'), 0);
+    right.crash('kill');
+    await sim.run(() => third.isPublished, 20_000, 'a snapshot');
+    await boot(right);
+    assert.equal(trustOf(wrong, right, third), 'contested,contested,contested');
+    assert.equal(isCopy(third), true);
+  });
+
+  it('an outvoted member that must lead sends its log', async () => {
+    const { wrong, right, third, fill, lead, boot } = await outvoted();
+    await lead(right);
+    third.crash('kill');
+    await fill();
+    right.crash('kill');
+    await boot(third);
+    assert.equal(trustOf(wrong, third), 'doubted,trusted');
+    assert.equal(third.member?.raft.isLeader, true);
+  });
+});
+
+it('DIVERGE-I3: a call that arrives before the first comparison waits for its result', async () => {
+  const { sim, wrong, third } = await restoredAlone();
+  third.crash('kill');
+  const key = fromLatin1('k');
+  const failures = [];
+  for (const machine of [third, wrong]) {
+    machine.boot();
+    await sim.run(() => machine.member?.cluster.version !== undefined, 5000, 'a start');
+    const method = machine.process.services.get('/etcdserverpb.KV/Range');
+    assert.ok(method?.kind === 'unary');
+    const call = new FakeUnaryCall();
+    method.handler(call, RangeRequest.encode(RangeRequest.create({ key, serializable: true })));
+    await sim.run(() => call.isOver, 20_000, 'a response');
+    assert.equal(machine.member?.divergence.isCompared, true);
+    failures.push(call.failure?.code);
+  }
+  assert.deepEqual(failures, [undefined, 'Unavailable']);
+});
