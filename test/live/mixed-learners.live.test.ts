@@ -1,10 +1,11 @@
-/** Requests about a learner that go through an etcd-ts follower to an etcd leader. */
+/** Requests that etcd's releases apply differently, in a cluster of etcd and etcd-ts. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Metadata } from '@grpc/grpc-js';
+import { untilVersionIsSet } from '../support/cluster-version.ts';
 import { call, type Fields } from '../support/grpc-client.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
-import { freePort, liveSkipReason, type MemberProcess } from '../support/processes.ts';
+import { etcdLine, freePort, liveSkipReason, type MemberProcess } from '../support/processes.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
 
 const skip = liveSkipReason('etcd');
@@ -44,4 +45,36 @@ it('in a mixed cluster, MemberUpdate keeps learner status, and a forwarded promo
   metadata.set('token', String(token));
   // The leader checks the token first, and then finds that the learner has not started.
   await assert.rejects(request('Cluster/MemberPromote', { ID }, metadata), /in sync with leader/);
+});
+
+it('during NOSPACE, etcd-ts applies a nested put that etcd acknowledges, and proposes none', {
+  skip,
+}, async (t) => {
+  const cluster = await LiveCluster.start(2, { kind: ['etcd', 'etcd-ts'] });
+  t.after(() => cluster.dispose());
+  const [etcd, etcdTs] = cluster.members as [MemberProcess, MemberProcess];
+  await untilVersionIsSet(etcd);
+  const request = (member: MemberProcess, method: string, fields: Fields) =>
+    call(cluster.client(member), `/etcdserverpb.${method}`, fields);
+  const putNested = (member: MemberProcess, key: string) =>
+    request(member, 'KV/Txn', {
+      success: [{ requestTxn: { success: [{ requestPut: { key } }] } }],
+    });
+  const has = async (member: MemberProcess, key: string) =>
+    (await request(member, 'KV/Range', { key }))['count'] === '1';
+
+  await request(etcdTs, 'Maintenance/Alarm', {
+    action: 'ACTIVATE',
+    memberID: '1',
+    alarm: 'NOSPACE',
+  });
+  await assert.rejects(putNested(etcdTs, 'a'), /database space exceeded/);
+  assert.deepEqual([await has(etcd, 'a'), await has(etcdTs, 'a')], [false, false]);
+
+  // etcd rejects it since 3.5.33, 3.6.14 and 3.7.1.
+  const response = await putNested(etcd, 'b').catch((error: unknown) =>
+    assert.match(String(error), /database space exceeded/),
+  );
+  assert.equal(await has(etcdTs, 'b'), etcdLine() !== '3.7');
+  if (response !== undefined) await cluster.equalHash();
 });

@@ -35,13 +35,14 @@ import {
   TxnRequest,
   TxnResponse,
 } from '../../pb/index.ts';
+import { bypassesNoSpace } from '../apply/dispatch.ts';
 import { type KeyRequest, keyDenial } from '../apply/key-permissions.ts';
 import type { Outcome } from '../apply/requests.ts';
 import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
 import type { Callers } from './callers.ts';
 import { reply, responder, type ServiceEntry, unary } from './decoded-request.ts';
 import type { Redirector } from './redirect/redirector.ts';
-import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
+import { failureOf, rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 export function kvService(
   options: { maxTxnOps: number },
@@ -139,9 +140,21 @@ class KvService {
       call.changedKeys = hasWritten(response);
       return this.#encode(TxnResponse, response);
     });
-    this.#authorizeWrite(call, operation, (identity) =>
-      this.#member.propose('txn', request, done, { identity, call }),
-    );
+    const member = this.#member;
+    this.#authorizeWrite(call, operation, (identity) => {
+      const requester = { identity, call };
+      if (!bypassesNoSpace(operation, member))
+        return member.propose('txn', request, done, requester);
+      // Catch up first: the client may just have disarmed the alarm through another member.
+      member.linearizable({
+        call,
+        run: () => {
+          if (bypassesNoSpace(operation, member)) call.fail(failureOf('SERVER_NO_SPACE'));
+          else member.propose('txn', request, done, requester);
+        },
+        fail: (error) => call.fail(rpcFailure(error)),
+      });
+    });
   }
 
   compact(call: UnaryCall, request: CompactionRequest): void {

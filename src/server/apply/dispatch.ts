@@ -17,15 +17,14 @@ import {
   type PutRequest,
   ResponseHeader,
 } from '../../pb/index.ts';
-import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { isLower } from '../cluster/versions.ts';
 import { applyAuth } from './auth-requests.ts';
 import { keyDenial } from './key-permissions.ts';
 import type { ReplicatedState } from './replicated-state.ts';
 import type { AnyRequest, LoggedRequest, Outcome, RequestKind, ResponseOf } from './requests.ts';
-import { spaceCost } from './space-cost.ts';
+import { hasOnlyNestedPuts, spaceCost } from './space-cost.ts';
+import { ruleHolds } from './versioned-rules.ts';
 
 /** The raft index of a request, and the local circumstances in which it is applied. */
 export interface EntryContext {
@@ -46,7 +45,7 @@ export function applyRequest(
   { index, nowMs, isAwaited }: EntryContext,
 ): Outcome | Steps<Outcome> {
   const { identity } = logged;
-  const rejection = alarmRejection(logged, state.alarms) ?? keyDenial(logged, identity, state);
+  const rejection = alarmRejection(logged, state) ?? keyDenial(logged, identity, state);
   if (rejection !== undefined) return { error: rejection };
   const { store } = state;
   switch (logged.kind) {
@@ -102,18 +101,44 @@ const REJECTED_WHEN_CORRUPT: ReadonlySet<RequestKind> = new Set<RequestKind>([
   'leaseRevoke',
 ]);
 
+interface AlarmState {
+  readonly alarms: Pick<ReplicatedState['alarms'], 'isActive'>;
+  readonly cluster: Pick<Cluster, 'version'>;
+}
+
 /**
- * Returns the error with which an active alarm rejects the request, if any. Alarms are replicated,
- * so every member decides the same way.
+ * Returns the error with which an active alarm rejects the request, if any. Alarms and the cluster
+ * version are replicated, so every member decides the same way.
  */
-export function alarmRejection(request: AnyRequest, alarms: Alarms): ServerError | undefined {
+export function alarmRejection(request: AnyRequest, state: AlarmState): ServerError | undefined {
+  const { alarms } = state;
   if (alarms.isActive(AlarmType.CORRUPT) && REJECTED_WHEN_CORRUPT.has(request.kind)) {
     return new ServerError('SERVER_CORRUPT', 'corrupt cluster');
   }
-  if (alarms.isActive(AlarmType.NOSPACE) && spaceCost(request) > 0) {
+  if (
+    alarms.isActive(AlarmType.NOSPACE) &&
+    spaceCost(request) > 0 &&
+    !bypassesNoSpace(request, state)
+  ) {
     return new ServerError('SERVER_NO_SPACE', 'database space exceeded');
   }
   return undefined;
+}
+
+/**
+ * Whether the request's puts would be applied despite an active NOSPACE alarm, to agree with older
+ * etcd. The KV service does not propose such a request.
+ */
+export function bypassesNoSpace(
+  { kind, request }: AnyRequest,
+  { alarms, cluster }: AlarmState,
+): boolean {
+  return (
+    kind === 'txn' &&
+    alarms.isActive(AlarmType.NOSPACE) &&
+    hasOnlyNestedPuts(request) &&
+    !ruleHolds('rejectNestedPutsOnNoSpace', cluster.version)
+  );
 }
 
 type LeaseRequest = Extract<AnyRequest, { kind: 'leaseGrant' | 'leaseRevoke' | 'leaseCheckpoint' }>;
@@ -162,15 +187,11 @@ function* slicedOutcome(steps: Steps<StoreResult>): Steps<Outcome> {
   return outcomeOf(yield* steps);
 }
 
-/** From this cluster version on, all members persist lease checkpoints. */
-const CHECKPOINTS_PERSISTED_SINCE = '3.6.0';
-
 function checkpoint(
   request: LeaseCheckpointRequest,
   state: ReplicatedState,
 ): LeaseCheckpointResponse {
-  const { version } = state.cluster;
-  const persist = version !== undefined && !isLower(version, CHECKPOINTS_PERSISTED_SINCE);
+  const persist = ruleHolds('persistLeaseCheckpoints', state.cluster.version);
   for (const { ID, remainingTTL } of request.checkpoints) {
     state.lessor.checkpoint(ID, remainingTTL, persist);
   }

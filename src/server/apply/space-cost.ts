@@ -31,6 +31,12 @@ export function spaceCostMax(kind: string | undefined, bytes: number): number {
   return kind === 'txn' ? (KEY_OVERHEAD / 4) * bytes : KEY_OVERHEAD + bytes;
 }
 
+/** Whether `txn` has puts, and all of them are inside nested txns. */
+export function hasOnlyNestedPuts(txn: TxnRequest): boolean {
+  const ops = [...txn.success, ...txn.failure];
+  return ops.every(({ requestPut }) => requestPut === undefined) && txnCost(txn) > 0;
+}
+
 function putCost({ key, value }: PutRequest): number {
   return KEY_OVERHEAD + key.length + value.length;
 }

@@ -17,7 +17,11 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import { alarmRejection, applyRequest } from '../../../../src/server/apply/dispatch.ts';
+import {
+  alarmRejection,
+  applyRequest,
+  bypassesNoSpace,
+} from '../../../../src/server/apply/dispatch.ts';
 import type { ReplicatedState } from '../../../../src/server/apply/replicated-state.ts';
 import type { AnyRequest } from '../../../../src/server/apply/requests.ts';
 import { Alarms } from '../../../../src/server/cluster/alarms.ts';
@@ -28,7 +32,7 @@ const put = RequestOp.create({ requestPut: PutRequest.create({}) });
 const range = RequestOp.create({ requestRange: RangeRequest.create({}) });
 const nested = RequestOp.create({ requestTxn: TxnRequest.create({ failure: [put] }) });
 
-/** Whether etcd 3.6 rejects a request while NOSPACE is active, and while CORRUPT is. */
+/** Whether etcd 3.7.1 rejects a request while NOSPACE is active, and while CORRUPT is. */
 const TABLE: [string, AnyRequest, boolean, boolean][] = [
   ['put', { kind: 'put', request: PutRequest.create({}) }, true, true],
   ['delete', { kind: 'deleteRange', request: DeleteRangeRequest.create({}) }, false, true],
@@ -58,10 +62,43 @@ describe('alarm gate', () => {
       const errorCode = (type: AlarmType): string | undefined => {
         const alarms = new Alarms({ put: () => undefined, remove: () => undefined });
         alarms.activate(5n, type);
-        return alarmRejection(request, alarms)?.code;
+        return alarmRejection(request, { alarms, cluster: { version: '3.7.0' } })?.code;
       };
       assert.equal(errorCode(AlarmType.NOSPACE), noSpace ? 'SERVER_NO_SPACE' : undefined);
       assert.equal(errorCode(AlarmType.CORRUPT), corrupt ? 'SERVER_CORRUPT' : undefined);
+    });
+  }
+});
+
+describe('nested puts during NOSPACE', () => {
+  const txn = (fields: Partial<TxnRequest>): AnyRequest => ({
+    kind: 'txn',
+    request: TxnRequest.create(fields),
+  });
+
+  for (const [version, isApplied] of [
+    [undefined, true],
+    ['3.0.0', true],
+    ['3.5.0', true],
+    ['3.6.0', true],
+    ['3.7.0', false],
+  ] as const) {
+    it(`APPLY-I3: cluster version ${version ?? 'unknown'} -> ${isApplied ? 'applied, unless a put is not nested' : 'rejected'}`, () => {
+      const alarms = new Alarms({ put: () => undefined, remove: () => undefined });
+      const state = { alarms, cluster: { version } };
+      const onlyNested = txn({ success: [range, nested] });
+      assert.equal(bypassesNoSpace(onlyNested, state), false);
+      alarms.activate(5n, AlarmType.NOSPACE);
+      assert.equal(bypassesNoSpace(onlyNested, state), isApplied);
+      assert.equal(bypassesNoSpace(txn({ success: [range] }), state), false);
+      assert.equal(
+        alarmRejection(onlyNested, state)?.code,
+        isApplied ? undefined : 'SERVER_NO_SPACE',
+      );
+      for (const mixed of [{ success: [nested, put] }, { success: [nested], failure: [put] }])
+        assert.equal(alarmRejection(txn(mixed), state)?.code, 'SERVER_NO_SPACE');
+      alarms.activate(5n, AlarmType.CORRUPT);
+      assert.equal(alarmRejection(onlyNested, state)?.code, 'SERVER_CORRUPT');
     });
   }
 });

@@ -129,6 +129,23 @@ describe('quota: before a request is proposed', () => {
     await sim.stop();
   });
 
+  it('NOSPACE at cluster version 3.6 -> a nested put is proposed only once the alarm is disarmed', async () => {
+    const sim = await startMember();
+    sim.member.propose('clusterVersionSet', { ver: '3.6.0' }, () => undefined);
+    await alarm(sim, 1, 9n);
+    const requestPut = PutRequest.create({ key: utf8Bytes('k') });
+    const requestTxn = TxnRequest.create({ success: [RequestOp.create({ requestPut })] });
+    const txn = TxnRequest.create({ success: [RequestOp.create({ requestTxn })] });
+    const send = () => failure(sim, sim.unary('/etcdserverpb.KV/Txn', TxnRequest, txn));
+    const { appliedIndex } = sim.member.raft;
+    assert.deepEqual(await send(), NO_SPACE);
+    assert.equal(sim.member.raft.appliedIndex, appliedIndex);
+    await alarm(sim, 2, 9n);
+    assert.equal(await send(), undefined);
+    assert.deepEqual([sim.member.cluster.version, sim.member.store.currentRevision], ['3.6.0', 2]);
+    await sim.stop();
+  });
+
   it('over quota -> puts, txns with a put and lease grants fail; ranges and deletes succeed', async () => {
     const sim = await startMember(1);
     const unary = sim.unary.bind(sim);
