@@ -23,7 +23,7 @@ const SLOW = [
   'server/cli/etcdutl/data-dir-commands',
   'server/member/crash',
   'server/member/failure',
-  'server/member/health/leader-priority',
+  'server/member/leadership/leader-priority',
   'server/member/install',
   'server/member/node/ahead-of-wal',
   'server/member/catch-up/wal-catch-up',

@@ -209,7 +209,9 @@ function featureImporters(files: readonly SourceFile[]): string[] {
 
 /** The directories of `member/` from the bottom up. The files at its top are shared by all. */
 const MEMBER_PARTS =
-  'node writes peers leases state catch-up health corruption divergence tasks'.split(' ');
+  'node writes peers leases state catch-up health corruption divergence leadership tasks'.split(
+    ' ',
+  );
 
 /** Imports of a directory of `member/` that is not lower, and so could close a circle. */
 function upwardMemberImports(files: readonly SourceFile[]): string[] {

@@ -5,12 +5,12 @@ const TIMERS = 'src/server/member/timers.ts';
 const LEASES = 'src/server/member/leases/leases.ts';
 const CONFIRMATION = 'src/server/member/leases/leader-confirmation.ts';
 const QUICK_ELECTION = 'src/server/member/node/quick-election.ts';
-const STALLED_LEADER = 'src/server/member/health/stalled-leader.ts';
+const SUCCESSION = 'src/server/member/leadership/succession.ts';
 
 const NO_TRANSFER: Edit = {
-  file: TIMERS,
-  text: 'stalledLeader.tick(health.disk.stall);',
-  replacement: '',
+  file: SUCCESSION,
+  text: '({ stall }) => stall !== undefined',
+  replacement: '() => false',
 };
 const CLOCK_IGNORES_STALL: Edit = {
   file: TIMERS,
@@ -98,15 +98,15 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'transfers-to-slow',
-    file: STALLED_LEADER,
-    text: 'waitMs(id) <= waitMsMax',
+    file: SUCCESSION,
+    text: 'waitMsOf(voter, now) <= stall.durationMs / WAIT_RATIO_MIN',
     replacement: 'true',
     breaks: 'leadership goes to a member whose disk is no better',
   },
   {
     name: 'transfers-without-quorum',
-    file: 'src/server/member/peers/successor.ts',
-    text: '2 * votes <= voters',
+    file: SUCCESSION,
+    text: '2 * votes <= voters.length + 1',
     replacement: 'false',
     breaks: 'a stalled leader steps down although no successor can be elected',
   },
@@ -133,9 +133,9 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'stays-beside-slow-voter',
-    file: STALLED_LEADER,
+    file: SUCCESSION,
     text: 'stall.durationMs / WAIT_RATIO_MIN',
-    replacement: 'Math.min(stall.durationMs / WAIT_RATIO_MIN, this.#electionTimeoutMs - 1)',
+    replacement: 'Math.min(stall.durationMs / WAIT_RATIO_MIN, electionTimeoutMs - 1)',
     breaks: 'a hung leader stays for good if its successor needs the vote of a slow member',
   },
   {

@@ -1,10 +1,10 @@
 /** Bugs in `--leader-priority`. */
 import type { Mutant, MutantTest } from './mutant.ts';
 
-const PRIORITY = 'src/server/member/health/leader-priority.ts';
+const PRIORITY = 'src/server/member/leadership/leader-priority.ts';
 
 const inTest = (pattern: string): MutantTest => ({
-  file: 'unit/server/member/health/leader-priority',
+  file: 'unit/server/member/leadership/leader-priority',
   pattern,
 });
 
@@ -20,7 +20,7 @@ export const PRIORITY_MUTANTS: readonly Mutant[] = [
   {
     name: 'priority-ignores-slow-disk',
     file: PRIORITY,
-    text: 'this.hasSlowDisk ||',
+    text: 'leadership.hasSlowDisk ||',
     replacement: '',
     breaks: 'returns leadership to a member whose disk is still slow',
     test: inTest('slow-disk-threshold'),

@@ -134,25 +134,10 @@ function alarm(
 
 /** Transfers leadership, and responds once `target` is the leader. */
 function moveLeader(call: UnaryCall, target: bigint, member: MemberView): void {
-  const { raft, cluster } = member;
-  if (!raft.isLeader) {
-    call.fail(rpcFailure(new ServerError('SERVER_NOT_LEADER', 'not leader')));
-    return;
-  }
-  const transferee = cluster.member(target);
-  if (transferee === undefined || transferee.isLearner) {
-    const error = new ServerError('SERVER_BAD_LEADER_TRANSFEREE', 'bad leader transferee');
-    call.fail(rpcFailure(error));
-    return;
-  }
-  member.moveLeader(
-    target,
-    (error) => {
-      if (error !== undefined) call.fail(rpcFailure(error));
-      else call.reply(MoveLeaderResponse.encode(MoveLeaderResponse.create({})));
-    },
-    'operator',
-  );
+  member.moveLeader(target, (error) => {
+    if (error !== undefined) call.fail(rpcFailure(error));
+    else call.reply(MoveLeaderResponse.encode(MoveLeaderResponse.create({})));
+  });
 }
 
 function status(member: MemberView): StatusResponse {

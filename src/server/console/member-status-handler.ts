@@ -15,7 +15,6 @@ import {
   type Task,
 } from '../../pb/generated/console.ts';
 import { ETCD_VERSION, PRODUCT_VERSION } from '../cluster/release.ts';
-import { ServerError } from '../cluster/server-error.ts';
 import type { Config } from '../config/config.ts';
 import type { Member } from '../member/member.ts';
 import type { MemberView } from '../member/member-view.ts';
@@ -137,10 +136,6 @@ export class MemberStatusHandler {
   }
 
   #moveLeader({ id }: MemberChoice): Promise<Uint8Array> {
-    const { raft, cluster } = this.#member;
-    if (!raft.isLeader) throw new ServerError('SERVER_NOT_LEADER', 'not leader');
-    if (cluster.member(id)?.isLearner !== false)
-      throw new ServerError('SERVER_BAD_LEADER_TRANSFEREE', 'bad leader transferee');
-    return transferLeadership(this.#member, id, 'operator').then(() => EMPTY_BYTES);
+    return transferLeadership(this.#member, id).then(() => EMPTY_BYTES);
   }
 }

@@ -14,9 +14,8 @@ import { askPeersOver } from './corruption/peer-hashes.ts';
 import { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import { Health } from './health/health.ts';
-import { LeaderPriority } from './health/leader-priority.ts';
 import { Redirection } from './health/redirection.ts';
-import { StalledLeader } from './health/stalled-leader.ts';
+import { Leadership } from './leadership/leadership.ts';
 import { Leases } from './leases/leases.ts';
 import type { MemberEvents } from './member-events.ts';
 import type { MemberOptions, MemberPorts } from './member-options.ts';
@@ -56,8 +55,7 @@ export interface MemberParts extends LogParts {
   readonly leases: Leases;
   readonly redirection: Redirection;
   readonly reconfiguration: Reconfiguration;
-  readonly stalledLeader: StalledLeader;
-  readonly leaderPriority: LeaderPriority;
+  readonly leadership: Leadership;
   readonly divergence: DivergenceCheck;
 }
 
@@ -99,7 +97,8 @@ export function assembleMember(
   ports.events.roleChanged.on(() => compacted.reset());
   const engine: Raft = memberRaft(options, storage, { ...ports, compacted });
   const mayOverlap = (): boolean => options.fastLeaderConfirmation && transport.isFullyStreamed;
-  const marksTransfer = (): boolean => leaderPriority.isInUse && peers.initiator === 'operator';
+  const marksTransfer = (): boolean =>
+    leadership.priority.isInUse && leadership.isTransferring('operator', engine.transferee);
   const parts = logParts(options, { ...restored, engine }, { ...ports, mayOverlap, marksTransfer });
   const { raft, state, transport, writes, confChanges, health } = parts;
   const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
@@ -127,12 +126,16 @@ export function assembleMember(
       promotions: meters.promotions,
     },
   );
-  const stalledLeader = new StalledLeader(options, { ...common, member: peers });
   const redirection = new Redirection(options, { ...common, state: () => state.machine.state });
-  const leaderPriority = new LeaderPriority(options, { ...common, member: peers, redirection });
   const askPeers = askPeersOver(ports.remoteHashes, ports.logger);
-  const checked = { raft: engine, state, peers, doubts: health.doubts, askPeers };
+  const checked = { raft: engine, state, doubts: health.doubts, askPeers };
   const divergence: DivergenceCheck = new DivergenceCheck(options, { ...common, ...checked });
+  const leadership: Leadership = new Leadership(options, {
+    ...common,
+    state,
+    redirection,
+    divergence,
+  });
   return {
     ...parts,
     divergence,
@@ -142,8 +145,7 @@ export function assembleMember(
     leases,
     redirection,
     reconfiguration,
-    stalledLeader,
-    leaderPriority,
+    leadership,
   };
 }
 

@@ -28,8 +28,8 @@ export class MemberEvents {
   readonly persisted: Signal = new Signal();
   /** This member's role or its leader has changed. */
   readonly roleChanged: Signal<SoftState> = new Signal();
-  /** This member is the target of a leadership transfer. */
-  readonly leadershipOffered: Signal<{ readonly isByOperator: boolean }> = new Signal();
+  /** The leader of this term transfers leadership to this member, at an operator's request. */
+  readonly leadershipRequested: Signal<Term> = new Signal();
   /** The leader has responded to a ReadIndex request, with this index. */
   readonly readIndexConfirmed: Signal<LogIndex> = new Signal();
   /** A request is applied, and its response is not sent yet. */

@@ -16,13 +16,12 @@ import type { LogTail } from './catch-up/log-tail.ts';
 import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import type { Health } from './health/health.ts';
-import type { LeaderPriority } from './health/leader-priority.ts';
 import type { Redirection } from './health/redirection.ts';
+import type { LeaderPriority } from './leadership/leader-priority.ts';
+import type { TransferDone } from './leadership/leadership.ts';
 import type { Leases } from './leases/leases.ts';
 import type { WaitingRead } from './node/reads.ts';
-import type { TransferDone } from './peers/leader-transfer.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
-import type { Initiator } from './peers/transfer-mark.ts';
 import type { Requester } from './writes/writes.ts';
 
 /** This member's view of the raft term, leader and log indexes. */
@@ -56,8 +55,8 @@ export interface MemberView {
   readonly health: Health;
   readonly leaderPriority: Pick<LeaderPriority, 'priority' | 'report'>;
   readonly logTail: Pick<LogTail, 'report'>;
-  /** Transfers leadership to the voter `to`. Only on the leader; `done` is called once. */
-  moveLeader(to: MemberId, done: TransferDone, initiator?: Initiator): void;
+  /** An operator's leadership transfer to the voter `to`. `done` is called once. */
+  moveLeader(to: MemberId, done: TransferDone): void;
   /**
    * Proposes a write. `done` is called once, with the result of applying it locally or with an
    * error. A client's write that is lost in a leader change is proposed again.

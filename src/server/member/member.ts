@@ -25,9 +25,9 @@ import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import { isFatal } from './fatal-errors.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import type { Health } from './health/health.ts';
-import type { LeaderPriority } from './health/leader-priority.ts';
 import type { Redirection } from './health/redirection.ts';
-import type { StalledLeader } from './health/stalled-leader.ts';
+import type { LeaderPriority } from './leadership/leader-priority.ts';
+import type { Leadership, TransferDone } from './leadership/leadership.ts';
 import type { Leases } from './leases/leases.ts';
 import { MemberEvents } from './member-events.ts';
 import type { MemberOptions, MemberPorts } from './member-options.ts';
@@ -36,11 +36,9 @@ import { guardedScheduler } from './node/guarded.ts';
 import type { MemberNode } from './node/member-node.ts';
 import type { WaitingRead } from './node/reads.ts';
 import { warningOfSlowEntries } from './node/slow-applies.ts';
-import type { TransferDone } from './peers/leader-transfer.ts';
 import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
-import type { Initiator } from './peers/transfer-mark.ts';
 import { CompactionLog } from './state/compaction-report.ts';
 import type { Closing, CurrentState } from './state/current-state.ts';
 import { defragmentAtStart } from './state/defragmentation.ts';
@@ -64,7 +62,7 @@ export class Member implements MemberView {
   readonly leases: Leases;
   readonly redirection: Redirection;
   readonly health: Health;
-  readonly stalledLeader: StalledLeader;
+  readonly leadership: Leadership;
   readonly leaderPriority: LeaderPriority;
   readonly divergence: DivergenceCheck;
   readonly logTail: MemberView['logTail'];
@@ -163,8 +161,8 @@ export class Member implements MemberView {
     this.leases = parts.leases;
     this.redirection = parts.redirection;
     this.health = parts.health;
-    this.stalledLeader = parts.stalledLeader;
-    this.leaderPriority = parts.leaderPriority;
+    this.leadership = parts.leadership;
+    this.leaderPriority = parts.leadership.priority;
     this.divergence = parts.divergence;
     this.logTail = parts.logTail;
     this.peers = parts.peers;
@@ -233,8 +231,8 @@ export class Member implements MemberView {
     return this.#state.snapshots.exchange;
   }
 
-  moveLeader(to: MemberId, done: TransferDone, initiator?: Initiator): void {
-    this.peers.moveLeader(to, done, initiator);
+  moveLeader(to: MemberId, done: TransferDone): void {
+    this.leadership.moveLeader(to, done);
   }
 
   /**
@@ -242,8 +240,7 @@ export class Member implements MemberView {
    * Does nothing on a follower, or if no other voter is connected.
    */
   handOver(): Promise<void> {
-    this.leaderPriority.stop();
-    return this.peers.handOver((id) => this.leaderPriority.rankOf(id));
+    return this.leadership.request({ reason: 'stop' });
   }
 
   defragment(): Promise<void> {
@@ -348,7 +345,7 @@ export class Member implements MemberView {
     this.#publisher.publish(options.attributes);
     void this.published.then(() => {
       this.redirection.start();
-      this.leaderPriority.start();
+      this.leadership.start();
     });
   }
 
@@ -362,6 +359,7 @@ export class Member implements MemberView {
     this.#state.halt();
     this.removal.stop();
     this.peers.stop();
+    this.leadership.stop();
     this.leases.stop();
     this.#parts.confChanges.stop();
     this.#parts.walCatchUp.reset();

@@ -30,16 +30,15 @@ export function startTimers(
   { scheduler, periodic }: { readonly scheduler: Scheduler; readonly periodic: PeriodicTasks },
 ): Timer | undefined {
   const { raft, writes, confChanges, leases, peers, state, transport } = parts;
-  const { health, stalledLeader, redirection, leaderPriority } = parts;
+  const { health, redirection, leadership } = parts;
   const every = (intervalMs: number, purpose: string, run: () => void): void =>
     periodic.atFixedRate({ purpose, intervalMs, isEssential: true, run });
 
   every(options.heartbeatIntervalMs, 'tick raft', () => {
     health.tick();
-    stalledLeader.tick(health.disk.stall);
     leases.tick(!health.disk.blocksApply);
     redirection.tick();
-    leaderPriority.tick();
+    leadership.tick();
     raft.tick();
   });
   every(SWEEP_MS, 'time out requests', () => {
@@ -47,7 +46,6 @@ export function startTimers(
     raft.sweep();
     writes.sweep(timeoutError);
     confChanges.expire(timeoutError);
-    peers.expire();
   });
   every(EXPIRY_LOOP_MS, 'expire leases', () => leases.expire());
   every(PURGE_MS, 'purge files', () => state.machine.purge());

@@ -16,10 +16,8 @@
 import type { MemberId } from '../../base/ids.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
-import { chooseSuccessor } from '../member/peers/successor.ts';
 import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
-import { transferLeadership } from '../member/tasks/async-calls.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { type HashVote, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
 import { RepairError } from './repair-error.ts';
@@ -352,13 +350,10 @@ export class StateRepair implements PeriodicTask {
    * that has the majority's hash.
    */
   async #stepDown(): Promise<void> {
-    const { member, peers, logger } = this.#ports;
-    const to = chooseSuccessor(member, peers, { accepts: (id) => this.#donors.includes(id) })?.id;
-    if (!member.raft.isLeader || to === undefined) return;
-    member.raft.resync.cancel();
-    await transferLeadership(member, to).catch((error: unknown) =>
-      logger.warn('failed to transfer leadership', { error }),
-    );
+    const { raft, leadership } = this.#ports.member;
+    if (!raft.isLeader) return;
+    raft.resync.cancel();
+    await leadership.request({ reason: 'repair', among: this.#donors });
   }
 
   /**

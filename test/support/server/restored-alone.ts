@@ -53,7 +53,6 @@ export async function restoredAlone({ sendsOlderEntries = true } = {}) {
       transferLeadership(
         defined(sim.leaders[0]?.member, 'a member leads'),
         to.process.member.raft.id,
-        'operator',
       ),
     );
   const put = (key: string, value = 'v') =>

@@ -8,13 +8,10 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import type { Raft } from '../../../raft/index.ts';
 import { hexId, nameOf } from '../../cluster/member.ts';
-import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import type { StateTrust } from '../catch-up/snapshot-hold.ts';
 import { CONDITIONS, type HealthConditions } from '../health/conditions.ts';
 import type { StateDoubts } from '../health/state-doubts.ts';
 import type { MemberEvents } from '../member-events.ts';
-import type { MemberPeers } from '../peers/member-peers.ts';
-import { chooseSuccessor } from '../peers/successor.ts';
 import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
 import type { CurrentState } from '../state/current-state.ts';
 import { afterHashes, afterSummaries, countOf, type Findings, NO_FINDINGS } from './findings.ts';
@@ -34,10 +31,8 @@ const REMEDY =
 
 export interface DivergenceCheckPorts extends SummaryRoundPorts, HashReviewPorts {
   readonly provenance: Provenance;
-  readonly raft: Pick<Raft, 'id' | 'role' | 'lastIndex' | 'avoidLeadership'>;
+  readonly raft: Pick<Raft, 'id' | 'lastIndex' | 'avoidLeadership'>;
   readonly state: CurrentState;
-  readonly peers: MemberPeers;
-  readonly transport: Pick<PeerActivity, 'activeSince'>;
   readonly doubts: StateDoubts;
   readonly conditions: HealthConditions;
   readonly events: MemberEvents;
@@ -65,7 +60,6 @@ export class DivergenceCheck implements PeriodicTask {
   #dueMs = -Infinity;
   readonly #waiting = new Set<() => void>();
   #hasCaughtUp = false;
-  #isTransferring = false;
 
   constructor(options: { readonly divergenceCheck: boolean }, ports: DivergenceCheckPorts) {
     this.#isEnabled = options.divergenceCheck;
@@ -124,8 +118,6 @@ export class DivergenceCheck implements PeriodicTask {
         intervalMs: COMPARE_INTERVAL_MS,
         run: () => this.#ports.provenance.save(),
       });
-      const run = (): void => this.#stepDown();
-      periodic.atFixedRate({ purpose: 'transfer leadership', intervalMs: this.intervalMs, run });
     });
   }
 
@@ -206,13 +198,12 @@ export class DivergenceCheck implements PeriodicTask {
   }
 
   #finish({ own, responses, verdict }: SummaryRound): void {
-    const { peers, provenance } = this.#ports;
+    const { provenance } = this.#ports;
     if (verdict.differing.length + verdict.outvotedBy.length > 0) this.mismatches++;
     // A peer that did not respond may be removed, or have the check turned off.
     for (const id of this.#unequal) if (!responses.has(id)) this.#unequal.delete(id);
     this.#reportDiffering();
     const others = [...responses.values()];
-    peers.diverged = others.filter(({ isDiverged }) => isDiverged).map(({ id }) => id);
     // During a mismatch, equal summaries may be a coincidence.
     const isCalm = countOf(this.#findings) === 0 && !others.some((one) => one.isContested === true);
     const { copyIndex } = provenance.record;
@@ -257,22 +248,6 @@ export class DivergenceCheck implements PeriodicTask {
       this.differing.size === 0 || this.isDiverged
         ? undefined
         : `this member's state differs from that of ${this.#names([...this.differing])}`;
-  }
-
-  /** Waits for a successor that has caught up, since a transfer that fails blocks writes. */
-  #stepDown(): void {
-    const { raft, peers, transport, logger } = this.#ports;
-    if (!this.isDiverged || raft.role !== 'leader' || this.#isTransferring) return;
-    const to = chooseSuccessor(peers, transport, {
-      accepts: (id) =>
-        !peers.diverged.includes(id) && peers.raft.status.progressOf(id)?.state === 'replicate',
-    });
-    if (to === undefined) return;
-    logger.warn('transferring leadership, since this member has diverged', { to: nameOf(to) });
-    this.#isTransferring = true;
-    peers.moveLeader(to.id, () => {
-      this.#isTransferring = false;
-    });
   }
 
   #names(ids: readonly MemberId[]): string {

@@ -82,6 +82,7 @@ export class Health {
     const isCutOff = this.self.silenceMs >= this.#options.electionTimeoutMs / 2;
     return {
       waitMs: isInDoubt ? Infinity : this.disk.recentWaitMs,
+      diskWaitMs: this.disk.recentWaitMs,
       syncMs: isInDoubt ? Infinity : Math.max(0, ...this.disk.syncsMs),
       syncedIndex: this.disk.stall !== undefined || isCutOff ? 0 : raft.persistedIndex,
       compactRevision: state().store.compactRevision,
@@ -104,7 +105,7 @@ export class Health {
     const dueIndex = this.#commits[0] ?? 0;
     if (id === raft.id) return this.report.syncedIndex >= Math.max(1, dueIndex);
     const peer = this.peers.get(id);
-    const isWaiting = (peer?.report.waitMs ?? 0) >= this.#options.electionTimeoutMs;
+    const isWaiting = (peer?.diskWaitMs ?? 0) >= this.#options.electionTimeoutMs;
     return peer?.isSynced ?? (!isWaiting && (raft.progressOf(id)?.match ?? dueIndex) >= dueIndex);
   }
 

@@ -38,6 +38,8 @@ export class PeerHealth {
   reportTicks = Infinity;
   /** Its last known `--leader-priority`, which is kept while it is away. */
   priority = 0;
+  /** Whether it rejected clients because of its state, when it last reported. */
+  isInDoubt = false;
   /** Whether it had synced what was due, by its last report; undefined if that does not say. */
   isSynced: boolean | undefined;
   /** The monotonic time since which it has been disconnected or silent. */
@@ -64,6 +66,11 @@ export class PeerHealth {
     return (
       this.awaySinceMs === undefined && this.contact !== 'unknown' && this.contact !== 'refused'
     );
+  }
+
+  /** Up to version 0.7, a member whose state is in doubt does not report this. */
+  get diskWaitMs(): number | undefined {
+    return this.report.diskWaitMs ?? (this.isInDoubt ? undefined : this.report.waitMs);
   }
 
   tick(check: PeerCheck): void {
@@ -93,7 +100,9 @@ export class PeerHealth {
   #keep(report: PeerReport | undefined): void {
     this.report = report ?? {};
     this.reportTicks = 0;
-    if (report !== undefined) this.priority = report.leadership?.priority ?? 0;
+    if (report === undefined) return;
+    this.isInDoubt = report.waitMs === Infinity;
+    this.priority = report.leadership?.priority ?? 0;
   }
 
   async #ask({ member, reads, dueIndex }: PeerCheck): Promise<void> {

@@ -1,5 +1,5 @@
 /** The peer request `health`, and the two requests that earlier versions have in its place. */
-import type { LogIndex, Revision } from '../../../base/ids.ts';
+import type { LogIndex, Revision, Term } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import type { ClusterMember } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
@@ -13,12 +13,16 @@ export interface LeadershipReport {
   readonly reaches: readonly string[];
   /** The members that are in backoff, by its record. */
   readonly delays: readonly string[];
+  /** The latest terms that it knows an operator's transfer to have begun. */
+  readonly requestedTerms?: readonly Term[];
 }
 
 /** As JSON, in which `Infinity` is `null`. etcd reports nothing, and earlier versions the durations. */
 export interface PeerReport {
   /** The longest recent wait for its disk. Infinity while its state is in doubt, as is `syncMs`. */
   readonly waitMs?: number | undefined;
+  /** The same wait, whatever its state. */
+  readonly diskWaitMs?: number;
   /** Its worst recent fsync latency. */
   readonly syncMs?: number | undefined;
   /** The end of its synced log; 0 if it is stalled or cut off. */

@@ -6,8 +6,6 @@ import { equalBytes } from '../../../base/bytes.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { type Message, MessageType } from '../../../pb/index.ts';
 
-export type Initiator = 'operator' | 'member';
-
 /** On the wire, as the message's context. */
 const REQUESTED = utf8Bytes('Requested');
 
@@ -18,10 +16,7 @@ export function markRequested(messages: readonly Message[]): readonly Message[] 
   return messages.map((one) => (isTimeoutNow(one) ? { ...one, context: REQUESTED } : one));
 }
 
-/** Undefined unless one of `messages` transfers leadership. */
-export function initiatorOf(messages: readonly Message[]): Initiator | undefined {
-  const message = messages.find(isTimeoutNow);
-  if (message === undefined) return undefined;
+export function isRequested(message: Message): boolean {
   const { context } = message;
-  return context !== undefined && equalBytes(context, REQUESTED) ? 'operator' : 'member';
+  return isTimeoutNow(message) && context !== undefined && equalBytes(context, REQUESTED);
 }

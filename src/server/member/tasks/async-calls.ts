@@ -5,7 +5,6 @@ import { AlarmAction, AlarmRequest, type AlarmType } from '../../../pb/index.ts'
 import type { RequestKind, RequestOf } from '../../apply/requests.ts';
 import type { Member } from '../member.ts';
 import type { ReconfigurationDone } from '../peers/reconfiguration.ts';
-import type { Initiator } from '../peers/transfer-mark.ts';
 
 export function propose<K extends RequestKind>(
   member: Member,
@@ -36,10 +35,9 @@ export function awaitReadIndex(member: Member): Promise<void> {
 export function transferLeadership(
   member: Pick<Member, 'moveLeader'>,
   to: MemberId,
-  initiator?: Initiator,
 ): Promise<void> {
   return new Promise((resolve, reject) =>
-    member.moveLeader(to, (error) => (error === undefined ? resolve() : reject(error)), initiator),
+    member.moveLeader(to, (error) => (error === undefined ? resolve() : reject(error))),
   );
 }
 

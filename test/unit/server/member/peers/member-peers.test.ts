@@ -30,17 +30,11 @@ function setUp(requests?: LeaderRequests) {
   for (const id of [1n, 2n, 3n]) cluster.add(member(id));
   cluster.add(member(4n, true));
   const active = new Map<bigint, number>();
-  const transfers: bigint[] = [];
   const connected: string[] = [];
-  const needsSnapshot = new Set<bigint>();
   const raft = {
-    status: {
-      progressOf: (id: bigint) => ({ state: needsSnapshot.has(id) ? 'snapshot' : 'replicate' }),
-    },
     isLeader: true,
     leader: 1n,
     leaderSinceMs: 0,
-    transferLeadership: (to: bigint) => transfers.push(to),
   };
   const events = new MemberEvents();
   const leaderIs = (leader: bigint): void => events.roleChanged.emit({ role: 'follower', leader });
@@ -71,108 +65,10 @@ function setUp(requests?: LeaderRequests) {
       await new Promise(setImmediate);
     }
   };
-  const handedOver: string[] = [];
-  const handOver = (): void =>
-    void peers.handOver().then(() => handedOver.push(`after ${scheduler.monotonicMs()} ms`));
-  return {
-    peers,
-    events,
-    leaderIs,
-    cluster,
-    raft,
-    active,
-    needsSnapshot,
-    transfers,
-    connected,
-    pass,
-    handOver,
-    handedOver,
-  };
+  return { peers, events, leaderIs, cluster, raft, active, connected, pass };
 }
 
-describe('member peers: leadership transfer before a stop', () => {
-  it('picks the longest-connected voter, and resolves when that voter leads', async () => {
-    const { leaderIs, active, transfers, handOver, handedOver, pass } = setUp();
-    active.set(2n, 50).set(3n, 20).set(4n, 10);
-    handOver();
-    await pass(100);
-    assert.deepEqual([transfers, handedOver], [[3n], []]);
-    leaderIs(2n);
-    await pass(100);
-    assert.deepEqual(handedOver, []);
-    leaderIs(3n);
-    await pass(0);
-    assert.deepEqual(handedOver, ['after 200 ms']);
-  });
-
-  it('a voter needs a snapshot -> it is chosen only if no other is connected', () => {
-    const { active, needsSnapshot, transfers, handOver } = setUp();
-    active.set(2n, 50).set(3n, 20);
-    needsSnapshot.add(3n);
-    handOver();
-    active.delete(2n);
-    handOver();
-    assert.deepEqual(transfers, [2n, 3n]);
-  });
-
-  it('no member becomes leader -> the transfer is aborted after an election timeout', async () => {
-    const { active, handOver, handedOver, pass } = setUp();
-    active.set(2n, 50);
-    handOver();
-    await pass(2000);
-    assert.deepEqual(handedOver, ['after 1000 ms']);
-  });
-
-  for (const [name, change] of [
-    ['no voter is connected', ({ active }) => active.delete(2n)],
-    ['not the leader', ({ raft }) => Object.assign(raft, { isLeader: false })],
-    ['the other voters are removed', ({ cluster }) => [2n, 3n].map((id) => cluster.remove(id))],
-    ['stopped already', ({ peers }) => peers.stop()],
-  ] as [string, (on: ReturnType<typeof setUp>) => unknown][]) {
-    it(`${name} -> resolves at once, without a transfer`, async () => {
-      const on = setUp();
-      on.active.set(2n, 1).set(4n, 1);
-      change(on);
-      on.handOver();
-      await on.pass(0);
-      assert.deepEqual([on.transfers, on.handedOver], [[], ['after 0 ms']]);
-    });
-  }
-});
-
 describe('member peers', () => {
-  it('moveLeader completes when the target leads, on a timeout, or on a stop', async () => {
-    const { peers, leaderIs, transfers, pass } = setUp();
-    const ends: string[] = [];
-    const done =
-      (name: string) =>
-      (error: ServerError | undefined): void =>
-        void ends.push(`${name} ${error?.code ?? 'leads'}`);
-    peers.moveLeader(1n, done('itself'));
-    peers.moveLeader(2n, done('two'));
-    leaderIs(2n);
-    peers.moveLeader(3n, done('three'));
-    await pass(6999);
-    peers.expire();
-    assert.deepEqual(
-      [ends, transfers],
-      [
-        ['itself leads', 'two leads'],
-        [2n, 3n],
-      ],
-    );
-    await pass(1);
-    peers.expire();
-    peers.moveLeader(2n, done('last'));
-    peers.stop();
-    peers.moveLeader(3n, done('late'));
-    assert.deepEqual(ends.slice(2), [
-      'three SERVER_TRANSFER_TIMEOUT',
-      'last SERVER_STOPPED',
-      'late SERVER_STOPPED',
-    ]);
-  });
-
   it('connects to every other member, and disconnects from removed members', () => {
     const { peers, events, cluster, connected } = setUp();
     peers.connect([member(7n)]);

@@ -9,8 +9,8 @@ import {
   MoveLeaderRequest,
   PutRequest,
 } from '../../../../../src/pb/index.ts';
-import { LeaderBackoff } from '../../../../../src/server/member/health/leader-backoff.ts';
 import { requestReport } from '../../../../../src/server/member/health/peer-report.ts';
+import { LeaderBackoff } from '../../../../../src/server/member/leadership/leader-backoff.ts';
 import { SELF_HEALING } from '../../../../sim/cluster/operator-context.ts';
 import { SimCluster, type SimClusterOptions } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
@@ -233,7 +233,7 @@ describe('health outranks priority', () => {
       [[3, 2, -1], true, 'c'],
     ] as const) {
       const on = await start(priorities);
-      ruleOf(on.b).hasSlowDisk = isSick;
+      if (isSick) on.b.process.member.leadership.slowThresholdMs = 1;
       await on.sim.pass(1500);
       on.a.stop(() => {});
       await on.leads(on[expected], 100);
@@ -251,7 +251,7 @@ describe('the backoff of leader priority', () => {
     await restart(a, 'kill');
     const forgetful = leader() === b ? c : b;
     await restart(forgetful, 'kill');
-    leader().process.member.moveLeader(idOf(forgetful), () => {});
+    leader().process.member.raft.transferLeadership(idOf(forgetful));
     await leads(forgetful, 1000);
     await staysFor(90_000);
     assert.equal(ruleOf(forgetful).state, 'backoff');
@@ -265,12 +265,12 @@ describe('the backoff of leader priority', () => {
   });
 
   it('HEALTH-I7: has a limit, and starts again after a long time without a failure', () => {
-    const backoff = new LeaderBackoff();
+    const backoff = new LeaderBackoff(1);
     let now = 0;
     const delays = [0, 0, 0, 0, 3839, 3840].map((pause) => {
       const failedAt = (now += pause);
       backoff.recordFailure(1n, now);
-      while (backoff.delayedMembers(now).includes(1n)) now++;
+      while (backoff.isDelayed(1n, now)) now++;
       return now - failedAt;
     });
     assert.deepEqual(delays, [60, 240, 960, 3840, 3840, 60]);
@@ -289,6 +289,27 @@ describe('move-leader with priorities', () => {
     await leads(a, 15_000);
   });
 
+  it('HEALTH-I8: is no failure of the previous leader, on any member', async () => {
+    const { sim, a, b, moveLeader } = await start([1]);
+    for (const to of [b, a, b]) await moveLeader(to);
+    await sim.pass(1500);
+    assert.deepEqual(
+      sim.machines.flatMap((one) => ruleOf(one).report?.delays),
+      [],
+    );
+  });
+
+  it('HEALTH-I8: ends when another member leads, also if the chosen one is elected again', async () => {
+    const { sim, a, b, c, leads, moveLeader } = await start([1]);
+    await moveLeader(b);
+    b.process.member.raft.transferLeadership(idOf(c));
+    await sim.pass(500);
+    assert.equal(sim.leaders[0], c);
+    c.process.member.raft.transferLeadership(idOf(b));
+    await leads(b, 500);
+    await leads(a, 15_000);
+  });
+
   it('HEALTH-I8: a stop causes no hold', async () => {
     const { a, leader, restart } = await start([1]);
     await restart(a, 'stop');
@@ -296,10 +317,10 @@ describe('move-leader with priorities', () => {
   });
 
   it("HEALTH-I8: lowering the leader's priority ends the hold", async () => {
-    const { b, c, leads, moveLeader } = await start([1]);
+    const { a, b, leads, moveLeader } = await start([1]);
     await moveLeader(b);
     ruleOf(b).priority = -1;
-    await leads(c, 15_000);
+    await leads(a, 15_000);
   });
 
   it('to the preferred member -> a later change of priorities takes effect', async () => {

@@ -1,0 +1,290 @@
+/** Starts every leadership transfer of this member, as `succession.ts` decides. Uses no disk. */
+import { goDurationText } from '../../../base/go-duration.ts';
+import type { LogIndex, MemberId } from '../../../base/ids.ts';
+import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
+import { nameOf } from '../../cluster/member.ts';
+import type { PeerActivity } from '../../cluster/peer-activity.ts';
+import { ServerError, serverStopped } from '../../cluster/server-error.ts';
+import { stallFields } from '../health/disk-health.ts';
+import {
+  LeaderPriority,
+  type LeaderPriorityOptions,
+  type LeaderPriorityPorts,
+} from './leader-priority.ts';
+import {
+  type Decision,
+  decideSuccession,
+  type Reason,
+  type Situation,
+  type TransferRequest,
+  type Voter,
+  WAIT_RATIO_MIN,
+} from './succession.ts';
+
+/** Election timeouts between attempts. Each blocks proposals, so the delay doubles. */
+const RETRY_TIMEOUTS_MIN = 2;
+const RETRY_TIMEOUTS_MAX = 32;
+/** If the leader's load is what slows a disk, leadership would otherwise circle. */
+const SLOW_DISK_COOLDOWN_MS = 60_000;
+
+/** Called once: with undefined when the target has become leader, or with an error. */
+export type TransferDone = (error: ServerError | undefined) => void;
+
+interface Transfer {
+  readonly reason: Reason;
+  readonly to: MemberId;
+  /** The time by which a slow target should have the whole log. */
+  readonly caughtUpMs: number;
+  readonly timer: Timer;
+  readonly done: TransferDone | undefined;
+}
+
+export interface LeadershipPorts extends Omit<LeaderPriorityPorts, 'leadership'> {
+  readonly transport: Pick<PeerActivity, 'activeSince'>;
+  readonly scheduler: Scheduler;
+}
+
+export class Leadership {
+  readonly priority: LeaderPriority;
+  phase: 'starting' | 'serving' | 'stopping' | 'stopped' = 'starting';
+  /** Counted in ticks, so that a pause of the process proves nobody healthy. */
+  nowMs = 0;
+  /** `--slow-disk-threshold`, while this member exceeds it. */
+  slowThresholdMs: number | undefined;
+  /** Why this leader would go, if it had a successor. */
+  blockedReason: Reason | undefined;
+  /** Completed transfers away from a stalled or slow disk. */
+  diskTransfers = 0;
+  readonly #options: LeaderPriorityOptions;
+  readonly #ports: LeadershipPorts;
+  /** The transfers whose result is not known yet. Raft makes at most one of them. */
+  #pending: readonly Transfer[] = [];
+  /** The last index of the raft log at each recent tick, oldest first. */
+  readonly #lastIndexes: LogIndex[] = [];
+  /** When this leader noticed its stall, and what its WAL had synced then. */
+  #stalled: { readonly sinceMs: number; readonly persistedIndex: LogIndex } | undefined;
+  #attempts: { readonly tried: readonly MemberId[]; readonly retryMs: number } | undefined;
+  #cooldownUntilMs = 0;
+
+  constructor(options: LeaderPriorityOptions, ports: LeadershipPorts) {
+    this.#options = options;
+    this.#ports = ports;
+    this.priority = new LeaderPriority(options, { ...ports, leadership: this });
+    ports.events.roleChanged.on(({ leader }) => {
+      this.#attempts = undefined;
+      for (const transfer of this.#pending) if (transfer.to === leader) this.#finish(transfer);
+    });
+  }
+
+  /** Also during the cooldown, in which this member could not transfer leadership away again. */
+  get hasSlowDisk(): boolean {
+    return this.slowThresholdMs !== undefined || this.nowMs < this.#cooldownUntilMs;
+  }
+
+  isTransferring(reason: Reason, to?: MemberId): boolean {
+    return this.#pending.some((one) => one.reason === reason && one.to === (to ?? one.to));
+  }
+
+  lagMsOf(id: MemberId): number {
+    const match = this.#ports.raft.matchOf(id) ?? 0;
+    const at = this.#lastIndexes.findLastIndex((index) => index <= match);
+    return at < 0
+      ? Infinity
+      : (this.#lastIndexes.length - 1 - at) * this.#options.heartbeatIntervalMs;
+  }
+
+  /** To be called when the member may serve clients. */
+  start(): void {
+    if (this.phase === 'starting') this.phase = 'serving';
+  }
+
+  /** To be called at each tick of raft, after those of `Health` and `Redirection`. */
+  tick(): void {
+    const { raft, health } = this.#ports;
+    const { heartbeatIntervalMs, electionTicks } = this.#options;
+    const { id, transferee, persistedIndex } = raft.status;
+    this.nowMs += heartbeatIntervalMs;
+    const isStalled = raft.isLeader && health.disk.stall !== undefined;
+    this.#stalled = isStalled
+      ? (this.#stalled ?? { sinceMs: this.nowMs, persistedIndex })
+      : undefined;
+    const stalledTicks =
+      1 + (this.nowMs - (this.#stalled?.sinceMs ?? this.nowMs)) / heartbeatIntervalMs;
+    const length = this.#lastIndexes.push(raft.lastIndex);
+    this.#lastIndexes.splice(0, length - electionTicks - (2 * stalledTicks) / WAIT_RATIO_MIN);
+    this.priority.tick();
+    const latest = this.#pending.at(-1);
+    // Restart it: raft would abort it after an election timeout, and accept entries again.
+    if (
+      isStalled &&
+      latest?.to === transferee &&
+      this.nowMs < latest.caughtUpMs &&
+      stalledTicks % (electionTicks >> 1) === 0
+    )
+      for (const to of [id, transferee]) raft.transferLeadership(to);
+    this.#consider();
+  }
+
+  /** An operator's transfer to the voter `to`. */
+  moveLeader(to: MemberId, done: TransferDone): void {
+    const { raft } = this.#ports;
+    if (this.#isLeaving) return done(serverStopped());
+    if (!raft.isLeader) return done(new ServerError('SERVER_NOT_LEADER', 'not leader'));
+    if (to === raft.id) {
+      this.priority.hold();
+      return done(undefined);
+    }
+    if (!this.#consider({ reason: 'operator', among: [to] }, done))
+      done(new ServerError('SERVER_BAD_LEADER_TRANSFEREE', 'bad leader transferee'));
+  }
+
+  /** Resolves when the transfer has completed or failed, or at once if none begins. */
+  request(request: TransferRequest): Promise<void> {
+    return new Promise((resolve) => {
+      if (request.reason === 'stop' && this.phase !== 'stopped') this.phase = 'stopping';
+      if (this.phase === 'stopped' || !this.#consider(request, () => resolve())) resolve();
+    });
+  }
+
+  stop(): void {
+    this.phase = 'stopped';
+    for (const transfer of this.#pending) this.#finish(transfer, serverStopped());
+  }
+
+  get #isLeaving(): boolean {
+    return this.phase === 'stopping' || this.phase === 'stopped';
+  }
+
+  /** Returns whether a transfer has begun. */
+  #consider(request?: TransferRequest, done?: TransferDone): boolean {
+    const decision = this.#ports.raft.isLeader
+      ? decideSuccession(this.#situation(request))
+      : undefined;
+    this.blockedReason = decision?.to === undefined ? decision?.reason : undefined;
+    if (decision?.urgency !== 'needed') this.#attempts = undefined;
+    if (decision?.to === undefined || !this.#mayBegin(decision)) return false;
+    this.#begin(decision.reason, decision.to, done);
+    return true;
+  }
+
+  #mayBegin({ urgency }: Decision): boolean {
+    if (urgency === 'ordered') return true;
+    if (this.#isLeaving || this.#ports.raft.status.transferee !== NO_MEMBER) return false;
+    if (urgency === 'needed') return this.nowMs >= (this.#attempts?.retryMs ?? 0);
+    return this.#pending.length === 0;
+  }
+
+  #situation(request: TransferRequest | undefined): Situation {
+    const { raft, state, health, divergence } = this.#ports;
+    const [{ stall }, stalled] = [health.disk, this.#stalled];
+    const others = state.cluster.members.filter(
+      ({ id, isLearner }) => !isLearner && id !== raft.id,
+    );
+    return {
+      electionTimeoutMs: this.#options.electionTimeoutMs,
+      voters: others.map(({ id }) => this.#voter(id)),
+      request,
+      stall: stall && stalled && { ...stall, knownMs: this.nowMs - stalled.sinceMs },
+      // An idle WAL may be on the hung disk, so require recent progress.
+      canVote:
+        stall?.stage !== 'WAL' && raft.status.persistedIndex > (stalled?.persistedIndex ?? 0),
+      isDiverged: divergence.isDiverged,
+      slowThresholdMs: this.nowMs < this.#cooldownUntilMs ? undefined : this.slowThresholdMs,
+      transferee: raft.status.transferee,
+      tried: this.#attempts?.tried ?? [],
+    };
+  }
+
+  #voter(id: MemberId): Voter {
+    const { raft, health, divergence, transport } = this.#ports;
+    const peer = health.peers.get(id);
+    const isContested = divergence.isDiverged
+      ? !divergence.outvotedBy.includes(id)
+      : divergence.differing.has(id);
+    const trust = isContested ? 'contested' : 'trusted';
+    return {
+      id,
+      trust: peer?.isInDoubt === true ? 'doubted' : trust,
+      activeSince: transport.activeSince(id),
+      isReplicating: raft.status.progressOf(id)?.state === 'replicate',
+      isSynced: health.isSynced(id),
+      match: raft.matchOf(id) ?? 0,
+      lagMs: this.lagMsOf(id),
+      waitMs: peer?.diskWaitMs,
+      syncMs: peer?.report.syncMs,
+      priority: this.priority.priorityOf(id),
+      rank: this.priority.rankOf(id),
+      fitMs: this.priority.fitMsOf(id),
+      isFresh: peer?.reportTicks === 1,
+    };
+  }
+
+  #begin(reason: Reason, to: Voter, done: TransferDone | undefined): void {
+    const { raft, scheduler } = this.#ports;
+    const { electionTimeoutMs, requestTimeoutMs } = this.#options;
+    const tried = this.#attempts?.tried ?? [];
+    const timeouts = Math.min(RETRY_TIMEOUTS_MIN * 2 ** tried.length, RETRY_TIMEOUTS_MAX);
+    this.#attempts = {
+      tried: [...tried, to.id],
+      retryMs: this.nowMs + timeouts * electionTimeoutMs,
+    };
+    if (reason === 'slow disk') this.#cooldownUntilMs = this.nowMs + SLOW_DISK_COOLDOWN_MS;
+    const catchUpMs = reason === 'stall' ? 2 * (to.waitMs ?? 0) : 0;
+    const text = 'request timed out, leader transfer took too long';
+    const timer = scheduler.after(
+      reason === 'stop' ? electionTimeoutMs : requestTimeoutMs + catchUpMs,
+      () => this.#finish(transfer, new ServerError('SERVER_TRANSFER_TIMEOUT', text)),
+    );
+    const transfer: Transfer = {
+      reason,
+      to: to.id,
+      caughtUpMs: this.nowMs + catchUpMs,
+      timer,
+      done,
+    };
+    this.#pending = [...this.#pending, transfer];
+    this.#announce(reason, to);
+    raft.transferLeadership(to.id);
+  }
+
+  #announce(reason: Reason, { id, syncMs = 0 }: Voter): void {
+    const { logger, health } = this.#ports;
+    const { stall, syncsMs } = health.disk;
+    const fields = this.#fields(reason, id);
+    const warn = (cause: string, more = {}): void =>
+      logger.warn(`transferring leadership, since ${cause}`, { ...fields, ...more });
+    const took = goDurationText(Math.round(syncsMs.at(-1) ?? 0));
+    if (reason === 'stall') warn('this member is stalled', stall && stallFields(stall));
+    if (reason === 'divergence' || reason === 'repair') warn('this member has diverged');
+    if (reason === 'slow disk')
+      warn('WAL fsync is slow on this member', { took, 'takes-there': goDurationText(syncMs) });
+    if (reason === 'priority')
+      logger.info('transferring leadership to a voter with a higher priority', fields);
+  }
+
+  #fields(reason: Reason, id: MemberId) {
+    const to = nameOf(this.#ports.state.cluster.member(id) ?? { id, name: '' });
+    if (reason !== 'priority') return { to };
+    return { to, priority: this.priority.priority, 'to-priority': this.priority.priorityOf(id) };
+  }
+
+  #finish(transfer: Transfer, error?: ServerError): void {
+    const { reason, to, timer, done } = transfer;
+    timer.cancel();
+    this.#pending = this.#pending.filter((one) => one !== transfer);
+    if (error === undefined) {
+      if (reason === 'stall' || reason === 'slow disk') this.diskTransfers++;
+      if (reason === 'priority') this.priority.transfers.completed++;
+      if (reason === 'operator') this.priority.noteRequested();
+    } else if (!this.#isLeaving && reason !== 'operator') {
+      if (reason === 'priority') this.priority.noteFailure(to);
+      const suffix = reason === 'slow disk' ? ' away from a slow disk' : '';
+      this.#ports.logger.warn(`failed to transfer leadership${suffix}`, {
+        ...this.#fields(reason, to),
+        error,
+      });
+    }
+    done?.(error);
+  }
+}

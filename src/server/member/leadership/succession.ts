@@ -1,0 +1,186 @@
+/** Decides whether a leader transfers leadership, and to whom. Pure. Times are in milliseconds. */
+import type { LogIndex, MemberId } from '../../../base/ids.ts';
+
+/** A voter is healthier than a stalled leader if the stall is this many times its own disk wait. */
+export const WAIT_RATIO_MIN = 4;
+/** Election timeouts for which a voter with a higher priority must be fit without a break. */
+const FIT_TIMEOUTS = 10;
+
+/** What a leader knows about another voter. */
+export interface Voter {
+  readonly id: MemberId;
+  /** `doubted`: it rejects clients. `contested`: it may be on the wrong side of a mismatch. */
+  readonly trust: 'trusted' | 'contested' | 'doubted';
+  /** Undefined while it is disconnected. */
+  readonly activeSince: number | undefined;
+  /** It is neither probed nor in need of a snapshot. */
+  readonly isReplicating: boolean;
+  /** See `Health.isSynced`. */
+  readonly isSynced: boolean;
+  readonly match: LogIndex;
+  /** How long ago the leader's log ended at `match`. */
+  readonly lagMs: number;
+  /** Its longest recent disk wait, and its worst fsync latency. etcd reports neither. */
+  readonly waitMs: number | undefined;
+  readonly syncMs: number | undefined;
+  readonly priority: number;
+  /** See `LeaderPriority.rankOf` and `fitMsOf`. */
+  readonly rank: number;
+  readonly fitMs: number;
+  /** Its report has just arrived. Since an older one, it may have begun to shut down. */
+  readonly isFresh: boolean;
+}
+
+/** A reason that is considered once, for a caller that waits for the result. */
+export type TransferRequest =
+  | { readonly reason: 'stop' }
+  | { readonly reason: 'operator' | 'repair'; readonly among: readonly MemberId[] };
+
+export interface Situation {
+  readonly electionTimeoutMs: number;
+  readonly voters: readonly Voter[];
+  readonly request?: TransferRequest | undefined;
+  /** `knownMs` is the time since this leader noticed the stall. */
+  readonly stall?: { readonly durationMs: number; readonly knownMs: number } | undefined;
+  /** Whether the leader itself could vote for its successor, which needs a WAL write. */
+  readonly canVote: boolean;
+  readonly isDiverged: boolean;
+  /** `--slow-disk-threshold`, while the leader exceeds it. */
+  readonly slowThresholdMs?: number | undefined;
+  /** The target of the transfer that raft is making, if any. */
+  readonly transferee: MemberId;
+  /** The targets of earlier attempts that failed, in order. */
+  readonly tried: readonly MemberId[];
+}
+
+export type Reason = TransferRequest['reason'] | 'stall' | 'divergence' | 'slow disk' | 'priority';
+
+/**
+ * - `ordered`: starts at once, and replaces a transfer in progress.
+ * - `needed`: is repeated with a backoff, and no later row is considered meanwhile.
+ * - `optional`: waits for the results of all other transfers, and for a trusted successor.
+ */
+export type Urgency = 'ordered' | 'needed' | 'optional';
+
+interface Row {
+  readonly reason: Reason;
+  readonly urgency: Urgency;
+  /** Omitted for a {@link TransferRequest}. */
+  readonly applies?: (now: Situation) => boolean;
+  readonly accepts: (voter: Voter, now: Situation) => boolean;
+  /** The leader is of some use, and so stays unless the election is sure to succeed. */
+  readonly needsQuorum?: true;
+  /** The lowest is the best. */
+  readonly cost: (voter: Voter, now: Situation) => number;
+  /** If false of the best voter, the leader waits for it. */
+  readonly isDue?: (voter: Voter, now: Situation) => boolean;
+}
+
+/** Whether an election can count on the vote of `voter`. Its data does not matter for that. */
+function canVote(voter: Voter, now: Situation): boolean {
+  const { stall, electionTimeoutMs } = now;
+  if (voter.activeSince === undefined) return false;
+  if (stall === undefined) return voter.isSynced;
+  // An entry waits for two syncs of a voter: the one in flight, and its own.
+  const keepsUp = voter.lagMs < electionTimeoutMs + (2 * stall.knownMs) / WAIT_RATIO_MIN;
+  return keepsUp && waitMsOf(voter, now) <= stall.durationMs / WAIT_RATIO_MIN;
+}
+
+/** Whether the data of `voter` allows it to lead. A leader can overwrite its followers' data. */
+function mayLead({ trust }: Voter, urgency: Urgency): boolean {
+  return trust === 'trusted' || (trust === 'contested' && urgency !== 'optional');
+}
+
+/** A voter that reports no wait qualifies once the others have had time to respond. */
+function waitMsOf({ waitMs }: Voter, { stall, electionTimeoutMs }: Situation): number {
+  return waitMs ?? ((stall?.knownMs ?? 0) >= electionTimeoutMs ? electionTimeoutMs / 2 : Infinity);
+}
+
+const byRank = ({ rank }: Voter): number => -rank;
+const isConnected = ({ activeSince }: Voter): boolean => activeSince !== undefined;
+const isNamed = ({ id }: Voter, { request }: Situation): boolean =>
+  request !== undefined && 'among' in request && request.among.includes(id);
+
+/** In order of precedence. A member that has found corrupt data stops. */
+const ROWS: readonly Row[] = [
+  { reason: 'stop', urgency: 'ordered', accepts: isConnected, cost: byRank },
+  { reason: 'operator', urgency: 'ordered', accepts: isNamed, cost: byRank },
+  {
+    reason: 'stall',
+    urgency: 'needed',
+    applies: ({ stall }) => stall !== undefined,
+    accepts: canVote,
+    needsQuorum: true,
+    cost: waitMsOf,
+  },
+  {
+    reason: 'repair',
+    urgency: 'needed',
+    accepts: (voter, now) => isConnected(voter) && isNamed(voter, now),
+    cost: byRank,
+  },
+  {
+    reason: 'divergence',
+    urgency: 'needed',
+    applies: ({ isDiverged }) => isDiverged,
+    // A transfer to a voter that is still catching up would fail, and block writes meanwhile.
+    accepts: (voter) => isConnected(voter) && voter.isReplicating,
+    cost: byRank,
+  },
+  {
+    reason: 'slow disk',
+    urgency: 'optional',
+    applies: ({ slowThresholdMs }) => slowThresholdMs !== undefined,
+    // The margin avoids trading one marginal disk for another.
+    accepts: (voter, now) =>
+      canVote(voter, now) && (voter.syncMs ?? Infinity) < (now.slowThresholdMs ?? 0) / 2,
+    needsQuorum: true,
+    cost: ({ syncMs = 0 }) => syncMs,
+  },
+  {
+    reason: 'priority',
+    urgency: 'optional',
+    applies: ({ voters }) => voters.some(({ fitMs }) => fitMs > 0),
+    // Waiting for a better voter that is halfway there saves a second transfer.
+    accepts: ({ fitMs }, now) => fitMs >= (FIT_TIMEOUTS * now.electionTimeoutMs) / 2,
+    needsQuorum: true,
+    cost: ({ priority }) => -priority,
+    isDue: ({ fitMs, isFresh }, now) => isFresh && fitMs >= FIT_TIMEOUTS * now.electionTimeoutMs,
+  },
+];
+
+export interface Decision extends Pick<Row, 'reason' | 'urgency'> {
+  /** Undefined if no voter qualifies. */
+  readonly to: Voter | undefined;
+}
+
+/** Undefined if the leader has no reason to go. */
+export function decideSuccession(now: Situation): Decision | undefined {
+  const decisions = ROWS.filter(
+    ({ reason, applies }) => applies?.(now) ?? reason === now.request?.reason,
+  ).map((row) => ({ reason: row.reason, urgency: row.urgency, to: chooseSuccessor(row, now) }));
+  return (
+    decisions.find(({ urgency, to }) => urgency !== 'optional' || to !== undefined) ?? decisions[0]
+  );
+}
+
+function chooseSuccessor(row: Row, now: Situation): Voter | undefined {
+  const { voters, tried, transferee } = now;
+  const votes = voters.filter((voter) => canVote(voter, now)).length + Number(now.canVote);
+  if (row.needsQuorum === true && 2 * votes <= voters.length + 1) return undefined;
+  const keys: readonly ((voter: Voter) => number | boolean)[] = [
+    ({ id }) => tried.lastIndexOf(id),
+    ({ isReplicating }) => !isReplicating,
+    ({ waitMs = 0 }) => waitMs >= now.electionTimeoutMs,
+    ({ trust }) => trust !== 'trusted',
+    // Two transferees would campaign in the same term, and split the vote.
+    (voter) => voter.id !== transferee || voter.lagMs > 0,
+    (voter) => row.cost(voter, now),
+    ({ match }) => -match,
+    ({ activeSince = 0 }) => activeSince,
+  ];
+  const [best] = voters
+    .filter((voter) => mayLead(voter, row.urgency) && row.accepts(voter, now))
+    .sort((a, b) => keys.map((key) => Number(key(a)) - Number(key(b))).find(Boolean) ?? 0);
+  return best !== undefined && row.isDue?.(best, now) === false ? undefined : best;
+}
