@@ -68,8 +68,8 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     moreEdits: [
       {
         file: CATCH_UP,
-        text: 'index < unprovenFloor && ',
-        replacement: 'index > 0 && index < unprovenFloor && ',
+        text: 'index < Math.max(catchUpFloor, unprovenFloor) && ',
+        replacement: 'index > 0 && index < Math.max(catchUpFloor, unprovenFloor) && ',
       },
       {
         file: STORED_LOG,
@@ -84,7 +84,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
   {
     name: 'skips-history-proof',
     file: CATCH_UP,
-    text: 'index < unprovenFloor && index < feed.provenIndex',
+    text: 'index < Math.max(catchUpFloor, unprovenFloor) && index < feed.provenIndex',
     replacement: 'false',
     breaks: 'replays the log to a member that was restored alone, or that lacks the restored data',
     test: inPair('another history'),
