@@ -1,6 +1,6 @@
 /** An operator's mistakes after a disaster, while the leader still has its whole log in memory. */
 import assert from 'node:assert/strict';
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { LiveCluster } from '../support/live-cluster.ts';
@@ -117,6 +117,19 @@ describe('divergence', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl') }, (
     await comes(OUTVOTED, () => page(restored, '/readyz'));
     await comes(/false/, async () => String((await cluster.leader()) === restored));
     assert.equal(await ctl(b, 'alarm', 'list'), '');
+  });
+
+  it('DIVERGE-I2: a received snapshot is recorded as a copy, and confirmed by the others', async (t) => {
+    const cluster = await clusterWith(t, 3, '--snapshot-count=2', '--snapshot-catchup-entries=1');
+    const [a, b, late] = cluster.members as Three;
+    await late.stop();
+    for (const key of 'abcdef') await ctl(a, 'put', key, 'v');
+    // A restarted leader has no entries queued for the member.
+    await Promise.all([a.stop(), b.stop()]);
+    await Promise.all(cluster.members.map((member) => member.restart()));
+    await comes(/"copyIndex":([1-9]\d*),.*"confirmedCopyIndex":\1/, () =>
+      readFileSync(join(late.dataDir, 'member/provenance.json'), 'utf8'),
+    );
   });
 
   it('with auto-repair, it saves its state and gets the right one', async (t) => {

@@ -199,6 +199,7 @@ function logParts(
     resumeApply: wake,
     onApplied: (entry) => events.entryApplied.emit(entry),
     onReplaced: () => events.stateReplaced.emit(),
+    beforeReceive: (index) => ports.provenance.beforeSnapshot(index),
     isDiverged: () => health.doubts.isInDoubt,
   });
   const raft = new MemberNode(options, {
@@ -224,7 +225,7 @@ function logParts(
   const transport = ports.connect(
     peerCallbacks(
       { ...ports, raft, member: state, removal, disk: health.disk },
-      ports.provenance.guard(state.snapshots.exchange),
+      state.snapshots.exchange,
     ),
   );
   return { ids, writes, confChanges, quota, state, removal, raft, health, transport };

@@ -23,6 +23,8 @@ export interface SnapshotExchangePorts extends ReceiveSnapshotPorts, ReceiveRows
   readonly stateSnapshot: (format: SnapshotFormat) => Promise<StateSnapshot>;
   /** The last entry that this member has applied. */
   readonly appliedIndex: () => LogIndex;
+  /** Awaited before a received snapshot is stored. Rejects if none may replace the state now. */
+  readonly beforeReceive: (index: LogIndex) => Promise<void>;
 }
 
 export class MemberSnapshotExchange implements SnapshotExchange<Message> {
@@ -57,6 +59,8 @@ export class MemberSnapshotExchange implements SnapshotExchange<Message> {
     format: SnapshotFormat,
   ): Promise<void> {
     const { signal } = this.#stopping;
+    signal.throwIfAborted();
+    await this.#ports.beforeReceive(metadataOf(message).index);
     signal.throwIfAborted();
     // Remove earlier snapshots that were installed or that raft ignored, so they do not pile up.
     await this.#track(this.#ports.received.removeThrough(this.#ports.appliedIndex()));

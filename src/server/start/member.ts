@@ -35,6 +35,8 @@ export async function startMember(stored: Stored): Promise<Joined> {
   const { config, storage, attempt, logger } = stored;
   const provenance = new Provenance(new NodeFileSystem(config), resolve(config.dataDir, 'member'));
   attempt.stack.push(() => provenance.settled());
+  if (provenance.wasMalformed)
+    logger.warn('failed to parse member/provenance.json; this member is judged again, as a copy');
   if (config.forceNewCluster) await provenance.acquit();
   const peerClients = openPeerClients(stored);
   attempt.stack.push(() => peerClients.close());

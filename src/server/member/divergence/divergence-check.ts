@@ -79,14 +79,9 @@ export class DivergenceCheck implements PeriodicTask {
     return this.#findings.outvotedBy;
   }
 
-  /** Whether a mismatch with another voter is open. */
-  get isContested(): boolean {
-    return this.#findings.undecided.length > 0;
-  }
-
   get trust(): StateTrust {
     if (this.#ports.doubts.isInDoubt) return 'doubted';
-    return this.isContested ? 'contested' : 'trusted';
+    return this.#findings.undecided.length > 0 ? 'contested' : 'trusted';
   }
 
   /** The peers whose state is known to differ from this member's. */
@@ -165,7 +160,7 @@ export class DivergenceCheck implements PeriodicTask {
       lastIndex: this.#hasCaughtUp ? lastIndex : undefined,
       isDiverged: this.isDiverged,
       isCopy: this.#isCopy,
-      isContested: this.isContested,
+      undecided: this.#findings.undecided.map(hexId),
     } satisfies SummaryResponse);
   }
 
@@ -185,7 +180,8 @@ export class DivergenceCheck implements PeriodicTask {
   /** To be called after each response of a round. */
   #judge(round: SummaryRound): void {
     const { own, responses, verdict } = round;
-    const { outvotedBy, undecided } = afterSummaries(this.#findings, verdict);
+    const dissenters = [...verdict.dissenters, ...round.inherited];
+    const { outvotedBy, undecided } = afterSummaries(this.#findings, { ...verdict, dissenters });
     const found = verdict.differing.filter((id) => !this.#unequal.has(id));
     if (found.length > 0 && outvotedBy.length === 0)
       this.#ports.logger.error(CONDITIONS.mismatch.log, fieldsOf(round, found));
@@ -205,7 +201,8 @@ export class DivergenceCheck implements PeriodicTask {
     this.#reportDiffering();
     const others = [...responses.values()];
     // During a mismatch, equal summaries may be a coincidence.
-    const isCalm = countOf(this.#findings) === 0 && !others.some((one) => one.isContested === true);
+    const isCalm =
+      countOf(this.#findings) === 0 && !others.some(({ undecided = [] }) => undecided.length > 0);
     const { copyIndex } = provenance.record;
     if (this.#isCopy && verdict.isConfirmed && isCalm && own.index >= copyIndex)
       this.#save({ confirmedCopyIndex: copyIndex });

@@ -11,9 +11,7 @@
 import type { LogIndex, MemberId, Revision } from '../../../base/ids.ts';
 import { parseLike } from '../../../base/parse-like.ts';
 import type { FileSystem } from '../../../base/ports/file-system.ts';
-import type { SnapshotExchange } from '../../../base/ports/peer-transport.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
-import type { Message } from '../../../pb/index.ts';
 import { countOf, type Findings } from './findings.ts';
 
 /** The content of the file. The field names are its JSON keys, and member IDs are in hex. */
@@ -55,7 +53,7 @@ const INDEPENDENT: ProvenanceRecord = {
 
 /**
  * The record in memory, and its file. Changes become durable only with {@link save}, which
- * {@link guard} calls before each snapshot, and the checks after a change.
+ * {@link beforeSnapshot} calls before each snapshot, and the checks after a change.
  */
 export class Provenance {
   /**
@@ -69,6 +67,8 @@ export class Provenance {
    * A member that was restored alone replays the log on top of it, and so gets ahead.
    */
   coveredRevision: Revision | undefined;
+  /** The file could not be parsed, so any findings in it are lost. */
+  wasMalformed = false;
   readonly #files: FileSystem;
   readonly #directory: string;
   readonly #writes = new SerialQueue();
@@ -116,21 +116,16 @@ export class Provenance {
   }
 
   /**
-   * Wraps the snapshot exchange so that every received snapshot, raft's own or a repair's, has to
-   * pass {@link admitSnapshot}. The state is durably marked as a copy before the snapshot is
-   * stored; in the other order, a crash could leave a copy that counts as independent (CARE-I6).
+   * For every received snapshot, raft's own or a repair's. The state is marked as a copy before the
+   * snapshot is stored; in the other order, a crash could leave a copy that counts as independent
+   * (CARE-I6). A file that stays unwritable must not keep a member from catching up, so the second
+   * attempt continues with the mark in memory.
    */
-  guard(exchange: SnapshotExchange<Message>): SnapshotExchange<Message> {
-    return {
-      open: (...args) => exchange.open(...args),
-      save: async (message, ...args) => {
-        await this.admitSnapshot();
-        const index = message.snapshot?.metadata.index ?? 0;
-        this.update({ copyIndex: Math.max(index, this.#record.copyIndex), confirmedCopyIndex: 0 });
-        await this.save();
-        return exchange.save(message, ...args);
-      },
-    };
+  async beforeSnapshot(index: LogIndex): Promise<void> {
+    await this.admitSnapshot();
+    this.update({ copyIndex: Math.max(index, this.#record.copyIndex), confirmedCopyIndex: 0 });
+    const hasFailed = this.#saved === '';
+    await this.save().catch((error: unknown) => (hasFailed ? undefined : Promise.reject(error)));
   }
 
   /** Replaces the file atomically if the record has changed. Rejects with FileError. */
@@ -164,7 +159,9 @@ export class Provenance {
     if (this.#files.stat(this.#path) === undefined) return INDEPENDENT;
     const text = Buffer.from(this.#files.readFile(this.#path)).toString();
     // With a malformed file the data's origin is unknown, so treat it as an unconfirmed snapshot.
-    return parseLike(INDEPENDENT, text) ?? { ...INDEPENDENT, copyIndex: 1 };
+    const record = parseLike(INDEPENDENT, text);
+    this.wasMalformed = record === undefined;
+    return record ?? { ...INDEPENDENT, copyIndex: 1 };
   }
 }
 

@@ -1,7 +1,7 @@
 /** Collects the peers' summaries at one applied index. */
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import type { ClusterMember } from '../../cluster/member.ts';
+import { type ClusterMember, hexId } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 import { type Evidence, judge, type Party, type Verdict } from './judge.ts';
 import type { Summary } from './summary-history.ts';
@@ -49,6 +49,17 @@ export class SummaryRound {
     return [...this.#evidence, ...this.#unsupported].filter(
       ({ id, relation }) => relation === 'same' && this.own.voters.includes(id),
     );
+  }
+
+  /**
+   * The voters with which a peer that has this member's state has an open mismatch. A copy may lead
+   * before it has ever met them.
+   */
+  get inherited(): MemberId[] {
+    const { isConfirmed, agreeing } = this.verdict;
+    const named = agreeing.flatMap((id) => this.responses.get(id)?.undecided ?? []);
+    const others = this.own.voters.filter((id) => id !== this.own.id && !agreeing.includes(id));
+    return isConfirmed ? [] : others.filter((id) => named.includes(hexId(id)));
   }
 
   get #evidence(): Evidence[] {

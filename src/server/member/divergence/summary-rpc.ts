@@ -21,8 +21,8 @@ export interface SummaryResponse {
   readonly isDiverged: boolean;
   /** Its state is an unconfirmed copy. Version 0.7 omits this, and counts as independent. */
   readonly isCopy?: boolean;
-  /** It has an open mismatch. */
-  readonly isContested?: boolean;
+  /** The voters, in hex, with which it has an open mismatch. */
+  readonly undecided?: readonly string[];
 }
 
 export interface PeerSummary extends Omit<SummaryResponse, 'id'> {
@@ -40,7 +40,9 @@ export async function requestSummary(
     const response = JSON.parse(await callPeer(peer, 'summary', String(index))) as SummaryResponse;
     const { summary, appliedIndex, lastIndex = 0, isDiverged, isCopy = false } = response;
     const fields = summary === undefined ? [] : [summary.revision, summary.keys, summary.digest];
-    const isValid = [appliedIndex, lastIndex, ...fields].every(Number.isInteger);
+    const isValid =
+      Array.isArray(response.undecided ?? []) &&
+      [appliedIndex, lastIndex, ...fields].every(Number.isInteger);
     if (!isValid || response.id !== hexId(peer.id)) return undefined;
     return { ...response, id: peer.id, standing: standingOf(isDiverged, isCopy) };
   } catch (error) {

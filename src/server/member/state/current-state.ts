@@ -6,7 +6,7 @@
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { SnapshotExchange, SnapshotFormat } from '../../../base/ports/peer-transport.ts';
+import type { SnapshotExchange } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
 import type { Entry, Message } from '../../../pb/index.ts';
@@ -17,7 +17,10 @@ import {
   measuredSyncs,
 } from '../../meters/measured-snapshots.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
-import { MemberSnapshotExchange } from '../../snapshot/member-snapshots.ts';
+import {
+  MemberSnapshotExchange,
+  type SnapshotExchangePorts,
+} from '../../snapshot/member-snapshots.ts';
 import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
 import type { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
 import { closeStorage } from '../../storage/open-storage.ts';
@@ -36,6 +39,7 @@ import { WatchCatchUp } from './watch-catch-up.ts';
 
 export interface CurrentStatePorts
   extends Omit<StateMachinePorts, 'state'>,
+    Pick<SnapshotExchangePorts, 'beforeReceive'>,
     Pick<DatabaseCopiesPorts, 'databaseFile'> {
   readonly etcdDbFiles: EtcdDbFiles | undefined;
   readonly clock: Clock;
@@ -209,11 +213,11 @@ export class CurrentState {
   }
 }
 
-interface StateTransferPorts extends Pick<SnapshotInstallerPorts, 'restore' | 'replace' | 'fatal'> {
+interface StateTransferPorts
+  extends Pick<SnapshotInstallerPorts, 'restore' | 'replace' | 'fatal'>,
+    Pick<SnapshotExchangePorts, 'stateSnapshot' | 'appliedIndex' | 'beforeReceive'> {
   readonly scheduler: Scheduler;
   readonly logger: Logger;
-  readonly stateSnapshot: (format: SnapshotFormat) => Promise<StateSnapshot>;
-  readonly appliedIndex: () => LogIndex;
   readonly meters: MemberMeters;
 }
 

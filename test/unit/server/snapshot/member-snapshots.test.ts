@@ -46,6 +46,7 @@ function createSide(state: FilledState, appliedIndex = 0): Side {
   const disks = new SimDisks(files);
   const received = new ReceivedSnapshots('/snap', files, disks.keptStates('/kv'));
   const exchange = new MemberSnapshotExchange({
+    beforeReceive: () => Promise.resolve(),
     received,
     createFile: memoryGrowingFiles(files),
     stage: () => disks.stageBackend('/kv'),

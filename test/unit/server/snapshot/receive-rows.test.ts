@@ -34,6 +34,7 @@ async function member(state: FilledState, checkSpace?: (path: string, bytes: num
   const received = new ReceivedSnapshots('/snap', disks.files, disks.keptStates(KV));
   const ports = { received, stage: () => disks.stageBackend(KV), yieldTurn: noPause };
   const exchange = new MemberSnapshotExchange({
+    beforeReceive: () => Promise.resolve(),
     ...ports,
     checkSpace: async (path: string, bytes: number) => checkSpace?.(path, bytes),
     createFile: memoryGrowingFiles(disks.files),

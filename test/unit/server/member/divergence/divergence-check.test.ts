@@ -121,6 +121,8 @@ describe('DIVERGE-I6 an open mismatch', () => {
     assert.equal(lines('sending snapshot'), 0);
     right.crash('kill');
     await sim.run(() => third.isPublished, 20_000, 'a snapshot');
+    await sim.pass(3000);
+    assert.equal(trustOf(third), 'contested');
     await boot(right);
     assert.equal(trustOf(wrong, right, third), 'contested,contested,contested');
     assert.equal(isCopy(third), true);
