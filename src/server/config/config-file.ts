@@ -2,8 +2,7 @@
 
 import { type Assignment, assignValue } from './assignment.ts';
 import { ConfigError } from './errors.ts';
-import { KNOWN_FLAGS, type KnownFlag } from './flag-table.ts';
-import { SELF_HEALING_FLAGS } from './flags/self-healing.ts';
+import { FLAGS, KNOWN_FLAGS, type KnownFlag } from './flag-table.ts';
 import { nearestName } from './nearest-name.ts';
 import { type Notice, warning } from './notice.ts';
 import { isPassword } from './secrets.ts';
@@ -88,7 +87,8 @@ function checkOwnKeys(text: string): void {
   const seen = new Map<string, { number: number; line: string }>();
   for (const [at, line] of text.split('\n').entries()) {
     const key = /^([\w-]+):/.exec(line)?.[1]?.toLowerCase() ?? '';
-    if (!Object.hasOwn(SELF_HEALING_FLAGS, key) && key !== 'max-cluster-version') continue;
+    const target = BY_KEY.get(key)?.target;
+    if (target?.to !== 'flag' || FLAGS[target.flag].isOwn !== true) continue;
     const number = at + 1;
     if (number > firstLines)
       throw invalidKey(key, `line ${number} is in a second YAML document, which is not read`);

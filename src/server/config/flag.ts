@@ -16,6 +16,8 @@ export interface Flag<T> {
   readonly support: Support;
   /** Path of the YAML key, sections joined by `.`; the flag's name if not given; false if none. */
   readonly yaml: string | false | undefined;
+  /** Set if only etcd-ts has the flag. */
+  readonly isOwn?: true;
 }
 
 /** `ignored` and `refused` give the reason for the log; at most one of them is set. */
@@ -33,6 +35,9 @@ export function flag<T>(
 ): Flag<T> {
   return { kind, defaultValue, help, support: supportOf(options), yaml: options.yaml };
 }
+
+/** A flag that etcd does not have. */
+export const ownFlag: typeof flag = (...row) => ({ ...flag(...row), isOwn: true });
 
 function supportOf(options: FlagOptions): Support {
   if (options.refused !== undefined) return { state: 'refused', because: options.refused };

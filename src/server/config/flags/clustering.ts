@@ -1,5 +1,5 @@
 /** Flags of bootstrap, discovery and the cluster. */
-import { flag } from '../flag.ts';
+import { flag, ownFlag } from '../flag.ts';
 import { quoted } from '../go-values.ts';
 import { bool, choice, duration, fail, int, type Kind, strings, text, urls } from '../kinds.ts';
 import { parseUrlList } from '../member-url.ts';
@@ -56,7 +56,7 @@ export const CLUSTERING_FLAGS = {
     true,
     'Use the Raft pre-vote phase, so that a member that returns from a network partition does not force an election.',
   ),
-  'leader-priority': flag(
+  'leader-priority': ownFlag(
     int,
     0,
     'A leader transfers leadership to a healthy voter with a higher priority. A negative value keeps leadership away from this member, but never prevents its election.',

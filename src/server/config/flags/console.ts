@@ -1,5 +1,5 @@
 /** Flags of the console; etcd has none of them. */
-import { flag } from '../flag.ts';
+import { ownFlag } from '../flag.ts';
 import { bool, choice, fail, type Kind, text, urls } from '../kinds.ts';
 
 function parseOrigins(given: string): string {
@@ -31,27 +31,27 @@ const webOrigins: Kind<string> = {
 export const CONSOLE_URL = 'http://localhost:2382';
 
 export const CONSOLE_FLAGS = {
-  console: flag(
+  console: ownFlag(
     bool,
     false,
     `Serve the web console at ${CONSOLE_URL}, unless --listen-console-urls sets other URLs.`,
   ),
-  'listen-console-urls': flag(
+  'listen-console-urls': ownFlag(
     urls(''),
     [],
     'URLs on which to serve the web console. https URLs use the TLS settings of the client URLs.',
   ),
-  'console-access': flag(
+  'console-access': ownFlag(
     choice(['auto', 'read-only', 'full']),
     'auto',
     'Who may use the console while auth is disabled. "auto": browsers on this machine or, with mutual TLS, those with a trusted client certificate. "read-only" or "full": anyone who can connect. "read-only" offers no snapshot then, and also rejects changes while auth is enabled.',
   ),
-  'console-label': flag(
+  'console-label': ownFlag(
     text,
     '',
     'Label shown on every console page, such as "staging". It is red if it begins with "prod".',
   ),
-  'console-origins': flag(
+  'console-origins': ownFlag(
     webOrigins,
     '',
     'Origins at which browsers open the console through a reverse proxy, or by a host name without TLS, such as https://ops.example.com.',

@@ -1,5 +1,5 @@
 /** Flags of the member itself: identity, storage, limits, listeners. */
-import { flag } from '../flag.ts';
+import { flag, ownFlag } from '../flag.ts';
 import {
   bool,
   duration,
@@ -95,12 +95,12 @@ export const MEMBER_FLAGS = {
     0,
     'Number of buffered operations at which they are committed to the backend. 0 means 10000.',
   ),
-  'write-db-at-stop-timeout': flag(
+  'write-db-at-stop-timeout': ownFlag(
     durationWithUnit(),
     7_000,
     'Time allowed at shutdown for writing member/snap/db, the database file that lets etcd start on this data directory. 0 skips the file.',
   ),
-  'write-db-interval': flag(
+  'write-db-interval': ownFlag(
     durationWithUnit(),
     0,
     'Interval at which a running member rewrites member/snap/db, for backup scripts that copy that file. 0 disables.',

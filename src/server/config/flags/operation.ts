@@ -3,7 +3,7 @@
  */
 
 import { gateTexts } from '../feature-gates.ts';
-import { flag } from '../flag.ts';
+import { flag, ownFlag } from '../flag.ts';
 import { bool, gates, strings, text, urls } from '../kinds.ts';
 
 const LOG_ROTATION =
@@ -26,7 +26,7 @@ export const LOGGING_FLAGS = {
     'json',
     'Format of the server log: "json", or "console" for tab-separated text.',
   ),
-  'audit-log-path': flag(
+  'audit-log-path': ownFlag(
     text,
     '',
     'Path to the audit log, which has one JSON line for each client request. It is rotated as --log-rotation-config-json specifies. Empty disables.',

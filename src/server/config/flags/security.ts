@@ -1,5 +1,5 @@
 /** Flags of TLS, HTTP origins and authentication. */
-import { flag } from '../flag.ts';
+import { flag, ownFlag } from '../flag.ts';
 import { bool, commaStrings, inUnit, origins, strings, text, uint } from '../kinds.ts';
 
 const LOCAL_CALLS = 'the member calls its own API in-process, without a connection';
@@ -179,7 +179,7 @@ export const AUTH_FLAGS = {
     'simple',
     'Type of auth token: "simple", or "jwt" with options, such as jwt,sign-method=RS256,priv-key=key.pem,pub-key=pub.pem,ttl=10m.',
   ),
-  'root-password-file': flag(
+  'root-password-file': ownFlag(
     text,
     '',
     'Path to a file with the password of the user root. If authentication is disabled when the member starts, it gives root that password and enables authentication before it serves clients.',

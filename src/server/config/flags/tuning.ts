@@ -1,5 +1,5 @@
 /** Flags of background work: compaction, watch progress, checks, warnings. */
-import { flag } from '../flag.ts';
+import { flag, ownFlag } from '../flag.ts';
 import {
   autoOrCount,
   bool,
@@ -14,12 +14,12 @@ import {
 import { MEMORY_BUDGET_MIN } from '../memory-plan.ts';
 
 export const TUNING_FLAGS = {
-  'memory-budget': flag(
+  'memory-budget': ownFlag(
     byteSize(MEMORY_BUDGET_MIN),
     0,
     'Memory for which caches, buffers and threads are sized, such as 512MiB; at least 128MiB. 0 means the lower of the cgroup limit and GOMEMLIMIT, or 2GiB if neither is set.',
   ),
-  'connection-threads': flag(
+  'connection-threads': ownFlag(
     autoOrCount(32),
     'auto',
     'Number of threads that serve client connections, up to 32; 0 serves them on the main thread. "auto" serves the first 16 connections on the main thread, and the others on two threads fewer than there are CPUs: at most 8, and at most one per 256MiB of --memory-budget.',
@@ -44,7 +44,7 @@ export const TUNING_FLAGS = {
     0,
     'Interval between progress notifications for idle watches that request them. 0 means 10m; the minimum is 100ms.',
   ),
-  'max-cluster-version': flag(
+  'max-cluster-version': ownFlag(
     minorVersion(['3.5', '3.6', '3.7']),
     '',
     'Keep the cluster and storage version from rising above this one, 3.5 or 3.6, so that members can go back to that etcd. Also applies beside --config-file.',
@@ -64,7 +64,7 @@ export const TUNING_FLAGS = {
     60_000,
     'Interval at which the leader compares the hashes that members compute during compaction. Requires the CompactHashCheck feature gate.',
   ),
-  'scrub-interval': flag(
+  'scrub-interval': ownFlag(
     durationWithUnit(1000),
     24 * 3_600_000,
     'Pause between background passes that verify the checksums of all stored values. 0 disables.',

@@ -84,6 +84,7 @@ describe('config-file: values', () => {
       'backup-interval: 3600000 without a unit means nanoseconds; write the unit, as in 3600000s or 3600000h',
     ],
     ['backup-url: “/a”\n', 'backup-url: line 1 has curly quotes; type straight ones (")'],
+    ['leader-priority: -1\nleader-priority: 1\n', 'leader-priority: line 2 contradicts line 1'],
     ['backup-url: /a\nbackup-url: /b\n', 'backup-url: line 2 contradicts line 1'],
     [
       'name: a\n---\nbackup-url: /b\n',

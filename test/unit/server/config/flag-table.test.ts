@@ -88,7 +88,6 @@ const ETCD_FLAGS: Readonly<Record<string, string>> = {
   logger: 'zap',
   'max-concurrent-streams': '4294967295',
   'max-learners': '1',
-  'max-cluster-version': '',
   'max-request-bytes': '1572864',
   'max-snapshots': '5',
   'max-txn-ops': '128',
@@ -166,6 +165,7 @@ const OWN_FLAGS: Readonly<Record<string, string>> = {
   'console-label': '',
   'console-origins': '',
   'connection-threads': 'auto',
+  'max-cluster-version': '',
   'memory-budget': '0',
   'scrub-interval': '24h',
   'write-db-at-stop-timeout': '7s',
@@ -239,6 +239,11 @@ describe('flag-table', () => {
       return [name, kind.format(defaultValue)] as const;
     });
     assert.deepEqual(Object.fromEntries(defaults), { ...ETCD_FLAGS, ...V2_FLAGS, ...OWN_FLAGS });
+  });
+
+  it('marks exactly the flags that etcd does not have', () => {
+    const marked = FLAG_NAMES.filter((name) => FLAGS[name].isOwn === true);
+    assert.deepEqual(marked.sort(), Object.keys(OWN_FLAGS).sort());
   });
 
   it('CFG-I1: accepts the deprecated names of etcd 3.6, and the flags of 3.3', () => {
