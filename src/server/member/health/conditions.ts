@@ -59,7 +59,10 @@ export type Condition = keyof typeof CONDITIONS;
 export const CONDITION_NAMES = Object.keys(CONDITIONS) as readonly Condition[];
 
 /** For each active condition, its description for the operator. */
-export type HealthConditions = Partial<Record<Condition, string | undefined>>;
+export type HealthConditions = Partial<Record<Condition, string | undefined>> & {
+  /** While true, `stall` fails no probe: clients would do no better at another member. */
+  isStallTolerated?: boolean;
+};
 
 export function activeConditions(
   conditions: Readonly<HealthConditions>,
@@ -67,6 +70,8 @@ export function activeConditions(
 ): { readonly name: Condition; readonly text: string }[] {
   return CONDITION_NAMES.flatMap((name) => {
     const text = conditions[name];
-    return text !== undefined && isShown(CONDITIONS[name]) ? [{ name, text }] : [];
+    const isWarning = name === 'stall' && conditions.isStallTolerated === true;
+    const visibility = isWarning ? { ...CONDITIONS[name], ...WARNING } : CONDITIONS[name];
+    return text !== undefined && isShown(visibility) ? [{ name, text }] : [];
   });
 }

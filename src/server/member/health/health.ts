@@ -109,6 +109,11 @@ export class Health {
     return peer?.isSynced ?? (!isWaiting && (raft.progressOf(id)?.match ?? dueIndex) >= dueIndex);
   }
 
+  /** Whether a quorum had synced, an election timeout ago, what this member still has not. */
+  get isOutpaced(): boolean {
+    return this.#ports.raft.persistedIndex < (this.#commits[0] ?? 0);
+  }
+
   /** Waits, for at most a request timeout, until no stage is stalled and all committed entries are synced. */
   whenSynced(done: (isSynced: boolean) => void): void {
     this.#waiting.add({ index: this.#ports.raft.commitIndex, since: this.#ticks.now, done });
@@ -137,7 +142,6 @@ export class Health {
     this.#commits.push(raft.commitIndex);
     if (this.#commits.length > electionTicks + 1) this.#commits.shift();
     const mayRedirect = redirectClients && this.self.trouble !== undefined && !cluster.isLearner;
-    const mayTransfer = this.disk.stall !== undefined && raft.role === 'leader';
     for (const id of this.peers.keys()) if (cluster.member(id) === undefined) this.peers.delete(id);
     for (const member of cluster.members) {
       if (member.id === raft.id) continue;
@@ -146,7 +150,7 @@ export class Health {
       peer.tick({
         member,
         isConnected: activeSince(member.id) !== undefined,
-        isUrgent: !member.isLearner && (mayRedirect || mayTransfer),
+        isUrgent: !member.isLearner && (mayRedirect || this.disk.stall !== undefined),
         reads: !member.isLearner && mayRedirect,
         dueIndex: this.#commits[0] ?? 0,
         nowMs: this.#ticks.now.ms,

@@ -1,6 +1,7 @@
 /**
  * Decides whether this member sends its clients elsewhere (decision 0026): only while it is in
  * trouble itself, and other members serve or may serve. `api/redirect` acts on the decision.
+ * The same comparison decides whether a stall fails the probes of a load balancer.
  */
 import type { Revision } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
@@ -75,7 +76,8 @@ export class Redirection {
 
   /** To be called at each tick of raft, after that of `Health`. */
   tick(): void {
-    const { events, health, state } = this.#ports;
+    const { events, health, state, conditions } = this.#ports;
+    conditions.isStallTolerated = this.#isStallTolerated;
     const { trouble } = health.self;
     if (trouble === undefined) this.#revisions.push(state().store.currentRevision);
     if (this.#revisions.length > 2 * this.options.electionTicks) this.#revisions.shift();
@@ -89,12 +91,29 @@ export class Redirection {
     if (cause !== undefined) events.redirecting.emit();
   }
 
+  get #voters(): PeerHealth[] {
+    const { state, health } = this.#ports;
+    const voters = state().cluster.members.filter(({ isLearner }) => !isLearner);
+    return voters.flatMap(({ id }) => health.peers.get(id) ?? []);
+  }
+
+  /** A stall need not be a trouble, since apply runs ahead of the disk. */
+  get #isStallTolerated(): boolean {
+    const { disk, isOutpaced } = this.#ports.health;
+    const { stall } = disk;
+    if (stall === undefined || stall.durationMs >= this.options.requestTimeoutMs) return false;
+    const isHealthier = ({ contact, isSynced, report }: PeerHealth): boolean => {
+      if (contact !== 'responds' || isSynced === false) return false;
+      // etcd reports neither its wait nor what it has synced.
+      if (report.waitMs === undefined) return isSynced === undefined && isOutpaced;
+      return WAIT_RATIO_MIN * report.waitMs <= stall.durationMs;
+    };
+    return this.cause?.verdict !== 'confirmed' && !this.#voters.some(isHealthier);
+  }
+
   #findCause(trouble: Trouble): Redirection['cause'] {
-    const { members, isLearner } = this.#ports.state().cluster;
-    if (!this.#isStarted || isLearner) return undefined;
-    const { peers } = this.#ports.health;
-    const voters = members.flatMap(({ id, isLearner: is }) => (is ? [] : (peers.get(id) ?? [])));
-    const found = this.#judge(trouble, voters);
+    if (!this.#isStarted || this.#ports.state().cluster.isLearner) return undefined;
+    const found = this.#judge(trouble, this.#voters);
     this.#lingerTicks = found === undefined ? this.#lingerTicks - 1 : LINGER_TICKS;
     const verdict = found ?? (this.#lingerTicks > 0 ? this.cause?.verdict : undefined);
     return verdict && { trouble: trouble.kind, verdict };

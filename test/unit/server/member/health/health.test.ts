@@ -4,6 +4,7 @@ import { describe, it } from 'node:test';
 import { defined } from '../../../../../src/base/assert.ts';
 import { RpcError } from '../../../../../src/grpc/index.ts';
 import { AlarmRequest, PutRequest } from '../../../../../src/pb/index.ts';
+import { activeConditions } from '../../../../../src/server/member/health/conditions.ts';
 import { requestReport } from '../../../../../src/server/member/health/peer-report.ts';
 import { SimCluster } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
@@ -103,6 +104,38 @@ describe('the voters that a cluster can lose', () => {
       await write(3500);
       assert.deepEqual(spare(leader, other), expected);
     }
+  });
+});
+
+describe('the readiness of a stalled member', () => {
+  const isReady = ({ process }: SimMachine): boolean =>
+    activeConditions(process.member.conditions, ({ readyz }) => readyz !== 'passes').length === 0;
+
+  for (const role of ['sick', 'leader'] as const) {
+    it(`only the disk of the ${role} member hangs -> unready within 1.5 s`, async () => {
+      const on = await start();
+      on[role].hangDisk(true);
+      await on.write(1500);
+      assert.deepEqual([on[role], on.other].map(isReady), [false, true]);
+    });
+  }
+
+  it('only its disk hangs, beside members of etcd -> unready within 1.5 s', async () => {
+    const { leader, sick, other, write } = await start();
+    for (const machine of [leader, other]) serveOnly(machine, []);
+    sick.hangDisk(true);
+    await write(1500);
+    assert.equal(isReady(sick), false);
+  });
+
+  it('all disks hang -> all report the stall, and are ready until a request timeout', async () => {
+    const { sim, write } = await start();
+    for (const machine of sim.machines) machine.hangDisk(true);
+    await write(500);
+    await sim.stepUntil(() => !sim.machines.every(isReady), 6000);
+    assert.ok(sim.machines.every(isReady));
+    assert.ok(sim.machines.every(({ member }) => member?.conditions.stall !== undefined));
+    await sim.run(() => !sim.machines.some(isReady), 1000, 'no ready member');
   });
 });
 

@@ -33,13 +33,15 @@ async function probe(sim: SimMember): Promise<(number | undefined)[]> {
 
 describe('the probes of a stalled member', () => {
   for (const stage of ['WAL', 'apply'] as const) {
-    it(`${stage} -> live, but neither ready nor healthy until it recovers`, async () => {
+    it(`${stage} -> live, but neither ready nor healthy from a request timeout until it recovers`, async () => {
       const sim = new SimMember(1, { backendBatchLimit: 5 });
       await sim.start();
       sim.log.isStalled = stage === 'WAL';
       sim.holdsCommits = stage === 'apply';
       for (let count = 0; count < 20; count++) put(sim, 'k', 'v');
       await sim.until(() => sim.member.health.disk.stall?.stage === stage);
+      if (stage === 'WAL') assert.deepEqual(await probe(sim), [200, 200, 200, 200]);
+      await sim.until(() => (sim.member.health.disk.stall?.durationMs ?? 0) >= 7000);
       assert.deepEqual(await probe(sim), [200, 200, 503, 503]);
 
       sim.log.isStalled = false;
