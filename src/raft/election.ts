@@ -123,8 +123,9 @@ export function campaign(state: RaftState): boolean {
 }
 
 /** Ends the leader lease early. Without PreVote, one follower could then depose a live leader. */
-export function forgetLeader(state: RaftState): boolean {
-  if (state.role.name !== 'follower' || !state.isVoter || !state.options.preVote) return false;
+export function forgetLeader(state: RaftState, isRemoved: boolean): boolean {
+  if (state.role.name !== 'follower' || !state.isVoter) return false;
+  if (!state.options.preVote && !isRemoved) return false;
   state.role.leader = NO_MEMBER;
   state.hasForgottenLeader = true;
   state.hasWithdrawn = false;

@@ -78,11 +78,18 @@ export function acceptsProposals(state: RaftState): boolean {
 }
 
 /** Proposes a configuration change. Only one may be pending at a time. */
-export function proposeConfChange(state: RaftState, change: ConfChange): ProposeOutcome {
+export function proposeConfChange(
+  state: RaftState,
+  change: ConfChange,
+  isBound: boolean,
+): ProposeOutcome {
   const { role } = state;
   const type = EntryType.EntryConfChange;
   const data = ConfChange.encode(change);
-  if (role.name !== 'leader') return forwardToLeader(state, [Entry.create({ type, data })]);
+  if (role.name !== 'leader')
+    return forwardToLeader(state, [Entry.create({ type, data })], {
+      term: isBound ? state.term : 0,
+    });
   const reason = dropReason(state, role) ?? confChangeDropReason(state, role, change);
   if (reason !== undefined) return dropped(reason);
   appendConfChange(state, role, { type, data });

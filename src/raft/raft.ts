@@ -113,10 +113,10 @@ export class Raft {
 
   /**
    * Makes a following voter grant pre-votes, until its leader's next message. Returns false, and
-   * does nothing, in any other role or without PreVote.
+   * does nothing, in any other role, or without PreVote unless the leader `isRemoved`.
    */
-  forgetLeader(): boolean {
-    return forgetLeader(this.#state);
+  forgetLeader(isRemoved = false): boolean {
+    return forgetLeader(this.#state, isRemoved);
   }
 
   /**
@@ -158,8 +158,8 @@ export class Raft {
     return acceptsProposals(this.#state);
   }
 
-  proposeConfChange(change: ConfChange): ProposeOutcome {
-    return proposeConfChange(this.#state, change);
+  proposeConfChange(change: ConfChange, isBound = false): ProposeOutcome {
+    return proposeConfChange(this.#state, change, isBound);
   }
 
   /** Starts a leadership transfer to a voter, or forwards the request to the leader. */

@@ -201,5 +201,7 @@ function handleAsLeader(state: RaftState, leader: LeaderRole, message: Message):
     if (isUpdated) completeTransfer(state, leader, message.from);
   } else if (message.type === MessageType.MsgHeartbeatResp) {
     handleHeartbeatResponse(state, leader, message);
+    // The transferee ignores MsgTimeoutNow until it has applied all configuration changes.
+    completeTransfer(state, leader, message.from);
   }
 }

@@ -9,7 +9,11 @@ const THREAD_PUTS = 'src/server/api/relayed/thread-puts.ts';
 const TERM_CHECK = 'if (isBound && message.term !== state.term) return;';
 
 /** For a mutant that looks for lost writes in each turn, which must not schedule the next one. */
-const NO_WAKE: Edit = { file: WRITES, text: 'this.#ports.events.work.emit();', replacement: '' };
+const NO_WAKE: Edit = {
+  file: WRITES,
+  text: '...this.#queue];\n    this.#ports.events.work.emit();',
+  replacement: '...this.#queue];',
+};
 
 /** Runs `statement` in each turn, before lost writes are proposed. */
 function beforeOffer(statement: string): Edit {
@@ -95,8 +99,8 @@ const REPETITIONS: readonly Mutant[] = [
   {
     name: 'binds-for-any-peer',
     file: WRITES,
-    text: 'supportsFailover(raft.leader)',
-    replacement: 'true',
+    text: ' && supportsFailover(raft.leader)',
+    replacement: '',
     breaks: 'a leader without the feature gets a bound proposal, and ignores its term',
   },
   {
@@ -150,18 +154,11 @@ const REPETITIONS: readonly Mutant[] = [
   },
   {
     name: 'repeats-conf-change',
-    file: `${NODE}/conf-change-proposals.ts`,
-    text: 'next.isProposed = true;',
-    replacement: '[next.isProposed, next.term] = [true, raft.term];',
-    moreEdits: [
-      {
-        file: `${NODE}/conf-change-proposals.ts`,
-        text: 'for (let next = this.#queue[0]; next?.isProposed',
-        replacement:
-          'if (raft.termOf(raft.appliedIndex) > this.#queue[0]?.term) this.#queue[0].isProposed = false; for (let next = this.#queue[0]; next?.isProposed',
-      },
-    ],
-    breaks: 'a membership change is repeated in a later term',
+    file: WRITES,
+    text: 'if (first?.write.isUnsent !== true) return;',
+    replacement:
+      "if (first?.write.state === 'proposed' && first.write.term < raft.term) first.write.enter('lost'); if (first?.write.isUnsent !== true) return;",
+    breaks: 'a membership change is repeated as soon as a later term is known',
   },
 ];
 
@@ -169,8 +166,8 @@ const LIVENESS: readonly Mutant[] = [
   {
     name: 'forgets-without-pre-vote',
     file: 'src/raft/election.ts',
-    text: ' || !state.options.preVote) return false;',
-    replacement: ') return false;',
+    text: 'if (!state.options.preVote && !isRemoved) return false;',
+    replacement: '',
     breaks: "one follower's firewall deposes a healthy leader",
   },
   {

@@ -10,15 +10,14 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'redirects-sent-writes',
     file: WRITES,
-    text: "for (const write of this.#queue) {\n      const isUnsent = write.state === 'queued' || write.state === 'lost';",
-    replacement:
-      "for (const write of [...this.#waiters]) {\n      const isUnsent = write.state !== 'done';",
+    text: 'for (const write of this.#queue) {\n      if (write.isUnsent',
+    replacement: "for (const write of [...this.#waiters]) {\n      if (write.state !== 'done'",
     breaks: 'a write that has left is rejected, and its retry applies it a second time',
   },
   {
     name: 'proposes-redirected',
     file: WRITES,
-    text: 'matches(write.call)) this.#fail(write, error);',
+    text: 'matches(write.call))\n        this.#fail(write, error);',
     replacement: 'matches(write.call)) write.done({ error });',
     breaks: 'a rejected write stays in the queue, and is proposed when the link is back',
   },

@@ -9,6 +9,7 @@ import {
   type DowngradeRequest,
   DowngradeResponse,
 } from '../../pb/index.ts';
+import type { Outcome } from '../apply/requests.ts';
 import { CLUSTER_VERSION_MIN } from '../cluster/check-version.ts';
 import {
   isLower,
@@ -46,10 +47,11 @@ function validate(call: UnaryCall, request: DowngradeRequest, member: MemberView
 function enable(call: UnaryCall, request: DowngradeRequest, member: MemberView): void {
   whenAllowed(call, { request, member }, (ver) => {
     const info = DowngradeInfoSetRequest.create({ enabled: true, ver });
-    member.propose('downgradeInfoSet', info, ({ error }) => {
+    const done = ({ error }: Outcome): void => {
       if (error === undefined) reply(call, member, clusterVersion(member));
       else call.fail(rpcFailure(error));
-    });
+    };
+    member.propose('downgradeInfoSet', info, done, { call });
   });
 }
 
@@ -61,7 +63,8 @@ function cancel(call: UnaryCall, member: MemberView): void {
   member.linearizable({
     run: () => {
       if (member.cluster.downgradeTarget === undefined) respond();
-      else member.propose('downgradeInfoSet', DowngradeInfoSetRequest.create({}), respond);
+      else
+        member.propose('downgradeInfoSet', DowngradeInfoSetRequest.create({}), respond, { call });
     },
     fail: respond,
   });

@@ -19,7 +19,6 @@ import { Leadership } from './leadership/leadership.ts';
 import { Leases } from './leases/leases.ts';
 import type { MemberEvents } from './member-events.ts';
 import type { MemberOptions, MemberPorts } from './member-options.ts';
-import { ConfChangeProposals } from './node/conf-change-proposals.ts';
 import { MemberNode } from './node/member-node.ts';
 import { memberRaft } from './node/member-raft.ts';
 import type { WaitingRead } from './node/reads.ts';
@@ -38,7 +37,6 @@ import { Writes } from './writes/writes.ts';
 interface LogParts {
   readonly ids: RequestIds;
   readonly writes: Writes;
-  readonly confChanges: ConfChangeProposals;
   readonly quota: Quota;
   readonly state: CurrentState;
   readonly removal: Removal;
@@ -100,7 +98,7 @@ export function assembleMember(
   const marksTransfer = (): boolean =>
     leadership.priority.isInUse && leadership.isTransferring('operator', engine.transferee);
   const parts = logParts(options, { ...restored, engine }, { ...ports, mayOverlap, marksTransfer });
-  const { raft, state, transport, writes, confChanges, health } = parts;
+  const { raft, state, transport, writes, health } = parts;
   const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
   const common = {
     ...ports,
@@ -115,17 +113,14 @@ export function assembleMember(
   const peers = new MemberPeers(options, { ...common, requests: ports.atLeader });
   const { atLeader, promoteAtLeader } = peers;
   const leases = new Leases(options, { ...common, raft: engine, writes, atLeader, meters });
-  const reconfiguration = new Reconfiguration(
-    { isStrict: options.strictReconfigCheck },
-    {
-      ...common,
-      linearizable: (read) => raft.linearizable(read),
-      propose: (change, done) => confChanges.propose(change, done),
-      promoteAtLeader,
-      keepsUp: (id) => health.keepsUp(id),
-      promotions: meters.promotions,
-    },
-  );
+  const reconfiguration = new Reconfiguration(options, {
+    ...common,
+    linearizable: (read) => raft.linearizable(read),
+    propose: (change, done) => writes.proposeChange(change, done),
+    promoteAtLeader,
+    keepsUp: (id) => health.keepsUp(id),
+    promotions: meters.promotions,
+  });
   const redirection = new Redirection(options, { ...common, state: () => state.machine.state });
   const askPeers = askPeersOver(ports.remoteHashes, ports.logger);
   const checked = { raft: engine, state, doubts: health.doubts, askPeers };
@@ -177,12 +172,13 @@ function logParts(
     send: (messages) => transport.send(ports.marksTransfer() ? markRequested(messages) : messages),
     supportsFailover: (id) => transport.supportsFailover(id),
   };
+  const isLeaderRemoved = (): boolean => state.cluster.isRemoved(engine.leader);
+  events.reconfigured.on(() => (isLeaderRemoved() ? raft.leaderRemoved() : undefined));
+  const isCutOff = (): boolean => health.self.isCutOff || isLeaderRemoved();
   const writes = new Writes(
     { ...options, queuedBytesMax: options.memory.shares.requestQueue },
-    { ...ports, ...sender, raft: engine, ids, meters, isCutOff: () => health.self.isCutOff },
+    { ...ports, ...sender, raft: engine, ids, meters, isCutOff },
   );
-  const confChanges = new ConfChangeProposals(options, { ids, clock, wake });
-  events.stepped.on(() => confChanges.offerTo(engine));
   const quota: Quota = new Quota(options.quotaBackendBytes, {
     ...ports,
     writes,
@@ -190,12 +186,13 @@ function logParts(
     isLeader: () => engine.role === 'leader',
     isCompacting: () => state.machine.state.store.tasks.some(({ kind }) => kind === 'compaction'),
   });
-  const removal = new Removal(options, ports);
+  const hasUnapplied = (): boolean => engine.appliedIndex < engine.commitIndex;
+  const removal = new Removal(options, { ...ports, hasUnapplied });
   const state = new CurrentState(options, restored, {
     ...ports,
     raft: engine,
     quota,
-    events: applyEvents({ ...ports, writes, confChanges, quota, removal, meters }),
+    events: applyEvents({ ...ports, writes, quota, removal, meters }),
     resumeApply: wake,
     onApplied: (entry) => events.entryApplied.emit(entry),
     onReplaced: () => events.stateReplaced.emit(),
@@ -228,7 +225,7 @@ function logParts(
       state.snapshots.exchange,
     ),
   );
-  return { ids, writes, confChanges, quota, state, removal, raft, health, transport };
+  return { ids, writes, quota, state, removal, raft, health, transport };
 }
 
 function diskPositions(raft: MemberNode, { machine }: CurrentState) {

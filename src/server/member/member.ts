@@ -361,7 +361,6 @@ export class Member implements MemberView {
     this.peers.stop();
     this.leadership.stop();
     this.leases.stop();
-    this.#parts.confChanges.stop();
     this.#parts.walCatchUp.reset();
     this.writes.stop();
     this.#slowApplies.flush();

@@ -29,7 +29,7 @@ export function startTimers(
   options: MemberOptions,
   { scheduler, periodic }: { readonly scheduler: Scheduler; readonly periodic: PeriodicTasks },
 ): Timer | undefined {
-  const { raft, writes, confChanges, leases, peers, state, transport } = parts;
+  const { raft, writes, leases, peers, state, transport } = parts;
   const { health, redirection, leadership } = parts;
   const every = (intervalMs: number, purpose: string, run: () => void): void =>
     periodic.atFixedRate({ purpose, intervalMs, isEssential: true, run });
@@ -42,10 +42,8 @@ export function startTimers(
     raft.tick();
   });
   every(SWEEP_MS, 'time out requests', () => {
-    const timeoutError = (startMs: number) => peers.timeoutError(startMs);
     raft.sweep();
-    writes.sweep(timeoutError);
-    confChanges.expire(timeoutError);
+    writes.sweep((startMs) => peers.timeoutError(startMs));
   });
   every(EXPIRY_LOOP_MS, 'expire leases', () => leases.expire());
   every(PURGE_MS, 'purge files', () => state.machine.purge());

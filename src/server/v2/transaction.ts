@@ -13,6 +13,7 @@ import {
 import { INDEX_KEY, type TreeChanges } from '../../v2/index.ts';
 import type { Outcome } from '../apply/requests.ts';
 import type { MemberView } from '../member/member-view.ts';
+import { UNCANCELLABLE } from '../member/writes/write.ts';
 
 export type Proposer = Pick<MemberView, 'auth' | 'propose'>;
 
@@ -24,7 +25,8 @@ export function proposeAsRoot(
 ): void {
   const { isEnabled, revision } = member.auth;
   const identity = isEnabled ? { username: 'root', revision } : undefined;
-  member.propose('txn', request, done, { identity, isInternal: true });
+  // Even a lost expiry or ticket is proposed again, since clients' writes wait for it.
+  member.propose('txn', request, done, { identity, isInternal: true, call: UNCANCELLABLE });
 }
 
 /**

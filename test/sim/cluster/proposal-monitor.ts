@@ -48,11 +48,15 @@ export class ProposalMonitor {
       return outcome;
     };
     const proposeConfChange = raft.proposeConfChange.bind(raft);
-    raft.proposeConfChange = (change) => {
-      const outcome = proposeConfChange(change);
+    raft.proposeConfChange = (change, isBound) => {
+      const outcome = proposeConfChange(change, isBound);
       if (outcome.kind === 'dropped') return outcome;
-      if (this.#terms.has(change.id)) this.#failed(`${machine.name} repeats a membership change`);
-      this.#terms.set(change.id, 0);
+      const violation = this.#terms.has(change.id)
+        ? this.#missingProof(change.id, raft)
+        : undefined;
+      if (violation !== undefined)
+        this.#failed(`${machine.name} repeats a membership change ${violation}`);
+      this.#terms.set(change.id, outcome.term);
       this.figures.add('proposals of membership changes', 1);
       return outcome;
     };

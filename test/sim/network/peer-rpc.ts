@@ -51,7 +51,17 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
   }
 
   promote(peerURLs: readonly string[], id: MemberId): Promise<readonly ClusterMember[]> {
-    return this.#askLeader(peerURLs, ({ membership }) => membership.promote(id));
+    const time = this.#network.hostAt(peerURLs[0] ?? '')?.time;
+    const life = time?.life;
+    return new Promise((resolve, reject) => {
+      // No election aborts a promotion, but the leader's exit closes its connection.
+      const poll = this.#host.time.every(50, () => {
+        if (time?.life !== life) reject(unusable());
+      });
+      void this.#askLeader(peerURLs, ({ membership }) => membership.promote(id))
+        .then(resolve, reject)
+        .then(() => poll.cancel());
+    });
   }
 
   abortLeaseRequests(): void {

@@ -64,6 +64,7 @@ export class MemberNode {
   #isTurnScheduled = false;
   #isStopped = false;
   #knownLeader: MemberId = NO_MEMBER;
+  #removedLeader: MemberId | undefined;
   #leaderLostMs = -Infinity;
   /** When the last slice ended, if it left work for lack of time. */
   #yieldedMs = Infinity;
@@ -209,6 +210,12 @@ export class MemberNode {
     this.wake();
   }
 
+  /** Reports that the leader's removal is applied. The transport must still have that peer. */
+  leaderRemoved(): void {
+    if (this.#ports.transport.supportsFailover(this.leader)) this.#removedLeader = this.leader;
+    this.wake();
+  }
+
   /** Reports whether member `id` saved the snapshot sent to it, like etcd's `ReportSnapshot`. */
   snapshotSent(id: MemberId, isSaved: boolean): void {
     this.resync.sent(id);
@@ -300,15 +307,20 @@ export class MemberNode {
       // Empty appends are dropped: no window limits them, and each heartbeat brings a new one.
       else if (message.entries.length > 0) this.#received.push(message);
     }
+    if (raft.leader === this.#removedLeader) this.#quickElection.peerGone(raft.leader, true);
     events.stepped.emit();
     if (this.#reads.hasReads) this.#reads.startRound(clock.monotonicMs());
     this.#advance();
   }
 
-  #mustWait({ type }: Message): boolean {
-    const { raft } = this.#ports;
-    // Raft would drop it during a leadership transfer, unnoticed if the transfer fails.
-    if (type === MessageType.MsgProp) return raft.transferee !== NO_MEMBER;
+  #mustWait({ type, term }: Message): boolean {
+    const { raft, clock } = this.#ports;
+    if (type === MessageType.MsgProp) {
+      // Raft would drop it during a leadership transfer, unnoticed if the transfer fails.
+      if (raft.leader !== NO_MEMBER) return raft.transferee !== NO_MEMBER;
+      // The sender cannot repeat an unbound proposal, so it is kept for the next leader.
+      return term === 0 && clock.monotonicMs() < this.leaderExpectedUntilMs;
+    }
     // Backpressure: a leader can send from its WAL faster than this member applies.
     return type === MessageType.MsgApp && raft.isLogFull && raft.appliedIndex < raft.commitIndex;
   }

@@ -1,6 +1,7 @@
 /**
  * Starts an election without waiting for the election timeout, when the leader's process is gone
- * (decision 0025). Voters take turns by ID, which avoids split votes. They repeat their pre-votes,
+ * or the leader is removed (decision 0025).
+ * Voters take turns by ID, which avoids split votes. They repeat their pre-votes,
  * since the others may notice later, and only a voter with the longest log may be able to win.
  * A later term does not end the attempt, since its votes can split; a leader in that term does.
  */
@@ -33,11 +34,11 @@ export class QuickElection {
     this.#ports = ports;
   }
 
-  /** Starts an attempt only if `gone` is this voter's leader, and PreVote is enabled. */
-  peerGone(gone: MemberId): void {
+  /** Starts an attempt only if `gone` is this voter's leader, and PreVote is on or it is removed. */
+  peerGone(gone: MemberId, isRemoved = false): void {
     const { raft, scheduler, clock, wake } = this.#ports;
     this.#gone.add(gone);
-    if (gone !== raft.leader || !raft.forgetLeader()) return;
+    if (gone !== raft.leader || !raft.forgetLeader(isRemoved)) return;
     this.#gone.clear();
     const { heartbeatIntervalMs, electionTimeoutMs } = this.#options;
     const { term } = raft;

@@ -4,7 +4,6 @@ import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
-import type { Caller } from '../../../mvcc/index.ts';
 import { ConfChangeType } from '../../../pb/index.ts';
 import type { Cluster } from '../../cluster/cluster.ts';
 import { memberId } from '../../cluster/ids.ts';
@@ -18,10 +17,11 @@ import {
 import { MembershipError } from '../../cluster/membership-error.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import { checkMayAdd, checkMayPromote, checkMayRemove } from '../../cluster/quorum-rules.ts';
-import { callCancelled, ServerError } from '../../cluster/server-error.ts';
+import { ServerError } from '../../cluster/server-error.ts';
 import type { PromotionCounters } from '../../meters/member-meters.ts';
-import type { ConfChangeDone, ProposedChange } from '../node/conf-change-proposals.ts';
 import type { WaitingRead } from '../node/reads.ts';
+import type { WriteCall } from '../writes/write.ts';
+import type { ProposedChange, Writes } from '../writes/writes.ts';
 
 /** Share of the leader's log that a learner must have to become a voter. */
 const READY_PART_MIN = 0.9;
@@ -43,6 +43,8 @@ export interface ReconfigurationPorts {
   readonly member: { readonly cluster: Cluster };
   readonly raft: {
     readonly isLeader: boolean;
+    readonly leaderSinceMs: number;
+    readonly term: number;
     /** Raft's match index of member `id`; undefined if it is not a member. */
     matchOf(id: MemberId): number | undefined;
   };
@@ -53,7 +55,7 @@ export interface ReconfigurationPorts {
   /** Runs `read` once all currently committed entries are applied. */
   readonly whenApplied: (read: WaitingRead) => void;
   readonly linearizable: (read: WaitingRead) => void;
-  readonly propose: (change: ProposedChange, done: ConfChangeDone) => void;
+  readonly propose: Writes['proposeChange'];
   readonly promotions: PromotionCounters;
   /**
    * Forwards a promotion to the leader, which alone knows the learner's progress. Without it, a
@@ -66,11 +68,16 @@ export class Reconfiguration {
   /** An extra check on the leader before a promotion. Resolves to its error, and never rejects. */
   checkLearner: ((id: MemberId) => Promise<Error | undefined>) | undefined;
   readonly #isStrict: boolean;
+  readonly #electionTimeoutMs: number;
   readonly #ports: ReconfigurationPorts;
 
-  /** `isStrict` is `--strict-reconfig-check`: reject changes that could lose the quorum. */
-  constructor(options: { readonly isStrict: boolean }, ports: ReconfigurationPorts) {
-    this.#isStrict = options.isStrict;
+  /** `strictReconfigCheck` rejects changes that could lose the quorum. */
+  constructor(
+    options: { readonly strictReconfigCheck: boolean; readonly electionTimeoutMs: number },
+    ports: ReconfigurationPorts,
+  ) {
+    this.#isStrict = options.strictReconfigCheck;
+    this.#electionTimeoutMs = options.electionTimeoutMs;
     this.#ports = ports;
   }
 
@@ -81,36 +88,35 @@ export class Reconfiguration {
     return { id, peerURLs, isLearner, name: '', clientURLs: [] };
   }
 
-  add(member: ClusterMember, done: ReconfigurationDone, caller?: Caller): void {
+  add(member: ClusterMember, done: ReconfigurationDone, call?: WriteCall): void {
     const validate = (): Error | undefined =>
-      cancellationOf(caller) ??
       this.#strictCheck('add', member.id, (view) => checkMayAdd(member, view));
     const type = member.isLearner
       ? ConfChangeType.ConfChangeAddLearnerNode
       : ConfChangeType.ConfChangeAddNode;
     const context = utf8Bytes(memberJson(member));
-    this.#propose({ change: { type, nodeId: member.id, context }, validate }, done);
+    this.#propose({ change: { type, nodeId: member.id, context }, validate, call }, done);
   }
 
-  remove(id: MemberId, done: ReconfigurationDone, caller?: Caller): void {
+  remove(id: MemberId, done: ReconfigurationDone, call?: WriteCall): void {
     const validate = (): Error | undefined =>
-      cancellationOf(caller) ?? this.#strictCheck('remove', id, (view) => checkMayRemove(id, view));
+      this.#strictCheck('remove', id, (view) => checkMayRemove(id, view));
     const type = ConfChangeType.ConfChangeRemoveNode;
-    this.#propose({ change: { type, nodeId: id, context: undefined }, validate }, done);
+    this.#propose({ change: { type, nodeId: id, context: undefined }, validate, call }, done);
   }
 
   updatePeerURLs(
     id: MemberId,
     peerURLs: readonly string[],
     done: ReconfigurationDone,
-    caller?: Caller,
+    call?: WriteCall,
   ): void {
     const { member, linearizable } = this.#ports;
     const isLearner = (): boolean => member.cluster.member(id)?.isLearner === true;
     const run = (): void => {
       const context = utf8Bytes(updateJson(id, peerURLs, isLearner()));
       const change = { type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context };
-      this.#propose({ change, validate: () => cancellationOf(caller) }, done);
+      this.#propose({ change, validate: () => undefined, call }, done);
     };
     // The learner's promotion may have been acknowledged by another member already.
     if (isLearner()) linearizable({ run, fail: (error) => done({ error }) });
@@ -129,13 +135,29 @@ export class Reconfiguration {
   }
 
   #promote(id: MemberId, token: string | undefined, done: ReconfigurationDone): void {
-    const { raft, promoteAtLeader } = this.#ports;
-    if (!raft.isLeader && promoteAtLeader !== undefined) return promoteAtLeader(id, token, done);
-    const counted = this.#withCounters(done);
-    if (this.checkLearner === undefined) return this.#promoteHere(id, counted);
+    if (!this.#ports.raft.isLeader) return this.#forwardPromotion(id, token, done);
+    const finish: ReconfigurationDone = (outcome) =>
+      outcome.error !== undefined && codeOf(outcome.error) === 'SERVER_NOT_LEADER'
+        ? this.#forwardPromotion(id, token, done)
+        : this.#withCounters(done)(outcome);
+    if (this.checkLearner === undefined) return this.#promoteHere(id, finish);
     void this.checkLearner(id).then((error) =>
-      error === undefined ? this.#promoteHere(id, counted) : counted({ error }),
+      error === undefined ? this.#promoteHere(id, finish) : finish({ error }),
     );
+  }
+
+  #forwardPromotion(id: MemberId, token: string | undefined, done: ReconfigurationDone): void {
+    const { raft, member, promoteAtLeader, linearizable } = this.#ports;
+    if (promoteAtLeader === undefined) return this.#promoteHere(id, this.#withCounters(done));
+    const { term } = raft;
+    const wasLearner = member.cluster.member(id)?.isLearner === true;
+    promoteAtLeader(id, token, (outcome) => {
+      const isVoter = outcome.error && codeOf(outcome.error) === 'MEMBERSHIP_NOT_LEARNER';
+      if (isVoter !== true || !wasLearner || raft.term === term) return done(outcome);
+      // The previous leader has promoted the learner, and stopped before it could respond.
+      const run = (): void => done({ members: member.cluster.members });
+      linearizable({ run, fail: (error) => done({ error }) });
+    });
   }
 
   #withCounters(done: ReconfigurationDone): ReconfigurationDone {
@@ -145,7 +167,7 @@ export class Reconfiguration {
       if (error === undefined) {
         promotions.successes++;
       } else {
-        const code = error instanceof CodedError ? String(error.code) : error.name;
+        const code = codeOf(error);
         promotions.failures.set(code, (promotions.failures.get(code) ?? 0) + 1);
       }
       done(outcome);
@@ -153,7 +175,7 @@ export class Reconfiguration {
   }
 
   #promoteHere(id: MemberId, done: ReconfigurationDone): void {
-    const validate = (): Error | undefined =>
+    const validate: ProposedChange['validate'] = () =>
       this.#checkReadiness(id) ?? this.#strictCheck('promote', id, checkMayPromote);
     const context = utf8Bytes(promoteJson(id));
     const change = { type: ConfChangeType.ConfChangeAddNode, nodeId: id, context };
@@ -163,8 +185,8 @@ export class Reconfiguration {
   /**
    * Why `id` cannot be promoted yet. Whether it is a learner is checked when the change is applied.
    */
-  #checkReadiness(id: MemberId): Error | undefined {
-    const { raft, member, logger } = this.#ports;
+  #checkReadiness(id: MemberId): Error | 'wait' | undefined {
+    const { raft, member, peers, clock, logger } = this.#ports;
     const leaderMatch = raft.matchOf(member.cluster.localId);
     if (!raft.isLeader || leaderMatch === undefined) {
       return new ServerError('SERVER_NOT_LEADER', 'not leader');
@@ -174,6 +196,9 @@ export class Reconfiguration {
       return new MembershipError('MEMBERSHIP_ID_NOT_FOUND', `member ${hexId(id)} not found`);
     }
     if (match >= READY_PART_MIN * leaderMatch) return undefined;
+    // A new leader knows no match index before the learner's first response.
+    const isNew = clock.monotonicMs() < raft.leaderSinceMs + this.#electionTimeoutMs;
+    if (isNew && match === 0 && peers.activeSince(id) !== undefined) return 'wait';
     logger.error('rejecting promote learner: learner is not ready', {
       'learner-ready-percent': match / leaderMatch,
       'ready-percent-threshold': READY_PART_MIN,
@@ -205,7 +230,7 @@ export class Reconfiguration {
     const { propose, member, logger } = this.#ports;
     const { change, validate } = proposed;
     const rejection = validate();
-    if (rejection !== undefined) return done({ error: rejection });
+    if (rejection instanceof Error) return done({ error: rejection });
     propose(proposed, (error) => {
       if (error !== undefined) return done({ error });
       logger.info('applied a configuration change through raft', {
@@ -217,6 +242,6 @@ export class Reconfiguration {
   }
 }
 
-function cancellationOf(caller: Caller | undefined): Error | undefined {
-  return caller?.cancelled === true ? callCancelled() : undefined;
+function codeOf(error: Error): string {
+  return error instanceof CodedError ? String(error.code) : error.name;
 }

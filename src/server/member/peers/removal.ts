@@ -7,6 +7,7 @@ const REMOVED_MS_MIN = 1000;
 
 export interface RemovalPorts {
   readonly scheduler: Scheduler;
+  readonly hasUnapplied: () => boolean;
   /** Halts the member; called once. */
   readonly end: (error: ServerError) => void;
 }
@@ -33,8 +34,10 @@ export class Removal {
     this.#timer = this.#ports.scheduler.after(ms, () => this.#end());
   }
 
-  /** Stops at once: a peer has reported the removal, so peers reject this member's messages. */
+  /** A peer has reported the removal. Stops at once, unless committed entries are unapplied. */
   reportedByPeer(): void {
+    // A follower can apply the removal before its leader, which has yet to respond to the call.
+    if (this.#ports.hasUnapplied()) this.applied();
     if (this.#isKnown) return;
     this.#isKnown = true;
     this.#end();

@@ -4,7 +4,6 @@ import type { ApplyEvents } from '../../apply/applier.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
 import type { MemberEvents } from '../member-events.ts';
-import type { ConfChangeProposals } from '../node/conf-change-proposals.ts';
 import type { Removal } from '../peers/removal.ts';
 import type { Writes } from '../writes/writes.ts';
 import type { Quota } from './quota.ts';
@@ -12,7 +11,6 @@ import type { Quota } from './quota.ts';
 export interface ApplyEventsPorts {
   readonly events: MemberEvents;
   readonly writes: Writes;
-  readonly confChanges: ConfChangeProposals;
   readonly quota: Quota;
   readonly removal: Removal;
   readonly meters: MemberMeters;
@@ -20,7 +18,7 @@ export interface ApplyEventsPorts {
 }
 
 export function applyEvents(ports: ApplyEventsPorts): ApplyEvents {
-  const { events, writes, confChanges, quota, removal, meters, clock } = ports;
+  const { events, writes, quota, removal, meters, clock } = ports;
   return {
     isAwaited: ({ id }) => writes.isAwaited(id),
     applied: (request, outcome, sinceMs) => {
@@ -38,7 +36,7 @@ export function applyEvents(ports: ApplyEventsPorts): ApplyEvents {
     termStarted: (term) => events.termStarted.emit(term),
     reconfigured: (id, error) => {
       events.reconfigured.emit();
-      confChanges.settle(id, error);
+      writes.settleChange(id, error);
     },
     versionSet: (previous) => events.versionSet.emit(previous),
     removed: () => removal.applied(),

@@ -32,13 +32,16 @@ export interface WriteCall extends RedirectableCall {
   readonly forbidsRetry?: boolean;
 }
 
+/** Stands in for the call of a write that is wanted until it times out. */
+export const UNCANCELLABLE: WriteCall = { cancelled: false };
+
 export function isCallOver({ cancelled, timeoutMs }: WriteCall): boolean {
   return cancelled || timeoutMs === 0;
 }
 
 export class Write extends Waiter {
-  readonly kind: RequestKind;
-  /** The encoded InternalRaftRequest. */
+  readonly kind: RequestKind | 'confChange';
+  /** The encoded InternalRaftRequest; empty for a membership change. */
   readonly data: Uint8Array;
   /** Undefined for the member's own writes. */
   readonly call: WriteCall | undefined;
@@ -57,6 +60,10 @@ export class Write extends Waiter {
 
   get state(): WriteState {
     return this.#state;
+  }
+
+  get isUnsent(): boolean {
+    return this.#state === 'queued' || this.#state === 'lost';
   }
 
   /** Whether a write in the queue may still be proposed. */

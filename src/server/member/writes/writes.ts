@@ -1,12 +1,14 @@
 /**
- * Owns each write of this member from its admission to its response, like etcd's
+ * Owns each write and membership change from its admission to its response, like etcd's
  * `processInternalRaftRequestOnce`. Only this class changes the state of a write (`write.ts`).
  */
 import { type Identity, NOBODY } from '../../../auth/index.ts';
 import { assert } from '../../../base/assert.ts';
 import { ByteArena } from '../../../base/byte-arena.ts';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import type { MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
+import type { ConfChange } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
 import { encodeEntryData } from '../../apply/entry-data.ts';
 import type { Outcome, RequestKind, RequestOf } from '../../apply/requests.ts';
@@ -16,7 +18,7 @@ import type { MemberEvents } from '../member-events.ts';
 import type { RequestIds } from '../node/request-ids.ts';
 import { neverTaken } from '../node/timeout-error.ts';
 import { Waiters } from './waiters.ts';
-import { Write, type WriteCall } from './write.ts';
+import { UNCANCELLABLE, Write, type WriteCall } from './write.ts';
 
 /** Limit for commit index minus applied index; etcd's `maxGapBetweenApplyAndCommitIndex`. */
 export const UNAPPLIED_ENTRIES_MAX = 5000;
@@ -28,6 +30,20 @@ export const REQUESTS_IN_FLIGHT_MAX = 200_000;
 export const QUEUED_BYTES_MAX: number = 64 * 1024 * 1024;
 /** Limit for the entries in one MsgProp to the leader. A larger entry is sent alone. */
 export const FORWARD_BYTES_MAX: number = 1024 * 1024;
+/** Limit for the membership changes that wait for their outcome. */
+export const CONF_CHANGES_WAITING_MAX = 1000;
+
+export interface ProposedChange {
+  readonly change: Omit<ConfChange, 'id'>;
+  readonly call?: WriteCall | undefined;
+  /** Runs before each proposal, since the cluster may have changed. `wait` keeps it queued. */
+  readonly validate: () => Error | 'wait' | undefined;
+}
+
+interface QueuedChange extends ProposedChange {
+  readonly write: Write;
+  readonly done: (error: Error | undefined) => void;
+}
 
 /** On whose behalf a write is proposed. The member's own writes have no `call`. */
 export interface Requester {
@@ -49,7 +65,13 @@ export interface WritesOptions {
 export interface WritesPorts {
   readonly raft: Pick<
     Raft,
-    'role' | 'leader' | 'commitIndex' | 'appliedIndex' | 'acceptsProposals' | 'propose'
+    | 'role'
+    | 'leader'
+    | 'commitIndex'
+    | 'appliedIndex'
+    | 'acceptsProposals'
+    | 'propose'
+    | 'proposeConfChange'
   >;
   /** Whether the peer appends a bound proposal only in its term (RAFT-I14). */
   readonly supportsFailover: (peer: MemberId) => boolean;
@@ -74,6 +96,8 @@ export class Writes {
   readonly #entries = new ByteArena();
   /** The writes that are `lost` or `queued`, and those that have completed since. */
   #queue: Write[] = [];
+  /** Only the first is proposed, since raft accepts one change at a time (NODE-I10). */
+  readonly #changes: QueuedChange[] = [];
   /** When the queue was last held back although raft would have accepted it. */
   #heldMs = -Infinity;
   #isStopped = false;
@@ -82,9 +106,12 @@ export class Writes {
     this.#options = options;
     this.#ports = ports;
     ports.events.stepped.on(() => {
-      if (this.#queue.length === 0 || !ports.raft.acceptsProposals) return;
+      if (this.#queue.length + this.#changes.length === 0 || !ports.raft.acceptsProposals) return;
       if (ports.isCutOff()) this.#heldMs = ports.clock.monotonicMs();
-      else this.#drainQueue((wanted) => this.#proposeAll(wanted));
+      else {
+        this.#drainQueue((wanted) => this.#proposeAll(wanted));
+        this.#proposeNextChange();
+      }
     });
     ports.events.termStarted.on((term) => this.#requeueLost(term));
     ports.events.stateReplaced.on(() => {
@@ -93,9 +120,9 @@ export class Writes {
     });
   }
 
-  /** Number of writes that wait for their outcome. */
+  /** Number of writes that wait for their outcome. As in etcd, no metric counts membership changes. */
   get pending(): number {
-    return this.#waiters.size;
+    return this.#waiters.size - this.#changes.length;
   }
 
   /**
@@ -129,6 +156,35 @@ export class Writes {
     const write = this.#admit(kind, request, done, { identity });
     if (write instanceof Write) this.#proposeBatch([write]);
     else done({ error: write });
+  }
+
+  /** Queues a membership change. `done` is called once, without an error when it is applied. */
+  proposeChange(proposed: ProposedChange, done: QueuedChange['done']): void {
+    const { ids, clock, events } = this.#ports;
+    if (this.#isStopped) return done(serverStopped());
+    if (this.#changes.length >= CONF_CHANGES_WAITING_MAX)
+      return done(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
+    const write = new Write({
+      id: ids.next(),
+      startMs: clock.monotonicMs(),
+      kind: 'confChange',
+      data: EMPTY_BYTES,
+      call: proposed.call ?? UNCANCELLABLE,
+      done: ({ error }) => done(error),
+    });
+    this.#waiters.add(write);
+    this.#changes.push({ ...proposed, write, done });
+    events.work.emit();
+  }
+
+  /** To be called for every applied membership change; with `error` if it was rejected. */
+  settleChange(id: bigint, error: Error | undefined): void {
+    const [first] = this.#changes;
+    if (first === undefined) return;
+    this.#ports.events.work.emit();
+    if (first.write.id !== id) return;
+    this.#finish(first.write, this.#ports.clock.monotonicMs());
+    first.done(error);
   }
 
   isAwaited(id: bigint): boolean {
@@ -165,8 +221,8 @@ export class Writes {
   /** Fails the writes of matching calls that are `queued` or `lost`, and so can never be applied. */
   rejectUnsent(matches: (call: WriteCall) => boolean, error: ServerError): void {
     for (const write of this.#queue) {
-      const isUnsent = write.state === 'queued' || write.state === 'lost';
-      if (isUnsent && write.call !== undefined && matches(write.call)) this.#fail(write, error);
+      if (write.isUnsent && write.call !== undefined && matches(write.call))
+        this.#fail(write, error);
     }
   }
 
@@ -226,7 +282,7 @@ export class Writes {
       write.enter('lost');
       this.queuedBytes += write.data.length;
     }
-    this.#queue = [...lost, ...this.#queue];
+    this.#queue = [...lost.filter(({ kind }) => kind !== 'confChange'), ...this.#queue];
     this.#ports.events.work.emit();
   }
 
@@ -282,22 +338,44 @@ export class Writes {
       isBound,
     );
     assert(outcome.kind !== 'dropped', 'raft accepts proposals');
-    for (const write of writes) {
-      write.term = outcome.term;
-      write.enter(outcome.term !== 0 && write.call !== undefined ? 'proposed' : 'unprovable');
+    for (const write of writes) this.#markProposed(write, outcome);
+  }
+
+  #proposeNextChange(): void {
+    const { raft, supportsFailover } = this.#ports;
+    const [first] = this.#changes;
+    if (first?.write.isUnsent !== true) return;
+    const { write, change, validate } = first;
+    const { id } = write;
+    const error = write.isWanted ? validate() : neverTaken();
+    if (error === 'wait') return;
+    if (error !== undefined) return this.settleChange(id, error);
+    const outcome = raft.proposeConfChange({ ...change, id }, supportsFailover(raft.leader));
+    if (outcome.kind !== 'dropped') this.#markProposed(write, outcome);
+    else if (outcome.reason === 'last-voter') {
+      const text = 'the cluster must keep at least one voting member';
+      this.settleChange(id, new ServerError('SERVER_NOT_ENOUGH_STARTED', text));
     }
+  }
+
+  #markProposed(write: Write, outcome: { readonly term: Term }): void {
+    write.term = outcome.term;
+    write.enter(outcome.term !== 0 && write.call !== undefined ? 'proposed' : 'unprovable');
   }
 
   #fail(write: Write, error: ServerError): void {
     const { meters, clock } = this.#ports;
-    if (error.code !== 'SERVER_WRITE_LOST') meters.failedProposals++;
+    if (error.code !== 'SERVER_WRITE_LOST' && write.kind !== 'confChange') meters.failedProposals++;
     this.#finish(write, clock.monotonicMs());
     write.done({ error });
   }
 
   /** As in etcd, the metric of durations counts a request as a success if raft accepted it. */
   #finish(write: Write, nowMs: number): void {
-    this.#ports.meters.requests.ended(write.kind, write.state !== 'queued', nowMs - write.startMs);
+    const { kind, state, startMs } = write;
+    // Changes complete in order of arrival, also by a timeout or a stop.
+    if (kind === 'confChange') assert(this.#changes.shift()?.write === write, 'the first change');
+    else this.#ports.meters.requests.ended(kind, state !== 'queued', nowMs - startMs);
     this.#waiters.remove(write);
     write.enter('done');
   }

@@ -4,13 +4,16 @@ import { Removal } from '../../../../../src/server/member/peers/removal.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 
-function setUp(electionTimeoutMs: number) {
+function setUp(electionTimeoutMs: number, hasUnapplied = false) {
   const scheduler = new SimScheduler(new SeededRandom(1));
   const exits: string[] = [];
   const end = (error: Error): void => {
     exits.push(`${error.message} at ${scheduler.monotonicMs()}`);
   };
-  const removal = new Removal({ electionTimeoutMs }, { scheduler, end });
+  const removal = new Removal(
+    { electionTimeoutMs },
+    { scheduler, end, hasUnapplied: () => hasUnapplied },
+  );
   const pass = async (ms: number): Promise<void> => {
     let isOver = false;
     scheduler.after(ms, () => {
@@ -45,6 +48,13 @@ describe('a member that was removed', () => {
     removal.applied();
     await pass(5000);
     assert.deepEqual(exits, [`${REMOVED} at 0`]);
+  });
+
+  it('a peer reports the removal before it is applied -> it has time to respond', async () => {
+    const { removal, exits, pass } = setUp(1000, true);
+    removal.reportedByPeer();
+    await pass(5000);
+    assert.deepEqual(exits, [`${REMOVED} at 1000`]);
   });
 
   it('the member is stopped first -> the removal is not reported', async () => {

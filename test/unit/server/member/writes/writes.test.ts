@@ -38,6 +38,7 @@ function setUp(options: Partial<WritesOptions> = {}, canBind = true) {
     appliedIndex: 0,
     acceptsProposals: true,
     isCutOff: false,
+    proposeConfChange: () => assert.fail('no membership change'),
     propose(payloads: readonly Uint8Array[], isBound = false): ProposeOutcome {
       batches.push(payloads.map((data) => InternalRaftRequest.decode(data)));
       if (raft.role === 'leader') return { kind: 'appended', index: 1, term: raft.term };

@@ -3,11 +3,12 @@ import { describe, it } from 'node:test';
 import { type ConfChange, ConfChangeType } from '../../../../../src/pb/index.ts';
 import type { ProposeOutcome } from '../../../../../src/raft/index.ts';
 import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
+import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
+import { RequestIds } from '../../../../../src/server/member/node/request-ids.ts';
 import {
   CONF_CHANGES_WAITING_MAX,
-  ConfChangeProposals,
-} from '../../../../../src/server/member/node/conf-change-proposals.ts';
-import { RequestIds } from '../../../../../src/server/member/node/request-ids.ts';
+  Writes,
+} from '../../../../../src/server/member/writes/writes.ts';
 
 const APPENDED: ProposeOutcome = { kind: 'appended', index: 5, term: 2 };
 const PENDING: ProposeOutcome = { kind: 'dropped', reason: 'conf-change-pending' };
@@ -18,38 +19,64 @@ function setUp() {
   const offered: ConfChange[] = [];
   const raft = {
     outcome: APPENDED,
+    acceptsProposals: true,
     proposeConfChange(change: ConfChange): ProposeOutcome {
       offered.push(change);
       return raft.outcome;
     },
   };
   let wakes = 0;
-  const wake = (): void => void wakes++;
-  const proposals = new ConfChangeProposals(
-    { requestTimeoutMs: 7000 },
-    { ids: new RequestIds(1n, 0), clock, wake },
+  const events = new MemberEvents();
+  events.work.on(() => void wakes++);
+  const proposals = new Writes(
+    { requestTimeoutMs: 7000, maxRequestBytes: 0, priorityRequest: false, queuedBytesMax: 0 },
+    {
+      raft: raft as never,
+      ids: new RequestIds(1n, 0),
+      clock,
+      events,
+      isCutOff: () => false,
+      supportsFailover: () => true,
+      meters: Object.freeze({}) as never,
+    },
   );
+  const call = { cancelled: false };
   const outcomes: string[] = [];
   const invalid = new Set<bigint>();
   const validate = (nodeId: bigint) => () =>
     invalid.has(nodeId) ? new ServerError('SERVER_UNHEALTHY', 'not any more') : undefined;
   const propose = (nodeId: bigint): void =>
-    proposals.propose(
+    proposals.proposeChange(
       {
         change: { type: ConfChangeType.ConfChangeRemoveNode, nodeId, context: undefined },
         validate: validate(nodeId),
+        call,
       },
       (error) =>
         outcomes.push(`${nodeId} ${(error as { code?: string } | undefined)?.code ?? 'done'}`),
     );
   const offer = (): void => {
-    proposals.offerTo(raft);
+    const before = wakes;
+    events.stepped.emit();
+    if (wakes > before) offer();
   };
   const at = (ms: number): void => {
     nowMs = ms;
-    proposals.expire(() => new ServerError('SERVER_TIMEOUT', 'late'));
+    proposals.sweep(() => new ServerError('SERVER_TIMEOUT', 'late'));
   };
-  return { proposals, propose, invalid, offer, at, raft, offered, outcomes, wakes: () => wakes };
+  return {
+    events,
+    call,
+    proposals,
+    propose,
+    invalid,
+    offer,
+    at,
+    raft,
+    offered,
+    outcomes,
+    wakes: () => wakes,
+  };
 }
 
 describe('conf change proposals', () => {
@@ -63,10 +90,10 @@ describe('conf change proposals', () => {
       [1n],
     );
     const woken = wakes();
-    proposals.settle(offered[0]?.id ?? 0n, undefined);
+    proposals.settleChange(offered[0]?.id ?? 0n, undefined);
     assert.equal(wakes(), woken + 1);
     offer();
-    proposals.settle(offered[1]?.id ?? 0n, new Error('refused'));
+    proposals.settleChange(offered[1]?.id ?? 0n, new Error('refused'));
     offer();
     assert.deepEqual(
       offered.map(({ nodeId }) => nodeId),
@@ -111,7 +138,7 @@ describe('conf change proposals', () => {
     for (const id of [1n, 2n, 3n]) propose(id);
     offer();
     invalid.add(2n);
-    proposals.settle(offered[0]?.id ?? 0n, undefined);
+    proposals.settleChange(offered[0]?.id ?? 0n, undefined);
     offer();
     assert.deepEqual(outcomes, ['1 done', '2 SERVER_UNHEALTHY']);
     assert.deepEqual(
@@ -119,6 +146,24 @@ describe('conf change proposals', () => {
       [1n, 3n],
     );
   });
+
+  const LOST: Record<string, [(on: ReturnType<typeof setUp>) => unknown, number]> = {
+    'still valid': [() => undefined, 2],
+    'no longer valid': [({ invalid }) => invalid.add(1n), 1],
+    cancelled: [({ call }) => (call.cancelled = true), 1],
+    'perhaps in a snapshot': [({ events }) => events.stateReplaced.emit(), 1],
+  };
+  for (const [name, [act, count]] of Object.entries(LOST)) {
+    it(`NODE-I34: a later term starts, and the change is ${name} -> ${count} proposals`, () => {
+      const on = setUp();
+      on.propose(1n);
+      on.offer();
+      act(on);
+      on.events.termStarted.emit(3);
+      on.offer();
+      assert.equal(on.offered.length, count);
+    });
+  }
 
   it('removing the last voter -> rejected', () => {
     const { propose, offer, raft, outcomes } = setUp();
