@@ -102,10 +102,8 @@ export function assembleMember(
   const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
   const common = {
     ...ports,
-    health,
+    ...parts,
     member: state,
-    raft,
-    transport,
     peers: transport,
     whenApplied,
     mayOverlap,
@@ -123,14 +121,9 @@ export function assembleMember(
   });
   const redirection = new Redirection(options, { ...common, state: () => state.machine.state });
   const askPeers = askPeersOver(ports.remoteHashes, ports.logger);
-  const checked = { raft: engine, state, doubts: health.doubts, askPeers };
+  const checked = { raft: engine, doubts: health.doubts, askPeers };
   const divergence: DivergenceCheck = new DivergenceCheck(options, { ...common, ...checked });
-  const leadership: Leadership = new Leadership(options, {
-    ...common,
-    state,
-    redirection,
-    divergence,
-  });
+  const leadership: Leadership = new Leadership(options, { ...common, redirection, divergence });
   return {
     ...parts,
     divergence,
