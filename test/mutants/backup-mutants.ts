@@ -39,4 +39,4 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
     replacement: '',
     breaks: "uploads a diverged leader's state",
   },
-].map((mutant) => ({ ...mutant, needsOperator: true }));
+].map((mutant) => ({ ...mutant, preset: 'operator' }));

@@ -119,7 +119,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
     text: 'if (isNewBlock || isOverwrite || this.#blocks.length === 0)',
     replacement: 'if (isNewBlock || (isOverwrite && term > previous) || this.#blocks.length === 0)',
     breaks: 'sends an entry that --force-new-cluster has replaced by one of the same term',
-    needsDisaster: true,
+    preset: 'disaster',
   },
   {
     name: 'anchors-at-discarded-entry',

@@ -4,6 +4,8 @@ import type { Mutant } from './mutant.ts';
 const LOG_TAIL = 'src/server/member/catch-up/log-tail.ts';
 const CHECK = 'src/server/member/divergence/divergence-check.ts';
 const JUDGE = 'src/server/member/divergence/judge.ts';
+const CATCH_UP = 'src/server/member/catch-up';
+const LEADERSHIP = 'src/server/member/leadership';
 
 /** A log without a request passes as proof, if its first index meets `condition`. */
 const provesWithoutRequest = (condition: string) => ({
@@ -61,9 +63,65 @@ const MUTANTS: readonly Mutant[] = [
     replacement: 'state.avoidsLeadership',
     breaks: 'leaves a quorum without a leader when only the diverged member can win',
   },
+  {
+    name: 'copy-outvotes',
+    file: CHECK,
+    text: 'isCopy: this.#isCopy',
+    replacement: 'isCopy: false',
+    breaks: 'counts a snapshot of a diverged member as a second witness',
+  },
+  {
+    name: 'summaries-end-verdict',
+    file: 'src/server/member/divergence/findings.ts',
+    text: 'return findings;',
+    replacement: 'return isConfirmed ? NO_FINDINGS : findings;',
+    breaks: 'serves again when a compare-and-swap has made the summaries equal',
+  },
+  {
+    name: 'verdict-not-kept',
+    file: CHECK,
+    text: 'this.#enforce(ports.provenance.findings,',
+    replacement: 'this.#enforce(NO_FINDINGS,',
+    breaks: 'serves an outvoted state after a restart',
+  },
+  {
+    name: 'outvoted-withholds-log',
+    file: `${CATCH_UP}/wal-catch-up.ts`,
+    text: 'snapshotBytes() : Infinity',
+    replacement: 'snapshotBytes() : this.#ports.snapshotBytes()',
+    breaks: 'prefers a snapshot that it must not send, so that no member serves',
+  },
+  {
+    name: 'snapshot-destroys-evidence',
+    file: `${CATCH_UP}/snapshot-hold.ts`,
+    text: "trust === 'trusted'",
+    replacement: "trust !== 'doubted'",
+    breaks: 'overwrites the member that could break a tie',
+  },
+  {
+    name: 'outvoted-cannot-vote',
+    file: 'src/server/member/health/peer-health.ts',
+    text: 'this.report.diskWaitMs ??',
+    replacement: 'this.report.waitMs ??',
+    breaks: "keeps a hung leader whose successor needs an outvoted member's vote",
+  },
+  {
+    name: 'priority-ignores-mismatch',
+    file: `${LEADERSHIP}/succession.ts`,
+    text: "trust === 'contested' && urgency !== 'optional'",
+    replacement: "trust === 'contested'",
+    moreEdits: [
+      {
+        file: `${LEADERSHIP}/leader-priority.ts`,
+        text: "trust !== 'trusted'",
+        replacement: "trust === 'doubted'",
+      },
+    ],
+    breaks: 'gives leadership to a member that is known to differ',
+  },
 ];
 
 export const DISASTER_MUTANTS: readonly Mutant[] = MUTANTS.map((mutant) => ({
   ...mutant,
-  needsDisaster: true,
+  preset: 'disaster',
 }));

@@ -188,6 +188,6 @@ const LIVENESS: readonly Mutant[] = [
 ];
 
 export const FAILOVER_MUTANTS: readonly Mutant[] = [
-  ...REPETITIONS.map((mutant) => ({ ...mutant, isAboutFailover: true })),
-  ...LIVENESS.map((mutant) => ({ ...mutant, isAboutLiveness: true })),
+  ...REPETITIONS.map((mutant) => ({ ...mutant, preset: 'failover' as const })),
+  ...LIVENESS.map((mutant) => ({ ...mutant, preset: 'liveness' as const })),
 ];

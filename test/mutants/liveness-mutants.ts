@@ -157,5 +157,5 @@ const MUTANTS: readonly Mutant[] = [
 
 export const LIVENESS_MUTANTS: readonly Mutant[] = MUTANTS.map((mutant) => ({
   ...mutant,
-  isAboutLiveness: true,
+  preset: 'liveness',
 }));

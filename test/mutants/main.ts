@@ -16,7 +16,7 @@ const WHY_CHARACTERS_MAX = 160;
 const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
-    seeds: { type: 'string', default: '200' },
+    seeds: { type: 'string', default: '2000' },
     from: { type: 'string', default: '1' },
   },
 });
@@ -65,14 +65,7 @@ async function passesWithoutMutant(mutant: Mutant, { seed }: Failure): Promise<b
 }
 
 function seedsOf(mutant: Mutant, first: number, end: number): Seeds {
-  const { isAboutAuth, isAboutFailover, isAboutLiveness, isAboutRedirection, needsOperator } =
-    mutant;
-  if (mutant.needsDisaster === true) return { from: first, to: end, kind: 'disaster' };
-  if (isAboutFailover === true) return { from: first, to: end, kind: 'failover' };
-  if (isAboutRedirection === true) return { from: first, to: end, kind: 'redirect' };
-  if (isAboutLiveness === true) return { from: first, to: end, kind: 'liveness' };
-  const kind = isAboutAuth === true ? 'auth' : 'plain';
-  return { from: first, to: end, kind: needsOperator === true ? 'operator' : kind };
+  return { from: first, to: end, kind: mutant.preset ?? 'plain' };
 }
 
 function row({ name, test }: Mutant, failure: Failure | undefined, isFound: boolean): string {

@@ -1,3 +1,5 @@
+import type { Preset } from '../sim/presets.ts';
+
 export interface Edit {
   /** Path from the root of the project. */
   readonly file: string;
@@ -22,18 +24,8 @@ export interface Mutant extends Edit {
   readonly moreEdits?: readonly Edit[];
   /** What the member does wrong from then on. */
   readonly breaks: string;
-  /** It shows in runs about auth. */
-  readonly isAboutAuth?: boolean;
-  /** It shows in runs with an operator. */
-  readonly needsOperator?: boolean;
-  /** It shows in runs that check liveness during a fault. */
-  readonly isAboutLiveness?: boolean;
-  /** It shows in runs in which leaders fail with writes in flight. */
-  readonly isAboutFailover?: boolean;
-  /** It shows in runs whose clients rotate over all members. */
-  readonly isAboutRedirection?: boolean;
-  /** It shows in runs in which an operator improvises after a disaster. */
-  readonly needsDisaster?: boolean;
+  /** The kind of run in which it shows; `plain` by default. */
+  readonly preset?: Preset;
   /** It shows in this test instead of a simulation. */
   readonly test?: MutantTest;
 }

@@ -6,6 +6,7 @@ import { DISK_MUTANTS } from './disk-mutants.ts';
 import { FAILOVER_MUTANTS } from './failover-mutants.ts';
 import { LIVENESS_MUTANTS } from './liveness-mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { PLANNED_CHANGE_MUTANTS } from './planned-change-mutants.ts';
 import { PRIORITY_MUTANTS } from './priority-mutants.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
 import { REDIRECT_MUTANTS } from './redirect-mutants.ts';
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...LIVENESS_MUTANTS,
   ...FAILOVER_MUTANTS,
   ...REDIRECT_MUTANTS,
+  ...PLANNED_CHANGE_MUTANTS,
   ...PRIORITY_MUTANTS,
   ...DISASTER_MUTANTS,
 ];

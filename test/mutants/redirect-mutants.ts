@@ -81,5 +81,5 @@ const MUTANTS: readonly Mutant[] = [
 
 export const REDIRECT_MUTANTS: readonly Mutant[] = MUTANTS.map((mutant) => ({
   ...mutant,
-  isAboutRedirection: true,
+  preset: 'redirect',
 }));

@@ -76,4 +76,4 @@ export const REPAIR_MUTANTS: readonly Mutant[] = [
     replacement: "''",
     breaks: 'replaces a state without saving it',
   },
-].map((mutant) => ({ ...mutant, needsOperator: true }));
+].map((mutant) => ({ ...mutant, preset: 'operator' }));

@@ -2,6 +2,7 @@
 
 import { type ChildProcess, fork, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
+import type { Preset } from '../sim/presets.ts';
 import { MutantError, type MutantTest } from './mutant.ts';
 import type { SeekReport } from './seek.ts';
 
@@ -17,7 +18,7 @@ export interface Seeds {
   readonly from: number;
   /** Not among them. */
   readonly to: number;
-  readonly kind: 'plain' | 'auth' | 'operator' | 'liveness' | 'failover' | 'redirect' | 'disaster';
+  readonly kind: Preset;
 }
 
 /** The first failure of the build in `folder`; undefined when all seeds pass. */

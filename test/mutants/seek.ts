@@ -2,13 +2,7 @@
  * Runs simulations until one fails, as a process of its own: it is started once with each build.
  * Arguments: the first seed, the one after the last, and the kind of run. Tells its parent each seed that it begins.
  */
-import { simulateAuth } from '../sim/cluster/auth-simulation.ts';
-import { simulateOperator } from '../sim/cluster/operator-simulation.ts';
-import { simulate } from '../sim/cluster/simulation.ts';
-import { simulateDisaster } from '../sim/disaster/disaster-simulation.ts';
-import { simulateFailover } from '../sim/failover/failover-simulation.ts';
-import { simulateLiveness } from '../sim/liveness/liveness-simulation.ts';
-import { simulateRedirection } from '../sim/redirect/redirect-simulation.ts';
+import { PRESETS, type Preset } from '../sim/presets.ts';
 
 /** What the parent is told. */
 export type SeekReport =
@@ -16,15 +10,7 @@ export type SeekReport =
   | { readonly kind: 'fails'; readonly why: string };
 
 const [from = 1, to = 1] = process.argv.slice(2).map(Number);
-const RUNS = new Map([
-  ['auth', simulateAuth],
-  ['operator', simulateOperator],
-  ['liveness', simulateLiveness],
-  ['failover', simulateFailover],
-  ['redirect', simulateRedirection],
-  ['disaster', simulateDisaster],
-]);
-const run = RUNS.get(process.argv[4] ?? '') ?? simulate;
+const run = PRESETS[process.argv[4] as Preset];
 
 function tell(report: SeekReport): void {
   process.send?.(report);

@@ -100,7 +100,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     text: ' ?? keyDenial(logged, identity, state)',
     replacement: '',
     breaks: 'a write is done that its user has lost the right to while it was on its way',
-    isAboutAuth: true,
+    preset: 'auth',
   },
   {
     name: 'old-revision-accepted',
@@ -108,6 +108,6 @@ export const STATE_MUTANTS: readonly Mutant[] = [
     text: 'if (!this.#isEnabled || revision >= this.#revision) return undefined;',
     replacement: 'if (!this.#isEnabled || revision >= 0) return undefined;',
     breaks: 'who was found good before users and roles changed is not looked at again',
-    isAboutAuth: true,
+    preset: 'auth',
   },
 ];

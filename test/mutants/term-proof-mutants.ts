@@ -1,5 +1,5 @@
 /** The conditions of decision 0029, and of overlapping rounds. */
-import type { Edit, Mutant, MutantTest } from './mutant.ts';
+import type { Edit, Mutant } from './mutant.ts';
 
 const READS = 'src/raft/reads.ts';
 const QUORUM = { file: 'src/raft/read-only-queue.ts', text: 'return isQuorum(voters, members);' };
@@ -11,8 +11,6 @@ const ACCEPTS_OLD_RESPONSE: Edit = {
   replacement: 'if (message.term < state.term && message.type !== MessageType.MsgReadIndexResp) {',
 };
 
-const scenario = (pattern: string): MutantTest => ({ file: 'unit/raft/term-proof', pattern });
-
 export const TERM_PROOF_MUTANTS: readonly Mutant[] = [
   {
     name: 'proof-of-any-term',
@@ -21,7 +19,6 @@ export const TERM_PROOF_MUTANTS: readonly Mutant[] = [
     replacement: 'proof !== undefined',
     moreEdits: [ACCEPTS_OLD_RESPONSE],
     breaks: 'a follower of the next leader confirms the deposed one',
-    test: scenario('a later term'),
   },
   {
     name: 'relay-adds-proof',
@@ -30,14 +27,12 @@ export const TERM_PROOF_MUTANTS: readonly Mutant[] = [
     replacement: 'logTerm: state.term }',
     moreEdits: [ACCEPTS_OLD_RESPONSE],
     breaks: "a relay's term passes for the requester's",
-    test: scenario('is relayed'),
   },
   {
     name: 'proof-is-quorum',
     ...QUORUM,
     replacement: 'return voters.voters.has(follower) || isQuorum(voters, members);',
     breaks: 'two of five voters confirm a read',
-    test: scenario('one follower of five'),
   },
   {
     name: 'proof-of-non-voter',
@@ -45,7 +40,6 @@ export const TERM_PROOF_MUTANTS: readonly Mutant[] = [
     replacement:
       'return isQuorum(voters, members) || (follower !== 0n && voters.voters.size <= 3);',
     breaks: 'a learner or a removed member confirms a read',
-    test: scenario('a learner|a removed voter'),
   },
   {
     name: 'proof-confirms-others',
@@ -54,7 +48,6 @@ export const TERM_PROOF_MUTANTS: readonly Mutant[] = [
     replacement: `state.role.reads.acknowledge(confirmedBy, state.role.reads.heartbeatContext ?? []);
       acceptRead(state, state.role, { context, from, confirmedBy });`,
     breaks: 'a delayed request confirms the reads that reached the leader before it',
-    test: scenario('delayed or duplicated'),
   },
   {
     name: 'proof-early-in-term',
@@ -62,7 +55,6 @@ export const TERM_PROOF_MUTANTS: readonly Mutant[] = [
     text: 'state.log.commit < leader.termStart',
     replacement: 'state.log.commit < leader.termStart && request.confirmedBy === 0n',
     breaks: "a new leader serves a follower's read before it knows what is committed",
-    test: scenario('not committed in its term'),
   },
   {
     name: 'renewal-outlives-term',
@@ -70,7 +62,6 @@ export const TERM_PROOF_MUTANTS: readonly Mutant[] = [
     text: 'proof.term !== raft.term',
     replacement: 'false',
     breaks: 'a follower reports a renewal by a leader that it has helped to replace',
-    test: { file: 'unit/server/member/leases/forwarded-calls' },
   },
   {
     name: 'confirms-later-rounds',

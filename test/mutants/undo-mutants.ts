@@ -8,7 +8,7 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
     text: 'present?.modRevision !== atUpper?.modRevision',
     replacement: 'false',
     breaks: 'an undo overwrites a key that changed after the upper revision',
-    needsOperator: true,
+    preset: 'operator',
   },
   {
     name: 'undo-without-compare',
@@ -17,7 +17,7 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
     replacement:
       'Compare.create({ key: Uint8Array.of(1), target: CompareTarget.MOD, modRevision: 0 })',
     breaks: 'an undo overwrites a key that changed between its read and its transaction',
-    needsOperator: true,
+    preset: 'operator',
   },
   {
     name: 'undo-reverts-later-delete',
@@ -25,6 +25,6 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
     text: 'deleted.has(latin1(key))',
     replacement: 'false',
     breaks: 'a repeated undo recreates a key that a client has deleted since',
-    needsOperator: true,
+    preset: 'operator',
   },
 ];

@@ -12,6 +12,7 @@ import { type Asked, AuthDraws, BEGINNING, USERS } from '../clients/auth-draws.t
 import { WorkloadState } from '../clients/workload-state.ts';
 import { ProcessTime } from '../process-time.ts';
 import { SeededRandom } from '../seeded-random.ts';
+import { drawFeatureGates, drawMechanisms, drawSelfHealing } from './configuration.ts';
 import { checkSame, recovered } from './convergence.ts';
 import { Faults } from './faults.ts';
 import { Figures } from './figures.ts';
@@ -57,8 +58,11 @@ class AuthSimulation {
       random.fork(),
       {
         founders: 3,
-        threads,
+        ...drawMechanisms(random),
+        ...(threads !== undefined && { threads }),
+        selfHealing: { config: drawSelfHealing(random, false) },
         members: {
+          ...drawFeatureGates(random),
           electionTicks: 5,
           preVote: true,
           replication: {},

@@ -24,6 +24,7 @@ export const FAULT_KINDS = [
   'slow-snapshots',
   'power-at-snapshot',
   'unseat',
+  'aimed',
   'blackout',
 ] as const;
 

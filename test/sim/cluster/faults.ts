@@ -1,5 +1,7 @@
 /** Injects the faults of one run's {@link FaultMix}. */
 import type { LogIndex } from '../../../src/base/ids.ts';
+import type { Timer } from '../../../src/base/ports/scheduler.ts';
+import { EntryType, type Message, MessageType } from '../../../src/pb/index.ts';
 import type { CutKind, Host, LinkQuality } from '../network/sim-network.ts';
 import { GOOD_LINK } from '../network/sim-network.ts';
 import type { SeededRandom } from '../seeded-random.ts';
@@ -26,6 +28,15 @@ const SLOW_LINKS_MAX = 2;
 /** Between two looks who is missing, once all is whole again. */
 const LOOK_MS = 500;
 
+/** The messages around which leadership and membership change. */
+const MOMENTS: readonly ((message: Message) => boolean)[] = [
+  ({ type }) => type === MessageType.MsgVote,
+  ({ type }) => type === MessageType.MsgVoteResp,
+  ({ type }) => type === MessageType.MsgTimeoutNow,
+  ({ type }) => type === MessageType.MsgSnap,
+  ({ entries }) => entries.some(({ type }) => type !== EntryType.EntryNormal),
+];
+
 export class Faults {
   /** Faults so far, by kind. */
   readonly counts = new Map<FaultKind, number>();
@@ -50,8 +61,8 @@ export class Faults {
     this.#next();
   }
 
-  /** All faults are over: everything is whole again, and what is down starts. */
-  end(): void {
+  /** All faults are over: everything is whole again, and what is down starts until the returned timer is cancelled. */
+  end(): Timer {
     this.#isOver = true;
     const { network, machines, control } = this.#cluster;
     network.healAll();
@@ -67,7 +78,7 @@ export class Faults {
       }
     };
     bootMissing();
-    control.every(LOOK_MS, bootMissing);
+    return control.every(LOOK_MS, bootMissing);
   }
 
   /**
@@ -213,8 +224,22 @@ export class Faults {
       });
     },
     unseat: () => this.#unseat(1 + this.#random.below(UNSEATED_MAX)),
+    aimed: () => this.#aim(this.#random.pick(MOMENTS)),
     blackout: () => this.#blackout(),
   };
+
+  /** Strikes the sender or the receiver of the next such message, within its round trip. */
+  #aim(matches: (message: Message) => boolean): void {
+    const cluster = this.#cluster;
+    cluster.onSend = (sender, messages) => {
+      const to = messages.find(matches)?.to;
+      if (to === undefined) return;
+      cluster.onSend = undefined;
+      const receiver = cluster.machines.find(({ member }) => member?.raft.id === to) ?? sender;
+      const victim = this.#random.pick([sender, receiver]);
+      cluster.control.after(this.#random.upTo(3), () => this.#unseatOne(victim));
+    };
+  }
 
   /** For a while nobody leads for long: each new leader is struck soon after its election. */
   #unseat(times: number): void {

@@ -9,6 +9,7 @@ import { propose } from '../../../src/server/member/tasks/async-calls.ts';
 import type { ProcessTime } from '../process-time.ts';
 import { SeededRandom } from '../seeded-random.ts';
 import { BackupOperator } from './backup-operator.ts';
+import { drawMechanisms } from './configuration.ts';
 import { Faults } from './faults.ts';
 import { Figures } from './figures.ts';
 import { SimCluster } from './sim-cluster.ts';
@@ -76,7 +77,12 @@ export class OperatorContext {
     this.random = random;
     this.cluster = new SimCluster(
       random.fork(),
-      { founders: founders ?? random.pick([3, 3, 3, 5]), members, selfHealing },
+      {
+        ...drawMechanisms(random),
+        founders: founders ?? random.pick([3, 3, 3, 5]),
+        members,
+        selfHealing,
+      },
       { print, events },
     );
     this.faults = this.#newFaults();

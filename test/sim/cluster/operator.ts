@@ -36,18 +36,19 @@ type Task = (typeof TASKS)[number];
 const MACHINES_MAX = 9;
 /** How often a learner is tried to be promoted, where there is one. */
 const PROMOTING_PERMILLE = 400;
-/** Members that an operator may leave. */
-const MEMBERS_MIN = 3;
 
 export class Operator extends SimClient {
   /** Tasks by kind and outcome. */
   readonly counts = new Map<string, number>();
   readonly #ports: OperatorPorts;
+  /** The members that it leaves. */
+  readonly #membersMin: number;
   readonly #tasks: readonly Task[];
 
   constructor(number: number, options: ClientOptions, ports: OperatorPorts) {
     super(number, options, ports);
     this.#ports = ports;
+    this.#membersMin = ports.random.pick([1, 2, 3, 3]);
     this.#tasks = TASKS.filter(() => ports.random.chance(400));
   }
 
@@ -91,7 +92,7 @@ export class Operator extends SimClient {
     remove: () => {
       const { membership = [] } = this.#ports.cluster;
       const ID = this.#someId(() => true);
-      if (ID === undefined || membership.length <= MEMBERS_MIN) return;
+      if (ID === undefined || membership.length <= this.#membersMin) return;
       this.#do('remove', '/etcdserverpb.Cluster/MemberRemove', MemberRemoveRequest.encode({ ID }));
     },
   };

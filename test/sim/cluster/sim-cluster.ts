@@ -1,7 +1,7 @@
 /** A cluster of machines, the network between them, and the clients: everything of one run. */
 
 import type { LogIndex } from '../../../src/base/ids.ts';
-import { Snapshot } from '../../../src/pb/index.ts';
+import { type Message, Snapshot } from '../../../src/pb/index.ts';
 import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
 import type { ClusterMember } from '../../../src/server/cluster/member.ts';
 import type { Config } from '../../../src/server/config/config.ts';
@@ -9,9 +9,11 @@ import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import type { MemberOptions } from '../../../src/server/member/member-options.ts';
 import { load } from '../../support/config-sources.ts';
+import { noteMechanisms } from '../coverage/mechanisms.ts';
 import type { ProcessOptions } from '../member-process.ts';
 import { type Host, SimNetwork } from '../network/sim-network.ts';
 import { type ClockSkew, ProcessTime } from '../process-time.ts';
+import { Rules } from '../rules/rules.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import { SimDisks } from '../sim-disks.ts';
 import { OPTIONS_DEFAULT } from '../sim-member.ts';
@@ -54,6 +56,7 @@ export interface SimClusterOptions {
   readonly invariantsMs?: number;
   /** See {@link SimNetwork.legacyPermille}. */
   readonly legacyPermille?: number;
+  readonly distanceMs?: number;
 }
 
 /** Observes the machines instead of the monitors, in runs that break Raft's assumptions. */
@@ -96,9 +99,13 @@ export class SimCluster {
   readonly monitor: SafetyMonitor;
   /** Set by a test that makes a member diverge. */
   expectsDivergence = false;
+  /** Sees what each member sends, to aim a fault at that moment. */
+  onSend: ((machine: SimMachine, messages: readonly Message[]) => void) | undefined;
   readonly #promises = new PromiseMonitor((text) => this.fail(text));
   readonly #options: SimClusterOptions;
   readonly #events: SimClusterEvents;
+  readonly #rules: Rules;
+  #checkedMs = 0;
   #steps = 0;
   #failure: SimulationError | undefined;
 
@@ -112,6 +119,8 @@ export class SimCluster {
     this.trace = new SimTrace(this.time, ports.print);
     this.network = new SimNetwork(random.fork(), this.trace);
     this.network.legacyPermille = options.legacyPermille ?? 0;
+    this.network.distanceMs = options.distanceMs ?? 0;
+    this.#rules = new Rules(this);
     this.control = new ProcessTime(this.time);
     this.#options = options;
     this.#events = ports.events;
@@ -196,6 +205,11 @@ export class SimCluster {
       await promisesSettled();
       this.monitor.look();
       this.#promises.checkBackends();
+      if (this.time.nowMs >= this.#checkedMs + INVARIANTS_MS) {
+        this.#checkedMs = this.time.nowMs;
+        this.#rules.check();
+        noteMechanisms(this.machines);
+      }
       if (this.#events.observer === undefined && !this.expectsDivergence) this.#checkNoFalseAlarm();
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#steps % STEPS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
@@ -242,6 +256,8 @@ export class SimCluster {
       events: {
         started: (_, member, opened) => {
           if (host.transport?.isLegacy === true) disableRepetition(member);
+          this.#rules.started(machine, member);
+          if (observer !== undefined) return observer.started(machine, member, opened);
           this.monitor.started(machine, member, opened);
           this.#promises.started(machine, opened);
         },
@@ -255,12 +271,15 @@ export class SimCluster {
           this.#events.snapshotSaved(machine, Snapshot.decode(command.bytes).metadata.index);
         },
         sends: (_, messages) => {
+          this.#rules.sends(machine, messages);
+          this.onSend?.(machine, messages);
+          if (observer !== undefined) return observer.sends(machine, messages);
           this.monitor.sends(machine, messages);
           this.#promises.sends(machine, messages);
         },
         ended: () => this.#ended(machine),
         failed: (text, error) => this.fail(text, error),
-        ...(observer && { ...observer, appended: () => undefined }),
+        ...(observer && { failed: observer.failed, appended: () => undefined }),
       },
     });
     machine.disks = new SimDisks(undefined, this.#options.rowFiles);

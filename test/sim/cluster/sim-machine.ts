@@ -104,6 +104,7 @@ export class SimMachine {
   readonly host: Host;
   readonly peerUrl: string;
   disks = new SimDisks();
+  provenance: Provenance | undefined;
   lateVolume: LateVolume | undefined;
   /** Flags that the operator has changed. They take effect at the next start. */
   flags: Partial<Config> = {};
@@ -280,7 +281,7 @@ export class SimMachine {
     const plan = opened.isNew ? await this.#plan() : undefined;
     const questions = new PeerRpc(network, host, requestTimeoutMs(options));
     const callPeer = questions.peerCallerFor(opened.cluster);
-    const provenance = new Provenance(this.disks.files, '/data/member');
+    const provenance = (this.provenance = new Provenance(this.disks.files, '/data/member'));
     const origin = {
       callPeer,
       provenance,

@@ -19,6 +19,7 @@ import { SeededRandom } from '../seeded-random.ts';
 import { AMPLE_SPACE, LITTLE_SPACE } from '../sim-row-files.ts';
 import type { PrintLine } from '../sim-trace.ts';
 import { checkRun, type LeaseRecord } from './check-run.ts';
+import { drawFeatureGates, drawMechanisms, drawSelfHealing } from './configuration.ts';
 import { converge, EXPIRE_MS } from './convergence.ts';
 import { Faults } from './faults.ts';
 import { Figures } from './figures.ts';
@@ -32,7 +33,7 @@ export interface SimulationOptions {
   readonly members?: number | undefined;
   /** Whether leaders compare the states of all members, which must never differ. */
   readonly comparesStates?: boolean | undefined;
-  /** Connection threads of each member; none unless given. */
+  /** Connection threads of each member; drawn unless given. */
   readonly threads?: number | undefined;
   /** Takes every event as a line. */
   readonly print?: PrintLine | undefined;
@@ -94,19 +95,19 @@ class Simulation {
   constructor({ seed, members, print, comparesStates, threads }: SimulationOptions) {
     const random = new SeededRandom(seed);
     this.#random = random.fork();
-    const drawn = random.chance(700) ? 3 : 5;
+    const drawn = random.pick([1, 2, 3, 3, 3, 3, 3, 3, 4, 5, 5, 5]);
     const isCramped = seed % 3 === 0;
     const clusterOptions = {
       founders: members ?? drawn,
-      threads,
+      ...drawMechanisms(random),
+      ...(threads !== undefined && { threads }),
+      selfHealing: { config: drawSelfHealing(random, random.chance(150)) },
       rowFiles: ROW_FILES.get(seed % 8),
-      legacyPermille: legacyPermilleOf(seed),
-      priorities: seed % 7 === 6 ? [-1, 0, 2, 1, 2, 3] : undefined,
       members: {
-        ...(comparesStates === true && COMPARING),
+        ...((random.chance(100) || comparesStates === true) && COMPARING),
         electionTicks: 3 + random.below(8),
         backlogBytes: BACKLOG_BYTES[seed % 4],
-        fastLeaderConfirmation: seed % 7 !== 3,
+        ...drawFeatureGates(random),
         preVote: random.chance(600),
         replication: replicationOf(random),
         strictReconfigCheck: random.chance(500),

@@ -16,6 +16,8 @@ export interface AgreementPorts {
 }
 
 export class AgreementRules {
+  /** No time limit applies before this. */
+  calmSinceMs = 0;
   readonly #ports: AgreementPorts;
   /** When each unreported disagreement was first seen. */
   #sinceMs = new Map<string, number>();
@@ -34,14 +36,15 @@ export class AgreementRules {
 
   /** To be called when `published` resolves. */
   published(replica: Replica): void {
-    if (replica.member.conditions.state !== undefined) return;
+    if (replica.member.conditions.state !== undefined || replica.startedMs < this.calmSinceMs)
+      return;
     const witnesses = this.#ports.replicas.filter(
       (other) =>
         other.isServing &&
         other.isWitness &&
         other.servingSinceMs + CONNECT_MS < replica.startedMs &&
         other.leadership === replica.leadership &&
-        other.agreesWith(replica) === false,
+        other.looksLike(replica) === false,
     );
     const isOutvoted = witnesses.some((one) =>
       replica.hasQuorumIn(witnesses.filter((other) => other.agreesWith(one) === true)),
@@ -60,7 +63,10 @@ export class AgreementRules {
       if (replica.isStopped && !this.#stopped.has(replica)) this.#checkStop(replica);
       if (!replica.isStopped) this.#stopped.delete(replica);
     }
-    const problems = running.flatMap((replica) => this.#problemsOf(replica, running));
+    const problems =
+      nowMs() < this.calmSinceMs
+        ? []
+        : running.flatMap((replica) => this.#problemsOf(replica, running));
     this.#sinceMs = new Map(problems.map((text) => [text, this.#sinceMs.get(text) ?? nowMs()]));
     for (const [text, sinceMs] of this.#sinceMs) if (nowMs() - sinceMs > REPORT_MS) fail(text);
   }
@@ -75,7 +81,7 @@ export class AgreementRules {
       return isSound ? [`stays-stopped: ${name} agrees with a quorum, but does not serve`] : [];
     }
     if (!replica.isServing) return [];
-    const differing = peers.filter((one) => one.isServing && one.agreesWith(replica) === false);
+    const differing = peers.filter((one) => one.isServing && one.looksLike(replica) === false);
     const problems = differing
       .filter(({ isReporting }) => !isReporting && !replica.isReporting)
       .map((other) => `unreported: ${name} and ${other.name} serve different states`);
@@ -99,6 +105,7 @@ export class AgreementRules {
     const { replicas, figures, fail } = this.#ports;
     this.#stopped.add(replica);
     figures.add('outcome: stopped by the check', 1);
+    if (replica.wasStoppedAtStart) return;
     const isOutvoted = [...replica.history].some(([index, { state }]) => {
       const stateOf = ({ history }: Replica): string => history.get(index)?.state ?? state;
       const others = replicas.filter((other) => stateOf(other) !== state);

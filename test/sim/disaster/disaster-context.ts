@@ -1,8 +1,8 @@
 /** What the acts of a run share: the cluster, the snapshots and volumes in stock, and the load. */
 import type { Config } from '../../../src/server/config/config.ts';
 import { transferLeadership } from '../../../src/server/member/tasks/async-calls.ts';
+import { drawFeatureGates, drawMechanisms, drawSelfHealing } from '../cluster/configuration.ts';
 import { Figures } from '../cluster/figures.ts';
-import { SELF_HEALING } from '../cluster/operator-context.ts';
 import { SimCluster, type SimClusterEvents } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import type { SimulationOptions } from '../cluster/simulation.ts';
@@ -90,9 +90,10 @@ export class DisasterContext {
       random.fork(),
       {
         founders: founders ?? random.pick([3, 3, 3, 5]),
-        members: { ...members, snapshots, replication },
+        ...drawMechanisms(random),
+        members: { ...members, ...drawFeatureGates(random), snapshots, replication },
         invariantsMs: 1000,
-        ...(this.repairs && { selfHealing: { config: SELF_HEALING } }),
+        selfHealing: { config: drawSelfHealing(random, this.repairs) },
       },
       { print, events },
     );

@@ -9,6 +9,7 @@ import type { SimMachine } from '../cluster/sim-machine.ts';
 import { AgreementRules } from './agreement-rules.ts';
 import { CatchUpRules } from './catch-up-rules.ts';
 import { type History, Replica } from './replica.ts';
+import { VerdictRules } from './verdict-rules.ts';
 
 /** The only exits that a run tolerates: raft has proof that a log or a vote was lost. */
 const LOST_DATA = /has lost raft log entries|both claim to be the leader/;
@@ -27,6 +28,7 @@ export class DisasterMonitor {
     failed: (text, error) => this.#failed(text, error),
   };
   readonly #ports: DisasterMonitorPorts;
+  readonly #verdicts: VerdictRules;
   readonly #catchUp: CatchUpRules;
   readonly #replicas: Replica[] = [];
   /** What holds the history of each machine's volume. */
@@ -34,12 +36,19 @@ export class DisasterMonitor {
 
   constructor(catchUpEntries: number, ports: DisasterMonitorPorts) {
     this.#ports = ports;
+    this.#verdicts = new VerdictRules(ports.fail);
     this.#catchUp = new CatchUpRules(catchUpEntries, ports.figures, ports.fail);
     this.agreement = new AgreementRules({ ...ports, replicas: this.#replicas });
   }
 
   get running(): Replica[] {
     return this.#replicas.filter(({ isRunning }) => isRunning);
+  }
+
+  /** To be called several times a second. */
+  check(): void {
+    this.agreement.check();
+    this.#verdicts.check(this.running, this.#ports.nowMs());
   }
 
   replicaOn(machine: SimMachine): Replica | undefined {
@@ -53,6 +62,7 @@ export class DisasterMonitor {
 
   volumeReplaced(machine: SimMachine, history: History): void {
     this.#volumes.set(machine, { history });
+    this.#verdicts.volumeReplaced(machine);
   }
 
   snapshotSaved(machine: SimMachine, index: LogIndex): void {
@@ -71,6 +81,7 @@ export class DisasterMonitor {
       (peer) => peer.isServing && peer.member.store.currentRevision >= member.store.currentRevision,
     );
     replica.wasCoveredAtStart = replica.hasQuorumIn(covering);
+    this.#verdicts.started(replica);
     this.#replicas.push(replica);
     this.#volumes.set(machine, replica);
     this.#catchUp.started(replica, opened);

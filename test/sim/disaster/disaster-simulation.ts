@@ -1,5 +1,5 @@
 /**
- * A run in which an operator improvises after a disaster, with members that have the default flags.
+ * A run in which an operator improvises after a disaster.
  * Data may be lost and members may exit, but no difference between members may go unnoticed.
  */
 import { defined } from '../../../src/base/assert.ts';
@@ -8,6 +8,7 @@ import { REPORT_MS } from './agreement-rules.ts';
 import { checkAvailability } from './availability-rule.ts';
 import { type DisasterAct, DisasterContext } from './disaster-context.ts';
 import { FORCE_ACT } from './force-act.ts';
+import { improvise } from './improvise.ts';
 import type { Replica } from './replica.ts';
 import { RESTORE_ACTS, RESTORE_MINORITY, restoreCorrectly, VOLUME_ACTS } from './restore-acts.ts';
 
@@ -23,15 +24,20 @@ export async function simulateDisaster(options: SimulationOptions): Promise<Simu
   const { machines } = cluster;
   await cluster.run(() => machines.every(({ isPublished }) => isPublished), 20_000, 'a cluster');
   await cluster.settled(context.workload.fill(defined(machines[0]?.member, 'it serves')));
-  cluster.control.every(CHECK_MS, () => monitor.agreement.check());
-  startProbes(context);
+  cluster.control.every(CHECK_MS, () => monitor.check());
+  // In a quiet cluster, a member can differ by so little that one write hides it.
+  const isQuiet = options.seed % 2 === 0 && random.chance(500);
+  if (!isQuiet) startProbes(context);
   await takeStock(context);
   // With auto-repair a bootstrap draws the cluster ID, so only a restored cluster admits a restored member.
   if (context.repairs && random.chance(750)) await restoreCorrectly(context);
   // A learner gets the first entries, and no snapshot, only while the log is this short.
   const forcesEarly = options.seed % 4 === 1;
   if (forcesEarly) await perform(context, FORCE_ACT);
-  for (let acts = random.below(3) + (forcesEarly ? 0 : 1); acts > 0; acts--) {
+  // Likewise, a restored member gets no snapshot.
+  const restoresEarly = options.seed % 2 === 0;
+  if (restoresEarly) await perform(context, RESTORE_MINORITY);
+  for (let acts = random.below(2) + (forcesEarly || restoresEarly ? 0 : 1); acts > 0; acts--) {
     await context.work(350);
     await takeStock(context);
     await context.work(0);
@@ -47,6 +53,7 @@ async function perform(context: DisasterContext, act: DisasterAct): Promise<void
   context.note(act.name);
   await act.run(context);
   await context.disturb();
+  await improvise(context);
   await settle(context);
   await loseSoundMembers(context);
   // As systemd would. Those that exit again stay down.
@@ -104,7 +111,9 @@ async function awaitRepairs(context: DisasterContext): Promise<void> {
     const { divergence, store } = replica.member;
     const isAhead = store.currentRevision > leader.member.store.currentRevision;
     if (isAhead && !(divergence.hasNeverServed && replica.wasCoveredAtStart)) return false;
-    return replica.hasQuorumIn(peers.filter((peer) => peer.agreesWith(leader) === true));
+    return replica.hasQuorumIn(
+      peers.filter((peer) => peer.isDonor && peer.agreesWith(leader) === true),
+    );
   };
   const owed = context.monitor.running.filter(isOwed);
   await context.cluster.run(() => !owed.some(isOwed), REPAIR_MS, 'the repair of a diverged member');
@@ -120,6 +129,7 @@ async function loseSoundMembers(context: DisasterContext): Promise<void> {
   if (third === undefined || random.chance(400)) return;
   context.note('leave a diverged member with the longest log');
   context.stop(third);
+  await context.work(700);
   await cluster.pass(2000);
   context.stop(leader);
   await context.start([third]);

@@ -15,6 +15,8 @@ export interface Applied {
   readonly isUnique: boolean;
   /** The revision, and a checksum of all keys with their values and revisions. */
   readonly state: string;
+  /** What the divergence check can see of it. */
+  readonly summary: string;
 }
 
 /** What was applied on one volume since its last snapshot install, by ascending index. */
@@ -35,6 +37,7 @@ export class Replica {
   readonly startedMs: number;
   /** Whether a serving quorum had reached this member's revision when it started. */
   wasCoveredAtStart = false;
+  readonly wasStoppedAtStart: boolean;
   history: History;
   /** Infinity until the member has served clients. */
   servingSinceMs = Infinity;
@@ -47,15 +50,17 @@ export class Replica {
   ) {
     this.machine = machine;
     this.member = member;
+    this.wasStoppedAtStart = this.isStopped;
     this.startedMs = machine.host.time.time.nowMs;
     // After a crash, later entries are applied again, or discarded by --force-new-cluster.
     this.history = new Map([...earlier].filter(([index]) => index <= member.raft.appliedIndex));
     const record = async (index: LogIndex, entry?: Entry): Promise<void> => {
       const { history } = this;
+      const summary = `${member.store.currentRevision} ${member.store.keyDigest}`;
       const state = await stateOf(member);
       if (state === undefined) return;
       const isUnique = entry?.type === EntryType.EntryNormal && (entry.data?.length ?? 0) > 0;
-      const applied = { entry: entry && entryName(entry), isUnique, state };
+      const applied = { entry: entry && entryName(entry), isUnique, state, summary };
       if (entry !== undefined || !history.has(index)) history.set(index, applied);
       onApplied(index, applied);
     };
@@ -85,6 +90,11 @@ export class Replica {
     return JSON.parse(this.member.divergence.respond('0') ?? '{}').isCopy === false;
   }
 
+  /** The same for auto-repair, which confirms a copy by its hash. */
+  get isDonor(): boolean {
+    return this.machine.provenance?.record.copyIndex === 0;
+  }
+
   get isServing(): boolean {
     return this.isRunning && servingMember(this.machine) !== undefined;
   }
@@ -102,18 +112,32 @@ export class Replica {
 
   /** Whether `replicas` are a quorum of the voters that this member knows. */
   hasQuorumIn(replicas: readonly Replica[]): boolean {
+    return this.#shareOfVoters(replicas) > 1 / 2;
+  }
+
+  hasAllVotersIn(replicas: readonly Replica[]): boolean {
+    return this.#shareOfVoters(replicas) === 1;
+  }
+
+  #shareOfVoters(replicas: readonly Replica[]): number {
     const { cluster } = this.member;
     const voters = cluster.members.filter(({ isLearner }) => !isLearner);
     const present = voters.filter(({ id }) =>
       replicas.some(({ member }) => member.cluster.id === cluster.id && member.raft.id === id),
     );
-    return 2 * present.length > voters.length;
+    return present.length / voters.length;
   }
 
   /** Compares the states at the lower applied index. Undefined if one of them is not known. */
   agreesWith(other: Replica): boolean | undefined {
     const [own, theirs] = this.#inCommonWith(other);
     return own === undefined || theirs === undefined ? undefined : own.state === theirs.state;
+  }
+
+  /** The same for the summaries. */
+  looksLike(other: Replica): boolean | undefined {
+    const [own, theirs] = this.#inCommonWith(other);
+    return own && theirs && own.summary === theirs.summary;
   }
 
   /** Whether both are known to have applied the same log, whatever state they began with. */

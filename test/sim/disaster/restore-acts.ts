@@ -41,6 +41,7 @@ async function restoreMinority(context: DisasterContext): Promise<void> {
   await context.wait(() => cluster.leaders.length > 0);
   await context.work(300);
   await restore(context, lost, members);
+  if (random.chance(600)) context.stop(random.pick(members));
   await context.start(lost);
 }
 

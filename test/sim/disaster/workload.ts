@@ -3,10 +3,14 @@ import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { MvccError } from '../../../src/mvcc/index.ts';
 import {
   CompactionRequest,
+  Compare,
+  CompareTarget,
   DeleteRangeRequest,
   KeyValue,
   PutRequest,
   RangeRequest,
+  RequestOp,
+  TxnRequest,
 } from '../../../src/pb/index.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import { awaitReadIndex, propose } from '../../../src/server/member/tasks/async-calls.ts';
@@ -31,6 +35,8 @@ export class Workload {
   }
 
   async fill(member: Member): Promise<void> {
+    await put(member, 'hot/0', '');
+    if (this.#random.chance(400)) return;
     await put(member, 'ballast', 'x'.repeat(BALLAST_BYTES));
     await Promise.all(Array.from({ length: HOT_KEYS }, (_, at) => put(member, `hot/${at}`, '')));
   }
@@ -66,14 +72,30 @@ export class Workload {
     await Promise.allSettled(reads);
   }
 
+  /** A compare-and-swap, which fails on the members that have another mod revision. */
+  async swap(member: Member): Promise<void> {
+    const key = fromLatin1('hot/0');
+    const response = await member.store.range(RangeRequest.create({ key }));
+    if (response instanceof MvccError) return;
+    const [modRevision = 0] = response.kvs.map((row) => KeyValue.decode(row).modRevision);
+    const requestPut = PutRequest.create({ key, value: fromLatin1(String(++this.#writes)) });
+    const compare = [Compare.create({ key, target: CompareTarget.MOD, modRevision })];
+    await propose(
+      member,
+      'txn',
+      TxnRequest.create({ compare, success: [RequestOp.create({ requestPut })] }),
+    );
+  }
+
   #propose(member: Member, number: number): Promise<void> {
     const random = this.#random;
     if (random.chance(30)) {
       const revision = Math.max(1, member.store.currentRevision - random.below(20));
       return propose(member, 'compaction', CompactionRequest.create({ revision }));
     }
+    if (random.chance(100)) return this.swap(member);
     if (this.#onlyOverwrites || random.chance(600))
-      return put(member, `hot/${random.below(HOT_KEYS)}`, String(number));
+      return put(member, `hot/${random.below(HOT_KEYS)}`, String(number).padEnd(200));
     if (random.chance(750)) return put(member, `new/${number % 10}/${number}`, String(number));
     const range = rangeOf(fromLatin1(`new/${random.below(10)}/`));
     return propose(member, 'deleteRange', DeleteRangeRequest.create(range));

@@ -72,6 +72,7 @@ interface Link {
   quality: LinkQuality;
   /** Added to the delay of `quality`. */
   extraDelayMs: number;
+  readonly distanceMs: number;
   cut: CutKind | undefined;
   hasFirewall: boolean;
   /** What arrives in order arrives after this. */
@@ -109,6 +110,8 @@ export class SimNetwork {
   connectMs = 0;
   /** How often a member starts without the feature of decision 0025. */
   legacyPermille = 0;
+  /** The delay between any two hosts that have peer URLs. No fault changes it. */
+  distanceMs = 0;
   readonly figures: Figures = new Figures();
   readonly #links = new Map<number, Link>();
   readonly #byUrl = new Map<string, Host>();
@@ -158,6 +161,17 @@ export class SimNetwork {
     this.#link(from, to).hasFirewall = true;
     from.time.arrive(0, () => from.transport?.streamsClosed(to, ['dialled']));
     to.time.arrive(0, () => to.transport?.streamsClosed(from, ['accepted']));
+  }
+
+  /** Whether no fault affects either direction. */
+  isGood(a: Host, b: Host): boolean {
+    return [this.#link(a, b), this.#link(b, a)].every(
+      (link) =>
+        link.cut === undefined &&
+        !link.hasFirewall &&
+        link.quality === GOOD_LINK &&
+        link.extraDelayMs === 0,
+    );
   }
 
   refusesDials(from: Host, to: Host): boolean {
@@ -223,15 +237,17 @@ export class SimNetwork {
     to.time.arrive(arrivalMs - nowMs, deliver, life, link);
   }
 
-  #delayMs({ quality, extraDelayMs }: Link): number {
-    return extraDelayMs + quality.delayMs + this.random.upTo(quality.jitterMs);
+  #delayMs({ quality, extraDelayMs, distanceMs }: Link): number {
+    return distanceMs + extraDelayMs + quality.delayMs + this.random.upTo(quality.jitterMs);
   }
 
   #link(from: Host, to: Host): Link {
     const number = from.number * 1024 + to.number;
     let link = this.#links.get(number);
     if (link === undefined) {
+      const members = [...this.#byUrl.values()];
       link = {
+        distanceMs: members.includes(from) && members.includes(to) ? this.distanceMs : 0,
         quality: GOOD_LINK,
         extraDelayMs: 0,
         cut: undefined,

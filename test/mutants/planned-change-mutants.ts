@@ -1,0 +1,40 @@
+/** A planned change of the leader fails no call, and slow disks leave a member ready. */
+import type { Mutant, MutantTest } from './mutant.ts';
+
+const NODE = 'src/server/member/node/member-node.ts';
+const test: MutantTest = { file: 'unit/server/member/planned-changes' };
+
+export const PLANNED_CHANGE_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'v2-write-not-repeated',
+    file: 'src/server/v2/transaction.ts',
+    text: ', call: UNCANCELLABLE',
+    replacement: '',
+    breaks: 'a v2 write times out in a change of the leader',
+    test,
+  },
+  {
+    name: 'change-not-repeated',
+    file: 'src/server/member/writes/writes.ts',
+    text: 'id }, supportsFailover(raft.leader))',
+    replacement: 'id }, false)',
+    breaks: 'a membership change times out in a change of the leader',
+    test,
+  },
+  {
+    name: 'waits-for-removed-leader',
+    file: NODE,
+    text: 'raft.leader === this.#removedLeader',
+    replacement: 'false',
+    breaks: 'a removed leader is replaced only after an election timeout',
+    test,
+  },
+  {
+    name: 'slow-disks-are-unready',
+    file: 'src/server/member/health/redirection.ts',
+    text: '= this.#isStallTolerated',
+    replacement: '= false',
+    breaks: 'equally slow members all fail their probes',
+    preset: 'liveness',
+  },
+];
