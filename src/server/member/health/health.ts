@@ -153,6 +153,8 @@ export class Health {
         isUrgent: !member.isLearner && (mayRedirect || this.disk.stall !== undefined),
         reads: !member.isLearner && mayRedirect,
         dueIndex: this.#commits[0] ?? 0,
+        match: raft.progressOf(member.id)?.match,
+        lastIndex: raft.lastIndex,
         nowMs: this.#ticks.now.ms,
       });
     }

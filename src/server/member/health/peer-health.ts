@@ -28,6 +28,9 @@ export interface PeerCheck {
   /** What every member should have synced by now. */
   readonly dueIndex: LogIndex;
   readonly nowMs: number;
+  /** Only a leader knows the peer's match index. */
+  readonly match: LogIndex | undefined;
+  readonly lastIndex: LogIndex;
 }
 
 export class PeerHealth {
@@ -55,6 +58,7 @@ export class PeerHealth {
   readonly #ports: PeerHealthPorts;
   #awaits: 'nothing' | 'report' | 'read' = 'nothing';
   #silentTicks = 0;
+  #acks = { match: 0, ticks: 0, previousTicks: 0 };
   #wasUrgent = false;
 
   constructor(electionTicks: number, ports: PeerHealthPorts) {
@@ -73,7 +77,16 @@ export class PeerHealth {
     return this.report.diskWaitMs ?? (this.isInDoubt ? undefined : this.report.waitMs);
   }
 
+  /** On a leader: how long the peer takes to acknowledge entries, which shows etcd's disk too. */
+  get ackTicks(): number {
+    return Math.max(this.#acks.ticks, this.#acks.previousTicks);
+  }
+
   tick(check: PeerCheck): void {
+    const { lastIndex, match = lastIndex } = check;
+    if (match !== this.#acks.match)
+      this.#acks = { match, ticks: 0, previousTicks: this.#acks.ticks };
+    else if (match < lastIndex) this.#acks.ticks++;
     if (check.isUrgent && !this.#wasUrgent) {
       this.report = {};
       if (this.contact === 'silent') this.contact = 'unknown';

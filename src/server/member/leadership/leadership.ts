@@ -36,6 +36,8 @@ interface Transfer {
   readonly to: MemberId;
   /** The time by which a slow target should have the whole log. */
   readonly caughtUpMs: number;
+  /** An ordered transfer has aborted it, which is no failure of its target. */
+  isReplaced?: boolean;
   readonly timer: Timer;
   readonly done: TransferDone | undefined;
 }
@@ -212,6 +214,8 @@ export class Leadership {
       match: raft.matchOf(id) ?? 0,
       lagMs: this.lagMsOf(id),
       waitMs: peer?.diskWaitMs,
+      ackMs: (peer?.ackTicks ?? 0) * this.#options.heartbeatIntervalMs,
+      isSilent: peer?.contact === 'silent',
       syncMs: peer?.report.syncMs,
       priority: this.priority.priorityOf(id),
       rank: this.priority.rankOf(id),
@@ -243,6 +247,7 @@ export class Leadership {
       timer,
       done,
     };
+    for (const one of this.#pending) one.isReplaced ||= one.to === raft.status.transferee;
     this.#pending = [...this.#pending, transfer];
     this.#announce(reason, to);
     raft.transferLeadership(to.id);
@@ -277,7 +282,7 @@ export class Leadership {
       if (reason === 'stall' || reason === 'slow disk') this.diskTransfers++;
       if (reason === 'priority') this.priority.transfers.completed++;
       if (reason === 'operator') this.priority.noteRequested();
-    } else if (!this.#isLeaving && reason !== 'operator') {
+    } else if (!this.#isLeaving && transfer.isReplaced !== true && reason !== 'operator') {
       if (reason === 'priority') this.priority.noteFailure(to);
       const suffix = reason === 'slow disk' ? ' away from a slow disk' : '';
       this.#ports.logger.warn(`failed to transfer leadership${suffix}`, {

@@ -23,6 +23,10 @@ export interface Voter {
   /** Its longest recent disk wait, and its worst fsync latency. etcd reports neither. */
   readonly waitMs: number | undefined;
   readonly syncMs: number | undefined;
+  /** How long its latest acknowledgement of entries took. */
+  readonly ackMs: number;
+  /** It does not respond to peer requests, although its connections may be open. */
+  readonly isSilent: boolean;
   readonly priority: number;
   /** See `LeaderPriority.rankOf` and `fitMsOf`. */
   readonly rank: number;
@@ -92,8 +96,9 @@ function mayLead({ trust }: Voter, urgency: Urgency): boolean {
 }
 
 /** A voter that reports no wait qualifies once the others have had time to respond. */
-function waitMsOf({ waitMs }: Voter, { stall, electionTimeoutMs }: Situation): number {
-  return waitMs ?? ((stall?.knownMs ?? 0) >= electionTimeoutMs ? electionTimeoutMs / 2 : Infinity);
+function waitMsOf({ waitMs, ackMs }: Voter, { stall, electionTimeoutMs }: Situation): number {
+  const isDue = (stall?.knownMs ?? 0) >= electionTimeoutMs;
+  return waitMs ?? (isDue ? Math.max(ackMs, electionTimeoutMs / 2) : Infinity);
 }
 
 const byRank = ({ rank }: Voter): number => -rank;
@@ -171,7 +176,7 @@ function chooseSuccessor(row: Row, now: Situation): Voter | undefined {
   const keys: readonly ((voter: Voter) => number | boolean)[] = [
     ({ id }) => tried.lastIndexOf(id),
     ({ isReplicating }) => !isReplicating,
-    ({ waitMs = 0 }) => waitMs >= now.electionTimeoutMs,
+    ({ waitMs = 0, isSilent }) => isSilent || waitMs >= now.electionTimeoutMs,
     ({ trust }) => trust !== 'trusted',
     // Two transferees would campaign in the same term, and split the vote.
     (voter) => voter.id !== transferee || voter.lagMs > 0,

@@ -15,6 +15,8 @@ const VOTER = {
   lagMs: 0,
   waitMs: 0,
   syncMs: 1,
+  ackMs: 0,
+  isSilent: false,
   priority: 0,
   rank: 0,
   fitMs: 0,
@@ -78,6 +80,12 @@ describe('succession', () => {
       assert.equal(decide([FIT, DOWN], lesser, REASONS['stall']), 'stall: nobody');
   });
 
+  it('NODE-I33: a member of etcd is no successor while it acknowledges entries slowly', () => {
+    const beside = (ackMs: number) =>
+      decide([{ waitMs: undefined, ackMs }], REASONS['stall'], { canVote: true });
+    assert.deepEqual([beside(0), beside(1800)], ['stall: 2', 'stall: nobody']);
+  });
+
   it('a slow disk without a better one does not block priority', () => {
     assert.equal(decide([{ ...FIT, syncMs: 90 }], REASONS['slow disk']), 'priority: 2');
   });
@@ -88,6 +96,7 @@ describe('succession', () => {
     second([{}, { isReplicating: false }], { tried: [3n, 2n] });
     second([{ isReplicating: false }, { waitMs: 1000 }]);
     second([{ waitMs: 1000 }, {}], { transferee: 2n });
+    second([{ isSilent: true }, {}], { transferee: 2n });
     second([{ rank: 1 }, {}], { transferee: 3n });
     second([{}, { rank: 1, match: 1 }]);
     second([{ match: 1 }, { activeSince: 9 }]);
