@@ -8,18 +8,19 @@ export interface ExpectedEvent extends Change {
   readonly revision: number;
 }
 
-/** What a watcher that begins at `start` is to see, in order. */
+/** What a watcher that begins at `start` is to see up to revision `last`, in order. */
 export function expectedEvents(
   { span, sees }: Pick<WatchSession, 'span' | 'sees'>,
   timeline: Timeline,
   start: number,
+  last: number = timeline.last,
 ): ExpectedEvent[] {
-  return timeline.revisions
-    .filter(({ revision }) => revision >= start)
-    .flatMap(({ revision, changes }) =>
-      changes
-        .filter(({ key }) => includes(span, key))
-        .filter(({ row }) => sees === 'all' || (sees === 'puts') === (row !== undefined))
-        .map((change) => ({ revision, ...change })),
-    );
+  const events: ExpectedEvent[] = [];
+  for (let revision = start; revision <= Math.min(last, timeline.last); revision++) {
+    for (const { key, row } of timeline.changesAt(revision)) {
+      const isSeen = sees === 'all' || (sees === 'puts') === (row !== undefined);
+      if (isSeen && includes(span, key)) events.push({ revision, key, row });
+    }
+  }
+  return events;
 }

@@ -37,7 +37,8 @@ export function applied(view: StoreView, request: Request, revision: number): Ef
 
 /** What happens when a lease ends: its keys go, in order. */
 export function removals(view: StoreView, lease: bigint): Change[] {
-  return view.rows(ALL_KEYS).flatMap((row) => (row.lease === lease ? [removal(row)] : []));
+  const rows = view.leaseCandidates?.(lease) ?? view.rows(ALL_KEYS);
+  return rows.flatMap((row) => (row.lease === lease ? [removal(row)] : []));
 }
 
 function removal({ key }: KeyRow): Change {

@@ -1,11 +1,13 @@
 /** A state of the store, as the model reads it. */
 import type { Change, KeyRow, Row, Span } from './history.ts';
-import { includes, isOneKey } from './span.ts';
+import { isOneKey } from './span.ts';
 
 export interface StoreView {
   row(key: string): Row | undefined;
   /** The live keys of the span, ascending. */
   rows(span: Span): KeyRow[];
+  /** A superset of the lease's live keys, ascending, if the view can find one without a scan. */
+  leaseCandidates?(lease: bigint): KeyRow[];
 }
 
 /** A state that is a map of its live keys. */
@@ -56,9 +58,24 @@ export function rowsOf(
   view: Pick<StoreView, 'row'>,
 ): KeyRow[] {
   const found: KeyRow[] = [];
-  for (const key of isOneKey(span) ? [span.from] : keys) {
-    const row = includes(span, key) ? view.row(key) : undefined;
+  for (const key of isOneKey(span) ? [span.from] : keysIn(keys, span)) {
+    const row = view.row(key);
     if (row !== undefined) found.push({ key, ...row });
   }
   return found;
+}
+
+function keysIn(keys: readonly string[], { from, end }: Span): string[] {
+  return keys.slice(countBelow(keys, from), end === undefined ? undefined : countBelow(keys, end));
+}
+
+function countBelow(keys: readonly string[], bound: string): number {
+  let low = 0;
+  let high = keys.length;
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((keys[middle] ?? '') < bound) low = middle + 1;
+    else high = middle;
+  }
+  return low;
 }

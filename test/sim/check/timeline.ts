@@ -1,4 +1,5 @@
 import type { Change, KeyRow, Revision, Row, Span } from './history.ts';
+import { ALL_KEYS } from './span.ts';
 import { rowsOf, type StoreView } from './store-view.ts';
 
 interface Turn {
@@ -13,6 +14,8 @@ export class Timeline {
   readonly #turns = new Map<string, Turn[]>();
   /** Every key that ever lived, ascending. */
   readonly #keys: readonly string[];
+  /** Every key that was ever attached to each lease. */
+  readonly #leaseKeys = new Map<bigint, Set<string>>();
 
   /** `revisions` ascending. */
   constructor(revisions: readonly Revision[]) {
@@ -23,6 +26,11 @@ export class Timeline {
         const turns = this.#turns.get(key);
         if (turns === undefined) this.#turns.set(key, [{ revision, row }]);
         else turns.push({ revision, row });
+        if (row === undefined) continue;
+        this.#leaseKeys.set(
+          row.lease,
+          (this.#leaseKeys.get(row.lease) ?? new Set<string>()).add(key),
+        );
       }
     }
     this.#keys = [...this.#turns.keys()].sort();
@@ -56,7 +64,12 @@ export class Timeline {
 
   viewAt(revision: number): StoreView {
     const row = (key: string): Row | undefined => this.rowAt(key, revision);
-    return { row, rows: (span) => rowsOf(this.#keys, span, { row }) };
+    return {
+      row,
+      rows: (span) => rowsOf(this.#keys, span, { row }),
+      leaseCandidates: (lease) =>
+        rowsOf([...(this.#leaseKeys.get(lease) ?? [])].sort(), ALL_KEYS, { row }),
+    };
   }
 
   /** For each lease that any key ever named, the last revision at which one did. */

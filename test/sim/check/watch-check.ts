@@ -62,7 +62,11 @@ class SessionCheck {
 
   #begin(start: number): void {
     this.#next = start;
-    this.#expected = expectedEvents(this.#session, this.#truth.timeline, start);
+    // Later revisions cannot matter, and a long history has thousands of short sessions.
+    const last = this.#session.responses
+      .flatMap((response) => [response, ...(response.kind === 'events' ? response.events : [])])
+      .reduce((most, { revision }) => Math.max(most, revision), start);
+    this.#expected = expectedEvents(this.#session, this.#truth.timeline, start, last);
   }
 
   #take(response: WatchResponse): void {
@@ -124,8 +128,8 @@ class SessionCheck {
     const { timeline, compactions } = this.#truth;
     const before = this.#session.asksPrevious ? timeline.rowAt(key, revision - 1) : undefined;
     // A previous key that was compacted is not to be had any more.
-    const mayBeGone = compactions.possibleBefore(at) > revision - 1;
-    if (previous === undefined && (before === undefined || mayBeGone)) return;
+    const mayBeGone = (): boolean => compactions.possibleBefore(at) > revision - 1;
+    if (previous === undefined && (before === undefined || mayBeGone())) return;
     if (previous?.key === key && isSameRow(previous, before)) return;
     const text = `${key} of ${revision} has ${json(previous)} before it, not ${json(before)}`;
     this.#broken('previous', text);
