@@ -1,164 +1,132 @@
 /**
- * `npm run soak`: three members with auth under a steady load, with maintenance and a member that is
- * killed, cut off or hung again and again. Exits with 1 if a write is lost, a member exits, or the memory of etcd-ts
- * settles too high.
+ * `npm run soak`: three members with auth, under the load and the faults of `test/live/history`. Exits
+ * with 1 if the history breaks a guarantee, a member exits, or the memory of etcd-ts settles too high.
  */
 import assert from 'node:assert/strict';
-import { setMaxListeners } from 'node:events';
 import { rmSync } from 'node:fs';
+import { finished } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { Clients } from '../live/history/clients.ts';
+import { FAULTS, injectFault } from '../live/history/faults.ts';
+import { DATA, rangeOf } from '../live/history/load.ts';
+import { SLOW_CALL_MS_MAX } from '../live/history/session.ts';
+import { Testbed, testbedSkipReason } from '../live/history/testbed.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
-import { memoryMib } from '../support/bystander.ts';
-import { call, type Fields } from '../support/grpc-client.ts';
-import { LiveCluster } from '../support/live-cluster.ts';
-import { type MemberProcess, temporaryFolder } from '../support/processes.ts';
-import { FAULTS, SoakFaults } from './faults.ts';
-import { type Activity, SoakLoad } from './load.ts';
-import { ROOT, Session } from './session.ts';
+import { temporaryFolder } from '../support/processes.ts';
+import { MemoryRecord, probeEnvironment } from './memory-record.ts';
 
 /** The goal of 220 MiB, plus a tenth. */
 const PLATEAU_MIB_MAX = 242;
-const FAULT_PAUSE_MS = 40_000;
-/** The time after a failed request, so that an outage is not counted as thousands of failures. */
-const RETRY_MS = 500;
+const OPERATIONS_PER_MINUTE_MIN = 500;
+/** 35 MB, where the value cache has 16 MiB. */
+const DATA_KEYS = 10_000;
+const INTERVALS_MS = { put: 10, large: 10_000, lease: 200, compaction: 30_000 };
+/** All faults hit the first member, so that these show the memory of a long life. */
+const STEADY_MEMBERS = [1, 2];
 
 const { values } = parseArgs({
   options: {
     minutes: { type: 'string', default: '60' },
+    'fault-seconds': { type: 'string', default: '20' },
     server: { type: 'string', default: 'etcd-ts' },
     seed: { type: 'string', default: '1' },
   },
 });
 const { server: kind } = values;
 const minutes = Number(values.minutes);
+const faultMs = 1000 * Number(values['fault-seconds']);
 assert.ok(kind === 'etcd-ts' || kind === 'etcd', '--server must be etcd-ts or etcd');
 assert.ok(minutes >= 1, '--minutes must be at least 1');
+assert.ok(faultMs > 0, '--fault-seconds must be positive');
+const missing = testbedSkipReason();
+assert.ok(missing === false, `the soak ${missing}`);
 
-const backups = temporaryFolder();
-const ownFlags = ['--memory-budget=1GiB', '--connection-threads=2', `--backup-url=${backups}`];
-const flags = ['--auth-token-ttl=86400', ...(kind === 'etcd' ? [] : ownFlags)];
-const faults = await SoakFaults.prepare();
-const cluster = await LiveCluster.start(3, { kind, flags, ...faults.clusterOptions }).catch(
-  (error: unknown) => {
-    faults.dispose();
-    throw error;
-  },
-);
+const [backups, probes] = [temporaryFolder(), temporaryFolder()];
+const random = new SeededRandom(Number(values.seed));
+const testbed = new Testbed({
+  kinds: [kind, kind, kind],
+  flags: ['--auth-token-ttl=86400'],
+  ownFlags: ['--memory-budget=1GiB', '--connection-threads=2', `--backup-url=${backups}`],
+  hasAuth: true,
+  environment: probeEnvironment(probes),
+});
+const clients = new Clients(testbed, {
+  random: random.fork(),
+  dataKeys: DATA_KEYS,
+  intervalsMs: INTERVALS_MS,
+});
 const stop = new AbortController();
-setMaxListeners(Infinity, stop.signal);
-process.once('SIGINT', () => stop.abort());
-const counts = new Map<string, number>();
+for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => stop.abort());
 try {
-  await enableAuth();
+  await testbed.start();
+  await clients.start();
+  startMaintenance();
   await soak();
 } finally {
-  stop.abort();
-  faults.repair();
-  await cluster.dispose();
-  faults.dispose();
-  rmSync(backups, { recursive: true, force: true });
+  await Promise.all([clients.stop(), testbed.dispose()]);
+  for (const directory of [backups, probes]) rmSync(directory, { recursive: true, force: true });
 }
 
 async function soak(): Promise<void> {
-  const [victim, ...steady] = cluster.members as [MemberProcess, ...MemberProcess[]];
-  const endpoints = cluster.members.map(({ endpoint }) => endpoint);
-  const sessions = await Promise.all(steady.map(({ endpoint }) => Session.login(endpoint)));
-  const load = new SoakLoad(endpoints, sessions, new SeededRandom(Number(values.seed)));
-  await load.fill();
-  const sampled = sampleMemory(steady).finally(() => stop.abort());
-  const [samples] = await Promise.all([
-    sampled,
-    injectFaults(victim),
-    ...load.activities.map(repeat),
-  ]);
-  sessions.push(await Session.login(victim.endpoint));
-  await load.verify(sessions);
-  for (const session of sessions) session.close();
+  const records = STEADY_MEMBERS.map(
+    (member) => new MemoryRecord(testbed.process(member), kind === 'etcd' ? undefined : probes),
+  );
+  const tasks = [recordMemory(records), injectFaults()];
+  const firstOutcome = Promise.race(tasks).finally(() => stop.abort());
+  // A fault must be over before the cleanup, or it could restart a member afterwards.
+  await Promise.allSettled([firstOutcome, ...tasks]);
+  await firstOutcome;
+  await Promise.all(tasks);
 
-  console.table(Object.fromEntries([...counts].sort(([a], [b]) => a.localeCompare(b))));
-  const plateauMib = Math.max(...samples.map((own) => median(own.slice(-own.length / 3))));
-  console.log(`RssAnon of ${kind}: plateau ${plateauMib} MiB, peak ${Math.max(...samples.flat())}`);
+  console.table(clients.counts);
+  for (const [at, record] of records.entries()) {
+    console.log(`m${STEADY_MEMBERS[at]}, median MiB in each third of the run:`);
+    console.table(record.thirds());
+  }
+  const verified = await clients.verify();
+  console.log(`verified: ${JSON.stringify(verified)}`);
+  assert.ok(verified.operations >= minutes * OPERATIONS_PER_MINUTE_MIN, 'too few operations');
+  const plateauMib = Math.max(...records.map((record) => record.thirds()[2]?.['rssAnon'] ?? 0));
+  const peakMib = Math.max(...records.map((record) => record.peakMib));
+  console.log(`RssAnon of ${kind}: plateau ${plateauMib} MiB, peak ${peakMib}`);
   assert.ok(kind === 'etcd' || plateauMib <= PLATEAU_MIB_MAX, `above ${PLATEAU_MIB_MAX} MiB`);
 }
 
-async function enableAuth(): Promise<void> {
-  const client = cluster.client(await cluster.leader());
-  const auth = '/etcdserverpb.Auth';
-  await call(client, `${auth}/UserAdd`, ROOT);
-  await call(client, `${auth}/UserGrantRole`, { user: ROOT.name, role: 'root' });
-  await call(client, `${auth}/AuthEnable`, {});
-  await sleep(RETRY_MS);
-}
-
-/** In every other round of faults, `victim` is the leader. */
-async function injectFaults(victim: MemberProcess): Promise<void> {
-  for (let round = 0; ; round++) {
-    for (const fault of FAULTS) {
-      if (!(await sleep(FAULT_PAUSE_MS, true, { signal: stop.signal }).catch(() => false))) return;
-      const leads = round % 2 === 0;
-      await moveLeader(leads ? victim : (cluster.members[1] as MemberProcess));
-      await faults.run(fault, victim);
-      count(`fault of a ${leads ? 'leader' : 'follower'}: ${fault}`);
-    }
-  }
-}
-
-async function moveLeader(to: MemberProcess): Promise<void> {
-  const sessions = await Promise.all(
-    cluster.members.map(({ endpoint }) => Session.login(endpoint)),
+function startMaintenance(): void {
+  clients.repeat('list', 30_000, (member) =>
+    clients.recording.perform(member, rangeOf(DATA), SLOW_CALL_MS_MAX),
   );
-  try {
-    const statuses = await Promise.all(
-      sessions.map((one) => one.call('etcdserverpb.Maintenance/Status', {})),
-    );
-    const ids = statuses.map(({ header }) => String((header as Fields)['memberId']));
-    const leader = sessions[ids.indexOf(String(statuses[0]?.['leader']))];
-    assert.ok(leader !== undefined, 'there is no leader between two faults');
-    await leader.call('etcdserverpb.Maintenance/MoveLeader', {
-      targetID: ids[cluster.members.indexOf(to)],
-    });
-  } finally {
-    for (const session of sessions) session.close();
-  }
+  clients.repeat('hash', 60_000, (member) => testbed.call(member, 'Maintenance/HashKV'));
+  clients.repeat('defragmentation', 180_000, (member) =>
+    testbed.call(member, 'Maintenance/Defragment'),
+  );
+  clients.repeat('snapshot', 60_000, async (member) => {
+    const stream = await testbed
+      .session(member)
+      .open('etcdserverpb.Maintenance/Snapshot', SLOW_CALL_MS_MAX);
+    await finished(stream.end(Buffer.alloc(0)).resume());
+  });
 }
 
-function count(outcome: string): void {
-  counts.set(outcome, (counts.get(outcome) ?? 0) + 1);
-}
-
-/** Requests fail while a member is down, so failures are counted, by their cause. */
-async function repeat({ name, pauseMs, run }: Activity): Promise<void> {
-  const { signal } = stop;
-  for (let waitMs = pauseMs; await sleep(waitMs, true, { signal }).catch(() => false); ) {
-    const failure = await run().then(
-      () => undefined,
-      (error: Error) => error.message.slice(0, 60),
-    );
-    const outcome = failure === undefined ? name : `${name}: ${failure}`;
-    count(outcome);
-    waitMs = failure === undefined ? pauseMs : Math.max(pauseMs, RETRY_MS);
-  }
-}
-
-/** Returns the RssAnon of each member, once a second. Prints the medians of each minute. */
-async function sampleMemory(members: readonly MemberProcess[]): Promise<number[][]> {
-  const samples = members.map((): number[] => []);
-  for (let second = 1; second <= 60 * minutes; second++) {
-    await sleep(1000, undefined, { signal: stop.signal });
-    for (const [at, member] of members.entries()) {
-      assert.ok(member.isRunning, `a member has exited:\n${member.log.slice(-2000)}`);
-      samples[at]?.push(memoryMib(member));
+async function injectFaults(): Promise<void> {
+  const log = (line: string): void =>
+    console.log(`revision ${clients.recording.revision}: ${line}`);
+  for (;;) {
+    for (const fault of random.shuffle(FAULTS)) {
+      if (!(await sleep(2 * faultMs, true, { signal: stop.signal }).catch(() => false))) return;
+      clients.checkErrors();
+      await injectFault(testbed, fault, { random, victims: [0], durationMs: faultMs, log });
     }
-    if (second % 10 === 0) cluster.checkNoDivergence();
-    if (second % 60 > 0) continue;
-    console.log(
-      `minute ${second / 60}: ${samples.map((own) => median(own.slice(-60))).join(', ')} MiB`,
-    );
   }
-  return samples;
 }
 
-function median(numbers: readonly number[]): number {
-  return numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? 0;
+async function recordMemory(records: readonly MemoryRecord[]): Promise<void> {
+  const startMs = performance.now();
+  for (let minute = 1; minute <= minutes; minute++) {
+    const endMs = startMs + 60_000 * minute;
+    const samples = await Promise.all(records.map((one) => one.recordMinute(endMs, stop.signal)));
+    for (const [at, sample] of samples.entries())
+      console.log(`minute ${minute}, m${STEADY_MEMBERS[at]}: ${JSON.stringify(sample)}`);
+  }
 }

@@ -34,7 +34,9 @@ export class HangingDevice {
 
   /** Also evicts the files from the page cache. */
   hang(): void {
-    this.#shell('find mount -type f -exec dd if={} iflag=nocache count=0 status=none ";"');
+    this.#shell(
+      'find mount -ignore_readdir_race -type f -exec dd if={} iflag=nocache count=0 status=none ";"',
+    );
     this.#daemon?.kill('SIGSTOP');
   }
 
