@@ -20,4 +20,6 @@ jobs:
         with:
           node-version: 20
       - run: npm ci
-      - run: npm run mutants
+      # The mutants of live tests need network namespaces and a device that can hang.
+      - run: sudo apt-get update && sudo apt-get install --yes bindfs
+      - run: sudo env "PATH=$PATH" npm run mutants

@@ -1,6 +1,7 @@
 /**
  * A build of the simulator with one safeguard disabled: a copy of the compiled project in a
- * temporary directory, in which only the mutated source files are recompiled.
+ * temporary directory, in which only the mutated source files are recompiled. For a live test, the
+ * server is bundled from the mutated source instead.
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -33,6 +34,9 @@ const COMPILED = [
   'test/unit/server/member/node',
 ];
 
+/** What a live test, and the bundler of its server, need as well. */
+const LIVE = ['src', 'bin', 'proto', 'tsconfig.json', 'dist/test/live'];
+
 export class MutantBuild {
   readonly folder: string = mkdtempSync(join(tmpdir(), 'etcd-ts-mutant-'));
 
@@ -40,7 +44,8 @@ export class MutantBuild {
   constructor(mutant: Mutant) {
     try {
       this.#copyCompiled();
-      this.#compile(mutant);
+      if (mutant.test?.file.startsWith('live/') === true) this.#bundle(mutant);
+      else this.#compile(mutant);
     } catch (error) {
       this.remove();
       throw error;
@@ -60,19 +65,32 @@ export class MutantBuild {
     symlinkSync(join(PROJECT_FOLDER, 'node_modules'), join(this.folder, 'node_modules'));
   }
 
-  /** Types are not looked at: what a line that is gone has used may be used by nobody now. */
-  #compile(mutant: Mutant): void {
+  /** Returns the paths of the files that it has written. */
+  #writeMutated(mutant: Mutant): string[] {
     const files = mutated(mutant, (file) => readFileSync(join(PROJECT_FOLDER, file), 'utf8'));
     for (const [file, text] of files) {
       const path = join(this.folder, file);
       mkdirSync(dirname(path), { recursive: true });
       writeFileSync(path, text);
     }
+    return [...files.keys()];
+  }
+
+  #bundle(mutant: Mutant): void {
+    for (const path of LIVE)
+      cpSync(join(PROJECT_FOLDER, path), join(this.folder, path), { recursive: true });
+    this.#writeMutated(mutant);
+    const bundler = join(PROJECT_FOLDER, 'dist', 'tools', 'bundle', 'main.js');
+    execFileSync(process.execPath, [bundler], { cwd: this.folder, stdio: 'inherit' });
+  }
+
+  /** Types are not looked at: what a line that is gone has used may be used by nobody now. */
+  #compile(mutant: Mutant): void {
     const config = {
       extends: join(PROJECT_FOLDER, 'tsconfig.json'),
       compilerOptions: { rootDir: '.', outDir: 'dist', noCheck: true, noResolve: true, types: [] },
       include: [],
-      files: [...files.keys()],
+      files: this.#writeMutated(mutant),
     };
     writeFileSync(join(this.folder, 'tsconfig.json'), JSON.stringify(config));
     const compiler = join(PROJECT_FOLDER, 'node_modules', '.bin', 'tsc');

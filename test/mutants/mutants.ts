@@ -4,6 +4,7 @@ import { CATCH_UP_MUTANTS } from './catch-up-mutants.ts';
 import { DISASTER_MUTANTS } from './disaster-mutants.ts';
 import { DISK_MUTANTS } from './disk-mutants.ts';
 import { FAILOVER_MUTANTS } from './failover-mutants.ts';
+import { LIVE_MUTANTS } from './live-mutants.ts';
 import { LIVENESS_MUTANTS } from './liveness-mutants.ts';
 import type { Mutant } from './mutant.ts';
 import { PLANNED_CHANGE_MUTANTS } from './planned-change-mutants.ts';
@@ -25,6 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...AHEAD_MUTANTS,
   ...CATCH_UP_MUTANTS,
   ...STATE_MUTANTS,
+  ...LIVE_MUTANTS,
   ...REPAIR_MUTANTS,
   ...UNDO_MUTANTS,
   ...BACKUP_MUTANTS,

@@ -1,0 +1,31 @@
+/** Bugs that the history of real clients and processes must reveal. They need root and `bindfs`. */
+import type { Mutant, MutantTest } from './mutant.ts';
+
+const test: MutantTest = { file: 'live/all-faults.live', pattern: '^three members' };
+
+export const LIVE_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'reader-buffer-reused',
+    file: 'src/server/backend/rows/read-values.ts',
+    text: 'value && briefBytes.copy(value)',
+    replacement: 'value',
+    breaks: "the reader thread's next chunk overwrites a value whose checksum was already verified",
+    test,
+  },
+  {
+    name: 'shared-row-outgrown',
+    file: 'src/mvcc/shared-rows.ts',
+    text: 'this.buckets[cell + 1] = fits ? this.#append(key, row) : 0;',
+    replacement: 'if (fits) this.buckets[cell + 1] = this.#append(key, row);',
+    breaks: 'connection threads serve the previous value of a key whose row is too long to share',
+    test,
+  },
+  {
+    name: 'follower-ignores-read-index',
+    file: 'src/raft/reads.ts',
+    text: '{ index: response.index, context }',
+    replacement: '{ index: 0, context }',
+    breaks: "a follower serves a linearizable read before it has applied the leader's commit index",
+    test,
+  },
+];
