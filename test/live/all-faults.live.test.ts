@@ -60,7 +60,13 @@ for (const [at, { name, kinds }] of CLUSTERS.entries()) {
       dataKeys: DATA_KEYS,
       intervalsMs: INTERVALS_MS,
     });
-    t.after(() => Promise.all([clients.stop(), testbed.dispose()]));
+    // A runner's timeout must not leave paused members or a hung device.
+    const abort = (): void => void testbed.dispose().finally(() => process.exit(1));
+    process.once('SIGTERM', abort);
+    t.after(() => {
+      process.off('SIGTERM', abort);
+      return Promise.all([clients.stop(), testbed.dispose()]);
+    });
     await testbed.start();
     await clients.start();
 

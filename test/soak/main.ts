@@ -22,6 +22,7 @@ const OPERATIONS_PER_MINUTE_MIN = 500;
 /** 35 MB, where the value cache has 16 MiB. */
 const DATA_KEYS = 10_000;
 const INTERVALS_MS = { put: 10, large: 10_000, lease: 200, compaction: 30_000 };
+const SNAPSHOT_MS_MAX = 300_000;
 /** All faults hit the first member, so that these show the memory of a long life. */
 const STEADY_MEMBERS = [1, 2];
 
@@ -104,7 +105,7 @@ function startMaintenance(): void {
   clients.repeat('snapshot', 60_000, async (member) => {
     const stream = await testbed
       .session(member)
-      .open('etcdserverpb.Maintenance/Snapshot', SLOW_CALL_MS_MAX);
+      .open('etcdserverpb.Maintenance/Snapshot', SNAPSHOT_MS_MAX);
     await finished(stream.end(Buffer.alloc(0)).resume());
   });
 }

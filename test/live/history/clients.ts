@@ -8,7 +8,7 @@ import { checkHistory, type Verified } from './check-history.ts';
 import { DATA, HOT, Load, rangeOf } from './load.ts';
 import { Recording } from './recording.ts';
 import { ignoreCallError, SLOW_CALL_MS_MAX } from './session.ts';
-import { type Testbed, untilCalled } from './testbed.ts';
+import { RECOVERY_MS_MAX, type Testbed, untilCalled } from './testbed.ts';
 import { Watcher } from './watcher.ts';
 
 /** The pause after a failed call, so that an outage does not add thousands of unknown outcomes. */
@@ -25,7 +25,7 @@ export interface ClientOptions {
 export class Clients {
   readonly recording: Recording;
   /** How often each activity has succeeded, and has failed. */
-  readonly counts: Record<string, { succeeded: number; failed: number }> = {};
+  readonly counts: Record<string, { succeeded: number; failed: number; lastError?: string }> = {};
   readonly #testbed: Testbed;
   readonly #options: ClientOptions;
   /** Watches all keys. Its events are the timeline, so no compaction may overtake it. */
@@ -126,7 +126,9 @@ export class Clients {
     const isDone = (): boolean => watcher.next > this.recording.revision;
     await until(
       () => `a watcher at ${watcher.next} reaches ${this.recording.revision}`,
-      () => this.#watch(watcher, isDone).then(isDone, ignoreCallError),
+      // A watch that starts after the current revision receives no progress notification.
+      () => isDone() || this.#watch(watcher, isDone).then(isDone, ignoreCallError),
+      RECOVERY_MS_MAX,
     );
   }
 
@@ -147,9 +149,16 @@ export class Clients {
     const run = async (): Promise<void> => {
       let waitMs = random.below(pauseMs);
       while (await sleep(waitMs, true, { signal }).catch(() => false)) {
-        const hasFailed = (await act().then(() => false, ignoreCallError)) ?? true;
-        count[hasFailed ? 'failed' : 'succeeded']++;
-        waitMs = random.below(2 * pauseMs) + (hasFailed ? RETRY_MS : 0);
+        waitMs = random.below(2 * pauseMs);
+        try {
+          await act();
+          count.succeeded++;
+        } catch (error) {
+          ignoreCallError(error);
+          count.failed++;
+          count.lastError = (error as Error).message.slice(0, 60);
+          waitMs += RETRY_MS;
+        }
       }
     };
     this.#loops.push(run().catch((error: unknown) => void this.#errors.push(error)));

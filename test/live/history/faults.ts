@@ -1,7 +1,7 @@
 /** The faults of a run. Compactions are part of the load, so they overlap with all of these. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SeededRandom } from '../../sim/seeded-random.ts';
-import { type Testbed, untilCalled } from './testbed.ts';
+import { RECOVERY_MS_MAX, type Testbed, untilCalled } from './testbed.ts';
 
 interface Target {
   readonly testbed: Testbed;
@@ -84,5 +84,5 @@ export async function injectFault(
   await testbed.moveLeader(leader);
   log(`${fault} of m${victim}, while m${leader} leads`);
   await INJECTORS[fault]({ testbed, victim, peers, minority, durationMs });
-  for (const member of testbed.members) await testbed.process(member).untilServing();
+  for (const member of testbed.members) await testbed.process(member).untilServing(RECOVERY_MS_MAX);
 }

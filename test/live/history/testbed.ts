@@ -9,6 +9,9 @@ import { networkSkipReason, SwitchedNetwork } from '../../support/switched-netwo
 import { until } from '../../support/until.ts';
 import { ignoreCallError, ROOT, Session, SLOW_CALL_MS_MAX } from './session.ts';
 
+/** On two cores with a load average of 20, a member needed about a minute to start and catch up. */
+export const RECOVERY_MS_MAX = 180_000;
+
 export interface TestbedOptions {
   readonly kinds: readonly MemberOptions['kind'][];
   readonly flags: readonly string[];
@@ -36,6 +39,7 @@ export function untilCalled<T>(
         failure = error.message;
         return ignoreCallError(error);
       }),
+    RECOVERY_MS_MAX,
   );
 }
 
