@@ -5,6 +5,22 @@ const test: MutantTest = { file: 'live/all-faults.live', pattern: '^three member
 
 export const LIVE_MUTANTS: readonly Mutant[] = [
   {
+    name: 'reader-wrong-byte',
+    file: 'src/server/platform/reader-thread/reader-thread.ts',
+    text: 'bytes.subarray(start, start + length)',
+    replacement: 'bytes.subarray(start, start + length - (length > 6000 && at === 20 ? 1 : 0))',
+    moreEdits: [
+      {
+        file: 'src/server/backend/rows/visit-chunks.ts',
+        text: 'verify(address, chunk);',
+        replacement: '',
+      },
+    ],
+    breaks:
+      'one read in a long batch of the reader thread has a wrong last byte, and no checksum is verified',
+    test,
+  },
+  {
     name: 'reader-buffer-reused',
     file: 'src/server/backend/rows/read-values.ts',
     text: 'value && briefBytes.copy(value)',

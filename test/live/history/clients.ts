@@ -106,6 +106,13 @@ export class Clients {
     const { revision } = this.recording;
     await Promise.all(this.#watchers.map((watcher) => this.#catchUp(watcher)));
     await this.#catchUp(this.#witness);
+    const verified = checkHistory(this.recording, {
+      witness: this.#witness.sessions,
+      subscriptions: this.#watchers.map(({ sessions }) => sessions),
+      watchedRevision: revision,
+      // A leader of etcd renews leases without confirming that it still leads.
+      checksLeaseTimes: !testbed.options.kinds.includes('etcd'),
+    });
     await untilCalled(`all members have the same hash at ${revision}`, async () => {
       const responses = await Promise.all(
         testbed.members.map((member) => testbed.call(member, 'Maintenance/HashKV')),
@@ -113,13 +120,7 @@ export class Clients {
       return new Set(responses.map(({ hash }) => hash)).size === 1;
     });
     testbed.checkMembers();
-    return checkHistory(this.recording, {
-      witness: this.#witness.sessions,
-      subscriptions: this.#watchers.map(({ sessions }) => sessions),
-      watchedRevision: revision,
-      // A leader of etcd renews leases without confirming that it still leads.
-      checksLeaseTimes: !testbed.options.kinds.includes('etcd'),
-    });
+    return verified;
   }
 
   async #catchUp(watcher: Watcher): Promise<void> {
