@@ -28,10 +28,7 @@ const COMPILED = [
   'test/unit/raft',
   'test/unit/wal',
   'test/unit/server/backend',
-  'test/unit/server/member/catch-up',
-  'test/unit/server/member/leases',
-  'test/unit/server/member/health',
-  'test/unit/server/member/node',
+  'test/unit/server/member',
 ];
 
 /** What a live test, and the bundler of its server, need as well. */

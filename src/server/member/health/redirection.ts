@@ -102,11 +102,13 @@ export class Redirection {
     const { disk, isOutpaced } = this.#ports.health;
     const { stall } = disk;
     if (stall === undefined || stall.durationMs >= this.options.requestTimeoutMs) return false;
-    const isHealthier = ({ contact, isSynced, report }: PeerHealth): boolean => {
+    const isHealthier = ({ contact, isSynced, report, reportTicks }: PeerHealth): boolean => {
       if (contact !== 'responds' || isSynced === false) return false;
       // etcd reports neither its wait nor what it has synced.
       if (report.waitMs === undefined) return isSynced === undefined && isOutpaced;
-      return WAIT_RATIO_MIN * report.waitMs <= stall.durationMs;
+      // No new report arrives while a read waits at that peer, whose disk may hang too.
+      const ageMs = (reportTicks - 1) * this.options.heartbeatIntervalMs;
+      return WAIT_RATIO_MIN * (report.waitMs + ageMs) <= stall.durationMs;
     };
     return this.cause?.verdict !== 'confirmed' && !this.#voters.some(isHealthier);
   }
