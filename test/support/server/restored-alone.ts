@@ -82,7 +82,7 @@ export async function restoredAlone({ sendsOlderEntries = true } = {}) {
     /** Fails only on `wrong`, which makes the summaries equal. */
     swap: () => sim.settled(propose(right.process.member, 'txn', ifUnchanged('new'))),
     /** Adds entries that change nothing, and are larger than a snapshot. */
-    async fill() {
+    fill: async () => {
       await sim.pass(3000);
       const txn = {
         ...ifUnchanged('x'.repeat(2000)),

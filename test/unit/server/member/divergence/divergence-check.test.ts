@@ -20,7 +20,9 @@ function withoutProof({ host }: SimMachine): void {
     rpc === 'log-tail' ? undefined : services?.respond(rpc, text);
   Object.defineProperty(host, 'services', {
     get: () => services && { ...services, respond },
-    set: (next) => (services = next),
+    set: (next) => {
+      services = next;
+    },
   });
 }
 
