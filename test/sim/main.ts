@@ -2,12 +2,12 @@
 
 import { parseArgs } from 'node:util';
 import { Figures } from './cluster/figures.ts';
-import { watchErrorPaths } from './coverage/error-paths.ts';
+import { watchErrorPaths } from './gaps/error-paths.ts';
 import type { Preset } from './presets.ts';
 
 const errorPaths = process.argv.includes('--coverage') ? await watchErrorPaths() : undefined;
 const { PRESETS } = await import('./presets.ts');
-const { missingPairs } = await import('./coverage/mechanisms.ts');
+const { missingPairs } = await import('./gaps/mechanisms.ts');
 const NAMES = Object.keys(PRESETS) as Preset[];
 
 const { values } = parseArgs({

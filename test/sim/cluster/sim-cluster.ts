@@ -9,7 +9,7 @@ import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import type { MemberOptions } from '../../../src/server/member/member-options.ts';
 import { load } from '../../support/config-sources.ts';
-import { noteMechanisms } from '../coverage/mechanisms.ts';
+import { noteMechanisms } from '../gaps/mechanisms.ts';
 import type { ProcessOptions } from '../member-process.ts';
 import { type Host, SimNetwork } from '../network/sim-network.ts';
 import { type ClockSkew, ProcessTime } from '../process-time.ts';

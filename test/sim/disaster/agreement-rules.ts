@@ -77,7 +77,7 @@ export class AgreementRules {
     if (leadership === undefined) return [];
     const peers = running.filter((other) => other.leadership === leadership);
     if (replica.isStopped) {
-      const isSound = replica.hasQuorumIn(peers.filter((one) => one.agreesWith(replica) === true));
+      const isSound = replica.hasQuorumIn(peers.filter((one) => replica.sharesHistoryWith(one)));
       return isSound ? [`stays-stopped: ${name} agrees with a quorum, but does not serve`] : [];
     }
     if (!replica.isServing) return [];
@@ -89,7 +89,7 @@ export class AgreementRules {
       problems.push(`unreported: linearizable reads at ${name} miss an acknowledged write`);
     for (const other of peers) {
       const isAccused = replica.member.divergence.differing.has(other.member.raft.id);
-      if (isAccused && other.isServing && other.agreesWith(replica) === true)
+      if (isAccused && other.isServing && replica.sharesHistoryWith(other))
         problems.push(`false-alarm: ${name} reports ${other.name}, which has the same state`);
     }
     const hasQuorum = (one: Replica): boolean =>

@@ -17,6 +17,7 @@ export interface Applied {
   readonly state: string;
   /** What the divergence check can see of it. */
   readonly summary: string;
+  readonly revision: number;
 }
 
 /** What was applied on one volume since its last snapshot install, by ascending index. */
@@ -56,11 +57,12 @@ export class Replica {
     this.history = new Map([...earlier].filter(([index]) => index <= member.raft.appliedIndex));
     const record = async (index: LogIndex, entry?: Entry): Promise<void> => {
       const { history } = this;
-      const summary = `${member.store.currentRevision} ${member.store.keyDigest}`;
+      const revision = member.store.currentRevision;
+      const summary = `${revision} ${member.store.keyDigest}`;
       const state = await stateOf(member);
       if (state === undefined) return;
       const isUnique = entry?.type === EntryType.EntryNormal && (entry.data?.length ?? 0) > 0;
-      const applied = { entry: entry && entryName(entry), isUnique, state, summary };
+      const applied = { entry: entry && entryName(entry), isUnique, state, summary, revision };
       if (entry !== undefined || !history.has(index)) history.set(index, applied);
       onApplied(index, applied);
     };
@@ -132,6 +134,18 @@ export class Replica {
   agreesWith(other: Replica): boolean | undefined {
     const [own, theirs] = this.#inCommonWith(other);
     return own === undefined || theirs === undefined ? undefined : own.state === theirs.state;
+  }
+
+  /** The same since the last compaction, as the KV hash requires. */
+  sharesHistoryWith(other: Replica): boolean {
+    const { compactRevision } = this.member.store;
+    return (
+      this.agreesWith(other) === true &&
+      [...this.history].every(
+        ([index, { state, revision }]) =>
+          revision < compactRevision || (other.history.get(index)?.state ?? state) === state,
+      )
+    );
   }
 
   /** The same for the summaries. */
