@@ -77,7 +77,10 @@ export class AgreementRules {
     if (leadership === undefined) return [];
     const peers = running.filter((other) => other.leadership === leadership);
     if (replica.isStopped) {
-      const isSound = replica.hasQuorumIn(peers.filter((one) => replica.sharesHistoryWith(one)));
+      const same = peers.filter((one) => replica.sharesHistoryWith(one));
+      const witnesses = same.filter(({ isStopped, isWitness }) => isWitness && !isStopped);
+      const isSound =
+        replica.hasQuorumIn(witnesses) || (same.length > 1 && replica.hasAllVotersIn(same));
       return isSound ? [`stays-stopped: ${name} agrees with a quorum, but does not serve`] : [];
     }
     if (!replica.isServing) return [];
