@@ -1,4 +1,4 @@
-import type { Preset } from '../sim/presets.ts';
+import type { Preset } from '../sim/run/presets.ts';
 
 export interface Edit {
   /** Path from the root of the project. */

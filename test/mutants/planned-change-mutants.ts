@@ -1,8 +1,7 @@
 /** A planned change of the leader fails no call, and slow disks leave a member ready. */
-import type { Mutant, MutantTest } from './mutant.ts';
+import type { Mutant } from './mutant.ts';
 
 const NODE = 'src/server/member/node/member-node.ts';
-const test: MutantTest = { file: 'unit/server/member/planned-changes' };
 
 export const PLANNED_CHANGE_MUTANTS: readonly Mutant[] = [
   {
@@ -11,7 +10,7 @@ export const PLANNED_CHANGE_MUTANTS: readonly Mutant[] = [
     text: ', call: UNCANCELLABLE',
     replacement: '',
     breaks: 'a v2 write times out in a change of the leader',
-    test,
+    preset: 'planned',
   },
   {
     name: 'change-not-repeated',
@@ -19,7 +18,7 @@ export const PLANNED_CHANGE_MUTANTS: readonly Mutant[] = [
     text: 'id }, supportsFailover(raft.leader))',
     replacement: 'id }, false)',
     breaks: 'a membership change times out in a change of the leader',
-    test,
+    preset: 'planned',
   },
   {
     name: 'waits-for-removed-leader',
@@ -27,7 +26,7 @@ export const PLANNED_CHANGE_MUTANTS: readonly Mutant[] = [
     text: 'raft.leader === this.#removedLeader',
     replacement: 'false',
     breaks: 'a removed leader is replaced only after an election timeout',
-    test,
+    preset: 'planned',
   },
   {
     name: 'slow-disks-are-unready',

@@ -2,7 +2,7 @@
 
 import { type ChildProcess, fork, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
-import type { Preset } from '../sim/presets.ts';
+import type { Preset } from '../sim/run/presets.ts';
 import { MutantError, type MutantTest } from './mutant.ts';
 import type { SeekReport } from './seek.ts';
 

@@ -2,7 +2,8 @@
  * Runs simulations until one fails, as a process of its own: it is started once with each build.
  * Arguments: the first seed, the one after the last, and the kind of run. Tells its parent each seed that it begins.
  */
-import { PRESETS, type Preset } from '../sim/presets.ts';
+import type { Preset } from '../sim/run/presets.ts';
+import { simulate } from '../sim/run/simulate.ts';
 
 /** What the parent is told. */
 export type SeekReport =
@@ -10,7 +11,7 @@ export type SeekReport =
   | { readonly kind: 'fails'; readonly why: string };
 
 const [from = 1, to = 1] = process.argv.slice(2).map(Number);
-const run = PRESETS[process.argv[4] as Preset];
+const preset = process.argv[4] as Preset;
 
 function tell(report: SeekReport): void {
   process.send?.(report);
@@ -36,7 +37,7 @@ function reasons(error: unknown): string[] {
 async function seek(): Promise<void> {
   for (let seed = from; seed < to; seed++) {
     tell({ kind: 'begins', seed });
-    await run({ seed });
+    await simulate({ seed, preset });
   }
   process.disconnect();
 }

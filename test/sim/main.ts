@@ -3,10 +3,12 @@
 import { parseArgs } from 'node:util';
 import { Figures } from './cluster/figures.ts';
 import { watchErrorPaths } from './gaps/error-paths.ts';
-import type { Preset } from './presets.ts';
+import type { Preset } from './run/presets.ts';
+import type { Choices } from './run/traits.ts';
 
 const errorPaths = process.argv.includes('--coverage') ? await watchErrorPaths() : undefined;
-const { PRESETS } = await import('./presets.ts');
+const { PRESETS } = await import('./run/presets.ts');
+const { commandOf, simulate } = await import('./run/simulate.ts');
 const { missingPairs } = await import('./gaps/mechanisms.ts');
 const NAMES = Object.keys(PRESETS) as Preset[];
 
@@ -17,6 +19,7 @@ const { values } = parseArgs({
     from: { type: 'string', default: '1' },
     members: { type: 'string' },
     threads: { type: 'string' },
+    traits: { type: 'string', default: '{}' },
     compare: { type: 'boolean', default: false },
     ...Object.fromEntries(NAMES.map((name) => [name, { type: 'boolean' }] as const)),
     all: { type: 'boolean', default: false },
@@ -28,17 +31,15 @@ const { values } = parseArgs({
 
 const first = Number(values.seed ?? values.from);
 const count = Number(values.seeds);
-const members = values.members === undefined ? undefined : Number(values.members);
-const threads = values.threads === undefined ? undefined : Number(values.threads);
+const traits: Choices = {
+  ...JSON.parse(values.traits),
+  ...(values.members !== undefined && { founders: [Number(values.members)] }),
+  ...(values.threads !== undefined && { threads: [Number(values.threads)] }),
+  ...(values.compare && { compares: [true] }),
+};
 const print = values.trace ? (line: string): void => console.log(line) : undefined;
 
 const chosen = NAMES.filter((name) => values.all || name in values);
-const flags = [
-  ...(values.compare ? ['--compare'] : []),
-  ...(threads === undefined ? [] : [`--threads ${threads}`]),
-  ...(members === undefined ? [] : [`--members ${members}`]),
-  '--trace',
-].join(' ');
 
 /** Of the seed that runs now: what nobody catches must name it. */
 let current = '';
@@ -51,21 +52,15 @@ const figures = new Figures();
 const failures: string[] = [];
 const startMs = performance.now();
 seeds: for (let seed = first; seed < first + count; seed++) {
-  for (const preset of chosen.length === 0 ? (['plain'] as const) : chosen) {
-    current = `--${preset} --seed ${seed}`;
+  for (const preset of chosen.length === 0 ? (['mixed'] as const) : chosen) {
+    current = commandOf({ seed, preset, traits });
     try {
-      const report = await PRESETS[preset]({
-        seed,
-        members,
-        print,
-        threads,
-        comparesStates: values.compare,
-      });
+      const report = await simulate({ seed, preset, traits, print });
       figures.addAll(report.figures);
       if (count === 1) console.log(`seed ${seed}: trace ${report.digest}`);
     } catch (error) {
       failures.push(`${preset} ${seed}`);
-      console.error(`seed ${seed} failed; rerun: npm run sim -- ${current} ${flags}`);
+      console.error(`seed ${seed} failed; rerun: ${current}`);
       console.error(error);
       process.exitCode = 1;
       if (!values['keep-going']) break seeds;

@@ -94,6 +94,7 @@ export class MemberProcess {
   readonly #commits: HeldCommits[] = [];
   #current: Backend | undefined;
   #holdsCommits = false;
+  #quotaBytes: number | undefined;
   #drawSyncMs: (() => number) | undefined;
   #log: SimLogWriter | undefined;
   #member: Member | undefined;
@@ -128,6 +129,12 @@ export class MemberProcess {
       commits.isPaused = holds;
       commits.plan();
     }
+  }
+
+  set isQuotaFull(isFull: boolean) {
+    const { quota } = this.member;
+    this.#quotaBytes ??= quota.bytes;
+    quota.bytes = isFull ? 1 : this.#quotaBytes;
   }
 
   /** From now on, each sync of the WAL and of the backend takes a time within these bounds. */
@@ -250,10 +257,6 @@ export class MemberProcess {
 
   checkInvariants(): void {
     if (this.#current instanceof PackedBackend) this.#current.checkInvariants();
-    this.member.raft.checkInvariants();
-    this.member.store.checkInvariants();
-    this.member.lessor.checkInvariants();
-    this.member.hub.checkInvariants();
-    this.member.auth.checkInvariants();
+    this.member.checkInvariants();
   }
 }

@@ -1,6 +1,7 @@
 /** One running member: its start, its stop, and its interface to the rest of the server. */
 
 import type { AuthStore } from '../../auth/index.ts';
+import { assert } from '../../base/assert.ts';
 import { BoundedLog } from '../../base/bounded-log.ts';
 import type { LeaseId, MemberId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
@@ -298,6 +299,15 @@ export class Member implements MemberView {
     this.#logger.error('stored data is corrupt or unreadable; this member will exit', { error });
     const fail = (): void => this.fatal(error);
     this.handOver().then(fail, fail);
+  }
+
+  /** For tests: takes time in proportion to the state. */
+  checkInvariants(): void {
+    const { raft, store, lessor, hub, auth, writes, divergence, size } = this;
+    for (const part of [raft, store, lessor, hub, auth, writes, divergence]) part.checkInvariants();
+    const { buffer } = this.#state.machine.state;
+    assert(buffer.durableIndex <= buffer.appliedIndex, 'NODE-I7: only applied entries are durable');
+    assert(size.inUseBytes <= size.totalBytes, 'NODE-I9: no more is in use than exists');
   }
 
   requestFailed(error: unknown): void {

@@ -48,7 +48,10 @@ export function attribute(
     }
     causes.set(revision, causeOf(operation, revision, timeline));
   }
-  const open = timeline.revisions.map(({ revision }) => revision).filter((r) => !causes.has(r));
+  const open = timeline.revisions
+    .filter(({ changes }) => !changes.every(({ key }) => timeline.isUnrecorded(key)))
+    .map(({ revision }) => revision)
+    .filter((r) => !causes.has(r));
   const suspects = new Suspects(operations, timeline, floor);
   const found = matched(open.map((revision) => suspects.of(revision)));
   for (const [i, revision] of open.entries()) {

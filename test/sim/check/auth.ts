@@ -4,7 +4,8 @@
  */
 import { latin1 } from '../../../src/base/bytes.ts';
 import type { LogIndex } from '../../../src/base/ids.ts';
-import { PermissionType, type RequestOp } from '../../../src/pb/index.ts';
+import type { AlarmRequest } from '../../../src/pb/index.ts';
+import { AlarmAction, PermissionType, type RequestOp } from '../../../src/pb/index.ts';
 import type { KeyRequest } from '../../../src/server/apply/key-permissions.ts';
 import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
 import { AuthModel } from '../../support/auth/auth-model.ts';
@@ -81,6 +82,7 @@ class AuthReplay {
   readonly #tokens = new Map<string, string>();
   /** The lease of each key that there is. */
   readonly #rows = new Map<string, bigint>();
+  readonly #alarms = new Set<string>();
   readonly #violations: Violation[] = [];
   readonly #refused = { stale: 0, denied: 0 };
   /** Calls that no state so far explains. */
@@ -143,6 +145,7 @@ class AuthReplay {
 
   #apply(index: LogIndex, logged: LoggedRequest, revision: AppliedRevision | undefined): void {
     const { username } = logged.identity;
+    if (logged.kind === 'alarm') this.#followAlarm(logged.request);
     const step = authStepOf(logged);
     if (step !== undefined) {
       const isRoot = !this.#model.isEnabled || this.#model.holds(username, 'root');
@@ -153,6 +156,11 @@ class AuthReplay {
       if (row === undefined) this.#rows.delete(key);
       else this.#rows.set(key, row.lease);
     }
+  }
+
+  #followAlarm({ action, memberID, alarm }: AlarmRequest): void {
+    if (action === AlarmAction.ACTIVATE) this.#alarms.add(`${memberID} ${alarm}`);
+    if (action === AlarmAction.DEACTIVATE) this.#alarms.delete(`${memberID} ${alarm}`);
   }
 
   /** What becomes of passwords and tokens. */
@@ -179,7 +187,7 @@ class AuthReplay {
     const who = `${kind} of '${user}' (revision ${foundBy} of ${this.#model.revision}) at ${index}`;
     if (!isAllowed && revision !== undefined) this.#violated('auth-widened', `${who} was done`);
     // Other writes may find that there is nothing to do.
-    const isSure = kind === 'put' && request.lease === 0n;
+    const isSure = kind === 'put' && request.lease === 0n && this.#alarms.size === 0;
     if (isAllowed && isSure && revision === undefined) {
       this.#violated('auth-narrowed', `${who} was not done`);
     }

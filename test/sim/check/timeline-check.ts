@@ -30,6 +30,7 @@ export function checkTimeline(timeline: Timeline): Violation[] {
         continue;
       }
       state.set(key, row);
+      if (timeline.isUnrecorded(key)) continue;
       const before = writtenAt.get(row.value);
       if (before !== undefined) found('once', `${row.value} was written at ${before} already`);
       writtenAt.set(row.value, revision);

@@ -9,6 +9,8 @@ interface Turn {
 
 /** The true history, by revision and by key. The store begins empty at revision 1. */
 export class Timeline {
+  /** Writes to such keys need no recorded operation, and no unique value. */
+  isUnrecorded: (key: string) => boolean = () => false;
   readonly revisions: readonly Revision[];
   readonly #changes = new Map<number, readonly Change[]>();
   readonly #turns = new Map<string, Turn[]>();

@@ -43,11 +43,12 @@ export class AuthClient extends SimClient {
   readonly #tokens: string[] = [];
   #isUnknown = false;
 
-  constructor(number: number, options: AuthClientOptions, ports: AuthClientPorts) {
-    super(number, options, ports);
+  constructor(options: AuthClientOptions, ports: AuthClientPorts) {
+    super(options, ports);
     this.#name = options.name;
     this.#beginning = [...options.beginning];
     this.#ports = ports;
+    ports.host.commonName = undefined;
   }
 
   /** It has done what it had to do first. */

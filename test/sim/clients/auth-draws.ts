@@ -34,7 +34,8 @@ export interface Asked extends WireCall {
 }
 
 const ROOT = 'root';
-const KEYS = ['a', 'b', 'c', 'd'];
+/** After all other keys, since a range may have no end. */
+const KEYS = ['~a', '~b', '~c', '~d'];
 const ROLES = ['r', 's'];
 export const USERS: readonly string[] = ['ann', 'bob'];
 
@@ -157,7 +158,7 @@ export class AuthDraws {
   }
 
   #lease(): bigint {
-    return BigInt(1 + this.#random.below(3));
+    return BigInt(1_000_000 + this.#random.below(3));
   }
 
   #range(): { key: Uint8Array; rangeEnd: Uint8Array } {

@@ -1,7 +1,8 @@
 /** A client that reads and writes keys, one operation after the other. */
 import type { Compare, KeyRequest, Request, Result, Span } from '../check/history.ts';
-import { ALL_KEYS, oneKey } from '../check/span.ts';
+import { oneKey } from '../check/span.ts';
 import { type ClientOptions, type ClientPorts, SimClient } from './sim-client.ts';
+import { SHARED_KEYS } from './workload-state.ts';
 
 /** How often what is done, in proportion. */
 export interface OperationMix {
@@ -20,8 +21,8 @@ const KEPT_REVISIONS = 60;
 export class KvClient extends SimClient {
   readonly #mix: OperationMix;
 
-  constructor(number: number, options: ClientOptions & { mix: OperationMix }, ports: ClientPorts) {
-    super(number, options, ports);
+  constructor(options: ClientOptions & { mix: OperationMix }, ports: ClientPorts) {
+    super(options, ports);
     this.#mix = options.mix;
   }
 
@@ -73,7 +74,7 @@ export class KvClient extends SimClient {
     const key = random.pick(state.keys);
     const kind = random.below(10);
     if (kind < 8) return oneKey(key);
-    if (kind < 9) return ALL_KEYS;
+    if (kind < 9) return SHARED_KEYS;
     return { from: key, end: String.fromCharCode(key.charCodeAt(0) + 3) };
   }
 

@@ -10,6 +10,7 @@ import { wireRequest, wireResult } from './wire-requests.ts';
 import type { WorkloadState } from './workload-state.ts';
 
 export interface ClientPorts {
+  readonly number: number;
   readonly network: SimNetwork;
   readonly host: Host;
   readonly random: SeededRandom;
@@ -39,8 +40,8 @@ export abstract class SimClient {
   #underWay = 0;
   #isStopped = false;
 
-  constructor(number: number, options: ClientOptions, ports: ClientPorts) {
-    this.number = number;
+  constructor(options: ClientOptions, ports: ClientPorts) {
+    this.number = ports.number;
     this.options = options;
     this.ports = ports;
   }
@@ -75,7 +76,7 @@ export abstract class SimClient {
   protected next(): void {
     const { host, random } = this.ports;
     const { thinkMs } = this.options;
-    host.time.after(random.upTo(2 * thinkMs), () => {
+    host.time.after(random.upTo(2 * thinkMs * this.ports.state.slowdown), () => {
       if (!this.#isStopped) this.act();
     });
   }

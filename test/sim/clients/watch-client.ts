@@ -17,8 +17,8 @@ export class WatchClient extends SimClient {
   #stream: ClientStream | undefined;
   #next = 1;
 
-  constructor(number: number, options: ClientOptions & { span: Span }, ports: ClientPorts) {
-    super(number, options, ports);
+  constructor(options: ClientOptions & { span: Span }, ports: ClientPorts) {
+    super(options, ports);
     this.#span = options.span;
   }
 

@@ -3,6 +3,14 @@ import type { KeyRow } from '../check/history.ts';
 
 const KEYS = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k', 'l'];
 
+/** Every client may read and delete these. */
+export const SHARED_KEYS = { from: 'a', end: 'z' };
+
+/** Keys whose writes are in no history: those of v2, of an episode's own checks, and of users. */
+export function isUnrecorded(key: string): boolean {
+  return /^[_~]/.test(key);
+}
+
 /** Whether `value` comes from {@link WorkloadState.freshValue}, so that only one request has it. */
 export function isFreshValue(value: string): boolean {
   return /^v\d+\.+$/.test(value);
@@ -19,21 +27,29 @@ export class WorkloadState {
   /** Rows as they were last seen, by key. */
   readonly seen = new Map<string, KeyRow>();
   readonly #valueBytes: number;
-  #values = 0;
-  #leaseIds = 0n;
+  /** Multiplies the time between two operations. */
+  slowdown = 1;
+  #counts = { values: 0, leases: 0n };
 
   constructor(keys: number, valueBytes: number) {
     this.keys = KEYS.slice(0, keys);
     this.#valueBytes = valueBytes;
   }
 
+  /** For other clients of the same history. */
+  fork(keys: number, valueBytes: number): WorkloadState {
+    const state = new WorkloadState(keys, valueBytes);
+    state.#counts = this.#counts;
+    return state;
+  }
+
   /** A value that nobody has written yet. */
   freshValue(): string {
-    return `v${++this.#values}`.padEnd(this.#valueBytes, '.');
+    return `v${++this.#counts.values}`.padEnd(this.#valueBytes, '.');
   }
 
   freshLease(): bigint {
-    return ++this.#leaseIds;
+    return ++this.#counts.leases;
   }
 
   saw(revision: number, rows: readonly KeyRow[] = []): void {

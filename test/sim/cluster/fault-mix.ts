@@ -12,6 +12,7 @@ export const FAULT_KINDS = [
   'slow-disk',
   'hanging-disk',
   'hanging-backend',
+  'full-quota',
   'stop',
   'pause',
   'isolate',

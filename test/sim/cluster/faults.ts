@@ -1,11 +1,11 @@
 /** Injects the faults of one run's {@link FaultMix}. */
 import type { LogIndex } from '../../../src/base/ids.ts';
-import type { Timer } from '../../../src/base/ports/scheduler.ts';
 import { EntryType, type Message, MessageType } from '../../../src/pb/index.ts';
 import type { CutKind, Host, LinkQuality } from '../network/sim-network.ts';
 import { GOOD_LINK } from '../network/sim-network.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import { drawFaultMix, type FaultKind, type FaultMix } from './fault-mix.ts';
+import type { Figures } from './figures.ts';
 import type { SimCluster } from './sim-cluster.ts';
 import type { SimMachine } from './sim-machine.ts';
 
@@ -25,8 +25,6 @@ const UNSEAT_LOOK_MS = 2;
 const LONG_WRITE_PERMILLE = 150;
 const LONG_WRITE_MS = 4000;
 const SLOW_LINKS_MAX = 2;
-/** Between two looks who is missing, once all is whole again. */
-const LOOK_MS = 500;
 
 /** The messages around which leadership and membership change. */
 const MOMENTS: readonly ((message: Message) => boolean)[] = [
@@ -38,19 +36,24 @@ const MOMENTS: readonly ((message: Message) => boolean)[] = [
 ];
 
 export class Faults {
-  /** Faults so far, by kind. */
-  readonly counts = new Map<FaultKind, number>();
+  readonly #figures: Figures;
   readonly #cluster: SimCluster;
   readonly #random: SeededRandom;
   readonly #mix: FaultMix;
-  readonly #clients: () => readonly Host[];
+  readonly #clients: readonly Host[];
   /** The newest first. */
   readonly #slowLinks: (readonly [Host, Host])[] = [];
   #isOver = false;
   #strikesSnapshots = false;
   #longWriteEndMs = 0;
 
-  constructor(cluster: SimCluster, random: SeededRandom, clients: () => readonly Host[]) {
+  constructor(
+    cluster: SimCluster,
+    random: SeededRandom,
+    clients: readonly Host[],
+    figures: Figures,
+  ) {
+    this.#figures = figures;
     this.#cluster = cluster;
     this.#random = random;
     this.#clients = clients;
@@ -61,24 +64,9 @@ export class Faults {
     this.#next();
   }
 
-  /** All faults are over: everything is whole again, and what is down starts until the returned timer is cancelled. */
-  end(): Timer {
+  end(): void {
     this.#isOver = true;
-    const { network, machines, control } = this.#cluster;
-    network.healAll();
-    network.snapshotAbortPermille = 0;
-    network.snapshotPartMs = 0;
-    for (const machine of machines) {
-      machine.calmDown();
-      machine.host.time.resume();
-    }
-    const bootMissing = (): void => {
-      for (const machine of machines) {
-        if (!machine.isUp && this.#cluster.isWanted(machine)) machine.boot();
-      }
-    };
-    bootMissing();
-    return control.every(LOOK_MS, bootMissing);
+    this.#cluster.endFaults();
   }
 
   /**
@@ -141,7 +129,7 @@ export class Faults {
     this.#cluster.control.after(this.#random.upTo(2 * this.#mix.everyMs), () => {
       if (this.#isOver) return;
       const kind = this.#random.pick(this.#mix.kinds);
-      this.counts.set(kind, (this.counts.get(kind) ?? 0) + 1);
+      this.#figures.add(`fault ${kind}`, 1);
       this.#cluster.trace.note(`fault: ${kind}`);
       this.#strike[kind]();
       this.#next();
@@ -184,6 +172,13 @@ export class Faults {
         slowReads(machine, 0);
       });
     },
+    'full-quota': () => {
+      const machine = this.#upMachine();
+      if (machine?.member === undefined) return;
+      const { process } = machine;
+      process.isQuotaFull = true;
+      this.#later(() => (process.isQuotaFull = false));
+    },
     stop: () => {
       const machine = this.#upMachine();
       machine?.stop(() => this.bootLater(machine));
@@ -207,7 +202,7 @@ export class Faults {
     'slow-link': () => this.#slowLink(),
     'clients-cut': () => {
       const one = this.#machine().host;
-      this.#part(this.#clients(), [one], { kind: this.#cutKind(), isOneWay: false });
+      this.#part(this.#clients, [one], { kind: this.#cutKind(), isOneWay: false });
     },
     'wall-clock': () => {
       this.#machine().host.time.skew.wallOffsetMs += this.#random.below(7_200_000) - 3_600_000;

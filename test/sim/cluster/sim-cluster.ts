@@ -97,11 +97,13 @@ export class SimCluster {
   readonly control: ProcessTime;
   readonly machines: SimMachine[] = [];
   readonly monitor: SafetyMonitor;
+  /** Once set, Raft's monitors are off. */
+  observer: ClusterObserver | undefined;
   /** Set by a test that makes a member diverge. */
   expectsDivergence = false;
   /** Sees what each member sends, to aim a fault at that moment. */
   onSend: ((machine: SimMachine, messages: readonly Message[]) => void) | undefined;
-  readonly #promises = new PromiseMonitor((text) => this.fail(text));
+  readonly #promises = new PromiseMonitor((text) => this.observer ?? this.fail(text));
   readonly #options: SimClusterOptions;
   readonly #events: SimClusterEvents;
   readonly #rules: Rules;
@@ -124,8 +126,9 @@ export class SimCluster {
     this.control = new ProcessTime(this.time);
     this.#options = options;
     this.#events = ports.events;
+    this.observer = ports.events.observer;
     this.monitor = new SafetyMonitor({
-      failed: (text) => this.fail(text),
+      failed: (text) => this.observer ?? this.fail(text),
       applied: (index, logged) => ports.events.applied(index, logged),
       elected: (machine) => ports.events.elected?.(machine),
       installed: (machine) => ports.events.installed?.(machine),
@@ -177,6 +180,24 @@ export class SimCluster {
     }));
   }
 
+  /** Heals the network and the machines, and boots those that are down. */
+  endFaults(): void {
+    this.trace.note('all faults are over');
+    this.network.healAll();
+    this.network.snapshotAbortPermille = 0;
+    this.network.snapshotPartMs = 0;
+    for (const machine of this.machines) {
+      machine.calmDown();
+      machine.host.time.resume();
+    }
+    this.bootMissing();
+  }
+
+  bootMissing(): void {
+    for (const machine of this.machines)
+      if (!machine.isUp && this.isWanted(machine)) machine.boot();
+  }
+
   /** Something is wrong: the run ends with the first one. */
   fail(text: string, cause?: unknown): void {
     this.trace.note(`FAILED: ${text}`);
@@ -203,14 +224,16 @@ export class SimCluster {
         throw new SimulationError('too many steps: it goes in circles');
       this.time.runNext();
       await promisesSettled();
-      this.monitor.look();
-      this.#promises.checkBackends();
+      if (this.observer === undefined) {
+        this.monitor.look();
+        this.#promises.checkBackends();
+        if (!this.expectsDivergence) this.#checkNoFalseAlarm();
+      }
       if (this.time.nowMs >= this.#checkedMs + INVARIANTS_MS) {
         this.#checkedMs = this.time.nowMs;
         this.#rules.check();
         noteMechanisms(this.machines);
       }
-      if (this.#events.observer === undefined && !this.expectsDivergence) this.#checkNoFalseAlarm();
       if (this.#failure !== undefined) throw this.#failure;
       if (this.#steps % STEPS_PER_TURN === 0) await new Promise((resolve) => setImmediate(resolve));
     }
@@ -242,7 +265,6 @@ export class SimCluster {
   #addMachine(skew: ClockSkew, cluster: (machine: SimMachine) => InitialCluster): SimMachine {
     const number = this.machines.length + 1;
     const url = peerUrl(number);
-    const { observer } = this.#events;
     const host = this.network.join(`m${number}`, new ProcessTime(this.time, skew), [url]);
     const machine: SimMachine = new SimMachine(url, {
       network: this.network,
@@ -257,29 +279,30 @@ export class SimCluster {
         started: (_, member, opened) => {
           if (host.transport?.isLegacy === true) disableRepetition(member);
           this.#rules.started(machine, member);
-          if (observer !== undefined) return observer.started(machine, member, opened);
+          if (this.observer !== undefined) return this.observer.started(machine, member, opened);
           this.monitor.started(machine, member, opened);
           this.#promises.started(machine, opened);
         },
         appended: (_, batch) => {
+          if (this.observer !== undefined) return;
           this.monitor.appended(machine, batch);
           this.#promises.appended(machine, batch);
         },
         logged: (_, command) => {
-          if (observer === undefined) this.#promises.logged(machine, command);
+          if (this.observer === undefined) this.#promises.logged(machine, command);
           if (command.kind !== 'snapshot') return;
           this.#events.snapshotSaved(machine, Snapshot.decode(command.bytes).metadata.index);
         },
         sends: (_, messages) => {
           this.#rules.sends(machine, messages);
           this.onSend?.(machine, messages);
-          if (observer !== undefined) return observer.sends(machine, messages);
+          if (this.observer !== undefined) return this.observer.sends(machine, messages);
           this.monitor.sends(machine, messages);
           this.#promises.sends(machine, messages);
         },
         ended: () => this.#ended(machine),
-        failed: (text, error) => this.fail(text, error),
-        ...(observer && { failed: observer.failed, appended: () => undefined }),
+        failed: (text, error) =>
+          this.observer === undefined ? this.fail(text, error) : this.observer.failed(text, error),
       },
     });
     machine.disks = new SimDisks(undefined, this.#options.rowFiles);

@@ -19,10 +19,7 @@ import { askPeersOver } from '../../../src/server/member/corruption/peer-hashes.
 import { Provenance } from '../../../src/server/member/divergence/provenance.ts';
 import { peerReadTimeoutMs } from '../../../src/server/member/health/health.ts';
 import type { Member } from '../../../src/server/member/member.ts';
-import {
-  type MemberOptions,
-  type PeerCallbacks,
-} from '../../../src/server/member/member-options.ts';
+import type { MemberOptions, PeerCallbacks } from '../../../src/server/member/member-options.ts';
 import { peerVersionFetcher } from '../../../src/server/member/tasks/version-monitor.ts';
 import { memberServices } from '../../../src/server/peer/serve/peer-services.ts';
 import { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
@@ -263,7 +260,10 @@ export class SimMachine {
   /** Forgets the faults that were planned. */
   calmDown(): void {
     this.slowDisk(0);
-    if (this.member !== undefined) this.process.readMs = 0;
+    if (this.member !== undefined) {
+      this.process.readMs = 0;
+      this.process.isQuotaFull = false;
+    }
     this.hangDisk(false);
     this.hangBackend(false);
     this.disks.files.forgetFaults();

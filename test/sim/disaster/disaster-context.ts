@@ -1,12 +1,11 @@
 /** What the acts of a run share: the cluster, the snapshots and volumes in stock, and the load. */
 import type { Config } from '../../../src/server/config/config.ts';
 import { transferLeadership } from '../../../src/server/member/tasks/async-calls.ts';
-import { drawFeatureGates, drawMechanisms, drawSelfHealing } from '../cluster/configuration.ts';
-import { Figures } from '../cluster/figures.ts';
-import { SimCluster, type SimClusterEvents } from '../cluster/sim-cluster.ts';
+import type { Figures } from '../cluster/figures.ts';
+import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
-import type { SimulationOptions } from '../cluster/simulation.ts';
-import { SeededRandom } from '../seeded-random.ts';
+import type { Run } from '../run/run.ts';
+import type { SeededRandom } from '../seeded-random.ts';
 import type { SimDisks } from '../sim-disks.ts';
 import { DisasterMonitor } from './disaster-monitor.ts';
 import { RejectionLoops } from './rejection-loops.ts';
@@ -34,7 +33,8 @@ export class DisasterContext {
   readonly cluster: SimCluster;
   readonly monitor: DisasterMonitor;
   readonly workload: Workload;
-  readonly figures = new Figures();
+  readonly figures: Figures;
+  readonly run: Run;
   /** Whether the members have `--auto-repair-interval`. */
   readonly repairs: boolean;
   /** Snapshot files, oldest first. */
@@ -46,57 +46,41 @@ export class DisasterContext {
   /** A follower that misses this many entries is beyond etcd's window for certain. */
   readonly #windowEntries: number;
 
-  constructor({ seed, members: founders, print }: SimulationOptions) {
-    const random = new SeededRandom(seed);
+  constructor(run: Run) {
+    const {
+      random,
+      cluster,
+      figures,
+      traits,
+      options: { snapshots },
+    } = run;
+    this.run = run;
     this.random = random;
-    this.repairs = seed % 4 === 0;
-    const snapshots = {
-      snapshotCount: 50 + random.below(40),
-      snapshotCatchupEntries: 20 + random.below(20),
-      sendsOlderEntries: true,
-      logBytesMax: 1 << 24,
-      // Segments are tiny here. A real member's five hold millions of entries.
-      maxWals: 0,
-      maxSnapshots: 2,
-    };
+    this.cluster = cluster;
+    this.figures = figures;
+    this.repairs = traits.healing === 'repair';
     this.#windowEntries = snapshots.snapshotCount + snapshots.snapshotCatchupEntries + 2;
-    // With small appends, a catch-up has many steps at which it can be interrupted.
-    const replication = random.chance(750) ? { appendBytesMax: 100, inflightMessagesMax: 2 } : {};
-    const members = { electionTicks: 10, preVote: true, strictReconfigCheck: true };
     this.monitor = new DisasterMonitor(snapshots.snapshotCatchupEntries, {
       figures: this.figures,
       nowMs: () => this.cluster.time.nowMs,
       fail: (text, cause) => this.cluster.fail(text, cause),
     });
     const { observer } = this.monitor;
-    const events: SimClusterEvents = {
-      observer: {
-        ...observer,
-        started: (machine, member, opened) => {
-          observer.started(machine, member, opened);
-          loops.reset(machine);
-          member.events.entryApplied.on(() => loops.reset(machine));
-        },
-        sends: (machine, messages) => {
-          observer.sends(machine, messages);
-          loops.sends(machine, messages);
-        },
+    cluster.observer = {
+      ...observer,
+      started: (machine, member, opened) => {
+        observer.started(machine, member, opened);
+        loops.reset(machine);
+        member.events.entryApplied.on(() => loops.reset(machine));
       },
-      applied: () => undefined,
-      snapshotSaved: (machine, index) => this.monitor.snapshotSaved(machine, index),
-      ended: () => undefined,
+      sends: (machine, messages) => {
+        observer.sends(machine, messages);
+        loops.sends(machine, messages);
+      },
     };
-    this.cluster = new SimCluster(
-      random.fork(),
-      {
-        founders: founders ?? random.pick([3, 3, 3, 5]),
-        ...drawMechanisms(random),
-        members: { ...members, ...drawFeatureGates(random), snapshots, replication },
-        invariantsMs: 1000,
-        selfHealing: { config: drawSelfHealing(random, this.repairs) },
-      },
-      { print, events },
-    );
+    run.listeners.add({
+      snapshotSaved: (machine, index) => this.monitor.snapshotSaved(machine, index),
+    });
     const loops: RejectionLoops = new RejectionLoops(this.cluster);
     this.workload = new Workload(random.fork());
   }

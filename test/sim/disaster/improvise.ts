@@ -1,5 +1,3 @@
-/** Small steps in a random order, so that faults and routine work meet what a mistake has left. */
-import { Faults } from '../cluster/faults.ts';
 import { checkAvailability } from './availability-rule.ts';
 import type { DisasterContext } from './disaster-context.ts';
 
@@ -35,13 +33,12 @@ const STEPS: Record<string, (context: DisasterContext) => Promise<void>> = {
       leader?.hangDisk(false);
     }),
   'inject faults': (context) =>
-    duringFault(context, async () => {
-      const faults = new Faults(context.cluster, context.random.fork(), () => []);
-      faults.start();
-      await context.work();
-      await context.cluster.pass(context.random.upTo(5000));
-      faults.end().cancel();
-    }),
+    duringFault(context, () =>
+      context.run.underFaults(async () => {
+        await context.work();
+        await context.cluster.pass(context.random.upTo(5000));
+      }),
+    ),
 };
 
 export async function improvise(context: DisasterContext): Promise<void> {

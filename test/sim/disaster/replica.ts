@@ -5,8 +5,8 @@ import { MvccError } from '../../../src/mvcc/index.ts';
 import { type Entry, EntryType, RangeRequest } from '../../../src/pb/index.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import { rangeOf } from '../../../src/server/restore/differences.ts';
-import { servingMember } from '../cluster/operator-context.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
+import { servingMember } from '../run/run.ts';
 
 export interface Applied {
   /** See {@link entryName}. Undefined where the state was loaded or installed. */

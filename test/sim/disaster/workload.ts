@@ -13,8 +13,9 @@ import {
   TxnRequest,
 } from '../../../src/pb/index.ts';
 import type { Member } from '../../../src/server/member/member.ts';
-import { awaitReadIndex, propose } from '../../../src/server/member/tasks/async-calls.ts';
+import { awaitReadIndex } from '../../../src/server/member/tasks/async-calls.ts';
 import { rangeOf } from '../../../src/server/restore/differences.ts';
+import { writeAsRoot } from '../run/run.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Replica } from './replica.ts';
 
@@ -43,10 +44,7 @@ export class Workload {
 
   /** Proposes one entry. Resolves to whether it was acknowledged. */
   write(member: Member): Promise<boolean> {
-    return this.#propose(member, ++this.#writes).then(
-      () => true,
-      () => false,
-    );
+    return this.#propose(member, ++this.#writes).catch(() => false);
   }
 
   /**
@@ -59,7 +57,7 @@ export class Workload {
     onRead: (reader: Replica, isFresh: boolean) => void,
   ): Promise<void> {
     const written = ++this.#writes;
-    await put(writer.member, PROBE_KEY, String(written));
+    if (!(await put(writer.member, PROBE_KEY, String(written)))) return;
     const { leadership } = writer;
     const reads = readers.map(async (reader) => {
       await awaitReadIndex(reader.member);
@@ -73,36 +71,46 @@ export class Workload {
   }
 
   /** A compare-and-swap, which fails on the members that have another mod revision. */
-  async swap(member: Member): Promise<void> {
+  async swap(member: Member): Promise<boolean> {
     const key = fromLatin1('hot/0');
     const response = await member.store.range(RangeRequest.create({ key }));
-    if (response instanceof MvccError) return;
+    if (response instanceof MvccError) return false;
     const [modRevision = 0] = response.kvs.map((row) => KeyValue.decode(row).modRevision);
     const requestPut = PutRequest.create({ key, value: fromLatin1(String(++this.#writes)) });
     const compare = [Compare.create({ key, target: CompareTarget.MOD, modRevision })];
-    await propose(
+    return writeAsRoot(
       member,
       'txn',
       TxnRequest.create({ compare, success: [RequestOp.create({ requestPut })] }),
     );
   }
 
-  #propose(member: Member, number: number): Promise<void> {
+  #propose(member: Member, number: number): Promise<boolean> {
     const random = this.#random;
     if (random.chance(30)) {
       const revision = Math.max(1, member.store.currentRevision - random.below(20));
-      return propose(member, 'compaction', CompactionRequest.create({ revision }));
+      return writeAsRoot(member, 'compaction', CompactionRequest.create({ revision }));
     }
+    if (!this.#onlyOverwrites && random.chance(10)) return putLeased(member, BigInt(-number));
     if (random.chance(100)) return this.swap(member);
     if (this.#onlyOverwrites || random.chance(600))
       return put(member, `hot/${random.below(HOT_KEYS)}`, String(number).padEnd(200));
     if (random.chance(750)) return put(member, `new/${number % 10}/${number}`, String(number));
     const range = rangeOf(fromLatin1(`new/${random.below(10)}/`));
-    return propose(member, 'deleteRange', DeleteRangeRequest.create(range));
+    return writeAsRoot(member, 'deleteRange', DeleteRangeRequest.create(range));
   }
 }
 
-function put(member: Member, key: string, value: string): Promise<void> {
+async function putLeased(member: Member, lease: bigint): Promise<boolean> {
+  await writeAsRoot(member, 'leaseGrant', { ID: lease, TTL: 10 });
+  return writeAsRoot(
+    member,
+    'put',
+    PutRequest.create({ key: fromLatin1(`leased/${lease}`), lease }),
+  );
+}
+
+function put(member: Member, key: string, value: string): Promise<boolean> {
   const request = PutRequest.create({ key: fromLatin1(key), value: fromLatin1(value) });
-  return propose(member, 'put', request);
+  return writeAsRoot(member, 'put', request);
 }

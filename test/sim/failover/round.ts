@@ -3,10 +3,10 @@ import type { Figures } from '../cluster/figures.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { sicken } from '../liveness/sickness.ts';
+import { SNAPSHOT_ENTRIES } from '../run/configuration.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { FailoverClient } from './failover-client.ts';
 
-export const SNAPSHOT_ENTRIES = 8;
 /** The requests of a round and its fault fall within this time: a few commits. */
 const WINDOW_MS = 12;
 const EXPIRY_MS_MAX = 3000;
@@ -126,7 +126,7 @@ export class Round {
     const { pending } = member.writes;
     patient.put(this.#follower);
     await cluster.stepUntil(() => member.writes.pending > pending, electionMs);
-    member.quota.bytes = 1;
+    this.#follower.process.isQuotaFull = true;
     const { currentRevision } = member.store;
     const isRaising = (): boolean =>
       member.store.currentRevision > currentRevision && member.writes.pending > pending;

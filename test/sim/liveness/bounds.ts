@@ -2,7 +2,7 @@
 import { electionTimeoutMs, requestTimeoutMs } from '../../../src/server/config/config.ts';
 import { EXPIRY_LOOP_MS } from '../../../src/server/member/leases/lease-expiry.ts';
 import { leaseTtlSMin, type MemberOptions } from '../../../src/server/member/member-options.ts';
-import { CLOCK_RATE_MAX } from '../cluster/simulation.ts';
+import { CLOCK_RATE_MAX } from '../run/configuration.ts';
 import type { Scenario } from './scenarios.ts';
 
 /**

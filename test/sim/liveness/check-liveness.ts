@@ -1,10 +1,9 @@
-/** Checks a liveness run at its end, for liveness and for safety. */
+/** Checks the time limits of an episode. */
 import type { Violation } from '../check/history.ts';
-import type { HistoryRecorder } from '../check/history-recorder.ts';
 import type { LeaseFact } from '../check/leases.ts';
-import { checkRun, type LeaseRecord } from '../cluster/check-run.ts';
-import { CLOCK_RATE_MAX } from '../cluster/simulation.ts';
-import { SimulationError } from '../cluster/simulation-error.ts';
+import { checkLeases } from '../check/leases.ts';
+import { assertNone } from '../run/check-run.ts';
+import { CLOCK_RATE_MAX } from '../run/configuration.ts';
 import type { Bounds } from './bounds.ts';
 import { checkRequests } from './check-requests.ts';
 import type { Observations } from './observations.ts';
@@ -15,7 +14,6 @@ export function checkLiveness(
   { cluster, seen }: ScenarioContext,
   { electionsMax }: Scenario,
   bounds: Bounds,
-  recorder: HistoryRecorder,
 ): void {
   const { nowMs } = cluster.time;
   const found = checkRequests(seen, bounds, nowMs);
@@ -24,10 +22,7 @@ export function checkLiveness(
     found.unshift({ rule: 'leadership-circles', text });
   }
   found.push(...checkQuickElection(seen, bounds));
-  const leases = leaseRecordOf(seen, bounds, nowMs);
-  const { revisions } = cluster.monitor;
-  const { violation } = checkRun({ recorder, revisions, watchers: [], leases, found });
-  if (violation !== undefined) throw new SimulationError(violation);
+  assertNone([...found, ...checkLeaseTimes(seen, bounds, nowMs)]);
 }
 
 function checkQuickElection(
@@ -41,15 +36,12 @@ function checkQuickElection(
   return [{ rule: 'election-slow', text }];
 }
 
-function leaseRecordOf(seen: Observations, bounds: Bounds, atMs: number): LeaseRecord {
+function checkLeaseTimes(seen: Observations, bounds: Bounds, atMs: number): Violation[] {
   const alive = [...seen.abandoned].map((lease): LeaseFact => ({ lease, kind: 'alive', atMs }));
   const renewalsMs = [...seen.electionsMs];
   // No lease has to expire during an outage, as if it were renewed throughout.
   const { fromMs = 0, untilMs = 0 } = seen.outage ?? {};
   for (let ms = untilMs; ms > fromMs; ms -= bounds.electionMs) renewalsMs.push(ms);
   const earlyMs = bounds.ttlMsMax * (CLOCK_RATE_MAX - 1);
-  return {
-    facts: [...seen.leases, ...alive],
-    bounds: { earlyMs, lateMs: bounds.expiryMs, renewalsMs },
-  };
+  return checkLeases([...seen.leases, ...alive], { earlyMs, lateMs: bounds.expiryMs, renewalsMs });
 }

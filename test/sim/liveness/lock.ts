@@ -7,7 +7,7 @@ export interface Lock {
 }
 
 /** The keys of all locks. */
-export const LOCK_SPAN = { from: 'lock/', end: 'lock0' } as const;
+export const LOCK_SPAN = { from: 'Lock/', end: 'Lock0' } as const;
 
 /** How a client can learn that a lease was revoked. */
 export const OBSERVERS = ['response', 'watch', 'txn', 'read', 'serializable read'] as const;

@@ -25,8 +25,8 @@ export abstract class TimedClient extends SimClient {
   protected override readonly ports: TimedClientPorts;
   readonly #connection: ClientConnection;
 
-  constructor(number: number, options: ClientOptions, ports: TimedClientPorts) {
-    super(number, options, ports);
+  constructor(options: ClientOptions, ports: TimedClientPorts) {
+    super(options, ports);
     this.ports = ports;
     this.#connection = new ClientConnection(ports.network, ports.host, ports.member);
   }

@@ -1,9 +1,7 @@
-/** The clients of a liveness run. Their rates scale with the election timeout. */
-import { HistoryRecorder } from '../check/history-recorder.ts';
 import type { ClientOptions } from '../clients/sim-client.ts';
-import { WorkloadState } from '../clients/workload-state.ts';
+import type { WorkloadState } from '../clients/workload-state.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
-import { ProcessTime } from '../process-time.ts';
+import type { Run } from '../run/run.ts';
 import type { Bounds } from './bounds.ts';
 import { BurstClient } from './burst-client.ts';
 import { KeyClient, PUT_PERMILLE } from './key-client.ts';
@@ -26,18 +24,20 @@ export interface WorkloadOptions {
   readonly bounds: Bounds;
 }
 
-type ClientClass<T> = new (number: number, options: ClientOptions, ports: TimedClientPorts) => T;
+type ClientClass<T> = new (options: ClientOptions, ports: TimedClientPorts) => T;
 
 export class Workload {
-  readonly recorder: HistoryRecorder = new HistoryRecorder();
+  readonly #run: Run;
   readonly #context: ScenarioContext;
   readonly #options: WorkloadOptions;
-  readonly #state = new WorkloadState(KEYS, VALUE_BYTES);
+  readonly #state: WorkloadState;
   readonly #clients: TimedClient[] = [];
   readonly #holders: readonly LeaseHolder[];
   readonly #revoker: LeaseRevoker;
 
-  constructor(options: WorkloadOptions, context: ScenarioContext) {
+  constructor(options: WorkloadOptions, context: ScenarioContext, run: Run) {
+    this.#run = run;
+    this.#state = run.state.fork(KEYS, VALUE_BYTES);
     this.#context = context;
     this.#options = options;
     const { served } = options;
@@ -84,22 +84,10 @@ export class Workload {
   }
 
   #add<T extends TimedClient>(Client: ClientClass<T>, machine: SimMachine, thinkMs: number): T {
-    const { cluster, random, seen } = this.#context;
+    const { seen } = this.#context;
     const { clientTimeoutMs: timeoutMs, ttlsS } = this.#options.bounds;
-    const { network, time } = cluster;
-    const number = this.#clients.length + 1;
-    const ports = {
-      network,
-      host: network.join(`c${number}`, new ProcessTime(time)),
-      random: random.fork(),
-      recorder: this.recorder,
-      state: this.#state,
-      endpoints: () => cluster.hosts,
-      member: machine.host,
-      seen,
-      ttlsS,
-    };
-    const client = new Client(number, { thinkMs, timeoutMs }, ports);
+    const ports = { ...this.#run.clientPorts(this.#state), member: machine.host, seen, ttlsS };
+    const client = new Client({ thinkMs, timeoutMs }, ports);
     this.#clients.push(client);
     return client;
   }

@@ -210,7 +210,12 @@ export class ClientConnection {
   }
 
   #serve(call: FakeUnaryCall | FakeBidiCall, handle: () => void): void {
-    this.#served.add(Object.assign(call, { peer: `${this.#client.name}:1` }));
+    this.#served.add(
+      Object.assign(call, {
+        peer: `${this.#client.name}:1`,
+        clientCommonName: this.#client.commonName,
+      }),
+    );
     try {
       handle();
     } catch (error) {

@@ -17,6 +17,8 @@ import type { SimPeerTransport } from './sim-peer-transport.ts';
 
 /** A machine on the network, and what listens there now. */
 export class Host {
+  /** Of a client's certificate. */
+  commonName: string | undefined = 'root';
   readonly name: string;
   /** Differs from those of all others. */
   readonly number: number;

@@ -4,7 +4,7 @@ import { utf8Bytes } from '../../../src/base/utf8.ts';
 import { PutRequest, RangeRequest } from '../../../src/pb/index.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { Host } from '../network/sim-network.ts';
-import { ProcessTime } from '../process-time.ts';
+import type { Run } from '../run/run.ts';
 import { GoClient, type GoOutcome, keyValueOf } from './go-client.ts';
 
 export const CALL_TIMEOUT_MS = 5000;
@@ -34,15 +34,16 @@ export class Workload {
   readonly losses: string[] = [];
   readonly clients: GoClient[] = [];
   readonly #cluster: SimCluster;
-  #puts = 0;
+  readonly #run: Run;
 
-  constructor(cluster: SimCluster) {
-    this.#cluster = cluster;
+  constructor(run: Run) {
+    this.#run = run;
+    this.#cluster = run.cluster;
   }
 
   connect(endpoints: readonly Host[], first = 0): GoClient {
-    const { network, time } = this.#cluster;
-    const host = network.join(`c${this.clients.length + 1}`, new ProcessTime(time));
+    const { network, host } = this.#run.clientPorts();
+    this.#run.guests.push(host);
     const client = new GoClient(network, host, endpoints, first);
     this.clients.push(client);
     return client;
@@ -73,7 +74,7 @@ export class Workload {
 
   send(client: GoClient, kind: 'put' | 'get', timeoutMs = CALL_TIMEOUT_MS): SeenCall {
     const { time } = this.#cluster;
-    const key = kind === 'put' ? `k${this.#puts++}` : undefined;
+    const key = kind === 'put' ? `_go/${this.#cluster.steps}/${client.host.name}` : undefined;
     const seen: SeenCall = { key, sentMs: time.nowMs };
     const request =
       key === undefined

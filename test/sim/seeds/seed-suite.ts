@@ -1,17 +1,32 @@
-/** Simulations as tests, by seed. */
-import { describe, it } from 'node:test';
-import { simulate } from '../cluster/simulation.ts';
+/** Simulations as tests. */
 
-/** Defines a test for each seed in [from, to); `SEED=` picks one instead, of whatever range. */
-export function seedSuite(from: number, to: number): void {
-  const { SEED } = process.env;
-  const seeds =
-    SEED === undefined ? Array.from({ length: to - from }, (_, at) => from + at) : [Number(SEED)];
-  describe(`simulated clusters: seeds ${seeds[0]} to ${seeds.at(-1)}`, () => {
-    for (const seed of seeds) {
-      it(`seed ${seed} -> all invariants hold, and all members recover (npm run sim -- --seed ${seed})`, async () => {
-        await simulate({ seed });
-      });
-    }
-  });
+import assert from 'node:assert/strict';
+import { Figures } from '../cluster/figures.ts';
+import type { SimulationOptions } from '../run/simulate.ts';
+import { commandOf, simulate } from '../run/simulate.ts';
+
+/** Any change to the server shifts what each seed does, so a rare situation can take more seeds. */
+const EXTRA_SEEDS_MAX = 180;
+
+/** Runs the seeds `from` to `to`, and further ones until each of the figures `situations` is above 0. */
+export async function runSeeds(
+  options: Omit<SimulationOptions, 'seed'>,
+  [from, to]: readonly [number, number],
+  situations: readonly string[] = [],
+): Promise<Figures> {
+  const figures = new Figures();
+  const print = (line: string): void => {
+    if (/(?<!not) sending entries from the WAL$/.test(line))
+      figures.add('catch-ups from the WAL', 1);
+    options.print?.(line);
+  };
+  const missing = (): string[] => situations.filter((name) => figures.of(name) === 0);
+  for (let seed = from; seed <= to || missing().length > 0; seed++) {
+    assert.ok(seed <= to + EXTRA_SEEDS_MAX, `never occurred: ${missing().join('; ')}`);
+    const report = await simulate({ ...options, seed, print }).catch((cause: unknown) => {
+      throw new TypeError(commandOf({ ...options, seed }), { cause });
+    });
+    figures.addAll(report.figures);
+  }
+  return figures;
 }

@@ -1,8 +1,11 @@
 /**
  * Compares the summary of this member's state with its peers', and acts on the verdict. A member
  * that differs from a quorum rejects clients and avoids leadership, but keeps voting and
- * replicating. Any other difference is only reported. The state itself is never changed here.
+ * replicating. A difference that no quorum decides stays open as a mismatch.
+ * The state itself is never changed here.
  */
+
+import { assert } from '../../../base/assert.ts';
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
@@ -162,6 +165,16 @@ export class DivergenceCheck implements PeriodicTask {
       isCopy: this.#isCopy,
       undecided: this.#findings.undecided.map(hexId),
     } satisfies SummaryResponse);
+  }
+
+  checkInvariants(): void {
+    const { raft, doubts } = this.#ports;
+    assert(!this.isDiverged || doubts.isInDoubt, 'DIVERGE-I4: an outvoted member rejects clients');
+    assert(!this.outvotedBy.includes(raft.id), 'DIVERGE-I2: only peers outvote a member');
+    assert(
+      !this.isCompared || this.#waiting.size === 0,
+      'DIVERGE-I3: calls wait for the first comparison only',
+    );
   }
 
   #remember(index: LogIndex): void {

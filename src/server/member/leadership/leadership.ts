@@ -1,4 +1,6 @@
 /** Starts every leadership transfer of this member, as `succession.ts` decides. Uses no disk. */
+
+import { assert } from '../../../base/assert.ts';
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
@@ -227,6 +229,7 @@ export class Leadership {
   #begin(reason: Reason, to: Voter, done: TransferDone | undefined): void {
     const { raft, scheduler } = this.#ports;
     const { electionTimeoutMs, requestTimeoutMs } = this.#options;
+    assert(raft.isLeader && to.id !== raft.id, 'a leader transfers to another member');
     const tried = this.#attempts?.tried ?? [];
     const timeouts = Math.min(RETRY_TIMEOUTS_MIN * 2 ** tried.length, RETRY_TIMEOUTS_MAX);
     this.#attempts = {

@@ -1,4 +1,6 @@
 /** Revokes expired leases. The leader proposes the revocations, at a bounded rate. */
+
+import { assert } from '../../../base/assert.ts';
 import type { LeaseId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Lessor } from '../../../lease/index.ts';
@@ -58,6 +60,7 @@ export class LeaseExpiry {
       if (!member.lessor.isExpired(lease, clock.monotonicMs())) continue;
       this.#inFlight += 1;
       this.#ports.revoke(lease, () => {
+        assert(this.#inFlight > 0, 'NODE-I5: a revocation completes once');
         this.#inFlight -= 1;
         this.#revokeNext();
       });

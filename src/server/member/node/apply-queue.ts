@@ -1,4 +1,7 @@
 /** The committed entries that are still to be applied. */
+
+import { assert } from '../../../base/assert.ts';
+import type { LogIndex } from '../../../base/ids.ts';
 import type { Entry } from '../../../pb/index.ts';
 import type { MemberNodePorts } from './ports.ts';
 
@@ -23,7 +26,16 @@ export class ApplyQueue {
   }
 
   push(entry: Entry): void {
+    const last = this.#committed.at(-1);
+    assert(last === undefined || last.index + 1 === entry.index, 'committed entries have no gap');
     this.#committed.push(entry);
+  }
+
+  checkInvariants(commitIndex: LogIndex): void {
+    assert(
+      (this.#committed.at(-1)?.index ?? 0) <= commitIndex,
+      'NODE-I1: only committed entries wait',
+    );
   }
 
   clear(): void {

@@ -287,6 +287,9 @@ export class MemberNode {
 
   checkInvariants(): void {
     this.#ports.raft.checkInvariants();
+    this.#reads.checkInvariants();
+    this.#afterPersist.checkInvariants();
+    this.#committed.checkInvariants(this.committedIndex);
   }
 
   /** Stops the loop and fails all waiting reads. */

@@ -3,6 +3,8 @@
  * that they vouch for are durable (NODE-I12). If they were sent earlier, a crash could make this
  * member vote twice in a term, or lose an entry that the leader has counted towards a quorum.
  */
+
+import { assert } from '../../../base/assert.ts';
 import type { PeerTransport } from '../../../base/ports/peer-transport.ts';
 import type { Message } from '../../../pb/index.ts';
 import { newestMessages, type Ready } from '../../../raft/index.ts';
@@ -48,8 +50,17 @@ export class MessagesAfterPersist {
     else this.#held.push({ write: this.#lastWrite, messages });
   }
 
+  checkInvariants(): void {
+    for (const { write } of this.#held)
+      assert(
+        this.#persisted < write && write <= this.#lastWrite,
+        'NODE-I12: a held message waits for a write in flight',
+      );
+  }
+
   /** To be called when all Readys up to `number` are durable. Sends the messages held for them. */
   persisted(number: number): void {
+    assert(number >= this.#persisted, 'NODE-I12: writes complete in order');
     this.#persisted = number;
     const due: Message[] = [];
     while (this.#held[0] !== undefined && this.#held[0].write <= number) {

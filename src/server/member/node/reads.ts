@@ -8,7 +8,7 @@
  * joins a round that has started, because that round's index may predate a write that the read must
  * see. Unlike etcd's, rounds overlap.
  */
-import { defined } from '../../../base/assert.ts';
+import { assert, defined } from '../../../base/assert.ts';
 import { readU32Be, u64BeBytes } from '../../../base/bytes.ts';
 import { goDurationText } from '../../../base/go-duration.ts';
 import { uint64Of } from '../../../base/halves.ts';
@@ -226,6 +226,26 @@ export class LinearizableReads {
     this.#fail(failed, error);
   }
 
+  checkInvariants(): void {
+    const left = [...this.#unconfirmed, ...this.#confirmed].map(
+      ({ reads, ran }) => reads.length - ran,
+    );
+    assert(
+      left.every((count) => count > 0),
+      'each round has a read left',
+    );
+    assert(
+      left.reduce((a, b) => a + b, this.#nextRound.length) === this.#waiting,
+      'each waiting read is in one round',
+    );
+    assert(
+      this.#unconfirmed.every(({ ran }) => ran === 0),
+      'NODE-I2: no read runs before its round is confirmed',
+    );
+    for (const { requestIds } of this.#unconfirmed)
+      assert(new Set(requestIds).size === requestIds.length, 'NODE-I26: each retry has a new ID');
+  }
+
   #timedOut({ requestIds }: Round): void {
     this.slowRounds++;
     this.#timedOutIds = requestIds;
@@ -237,6 +257,7 @@ export class LinearizableReads {
 
   #fail(reads: readonly WaitingRead[], error: ServerError): void {
     this.#waiting -= reads.length;
+    assert(this.#waiting >= 0, 'a read completes once');
     for (const read of reads) read.fail(error);
   }
 }

@@ -3,6 +3,8 @@
  * discarded. Each is a .snap file and a WAL record. Both are written only after the backend has
  * synced up to that index; otherwise a crash would leave a gap between the backend and the WAL.
  */
+
+import { assert } from '../../../base/assert.ts';
 import type { LogIndex, Term } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
@@ -106,6 +108,7 @@ export class LogSnapshots {
 
   /** Starts a snapshot at `point`, which must be the last applied entry. */
   make(point: AppliedPoint): void {
+    assert(!this.#isRunning, 'one log snapshot at a time');
     this.#isRunning = true;
     const isForced = this.#isForced;
     this.#isForced = false;

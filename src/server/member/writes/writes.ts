@@ -259,6 +259,23 @@ export class Writes {
     return write;
   }
 
+  checkInvariants(): void {
+    this.#waiters.checkInvariants();
+    const queued = new Set(this.#queue);
+    assert(queued.size === this.#queue.length, 'NODE-I34: a write is queued once');
+    for (const write of this.#waiters) {
+      assert(write.state !== 'done', 'NODE-I5: a completed write no longer waits');
+      assert(
+        write.kind === 'confChange' || write.isUnsent === queued.has(write),
+        'NODE-I34: the queue has the unsent writes',
+      );
+    }
+    assert(
+      this.#changes.slice(1).every(({ write }) => write.state === 'queued'),
+      'NODE-I10: one change at a time',
+    );
+  }
+
   #isBusy(kind: RequestKind): boolean {
     const { commitIndex, appliedIndex } = this.#ports.raft;
     const hasPriority = this.#options.priorityRequest && kind === 'leaseRevoke';

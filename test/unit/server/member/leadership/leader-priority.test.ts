@@ -11,7 +11,6 @@ import {
 } from '../../../../../src/pb/index.ts';
 import { requestReport } from '../../../../../src/server/member/health/peer-report.ts';
 import { LeaderBackoff } from '../../../../../src/server/member/leadership/leader-backoff.ts';
-import { SELF_HEALING } from '../../../../sim/cluster/operator-context.ts';
 import { SimCluster, type SimClusterOptions } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
@@ -198,7 +197,15 @@ describe('health outranks priority', () => {
   });
 
   it('HEALTH-I6: it left for --slow-disk-threshold -> no return while its disk is slow', async () => {
-    const config = { ...SELF_HEALING, autoRepairIntervalMs: 0, slowDiskThresholdMs: 15 };
+    const config = {
+      autoReclaimRetentionMs: undefined,
+      autoPromoteLearners: true,
+      autoRejoin: true,
+      autoJoinUrls: [],
+      absentMemberTimeMs: 0,
+      autoRepairIntervalMs: 0,
+      slowDiskThresholdMs: 15,
+    };
     const { sim, a, b, elected, leads, staysFor } = await start([1], { selfHealing: { config } });
     keepWriting(b, 150);
     // Quick enough to keep up, so only the threshold makes it unfit.

@@ -1,3 +1,0 @@
-import { seedSuite } from '../seeds/seed-suite.ts';
-
-seedSuite(51, 101);
