@@ -19,16 +19,16 @@ export class ByteArena {
   #buffer = new ArrayBuffer(0);
   #fill = BUFFER_BYTES;
 
-  /** Allocates `length` zeroed bytes for the caller's exclusive use. */
-  take(length: number): Uint8Array {
-    if (length >= LARGE_BYTES) return new Uint8Array(length);
+  /** Allocates `length` zeroed bytes for the caller's exclusive use, `skew` bytes after an aligned offset. */
+  take(length: number, skew = 0): Uint8Array {
+    if (length >= LARGE_BYTES) return new Uint8Array(new ArrayBuffer(skew + length), skew);
     if (length === 0) return EMPTY_BYTES;
-    if (BUFFER_BYTES - this.#fill < length) {
+    if (BUFFER_BYTES - this.#fill < skew + length) {
       this.#buffer = new ArrayBuffer(BUFFER_BYTES);
       this.#fill = 0;
     }
-    const start = this.#fill;
-    this.#fill += aligned(length);
+    const start = this.#fill + skew;
+    this.#fill += aligned(skew + length);
     return new Uint8Array(this.#buffer, start, length);
   }
 

@@ -3,6 +3,7 @@
  * units of work), and only a few slices run per event loop turn. If every job ran a slice in every
  * turn, turns would grow with the number of jobs and delay writes, which need several turns each.
  */
+import { SLICE_BYTES_MAX } from './range/range-scan.ts';
 
 /**
  * Maximum slices per event loop turn. Together they take a few milliseconds, about the time budget
@@ -21,7 +22,14 @@ export const QUANTUM_SLICES = 16;
  */
 export const LONG_QUEUE_RANGES = 32;
 
+/** What a long read may collect for each short call since its last slice. */
+export const SHORT_SLICE_BYTES: number = 64 * 1024;
+/** By this factor, slices grow again without short calls. */
+const SLICE_GROWTH = 1.25;
+
 export class SliceRunner {
+  /** Writes and reads of single keys so far. */
+  shortCalls = 0;
   readonly #nextTurn: () => Promise<void>;
   /** The member's background jobs, such as a compaction. Reads must not starve them. */
   readonly #background: (() => void)[] = [];
@@ -46,6 +54,23 @@ export class SliceRunner {
   join(): () => Promise<void> {
     let slices = 0;
     return () => this.#wait(slices++ % QUANTUM_SLICES === 0 ? this.#waiting : this.#running);
+  }
+
+  /**
+   * Returns the function that gives the size of one read's next slice. A short call needs several
+   * turns, each of which waits for a slice. Many calls make turns long anyway, and must not starve the read.
+   */
+  sizer(): () => number {
+    let [seen, bytes] = [this.shortCalls, SLICE_BYTES_MAX];
+    return () => {
+      const calls = this.shortCalls - seen;
+      seen = this.shortCalls;
+      bytes = Math.min(
+        SLICE_BYTES_MAX,
+        calls > 0 ? calls * SHORT_SLICE_BYTES : SLICE_GROWTH * bytes,
+      );
+      return bytes;
+    };
   }
 
   get #length(): number {

@@ -53,10 +53,10 @@ import { StoredValues } from './stored-values.ts';
 import { CompareEvaluator } from './txn/compare-evaluator.ts';
 import { NeededValues } from './txn/needed-values.ts';
 import { PreviousValues } from './txn/previous-values.ts';
-import { ReadTxns } from './txn/read-txn.ts';
 import { SlicedTxn } from './txn/sliced-txn.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
 import { isReadTxn } from './txn/txn-request.ts';
+import { oldestRevision, TxnScan } from './txn/txn-scan.ts';
 import { WriteTxn } from './txn/write-txn.ts';
 import { type VerifiedRows, verifyRows } from './verify-rows.ts';
 
@@ -69,7 +69,7 @@ export class Store implements History {
   readonly #revisions: RevisionState;
   readonly #values: StoredValues;
   readonly #executor: TxnExecutor;
-  readonly #readTxns: ReadTxns;
+  readonly #slices: SliceRunner;
   readonly #history: HistoryReader;
   readonly #hashes: Hashes;
   readonly #compactor: Compactor;
@@ -112,7 +112,7 @@ export class Store implements History {
       revisions,
       counters: this.counters,
     });
-    this.#readTxns = new ReadTxns(this.#executor, options.sliceKeysMax);
+    this.#slices = slices;
     this.#history = new HistoryReader(ports, this.#values, revisions);
     this.#hashes = new Hashes(ports, revisions);
     this.#defragmenter = new Defragmenter(ports, revisions);
@@ -122,7 +122,7 @@ export class Store implements History {
         sliceKeysMax: options.sliceKeysMax,
         rowBytes: () => this.rowBytes,
         hasReadBelow: (compactRev) =>
-          this.ranges.hasReadBelow(compactRev) || this.#hashes.hasReadBelow(compactRev),
+          [this.ranges, this.#hashes, this.#history].some((one) => one.hasReadBelow(compactRev)),
       },
       ports,
       this.#hashes,
@@ -205,7 +205,9 @@ export class Store implements History {
       // If the buffer is not held, the suspended write was abandoned.
       return this.#ports.buffer.released?.then(() => this.readTxn(request, caller)) ?? closed();
     }
-    return this.#readTxns.serve(request, caller);
+    const revision = oldestRevision(request, this.#revisions);
+    const reading = { revision, caller, spool: this.ranges.spoolFor(caller) };
+    return this.ranges.serve(reading, () => new TxnScan(this.#executor, request, reading));
   }
 
   /** Keeps `rows` in sync with this store from now on, for other threads to read. */
@@ -220,6 +222,7 @@ export class Store implements History {
    */
   cachedRow(key: Uint8Array): Uint8Array | undefined {
     if (this.#isClosed || this.#revisions.isIndexAhead === true) return undefined;
+    this.#slices.shortCalls++;
     const { index } = this.#ports;
     const slot = index.find(key);
     return slot !== NO_SLOT && index.isLive(slot) ? this.#values.cached(slot) : EMPTY_BYTES;
@@ -238,11 +241,9 @@ export class Store implements History {
    * writes need not wait. Undefined if all are in memory. Rejects with BackendError.
    */
   prefetch(predict: (needed: NeededValues) => void): Promise<void> | undefined {
-    const { index, values } = this.#ports;
-    if (values.values === index.liveKeys) return undefined;
-    const needed = new NeededValues(this.#ports);
+    const needed = new NeededValues(this.#ports, this.#revisions.compact);
     predict(needed);
-    const fetching = this.#values.prefetch(needed.slots, () => !this.#isClosed);
+    const fetching = this.#values.prefetch(needed, () => !this.#isClosed);
     return fetching && this.#track(fetching);
   }
 
@@ -304,6 +305,7 @@ export class Store implements History {
   #begin(isAwaited: boolean): WriteTxn {
     assert(!this.#isClosed, 'nothing is applied to a closed store');
     assert(this.#revisions.isIndexAhead !== true, 'one write txn at a time');
+    this.#slices.shortCalls++;
     this.counters.begin();
     const txn = new WriteTxn(this.#ports, this.#values, this.#revisions, this.#shared);
     txn.isAwaited = isAwaited;

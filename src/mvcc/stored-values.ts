@@ -2,6 +2,8 @@
  * Finds the encoded KeyValue of one change: in the cache of newest values, among the unflushed
  * rows, or in the backend.
  */
+
+import { copyBytes } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
 import { BackendError, type BackendView, Bucket } from '../base/ports/backend.ts';
 import type { Steps } from '../base/steps.ts';
@@ -27,12 +29,19 @@ const PREFETCH_ROWS = 128;
  */
 const PREFETCH_SHARE = 1 / 4;
 
+/** The memory for prefetched past rows, in proportion to the cache. */
+const PAST_SHARE = 1 / 16;
+const PAST_ROW_OVERHEAD_BYTES = 300;
+
 export class StoredValues {
   /** The reads from the backend that are in flight. */
   fetches = 0;
   readonly #ports: StorePorts;
   /** What the suspended write waits for. */
   #wanted: { readonly pairs: readonly RevisionPair[]; rows?: Uint8Array[] } | undefined;
+  /** Prefetched rows that are not the newest of their keys, oldest first. */
+  readonly #past = new Map<string, Uint8Array>();
+  #pastBytes = 0;
   /** The rows of the last {@link load}, which may be too many or too long for the cache. */
   readonly #loaded = new Map<Slot, RevisionPair & { readonly row: Uint8Array }>();
 
@@ -47,6 +56,9 @@ export class StoredValues {
     if (isNewest(this.#ports.index, slot, at)) {
       const newest = this.#ports.values.view(slot);
       if (newest !== undefined) return newest;
+    } else if (this.#past.size > 0) {
+      const past = this.#past.get(nameOf(at));
+      if (past !== undefined) return past;
     }
     return rows.row(at.main, at.sub)?.kv;
   }
@@ -87,18 +99,22 @@ export class StoredValues {
     else values.offer(miss.slot, encoded);
   }
 
-  /** Caches the newest values of live slots; undefined if all are in memory. */
-  prefetch(slots: Iterable<Slot>, shouldContinue: () => boolean): Promise<void> | undefined {
+  /** Reads the values that the next writes will need; undefined if all are in memory. */
+  prefetch(
+    { slots, past }: { readonly slots: Iterable<Slot>; readonly past: readonly Miss[] },
+    shouldContinue: () => boolean,
+  ): Promise<void> | undefined {
     const { index, buffer, values } = this.#ports;
     let bytesLeft = PREFETCH_SHARE * values.bytesMax;
-    const wanted = new Set(this.#wanted?.pairs.map(({ main, sub }) => `${main}/${sub}`));
+    const wanted = new Set(this.#wanted?.pairs.map(nameOf));
     const misses = [...slots]
       .map((slot) => ({ slot, main: index.modMain(slot), sub: index.modSub(slot) }))
+      .concat(past)
       .filter((miss) => this.inMemory(miss.slot, miss, buffer) === undefined)
-      .filter(({ main, sub }) => !wanted.has(`${main}/${sub}`))
-      .filter(({ slot }) => {
+      .filter((miss) => !wanted.has(nameOf(miss)))
+      .filter((miss) => {
         const hasRoom = bytesLeft > 0;
-        bytesLeft -= index.rowBytes(slot);
+        bytesLeft -= this.bytesOnDisk(miss.slot, miss);
         return hasRoom;
       });
     return misses.length === 0 ? undefined : this.#fetch(misses, shouldContinue);
@@ -108,7 +124,19 @@ export class StoredValues {
     for (let at = 0; at < misses.length && shouldContinue(); at += PREFETCH_ROWS) {
       const step = misses.slice(at, at + PREFETCH_ROWS);
       for (const [i, row] of (await this.fromBackend(step)).entries())
-        this.keep(step[i] as Miss, row, true);
+        this.#keepPrefetched(step[i] as Miss, row);
+    }
+  }
+
+  #keepPrefetched(miss: Miss, row: Uint8Array): void {
+    if (isNewest(this.#ports.index, miss.slot, miss)) return this.keep(miss, row, true);
+    if (this.#past.has(nameOf(miss))) return;
+    this.#past.set(nameOf(miss), copyBytes(row));
+    this.#pastBytes += row.length + PAST_ROW_OVERHEAD_BYTES;
+    for (const [name, { length }] of this.#past) {
+      if (this.#pastBytes <= PAST_SHARE * this.#ports.values.bytesMax) return;
+      this.#past.delete(name);
+      this.#pastBytes -= length + PAST_ROW_OVERHEAD_BYTES;
     }
   }
 
@@ -182,12 +210,16 @@ export class StoredValues {
   }
 }
 
+function nameOf({ main, sub }: RevisionPair): string {
+  return `${main}/${sub}`;
+}
+
 function isNewest(index: KeyIndex, slot: Slot, at: RevisionPair): boolean {
   return index.modMain(slot) === at.main && index.modSub(slot) === at.sub;
 }
 
 function missing(at: RevisionPair | undefined): never {
-  const where = at === undefined ? 'unknown' : `${at.main}/${at.sub}`;
+  const where = at === undefined ? 'unknown' : nameOf(at);
   throw new BackendError(
     'BACKEND_CORRUPT',
     `revision ${where} is in the key index, but missing from the backend`,

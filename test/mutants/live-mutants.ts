@@ -6,24 +6,17 @@ const test: MutantTest = { file: 'live/all-faults.live', pattern: '^three member
 export const LIVE_MUTANTS: readonly Mutant[] = [
   {
     name: 'reader-wrong-byte',
-    file: 'src/server/platform/reader-thread/reader-thread.ts',
-    text: 'bytes.subarray(start, start + length)',
-    replacement: 'bytes.subarray(start, start + length - (length > 6000 && at === 20 ? 1 : 0))',
-    moreEdits: [
-      {
-        file: 'src/server/backend/rows/visit-chunks.ts',
-        text: 'verify(address, chunk);',
-        replacement: '',
-      },
-    ],
+    file: 'src/server/platform/reader-thread/reader-thread-worker.ts',
+    text: 'if (!isValid) batch.lengths[at] = -1;',
+    replacement: 'if (length > 6000 && at === 20) batch.bytes[start + length - 1] ^= 1;',
     breaks:
-      'one read in a long batch of the reader thread has a wrong last byte, and no checksum is verified',
+      'one read in a long batch of the reader thread has a wrong last byte, which no checksum finds',
     test,
   },
   {
     name: 'reader-buffer-reused',
     file: 'src/server/backend/rows/read-values.ts',
-    text: 'value && briefBytes.copy(value)',
+    text: 'value && copyAligned(value)',
     replacement: 'value',
     breaks: "the reader thread's next chunk overwrites a value whose checksum was already verified",
     test,

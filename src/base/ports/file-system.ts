@@ -59,15 +59,15 @@ export interface FileStat {
 /** `create` fails when the file exists; `write` opens an existing file for reading and writing. */
 export type OpenMode = 'read' | 'write' | 'create';
 
-/** A read of a short extent. One of its callbacks is called, once, and must not throw. */
+/** A read of a short extent. One of its methods is called, once, in a later task, and must not throw. */
 export interface BatchedRead {
-  readonly position: number;
-  readonly length: number;
+  /** `crc` is the expected CRC-32. */
+  readonly address: { readonly offset: number; readonly length: number; readonly crc: number };
   /** Passes the reads that are waiting. */
   readonly isUrgent?: boolean | undefined;
-  /** `bytes` are valid during the call, and fewer than `length` if the file ends first. */
-  readonly done: (bytes: Uint8Array) => void;
-  readonly fail: (error: unknown) => void;
+  /** `bytes` are valid during the call. Unless it `isVerified`, they may be too few, or corrupt. */
+  done(bytes: Uint8Array, isVerified: boolean): void;
+  fail(error: unknown): void;
 }
 
 /** A {@link FileHandle} whose calls, except `readSync`, do not block the calling thread. */
@@ -76,8 +76,8 @@ export interface BackgroundFile {
   readonly initialBytes: number;
   /** Fills `target`, unless the file ends first. Returns the number of bytes read. */
   read(target: Uint8Array, position: number): Promise<number>;
-  /** Much cheaper than {@link read} if many are requested in a row. They complete in any order. */
-  readBatched?(read: BatchedRead): void;
+  /** Much cheaper than {@link read} if many are requested in a row. They complete in any order, each after `onEnd`. */
+  readBatched?(read: BatchedRead, onEnd: () => void): void;
   readSync(target: Uint8Array, position: number): number;
   /** Writes all `parts` in sequence. After a failure, any prefix of them may be in the file. */
   write(parts: readonly Uint8Array[], position: number): Promise<void>;

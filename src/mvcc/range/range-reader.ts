@@ -1,4 +1,4 @@
-/** Serves ranges: synchronously if all rows are in memory, else in slices with async disk reads. */
+/** Serves ranges and read-only txns: synchronously if all rows are in memory, else in slices with async disk reads. */
 import type { Revision } from '../../base/ids.ts';
 import type { Spool } from '../../base/spool.ts';
 import { runInTurns, runSteps, type Steps } from '../../base/steps.ts';
@@ -15,6 +15,7 @@ import type { RangeBudget, RangeTicket } from './range-budget.ts';
 import type { EncodedRangeResponse } from './range-response.ts';
 import { type RangeQuery, RangeScan, type RangeSources, SLICE_BYTES_MAX } from './range-scan.ts';
 import { SHORT_RESPONSE_BYTES } from './row-pages.ts';
+import type { Scan, ScanPart } from './scan.ts';
 
 /**
  * Concurrent single-key reads allowed beyond the budget, so that large ranges do not delay them.
@@ -28,9 +29,12 @@ const POINT_READ_BYTES = 128 * 1024;
  */
 export const PAGE_ROWS_MAX = 1024;
 
+/** `revision` is the oldest that is read. */
+type Reading = Pick<RangeQuery, 'revision' | 'caller' | 'spool'>;
+
 interface OpenRead {
-  readonly scan: RangeScan;
-  readonly query: RangeQuery;
+  readonly scan: ScanPart;
+  readonly query: Reading;
   readonly pinned: PinnedState;
   readonly budget: RangeBudget;
   readonly ticket: RangeTicket;
@@ -50,13 +54,15 @@ export type RangeResult =
 export class RangeReader {
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
-  readonly #sources: RangeSources;
+  readonly sources: RangeSources;
   readonly #revisions: RevisionState;
   readonly #room: ResponseRoom;
   readonly #slices: SliceRunner;
   /** Reads that have yielded their turn and are not complete yet. */
   readonly #open = new Set<Pick<RangeQuery, 'revision'>>();
   #pointReads = 0;
+  /** The callers of {@link ended} that wait. */
+  readonly #onIdle: (() => void)[] = [];
   #isEnding = false;
 
   constructor(
@@ -66,7 +72,7 @@ export class RangeReader {
   ) {
     this.#ports = ports;
     this.#values = values;
-    this.#sources = { index: ports.index, leases: ports.leases, values, revisions, sliceKeysMax };
+    this.sources = { index: ports.index, leases: ports.leases, values, revisions, sliceKeysMax };
     this.#revisions = revisions;
     this.#room = ports.responses ?? unlimitedRoom();
     this.#slices = slices;
@@ -81,11 +87,16 @@ export class RangeReader {
 
   /** Reads the store as of this call. Rejects with BackendError if the disk fails. */
   read(query: RangeQuery): RangeResult {
-    const scan = new RangeScan(this.#sources, query);
-    scan.collect(this.#ports.buffer, true);
+    return this.serve(query, () => new RangeScan(this.sources, query));
+  }
+
+  /** Runs the scan of one request, with one ticket and one pin if it has to wait. */
+  serve<T>(query: Reading, createScan: () => Scan<T>): OrMvccError<T> | Promise<OrMvccError<T>> {
+    const scan = createScan();
+    scan.collect(this.#ports.buffer, SLICE_BYTES_MAX);
     const isReady = scan.isDone && !needsFile(scan, query) && !this.#mustWait(scan, query);
     if (isReady) return runSteps(scan.respond());
-    const isPoint = query.request.rangeEnd.length === 0;
+    const { isPoint } = scan;
     const budget = isPoint || scan.rowsMax <= PAGE_ROWS_MAX ? this.#room.pages : this.#room.lists;
     const ticket = budget.enter();
     if (ticket === undefined) {
@@ -104,7 +115,7 @@ export class RangeReader {
     const isCostlyWait = this.#slices.isLong && scan.bytesHeld >= SLICE_BYTES_MAX;
     if (budget.hasRoom && !isCostlyWait) return this.#continueRead(scan, query, { budget, ticket });
     // A range must not hold memory during a long wait, so this one starts from scratch after it.
-    return this.#continueRead(new RangeScan(this.#sources, query), query, { budget, ticket });
+    return this.#continueRead(createScan(), query, { budget, ticket });
   }
 
   /**
@@ -113,10 +124,10 @@ export class RangeReader {
    */
   *readInSlices(query: RangeQuery, slice: TxnSlice): Steps<EncodedRangeResponse> {
     // A txn reads its own writes, so the index is never ahead of it.
-    const revisions = { ...this.#revisions, isIndexAhead: false };
-    const scan = new RangeScan({ ...this.#sources, revisions }, query);
+    const revisions = { ...this.#revisions, current: query.current, isIndexAhead: false };
+    const scan = new RangeScan({ ...this.sources, revisions }, query);
     for (;;) {
-      scan.collect(this.#ports.buffer, true);
+      scan.collect(this.#ports.buffer, SLICE_BYTES_MAX);
       const { misses } = scan;
       if (misses.length > 0) scan.settle(yield* slice.run(this.#values.read(misses)));
       if (scan.isDone) break;
@@ -141,7 +152,7 @@ export class RangeReader {
     try {
       return await reads(this.#slices.join());
     } finally {
-      this.#open.delete(held);
+      this.#forget(held);
     }
   }
 
@@ -154,17 +165,23 @@ export class RangeReader {
   /** Resolves when no range is in progress. */
   async ended(): Promise<void> {
     this.#isEnding = true;
-    while (this.#open.size > 0) await this.#ports.yieldTurn();
+    while (this.#open.size > 0) await new Promise<void>((resolve) => this.#onIdle.push(resolve));
   }
 
-  async #continueRead(
-    scan: RangeScan,
-    query: RangeQuery,
+  #forget(read: Pick<RangeQuery, 'revision'>): void {
+    this.#open.delete(read);
+    if (this.#open.size === 0) for (const resume of this.#onIdle.splice(0)) resume();
+  }
+
+  async #continueRead<T>(
+    scan: Scan<T>,
+    query: Reading,
     { budget, ticket }: Pick<OpenRead, 'budget' | 'ticket'>,
-  ): Promise<OrMvccError<EncodedRangeResponse>> {
+  ): Promise<OrMvccError<T>> {
     this.#open.add(query);
     const pinned = this.#ports.buffer.pin();
     const nextSlice = this.#slices.join();
+    const sliceBytes = this.#slices.sizer();
     const read = { scan, query, pinned, budget, ticket };
     budget.hold(ticket, scan.bytesHeld);
     try {
@@ -176,8 +193,7 @@ export class RangeReader {
         await budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
         if (isCancelled(query)) break;
         await nextSlice();
-        const { current, isIndexAhead } = this.#revisions;
-        scan.collect(pinned, current === query.current && isIndexAhead !== true);
+        scan.collect(pinned, sliceBytes());
         if (scan.misses.length > 0) await this.#fetchMisses(read);
         else budget.hold(ticket, scan.bytesHeld);
       }
@@ -193,13 +209,12 @@ export class RangeReader {
     } finally {
       closeUnwantedSpool(query);
       budget.leave(ticket);
-      this.#open.delete(query);
-      await pinned.close();
+      await pinned.close().finally(() => this.#forget(query));
     }
   }
 
   /** Whether the response is long, and the client buffers have no room for it. */
-  #mustWait(scan: RangeScan, { caller }: RangeQuery): boolean {
+  #mustWait(scan: ScanPart, { caller }: Reading): boolean {
     const isPaced = scan.bytesHeld > SHORT_RESPONSE_BYTES && caller !== undefined;
     return isPaced && !this.#room.hasRoomFor(scan.bytesHeld);
   }
@@ -207,7 +222,7 @@ export class RangeReader {
   /** Reads the slice's cache misses from the backend. Skips `settle` if the caller cancels. */
   async #fetchMisses({ scan, query, pinned, budget, ticket }: OpenRead): Promise<void> {
     if (isCancelled(query)) return;
-    budget.hold(ticket, scan.bytesHeld + Math.max(scan.sliceBytes, SLICE_BYTES_MAX));
+    budget.hold(ticket, scan.bytesHeld + scan.sliceBytes);
     scan.settle(await this.#values.fromBackend(scan.misses, pinned.view));
     budget.hold(ticket, scan.bytesHeld);
   }
@@ -218,15 +233,15 @@ export class RangeReader {
   }
 }
 
-function needsFile({ bytes }: RangeScan, { spool }: RangeQuery): boolean {
+function needsFile({ bytes }: ScanPart, { spool }: Reading): boolean {
   if (spool === undefined) return false;
   return spool.hasFile || (bytes > SHORT_RESPONSE_BYTES && !spool.keepsInMemory(bytes));
 }
 
-function isCancelled({ caller }: RangeQuery): boolean {
+function isCancelled({ caller }: Reading): boolean {
   return caller?.cancelled === true;
 }
 
-function closeUnwantedSpool(query: RangeQuery): void {
+function closeUnwantedSpool(query: Reading): void {
   if (isCancelled(query)) query.spool?.close();
 }

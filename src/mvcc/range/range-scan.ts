@@ -4,6 +4,7 @@
  * backend: the caller supplies the values that are not in memory.
  */
 import { assert, defined } from '../../base/assert.ts';
+import { briefBytes } from '../../base/byte-arena.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
 import { copyBytes, EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -31,6 +32,7 @@ import {
 } from './range-order.ts';
 import { EncodedRangeResponse } from './range-response.ts';
 import { RowPages } from './row-pages.ts';
+import type { Scan } from './scan.ts';
 import { valueStart, withoutValue } from './value-field.ts';
 
 /** A slice ends with the row at which its values, in memory or on disk, reach this size. */
@@ -73,12 +75,9 @@ export interface RangeSources {
   readonly sliceKeysMax: number;
 }
 
-/**
- * Call `collect`, fetch `misses` and call `settle`, until `isDone`; then run the steps of
- * `respond`. Construct it in the turn whose state it reads. The index may change between slices,
- * but must not be compacted above the scan's revision.
- */
-export class RangeScan {
+/** The index may change between slices, but must not be compacted above the scan's revision. */
+export class RangeScan implements Scan<EncodedRangeResponse> {
+  readonly #revisions: RangeSources['revisions'];
   readonly #index: KeyIndex;
   readonly #leases: RangeSources['leases'];
   readonly #values: StoredValues;
@@ -119,12 +118,14 @@ export class RangeScan {
   /** This slice's rows, starting at its first miss. Misses have an empty placeholder. */
   #slice: Uint8Array[] = [];
   #sliceBytes = 0;
+  #sliceBytesMax = SLICE_BYTES_MAX;
   #misses: Miss[] = [];
   #missIndexes: number[] = [];
 
   constructor({ index, leases, values, revisions, sliceKeysMax }: RangeSources, query: RangeQuery) {
     const { request, part } = query;
     this.#index = index;
+    this.#revisions = revisions;
     this.#leases = leases;
     this.#values = values;
     this.#query = query;
@@ -144,45 +145,39 @@ export class RangeScan {
     }
   }
 
-  /** Whether everything is collected and settled: ready for `respond`. */
+  get isPoint(): boolean {
+    return this.#query.request.rangeEnd.length === 0;
+  }
+
   get isDone(): boolean {
     return this.#rest === undefined && this.#sortedKeys === undefined && this.#misses.length === 0;
   }
 
-  /**
-   * The revisions in this slice whose values are not in memory. If there are any, fetch them and
-   * call `settle`.
-   */
   get misses(): readonly RevisionPair[] {
     return this.#misses;
   }
 
-  /** The size of the current slice, including the values still to be read from disk. */
   get sliceBytes(): number {
     return this.#sliceBytes;
   }
 
-  /** Bytes of all rows so far. */
   get bytes(): number {
     return this.#rows.bytes + this.#unsortedBytes;
   }
 
-  /** Bytes of the rows that remain in memory. */
   get bytesHeld(): number {
     const freed = this.#query.spool?.freesMemory === true ? this.#rows.spooledBytes : 0;
     return this.bytes - freed + ROW_OBJECT_BYTES * (this.#unsorted?.length ?? 0);
   }
 
-  /** Passes the collected rows to the query's spool. After that the scan cannot be restarted. */
   offerRows(): void {
     this.#rows.offerTo(this.#query.spool);
   }
 
-  /**
-   * Collects the next slice, looking up unflushed rows in `rows`. `isNow` means that there has been
-   * no write since the scan started.
-   */
-  collect(rows: RowSource, isNow: boolean): void {
+  collect(rows: RowSource, bytesMax: number): void {
+    const { current, isIndexAhead } = this.#revisions;
+    const isNow = current === this.#query.current && isIndexAhead !== true;
+    this.#sliceBytesMax = bytesMax;
     assert(this.#slice.length === 0, 'the slice before is settled');
     const rest = this.#rest;
     if (rest === undefined) this.#collectSorted(rows);
@@ -283,7 +278,7 @@ export class RangeScan {
   }
 
   get #isSliceFull(): boolean {
-    if (this.#sliceBytes >= SLICE_BYTES_MAX) return true;
+    if (this.#sliceBytes >= this.#sliceBytesMax) return true;
     return this.#misses.length > 0 && this.#sliceBytes >= this.#bytesMax;
   }
 
@@ -323,18 +318,17 @@ export class RangeScan {
     this.#rowsTaken++;
     this.#sliceBytes += this.#isIndexOnly ? valueStart(encoded) : encoded.length;
     if (this.#misses.length === 0) this.#settleRow(encoded);
-    else this.#slice.push(this.#copyOf(encoded));
+    else if (this.#isIndexOnly || isLasting(encoded)) this.#slice.push(this.#copyOf(encoded));
+    else this.#slice.push(briefBytes.copy(encoded));
   }
 
-  /** Completes the slice. `fetched` has the values for {@link misses}, in the same order. */
   settle(fetched: readonly Uint8Array[]): void {
     assert(fetched.length === this.#misses.length, 'one value for each miss');
     const slice = this.#slice;
-    const isOneKey = this.#query.request.rangeEnd.length === 0;
-    for (const [i, row] of fetched.entries()) {
+    fetched.forEach((row, i) => {
       slice[this.#missIndexes[i] as number] = row;
-      this.#values.keep(this.#misses[i] as Miss, row, isOneKey);
-    }
+      this.#values.keep(this.#misses[i] as Miss, row, this.isPoint);
+    });
     for (const row of slice) this.#settleRow(row);
     this.#slice = [];
     this.#misses = [];
@@ -410,7 +404,7 @@ export class RangeScan {
  * Rows to fetch: one more than the limit, to know whether there is more. A sort or a filter needs
  * all.
  */
-function rowsToFetch(request: RangeRequest): number {
+export function rowsToFetch(request: RangeRequest): number {
   if (request.countOnly) return 0;
   if (request.limit <= 0 || !isKeyOrder(request) || hasRevisionFilter(request)) return Infinity;
   return request.limit + 1;

@@ -37,32 +37,24 @@ export class CompareEvaluator {
       if (slice.isFull) yield* slice.pause();
       slice.add(1);
       const range = keyOrSpan(compare.key, compare.rangeEnd);
-      const loading = range.kind === 'key' ? this.loadingFor(compare) : undefined;
+      const loading = range.kind === 'key' ? this.#loadingFor(compare) : undefined;
       if (loading !== undefined) yield* slice.run(loading);
       const holds =
         range.kind === 'span'
           ? yield* this.#holdsInSpan(compare, range.span, slice)
-          : this.holdsForKey(compare);
+          : this.#holdsForKey(compare);
       if (!holds) return false;
     }
     return true;
   }
 
   /** The steps that must precede {@link holdsForKey}, if it needs a value that is not in memory. */
-  loadingFor(compare: Compare): Steps | undefined {
+  #loadingFor(compare: Compare): Steps | undefined {
     return readsRow(compare) ? this.#previous.forKey(compare.key, true) : undefined;
   }
 
-  /** Caches the values that the compares of single keys need, in one read. */
-  prefetch(compares: readonly Compare[]): Promise<void> | undefined {
-    const slots = compares
-      .filter((compare) => compare.rangeEnd.length === 0 && this.loadingFor(compare) !== undefined)
-      .map(({ key }) => this.#index.find(key));
-    return this.#values.prefetch(slots, () => true);
-  }
-
   /** For a compare of a single key. */
-  holdsForKey(compare: Compare): boolean {
+  #holdsForKey(compare: Compare): boolean {
     this.#counters.ranges++;
     const slot = this.#index.find(compare.key);
     const isLive = slot !== NO_SLOT && this.#index.isLive(slot);
@@ -87,7 +79,7 @@ export class CompareEvaluator {
         slice.add(count, readsRows ? index.rowBytes(slot) : 0);
         const holds = readsRows
           ? this.#holdsFor(slot, compare)
-          : this.holdsForEach(slots.slice(at, at + count), compare);
+          : this.#holdsForEach(slots.slice(at, at + count), compare);
         if (!holds) return false;
         at += count;
       }
@@ -99,7 +91,7 @@ export class CompareEvaluator {
   }
 
   /** Whether the compare holds for the newest revision of each live key in `slots`. */
-  holdsForEach(slots: readonly Slot[], compare: Compare): boolean {
+  #holdsForEach(slots: readonly Slot[], compare: Compare): boolean {
     return slots.every((slot) => this.#holdsFor(slot, compare));
   }
 
@@ -107,22 +99,17 @@ export class CompareEvaluator {
   #holdsFor(slot: Slot, compare: Compare): boolean {
     if (slot === NO_SLOT) return holdsForRow(compare, undefined);
     if (readsRow(compare)) return holdsForRow(compare, KeyValue.decode(this.#values.newest(slot)));
-    return isResult(compare.result, this.#differenceInIndex(slot, compare));
+    return holdsInIndex(compare, this.#index, slot);
   }
+}
 
-  /** Like `differenceOf`, without building a row for each key. */
-  #differenceInIndex(slot: Slot, compare: Compare): number {
-    switch (compare.target) {
-      case CompareTarget.VERSION:
-        return this.#index.version(slot) - (compare.version ?? 0);
-      case CompareTarget.CREATE:
-        return this.#index.createMain(slot) - (compare.createRevision ?? 0);
-      case CompareTarget.MOD:
-        return this.#index.modMain(slot) - (compare.modRevision ?? 0);
-      default:
-        return 0;
-    }
-  }
+/** For the newest revision of a live key, unless the compare {@link readsRow}. */
+export function holdsInIndex(compare: Compare, index: KeyIndex, slot: Slot): boolean {
+  const { target, result, version = 0, createRevision = 0, modRevision = 0 } = compare;
+  if (target === CompareTarget.VERSION) return isResult(result, index.version(slot) - version);
+  if (target === CompareTarget.CREATE)
+    return isResult(result, index.createMain(slot) - createRevision);
+  return isResult(result, target === CompareTarget.MOD ? index.modMain(slot) - modRevision : 0);
 }
 
 type ComparedRow = Omit<KeyValue, 'key'>;

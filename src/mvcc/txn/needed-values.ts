@@ -1,7 +1,10 @@
 /**
- * Predicts which current values a write will read when it is applied. A wrong prediction costs
+ * Predicts which values a write will read when it is applied. A wrong prediction costs
  * time only: apply reads what is missing itself.
  */
+
+import type { Revision } from '../../base/ids.ts';
+import type { RangeRequest } from '../../pb/index.ts';
 import {
   type Compare,
   CompareResult,
@@ -14,19 +17,29 @@ import {
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
 import type { StorePorts } from '../store-ports.ts';
+import { SLICE_KEYS_MAX } from '../store-ports.ts';
+import type { Miss } from '../stored-values.ts';
 import { readsRow } from './compare-evaluator.ts';
+import { POSTPONED_SHARE } from './sliced-txn.ts';
 
 /** The most values that one prediction lists, which bounds its time. */
 export const NEEDED_VALUES_MAX = 4096;
 
+/** The watchers of a larger delete are postponed, and read the previous values themselves. */
+const WATCHED_KEYS_MAX = POSTPONED_SHARE * SLICE_KEYS_MAX;
+
 export class NeededValues {
   /** Live slots, in the order in which apply will read them. */
   readonly slots: Set<Slot> = new Set();
+  /** The rows that gets at a past revision will read. */
+  readonly past: Miss[] = [];
   /** Whether a client waits for the next request's response. If not, nothing is read for it. */
   isAwaited = true;
   readonly #ports: Pick<StorePorts, 'index' | 'sink'>;
+  readonly #compactRevision: Revision;
 
-  constructor(ports: Pick<StorePorts, 'index' | 'sink'>) {
+  constructor(ports: Pick<StorePorts, 'index' | 'sink'>, compactRevision: Revision) {
+    this.#compactRevision = compactRevision;
     this.#ports = ports;
   }
 
@@ -36,7 +49,8 @@ export class NeededValues {
   }
 
   deleteRange({ key, rangeEnd, prevKv }: DeleteRangeRequest): void {
-    for (const slot of this.#liveSlots(key, rangeEnd)) {
+    const limit = prevKv && this.isAwaited ? Infinity : WATCHED_KEYS_MAX;
+    for (const slot of this.#liveSlots(key, rangeEnd, limit)) {
       if ((prevKv && this.isAwaited) || this.#isWatched(this.#ports.index.key(slot)))
         this.slots.add(slot);
     }
@@ -44,7 +58,7 @@ export class NeededValues {
 
   /** The keys of a lease that is being revoked. */
   deleteKeys(keys: Iterable<Uint8Array>): void {
-    let left = this.#remaining;
+    let left = WATCHED_KEYS_MAX;
     for (const key of keys) {
       if (left-- === 0) return;
       if (this.#isWatched(key)) this.addKey(key);
@@ -66,14 +80,17 @@ export class NeededValues {
     if (requestPut !== undefined) this.put(requestPut);
     else if (requestDeleteRange !== undefined) this.deleteRange(requestDeleteRange);
     else if (requestTxn !== undefined) this.txn(requestTxn);
-    else if (
-      this.isAwaited &&
-      range !== undefined &&
-      range.revision <= 0 &&
-      !range.countOnly &&
-      !range.keysOnly
-    ) {
-      this.#addRange(range.key, range.rangeEnd, range.limit > 0 ? range.limit + 1 : Infinity);
+    else if (this.isAwaited && range?.countOnly === false) this.#range(range);
+  }
+
+  #range({ key, rangeEnd, revision, keysOnly, limit }: RangeRequest): void {
+    const rowsMax = limit > 0 ? limit + 1 : Infinity;
+    if (revision <= 0) return keysOnly ? undefined : this.#addRange(key, rangeEnd, rowsMax);
+    // A compaction may be removing such rows.
+    if (revision < this.#compactRevision) return;
+    for (const slot of this.#liveSlots(key, rangeEnd, rowsMax)) {
+      const at = this.#ports.index.at(slot, revision);
+      if (at !== undefined) this.past.push({ slot, main: at.main, sub: at.sub });
     }
   }
 
@@ -111,6 +128,6 @@ export class NeededValues {
   }
 
   get #remaining(): number {
-    return NEEDED_VALUES_MAX - this.slots.size;
+    return NEEDED_VALUES_MAX - this.slots.size - this.past.length;
   }
 }

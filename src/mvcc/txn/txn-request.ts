@@ -16,7 +16,3 @@ export function isSerializableTxn({ success, failure }: TxnRequest): boolean {
     failure.every((op) => op.requestRange?.serializable === true)
   );
 }
-
-export function comparesRange({ compare }: TxnRequest): boolean {
-  return compare.some(({ rangeEnd }) => rangeEnd.length > 0);
-}

@@ -97,12 +97,18 @@ export class WriteTxn {
     }
   }
 
-  /** Deletes the key of a live slot. */
-  delete(slot: Slot): void {
+  get canPostpone(): boolean {
+    return this.#ports.sink.postpone !== undefined;
+  }
+
+  /** Deletes the key of a live slot. See `ChangeSink.postpone` for `postpones`. */
+  delete(slot: Slot, postpones = false): void {
     const { index, sink, values, buffer, leases } = this.#ports;
     assert(index.isLive(slot), 'only a live key is deleted');
     const key = index.key(slot);
-    const interest = sink.interest(key);
+    let interest = sink.interest(key);
+    if (postpones && interest === 'event-with-prev')
+      interest = sink.postpone?.(key) === true ? 'event' : 'none';
     const prevKv = interest === 'event-with-prev' ? this.#before(slot) : undefined;
     this.bytesRead += prevKv?.length ?? 0;
     const sub = this.#nextSub++;

@@ -84,7 +84,12 @@ export class CatchUpPass {
     this.#room = room;
     this.#readBytesMax = Math.min(READ_BYTES_MAX, bytesMax);
     this.#events = new PassEvents(groups.queue.index, bytesMax);
-    this.#plan = groups.startReading(history().compactRevision);
+    this.#plan = groups.startReading(this.#oldest);
+  }
+
+  /** The oldest revision that any reader may read. */
+  get #oldest(): Revision {
+    return Math.min(this.#history().compactRevision, this.#groups.retainedRevision());
   }
 
   /** Runs the pass. If a history read fails, requeues the watchers and rejects with that error. */
@@ -124,7 +129,7 @@ export class CatchUpPass {
     const last = Math.min(this.#plan.to, this.#groups.revision);
     const isInRevision = from.sub > 0;
     // After a compaction, the readers that have events are cancelled, and the others requeued.
-    const isCompacted = from.main < history.compactRevision;
+    const isCompacted = from.main < this.#oldest;
     if (isCompacted || (!isInRevision && (from.main > last || this.#events.isFull)))
       return { name: 'delivering', end: from.main };
     const first = isInRevision ? from.main : this.#firstNeeded(from.main);
@@ -241,7 +246,7 @@ export class CatchUpPass {
         this.#groups.stopReading(reader);
         return false;
       }
-      if (reader.next >= compactRevision) return true;
+      if (reader.next >= compactRevision || this.#groups.postponed.has(reader)) return true;
       this.#groups.retire(reader, 'compacted');
       reader.stream.deliverCompacted(reader, compactRevision);
       return false;

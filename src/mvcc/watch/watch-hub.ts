@@ -20,6 +20,7 @@ import { WatchEvent } from './watch-event.ts';
 import { WatchStream } from './watch-stream.ts';
 import type { Watcher } from './watcher.ts';
 import { type DeliveryObserver, WatcherGroups } from './watcher-groups.ts';
+import type { WatcherSet } from './watcher-index.ts';
 
 export interface WatchHubOptions extends ResponseEncoderOptions {
   readonly observer?: DeliveryObserver;
@@ -43,6 +44,8 @@ export class WatchHub implements ChangeSink {
   readonly #streams = new Set<WatchStream>();
   #history: History | undefined;
   #isReading = false;
+  /** The sets whose watchers with `prev_kv` must read the next revision from history. */
+  readonly #postponed = new Set<WatcherSet>();
   /** The events of the next revision, while its write is suspended. */
   #staged: EventBatches | undefined;
   /**
@@ -87,6 +90,19 @@ export class WatchHub implements ChangeSink {
     return this.#groups.synced.interest(this.#lastKeyText);
   }
 
+  postpone(key: Uint8Array): boolean {
+    let hasOthers = false;
+    this.#groups.synced.visit(key === this.#lastKey ? this.#lastKeyText : latin1(key), (set) => {
+      this.#postponed.add(set);
+      hasOthers ||= set.prevKvWanted < set.watchers.size;
+    });
+    return hasOthers;
+  }
+
+  get retainedRevision(): Revision {
+    return this.#groups.retainedRevision();
+  }
+
   stage(revision: Revision, changes: readonly Change[]): void {
     assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
     this.#groups.trackJoins();
@@ -99,6 +115,11 @@ export class WatchHub implements ChangeSink {
     const staged = this.#staged;
     this.#staged = undefined;
     this.#groups.revision = revision;
+    if (this.#postponed.size > 0) {
+      this.#commits.release();
+      for (const { watchers } of this.#postponed) this.#groups.postpone(watchers);
+      this.#postponed.clear();
+    }
     if (staged !== undefined) {
       this.#encode(staged, revision, changes);
       this.#groups.requeueJoined();

@@ -190,8 +190,9 @@ class KvService {
 
   /** A lone get reads its value during its ReadIndex round. Concurrent gets share a batch instead. */
   #prefetch(key: Uint8Array): void {
-    const { raft, store, health } = this.#member;
-    if (raft.hasReads || store.isFetching || health.peers.size === 0) return;
+    const { raft, store, health, auth } = this.#member;
+    // The permission is checked only after the round.
+    if (auth.isEnabled || raft.hasReads || store.isFetching || health.peers.size === 0) return;
     // The range reports a failure, since it then reads the value itself.
     if (store.cachedRow(key) === undefined)
       store.prefetch((needed) => needed.addKey(key))?.catch(() => undefined);

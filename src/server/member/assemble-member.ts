@@ -121,7 +121,7 @@ export function assembleMember(
   });
   const redirection = new Redirection(options, { ...common, state: () => state.machine.state });
   const askPeers = askPeersOver(ports.remoteHashes, ports.logger);
-  const checked = { raft: engine, doubts: health.doubts, askPeers };
+  const checked = { raft: engine, doubts: health.doubts, peerHealth: health.peers, askPeers };
   const divergence: DivergenceCheck = new DivergenceCheck(options, { ...common, ...checked });
   const leadership: Leadership = new Leadership(options, { ...common, redirection, divergence });
   return {

@@ -50,7 +50,10 @@ export interface MemberView {
   readonly meters: MemberMeters;
   readonly reconfiguration: Reconfiguration;
   readonly leases: Leases;
-  readonly divergence: Pick<DivergenceCheck, 'respond' | 'isCompared' | 'isDiverged' | 'differing'>;
+  readonly divergence: Pick<
+    DivergenceCheck,
+    'respond' | 'settledSummary' | 'isCompared' | 'isDiverged' | 'differing'
+  >;
   readonly redirection: Pick<Redirection, 'cause'>;
   readonly health: Health;
   readonly leaderPriority: Pick<LeaderPriority, 'priority' | 'report'>;

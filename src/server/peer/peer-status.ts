@@ -27,6 +27,8 @@ export interface PeerStatusPorts {
 export class PeerStatus {
   /** What the peer announced on its latest stream, in either direction. */
   supportsFailover = false;
+  /** Called when the peer becomes active, and when a stream opens. */
+  onContact: (() => void) | undefined;
   lastError: string | undefined;
   readonly #id: MemberId;
   readonly #counters: PeerCounters;
@@ -52,6 +54,11 @@ export class PeerStatus {
     return this.#activeSinceMs !== undefined;
   }
 
+  /** Nothing arrives from the peer, and nothing reaches it. */
+  get isDown(): boolean {
+    return !this.isActive && this.#openStreams === 0;
+  }
+
   /** See `PeerTransport.isFullyStreamed`. */
   get isFullyStreamedOrDown(): boolean {
     if (this.#openStreams === 0) return !this.isActive;
@@ -64,6 +71,7 @@ export class PeerStatus {
     this.#counters.isActive = true;
     this.#ports.boundedLog.info('peer became active', { 'peer-id': hexId(this.#id) });
     this.#ports.becameActive(this.#id);
+    this.onContact?.();
   }
 
   deactivate({ action, source, reason }: PeerFailure): void {
@@ -86,6 +94,7 @@ export class PeerStatus {
   streamOpened(): void {
     this.#openStreams++;
     this.#presence = 'connected';
+    this.onContact?.();
   }
 
   streamClosed(): void {

@@ -41,6 +41,7 @@ export class Peer {
     this.#prober = new Prober(view, urls, context);
     this.#readers = STREAM_KINDS.map((kind) => new StreamReader(kind, view, this.#picker, context));
     for (const reader of this.#readers) reader.start();
+    view.status.onContact = () => this.#endBackoff();
   }
 
   get id(): MemberId {
@@ -79,6 +80,11 @@ export class Peer {
   update(urls: readonly MemberUrl[]): void {
     this.#picker.update(urls);
     this.#prober.update(urls);
+    this.#endBackoff();
+  }
+
+  #endBackoff(): void {
+    for (const reader of this.#readers) reader.endBackoff();
   }
 
   async stop(): Promise<void> {

@@ -322,8 +322,8 @@ class NodeBackgroundFile implements BackgroundFile {
     }
   }
 
-  readBatched(read: BatchedRead): void {
-    READER.add({ file: this, descriptor: this.#descriptor, read });
+  readBatched(read: BatchedRead, onEnd: () => void): void {
+    READER.add({ file: this, descriptor: this.#descriptor, read, onEnd });
   }
 
   readSync(target: Uint8Array, position: number): number {

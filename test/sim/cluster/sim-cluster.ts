@@ -156,13 +156,14 @@ export class SimCluster {
   }
 
   /** Puts the founders there, and starts them. */
-  found(skewOf: () => ClockSkew): void {
+  found(skewOf: () => ClockSkew, areSwitchedOff = false): void {
     const { founders, invariantsMs = INVARIANTS_MS } = this.#options;
     const urls = Array.from({ length: founders }, (_, at) => peerUrl(at + 1));
     const initial = urls.map((url, at) => `m${at + 1}=${url}`).join(',');
     for (let at = 0; at < founders; at++) {
       const machine = this.#addMachine(skewOf(), () => ({ initial, state: 'new' }));
       machine.hasJoined = true;
+      machine.isSwitchedOff = areSwitchedOff;
       machine.boot();
     }
     this.control.every(invariantsMs, () => {

@@ -39,11 +39,8 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
   const { cluster, figures } = run;
   const clients = new Clients(run);
   cluster.trace.note(`traits: ${JSON.stringify(traits)}`);
-  cluster.found(() => skewOf(random));
-  if (traits.healing !== 'none') {
-    for (const machine of cluster.machines) run.switchOff(machine);
-    await run.switchOnInAnyOrder(cluster.machines);
-  }
+  cluster.found(() => skewOf(random), traits.healing !== 'none');
+  if (traits.healing !== 'none') await run.switchOnInAnyOrder(cluster.machines);
   // Faults may strike during the bootstrap.
   if (episodes[0]?.load !== 'full' || traits.auth || traits.healing !== 'none') await recover(run);
   await clients.prepare();

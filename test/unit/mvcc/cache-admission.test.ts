@@ -141,7 +141,7 @@ describe('MVCC-I12 prefetch', () => {
     const { store, values } = await restarted(t, NEEDED_VALUES_MAX + 500, 'v'.repeat(40));
     const { mock } = t.mock.method(values, 'set');
     await store.prefetch((needed) => {
-      needed.deleteRange(deleteOf('k', 'l'));
+      needed.deleteRange({ ...deleteOf('k', 'l'), prevKv: true });
       needed.put(putOf(key(NEEDED_VALUES_MAX + 100)));
       assert.equal(needed.slots.size, NEEDED_VALUES_MAX);
     });

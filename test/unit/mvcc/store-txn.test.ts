@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { CompareEvaluator } from '../../../src/mvcc/txn/compare-evaluator.ts';
-import { TXN_PREFETCHES_MAX } from '../../../src/mvcc/txn/read-txn.ts';
+import { StoredValues } from '../../../src/mvcc/stored-values.ts';
 import { isReadTxn, isSerializableTxn } from '../../../src/mvcc/txn/txn-request.ts';
 import {
   type Compare,
   CompareResult,
   CompareTarget,
+  RangeRequest,
   RequestOp,
   ResponseHeader,
   type ResponseOp,
@@ -339,20 +339,29 @@ describe('txn: read-only', () => {
     await harness.close();
   });
 
-  it('TXN_PREFETCHES_MAX txns wait for compared values -> further ones read within the range budget', async (t) => {
+  it('200 txns of uncached values -> each has one pin, one batch for its compares, and one for its gets', async (t) => {
     const harness = await StoreHarness.open({ valueBytesMax: VALUE_BYTES_TINY });
     for (const key of ['a', 'b', 'c']) harness.put(key, 'v'.repeat(400));
     await harness.now.buffer.flush();
     await harness.restart();
-    const { mock } = t.mock.method(CompareEvaluator.prototype, 'prefetch');
+    const { mock } = t.mock.method(StoredValues.prototype, 'fromBackend');
+    const pins = t.mock.method(harness.now.buffer, 'pin').mock;
+    const success = Array.from({ length: 128 }, (_, at) =>
+      RequestOp.create({ requestRange: RangeRequest.create({ key: b('abc'.charAt(at % 3)) }) }),
+    );
     const compare = ['a', 'b', 'c'].map((key) =>
       compareOf(key, { target: VALUE, value: b('v'.repeat(400)) }),
     );
-    const responses = Array.from({ length: 50 }, async () =>
-      harness.store.readTxn({ ...txnOf([]), compare }),
+    const responses = Array.from({ length: 200 }, async () =>
+      harness.store.readTxn({ ...txnOf([]), compare, success }),
     );
-    for (const response of await Promise.all(responses)) assert.ok(ok(response).succeeded);
-    assert.equal(mock.callCount(), TXN_PREFETCHES_MAX);
+    for (const response of await Promise.all(responses))
+      assert.equal(
+        ok(response).responses.filter((op) => op.responseRange?.kvs.length === 1).length,
+        128,
+      );
+    assert.equal(mock.callCount(), 400);
+    assert.equal(pins.callCount(), 200);
     await harness.close();
   });
 

@@ -63,7 +63,7 @@ export function valueIn(chunk: Uint8Array, key: Uint8Array): Uint8Array | undefi
     const keyBytes = chunk[at] as number;
     const valueBytes = valueLength(chunk, at);
     if (keyBytes === key.length && hasKey(chunk, at + ROW_HEAD_BYTES, key)) {
-      return rowAt(chunk, at).value;
+      return bytesAt(chunk, at + ROW_HEAD_BYTES + keyBytes, valueBytes);
     }
     at += ROW_HEAD_BYTES + keyBytes + valueBytes;
   }
@@ -87,15 +87,6 @@ export function rowsWithin(
   const [first, last] = [rows[0], rows.at(-1)];
   if (first === undefined || last === undefined) return rows;
   return isWithin(first) && isWithin(last) ? rows : rows.filter(isWithin);
-}
-
-function rowAt(chunk: Uint8Array, at: number): BackendRow {
-  const keyAt = at + ROW_HEAD_BYTES;
-  const valueAt = keyAt + (chunk[at] as number);
-  return {
-    key: bytesAt(chunk, keyAt, chunk[at] as number),
-    value: bytesAt(chunk, valueAt, valueLength(chunk, at)),
-  };
 }
 
 function hasKey(chunk: Uint8Array, at: number, key: Uint8Array): boolean {

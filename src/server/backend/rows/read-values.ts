@@ -20,9 +20,16 @@ export async function readValues(
     addresses,
     (at, chunk) => {
       const value = valueIn(chunk, keys[at] as Uint8Array);
-      values[at] = value && briefBytes.copy(value);
+      values[at] = value && copyAligned(value);
     },
     isUrgent,
   );
   return values;
+}
+
+/** V8 copies from shared memory byte by byte, unless both sides are aligned alike. */
+function copyAligned(value: Uint8Array): Uint8Array {
+  const copy = briefBytes.take(value.length, value.byteOffset % 8);
+  copy.set(value);
+  return copy;
 }

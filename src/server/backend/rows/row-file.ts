@@ -56,23 +56,19 @@ export class RowFile {
   }
 
   /** See `BackgroundFile.readBatched`. Fails with a FileError or a BackendError. */
-  readBatched({ position, length, isUrgent, done, fail }: BatchedRead): void {
+  readBatched(read: BatchedRead): void {
     if (this.#file.readBatched === undefined || this.#onIdle !== undefined)
-      return void this.read(position, new Uint8Array(length)).then(done, fail);
+      return this.#readAlone(read);
     this.#pendingCalls++;
-    this.#file.readBatched({
-      position,
-      length,
-      isUrgent,
-      done: (bytes) => {
-        this.#endCall();
-        done(bytes);
-      },
-      fail: (error) => {
-        this.#endCall();
-        fail(error);
-      },
-    });
+    this.#file.readBatched(read, this.#endCall);
+  }
+
+  #readAlone(read: BatchedRead): void {
+    const { offset, length } = read.address;
+    this.read(offset, new Uint8Array(length)).then(
+      (bytes) => read.done(bytes, false),
+      (error: unknown) => read.fail(error),
+    );
   }
 
   readSync(offset: number, bytes: Uint8Array): Uint8Array {
@@ -122,10 +118,10 @@ export class RowFile {
     if (this.#onIdle !== undefined) throw new BackendError('BACKEND_CLOSED', 'backend is closed');
   }
 
-  #endCall(): void {
+  readonly #endCall = (): void => {
     this.#pendingCalls--;
     if (this.#pendingCalls === 0) this.#onIdle?.();
-  }
+  };
 }
 
 export function throwBackendError(error: unknown): never {

@@ -287,9 +287,9 @@ export class RowFiles {
       visitChunks(addresses, visit, {
         fileOf: (address) => this.#fileOf(address),
         isUrgent,
-        verify: (address, bytes) => {
+        verify: (address, bytes, isVerified) => {
           step();
-          this.#verifyChunk(address, bytes);
+          if (!isVerified) this.#verifyChunk(address, bytes);
         },
       }),
     );

@@ -13,6 +13,7 @@ import type { Raft } from '../../../raft/index.ts';
 import { hexId, nameOf } from '../../cluster/member.ts';
 import type { StateTrust } from '../catch-up/snapshot-hold.ts';
 import { CONDITIONS, type HealthConditions } from '../health/conditions.ts';
+import type { PeerHealth } from '../health/peer-health.ts';
 import type { StateDoubts } from '../health/state-doubts.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
@@ -37,6 +38,7 @@ export interface DivergenceCheckPorts extends SummaryRoundPorts, HashReviewPorts
   readonly raft: Pick<Raft, 'id' | 'lastIndex' | 'avoidLeadership'>;
   readonly state: CurrentState;
   readonly doubts: StateDoubts;
+  readonly peerHealth: ReadonlyMap<MemberId, PeerHealth>;
   readonly conditions: HealthConditions;
   readonly events: MemberEvents;
   readonly clock: Clock;
@@ -92,6 +94,27 @@ export class DivergenceCheck implements PeriodicTask {
     return new Set([...this.#unequal, ...this.#findings.undecided]);
   }
 
+  /**
+   * The applied index and its summary, for the health report; undefined while anything about this
+   * state is undecided. Idle members that all report the same need no requests of their own.
+   */
+  get settledSummary(): string | undefined {
+    const index = this.#history.lastIndex;
+    const summary = this.#history.at(index);
+    const isOpen = this.#isCopy || countOf(this.#findings) + this.#unequal.size > 0;
+    if (!this.#isEnabled || !this.isCompared || isOpen || summary === undefined) return undefined;
+    return [index, summary.revision, summary.keys, summary.digest].join();
+  }
+
+  get #isUnanimous(): boolean {
+    const own = this.settledSummary;
+    const peers = [...this.#ports.peerHealth.values()];
+    return (
+      own !== undefined &&
+      peers.every(({ contact, report }) => contact === 'responds' && report.summary === own)
+    );
+  }
+
   get #isCopy(): boolean {
     const { copyIndex, confirmedCopyIndex } = this.#ports.provenance.record;
     return copyIndex > 0 && copyIndex !== confirmedCopyIndex;
@@ -129,7 +152,7 @@ export class DivergenceCheck implements PeriodicTask {
     const { clock, state, raft } = this.#ports;
     const index = this.#history.lastIndex;
     const summary = this.#history.at(index);
-    if (clock.monotonicMs() < this.#dueMs || summary === undefined) return;
+    if (clock.monotonicMs() < this.#dueMs || summary === undefined || this.#isUnanimous) return;
     const { machine, cluster } = state;
     const voters = cluster.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
     const standing = standingOf(this.isDiverged, this.#isCopy);

@@ -75,7 +75,7 @@ export class Health {
   }
 
   /** The response to the peer request `health`. */
-  get report(): Required<Omit<PeerReport, 'leadership'>> {
+  get report(): Required<Omit<PeerReport, 'leadership' | 'summary'>> {
     const { raft, state } = this.#ports;
     const { isInDoubt } = this.doubts;
     // A ping can take two round trips, so distant members are briefly `isCutOff` without any fault.

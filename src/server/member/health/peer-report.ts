@@ -28,6 +28,8 @@ export interface PeerReport {
   /** The end of its synced log; 0 if it is stalled or cut off. */
   readonly syncedIndex?: LogIndex;
   readonly compactRevision?: Revision;
+  /** See `DivergenceCheck.settledSummary`. */
+  readonly summary?: string | undefined;
   /** Sent only while some member has a priority. */
   readonly leadership?: LeadershipReport | undefined;
 }

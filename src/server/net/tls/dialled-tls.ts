@@ -3,6 +3,8 @@ import { isIP } from 'node:net';
 import {
   type ConnectionOptions,
   connect,
+  createSecureContext,
+  type SecureContext,
   type SecureContextOptions,
   type TLSSocket,
 } from 'node:tls';
@@ -33,6 +35,8 @@ export interface DialRules {
   readonly allowed: Parameters<typeof isAllowed>[1];
 }
 
+/** Creating a context parses the key, which costs more than the rest of a failed dial. */
+const contexts = new WeakMap<SecureContextOptions, SecureContext>();
 const alerts = new HandshakeAlerts('client');
 
 /**
@@ -44,9 +48,7 @@ export function dialTls(to: ConnectionOptions, rules: DialRules): TLSSocket {
   const host = candidates.find((name) => name !== undefined && name !== '') ?? 'localhost';
   const connection = connect({
     ...to,
-    ...rules.context,
-    // Give OpenSSL no CAs, so that only the verification below can accept a certificate.
-    ca: [],
+    secureContext: secureContextOf(rules.context),
     rejectUnauthorized: false,
     servername: isIP(host) === 0 ? host.replace(/\.$/, '') : '',
   });
@@ -63,6 +65,13 @@ export function dialTls(to: ConnectionOptions, rules: DialRules): TLSSocket {
     return false;
   };
   return connection;
+}
+
+function secureContextOf(options: SecureContextOptions): SecureContext {
+  // Give OpenSSL no CAs, so that only `verifyServer` can accept a certificate.
+  const context = contexts.get(options) ?? createSecureContext({ ...options, ca: [] });
+  contexts.set(options, context);
+  return context;
 }
 
 /**

@@ -1,5 +1,5 @@
 /** TLS for incoming and outgoing peer connections. The files are reloaded when they change. */
-import type { ConnectionOptions, TLSSocket } from 'node:tls';
+import type { ConnectionOptions, SecureContextOptions, TLSSocket } from 'node:tls';
 import { defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { DialTlsConfig, PeerTlsConfig } from '../../config/peer-tls-config.ts';
@@ -21,6 +21,7 @@ import { UnusableFiles } from './unusable-files.ts';
 export class PeerTls {
   /** TLS of the peer port; undefined without a certificate. */
   readonly accepting: ServerTls | undefined;
+  readonly #contexts = new WeakMap<Partial<Credentials>, SecureContextOptions>();
   readonly #config: DialTlsConfig;
   readonly #credentials: ReloadedFiles<Partial<Credentials>>;
   readonly #unusable: UnusableFiles | undefined;
@@ -60,8 +61,11 @@ export class PeerTls {
   });
 
   #connect(to: ConnectionOptions): TLSSocket {
+    const credentials = this.#current();
+    const context = this.#contexts.get(credentials) ?? contextOptions(this.#config, credentials);
+    this.#contexts.set(credentials, context);
     return dialTls(to, {
-      context: contextOptions(this.#config, this.#current()),
+      context,
       trusted: this.#trusted(),
       serverName: this.#config.serverName,
       allowed: this.#config,

@@ -23,6 +23,12 @@ import type { UrlPicker } from './url-picker.ts';
 
 /** Minimum time between the starts of two dials. */
 export const DIAL_RETRY_MS = 100;
+/**
+ * After this many failed dials, a peer that is down is dialled less often. That delays no message:
+ * they use the pipeline meanwhile, and the first contact in either direction ends the backoff.
+ */
+export const QUICK_DIALS_MAX = 30;
+export const DIAL_BACKOFF_MS = 1000;
 /** A stream that receives nothing for this long, not even a heartbeat, is considered broken. */
 export const STREAM_READ_TIMEOUT_MS = 5000;
 
@@ -36,6 +42,7 @@ export class StreamReader {
   #request: ClientRequest | undefined;
   #retry: Timer | undefined;
   #dialledMs = -Infinity;
+  #failedDials = 0;
   #isStopped = false;
 
   constructor(kind: StreamKind, peer: PeerView, picker: UrlPicker, context: PeerContext) {
@@ -59,7 +66,16 @@ export class StreamReader {
     this.#context.logger.info('stopped stream reader with remote peer', this.#fields());
   }
 
+  endBackoff(): void {
+    const isWaiting = this.#failedDials >= QUICK_DIALS_MAX && this.#retry !== undefined;
+    this.#failedDials = 0;
+    if (!isWaiting || this.#isStopped) return;
+    this.#retry?.cancel();
+    this.#dialLater();
+  }
+
   #dial(): void {
+    this.#retry = undefined;
     const { identity, client, clock } = this.#context;
     const url = this.#picker.pick();
     this.#dialledMs = clock.monotonicMs();
@@ -155,6 +171,8 @@ export class StreamReader {
   #onDialFailed(url: MemberUrl, error: unknown): void {
     if (this.#isStopped) return;
     this.#picker.unreachable(url);
+    // A peer that responds with an error runs, and may be about to learn of this member.
+    if (this.#peer.status.isDown && !(error instanceof PeerError)) this.#failedDials++;
     if (!isTimeout(error)) this.#peer.status.dialFailed();
     if (error !== undefined) {
       const reason = reasonOf(error);
@@ -200,7 +218,8 @@ export class StreamReader {
 
   #dialLater(): void {
     const { clock, scheduler } = this.#context;
-    const delayMs = Math.max(0, this.#dialledMs + DIAL_RETRY_MS - clock.monotonicMs());
+    const intervalMs = this.#failedDials < QUICK_DIALS_MAX ? DIAL_RETRY_MS : DIAL_BACKOFF_MS;
+    const delayMs = Math.max(0, this.#dialledMs + intervalMs - clock.monotonicMs());
     this.#retry = scheduler.after(delayMs, () => this.#dial());
   }
 

@@ -119,7 +119,11 @@ function respond(
     case 'sync-ms':
       return String(member.health.report.syncMs);
     case 'health':
-      return JSON.stringify({ ...member.health.report, leadership: member.leaderPriority.report });
+      return JSON.stringify({
+        ...member.health.report,
+        leadership: member.leaderPriority.report,
+        summary: member.divergence.settledSummary,
+      });
     case 'summary':
       return member.divergence.respond(text);
     default:

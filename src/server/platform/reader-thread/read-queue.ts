@@ -6,6 +6,7 @@ export interface FileRead {
   readonly file: Pick<BackgroundFile, 'read'>;
   readonly descriptor: number;
   readonly read: BatchedRead;
+  readonly onEnd: () => void;
 }
 
 export class ReadQueue {
@@ -25,9 +26,9 @@ export class ReadQueue {
   distribute(fewMax: number = this.poolReadsMax): void {
     const isFew = this.poolReads + this.forPool.length + this.requested.length <= fewMax;
     let batch = this.batches.at(-1);
-    let bytes = batch?.reduce((sum, one) => sum + aligned(one.read.length), 0) ?? 0;
+    let bytes = batch?.reduce((sum, one) => sum + aligned(one.read.address.length), 0) ?? 0;
     for (const one of this.requested.splice(0)) {
-      const length = aligned(one.read.length);
+      const length = aligned(one.read.address.length);
       if (isFew || length > BATCH_BYTES_MAX) {
         this.forPool.push(one);
         continue;

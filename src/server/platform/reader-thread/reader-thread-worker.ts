@@ -1,6 +1,7 @@
 /** The script of the `reader` thread. */
 import { readSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
+import { crc32 } from '../hardware-crc.ts';
 import { libcFunction } from '../libc.ts';
 import type { BatchRequest, ReadBatch } from './read-batch.ts';
 
@@ -21,7 +22,7 @@ function read({ descriptors, positions, lengths, starts, bytes }: ReadBatch, at:
     const [descriptor, position] = [descriptors[at] as number, positions[at] as number];
     return readSync(descriptor, bytes, starts[at] as number, lengths[at] as number, position);
   } catch {
-    // The main thread repeats a short read in the pool, which reports the error.
+    // The main thread repeats a failed read in the pool, which reports the error.
     return 0;
   }
 }
@@ -47,10 +48,16 @@ parentPort?.on('message', ([number, reads]: BatchRequest) => {
   let isCold = false;
   for (let at = 0; at < reads; at++) {
     const startMs = performance.now();
-    const length = (batch.lengths[at] = read(batch, at));
-    if (isCold || performance.now() - startMs < CACHED_MS + length * CACHED_MS_PER_BYTE) continue;
+    const length = read(batch, at);
+    const tookMs = performance.now() - startMs;
+    const start = batch.starts[at] as number;
+    const isValid =
+      length === batch.lengths[at] &&
+      crc32(batch.bytes.subarray(start, start + length)) === batch.crcs[at];
+    if (!isValid) batch.lengths[at] = -1;
+    if (isCold || tookMs < CACHED_MS + length * CACHED_MS_PER_BYTE) continue;
     isCold = true;
-    if (!wasCold) readAhead(batch, at, reads);
+    if (!wasCold) readAhead(batch, at + 1, reads);
   }
   wasCold = isCold;
   parentPort?.postMessage(number);

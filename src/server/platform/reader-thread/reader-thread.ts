@@ -6,13 +6,7 @@
 import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
 import { WorkerScript } from '../worker-script.ts';
-import {
-  aligned,
-  BATCH_BYTES_MAX,
-  type BatchRequest,
-  createBatch,
-  type ReadBatch,
-} from './read-batch.ts';
+import { aligned, type BatchRequest, createBatch, type ReadBatch } from './read-batch.ts';
 import { type FileRead, ReadQueue } from './read-queue.ts';
 
 const SCRIPT = new WorkerScript(new URL('./reader-thread-worker.js', import.meta.url));
@@ -28,7 +22,6 @@ export class ReaderThread {
   /** Set while the thread runs. It is started once, when it is first needed. */
   #worker: Worker | undefined;
   #batches: readonly ReadBatch[] = [];
-  #scratch = new Uint8Array(0);
   readonly #urgent = new ReadQueue(POOL_READS_MAX.urgent);
   readonly #other = new ReadQueue(POOL_READS_MAX.other);
   /** The reads that the thread has, by batch number. */
@@ -79,26 +72,31 @@ export class ReaderThread {
     }
   }
 
-  async #readInPool({ file, read }: FileRead, queue: ReadQueue): Promise<void> {
-    const bytes = new Uint8Array(read.length);
+  async #readInPool({ file, read, onEnd }: FileRead, queue: ReadQueue): Promise<void> {
+    const bytes = new Uint8Array(read.address.length);
     queue.poolReads++;
     await file
-      .read(bytes, read.position)
-      .then((count) => read.done(bytes.subarray(0, count)), read.fail);
+      .read(bytes, read.address.offset)
+      .finally(onEnd)
+      .then(
+        (count) => read.done(bytes.subarray(0, count), false),
+        (error: unknown) => read.fail(error),
+      );
     queue.poolReads--;
     this.#advance();
   }
 
   #send(worker: Worker, number: number, reads: FileRead[]): void {
-    const { descriptors, positions, lengths, starts } = this.#batches[number] as ReadBatch;
+    const { descriptors, positions, lengths, crcs, starts } = this.#batches[number] as ReadBatch;
     let start = 0;
-    for (const [at, { descriptor, read }] of reads.entries()) {
+    reads.forEach(({ descriptor, read: { address } }, at) => {
       descriptors[at] = descriptor;
-      positions[at] = read.position;
-      lengths[at] = read.length;
+      positions[at] = address.offset;
+      lengths[at] = address.length;
+      crcs[at] = address.crc;
       starts[at] = start;
-      start += aligned(read.length);
-    }
+      start += aligned(address.length);
+    });
     if (this.#sent.size === 0) worker.ref();
     this.#sent.set(number, reads);
     worker.postMessage([number, reads.length] satisfies BatchRequest);
@@ -106,13 +104,14 @@ export class ReaderThread {
 
   #receive(number: number): void {
     const { lengths, starts, bytes } = this.#batches[number] as ReadBatch;
-    for (const [at, one] of (this.#sent.get(number) ?? []).entries()) {
-      const [start, { length }] = [starts[at] as number, one.read];
+    const { buffer } = bytes;
+    this.#sent.get(number)?.forEach((one, at) => {
+      const { length } = one.read.address;
       if (lengths[at] === length) {
-        this.#scratch.set(bytes.subarray(start, start + length));
-        one.read.done(this.#scratch.subarray(0, length));
+        one.onEnd();
+        one.read.done(new Uint8Array(buffer, starts[at], length), true);
       } else this.#other.forPool.push(one);
-    }
+    });
     this.#sent.delete(number);
     this.#advance();
     if (this.#sent.size === 0) this.#worker?.unref();
@@ -120,7 +119,6 @@ export class ReaderThread {
 
   async #start(): Promise<void> {
     this.#batches = Array.from({ length: BATCHES }, createBatch);
-    this.#scratch = new Uint8Array(BATCH_BYTES_MAX);
     const worker = await this.#script.start({
       name: 'reader',
       workerData: this.#batches,

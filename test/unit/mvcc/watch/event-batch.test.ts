@@ -34,6 +34,7 @@ function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = 
     deliver() {},
     canCoalesce: false,
     readsEvents: false,
+    resumeProgress() {},
     deliverCoalesced() {},
     deliverCompacted() {},
   };
