@@ -20,11 +20,11 @@ import {
   restored,
   withRestored,
 } from '../../support/restored.ts';
+import { writeAsRoot } from '../clients/write-as-root.ts';
 import type { Figures } from '../cluster/figures.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import { memoryStore } from '../memory-store.ts';
 import type { ProcessTime } from '../process-time.ts';
-import { writeAsRoot } from '../run/run.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import { SimDisks } from '../sim-disks.ts';
 import { SimMember } from '../sim-member.ts';

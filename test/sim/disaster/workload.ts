@@ -15,7 +15,7 @@ import {
 import type { Member } from '../../../src/server/member/member.ts';
 import { awaitReadIndex } from '../../../src/server/member/tasks/async-calls.ts';
 import { rangeOf } from '../../../src/server/restore/differences.ts';
-import { writeAsRoot } from '../run/run.ts';
+import { writeAsRoot } from '../clients/write-as-root.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Replica } from './replica.ts';
 

@@ -1,11 +1,11 @@
 /** Episodes in which clients rotate over all members, as etcd's Go client does, through one fault. */
 import { defined } from '../../../src/base/assert.ts';
+import { writeAsRoot } from '../clients/write-as-root.ts';
 import { SimulationError } from '../cluster/simulation-error.ts';
 import { revokeLeases } from '../run/convergence.ts';
 import type { Episode } from '../run/episode.ts';
 import { PREDICTABLE } from '../run/episode.ts';
 import type { Run } from '../run/run.ts';
-import { writeAsRoot } from '../run/run.ts';
 import type { Choices } from '../run/traits.ts';
 import { USUAL_LIMITS } from '../run/traits.ts';
 import { checkExactlyOnce, checkUnnoticed } from './check-redirection.ts';

@@ -8,6 +8,7 @@ import { AlarmType } from '../../../src/pb/index.ts';
 import { hexId, memberJson } from '../../../src/server/cluster/member.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import type { KvClient } from '../clients/kv-client.ts';
+import { writeAsRoot } from '../clients/write-as-root.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { SimulationError } from '../cluster/simulation-error.ts';
@@ -15,7 +16,7 @@ import { ClientConnection } from '../network/client-connection.ts';
 import type { Clients } from './clients.ts';
 import type { Episode } from './episode.ts';
 import type { Run } from './run.ts';
-import { servingMember, writeAsRoot } from './run.ts';
+import { servingMember } from './run.ts';
 
 /** Time for an election, for late starts and snapshots, and for all that waits for them. */
 const RECOVER_MS = 60_000;

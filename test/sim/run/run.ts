@@ -3,7 +3,6 @@
 import { defined } from '../../../src/base/assert.ts';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
 import { AlarmType, PutRequest } from '../../../src/pb/index.ts';
-import type { RequestKind, RequestOf } from '../../../src/server/apply/requests.ts';
 import { electionTimeoutMs } from '../../../src/server/config/config.ts';
 import type { Member } from '../../../src/server/member/member.ts';
 import { disarmAlarm } from '../../../src/server/member/tasks/async-calls.ts';
@@ -11,6 +10,7 @@ import { BackupOperator } from '../acts/backup-operator.ts';
 import { HistoryRecorder } from '../check/history-recorder.ts';
 import type { ClientPorts } from '../clients/sim-client.ts';
 import { WorkloadState } from '../clients/workload-state.ts';
+import { writeAsRoot } from '../clients/write-as-root.ts';
 import { Faults } from '../cluster/faults.ts';
 import { Figures } from '../cluster/figures.ts';
 import type { SimClusterEvents } from '../cluster/sim-cluster.ts';
@@ -162,16 +162,4 @@ export class Run {
 /** The machine's member, if it serves clients. */
 export function servingMember({ member, isPublished }: SimMachine): Member | undefined {
   return isPublished && member?.conditions.state === undefined ? member : undefined;
-}
-
-/** Resolves to whether the request succeeded. */
-export function writeAsRoot<K extends RequestKind>(
-  member: Member,
-  kind: K,
-  request: RequestOf[K],
-): Promise<boolean> {
-  const identity = { username: 'root', revision: member.auth.revision };
-  return new Promise((resolve) =>
-    member.writes.propose(kind, request, ({ error }) => resolve(error === undefined), { identity }),
-  );
 }

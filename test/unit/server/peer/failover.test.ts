@@ -5,7 +5,12 @@ import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { PassThrough } from 'node:stream';
 import { describe, it, type TestContext } from 'node:test';
 import { Message, MessageType } from '../../../../src/pb/index.ts';
-import { DIAL_RETRY_MS } from '../../../../src/server/peer/dial/stream-reader.ts';
+import { PeerClient } from '../../../../src/server/peer/dial/peer-client.ts';
+import {
+  DIAL_BACKOFF_MS,
+  DIAL_RETRY_MS,
+  QUICK_DIALS_MAX,
+} from '../../../../src/server/peer/dial/stream-reader.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { TestMember } from '../../../support/peer/test-member.ts';
 import { until } from '../../../support/until.ts';
@@ -51,6 +56,26 @@ async function sidecar(t: TestContext, onConnection: (socket: Socket) => void): 
 }
 
 describe('the peer transport in a failover', () => {
+  it('PEER-I5: a peer that stays down is dialled once a second, and at once when it makes contact', async (t) => {
+    const time = new ManualTime();
+    const [a, b] = [await TestMember.start(A, { time }), await TestMember.start(B, { time })];
+    t.after(() => Promise.all([a.stop(), b.stop()]));
+    a.transport.addPeer(B, [await sidecar(t, (socket) => socket.destroy())]);
+    const { mock } = t.mock.method(PeerClient.prototype, 'open');
+    for (let dials = 1; dials <= QUICK_DIALS_MAX; dials++) {
+      await until('both dials fail', () => failedDials(a) === 2 * dials);
+      mock.resetCalls();
+      time.advance(DIAL_RETRY_MS);
+    }
+    time.advance(DIAL_BACKOFF_MS / 2);
+    assert.equal(mock.callCount(), 0);
+    b.transport.addPeer(A, [a.url]);
+    await until('the next dials', () => {
+      time.advance(0);
+      return failedDials(a) > 2 * QUICK_DIALS_MAX;
+    });
+  });
+
   it('PEER-I11: a term-bound proposal reaches a peer that supports failover, by stream and by POST', async (t) => {
     const { a, b } = await pair(t);
     const bound = () =>

@@ -1,0 +1,16 @@
+/** A write without a client, which works whether or not auth is enabled. */
+
+import type { RequestKind, RequestOf } from '../../../src/server/apply/requests.ts';
+import type { Member } from '../../../src/server/member/member.ts';
+
+/** Resolves to whether the request succeeded. */
+export function writeAsRoot<K extends RequestKind>(
+  member: Member,
+  kind: K,
+  request: RequestOf[K],
+): Promise<boolean> {
+  const identity = { username: 'root', revision: member.auth.revision };
+  return new Promise((resolve) =>
+    member.writes.propose(kind, request, ({ error }) => resolve(error === undefined), { identity }),
+  );
+}

@@ -1,0 +1,30 @@
+/** What a member does not do without a reason. */
+
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { COMPARE_INTERVAL_MS } from '../../../../src/server/member/divergence/divergence-check.ts';
+import { get, start } from '../../../support/server/sick-member.ts';
+
+it('DIVERGE-I7: idle members that report the same summary send no request for it', async (t) => {
+  const { sim, leader } = await start();
+  await sim.pass(3000);
+  const { mock } = t.mock.method(leader.process.member.divergence, 'respond');
+  await sim.pass(10_000);
+  assert.equal(mock.callCount(), 0);
+  t.mock.getter(leader.process.member.divergence, 'settledSummary', () => undefined);
+  await sim.pass(COMPARE_INTERVAL_MS);
+  assert.equal(mock.callCount(), 2, 'one from each peer');
+});
+
+it('with auth, a get reads no value before its permission is checked', async (t) => {
+  const { sim, leader } = await start();
+  const { store, auth } = leader.process.member;
+  t.mock.method(store, 'cachedRow', () => undefined);
+  const { mock } = t.mock.method(store, 'prefetch');
+  get(leader);
+  await sim.pass(100);
+  assert.equal(mock.callCount(), 1);
+  t.mock.getter(auth, 'isEnabled', () => true);
+  get(leader);
+  assert.equal(mock.callCount(), 1);
+});
