@@ -1,10 +1,9 @@
 /** `npm run bench:distance`: three members that are far apart, with clients beside their member. */
 import { parseArgs } from 'node:util';
-import { BenchError } from './bench-error.ts';
 import { DistantLinks } from './distance/distant-links.ts';
 import { calls, kubernetes } from './distance/latency.ts';
 import { catchUp, TRANSFER_FLAGS, writers } from './distance/transfers.ts';
-import { chosen } from './run/chosen.ts';
+import { chosen, positive } from './run/chosen.ts';
 import { measureClusters } from './run/measured-cluster.ts';
 import { startServer } from './run/servers.ts';
 import { tableText } from './run/table.ts';
@@ -20,11 +19,6 @@ const { values } = parseArgs({
     rounds: { type: 'string', default: '3' },
   },
 });
-
-function positive(text: string): number {
-  if (/^[1-9]\d*$/.test(text)) return Number(text);
-  throw new BenchError('BENCH_OPTIONS', `${text} is not a positive integer`);
-}
 
 const names = chosen(values.scenarios, Object.keys(SCENARIOS) as (keyof typeof SCENARIOS)[]);
 const kinds = chosen(values.servers, ['etcd', 'etcd-ts']);

@@ -7,7 +7,7 @@ import { writeU32Be } from './frame.ts';
 export const MESSAGE_PREFIX_BYTES = 5;
 
 /** A longer message is taken for a broken stream: BENCH_PROTOCOL. */
-export const MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
+export const MESSAGE_BYTES_MAX = 1024 * 1024 * 1024;
 
 /** A message with its prefix. */
 export function framedMessage(body: Uint8Array): Uint8Array {

@@ -11,7 +11,6 @@ export interface ListedPrefix extends WatchedPrefix {
 }
 
 const PAGE_KEYS = 10_000;
-/** Half of the longest message that the load generator accepts. */
 const PAGE_BYTES = 32 * 1024 * 1024;
 
 /**

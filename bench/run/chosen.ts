@@ -8,3 +8,9 @@ export function chosen<Name extends string>(list: string, known: readonly Name[]
     throw new BenchError('BENCH_OPTIONS', `${name} is none of ${known.join(', ')}`);
   });
 }
+
+/** Parses a positive integer. Throws BENCH_OPTIONS. */
+export function positive(text: string): number {
+  if (/^[1-9]\d*$/.test(text)) return Number(text);
+  throw new BenchError('BENCH_OPTIONS', `${text} is not a positive integer`);
+}

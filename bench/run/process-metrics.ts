@@ -37,6 +37,21 @@ export function threadCpuUs(pid: number): Map<string, number> {
   return threads;
 }
 
+/** CPU time of each running thread in nanoseconds, by thread ID: precise enough for an idle process. */
+export function threadRunNs(pid: number): Map<string, number> {
+  // Throws BENCH_CONNECTION if the process is gone, or the kernel has no schedstat.
+  read(pid, 'schedstat');
+  const threads = new Map<string, number>();
+  for (const id of readdirSync(`/proc/${pid}/task`)) {
+    try {
+      threads.set(id, Number.parseInt(read(pid, `task/${id}/schedstat`), 10));
+    } catch {
+      // The thread has exited meanwhile.
+    }
+  }
+  return threads;
+}
+
 function usOf(stat: string): number {
   // The name is in parentheses and may hold any character.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');

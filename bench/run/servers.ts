@@ -222,7 +222,7 @@ export async function runningServer(endpoint: Endpoint, pid: number | undefined)
   };
 }
 
-async function versionOf({ host, port }: Endpoint): Promise<string | undefined> {
+export async function versionOf({ host, port }: Endpoint): Promise<string | undefined> {
   try {
     const answer = await fetch(`http://${host}:${port}/version`, {
       signal: AbortSignal.timeout(VERSION_TIMEOUT_MS),
