@@ -23,7 +23,7 @@ export const QUANTUM_SLICES = 16;
 export const LONG_QUEUE_RANGES = 32;
 
 /** What a long read may collect for each short call since its last slice. */
-export const SHORT_SLICE_BYTES: number = 64 * 1024;
+export const SHORT_SLICE_BYTES: number = 128 * 1024;
 /** By this factor, slices grow again without short calls. */
 const SLICE_GROWTH = 1.25;
 

@@ -108,7 +108,7 @@ export class RangeReader {
     if (isPoint && this.#pointReads < POINT_READS_AHEAD) {
       const weight = 1 + Math.floor((scan.bytes + scan.sliceBytes) / POINT_READ_BYTES);
       this.#pointReads += weight;
-      return this.#continueRead(scan, query, { budget, ticket }).finally(
+      return this.#continueRead(scan, query, { budget, ticket, isAhead: true }).finally(
         () => (this.#pointReads -= weight),
       );
     }
@@ -176,7 +176,11 @@ export class RangeReader {
   async #continueRead<T>(
     scan: Scan<T>,
     query: Reading,
-    { budget, ticket }: Pick<OpenRead, 'budget' | 'ticket'>,
+    {
+      budget,
+      ticket,
+      isAhead = false,
+    }: Pick<OpenRead, 'budget' | 'ticket'> & { isAhead?: boolean },
   ): Promise<OrMvccError<T>> {
     this.#open.add(query);
     const pinned = this.#ports.buffer.pin();
@@ -190,7 +194,9 @@ export class RangeReader {
         scan.offerRows();
         if (query.spool?.written !== undefined) await query.spool.written;
         budget.hold(ticket, scan.bytesHeld);
-        await budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
+        // The gets of a small txn follow its compares without a wait.
+        if (!isAhead || scan.bytes > 0)
+          await budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
         if (isCancelled(query)) break;
         await nextSlice();
         scan.collect(pinned, sliceBytes());

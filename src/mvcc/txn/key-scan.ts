@@ -14,17 +14,18 @@ import type { ScanPart } from '../range/scan.ts';
 import type { Miss, RowSource } from '../stored-values.ts';
 import { holdsForRow, holdsInIndex, readsRow } from './compare-evaluator.ts';
 
+/** Of each batch. A txn that is repeated is soon cached, and others cause few evictions. */
+const HOT_MISSES_MAX = 8;
+
 /** Visits the rows of any keys, each as soon as its value is at hand. */
 abstract class KeyScan<Item> implements ScanPart {
   misses: (Miss & { readonly item: Item })[] = [];
   sliceBytes = 0;
   bytes = 0;
   protected readonly sources: RangeSources;
-  readonly #isHot: boolean;
 
-  constructor(sources: RangeSources, isHot: boolean) {
+  constructor(sources: RangeSources) {
     this.sources = sources;
-    this.#isHot = isHot;
   }
 
   abstract get isDone(): boolean;
@@ -41,7 +42,7 @@ abstract class KeyScan<Item> implements ScanPart {
   settle(fetched: readonly Uint8Array[]): void {
     this.misses.forEach((miss, at) => {
       const row = fetched[at] as Uint8Array;
-      this.sources.values.keep(miss, row, this.#isHot);
+      this.sources.values.keep(miss, row, at < HOT_MISSES_MAX);
       this.use(miss.item, row, true);
     });
     this.misses = [];
@@ -101,8 +102,8 @@ export class CompareScan extends KeyScan<number> {
   #from: Uint8Array | undefined;
   #hasKeys = false;
 
-  constructor(sources: RangeSources, isHot: boolean, compares: readonly Compare[]) {
-    super(sources, isHot);
+  constructor(sources: RangeSources, compares: readonly Compare[]) {
+    super(sources);
     this.#compares = compares;
     this.#revision = sources.revisions.current;
   }

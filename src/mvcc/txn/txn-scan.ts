@@ -16,14 +16,14 @@ import type { MvccError, OrMvccError } from '../errors.ts';
 import type { RevisionPair } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
 import type { RangeQuery } from '../range/range-scan.ts';
-import { RangeScan, rowsToFetch } from '../range/range-scan.ts';
+import { RangeScan, rowsToFetch, SLICE_BYTES_MAX } from '../range/range-scan.ts';
 import type { Scan, ScanPart } from '../range/scan.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { RowSource } from '../stored-values.ts';
 import { CompareScan, GetScan } from './key-scan.ts';
 import type { TxnExecutor } from './txn-executor.ts';
 
-/** A txn of at most this many single keys is served, and its values are cached, like a get. */
+/** A txn of at most this many single keys is served like a get. */
 const POINT_KEYS_MAX = 16;
 
 type Reading = Pick<RangeQuery, 'caller' | 'spool'>;
@@ -56,7 +56,7 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
     this.#reading = reading;
     this.#header = ResponseHeader.create({ revision: sources.revisions.current });
     this.#errors = { success: check(success), failure: check(failure) };
-    this.#compares = new CompareScan(sources, this.isPoint, compare);
+    this.#compares = new CompareScan(sources, compare);
     this.#parts = [this.#compares];
   }
 
@@ -73,6 +73,8 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
   }
 
   get rowsMax(): number {
+    // With so many bytes, it counts as a list.
+    if (this.sliceBytes >= SLICE_BYTES_MAX) return Infinity;
     const { index } = this.#executor.parts;
     return rangesOf(this.#request).reduce((sum, request) => {
       const range = keyOrSpan(request.key, request.rangeEnd);
@@ -114,7 +116,7 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
 
   #beginBranch(): void {
     const { sources } = this.#executor.parts.ranges;
-    const gets = new GetScan(sources, this.isPoint);
+    const gets = new GetScan(sources);
     const ops = this.#errors[this.#branch] === undefined ? this.#request[this.#branch] : [];
     this.#results = ops.map(rangeOf).map((request) => {
       const got = isPlainGet(request) ? gets.add(request.key, this.#header) : undefined;

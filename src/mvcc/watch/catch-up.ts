@@ -89,7 +89,7 @@ export class CatchUpPass {
 
   /** The oldest revision that any reader may read. */
   get #oldest(): Revision {
-    return Math.min(this.#history().compactRevision, this.#groups.retainedRevision());
+    return Math.min(this.#history().compactRevision, this.#groups.queue.retainedRevision);
   }
 
   /** Runs the pass. If a history read fails, requeues the watchers and rejects with that error. */
@@ -218,13 +218,25 @@ export class CatchUpPass {
       for (let served = 0; at < rest.length && served < TURN_WATCHERS_MAX; at++) {
         const reader = rest[at] as Watcher;
         if (reader.state !== 'reading') continue;
-        if (!mayOverfill && reader.stream.checkFull()) this.#groups.stopReading(reader);
-        else if (this.#serve(reader, end)) served++;
+        if (this.#mustWait(reader, mayOverfill)) {
+          this.#groups.queue.postponed.delete(reader);
+          this.#groups.stopReading(reader);
+        } else if (this.#serve(reader, end)) served++;
       }
     });
     if (at === rest.length) return { name: 'done' };
     const next: State = { name: 'delivering', end, rest: rest.slice(at) };
     return whenReady(this.#history().yieldTurn(), () => next);
+  }
+
+  /** Like a synced watcher, a postponed one lags only from the first later event that finds its stream full. */
+  #mustWait(reader: Watcher, mayOverfill: boolean): boolean {
+    const postponed = this.#groups.queue.postponed.get(reader);
+    if (mayOverfill && reader.next <= (postponed ?? Infinity)) return false;
+    return (
+      reader.stream.checkFull() &&
+      (postponed === undefined || this.#events.eventsFor(reader) !== undefined)
+    );
   }
 
   /** Returns whether the reader has received a response or become synced. */
@@ -242,11 +254,12 @@ export class CatchUpPass {
     const { compactRevision } = this.#history();
     return this.#plan.readers.filter((reader) => {
       if (reader.state !== 'reading') return false;
+      if (this.#groups.queue.postponed.has(reader)) return true;
       if (reader.stream.checkFull()) {
         this.#groups.stopReading(reader);
         return false;
       }
-      if (reader.next >= compactRevision || this.#groups.postponed.has(reader)) return true;
+      if (reader.next >= compactRevision) return true;
       this.#groups.retire(reader, 'compacted');
       reader.stream.deliverCompacted(reader, compactRevision);
       return false;

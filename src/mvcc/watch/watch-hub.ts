@@ -100,7 +100,7 @@ export class WatchHub implements ChangeSink {
   }
 
   get retainedRevision(): Revision {
-    return this.#groups.retainedRevision();
+    return this.#groups.queue.retainedRevision;
   }
 
   stage(revision: Revision, changes: readonly Change[]): void {

@@ -291,7 +291,7 @@ export class WatchStream implements StreamPort {
   /** Sends one progress response for the whole stream, but only if every watcher is up to date. */
   #reportProgress(): void {
     const [unsynced] = this.unsynced;
-    this.#owesProgress = unsynced !== undefined && this.#groups.postponed.has(unsynced);
+    this.#owesProgress = unsynced !== undefined && this.#groups.queue.postponed.has(unsynced);
     if (this.#watchers.size === 0 || this.unsynced.size > 0) return;
     for (const watcher of this.#watchers.values()) if (!this.#isUpToDate(watcher)) return;
     this.#sendProgress(INVALID_WATCH_ID);

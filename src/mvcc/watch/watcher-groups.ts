@@ -17,8 +17,6 @@ export class WatcherGroups {
   readonly synced: WatcherIndex = new WatcherIndex();
   /** Watchers in state `queued` or `reading`. */
   readonly queue: CatchUpQueue = new CatchUpQueue();
-  /** Unsynced watchers that etcd would have kept synced, so that no compaction may cancel them. */
-  readonly postponed: Set<Watcher> = new Set();
   /** The latest revision that has been dispatched to the synced watchers. */
   revision: Revision = 0;
   /** Total number of events delivered to watchers, including on closed streams. */
@@ -63,20 +61,11 @@ export class WatcherGroups {
   /** Has those of the synced `watchers` that want `prev_kv` read the latest revision from history. */
   postpone(watchers: Iterable<Watcher>): void {
     for (const watcher of watchers) {
-      if (!watcher.options.withPrevKv || watcher.next > this.revision) continue;
+      const { withPrevKv, dropsDeletes } = watcher.options;
+      if (!withPrevKv || dropsDeletes || watcher.next > this.revision) continue;
       this.markUnsynced(watcher, this.revision);
-      this.postponed.add(watcher);
+      if (!watcher.stream.checkFull()) this.queue.postponed.set(watcher, this.revision);
     }
-  }
-
-  /** See `ChangeSink.retainedRevision`. A client that does not read loses this protection. */
-  retainedRevision(): Revision {
-    let oldest = Infinity;
-    for (const watcher of this.postponed) {
-      if (watcher.stream.isFull) this.postponed.delete(watcher);
-      else oldest = Math.min(oldest, watcher.next - 1);
-    }
-    return oldest;
   }
 
   /** To be called when a write is suspended: watchers that join now lack its earlier events. */
@@ -112,13 +101,13 @@ export class WatcherGroups {
     if (reader.next <= this.revision) return;
     this.queue.remove(reader);
     this.regroup(reader);
-    if (this.postponed.delete(reader)) reader.stream.resumeProgress();
+    reader.stream.resumeProgress();
   }
 
   /** Advances to the `revision` of a new store. Synced watchers must catch up on the gap. */
   advanceTo(revision: Revision, watchers: Iterable<Watcher>): void {
     const previous = this.revision;
-    this.postponed.clear();
+    this.queue.postponed.clear();
     this.revision = revision;
     for (const watcher of watchers) {
       if (watcher.state !== 'synced') continue;
@@ -145,7 +134,6 @@ export class WatcherGroups {
         unreachable(watcher.state);
     }
     watcher.state = state;
-    this.postponed.delete(watcher);
   }
 
   /** `watchers` are those of all open streams. */

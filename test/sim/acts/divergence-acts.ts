@@ -50,6 +50,10 @@ async function diverge(run: Run): Promise<void> {
     await run.underFaults(() => run.cluster.pass(run.random.upTo(6000)));
     await run.until('the member is repaired', () => servingMember(machine) !== undefined);
   });
+  await run.until(
+    'its hash is confirmed',
+    () => (machine.selfHealing?.repair?.comparisons.same ?? 0) > 0,
+  );
   assert.ok(machine.statesKept > statesKept, `the state of ${machine.name} was not kept`);
 }
 

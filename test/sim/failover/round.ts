@@ -127,6 +127,7 @@ export class Round {
     patient.put(this.#follower);
     await cluster.stepUntil(() => member.writes.pending > pending, electionMs);
     this.#follower.process.isQuotaFull = true;
+    figures.add('fault full-quota', 1);
     const { currentRevision } = member.store;
     const isRaising = (): boolean =>
       member.store.currentRevision > currentRevision && member.writes.pending > pending;

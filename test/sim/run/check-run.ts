@@ -17,6 +17,7 @@ import { isUnrecorded } from '../clients/workload-state.ts';
 import { SimulationError } from '../cluster/simulation-error.ts';
 import type { Clients } from './clients.ts';
 import { CLOCK_RATE_MAX } from './configuration.ts';
+import { EXPIRE_MS } from './convergence.ts';
 import type { Run } from './run.ts';
 
 /** So many violations of each rule are shown: the first ones say most. */
@@ -27,7 +28,7 @@ const SEARCH_STEPS_MAX = 200_000;
 export async function checkHistories(run: Run, clients: Clients): Promise<void> {
   assertNone([
     ...checkOperations(run, clients),
-    ...checkLessees(clients),
+    ...checkLessees(run, clients),
     ...checkUsers(run, clients),
     ...(await checkContent(run, clients)),
   ]);
@@ -56,8 +57,9 @@ function checkOperations({ recorder, cluster, figures }: Run, { watchers }: Clie
   ];
 }
 
-/** Faults may delay an expiry, so `converge` and the episodes of `liveness/` bound that. */
-function checkLessees({ lessees, requests }: Clients): Violation[] {
+/** An episode may delay each expiry by its duration. Those of `liveness/` have tighter bounds. */
+function checkLessees({ recoveriesMs }: Run, { lessees, requests }: Clients): Violation[] {
+  const durationsMs = recoveriesMs.map((ms, at) => ms - (recoveriesMs[at - 1] ?? 0));
   const facts = lessees.flatMap((lessee) => lessee.facts);
   const known = new Set(facts.map(({ lease }) => lease));
   for (const { logged, atMs } of requests)
@@ -65,8 +67,8 @@ function checkLessees({ lessees, requests }: Clients): Violation[] {
       facts.push({ lease: logged.request.ID, kind: 'gone', atMs });
   return checkLeases(facts, {
     earlyMs: LEASE_TTL_MS_MAX * (CLOCK_RATE_MAX - 1),
-    lateMs: Infinity,
-    renewalsMs: [],
+    lateMs: Math.max(0, ...durationsMs) + EXPIRE_MS,
+    renewalsMs: recoveriesMs,
   });
 }
 

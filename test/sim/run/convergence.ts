@@ -29,7 +29,7 @@ const ADD_AFTER_MS = 30_000;
 /** Between two tries of a write. */
 const RETRY_MS = 100;
 /** Time for the longest lease to expire, extended by elections. */
-const EXPIRE_MS = 30_000;
+export const EXPIRE_MS = 30_000;
 
 /** Ends an episode. Runs `member add` where a leader died in the middle of a rejoin. */
 export async function recover(run: Run): Promise<void> {
@@ -55,6 +55,7 @@ export async function recover(run: Run): Promise<void> {
       cluster.inUse.every(({ hasWal }) => hasWal),
   );
   adding.cancel();
+  run.recoveriesMs.push(cluster.time.nowMs);
 }
 
 /** Keeps the effects of earlier episodes away from one that has its own clients and rules. */

@@ -42,6 +42,8 @@ export class Run {
   readonly acknowledged = new Map<string, string>();
   /** The hosts of the current episode's own clients. */
   readonly guests: Host[] = [];
+  /** When the cluster recovered from each episode. */
+  readonly recoveriesMs: number[] = [];
   restartsMachines = true;
   clearsAlarms = true;
   /** Those of the last {@link underFaults}. */
@@ -139,7 +141,9 @@ export class Run {
   /** What systemd and an operator on call do. */
   #doRoutine(): void {
     if (this.restartsMachines && this.faults === undefined) this.cluster.bootMissing();
-    if (!this.clearsAlarms) return;
+    // Any other alarm is a false one, and fails the recovery.
+    const mayBeFull = this.traits.reclaims || this.figures.of('fault full-quota') > 0;
+    if (!this.clearsAlarms || !mayBeFull) return;
     for (const member of this.cluster.machines.flatMap((machine) => machine.member ?? []))
       for (const { memberID, alarm } of member.alarms.list(AlarmType.NOSPACE))
         if (member.raft.leader !== 0n) disarmAlarm(member, memberID, alarm).catch(() => undefined);

@@ -1,5 +1,9 @@
 /** Runs the watch hub's catch-up passes for unsynced watchers, each in its own event loop turn. */
+
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
+
+const POLL_MS = 50;
 
 export class WatchCatchUp {
   readonly #hub: WatchHub;
@@ -27,6 +31,14 @@ export class WatchCatchUp {
     if (this.#isStopped) return;
     await this.#hub.catchUp();
     this.kick();
+  }
+
+  /** Before a stop: resolves when no watcher is postponed (WATCH-I15), or after about `limitMs`. */
+  async untilDelivered(scheduler: Scheduler, limitMs: number): Promise<void> {
+    for (let ms = 0; ms < limitMs; ms += POLL_MS) {
+      if (this.#isStopped || this.#hub.retainedRevision === Infinity) return;
+      await new Promise<void>((resolve) => scheduler.after(POLL_MS, resolve));
+    }
   }
 
   stop(): void {

@@ -72,7 +72,9 @@ describe('WATCH-I15: a large delete of watched keys', () => {
       await sim.pass(300);
       assert.deepEqual([plain.events().length, full.responses.length], [KEYS + 3, 1]);
 
-      resume();
+      sim.scheduler.after(500, resume);
+      await sim.settled(sim.member.catchUp.untilDelivered(sim.scheduler, 2000));
+      assert.equal(full.events().length, KEYS + 3, 'before a stop');
       await sim.settled(sim.member.store.compactionsSettled());
       assert.deepEqual(
         full.events().map(({ kv }) => kv),
@@ -84,6 +86,23 @@ describe('WATCH-I15: a large delete of watched keys', () => {
       sim.checkInvariants();
     });
   }
+
+  it('another watcher fills the stream meanwhile -> all events arrive, and the watcher stays', async () => {
+    const { sim, write } = await start();
+    const { stream, events } = watch(sim, true, false);
+    const resume = hangReads(sim);
+    await write('leaseRevoke', { ID: 1n });
+    const key = fromLatin1('x');
+    stream.handle(pb.WatchRequest.create({ createRequest: pb.WatchCreateRequest.create({ key }) }));
+    assert.ok(stream.isFull);
+    for (let times = 0; times < 3; times++) await write('put', pb.PutRequest.create({ key }));
+    await write('compaction', { revision: 7, physical: false });
+    resume();
+    await sim.settled(sim.member.store.compactionsSettled());
+    stream.drained();
+    assert.equal(events().filter(({ prevKv }) => prevKv !== undefined).length, KEYS);
+    assert.equal([...stream.watchers][0]?.state, 'synced');
+  });
 
   it('the client does not read -> the compaction completes', async () => {
     const { sim, write } = await start();
@@ -122,6 +141,19 @@ describe('values on the disk', () => {
       mock.calls.map((call) => call.arguments[1].length),
       [1, 19],
     );
+  });
+
+  it('a txn of many gets is repeated -> its values are soon cached', async (t) => {
+    const { sim } = await start(1 << 16);
+    const { store } = sim.member;
+    const success = Array.from({ length: 24 }, (_, at) =>
+      pb.RequestOp.create({ requestRange: pb.RangeRequest.create({ key: keyOf(KEYS - 1 - at) }) }),
+    );
+    await sim.settled(Promise.resolve(store.range(pb.RangeRequest.create(ALL))));
+    const { mock } = t.mock.method(sim.backend, 'getMany');
+    for (let times = 0; times < 20; times++)
+      await sim.settled(Promise.resolve(store.readTxn(pb.TxnRequest.create({ success }))));
+    assert.ok(mock.callCount() > 0 && mock.callCount() <= 3, `${mock.callCount()} batches`);
   });
 
   it('a stop while a read hangs -> the member waits without using the CPU', async (t) => {
