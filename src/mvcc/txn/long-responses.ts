@@ -10,6 +10,7 @@ import {
   encodeBrief,
   type MessageCodec,
   PutResponse,
+  RangeResponse,
   type ResponseHeader,
   ResponseOp,
   TxnResponse,
@@ -19,6 +20,7 @@ import { EncodedRangeResponse } from '../range/range-response.ts';
 import { RowPages } from '../range/row-pages.ts';
 
 /** Tags of length-delimited fields. */
+const KVS_TAG = 0x12;
 const PREV_KVS_TAG = 0x1a;
 const RESPONSES_TAG = 0x1a;
 const OP_RANGE_TAG = 0x0a;
@@ -26,6 +28,9 @@ const PREV_KV_TAG = 0x12;
 const OP_PUT_TAG = 0x12;
 const OP_DELETE_TAG = 0x1a;
 const OP_TXN_TAG = 0x22;
+
+/** The row of a get in a txn is sent without a copy from this length on. */
+const LONG_ROW_BYTES = 16_384;
 
 const writer = new Writer();
 
@@ -98,6 +103,7 @@ export function responseBytes<T extends object>(codec: MessageCodec<T>, response
 function isLong(response: object): boolean {
   if ('responses' in response) return (response as TxnResponse).responses.some(isLongOp);
   if (response instanceof EncodedRangeResponse) return response.isLong;
+  if ('kvs' in response) return lengthOf((response as RangeResponse).kvs) >= LONG_ROW_BYTES;
   return response instanceof PrevKvsResponse;
 }
 
@@ -116,6 +122,14 @@ function isLongOp({
 function chunksOf(response: object): readonly Part[] {
   if (response instanceof EncodedRangeResponse || response instanceof PrevKvsResponse) {
     return [response.encode()].flat();
+  }
+  if ('kvs' in response) {
+    const { header, kvs, more, count } = response as RangeResponse;
+    return [
+      RangeResponse.encode({ header, kvs: [], more: false, count: 0 }),
+      ...kvs.flatMap((row) => delimited(KVS_TAG, [row])),
+      RangeResponse.encode({ header: undefined, kvs: [], more, count }),
+    ];
   }
   const { header, succeeded, responses } = response as TxnResponse;
   const head = TxnResponse.encode({ header, succeeded, responses: [] });

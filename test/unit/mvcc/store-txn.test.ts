@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { concatBytes } from '../../../src/base/bytes.ts';
+import { encodeResponse } from '../../../src/mvcc/index.ts';
 import { StoredValues } from '../../../src/mvcc/stored-values.ts';
 import { isReadTxn, isSerializableTxn } from '../../../src/mvcc/txn/txn-request.ts';
 import {
@@ -11,6 +13,7 @@ import {
   ResponseHeader,
   type ResponseOp,
   ResponseOp as ResponseOpCodec,
+  TxnResponse,
 } from '../../../src/pb/index.ts';
 import {
   b,
@@ -364,6 +367,19 @@ describe('txn: read-only', () => {
     assert.equal(pins.callCount(), 200);
     await harness.close();
   });
+
+  it('gets of long values -> sent in chunks, with the bytes of the generated codec', () =>
+    withStore((harness) => {
+      harness.put('long', 'v'.repeat(20_000));
+      const gets = ['long', 'missing', 'long'].map((key) =>
+        RequestOp.create({ requestRange: RangeRequest.create({ key: b(key) }) }),
+      );
+      const response = harness.store.readTxn(txnOf(gets));
+      assert.ok(!(response instanceof Promise));
+      const chunks = encodeResponse(TxnResponse, ok(response));
+      assert.ok(Array.isArray(chunks));
+      assert.deepEqual(concatBytes(chunks), TxnResponse.encode(ok(response)));
+    }));
 
   it('fails entirely if one of its ranges fails', () =>
     withStore((harness) => {
