@@ -1,5 +1,5 @@
 /**
- * Every read of values has this form. `collect` finds in the index which rows the next slice needs.
+ * Every range and read-only txn has this form. `collect` finds in the index which rows the next slice needs.
  * The caller fetches the `misses` as one batch, and passes them to `settle`. Neither method waits.
  */
 

@@ -94,7 +94,7 @@ export class GetScan extends KeyScan<RangeResponse> {
 /** Evaluates compares at one revision, up to the slice in which one fails. */
 export class CompareScan extends KeyScan<number> {
   /** The position of the first compare that does not hold. */
-  failed = Infinity;
+  failed: number = Infinity;
   readonly #compares: readonly Compare[];
   readonly #revision: Revision;
   #next = 0;

@@ -37,6 +37,7 @@ export class NeededValues {
   isAwaited = true;
   readonly #ports: Pick<StorePorts, 'index' | 'sink'>;
   readonly #compactRevision: Revision;
+  #pastKeys = 0;
 
   constructor(ports: Pick<StorePorts, 'index' | 'sink'>, compactRevision: Revision) {
     this.#compactRevision = compactRevision;
@@ -89,6 +90,7 @@ export class NeededValues {
     // A compaction may be removing such rows.
     if (revision < this.#compactRevision) return;
     for (const slot of this.#liveSlots(key, rangeEnd, rowsMax)) {
+      this.#pastKeys++;
       const at = this.#ports.index.at(slot, revision);
       if (at !== undefined) this.past.push({ slot, main: at.main, sub: at.sub });
     }
@@ -128,6 +130,6 @@ export class NeededValues {
   }
 
   get #remaining(): number {
-    return NEEDED_VALUES_MAX - this.slots.size - this.past.length;
+    return NEEDED_VALUES_MAX - this.slots.size - this.#pastKeys;
   }
 }
