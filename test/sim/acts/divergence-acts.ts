@@ -121,6 +121,8 @@ async function copyDivergedLeader(run: Run): Promise<void> {
 /** Writes a key that is in the backend of every running member afterwards. */
 async function writeVictim(run: Run): Promise<Victim> {
   const { cluster, acknowledged } = run;
+  // A member that misses a compaction has no hash that its peers can compare.
+  run.state.allowsCompactions = false;
   const key = `_victim/${cluster.steps}`;
   const victim = { key, from: `${key} as written`, to: `${key} as rotten!` };
   const trying = cluster.control.every(100, () => void run.put(key, victim.from));

@@ -53,7 +53,7 @@ export class KvClient extends SimClient {
     if (isNext(mix.read)) return this.#range(0, false);
     if (isNext(mix.serializableRead)) return this.#range(0, true);
     if (isNext(mix.oldRead)) return this.#range(this.#oldRevision(), random.below(2) === 0);
-    if (isNext(mix.txn)) return this.#txn();
+    if (isNext(mix.txn) || !this.ports.state.allowsCompactions) return this.#txn();
     return this.#compaction();
   }
 

@@ -29,6 +29,7 @@ export class WorkloadState {
   readonly #valueBytes: number;
   /** Multiplies the time between two operations. */
   slowdown = 1;
+  allowsCompactions = true;
   #counts = { values: 0, leases: 0n };
 
   constructor(keys: number, valueBytes: number) {

@@ -51,6 +51,7 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     figures.add(`episode ${episode.name}`, 1);
     run.restartsMachines = episode.load !== 'own';
     await episode.run(run);
+    run.state.allowsCompactions = true;
     if (episode.changes !== 'history') await recover(run);
   }
   if (episodes.at(-1)?.changes !== 'history') await finish(run, clients);
