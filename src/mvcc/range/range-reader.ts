@@ -165,7 +165,11 @@ export class RangeReader {
   /** Resolves when no range is in progress. */
   async ended(): Promise<void> {
     this.#isEnding = true;
-    while (this.#open.size > 0) await new Promise<void>((resolve) => this.#onIdle.push(resolve));
+    while (this.#open.size > 0) {
+      await new Promise<void>((resolve) => this.#onIdle.push(resolve));
+      // The last read's caller responds first.
+      await this.#ports.yieldTurn();
+    }
   }
 
   #forget(read: Pick<RangeQuery, 'revision'>): void {
