@@ -12,10 +12,20 @@ import { type DisasterAct, DisasterContext } from './disaster-context.ts';
 import { FORCE_ACT } from './force-act.ts';
 import { improvise } from './improvise.ts';
 import type { Replica } from './replica.ts';
-import { RESTORE_ACTS, RESTORE_MINORITY, restoreCorrectly, VOLUME_ACTS } from './restore-acts.ts';
+import {
+  RESTORE_MAJORITY,
+  RESTORE_MINORITY,
+  restoreCorrectly,
+  VOLUME_ACTS,
+} from './restore-acts.ts';
 
-/** Those with more variants are listed twice. */
-const ACTS = [...VOLUME_ACTS, ...RESTORE_ACTS, ...RESTORE_ACTS, FORCE_ACT, FORCE_ACT];
+/** The restore of a majority has the most variants. The last two also come early. */
+const ACTS = [
+  ...VOLUME_ACTS,
+  ...Array.from({ length: 6 }, () => RESTORE_MAJORITY),
+  RESTORE_MINORITY,
+  FORCE_ACT,
+];
 const CHECK_MS = 100;
 const REPAIR_MS = 30_000;
 

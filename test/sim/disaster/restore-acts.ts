@@ -10,10 +10,7 @@ const USUAL_TOKEN = 'etcd-cluster';
 /** Most often leaves a member that a quorum contradicts. */
 export const RESTORE_MINORITY: DisasterAct = { name: 'restore a minority', run: restoreMinority };
 
-export const RESTORE_ACTS: readonly DisasterAct[] = [
-  RESTORE_MINORITY,
-  { name: 'restore a majority', run: restoreMajority },
-];
+export const RESTORE_MAJORITY: DisasterAct = { name: 'restore a majority', run: restoreMajority };
 
 export const VOLUME_ACTS: readonly DisasterAct[] = [
   { name: 'attach an empty volume', run: (context) => replaceVolume(context, attachEmpty) },
@@ -61,7 +58,7 @@ async function restoreMajority(context: DisasterContext): Promise<void> {
   await context.disturb();
   for (const machine of others) {
     if (machine.isUp) continue;
-    const volume = random.pick(['own', 'empty', 'empty', 'empty', 'older']);
+    const volume = random.pick(['own', 'empty', 'empty', 'older']);
     if (volume === 'own') context.note('start with the volume from before a restore');
     if (volume === 'empty') attachEmpty(context, machine, flagsOf(members, token));
     if (volume === 'older') attachOlder(context, machine);
