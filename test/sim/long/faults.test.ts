@@ -38,6 +38,6 @@ describe('simulated clusters under faults', () => {
   });
 
   it('mixed -> all rules hold, and all members recover', async () => {
-    await runSeeds({}, [9, 60]);
+    await runSeeds({}, [1, 60]);
   });
 });

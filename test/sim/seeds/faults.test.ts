@@ -9,7 +9,7 @@ describe('simulated clusters', () => {
     runSeeds({ preset: 'plain' }, [1, 40], ['catch-ups from the WAL']).then(() => undefined));
 
   it('mixed -> all rules hold, and all members recover', async () => {
-    await runSeeds({}, [1, 8], ['v2 writes', 'calls denied']);
+    await runSeeds({ traits: { auth: [true], v2: [true] } }, [1, 6], ['v2 writes', 'calls denied']);
   });
 
   it('a seed, run twice -> the same trace, unlike that of any other seed', async () => {
