@@ -14,7 +14,6 @@ export type { LocalHash, RevisionHash, StoreHash } from './hash/hashes.ts';
 export { type HashedRows, hashRows } from './hash/rows-hash.ts';
 export { clipped, KeyBrowser, type ListedKey, prefixSpan } from './key-browser.ts';
 export { KeyIndex, type KeySpan, NO_SLOT } from './key-index.ts';
-export { KEY_START_BYTES_MAX } from './key-sizes.ts';
 export type { Caller, ChangeSink } from './ports.ts';
 export { RangeBudget } from './range/range-budget.ts';
 export type { RangeResult } from './range/range-reader.ts';
@@ -22,6 +21,7 @@ export { type EncodedRangeResponse, encodeGetResponse } from './range/range-resp
 export type { RangePart } from './range/range-scan.ts';
 export { RowPages } from './range/row-pages.ts';
 export type { ResponseRoom } from './response-room.ts';
+export { decodeRow } from './restore.ts';
 export { type SharedRowsMemory, SharedRowsReader, SharedRowsWriter } from './shared-rows.ts';
 export { Store } from './store.ts';
 export type { StoreCounters } from './store-counters.ts';
@@ -35,6 +35,9 @@ export {
 export { delimited, encodeResponse, responseBytes } from './txn/long-responses.ts';
 export type { NeededValues } from './txn/needed-values.ts';
 export { isReadTxn, isSerializableTxn } from './txn/txn-request.ts';
+export { type Usage, usedBytes, walkUsage } from './usage/key-usage.ts';
+export { type PrefixShare, PrefixShares, prefixText } from './usage/prefix-shares.ts';
+export { UsageReporter } from './usage/usage-reporter.ts';
 export { ValueCache } from './value-cache.ts';
 export {
   BacklogMemory,

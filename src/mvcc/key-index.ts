@@ -9,6 +9,7 @@ import type { Revision } from '../base/ids.ts';
 import { runSteps, type Steps } from '../base/steps.ts';
 import { type Compaction, KeyCompactor, type RemovedRevision } from './index/key-compactor.ts';
 import { KeyTree } from './index/key-tree.ts';
+import type { VisitRevision } from './index/revision-history.ts';
 import { NO_NODE, RevisionHistory } from './index/revision-history.ts';
 import { isTombstone, type RevisionTag, SUBS_MAX, subOf, tagOf } from './index/revision-tag.ts';
 import { isKeyOwner, keyOwner, ownerNumber } from './index/slab-owner.ts';
@@ -225,7 +226,7 @@ export class KeyIndex {
     return this.#columns.page(slot).version(rowOf(slot));
   }
 
-  /** Length of a live key's encoded KeyValue, as the writer has set it. */
+  /** Length of the key's newest encoded KeyValue, as the writer has set it. */
   rowBytes(slot: Slot): number {
     return this.#columns.page(slot).rowBytes(rowOf(slot));
   }
@@ -263,6 +264,13 @@ export class KeyIndex {
     if (this.modMain(slot) <= revision) return this.modMain(slot);
     const node = this.#history.find(this.#columns.page(slot).older(rowOf(slot)), revision);
     return node === NO_NODE ? undefined : this.#history.main(node);
+  }
+
+  /** Visits the key's revisions up to `revision`, from new to old. False if `visit` stops that with false. */
+  everyRevision(slot: Slot, revision: Revision, visit: VisitRevision): boolean {
+    const main = this.modMain(slot);
+    if (main <= revision && !visit(main, !this.isLive(slot), this.rowBytes(slot))) return false;
+    return this.#history.every(this.#columns.page(slot).older(rowOf(slot)), revision, visit);
   }
 
   /** Live keys in the span, in O(log n). */
@@ -405,7 +413,7 @@ export class KeyIndex {
     const beforeTag = page.modTag(row);
     const isNewer = main > before || (main === before && subOf(tag) > subOf(beforeTag));
     assert(isNewer, 'index: revisions of a key ascend');
-    page.setOlder(row, this.#history.push(page.older(row), before, beforeTag));
+    page.setOlder(row, this.#history.push(page.older(row), before, beforeTag, page.rowBytes(row)));
     page.setModMain(row, main);
     page.setModTag(row, tag);
     const hash = page.hash(row);

@@ -131,7 +131,8 @@ function checkCounters({ createRevision, modRevision, version }: KeyValue, at: R
   throw new BackendError('BACKEND_CORRUPT', message);
 }
 
-function decodeRow({ key, value }: BackendRow): KeyValue {
+/** Throws BACKEND_CORRUPT. */
+export function decodeRow({ key, value }: BackendRow): KeyValue {
   try {
     return KeyValue.decode(value);
   } catch (error) {

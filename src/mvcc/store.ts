@@ -33,7 +33,6 @@ import { Hashes, type LocalHash, type StoreHash } from './hash/hashes.ts';
 import { HistoryReader, type ValueLookup } from './history-reader.ts';
 import { KeyBrowser } from './key-browser.ts';
 import { type KeySpan, NO_SLOT } from './key-index.ts';
-import { type KeySizesOptions, type VisitKey, walkKeySizes } from './key-sizes.ts';
 import { Pauses } from './pauses.ts';
 import type { Caller, History } from './ports.ts';
 import { RangeReader, type RangeResult } from './range/range-reader.ts';
@@ -58,6 +57,7 @@ import { TxnExecutor } from './txn/txn-executor.ts';
 import { isReadTxn } from './txn/txn-request.ts';
 import { oldestRevision, TxnScan } from './txn/txn-scan.ts';
 import { WriteTxn } from './txn/write-txn.ts';
+import { type UsageScope, type VisitUsage, walkUsage } from './usage/key-usage.ts';
 import { type VerifiedRows, verifyRows } from './verify-rows.ts';
 
 export class Store implements History {
@@ -75,7 +75,7 @@ export class Store implements History {
   readonly #compactor: Compactor;
   readonly #defragmenter: Defragmenter;
   readonly #pauses: Pauses;
-  readonly #walkOptions: KeySizesOptions;
+  readonly #sliceKeysMax: number;
   /** Background reads in progress, other than ranges, hashes and history. */
   readonly #reads = new Set<Promise<unknown>>();
   readonly #restoredBytes: number;
@@ -92,10 +92,7 @@ export class Store implements History {
     this.counters = ports.counters ?? new StoreCounters();
     this.#revisions = revisions;
     this.#restoredBytes = rowBytes;
-    this.#walkOptions = {
-      sliceKeysMax: options.sliceKeysMax,
-      shouldContinue: () => !this.#isClosed,
-    };
+    this.#sliceKeysMax = options.sliceKeysMax;
     this.#values = new StoredValues(ports);
     this.ranges = new RangeReader(ports, this.#values, {
       revisions,
@@ -299,7 +296,7 @@ export class Store implements History {
   }
 
   #beginSliced(isAwaited: boolean): SlicedTxn {
-    return new SlicedTxn(this.#executor, this.#begin(isAwaited), this.#walkOptions.sliceKeysMax);
+    return new SlicedTxn(this.#executor, this.#begin(isAwaited), this.#sliceKeysMax);
   }
 
   #begin(isAwaited: boolean): WriteTxn {
@@ -375,12 +372,15 @@ export class Store implements History {
     return this.#defragmenter.run();
   }
 
-  /**
-   * Visits all live keys with the bytes of their rows, in slices; see `walkKeySizes`. False when
-   * the store closed before the end.
-   */
-  walkKeySizes(visit: VisitKey): Promise<boolean> {
-    return this.#track(walkKeySizes(this.#ports, this.#walkOptions, visit));
+  /** Visits the usage of keys as of this call; later compactions wait. False if closed or cancelled first. */
+  walkUsage(visit: VisitUsage, scope: Partial<UsageScope> = {}, caller?: Caller): Promise<boolean> {
+    const { current: revision, compact } = this.#revisions;
+    const steps = walkUsage(this.#ports.index, { prefix: EMPTY_BYTES, ...scope, revision }, visit);
+    return this.ranges.keepReadable(compact, async () => {
+      for (; !this.#isClosed && caller?.cancelled !== true; await this.#ports.yieldTurn())
+        if (steps.next().done === true) return true;
+      return false;
+    });
   }
 
   /**
@@ -393,7 +393,7 @@ export class Store implements History {
       for (const key of keys) {
         visit(key);
         bytes += key.length;
-        if (++count < this.#walkOptions.sliceKeysMax && bytes < SLICE_BYTES_MAX) continue;
+        if (++count < this.#sliceKeysMax && bytes < SLICE_BYTES_MAX) continue;
         [count, bytes] = [0, 0];
         await nextSlice();
       }

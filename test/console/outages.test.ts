@@ -25,7 +25,7 @@ describe('the console during outages', () => {
       await v.seesNo('is healthy');
       await v.seesNo('Checked now');
       await v.isAccessible();
-      for (const page of ['keys', 'leases', 'access', 'care', 'charts', 'live']) {
+      for (const page of ['keys', 'leases', 'access', 'usage', 'care', 'charts', 'live']) {
         await v.open(page);
         await v.page.locator(`main.${page} > .stale`).waitFor();
         await v.sees(/This page shows data from \d\d:/);

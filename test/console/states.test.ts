@@ -7,7 +7,7 @@ import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
 import { ROOT } from '../support/processes.ts';
 
-const PAGES = ['cluster', 'keys', 'live', 'leases', 'access', 'care', 'charts'];
+const PAGES = ['cluster', 'keys', 'live', 'leases', 'access', 'usage', 'care', 'charts'];
 const WITH_DATA = [
   'cluster',
   'keys',

@@ -149,6 +149,7 @@ describe('console security', () => {
     for (const name of [
       'History',
       'Sizes',
+      'Usage',
       'Backup',
       'Origin',
       'SlowRequests',
@@ -282,7 +283,16 @@ describe('console security', () => {
           ),
           false,
         );
-      for (const place of ['cluster', 'keys', 'live/@r1', 'leases', 'access', 'care', 'charts']) {
+      for (const place of [
+        'cluster',
+        'keys',
+        'live/@r1',
+        'leases',
+        'access',
+        'usage',
+        'care',
+        'charts',
+      ]) {
         await v.open(place);
         await v.settled();
         await isHarmless();

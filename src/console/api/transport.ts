@@ -23,6 +23,7 @@ const TIMEOUTS_MS: Partial<Record<MethodName, number>> = {
   Search: 120_000,
   Summary: LONG_MS,
   Sizes: LONG_MS,
+  Usage: LONG_MS,
   Compact: LONG_MS,
   DefragmentMember: LONG_MS,
 };

@@ -9,6 +9,7 @@ import { ClusterPage } from '../pages/cluster/cluster-page.tsx';
 import { KeysPage } from '../pages/keys/keys-page.tsx';
 import { LeasesPage } from '../pages/leases/leases-page.tsx';
 import { MaintenancePage } from '../pages/maintenance/maintenance-page.tsx';
+import { UsagePage } from '../pages/usage/usage-page.tsx';
 import { WatchPage } from '../pages/watch/watch-page.tsx';
 import { OpenDialog } from '../parts/dialog.tsx';
 import { Notice } from '../parts/notice.tsx';
@@ -25,6 +26,7 @@ const VIEWS = {
   live: WatchPage,
   leases: LeasesPage,
   access: AccessPage,
+  usage: UsagePage,
   care: MaintenancePage,
   charts: ChartsPage,
 };

@@ -31,7 +31,7 @@ function StaleBanner() {
 }
 
 export function Banners({ page }: { page: PageName }) {
-  const { isIn, hasLeader, hasNospaceAlarm, isLearner } = session();
+  const { isIn, hasLeader, hasNospaceAlarm, isLearner, isRoot } = session();
   if (isStale.value) return <StaleBanner />;
   // The Cluster page already shows these conditions in its health summary.
   if (!isIn || page === 'cluster') return null;
@@ -42,9 +42,14 @@ export function Banners({ page }: { page: PageName }) {
         <p>{t.noLeaderBanner}</p>
       </Callout>
     );
+  const usage = <a href={href('usage')}>{t.usage.see}</a>;
   if (hasNospaceAlarm && page !== 'care')
     return (
-      <Callout severity="bad" title={t.findings.noSpace[0] ?? ''} actions={details}>
+      <Callout
+        severity="bad"
+        title={t.findings.noSpace[0] ?? ''}
+        actions={isRoot && page !== 'usage' ? usage : details}
+      >
         <p>{t.findings.noSpace[1]}</p>
       </Callout>
     );

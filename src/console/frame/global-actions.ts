@@ -1,6 +1,7 @@
 /** The pages, and the actions that the command palette offers on every page. */
 import {
   ChartLine,
+  ChartPie,
   CircleQuestionMark,
   KeyRound,
   LogOut,
@@ -27,6 +28,7 @@ export const PAGE_ICONS = {
   live: Radio,
   leases: Timer,
   access: Shield,
+  usage: ChartPie,
   care: Wrench,
   charts: ChartLine,
 };

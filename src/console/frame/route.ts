@@ -2,7 +2,16 @@
 import { signal } from '@preact/signals';
 import { type Bytes, hexOf } from '../bytes/text.ts';
 
-export const PAGES = ['cluster', 'keys', 'live', 'leases', 'access', 'care', 'charts'] as const;
+export const PAGES = [
+  'cluster',
+  'keys',
+  'live',
+  'leases',
+  'access',
+  'usage',
+  'care',
+  'charts',
+] as const;
 export type PageName = (typeof PAGES)[number];
 
 export interface Place {

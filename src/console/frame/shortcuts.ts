@@ -12,6 +12,7 @@ export const PAGE_LETTERS: Readonly<Record<PageName, string>> = {
   live: 'w',
   leases: 'l',
   access: 'a',
+  usage: 'u',
   care: 'm',
   charts: 'h',
 };

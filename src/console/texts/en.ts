@@ -3,7 +3,8 @@ import { access } from './en/access.ts';
 import { cluster } from './en/cluster.ts';
 import { general } from './en/general.ts';
 import { keys } from './en/keys.ts';
+import { usage } from './en/usage.ts';
 
-export const en = { ...general, ...cluster, ...keys, ...access };
+export const en = { ...general, ...cluster, ...keys, ...access, usage };
 
 export type Texts = typeof en;

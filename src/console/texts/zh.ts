@@ -4,5 +4,6 @@ import { access } from './zh/access.ts';
 import { cluster } from './zh/cluster.ts';
 import { general } from './zh/general.ts';
 import { keys } from './zh/keys.ts';
+import { usage } from './zh/usage.ts';
 
-export const zh: Texts = { ...general, ...cluster, ...keys, ...access };
+export const zh: Texts = { ...general, ...cluster, ...keys, ...access, usage };

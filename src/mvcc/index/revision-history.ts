@@ -10,6 +10,9 @@ import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
 import { RecordPage } from './record-page.ts';
 import type { RevisionTag } from './revision-tag.ts';
+import { isTombstone } from './revision-tag.ts';
+
+export type VisitRevision = (main: Revision, isTombstone: boolean, rowBytes: number) => boolean;
 
 export type HistoryNode = number;
 export const NO_NODE: HistoryNode = 0xffff_ffff;
@@ -21,6 +24,10 @@ const ROW_MASK = PAGE_NODES - 1;
 const NODE_BYTES = 24;
 const NODE_NUMBERS = NODE_BYTES / 8;
 const NODE_WORDS = NODE_BYTES / 4;
+/** A node's rank and its row's size share a word. A size above 64 MiB loses its low bits. */
+const RANK_BITS = 5;
+const EXACT_BYTES_MAX = 2 ** 26;
+const LARGE_UNIT_BYTES = 64;
 
 class HistoryPage extends RecordPage {
   constructor() {
@@ -60,13 +67,19 @@ class HistoryPage extends RecordPage {
     this.words[row * NODE_WORDS + 4] = node;
   }
 
-  /** The list's length when this node was pushed. Determines the jump targets. */
-  depth(row: number): number {
-    return this.words[row * NODE_WORDS + 5] as number;
+  /** The node's jump skips 2^(rank + 1) - 2 nodes, unless a compaction has cleared it. */
+  rank(row: number): number {
+    return (this.words[row * NODE_WORDS + 5] as number) & (2 ** RANK_BITS - 1);
   }
 
-  setDepth(row: number, depth: number): void {
-    this.words[row * NODE_WORDS + 5] = depth;
+  rowBytes(row: number): number {
+    const size = (this.words[row * NODE_WORDS + 5] as number) >>> RANK_BITS;
+    return size < EXACT_BYTES_MAX ? size : (size - EXACT_BYTES_MAX) * LARGE_UNIT_BYTES;
+  }
+
+  setRankAndBytes(row: number, rank: number, bytes: number): void {
+    const size = bytes < EXACT_BYTES_MAX ? bytes : EXACT_BYTES_MAX + bytes / LARGE_UNIT_BYTES;
+    this.words[row * NODE_WORDS + 5] = (size << RANK_BITS) | rank;
   }
 }
 
@@ -96,8 +109,17 @@ export class RevisionHistory {
     return this.#page(node).next(node & ROW_MASK);
   }
 
+  /** See `KeyIndex.everyRevision`. */
+  every(head: HistoryNode, revision: Revision, visit: VisitRevision): boolean {
+    for (let node = this.find(head, revision); node !== NO_NODE; node = this.next(node)) {
+      const rowBytes = this.#page(node).rowBytes(node & ROW_MASK);
+      if (!visit(this.main(node), isTombstone(this.tag(node)), rowBytes)) return false;
+    }
+    return true;
+  }
+
   /** Prepends a revision to the list at `head` (NO_NODE if empty). Returns the new head. */
-  push(head: HistoryNode, main: Revision, tag: RevisionTag): HistoryNode {
+  push(head: HistoryNode, main: Revision, tag: RevisionTag, rowBytes: number): HistoryNode {
     if (this.#firstFree === NO_NODE) this.#addPage();
     const node = this.#firstFree;
     const page = this.#page(node);
@@ -107,8 +129,9 @@ export class RevisionHistory {
     page.setMain(row, main);
     page.setTag(row, tag);
     page.setNext(row, head);
-    page.setJump(row, this.#jumpFor(head));
-    page.setDepth(row, this.#depth(head) + 1);
+    const jump = this.#jumpFor(head);
+    page.setJump(row, jump);
+    page.setRankAndBytes(row, jump === head ? 0 : this.#rank(head) + 1, rowBytes);
     return node;
   }
 
@@ -202,17 +225,15 @@ export class RevisionHistory {
     const near = this.#jump(head);
     if (near === NO_NODE) return head;
     const far = this.#jump(near);
-    const first = this.#depth(head) - this.#depth(near);
-    const second = this.#depth(near) - this.#depth(far);
-    return first === second ? far : head;
+    return far !== NO_NODE && this.#rank(head) === this.#rank(near) ? far : head;
   }
 
   #jump(node: HistoryNode): HistoryNode {
     return this.#page(node).jump(node & ROW_MASK);
   }
 
-  #depth(node: HistoryNode): number {
-    return node === NO_NODE ? 0 : this.#page(node).depth(node & ROW_MASK);
+  #rank(node: HistoryNode): number {
+    return this.#page(node).rank(node & ROW_MASK);
   }
 
   #page(node: HistoryNode): HistoryPage {

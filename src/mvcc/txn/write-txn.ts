@@ -116,6 +116,7 @@ export class WriteTxn {
     values.remove(slot);
     this.#shared?.update(key, EMPTY_BYTES);
     const kv = encodeToScratch(KeyValue.create({ key }));
+    index.setRowBytes(slot, kv.length);
     buffer.putRevision({ main: this.#main, sub, tombstone: true, kv });
     leases.detach(slot);
     if (interest !== 'none') {

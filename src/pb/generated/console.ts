@@ -3,6 +3,7 @@ import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { MessageCodec, MethodDescriptor } from '../runtime/codec.ts';
 import { Reader } from '../runtime/reader.ts';
 import { sharedWriter, type Writer } from '../runtime/writer.ts';
+import { UsageReport, UsageRequest } from './usage.ts';
 
 /** etcdts.Nothing. */
 export interface Nothing {
@@ -3528,6 +3529,7 @@ export const ConsoleService: {
     readonly SlowRequests: MethodDescriptor<Nothing, SlowRequestsResponse>;
     readonly Backup: MethodDescriptor<Nothing, BackupResponse>;
     readonly Sizes: MethodDescriptor<Nothing, SizesResponse>;
+    readonly Usage: MethodDescriptor<UsageRequest, UsageReport>;
     readonly Ticket: MethodDescriptor<Nothing, TicketResponse>;
     readonly DefragmentMember: MethodDescriptor<MemberChoice, Nothing>;
     readonly MakeLeader: MethodDescriptor<MemberChoice, Nothing>;
@@ -3549,6 +3551,7 @@ export const ConsoleService: {
     SlowRequests: { name: 'SlowRequests', path: '/etcdts.Console/SlowRequests', request: Nothing, response: SlowRequestsResponse, requestStream: false, responseStream: false },
     Backup: { name: 'Backup', path: '/etcdts.Console/Backup', request: Nothing, response: BackupResponse, requestStream: false, responseStream: false },
     Sizes: { name: 'Sizes', path: '/etcdts.Console/Sizes', request: Nothing, response: SizesResponse, requestStream: false, responseStream: false },
+    Usage: { name: 'Usage', path: '/etcdts.Console/Usage', request: UsageRequest, response: UsageReport, requestStream: false, responseStream: false },
     Ticket: { name: 'Ticket', path: '/etcdts.Console/Ticket', request: Nothing, response: TicketResponse, requestStream: false, responseStream: false },
     DefragmentMember: { name: 'DefragmentMember', path: '/etcdts.Console/DefragmentMember', request: MemberChoice, response: Nothing, requestStream: false, responseStream: false },
     MakeLeader: { name: 'MakeLeader', path: '/etcdts.Console/MakeLeader', request: MemberChoice, response: Nothing, requestStream: false, responseStream: false },

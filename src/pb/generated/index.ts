@@ -11,6 +11,7 @@ import { LeaseService } from './rpc.ts';
 import { ClusterService } from './rpc.ts';
 import { MaintenanceService } from './rpc.ts';
 import { AuthService } from './rpc.ts';
+import { SpaceService } from './usage.ts';
 
 export { Permission, PermissionType, Role, User, UserAddOptions } from './auth.ts';
 export { CampaignRequest, CampaignResponse, ElectionService, LeaderKey, LeaderRequest, LeaderResponse, ProclaimRequest, ProclaimResponse, ResignRequest, ResignResponse } from './election.ts';
@@ -27,8 +28,9 @@ export { ErrorResponse, ExtensionNumberResponse, ExtensionRequest, FileDescripto
 export { ServerReflectionAlphaService } from './reflection-alpha.ts';
 export { AlarmAction, AlarmMember, AlarmRequest, AlarmResponse, AlarmType, AuthDisableRequest, AuthDisableResponse, AuthEnableRequest, AuthEnableResponse, AuthRoleAddRequest, AuthRoleAddResponse, AuthRoleDeleteRequest, AuthRoleDeleteResponse, AuthRoleGetRequest, AuthRoleGetResponse, AuthRoleGrantPermissionRequest, AuthRoleGrantPermissionResponse, AuthRoleListRequest, AuthRoleListResponse, AuthRoleRevokePermissionRequest, AuthRoleRevokePermissionResponse, AuthService, AuthStatusRequest, AuthStatusResponse, AuthUserAddRequest, AuthUserAddResponse, AuthUserChangePasswordRequest, AuthUserChangePasswordResponse, AuthUserDeleteRequest, AuthUserDeleteResponse, AuthUserGetRequest, AuthUserGetResponse, AuthUserGrantRoleRequest, AuthUserGrantRoleResponse, AuthUserListRequest, AuthUserListResponse, AuthUserRevokeRoleRequest, AuthUserRevokeRoleResponse, AuthenticateRequest, AuthenticateResponse, ClusterService, CompactionRequest, CompactionResponse, Compare, CompareResult, CompareTarget, DefragmentRequest, DefragmentResponse, DeleteRangeRequest, DeleteRangeResponse, DowngradeAction, DowngradeInfo, DowngradeRequest, DowngradeResponse, DowngradeVersionTestRequest, FilterType, HashKVRequest, HashKVResponse, HashRequest, HashResponse, KVService, LeaseCheckpoint, LeaseCheckpointRequest, LeaseCheckpointResponse, LeaseGrantRequest, LeaseGrantResponse, LeaseKeepAliveRequest, LeaseKeepAliveResponse, LeaseLeasesRequest, LeaseLeasesResponse, LeaseRevokeRequest, LeaseRevokeResponse, LeaseService, LeaseStatus, LeaseTimeToLiveRequest, LeaseTimeToLiveResponse, MaintenanceService, Member, MemberAddRequest, MemberAddResponse, MemberListRequest, MemberListResponse, MemberPromoteRequest, MemberPromoteResponse, MemberRemoveRequest, MemberRemoveResponse, MemberUpdateRequest, MemberUpdateResponse, MoveLeaderRequest, MoveLeaderResponse, PutRequest, PutResponse, RangeRequest, RangeResponse, RangeStreamResponse, RequestOp, ResponseHeader, ResponseOp, SnapshotRequest, SnapshotResponse, SortOrder, SortTarget, StatusRequest, StatusResponse, TxnRequest, TxnResponse, WatchCancelRequest, WatchCreateRequest, WatchProgressRequest, WatchRequest, WatchResponse, WatchService } from './rpc.ts';
 export { SnapshotFile } from './snap.ts';
+export { SpaceService, UsageReport, UsageRequest, UsageResponse, UsageRow } from './usage.ts';
 export { StoredEvent, StoredNode } from './v2-store.ts';
 export { PROTO_FILES } from './proto-files.ts';
 
 /** Every gRPC service there is. */
-export const SERVICES: readonly ServiceDescriptor[] = [ElectionService, HealthService, LockService, ServerReflectionService, ServerReflectionAlphaService, KVService, WatchService, LeaseService, ClusterService, MaintenanceService, AuthService];
+export const SERVICES: readonly ServiceDescriptor[] = [ElectionService, HealthService, LockService, ServerReflectionService, ServerReflectionAlphaService, KVService, WatchService, LeaseService, ClusterService, MaintenanceService, AuthService, SpaceService];

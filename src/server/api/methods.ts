@@ -16,6 +16,7 @@ import {
   ServerReflectionAlphaService,
   ServerReflectionService,
   type ServiceDescriptor,
+  SpaceService,
   WatchService,
 } from '../../pb/index.ts';
 
@@ -189,7 +190,12 @@ export const METHODS: readonly Method[] = [
       http: ['maintenance/status'],
       proxy: 'retry',
     },
-    Defragment: { access: 'root', rateLimited: false, http: ['maintenance/defragment'] },
+    Defragment: {
+      access: 'root',
+      rateLimited: false,
+      learner: 'always',
+      http: ['maintenance/defragment'],
+    },
     Hash: { access: 'root', rateLimited: false, http: ['maintenance/hash'], proxy: 'retry' },
     HashKV: {
       access: 'root',
@@ -312,6 +318,9 @@ export const METHODS: readonly Method[] = [
     Leader: { access: 'handler', rateLimited: true, http: ['election/leader'], proxy: 'retry' },
     Observe: { access: 'handler', rateLimited: true, http: ['election/observe'] },
     Resign: { access: 'handler', rateLimited: false, http: ['election/resign'] },
+  }),
+  ...rows(SpaceService, {
+    Usage: { access: 'root', rateLimited: false, learner: 'always', http: [] },
   }),
   ...rows(HealthService, {
     Check: { access: 'anyone', rateLimited: false, http: [] },

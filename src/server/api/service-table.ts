@@ -26,6 +26,7 @@ import { rangeStreamMethod } from './range-stream.ts';
 import { Redirector } from './redirect/redirector.ts';
 import { reflectionService } from './reflection.ts';
 import { snapshotService } from './snapshot.ts';
+import { usageMethod } from './usage.ts';
 import { watchService } from './watch.ts';
 
 export interface ServiceOptions extends AdmissionOptions, CallerOptions {
@@ -68,6 +69,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
       ...clusterService(member),
       ...maintenanceService(member, callers),
       ...snapshotService(member),
+      usageMethod(member, ports.scheduler),
       ...watchService(options, {
         ...ports,
         hub: member.hub,

@@ -38,7 +38,12 @@ export class Session {
     }
   }
 
-  /** Opens a stream with the token of the last call. */
+  /** Takes its token from `session`, which may have other endpoints. Rejects with RpcError. */
+  async logInAt(session: Session): Promise<void> {
+    this.#metadata = await session.#logIn();
+  }
+
+  /** Opens a stream with the token of the last call or login. */
   open(path: string, events: CallEvents): RemoteCall {
     return this.#client.open(
       path,

@@ -4,7 +4,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { AuthError, readableBy } from '../../auth/index.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { RpcError } from '../../grpc/index.ts';
-import { clipped, type KeySpan, type ListedKey, prefixSpan } from '../../mvcc/index.ts';
+import {
+  clipped,
+  type KeySpan,
+  type ListedKey,
+  PrefixShares,
+  prefixSpan,
+} from '../../mvcc/index.ts';
 import {
   ConsoleService,
   type HistoryRequest,
@@ -19,7 +25,6 @@ import type { ServiceEntry } from '../api/decoded-request.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import type { MemberView } from '../member/member-view.ts';
-import { LargestPrefixes } from '../member/tasks/largest-prefixes.ts';
 import type { ChangeNotes } from './change-notes.ts';
 import type { ConsoleCaller, ConsoleMethods } from './console-method.ts';
 import { summarize } from './key-summary.ts';
@@ -187,13 +192,14 @@ export class KeyMethods {
 
   async #measure(): Promise<SizesResponse> {
     const { store, clock } = this.#member;
-    const prefixes = new LargestPrefixes();
-    const isComplete = await store.walkKeySizes((key, bytes) => prefixes.add(key, bytes));
+    const prefixes = new PrefixShares();
+    const isComplete = await store.walkUsage((key, usage) => prefixes.addLive(key, usage));
     if (!isComplete) throw new ServerError('SERVER_STOPPED', 'the store was closed');
-    const historyBytes = Math.max(0, store.rowBytes - prefixes.bytes);
+    const { shares, total } = prefixes.finish();
+    const historyBytes = Math.max(0, store.rowBytes - total.liveBytes);
     return {
-      shares: prefixes.largest(),
-      liveBytes: prefixes.bytes,
+      shares,
+      liveBytes: total.liveBytes,
       historyBytes,
       timeMs: clock.wallMs(),
     };

@@ -20,6 +20,7 @@ const OWN: Readonly<Record<OwnMethod, NonNullable<Method['console']>>> = {
   Origin: 'read',
   SlowRequests: 'read',
   Sizes: 'read',
+  Usage: 'read',
   Ticket: 'read',
   DefragmentMember: 'write',
   MakeLeader: 'write',

@@ -1,6 +1,7 @@
 /** Assembles the console of one member. This module is loaded only if a console URL is configured. */
 import type { Server as HttpServer } from 'node:http';
 import { defined } from '../../base/assert.ts';
+import { copyBytes } from '../../base/bytes.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 import { downloadName } from '../../console/bytes/download-name.ts';
@@ -12,8 +13,10 @@ import {
   type ServiceMethod,
   type ServiceTable,
 } from '../../grpc/index.ts';
+import { MvccError } from '../../mvcc/index.ts';
 import { ConsoleService } from '../../pb/generated/console.ts';
 import { MaintenanceService } from '../../pb/index.ts';
+import type { ServiceEntry } from '../api/decoded-request.ts';
 import type { OpenCalls } from '../api/open-calls.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
 import { originOf } from '../net/connection-origin.ts';
@@ -24,6 +27,7 @@ import { type BackupStatusPorts, backupMethod } from './backup-status.ts';
 import { ChangeNotes, MARK_MS } from './change-notes.ts';
 import { type ClusterMethodPorts, ClusterMethods } from './cluster-methods.ts';
 import { type ApiServers, consoleHttpServer } from './console-http.ts';
+import type { ConsoleMethods } from './console-method.ts';
 import { consoleMethods } from './console-method.ts';
 import { Gate } from './gate.ts';
 import { KeyMethods } from './key-methods.ts';
@@ -83,6 +87,7 @@ export class WebConsole {
       backupMethod(ports, methods),
       ...new KeyMethods(member, this.#notes).entries(methods),
       ...new ClusterMethods(ports).entries(methods),
+      usageMethod(member, methods),
       methods.forRoot(ConsoleService.methods.Ticket, (_, { call }) => {
         const source = {
           label: config.console.label,
@@ -188,4 +193,15 @@ export class WebConsole {
       scheduler.every(SAMPLE_MS, () => void collect().then(() => series.sample(clock.wallMs()))),
     );
   }
+}
+
+function usageMethod(
+  { tasks }: WebConsolePorts['member'],
+  { forRoot }: ConsoleMethods,
+): ServiceEntry {
+  return forRoot(ConsoleService.methods.Usage, async ({ prefix }, { call }) => {
+    const report = await tasks.usage.scan(copyBytes(prefix), call).report;
+    if (report instanceof MvccError) throw report;
+    return report;
+  });
 }

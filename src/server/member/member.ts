@@ -356,6 +356,8 @@ export class Member implements MemberView {
     void this.published.then(() => {
       this.redirection.start();
       this.leadership.start();
+      // Entries that a start replays are not recent writes.
+      periodic.atFixedRate(this.tasks.usage, { runsNow: true });
     });
   }
 

@@ -12,8 +12,9 @@ import { counter, type NumberSeries, type Sample, type SeriesGroup } from './ser
 
 const CODES: readonly string[] = Object.keys(StatusCode);
 
-/** Services whose methods have no series before their first call: etcd registers them too late. */
+/** Services whose methods have no series before their first call: etcd registers them too late, or lacks them. */
 const EXPORTED_AFTER_FIRST_CALL: ReadonlySet<string> = new Set([
+  'etcdts.Space',
   'v3electionpb.Election',
   'v3lockpb.Lock',
 ]);

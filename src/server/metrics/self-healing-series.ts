@@ -1,6 +1,7 @@
 /** The metrics of self-healing; each is exported only while its flag is set. */
+
+import { prefixText } from '../../mvcc/index.ts';
 import { hexId } from '../cluster/member.ts';
-import { prefixText } from '../member/tasks/largest-prefixes.ts';
 import type { SelfHealing } from '../self-healing/self-healing.ts';
 import { counter, counterByLabel, gauge, type Series } from './series.ts';
 

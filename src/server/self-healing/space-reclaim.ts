@@ -7,7 +7,7 @@ import { goDurationText } from '../../base/go-duration.ts';
 import { humanBytes } from '../../base/human-bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { isNoSpace } from '../../base/ports/backend.ts';
-import { MvccError } from '../../mvcc/index.ts';
+import { MvccError, type PrefixShare, PrefixShares, prefixText } from '../../mvcc/index.ts';
 import { AlarmType, CompactionRequest } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
 import { CONDITIONS } from '../member/health/conditions.ts';
@@ -15,7 +15,6 @@ import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import { sizeFields } from '../member/state/state-size.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
 import { disarmAlarm, propose } from '../member/tasks/async-calls.ts';
-import { LargestPrefixes, type PrefixShare, prefixText } from '../member/tasks/largest-prefixes.ts';
 
 /** Fraction of the quota at which reclaiming starts. */
 const RECLAIM_FROM = 0.8;
@@ -39,8 +38,9 @@ export class SpaceReclaim implements PeriodicTask {
   readonly purpose = 'reclaim space';
   readonly intervalMs = 500;
   readonly actions = { compact: 0, defragment: 0, disarm: 0 };
-  /** The key prefixes that used the most space at the last scan. */
+  /** The key prefixes with the most live data at the last scan. */
   prefixes: readonly PrefixShare[] = [];
+  #prefixesWithHistory: readonly PrefixShare[] = [];
   readonly #autoReclaimRetentionMs: number;
   readonly #ports: TaskPorts;
   readonly #samples: { readonly atMs: number; readonly revision: Revision }[] = [];
@@ -143,12 +143,16 @@ export class SpaceReclaim implements PeriodicTask {
       clock.monotonicMs() - this.#countedMs >=
       COUNT_MS[this.#share >= RECLAIM_FROM ? 'near' : 'far'];
     if (isDue || isFull !== this.#wasFull) {
-      const counted = new LargestPrefixes();
-      await store.walkKeySizes((key, bytes) => counted.add(key, bytes));
-      this.prefixes = counted.largest();
+      const [live, all] = [new PrefixShares(), new PrefixShares()];
+      await store.walkUsage((key, usage) => {
+        live.addLive(key, usage);
+        if (isFull) all.add(key, usage);
+      });
+      this.prefixes = live.finish().shares;
+      this.#prefixesWithHistory = all.finish().shares;
       this.#countedMs = clock.monotonicMs();
     }
-    const largest = this.prefixes
+    const largest = this.#prefixesWithHistory
       .slice(0, 3)
       .map((one) => `${prefixText(one)} ${humanBytes(one.bytes)}`);
     const used = `${humanBytes(size.totalBytes)} of ${humanBytes(Math.max(0, quota.bytes))}`;

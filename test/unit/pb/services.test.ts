@@ -6,6 +6,7 @@ import { loadOracle } from '../../support/pb/oracle.ts';
 
 const PACKAGES = [
   'etcdserverpb',
+  'etcdts',
   'v3lockpb',
   'v3electionpb',
   'grpc.health.v1',
@@ -18,6 +19,7 @@ describe('services', () => {
     const { root } = loadOracle();
     const expected = PACKAGES.flatMap((name) => root.lookup(name.split('.')) ?? [])
       .flatMap((item) => (item instanceof protobuf.Namespace ? item.nestedArray : []))
+      .filter(({ name }) => name !== 'Console')
       .flatMap((item) => (item instanceof protobuf.Service ? item.methodsArray : []))
       .map((method) => ({
         path: `/${method.parent?.fullName.slice(1) ?? ''}/${method.name}`,

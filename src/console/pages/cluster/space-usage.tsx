@@ -22,6 +22,7 @@ export function SpaceUsage({ cluster }: { cluster: ClusterFacts }) {
         {load.result !== undefined && (
           <small>{t.measured(nowMs() - load.result.data.timeMs)}</small>
         )}
+        <a href={href('usage')}>{t.usage.see}</a>
       </div>
       <Loaded of={load}>
         {(sizes) => <Shares sizes={sizes} total={total} free={total - sizeInUse} />}

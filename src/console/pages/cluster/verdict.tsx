@@ -1,8 +1,8 @@
 /** The cluster's health summary, followed by any further findings. Each says what to do next. */
 import { isStale } from '../../api/freshness.ts';
-import { mayAdminister, nowMs } from '../../api/session.ts';
+import { mayAdminister, nowMs, session } from '../../api/session.ts';
 import { idText } from '../../bytes/text.ts';
-import { go } from '../../frame/route.ts';
+import { go, href } from '../../frame/route.ts';
 import { Callout, type Severity } from '../../parts/callout.tsx';
 import { Button } from '../../parts/controls.tsx';
 import { ask } from '../../parts/dialog.tsx';
@@ -25,6 +25,7 @@ interface Finding {
   readonly severity: Severity;
   /** The title, then paragraphs. */
   readonly words: readonly string[];
+  readonly isAboutSpace?: boolean;
   readonly steps?: readonly string[];
   readonly remedy?: readonly [label: string, act: () => void] | false;
 }
@@ -82,7 +83,12 @@ function alarmFindings(cluster: ClusterFacts): (Finding | false)[] {
       words: t.findings.corrupt,
       remedy: mayAdminister() && [t.disarmCorrupt, askToDisarm],
     },
-    has('NOSPACE') && { severity: 'bad', words: t.findings.noSpace, remedy: reclaim() },
+    has('NOSPACE') && {
+      severity: 'bad',
+      words: t.findings.noSpace,
+      isAboutSpace: true,
+      remedy: reclaim(),
+    },
   ];
 }
 
@@ -194,7 +200,7 @@ export function Verdict({ cluster, isCurrent }: { cluster: ClusterFacts; isCurre
     .filter((finding) => finding !== false)
     .sort((a, b) => Number(b.severity === 'bad') - Number(a.severity === 'bad'));
   return (findings.length === 0 ? [healthy(cluster)] : findings).map(
-    ({ severity, words: [title = '', ...paragraphs], steps, remedy = false }) => (
+    ({ severity, words: [title = '', ...paragraphs], steps, isAboutSpace, remedy = false }) => (
       <Callout
         severity={severity}
         title={title}
@@ -203,6 +209,7 @@ export function Verdict({ cluster, isCurrent }: { cluster: ClusterFacts; isCurre
         {paragraphs.map((text) => (
           <p>{text}</p>
         ))}
+        {isAboutSpace === true && session().isRoot && <a href={href('usage')}>{t.usage.see}</a>}
         {steps !== undefined && (
           <ol>
             {steps.map((step) => (

@@ -9,6 +9,7 @@ export const general = {
     leases: 'Leases',
     access: 'Access',
     care: 'Maintenance',
+    usage: 'Usage',
     charts: 'Charts',
   },
   console: 'Console',

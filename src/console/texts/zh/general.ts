@@ -9,6 +9,7 @@ export const general: typeof english = {
     leases: '租约',
     access: '权限',
     care: '维护',
+    usage: '空间',
     charts: '图表',
   },
   console: '控制台',

@@ -33,7 +33,7 @@ export const backupCommand: Command = {
 };
 
 async function run({ flags, ports, logger }: CommandCall): Promise<void> {
-  warnOfOwner(flags, logger);
+  warnOfOwner(flags.text('data-dir'), logger);
   const walDir = flags.text('backup-wal-dir');
   const options = {
     paths: pathsOf(flags),

@@ -36,7 +36,7 @@ const FORMATS = new Map([
 ]);
 
 async function run({ flags, ports, logger, print }: CommandCall): Promise<void> {
-  warnOfOwner(flags, logger);
+  warnOfOwner(flags.text('data-dir'), logger);
   const format = FORMATS.get(flags.text('write-out'));
   if (format === undefined) throw unsupportedFormat(flags.text('write-out'), [...FORMATS.keys()]);
   let reported = 0;

@@ -18,6 +18,7 @@ import { snapshotRestoreCommand } from './snapshot-restore.ts';
 import { snapshotSaveCommand } from './snapshot-save.ts';
 import { snapshotStatusCommand } from './snapshot-status.ts';
 import { undoCommand } from './undo.ts';
+import { usageCommand } from './usage.ts';
 
 export const GLOBAL_FLAGS: readonly CommandFlag[] = [
   {
@@ -91,6 +92,7 @@ export const ROOT: Command = {
     restoreCommand,
     snapshot,
     undoCommand,
+    usageCommand,
     version,
   ],
 };

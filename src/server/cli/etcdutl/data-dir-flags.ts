@@ -28,8 +28,8 @@ export function pathsOf(flags: CommandFlagValues): DataDirPaths {
  * Warns if root runs the command on another user's data directory. It does not chown the new files:
  * root cannot do that safely under paths that another user controls.
  */
-export function warnOfOwner(flags: CommandFlagValues, logger: Logger): void {
-  const directory = resolve(flags.text('data-dir'), 'member');
+export function warnOfOwner(dataDir: string, logger: Logger): void {
+  const directory = resolve(dataDir, 'member');
   const owner = otherOwner(directory);
   if (owner === undefined) return;
   logger.warn(

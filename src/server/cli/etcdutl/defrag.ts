@@ -16,7 +16,7 @@ export const defragCommand: Command = {
 };
 
 async function run({ flags, ports, logger }: CommandCall): Promise<void> {
-  warnOfOwner(flags, logger);
+  warnOfOwner(flags.text('data-dir'), logger);
   const dataDir = flags.text('data-dir');
   try {
     await defragment(dataDirPaths(dataDir), { ...ports, logger });

@@ -43,7 +43,7 @@ async function run({ flags, ports, logger }: CommandCall): Promise<void> {
   const paths = pathsOf(flags);
   const options = { paths, target, force: flags.isSet('force') };
   checkMigration(options, { ...ports, logger });
-  warnOfOwner(flags, logger);
+  warnOfOwner(flags.text('data-dir'), logger);
   const migrate = (await layoutOf(paths, ports)) === 'etcd' ? migrateEtcd : convertOwn;
   const unlock = ports.lockWal?.(paths.wal, logger);
   try {

@@ -15,7 +15,7 @@ export const snapshotSaveCommand: Command = {
 };
 
 async function run({ args, flags, ports, logger, print }: CommandCall): Promise<void> {
-  warnOfOwner(flags, logger);
+  warnOfOwner(flags.text('data-dir'), logger);
   const [path = ''] = args;
   const options = { paths: pathsOf(flags), file: resolve(path) };
   const { index, unsure, sizeBytes } = await saveSnapshot(options, { ...ports, logger });

@@ -17,6 +17,7 @@ import { MemberVersioning, type MemberVersioningPorts } from './member-versionin
 import { QuotaWatch } from './quota-watch.ts';
 import { RollbackSize } from './rollback-size.ts';
 import { Scrub } from './scrub.ts';
+import { UsageReports } from './usage-reports.ts';
 
 export type MemberTasksPorts = Omit<MemberVersioningPorts & CorruptionMonitorPorts, 'periodic'> &
   Pick<IndexSizeWatchPorts, 'responses'> &
@@ -27,6 +28,7 @@ export class MemberTasks {
   readonly periodic: PeriodicTasks;
   readonly versions: MemberVersioning;
   readonly scrub: Scrub;
+  readonly usage: UsageReports;
   /** Undefined outside a trial period. */
   readonly rollbackSize: RollbackSize | undefined;
   readonly #quotaWatch: QuotaWatch;
@@ -42,6 +44,7 @@ export class MemberTasks {
       if (member.raft.isLeader && term === member.raft.term) this.versions.run();
     });
     this.scrub = new Scrub(options.scrubIntervalMs ?? 0, ports);
+    this.usage = new UsageReports(options.attributes.name, member);
     this.#cleanup = new TakeoverCleanup(ports);
     this.rollbackSize =
       options.maxClusterVersion === undefined ? undefined : new RollbackSize(ports);

@@ -4,9 +4,9 @@
  */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
+import { type PrefixShare, PrefixShares, prefixText, type Usage } from '../../../mvcc/index.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTasks } from '../periodic-tasks.ts';
-import { LargestPrefixes, type PrefixShare, prefixText } from './largest-prefixes.ts';
 
 /** The warning thresholds, in percent of the quota. */
 export const WARNING_PERCENTS = [80, 95] as const;
@@ -20,7 +20,7 @@ const FREE_SHARE = 0.2;
 const HISTORY_SHARE = 0.2;
 
 type QuotaWatched = Pick<MemberView, 'size' | 'quota'> & {
-  readonly store: Pick<MemberView['store'], 'rowBytes' | 'walkKeySizes'>;
+  readonly store: Pick<MemberView['store'], 'walkUsage'>;
 };
 
 export interface QuotaWatchPorts {
@@ -96,13 +96,14 @@ export class QuotaWatch {
   async #warn(threshold: number): Promise<void> {
     const { member, logger } = this.#ports;
     const { store, size, quota } = member;
-    const prefixes = new LargestPrefixes();
-    await store.walkKeySizes((keyStart, rowBytes) => prefixes.add(keyStart, rowBytes));
+    const prefixes = new PrefixShares();
+    await store.walkUsage((key, usage) => prefixes.add(key, usage));
+    const { shares, total } = prefixes.finish();
     if (this.#ports.periodic.isStopped) return;
     logger.warn(`database size has reached ${threshold} % of the quota`, {
       ...sizeFields(size, quota.bytes),
-      'largest-prefixes': prefixes.largest().map(prefixFields),
-      hint: hint(size, { liveBytes: prefixes.bytes, rowBytes: store.rowBytes }),
+      'largest-prefixes': shares.map(prefixFields),
+      hint: hint(size, total),
     });
   }
 }
@@ -122,19 +123,25 @@ function sizeFields(
 }
 
 function prefixFields(share: PrefixShare): LogFields {
-  const { keys, bytes } = share;
-  return { prefix: prefixText(share), keys, bytes, size: humanBytes(bytes) };
+  const { keys, bytes, historyBytes } = share;
+  return {
+    prefix: prefixText(share),
+    keys,
+    bytes,
+    size: humanBytes(bytes),
+    'history-bytes': historyBytes,
+  };
 }
 
 function hint(
   { totalBytes, inUseBytes }: MemberView['size'],
-  { liveBytes, rowBytes }: { liveBytes: number; rowBytes: number },
+  { liveBytes, historyBytes }: Usage,
 ): string {
   const freeBytes = totalBytes - inUseBytes;
   if (freeBytes > FREE_SHARE * totalBytes) {
     return `defragment this member: that frees about ${humanBytes(freeBytes)}`;
   }
-  const historyBytes = rowBytes - liveBytes;
+  const rowBytes = liveBytes + historyBytes;
   if (historyBytes > HISTORY_SHARE * rowBytes) {
     const part = Math.round((historyBytes / rowBytes) * 100);
     return `compact, then defragment: ${part} % of the data is history (see --auto-compaction-retention)`;

@@ -22,7 +22,7 @@ class CountingHistory extends RevisionHistory {
 
 function filled(history: RevisionHistory, length: number): HistoryNode {
   let head = NO_NODE;
-  for (let main = 1; main <= length; main++) head = history.push(head, main, tagOf(0, false));
+  for (let main = 1; main <= length; main++) head = history.push(head, main, tagOf(0, false), 0);
   return head;
 }
 
@@ -65,10 +65,10 @@ describe('revision history', () => {
         for (const { push, cutBack, part } of operations) {
           for (let i = 0; i < push; i++) {
             main++;
-            head = history.push(head, main, tagOf(0, false));
+            head = history.push(head, main, tagOf(0, false), 0);
             model.push(main);
             // A second list takes freed nodes: a jump left dangling would lead into it.
-            other = history.push(other, main, tagOf(1, false));
+            other = history.push(other, main, tagOf(1, false), 0);
           }
           const compactRev = main - cutBack;
           const above = history.cutBefore(head, compactRev);

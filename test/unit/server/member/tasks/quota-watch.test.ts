@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { VisitUsage } from '../../../../../src/mvcc/usage/key-usage.ts';
+import { noUsage } from '../../../../../src/mvcc/usage/key-usage.ts';
 import {
   QuotaWatch,
   type QuotaWatchPorts,
@@ -14,10 +16,9 @@ const QUOTA = 1_000_000;
 interface Fixture {
   totalBytes: number;
   inUseBytes: number;
-  rowBytes: number;
-  keys: [string, number][];
+  keys: [key: string, liveBytes: number, historyBytes?: number][];
   walks: number;
-  /** `walkKeySizes` blocks until this resolves. */
+  /** `walkUsage` blocks until this resolves. */
   walkEnd: Promise<void>;
 }
 
@@ -31,7 +32,6 @@ function setUp(
   const fixture: Fixture = {
     totalBytes: 0,
     inUseBytes: 0,
-    rowBytes: 0,
     keys: [],
     walks: 0,
     walkEnd: Promise.resolve(),
@@ -41,13 +41,11 @@ function setUp(
     size: fixture,
     quota: { bytes: quotaBackendBytes },
     store: {
-      get rowBytes() {
-        return fixture.rowBytes;
-      },
-      async walkKeySizes(visit: (key: Uint8Array, bytes: number) => void): Promise<boolean> {
+      async walkUsage(visit: VisitUsage): Promise<boolean> {
         fixture.walks++;
         await fixture.walkEnd;
-        for (const [key, bytes] of fixture.keys) visit(Buffer.from(key), bytes);
+        for (const [key, liveBytes, historyBytes = 0] of fixture.keys)
+          visit(Buffer.from(key), { ...noUsage(), keys: 1, liveBytes, historyBytes }, true);
         return true;
       },
     },
@@ -176,9 +174,8 @@ describe('quota watch: content of the warning', () => {
     const { watch, periodic, logger, pass } = setUp({
       ...large,
       inUseBytes: 840_000,
-      rowBytes: 700_000,
       keys: [
-        ['a/\n', 500_000],
+        ['a/\n', 400_000, 100_000],
         ['b', 1000],
         ['\x01/', 200_000],
       ],
@@ -198,9 +195,9 @@ describe('quota watch: content of the warning', () => {
           'quota-size-bytes': 1_000_000,
           'quota-size': '1.0 MB',
           'largest-prefixes': [
-            { prefix: 'a/', keys: 1, bytes: 500_000, size: '500 kB' },
-            { prefix: '\\x01/', keys: 1, bytes: 200_000, size: '200 kB' },
-            { prefix: '* (others)', keys: 1, bytes: 1000, size: '1.0 kB' },
+            { prefix: 'a/', keys: 1, bytes: 500_000, size: '500 kB', 'history-bytes': 100_000 },
+            { prefix: '\\x01/', keys: 1, bytes: 200_000, size: '200 kB', 'history-bytes': 0 },
+            { prefix: '* (others)', keys: 1, bytes: 1000, size: '1.0 kB', 'history-bytes': 0 },
           ],
           hint: 'delete keys, then compact and defragment; or raise --quota-backend-bytes on all members',
         },
@@ -217,7 +214,7 @@ describe('quota watch: content of the warning', () => {
 
   it('much of the data is history -> advises compaction', async () => {
     assert.equal(
-      await hintOf({ ...large, rowBytes: 800_000, keys: [['a', 200_000]] }),
+      await hintOf({ ...large, keys: [['a', 200_000, 600_000]] }),
       'compact, then defragment: 75 % of the data is history (see --auto-compaction-retention)',
     );
   });

@@ -1,30 +1,31 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { compareBytes } from '../../../../../src/base/bytes.ts';
+import { compareBytes } from '../../../../src/base/bytes.ts';
+import { noUsage } from '../../../../src/mvcc/usage/key-usage.ts';
 import {
-  LargestPrefixes,
   PREFIX_DEPTH_MAX,
   PREFIXES_MAX,
-} from '../../../../../src/server/member/tasks/largest-prefixes.ts';
-import { SeededRandom } from '../../../../sim/seeded-random.ts';
+  PrefixShares,
+} from '../../../../src/mvcc/usage/prefix-shares.ts';
+import { SeededRandom } from '../../../sim/seeded-random.ts';
 
 /** The largest prefixes as [prefix, key count, bytes]. `*` marks the remaining keys of a prefix. */
 function largestOf(entries: readonly (readonly [string, number])[]): [string, number, number][] {
-  const prefixes = new LargestPrefixes();
+  const prefixes = new PrefixShares();
   const sorted = entries
     .map(([key, bytes]) => [Buffer.from(key, 'latin1'), bytes] as const)
     .sort(([a], [b]) => compareBytes(a, b));
-  for (const [key, bytes] of sorted) prefixes.add(key, bytes);
+  for (const [key, bytes] of sorted) prefixes.add(key, { ...noUsage(), keys: 1, liveBytes: bytes });
   return prefixes
-    .largest()
-    .map(({ prefix, isRest, keys, bytes }) => [
+    .finish()
+    .shares.map(({ prefix, isRest, keys, bytes }) => [
       `${Buffer.from(prefix).toString('latin1')}${isRest ? '*' : ''}`,
       keys,
       bytes,
     ]);
 }
 
-describe('largest-prefixes', () => {
+describe('prefix shares', () => {
   it('no keys -> no prefixes', () => assert.deepEqual(largestOf([]), []));
 
   it('keys without a directory part -> grouped under the empty prefix', () =>

@@ -1,0 +1,85 @@
+/** `npm run bench:usage`: the cost of `etcdutl-ts usage` to the leader of three members, and to one caller's puts. */
+import { setTimeout as pause } from 'node:timers/promises';
+import { parseArgs } from 'node:util';
+import { KVService, SpaceService } from '../src/pb/index.ts';
+import { BenchError } from './bench-error.ts';
+import { type Call, createCaller, repeat } from './existing-values/client.ts';
+import { DataSet } from './existing-values/data-set.ts';
+import { ConnectionGroup } from './load/connection-group.ts';
+import { LONG_STALL_MS } from './load/control-client.ts';
+import { positive } from './run/chosen.ts';
+import { measureClusters } from './run/measured-cluster.ts';
+import { peakResidentBytes, resetPeakResidentBytes, residentBytes } from './run/process-metrics.ts';
+import { parseEndpoint, startServer } from './run/servers.ts';
+import { tableText } from './run/table.ts';
+import { percentile } from './statistics.ts';
+
+const SERVER = { members: 3, flags: [], tls: false, hasAuth: false, valueBytes: 0 };
+const PREFIX_KEYS = 10_000;
+const VALUE_BYTES = 16;
+const WINDOW_MS = 5000;
+const MARK = { key: Buffer.from('mark'), value: Buffer.alloc(1000) };
+
+const { values } = parseArgs({
+  options: {
+    keys: { type: 'string', default: '1000000' },
+    rounds: { type: 'string', default: '3' },
+  },
+});
+
+const servers = await measureClusters(
+  [() => startServer('etcd-ts', SERVER)],
+  positive(values.rounds),
+  async (cluster) => {
+    const leader = await cluster.leader();
+    const group = new ConnectionGroup([parseEndpoint(leader.endpoint)], Infinity, LONG_STALL_MS);
+    try {
+      return await measure(() => createCaller(group.connection(0)), leader.pid);
+    } finally {
+      group.close();
+    }
+  },
+);
+const figures = Object.keys(servers[0]?.rounds[0] ?? {}).map((title) => ({
+  title,
+  digits: 1,
+  of: (round: Record<string, number>) => round[title],
+}));
+console.log(tableText(`${values.keys} keys`, servers, figures));
+
+async function measure(newCaller: () => Call, pid: number): Promise<Record<string, number>> {
+  const [writer, reporter] = [newCaller(), newCaller()];
+  for (let set = 0; set * PREFIX_KEYS < positive(values.keys); set++)
+    await new DataSet(`/registry/kind-${set % 20}/namespace-${set}`, PREFIX_KEYS, VALUE_BYTES).fill(
+      writer,
+    );
+  const p99Until = async (until: Promise<unknown>): Promise<number> => {
+    const latencies: number[] = [];
+    const put = async (): Promise<void> => {
+      const startMs = performance.now();
+      await writer(KVService.methods.Put, MARK);
+      latencies.push(performance.now() - startMs);
+    };
+    if ((await repeat([writer], put, until)).failed > 0)
+      throw new BenchError('BENCH_STATUS', 'a put failed');
+    return percentile(Float64Array.from(latencies).sort(), 0.99);
+  };
+  await p99Until(pause(WINDOW_MS));
+  const alone = await p99Until(pause(WINDOW_MS));
+  const before = residentBytes(pid);
+  resetPeakResidentBytes(pid);
+  const reports = repeat(
+    [reporter],
+    (call) => call(SpaceService.methods.Usage, {}),
+    pause(WINDOW_MS),
+  );
+  const beside = await p99Until(reports);
+  const { failed, slowestMs } = await reports;
+  if (failed > 0) throw new BenchError('BENCH_STATUS', 'a report failed');
+  return {
+    'slowest report, ms': slowestMs,
+    'rise of RSS, MiB': (peakResidentBytes(pid) - before) / 2 ** 20,
+    'p99 of puts alone, ms': alone,
+    'p99 beside reports, ms': beside,
+  };
+}

@@ -1,0 +1,35 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { UsageReports } from '../../../../../src/server/member/tasks/usage-reports.ts';
+import { StoreHarness } from '../../../../support/mvcc/store-harness.ts';
+
+it('write rates cover five minutes, but nothing compacted, and during NOSPACE the time before it', async (t) => {
+  const harness = await StoreHarness.open();
+  t.after(() => harness.close());
+  const now = { ms: 0, isFull: false };
+  const reports = new UsageReports('m', {
+    store: harness.store,
+    size: { totalBytes: 1e6, inUseBytes: 1e6 },
+    alarms: { isActive: () => now.isFull },
+    clock: { monotonicMs: () => now.ms },
+  } as never);
+  const after = async (intervals: number) => {
+    for (let i = 0; i < intervals; i++) {
+      reports.run();
+      if (!now.isFull) harness.put('k', '');
+      now.ms += reports.intervalMs;
+    }
+    const report = await reports.scan(new Uint8Array(), { cancelled: false }).report;
+    assert.ok(!(report instanceof Error));
+    return [report.rows[0]?.recentWrites, report.recentMs, report.isBeforeAlarm];
+  };
+  assert.deepEqual(await after(0), [0, 0, false]);
+  assert.deepEqual(await after(100), [30, 300_000, false]);
+  harness.compact(harness.store.currentRevision - 5);
+  await harness.store.compactionsSettled();
+  assert.deepEqual(await after(0), [5, 50_000, false]);
+  now.isFull = true;
+  assert.deepEqual(await after(100), [5, 50_000, true]);
+  now.isFull = false;
+  assert.deepEqual(await after(2), [2, 20_000, false]);
+});
