@@ -142,6 +142,19 @@ function upwardImports(files: readonly SourceFile[]): string[] {
   return found;
 }
 
+/** Each circle of imports among `files`, as a path. Type imports count. */
+function importCircles(files: readonly SourceFile[]): string[] {
+  const unvisited = new Map(files.map((file) => [file.path, file]));
+  const visit = (path: string, trail: readonly string[]): string[] => {
+    if (trail.includes(path)) return [[...trail.slice(trail.indexOf(path)), path].join(' -> ')];
+    const file = unvisited.get(path);
+    if (file === undefined) return [];
+    unvisited.delete(path);
+    return importsOf(file).flatMap((target) => visit(resolved(file, target), [...trail, path]));
+  };
+  return files.flatMap(({ path }) => visit(path, []));
+}
+
 /** Node modules and npm packages imported by the deterministic core. */
 function impureImports(files: readonly SourceFile[]): string[] {
   return files
@@ -333,6 +346,10 @@ describe('tidy: the tree', () => {
     assert.deepEqual(upwardMemberImports(SOURCES), []);
   });
 
+  it("the member's files do not import each other in circles", () => {
+    assert.deepEqual(importCircles(SOURCES.filter(({ path }) => path.includes('/member/'))), []);
+  });
+
   it('every file of the server is in a listed package', () => {
     assert.deepEqual(looseFiles(SOURCES), []);
   });
@@ -453,6 +470,14 @@ describe('tidy: the rules themselves', () => {
       found.map((message) => message.split(': ')[0]),
       ['test/a.test.ts:2', 'test/a.test.ts:4', 'bench/a.ts:2', 'bench/a.ts:4'],
     );
+  });
+
+  it('importCircles: a circle through a type import is found, and a diamond is not', () => {
+    const files = [file('a', "import './b';\nimport './c';"), file('b', "import './c';")];
+    assert.deepEqual(importCircles([...files, file('c', '')]), []);
+    assert.deepEqual(importCircles([...files, file('c', "import type { B } from './b';")]), [
+      'b -> c -> b',
+    ]);
   });
 
   it('deadFiles: a file that nobody imports is found, a worker entry is not', () => {

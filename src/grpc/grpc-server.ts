@@ -40,7 +40,7 @@ export interface GrpcServerPorts {
   /** Counts the calls that reach a handler. */
   readonly counters: CallCounters;
   /** Receives the completed calls that reached a handler, in one batch per turn. */
-  readonly record?: CallRecorder;
+  readonly record?: CallRecorder | undefined;
   /** Receives exceptions that escape a handler. The call fails with Internal. */
   readonly onHandlerError: (error: unknown, path: string) => void;
 }

@@ -11,13 +11,13 @@ const TERM_CHECK = 'if (isBound && message.term !== state.term) return;';
 /** For a mutant that looks for lost writes in each turn, which must not schedule the next one. */
 const NO_WAKE: Edit = {
   file: WRITES,
-  text: '...this.#queue];\n    this.#ports.events.work.emit();',
+  text: '...this.#queue];\n    this.#ports.wake();',
   replacement: '...this.#queue];',
 };
 
 /** Runs `statement` in each turn, before lost writes are proposed. */
 function beforeOffer(statement: string): Edit {
-  const text = 'ports.events.stepped.on(() => {';
+  const text = 'proposeQueued(): void {\n    const ports = this.#ports;';
   return { file: WRITES, text, replacement: `${text} ${statement}` };
 }
 

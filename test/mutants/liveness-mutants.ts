@@ -24,7 +24,7 @@ const ALWAYS_WAITS: Edit = {
 };
 const NO_EXTENSION: Edit = {
   file: LEASES,
-  text: 'member.lessor.extend(id, clock.monotonicMs());',
+  text: 'state.lessor.extend(id, clock.monotonicMs());',
   replacement: '',
 };
 
@@ -43,7 +43,7 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'renews-revoked',
     ...ALWAYS_WAITS,
-    replacement: '!this.#ports.member.lessor.exists(id)',
+    replacement: '!this.#ports.state.lessor.exists(id)',
     breaks: 'a leader renews a lease whose revocation it has committed, but not applied',
   },
   {

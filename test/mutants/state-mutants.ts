@@ -40,7 +40,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'expires-without-leading',
     file: 'src/server/member/leases/leases.ts',
-    text: "if (role !== 'leader') ports.member.lessor.demote();",
+    text: "if (role !== 'leader') ports.state.lessor.demote();",
     replacement: '',
     breaks: 'leases expire by the clock of a member that leads no more',
   },
@@ -89,7 +89,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'watch-not-attached-again',
-    file: 'src/server/member/state/current-state.ts',
+    file: 'src/server/member/state/state-machine-holder.ts',
     text: '    this.hub.restored(state.store);\n',
     replacement: '',
     breaks: 'watchers stay with the state that an installed one has replaced',

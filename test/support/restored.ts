@@ -7,7 +7,7 @@ import { catalogOf, MANIFEST, type RestorePoint } from '../../src/server/backup/
 import { historiesOf } from '../../src/server/backup/history.ts';
 import { decodeManifest, loadCatalog } from '../../src/server/backup/manifest.ts';
 import type { Member } from '../../src/server/member/member.ts';
-import type { MemberState } from '../../src/server/member/state/member-state.ts';
+import type { StateData } from '../../src/server/member/state/state-data.ts';
 import { rangeOf } from '../../src/server/restore/differences.ts';
 import { PointInTimeState } from '../../src/server/restore/point-in-time-state.ts';
 import {
@@ -29,7 +29,7 @@ export interface RestoreWish extends Partial<Target> {
 export async function withRestored<T>(
   files: Map<string, Uint8Array>,
   wish: RestoreWish,
-  use: (state: MemberState, plan: RestorePlan, moment: RestorePoint) => Promise<T>,
+  use: (state: StateData, plan: RestorePlan, moment: RestorePoint) => Promise<T>,
 ): Promise<T> {
   const { revision = Infinity, atMs = Infinity, series = '', nowMs = Infinity } = wish;
   const [disks, backup] = [new SimDisks(), memoryStore(files)];

@@ -23,7 +23,7 @@ import { type DeliveryObserver, WatcherGroups } from './watcher-groups.ts';
 import type { WatcherSet } from './watcher-index.ts';
 
 export interface WatchHubOptions extends ResponseEncoderOptions {
-  readonly observer?: DeliveryObserver;
+  readonly observer?: DeliveryObserver | undefined;
   readonly responses?: ResponseRoom | undefined;
 }
 

@@ -5,7 +5,7 @@ import { spaceCost, spaceCostMax } from '../apply/space-cost.ts';
 import type { DivergenceCheck } from '../member/divergence/divergence-check.ts';
 import type { LeaderWait } from '../member/peers/leader-wait.ts';
 import type { Quota } from '../member/state/quota.ts';
-import type { MemberStatus } from '../member/state/shared-state.ts';
+import type { MemberStatus } from '../member/state/thread-mirror.ts';
 import type { Callers } from './callers.ts';
 import { type ClientRequests, versionOf } from './client-requests.ts';
 import { decoded, operationOf } from './decoded-request.ts';

@@ -48,20 +48,46 @@ export class Backups {
   constructor(config: BackupConfig, ports: BackupPorts, witness?: StateWitness) {
     const store = ports.openStore(config.place);
     const log = new LogArchive(config.backupLogIntervalMs, {
-      ...ports,
+      random: ports.random,
+      restoredFrom: ports.restoredFrom,
+      member: ports.member,
+      peers: ports.peers,
+      callPeer: ports.callPeer,
+      scheduler: ports.scheduler,
+      logger: ports.logger,
       store,
       recipients: config.recipients,
     });
     this.#ports = ports;
     this.#periodic = new PeriodicTasks({
-      ...ports,
+      member: ports.member,
+      scheduler: ports.scheduler,
+      logger: ports.logger,
       clock: ports.member.clock,
       currentStore: () => ports.member.store,
     });
     this.#store = store;
     this.log = log;
-    this.#snapshots = new SnapshotArchive(config, { ...ports, store, log, witness });
-    this.#pruning = new Pruning(config.backupRetentionMs, { ...ports, store, log, witness });
+    this.#snapshots = new SnapshotArchive(config, {
+      member: ports.member,
+      peers: ports.peers,
+      callPeer: ports.callPeer,
+      scheduler: ports.scheduler,
+      logger: ports.logger,
+      store,
+      log,
+      witness,
+    });
+    this.#pruning = new Pruning(config.backupRetentionMs, {
+      member: ports.member,
+      peers: ports.peers,
+      callPeer: ports.callPeer,
+      scheduler: ports.scheduler,
+      logger: ports.logger,
+      store,
+      log,
+      witness,
+    });
     this.tasks = [
       this.#task('log', log),
       this.#task('snapshot', this.#snapshots),

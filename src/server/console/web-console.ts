@@ -141,7 +141,9 @@ export class WebConsole {
       table.set(path, { kind, handler: guarded });
     }
     const grpc = new GrpcServer(table, config, {
-      ...this.#ports,
+      counters: this.#ports.counters,
+      record: this.#ports.record,
+      onHandlerError: this.#ports.onHandlerError,
       clock,
       scheduler,
       gzip: nodeGzip,

@@ -1,7 +1,15 @@
 /**
- * Creates the parts of a member in dependency order, and connects them. A part gets only finished
- * parts; it reaches a later one through {@link MemberEvents} or a callback.
+ * Creates the parts of a member, each with what it uses. A part that is passed by name is finished.
+ * One that is created further down is reached through a callback, which no constructor may call. These are the cycles:
+ *
+ * - `raft` reads old entries through `walCatchUp`, which consults the later parts before it sends any.
+ * - `node` drives `writes`, `state`, `health` and `leases`, and they wake it.
+ * - `transport` delivers to `node`, `state` and `leadership`, and the parts send through it.
+ * - `health` observes `writes` and `state`, which hold back while it reports a fault.
+ * - `state` applies entries within `quota`, and completes `writes`. Both read the state.
  */
+
+import type { MemberId, Term } from '../../base/ids.ts';
 import type { PeerTransport } from '../../base/ports/peer-transport.ts';
 import type { Message } from '../../pb/index.ts';
 import { RAFT_DEFAULTS, type Raft } from '../../raft/index.ts';
@@ -28,25 +36,22 @@ import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
 import { markRequested } from './peers/transfer-mark.ts';
 import { applyEvents } from './state/apply-events.ts';
-import { CurrentState } from './state/current-state.ts';
 import { Quota } from './state/quota.ts';
+import type { StateData } from './state/state-data.ts';
+import { StateMachineHolder } from './state/state-machine-holder.ts';
 import type { RestoredParts } from './state/state-restorer.ts';
 import { Writes } from './writes/writes.ts';
 
-/** The parts that maintain the raft log and the state machine. */
-interface LogParts {
+/** `README.md` says what each part is for. */
+export interface MemberParts {
   readonly ids: RequestIds;
   readonly writes: Writes;
   readonly quota: Quota;
-  readonly state: CurrentState;
+  readonly state: StateMachineHolder;
   readonly removal: Removal;
-  readonly raft: MemberNode;
+  readonly node: MemberNode;
   readonly health: Health;
   readonly transport: PeerTransport<Message>;
-}
-
-/** `README.md` says what each part is for. */
-export interface MemberParts extends LogParts {
   readonly walCatchUp: WalCatchUp;
   readonly logTail: LogTail;
   readonly peers: MemberPeers;
@@ -62,171 +67,254 @@ export interface AssemblyPorts extends MemberPorts {
   readonly conditions: HealthConditions;
   /** Halts the member, which has been removed from its cluster. */
   readonly end: (error: unknown) => void;
+  readonly onVersionSet: (previous: string | undefined) => void;
   readonly onCorruption: (error: unknown) => void;
 }
-
-type Options = MemberOptions & Readonly<Record<'requestTimeoutMs' | 'electionTimeoutMs', number>>;
 
 export function assembleMember(
   configured: MemberOptions,
   restored: RestoredParts,
   ports: AssemblyPorts,
 ): MemberParts {
-  const options: Options = {
+  const options = {
     ...configured,
     requestTimeoutMs: requestTimeoutMs(configured),
     electionTimeoutMs: electionTimeoutMs(configured),
+    queuedBytesMax: configured.memory.shares.requestQueue,
   };
   const { meters, storage } = restored;
-  const source = walSource(storage, ports);
-  const compacted: WalCatchUp = new WalCatchUp({
-    ...ports,
-    source,
-    raft: () => engine,
-    floors: () => state.machine,
-    snapshotBytes: () => state.size.inUseBytes,
-    activeSince: (id) => transport.activeSince(id),
-    askLogTail: (id) => askLogTail(ports.callPeer, state.cluster.member(id)),
-    electionTimeoutMs: options.electionTimeoutMs,
-    trust: () => divergence.trust,
-    isNeeded: (id) => health.spareVoters < 0 && state.cluster.member(id)?.isLearner === false,
-    onLoaded: () => raft.resumeAppends(),
-  });
-  ports.events.roleChanged.on(() => compacted.reset());
-  const engine: Raft = memberRaft(options, storage, { ...ports, compacted });
-  const mayOverlap = (): boolean => options.fastLeaderConfirmation && transport.isFullyStreamed;
-  const marksTransfer = (): boolean =>
-    leadership.priority.isInUse && leadership.isTransferring('operator', engine.transferee);
-  const parts = logParts(options, { ...restored, engine }, { ...ports, mayOverlap, marksTransfer });
-  const { raft, state, transport, writes, health } = parts;
-  const whenApplied = (read: WaitingRead): void => raft.whenApplied(read);
-  const common = {
-    ...ports,
-    ...parts,
-    member: state,
-    peers: transport,
-    whenApplied,
-    mayOverlap,
-  };
-  const peers = new MemberPeers(options, { ...common, requests: ports.atLeader });
-  const { atLeader, promoteAtLeader } = peers;
-  const leases = new Leases(options, { ...common, raft: engine, writes, atLeader, meters });
-  const reconfiguration = new Reconfiguration(options, {
-    ...common,
-    linearizable: (read) => raft.linearizable(read),
-    propose: (change, done) => writes.proposeChange(change, done),
-    promoteAtLeader,
-    keepsUp: (id) => health.keepsUp(id),
-    promotions: meters.promotions,
-  });
-  const redirection = new Redirection(options, { ...common, state: () => state.machine.state });
-  const askPeers = askPeersOver(ports.remoteHashes, ports.logger);
-  const checked = { raft: engine, doubts: health.doubts, peerHealth: health.peers, askPeers };
-  const divergence: DivergenceCheck = new DivergenceCheck(options, { ...common, ...checked });
-  const leadership: Leadership = new Leadership(options, { ...common, redirection, divergence });
-  return {
-    ...parts,
-    divergence,
-    walCatchUp: compacted,
-    logTail: new LogTail({ source, raft: engine, headroom: () => headroom(options, parts) }),
-    peers,
-    leases,
-    redirection,
-    reconfiguration,
-    leadership,
-  };
-}
+  const { clock, scheduler, random, logger, fatal, events, conditions } = ports;
+  const { log, callPeer, provenance, onVersionSet } = ports;
 
-function walSource(storage: RestoredParts['storage'], ports: MemberPorts): StoredLogSource {
-  return {
+  const wake = (): void => node.wake();
+  const whenApplied = (read: WaitingRead): void => node.whenApplied(read);
+  const activeSince = (id: MemberId): number | undefined => transport.activeSince(id);
+  const supportsFailover = (id: MemberId): boolean => transport.supportsFailover(id);
+  const mayOverlap = (): boolean => options.fastLeaderConfirmation && transport.isFullyStreamed;
+  const isLeaderRemoved = (): boolean => state.cluster.isRemoved(raft.leader);
+  const marksTransfer = (): boolean =>
+    leadership.priority.isInUse && leadership.isTransferring('operator', raft.transferee);
+  const data = (): StateData => state.machine.state;
+
+  const source: StoredLogSource = {
     files: ports.walFiles,
     directory: storage.position.directory,
     blockBytes: RAFT_DEFAULTS.appendBytesMax,
     startCommit: storage.hardState.commit,
   };
-}
-
-function headroom({ memory }: Options, { state, quota }: LogParts): Headroom {
-  const indexBytes = state.machine.state.store.memoryBytes.index;
-  return headroomOf(memory, { indexBytes, quotaFreeBytes: quota.freeBytes });
-}
-
-function logParts(
-  options: Options,
-  { engine, ...restored }: RestoredParts & { readonly engine: Raft },
-  ports: AssemblyPorts & Readonly<Record<'mayOverlap' | 'marksTransfer', () => boolean>>,
-): LogParts {
-  const { clock, events } = ports;
-  const { meters, storage } = restored;
-  const ids = new RequestIds(storage.member, clock.wallMs());
-  const wake = (): void => events.work.emit();
-  // The transport is connected last, since it calls into the other parts.
-  const sender: Pick<PeerTransport<Message>, 'send' | 'supportsFailover'> = {
-    send: (messages) => transport.send(ports.marksTransfer() ? markRequested(messages) : messages),
-    supportsFailover: (id) => transport.supportsFailover(id),
-  };
-  const isLeaderRemoved = (): boolean => state.cluster.isRemoved(engine.leader);
-  events.reconfigured.on(() => (isLeaderRemoved() ? raft.leaderRemoved() : undefined));
-  const isCutOff = (): boolean => health.self.isCutOff || isLeaderRemoved();
-  const writes = new Writes(
-    { ...options, queuedBytesMax: options.memory.shares.requestQueue },
-    { ...ports, ...sender, raft: engine, ids, meters, isCutOff },
-  );
-  const quota: Quota = new Quota(options.quotaBackendBytes, {
-    ...ports,
-    writes,
-    state: () => state,
-    isLeader: () => engine.role === 'leader',
-    isCompacting: () => state.machine.state.store.tasks.some(({ kind }) => kind === 'compaction'),
+  const walCatchUp: WalCatchUp = new WalCatchUp({
+    source,
+    activeSince,
+    clock,
+    logger,
+    fatal,
+    electionTimeoutMs: options.electionTimeoutMs,
+    raft: () => raft,
+    floors: () => state.machine,
+    snapshotBytes: () => state.size.inUseBytes,
+    askLogTail: (id) => askLogTail(callPeer, state.cluster.member(id)),
+    trust: () => divergence.trust,
+    isNeeded: (id) => health.spareVoters < 0 && state.cluster.member(id)?.isLearner === false,
+    onLoaded: () => node.resumeAppends(),
   });
-  const hasUnapplied = (): boolean => engine.appliedIndex < engine.commitIndex;
-  const removal = new Removal(options, { ...ports, hasUnapplied });
-  const state = new CurrentState(options, restored, {
-    ...ports,
-    raft: engine,
+  events.roleChanged.on(() => walCatchUp.reset());
+
+  const raft: Raft = memberRaft(options, storage, { compacted: walCatchUp, logger, random });
+  const ids = new RequestIds(storage.member, clock.wallMs());
+  // Before the listener of `peers`, which disconnects the removed leader.
+  events.reconfigured.on(() => (isLeaderRemoved() ? node.leaderRemoved() : undefined));
+
+  const writes: Writes = new Writes(options, {
+    raft,
+    ids,
+    wake,
+    supportsFailover,
+    events,
+    meters,
+    clock,
+    isCutOff: () => health.self.isCutOff || isLeaderRemoved(),
+  });
+  const quota: Quota = new Quota(options.quotaBackendBytes, {
+    writes,
+    logger,
+    state: () => state,
+    isLeader: () => raft.role === 'leader',
+    isCompacting: () => data().store.tasks.some(({ kind }) => kind === 'compaction'),
+  });
+  const removal = new Removal(options, {
+    scheduler,
+    end: ports.end,
+    hasUnapplied: () => raft.appliedIndex < raft.commitIndex,
+  });
+
+  const state: StateMachineHolder = new StateMachineHolder(options, restored, {
+    raft,
     quota,
-    events: applyEvents({ ...ports, writes, quota, removal, meters }),
+    etcdDbFiles: ports.etcdDbFiles,
+    clock,
+    snapshotStorage: ports.snapshotStorage,
+    scheduler,
+    logger,
+    responses: ports.responses,
+    log,
+    takeSnapshot: ports.takeSnapshot,
+    onCorruption: ports.onCorruption,
+    fatal,
+    databaseFile: ports.databaseFile,
+    events: applyEvents({ writes, quota, removal, onVersionSet, events, meters, clock }),
     resumeApply: wake,
     onApplied: (entry) => events.entryApplied.emit(entry),
     onReplaced: () => events.stateReplaced.emit(),
-    beforeReceive: (index) => ports.provenance.beforeSnapshot(index),
+    beforeReceive: (index) => provenance.beforeSnapshot(index),
     isDiverged: () => health.doubts.isInDoubt,
   });
-  const raft = new MemberNode(options, {
-    ...ports,
-    raft: engine,
+
+  const node: MemberNode = new MemberNode(options, {
+    raft,
+    ids,
+    log,
+    mayOverlap,
+    events,
+    clock,
+    scheduler,
+    logger,
+    fatal,
+    states: state.snapshots.installer,
     entries: () => state.machine,
     coalesce: (apply) => state.hub.coalesce(apply),
-    states: state.snapshots.installer,
-    transport: sender,
-    ids,
+    transport: {
+      send: (messages) => transport.send(marksTransfer() ? markRequested(messages) : messages),
+      supportsFailover,
+    },
+    proposeQueued: () => writes.proposeQueued(),
+    confirmLeadership: () => leases.confirmLeadership(),
+    onPersisted: () => health.releaseWaiting(),
+    onReadIndex: (index) => health.self.noteReadIndex(index),
   });
+
   const health: Health = new Health(options, {
-    ...ports,
-    raft: engine,
-    state: () => state.machine.state,
-    activeSince: (id) => transport.activeSince(id),
-    positions: () => diskPositions(raft, state),
-    ping: () => raft.ping(),
-    hasCalls: () => writes.pending > 0 || raft.hasReads,
-    isFetching: () => state.machine.state.store.isFetching,
-    isNearLimit: () => raft.isNearAheadLimit || state.machine.isNearLimit,
+    raft,
+    wake,
+    activeSince,
+    logger,
+    events,
+    conditions,
+    syncs: ports.syncs,
+    callPeer,
+    readAtPeer: ports.readAtPeer,
+    clock,
+    state: data,
+    positions: () => diskPositions(node, state),
+    ping: () => node.ping(),
+    hasCalls: () => writes.pending > 0 || node.hasReads,
+    isFetching: () => data().store.isFetching,
+    isNearLimit: () => node.isNearAheadLimit || state.machine.isNearLimit,
   });
+
+  const onLeadershipRequested = (term: Term): void => leadership.priority.noteRequest(term);
   const transport = ports.connect(
     peerCallbacks(
-      { ...ports, raft, member: state, removal, disk: health.disk },
+      { node, state, removal, disk: health.disk, onLeadershipRequested, fatal },
       state.snapshots.exchange,
     ),
   );
-  return { ids, writes, quota, state, removal, raft, health, transport };
+  const peers = new MemberPeers(options, {
+    node,
+    state,
+    transport,
+    requests: ports.atLeader,
+    events,
+    clock,
+    scheduler,
+  });
+
+  const leases: Leases = new Leases(options, {
+    raft,
+    state,
+    writes,
+    atLeader: peers.atLeader,
+    wake,
+    whenApplied,
+    mayOverlap,
+    events,
+    meters,
+    clock,
+    scheduler,
+  });
+  const reconfiguration = new Reconfiguration(options, {
+    node,
+    state,
+    transport,
+    whenApplied,
+    clock,
+    logger,
+    promoteAtLeader: peers.promoteAtLeader,
+    promotions: meters.promotions,
+    linearizable: (read) => node.linearizable(read),
+    propose: (change, done) => writes.proposeChange(change, done),
+    keepsUp: (id) => health.keepsUp(id),
+  });
+
+  const redirection = new Redirection(options, { health, state: data, events, conditions, logger });
+  const divergence: DivergenceCheck = new DivergenceCheck(options, {
+    raft,
+    state,
+    doubts: health.doubts,
+    peerHealth: health.peers,
+    askPeers: askPeersOver(ports.remoteHashes, logger),
+    callPeer,
+    provenance,
+    events,
+    conditions,
+    clock,
+    scheduler,
+    logger,
+  });
+  const leadership: Leadership = new Leadership(options, {
+    node,
+    state,
+    health,
+    transport,
+    redirection,
+    divergence,
+    events,
+    scheduler,
+    logger,
+  });
+
+  const headroom = (): Headroom =>
+    headroomOf(options.memory, {
+      indexBytes: data().store.memoryBytes.index,
+      quotaFreeBytes: quota.freeBytes,
+    });
+  const logTail = new LogTail({ source, raft, headroom });
+
+  return {
+    walCatchUp,
+    ids,
+    writes,
+    quota,
+    removal,
+    state,
+    node,
+    health,
+    transport,
+    peers,
+    leases,
+    reconfiguration,
+    redirection,
+    divergence,
+    leadership,
+    logTail,
+  };
 }
 
-function diskPositions(raft: MemberNode, { machine }: CurrentState) {
+function diskPositions(node: MemberNode, { machine }: StateMachineHolder) {
   return {
-    WAL: raft.walPosition,
+    WAL: node.walPosition,
     apply: machine.applyPosition,
     backend: machine.backendPosition,
     read: machine.state.backend.readPosition,
-    backlog: raft.appliedIndex < raft.lastIndex ? raft.appliedIndex : undefined,
+    backlog: node.appliedIndex < node.lastIndex ? node.appliedIndex : undefined,
   };
 }

@@ -1,8 +1,9 @@
 /**
  * What happens inside a member. A part subscribes to the events that it needs, so it depends
  * neither on the part that emits them nor on the whole member. Listeners run synchronously.
+ * An event that only one part needs is a call in `assemble-member.ts` instead.
  */
-import type { LogIndex, Term } from '../../base/ids.ts';
+import type { Term } from '../../base/ids.ts';
 import type { Entry } from '../../pb/index.ts';
 import type { SoftState } from '../../raft/index.ts';
 import type { LoggedRequest } from '../apply/requests.ts';
@@ -20,18 +21,8 @@ export class Signal<Value = void> {
 }
 
 export class MemberEvents {
-  /** The Ready loop has work, and must schedule a turn. */
-  readonly work: Signal = new Signal();
-  /** Raft has stepped the messages of this turn. What a listener gives it now shares their Ready. */
-  readonly stepped: Signal = new Signal();
-  /** The WAL has synced more of the raft log. */
-  readonly persisted: Signal = new Signal();
   /** This member's role or its leader has changed. */
   readonly roleChanged: Signal<SoftState> = new Signal();
-  /** The leader of this term transfers leadership to this member, at an operator's request. */
-  readonly leadershipRequested: Signal<Term> = new Signal();
-  /** The leader has responded to a ReadIndex request, with this index. */
-  readonly readIndexConfirmed: Signal<LogIndex> = new Signal();
   /** A request is applied, and its response is not sent yet. */
   readonly requestApplied: Signal<LoggedRequest> = new Signal();
   /** An entry of any kind is applied. */
@@ -40,8 +31,6 @@ export class MemberEvents {
   readonly termStarted: Signal<Term> = new Signal();
   /** A membership change is applied, and its response is not sent yet. */
   readonly reconfigured: Signal = new Signal();
-  /** The cluster version is set. The value is the previous one, if any. */
-  readonly versionSet: Signal<string | undefined> = new Signal();
   /** An installed snapshot has replaced the state. */
   readonly stateReplaced: Signal = new Signal();
   /** The member has ceased (false) or resumed (true) to serve keys, since its state is in doubt. */

@@ -29,8 +29,7 @@ import type { CallPeer } from './peers/call-peer.ts';
 import type { LeaderRequests } from './peers/leader-requests.ts';
 import type { ResponseMemory } from './response-memory.ts';
 import type { LogSnapshotOptions } from './state/log-snapshots.ts';
-import type { MemberState, StateSettings } from './state/member-state.ts';
-import type { FetchPeerVersions } from './tasks/version-monitor.ts';
+import type { StateData, StateSettings } from './state/state-data.ts';
 
 export type ReplicationBounds = Partial<
   Pick<RaftOptions, 'appendBytesMax' | 'inflightMessagesMax' | 'readyBytesMax' | 'aheadBytesMax'>
@@ -76,6 +75,12 @@ export interface MemberOptions extends ConfiguredOptions, StateSettings {
   readonly snapshots: LogSnapshotOptions;
 }
 
+/** Fetches the server version of each member; undefined for a member whose request fails. */
+export type FetchPeerVersions = (
+  members: readonly ClusterMember[],
+  done: (servers: readonly (string | undefined)[]) => void,
+) => void;
+
 /** All are required, so that a forgotten one is a compile error, not a disabled feature. */
 export interface MemberPorts {
   readonly logger: Logger;
@@ -110,7 +115,7 @@ export interface MemberPorts {
   /** The member closes it when it stops. */
   readonly responses: ResponseMemory;
   /** Checks the restored state before raft starts. The start fails if this rejects. */
-  readonly inspect: (state: MemberState) => Promise<void>;
+  readonly inspect: (state: StateData) => Promise<void>;
   /** Called once, with the cause, when the member cannot continue. */
   readonly fatal: (error: unknown) => void;
 }

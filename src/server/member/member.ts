@@ -41,12 +41,12 @@ import type { MemberPeers } from './peers/member-peers.ts';
 import type { Reconfiguration } from './peers/reconfiguration.ts';
 import type { Removal } from './peers/removal.ts';
 import { CompactionLog } from './state/compaction-report.ts';
-import type { Closing, CurrentState } from './state/current-state.ts';
 import { defragmentAtStart } from './state/defragmentation.ts';
 import type { Quota } from './state/quota.ts';
-import { SharedState } from './state/shared-state.ts';
+import type { Closing, StateMachineHolder } from './state/state-machine-holder.ts';
 import { type RestoredParts, stateRestorer, watchHubOf } from './state/state-restorer.ts';
 import type { StateSize } from './state/state-size.ts';
+import { ThreadMirror } from './state/thread-mirror.ts';
 import type { WatchCatchUp } from './state/watch-catch-up.ts';
 import { MemberTasks } from './tasks/member-tasks.ts';
 import { Publisher } from './tasks/publisher.ts';
@@ -72,7 +72,7 @@ export class Member implements MemberView {
   readonly quota: Quota;
   readonly reconfiguration: Reconfiguration;
   readonly tasks: MemberTasks;
-  readonly shared: SharedState;
+  readonly shared: ThreadMirror;
   readonly conditions: HealthConditions = {};
   /** Listeners outside the member must not modify its state. */
   readonly events: MemberEvents = new MemberEvents();
@@ -83,7 +83,7 @@ export class Member implements MemberView {
   readonly published: Promise<void>;
   readonly #publisher: Publisher;
   readonly #parts: MemberParts;
-  readonly #state: CurrentState;
+  readonly #state: StateMachineHolder;
   readonly #logger: MemberPorts['logger'];
   readonly #fatal: (error: unknown) => void;
   readonly #slowApplies: BoundedLog;
@@ -106,18 +106,25 @@ export class Member implements MemberView {
     let started: Member | undefined;
     const slowApplies = new BoundedLog(ports.logger, ports);
     const onSlowApply = warningOfSlowEntries(slowApplies, options.warningApplyDurationMs);
-    const meters = new MemberMeters({ ...options, ...ports, onSlowApply });
+    const meters = new MemberMeters({ ...options, clock: ports.clock, onSlowApply });
     const hub = watchHubOf(options, storage, {
       responses: ports.responses,
       term: () => started?.raft.term ?? 0,
       observer: meters.watches,
     });
     const restore = stateRestorer(options, storage, {
-      ...ports,
+      logger: ports.logger,
+      clock: ports.clock,
+      scheduler: ports.scheduler,
+      responses: ports.responses,
       hub,
       // No entry is applied before the `Member` exists.
       untilSynced: (index) => started?.raft.wal.untilSynced(index),
-      compactions: new CompactionLog({ ...ports, meters: meters.compactions }),
+      compactions: new CompactionLog({
+        clock: ports.clock,
+        logger: ports.logger,
+        meters: meters.compactions,
+      }),
       fatal: (error) => (started ?? ports).fatal(error),
     });
     try {
@@ -126,7 +133,11 @@ export class Member implements MemberView {
         await state.store.close();
         throw error;
       });
-      await defragmentAtStart(options.bootstrapDefragThresholdBytes, { ...ports, ...state });
+      await defragmentAtStart(options.bootstrapDefragThresholdBytes, {
+        clock: ports.clock,
+        logger: ports.logger,
+        ...state,
+      });
       hub.attach(state.store);
       started = new Member(options, { storage, state, hub, meters, slowApplies, restore }, ports);
       started.#run(options, ports);
@@ -152,12 +163,13 @@ export class Member implements MemberView {
     const parts = assembleMember(options, restoredParts, {
       ...guarded,
       conditions,
+      onVersionSet: (previous) => this.tasks.versions.versionSet(previous),
       end: (error) => this.#end(error),
       onCorruption: (error) => this.reportCorruption(error),
     });
     this.#parts = parts;
     this.#state = parts.state;
-    this.raft = parts.raft;
+    this.raft = parts.node;
     this.writes = parts.writes;
     this.leases = parts.leases;
     this.redirection = parts.redirection;
@@ -171,13 +183,21 @@ export class Member implements MemberView {
     this.quota = parts.quota;
     this.reconfiguration = parts.reconfiguration;
     // The `MemberView` is complete now. What follows uses it as the services do.
-    this.shared = new SharedState(this, events);
+    this.shared = new ThreadMirror(this, events);
     const publisher = new Publisher({ requestTimeoutMs: requestTimeoutMs(options) }, this, guarded);
     events.stateReplaced.on(() => publisher.stateReplaced());
     this.#publisher = publisher;
     const { state } = parts;
     this.tasks = new MemberTasks(options, this, {
-      ...guarded,
+      scheduler: guarded.scheduler,
+      logger: guarded.logger,
+      fetchPeerVersions: guarded.fetchPeerVersions,
+      remoteHashes: guarded.remoteHashes,
+      responses: guarded.responses,
+      etcdDbFiles: guarded.etcdDbFiles,
+      fatal: guarded.fatal,
+      clock: guarded.clock,
+      events: guarded.events,
       onSettled: () => publisher.versionSettled(),
       forceSnapshot: () => state.machine.forceSnapshot(),
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),

@@ -29,7 +29,7 @@ export function startTimers(
   options: MemberOptions,
   { scheduler, periodic }: { readonly scheduler: Scheduler; readonly periodic: PeriodicTasks },
 ): Timer | undefined {
-  const { raft, writes, leases, peers, state, transport } = parts;
+  const { node, writes, leases, peers, state, transport } = parts;
   const { health, redirection, leadership } = parts;
   const every = (intervalMs: number, purpose: string, run: () => void): void =>
     periodic.atFixedRate({ purpose, intervalMs, isEssential: true, run });
@@ -39,10 +39,10 @@ export function startTimers(
     leases.tick(!health.disk.blocksApply);
     redirection.tick();
     leadership.tick();
-    raft.tick();
+    node.tick();
   });
   every(SWEEP_MS, 'time out requests', () => {
-    raft.sweep();
+    node.sweep();
     writes.sweep((startMs) => peers.timeoutError(startMs));
   });
   every(EXPIRY_LOOP_MS, 'expire leases', () => leases.expire());
@@ -50,7 +50,7 @@ export function startTimers(
   every(MEASURE_MS, 'measure the database size', () => state.machine.measure());
 
   if (!options.initialElectionTickAdvance) return undefined;
-  const tick = (): void => raft.tick();
+  const tick = (): void => node.tick();
   return advanceElectionTicks(options.electionTicks, { scheduler, peers: transport, tick });
 }
 

@@ -9,7 +9,7 @@ import type { ConfState, Entry } from '../../pb/index.ts';
 import { configurationOf, confStateOf, withChange } from '../../raft/index.ts';
 import { Applier, type ApplyEvents } from '../apply/applier.ts';
 import type { ConfChangeTarget } from '../apply/conf-changes.ts';
-import { type MemberState, restoreMemberState } from '../member/state/member-state.ts';
+import { restoreStateData, type StateData } from '../member/state/state-data.ts';
 import type { OpenedStorage } from '../storage/open-storage.ts';
 
 export interface OfflineStatePorts {
@@ -49,7 +49,7 @@ const IGNORED_EVENTS: ApplyEvents = {
 };
 
 export class OfflineState implements ConfChangeTarget {
-  readonly state: MemberState;
+  readonly state: StateData;
   /** The raft configuration as of the last applied entry. */
   confState: ConfState;
   readonly #ports: OfflineStatePorts;
@@ -67,7 +67,7 @@ export class OfflineState implements ConfChangeTarget {
       leaseTtlSMin: LEASE_TTL_S_MIN,
       backendBatchLimit: 10_000,
     };
-    const state = await restoreMemberState(options, meta, {
+    const state = await restoreStateData(options, meta, {
       backend,
       logger,
       yieldTurn,
@@ -81,7 +81,7 @@ export class OfflineState implements ConfChangeTarget {
   }
 
   private constructor(
-    state: MemberState,
+    state: StateData,
     confState: ConfState,
     failures: unknown[],
     ports: OfflineStatePorts,

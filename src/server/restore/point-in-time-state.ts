@@ -12,7 +12,7 @@ import { BackupError } from '../backup/backup-error.ts';
 import { endOf, isEncrypted, type RestorePoint, type SnapshotFile } from '../backup/catalog.ts';
 import { decrypt } from '../backup/encryption.ts';
 import { isLost, verifyChecksum } from '../backup/store.ts';
-import type { MemberState } from '../member/state/member-state.ts';
+import type { StateData } from '../member/state/state-data.ts';
 import { OfflineState } from '../offline/offline-state.ts';
 import type { OfflinePorts } from '../offline/ports.ts';
 import { importSnapshot } from '../snapshot/import-snapshot.ts';
@@ -31,7 +31,7 @@ export interface PointInTimeStatePorts
   readonly logger: Logger;
 }
 
-type UseState = (state: MemberState, point: RestorePoint) => Promise<void>;
+type UseState = (state: StateData, point: RestorePoint) => Promise<void>;
 
 /** The state at a plan's target. It exists only during {@link lend}; use an instance once. */
 export class PointInTimeState {
@@ -92,7 +92,7 @@ export class PointInTimeState {
     }
   }
 
-  async #import(path: string, backend: MemberState['backend']) {
+  async #import(path: string, backend: StateData['backend']) {
     const { files, yieldTurn } = this.#ports;
     this.#reached = await this.#fetchBase(path);
     const snapshot = openSnapshot(files, path);

@@ -8,7 +8,7 @@ import { descendantOf } from '../backup/choose-series.ts';
 import { encodeManifest, RESTORED_FROM } from '../backup/manifest.ts';
 import { clusterId } from '../cluster/ids.ts';
 import { hexId } from '../cluster/member.ts';
-import type { MemberState } from '../member/state/member-state.ts';
+import type { StateData } from '../member/state/state-data.ts';
 import { writeSnapshotFile } from '../offline/export/save-snapshot.ts';
 import {
   initialMembersOf,
@@ -20,7 +20,7 @@ import type { RestorePlan } from './restore-plan.ts';
 import { chooseBump } from './revision-bump.ts';
 
 export interface RestoredState {
-  readonly state: MemberState;
+  readonly state: StateData;
   readonly plan: RestorePlan;
   readonly point: RestorePoint;
 }

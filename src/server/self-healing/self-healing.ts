@@ -34,7 +34,9 @@ export class SelfHealing {
     this.#autoJoinUrls = config.autoJoinUrls;
     this.#ports = ports;
     this.#periodic = new PeriodicTasks({
-      ...ports,
+      member: ports.member,
+      scheduler: ports.scheduler,
+      logger: ports.logger,
       clock: ports.member.clock,
       currentStore: () => ports.member.store,
     });

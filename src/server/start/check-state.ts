@@ -4,7 +4,7 @@ import { CorruptionError } from '../member/corruption/corruption-error.ts';
 import { initialCheck } from '../member/corruption/initial-check.ts';
 import { askPeersOver } from '../member/corruption/peer-hashes.ts';
 import type { Provenance } from '../member/divergence/provenance.ts';
-import type { MemberState } from '../member/state/member-state.ts';
+import type { StateData } from '../member/state/state-data.ts';
 import { DataVolumes } from '../platform/data-volumes.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { checkStart } from '../self-healing/start-check.ts';
@@ -14,7 +14,7 @@ import type { Stored } from './storage.ts';
 /** Rejects if the member must not join raft with this state. */
 export async function checkState(
   { config, storage, others, logger: serverLogger }: Stored,
-  state: MemberState,
+  state: StateData,
   { remoteHashes, extensionRpc, provenance }: PeerClients & { readonly provenance: Provenance },
 ): Promise<void> {
   const logger = serverLogger.named('member');

@@ -25,7 +25,9 @@ export function openRejoin(
     return '';
   };
   const rejoin: Rejoin = new Rejoin(config, {
-    ...bootstrapPorts,
+    names: bootstrapPorts.names,
+    remote: bootstrapPorts.remote,
+    discover: bootstrapPorts.discover,
     disks: new DataVolumes(config),
     // Uses the client port: the peer port accepts a certificate only from the hosts in its SANs.
     onBootstrapNeeded: () =>

@@ -62,7 +62,10 @@ export class Serving implements Reloadable {
     if (this.#config.console.urls.length === 0) return;
     const { WebConsole } = await import('../console/web-console.ts');
     this.#console = new WebConsole({
-      ...this.#parts,
+      member: this.#parts.member,
+      extensionRpc: this.#parts.extensionRpc,
+      disk: this.#parts.disk,
+      logger: this.#parts.logger,
       ...this.handlers,
       config: this.#config,
       callers: this.services.callers,
@@ -99,7 +102,9 @@ export class Serving implements Reloadable {
 
   #openStatusHandler(): MemberStatusHandler {
     this.#statusHandler ??= new MemberStatusHandler(this.#config, {
-      ...this.#parts,
+      member: this.#parts.member,
+      disk: this.#parts.disk,
+      certificates: this.#parts.certificates,
       collect: () => this.services.threads.collect(),
     });
     return this.#statusHandler;

@@ -167,7 +167,21 @@ export class ConnectionThreads implements ClientThreads {
         loggers['etcd-ts'].warn('failed to start a connection thread; serving without it', fields);
       };
       try {
-        const thread = new ConnectionThread({ ...data, number }, { ...ports, onStartFailure });
+        const thread = new ConnectionThread(
+          { ...data, number },
+          {
+            table: ports.table,
+            shared: ports.shared,
+            http: ports.http,
+            loggers: ports.loggers,
+            writeAudit: ports.writeAudit,
+            onCounts: ports.onCounts,
+            onHandlerError: ports.onHandlerError,
+            giveBack: ports.giveBack,
+            fatal: ports.fatal,
+            onStartFailure,
+          },
+        );
         this.#threads = [...this.#threads, thread];
       } catch (error) {
         onStartFailure(error);

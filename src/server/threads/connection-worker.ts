@@ -17,7 +17,7 @@ import { failureOf } from '../api/rpc-errors.ts';
 import { listenPoints } from '../config/listen-points.ts';
 import { HttpAccess } from '../http/http-access.ts';
 import { JsonGateway } from '../http/json/json-gateway.ts';
-import { SharedStatus } from '../member/state/shared-state.ts';
+import { SharedStatus } from '../member/state/thread-mirror.ts';
 import { RangeMeters } from '../meters/apply-meters.ts';
 import { RequestMeters } from '../meters/request-meters.ts';
 import { FileReserve } from '../net/file-reserve.ts';

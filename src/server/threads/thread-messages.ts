@@ -7,7 +7,7 @@ import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import type { RelayPlan } from '../../grpc/index.ts';
 import type { Config } from '../config/config.ts';
 import type { CertificateFiles } from '../config/tls-config.ts';
-import type { SharedMember } from '../member/state/shared-state.ts';
+import type { SharedMember } from '../member/state/thread-mirror.ts';
 import type { ConnectionOrigin } from '../net/connection-origin.ts';
 import { transferList } from '../platform/transfer-list.ts';
 import type { HandoffSocket } from './socket-passing.ts';

@@ -4,7 +4,7 @@ import { NO_TOKENS } from '../../../src/auth/index.ts';
 import { runSteps } from '../../../src/base/steps.ts';
 import { WatchHub } from '../../../src/mvcc/index.ts';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../src/pb/index.ts';
-import { restoreMemberState } from '../../../src/server/member/state/member-state.ts';
+import { restoreStateData } from '../../../src/server/member/state/state-data.ts';
 import type { OpenState } from '../../../src/server/storage/recover-state.ts';
 import { RecordingLogger } from '../../support/recording-logger.ts';
 import { noPause } from '../../support/server/snapshots.ts';
@@ -23,7 +23,7 @@ export async function useState({ backend, meta }: OpenState): Promise<void> {
   const fatals: unknown[] = [];
   const header = { clusterId: 1n, memberId: 1n, raftTerm: 1 };
   const hub = new WatchHub({ header: () => header, fragmentBytesMin: 1 << 20 });
-  const { store, lessor, cluster, alarms, buffer } = await restoreMemberState(STATE_OPTIONS, meta, {
+  const { store, lessor, cluster, alarms, buffer } = await restoreStateData(STATE_OPTIONS, meta, {
     backend,
     logger: new RecordingLogger(),
     hub,

@@ -6,7 +6,7 @@
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { CallForwarder } from '../../../grpc/index.ts';
-import type { MemberStatus, SharedMember } from '../../member/state/shared-state.ts';
+import type { MemberStatus, SharedMember } from '../../member/state/thread-mirror.ts';
 import type { RangeMeters } from '../../meters/apply-meters.ts';
 import type { ClientRequests } from '../client-requests.ts';
 

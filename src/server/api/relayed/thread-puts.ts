@@ -7,7 +7,7 @@ import { defined } from '../../../base/assert.ts';
 import { RpcError, type RpcFailure, type UnaryCall } from '../../../grpc/index.ts';
 import { checkPutRequest } from '../../../mvcc/index.ts';
 import { PutRequest, PutResponse } from '../../../pb/index.ts';
-import { SharedStatus } from '../../member/state/shared-state.ts';
+import { SharedStatus } from '../../member/state/thread-mirror.ts';
 import { isCallOver } from '../../member/writes/write.ts';
 import { Admission } from '../admission.ts';
 import type { AdmissionOptions } from '../admission-checks.ts';

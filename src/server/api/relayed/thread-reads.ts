@@ -12,7 +12,7 @@ import { RpcError, type RpcFailure, type UnaryCall } from '../../../grpc/index.t
 import { encodeGetResponse, isPlainGet, SharedRowsReader } from '../../../mvcc/index.ts';
 import { RangeRequest } from '../../../pb/index.ts';
 import { READS_WAITING_MAX } from '../../member/node/reads.ts';
-import { SharedStatus, type StatusSnapshot } from '../../member/state/shared-state.ts';
+import { SharedStatus, type StatusSnapshot } from '../../member/state/thread-mirror.ts';
 import { Admission } from '../admission.ts';
 import type { AdmissionOptions } from '../admission-checks.ts';
 import { decoded } from '../decoded-request.ts';

@@ -93,7 +93,11 @@ export class PackedRows {
     this.#ports = ports;
     this.#directory = ports.directory;
     this.#collector = new GarbageCollector({
-      ...ports,
+      directory: ports.directory,
+      files: ports.files,
+      space: ports.space,
+      stepBytes: ports.stepBytes,
+      quotaBytes: ports.quotaBytes,
       runExclusive: (work) => this.#runExclusive(work),
       write: async (fill) => {
         const updates = new ChunkUpdates(this.#directory, ports.files, this.#pool);

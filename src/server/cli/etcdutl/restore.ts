@@ -8,7 +8,7 @@ import { loadCatalog } from '../../backup/manifest.ts';
 import { openStore } from '../../backup-stores/open-store.ts';
 import { backupLocation } from '../../config/backup-url.ts';
 import { ownHash } from '../../member/corruption/peer-hashes.ts';
-import type { MemberState } from '../../member/state/member-state.ts';
+import type { StateData } from '../../member/state/state-data.ts';
 import type { RestoreOptions } from '../../offline/restore-snapshot.ts';
 import { checkDestinationEmpty } from '../../offline/write-data-dir.ts';
 import { keysUnder } from '../../restore/differences.ts';
@@ -138,7 +138,15 @@ async function run(call: CommandCall): Promise<void> {
     const plan = planRestore(all, request);
     if (flags.isSet('if-missing')) checkNotOutdated(plan);
     warnOfPlan(plan, histories, logger);
-    const past = new PointInTimeState(plan, { ...ports, backup, identities, logger });
+    const past = new PointInTimeState(plan, {
+      clock: ports.clock,
+      files: ports.files,
+      yieldTurn: ports.yieldTurn,
+      openBackend: ports.openBackend,
+      backup,
+      identities,
+      logger,
+    });
     await past.lend(workDir, async (state, point) => {
       const { hash } = await ownHash(state.store);
       print(
@@ -195,7 +203,7 @@ async function readIdentities({ flags, ports }: CommandCall): Promise<string[]> 
   return (await Promise.all(keys)).flat();
 }
 
-type WriteState = (state: MemberState, plan: RestorePlan, point: RestorePoint) => Promise<void>;
+type WriteState = (state: StateData, plan: RestorePlan, point: RestorePoint) => Promise<void>;
 
 /**
  * Validates the destination flags before anything is downloaded. Returns the function that writes
@@ -222,7 +230,7 @@ async function prepareDestination(
     writeRestoredMember({ state, plan, point }, options, { files, logger });
 }
 
-function restoreIntoCluster(call: CommandCall, { store }: MemberState): Promise<void> {
+function restoreIntoCluster(call: CommandCall, { store }: StateData): Promise<void> {
   const prefix = utf8Bytes(call.flags.text('prefix'));
   const past = keysUnder(prefix, 0, async (request) => {
     const found = await store.range(request);

@@ -17,7 +17,7 @@ import type { PeerHealth } from '../health/peer-health.ts';
 import type { StateDoubts } from '../health/state-doubts.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
-import type { CurrentState } from '../state/current-state.ts';
+import type { StateMachineHolder } from '../state/state-machine-holder.ts';
 import { afterHashes, afterSummaries, countOf, type Findings, NO_FINDINGS } from './findings.ts';
 import { HashReview, type HashReviewPorts } from './hash-review.ts';
 import { standingOf } from './judge.ts';
@@ -36,7 +36,7 @@ const REMEDY =
 export interface DivergenceCheckPorts extends SummaryRoundPorts, HashReviewPorts {
   readonly provenance: Provenance;
   readonly raft: Pick<Raft, 'id' | 'lastIndex' | 'avoidLeadership'>;
-  readonly state: CurrentState;
+  readonly state: StateMachineHolder;
   readonly doubts: StateDoubts;
   readonly peerHealth: ReadonlyMap<MemberId, PeerHealth>;
   readonly conditions: HealthConditions;

@@ -60,10 +60,25 @@ export class Health {
     this.#options = options;
     this.#ports = ports;
     const ticks = (this.#ticks = new TickClock(options.heartbeatIntervalMs, ports.clock));
-    this.disk = new DiskHealth(options, { ...ports, ticks });
-    this.self = new SelfCheck(options, { ...ports, ticks, disk: this.disk });
+    this.disk = new DiskHealth(options, {
+      positions: ports.positions,
+      syncs: ports.syncs,
+      conditions: ports.conditions,
+      logger: ports.logger,
+      ticks,
+    });
+    this.self = new SelfCheck(options, {
+      raft: ports.raft,
+      events: ports.events,
+      wake: ports.wake,
+      ping: ports.ping,
+      hasCalls: ports.hasCalls,
+      isNearLimit: ports.isNearLimit,
+      isFetching: ports.isFetching,
+      ticks,
+      disk: this.disk,
+    });
     this.doubts = new StateDoubts(ports);
-    ports.events.persisted.on(() => this.#release());
     // The reads so far may predate the new leader.
     ports.events.roleChanged.on(() => this.peers.forEach((peer) => (peer.reads = 0)));
   }
@@ -117,10 +132,11 @@ export class Health {
   /** Waits, for at most a request timeout, until no stage is stalled and all committed entries are synced. */
   whenSynced(done: (isSynced: boolean) => void): void {
     this.#waiting.add({ index: this.#ports.raft.commitIndex, since: this.#ticks.now, done });
-    this.#release();
+    this.releaseWaiting();
   }
 
-  #release(): void {
+  /** Completes the calls of {@link whenSynced} that are due. To be called after each sync of the WAL. */
+  releaseWaiting(): void {
     for (const waiting of this.#waiting) {
       const isSynced =
         this.disk.stall === undefined && this.#ports.raft.persistedIndex >= waiting.index;
@@ -138,7 +154,7 @@ export class Health {
     this.#ticks.tick();
     this.disk.tick();
     this.self.tick();
-    this.#release();
+    this.releaseWaiting();
     this.#commits.push(raft.commitIndex);
     if (this.#commits.length > electionTicks + 1) this.#commits.shift();
     const mayRedirect = redirectClients && this.self.trouble !== undefined && !cluster.isLearner;

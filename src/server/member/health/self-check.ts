@@ -44,6 +44,8 @@ export interface SelfCheckPorts {
     | 'ticksSinceContact'
   >;
   readonly events: MemberEvents;
+  /** Schedules a turn of the Ready loop. */
+  readonly wake: () => void;
   readonly ping: () => void;
   /** Whether any write or linearizable read is waiting. */
   readonly hasCalls: () => boolean;
@@ -74,7 +76,6 @@ export class SelfCheck {
     this.#ports = ports;
     this.#electionTicks = options.electionTicks;
     this.#tickMs = options.heartbeatIntervalMs;
-    ports.events.readIndexConfirmed.on((index) => this.#confirmed(index));
     ports.events.roleChanged.on(({ leader }) => {
       // A leader's messages do not show that the other direction works, so held writes wait for this.
       if (leader !== NO_MEMBER && this.#unanswered !== undefined) ports.ping();
@@ -116,9 +117,9 @@ export class SelfCheck {
   }
 
   /** The response to a client's read is as good as that to a ping. */
-  #confirmed(index: LogIndex): void {
-    const { events, ticks } = this.#ports;
-    if (this.isCutOff) events.work.emit();
+  noteReadIndex(index: LogIndex): void {
+    const { wake, ticks } = this.#ports;
+    if (this.isCutOff) wake();
     this.#unanswered = undefined;
     const newest = this.#unapplied.at(-1);
     if (

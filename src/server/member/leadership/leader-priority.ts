@@ -45,7 +45,7 @@ export interface LeaderPriorityPorts {
     isTransferring(reason: 'priority'): boolean;
     lagMsOf(id: MemberId): number;
   };
-  readonly raft: MemberNode;
+  readonly node: MemberNode;
   readonly state: { readonly cluster: Cluster };
   readonly divergence: Pick<DivergenceCheck, 'trust' | 'isDiverged' | 'outvotedBy' | 'differing'>;
   readonly health: Health;
@@ -82,7 +82,11 @@ export class LeaderPriority {
     this.#ports = ports;
     this.#backoff = new LeaderBackoff(options.electionTimeoutMs);
     ports.events.roleChanged.on(({ leader }) => this.#noteLeader(leader));
-    ports.events.leadershipRequested.on((term) => (this.#offeredTerm = term + 1));
+  }
+
+  /** Notes that the leader of `term` transfers leadership to this member, at an operator's request. */
+  noteRequest(term: Term): void {
+    this.#offeredTerm = term + 1;
   }
 
   /** Part of the response to the peer request `health`. */
@@ -113,7 +117,7 @@ export class LeaderPriority {
 
   /** An operator has chosen the current leader, so its predecessor has not failed. */
   noteRequested(): void {
-    this.#requestedTerms = [...this.#requestedTerms, this.#ports.raft.term].slice(
+    this.#requestedTerms = [...this.#requestedTerms, this.#ports.node.term].slice(
       -REQUESTED_TERMS_MAX,
     );
     this.#backoff.excuse(this.#requestedTerms);
@@ -162,7 +166,7 @@ export class LeaderPriority {
   }
 
   #findState(higher: readonly MemberId[]): PriorityState {
-    if (!this.#ports.raft.isLeader) return 'following';
+    if (!this.#ports.node.isLeader) return 'following';
     if (this.#ports.leadership.isTransferring('priority')) return 'transferring';
     if (higher.length === 0) return 'preferred';
     if (this.#nowMs < this.#hold.untilMs && this.priority >= this.#hold.priority) return 'held';
@@ -187,7 +191,7 @@ export class LeaderPriority {
     const previous = this.#lastLeader;
     if (leader === NO_MEMBER || leader === previous) return;
     this.#lastLeader = leader;
-    const { id, term } = this.#ports.raft;
+    const { id, term } = this.#ports.node;
     this.#hold.untilMs = 0;
     if (leader === id && term === this.#offeredTerm) {
       this.hold();
@@ -213,8 +217,8 @@ export class LeaderPriority {
   }
 
   priorityOf(id: MemberId): number {
-    const { raft, health } = this.#ports;
-    return id === raft.id ? this.priority : (health.peers.get(id)?.priority ?? 0);
+    const { node, health } = this.#ports;
+    return id === node.id ? this.priority : (health.peers.get(id)?.priority ?? 0);
   }
 
   #higherVoters(): MemberId[] {

@@ -74,7 +74,16 @@ export class Leadership {
   constructor(options: LeaderPriorityOptions, ports: LeadershipPorts) {
     this.#options = options;
     this.#ports = ports;
-    this.priority = new LeaderPriority(options, { ...ports, leadership: this });
+    this.priority = new LeaderPriority(options, {
+      node: ports.node,
+      state: ports.state,
+      divergence: ports.divergence,
+      health: ports.health,
+      redirection: ports.redirection,
+      events: ports.events,
+      logger: ports.logger,
+      leadership: this,
+    });
     ports.events.roleChanged.on(({ leader }) => {
       this.#attempts = undefined;
       for (const transfer of this.#pending) if (transfer.to === leader) this.#finish(transfer);
@@ -91,7 +100,7 @@ export class Leadership {
   }
 
   lagMsOf(id: MemberId): number {
-    const match = this.#ports.raft.matchOf(id) ?? 0;
+    const match = this.#ports.node.matchOf(id) ?? 0;
     const at = this.#lastIndexes.findLastIndex((index) => index <= match);
     return at < 0
       ? Infinity
@@ -105,17 +114,17 @@ export class Leadership {
 
   /** To be called at each tick of raft, after those of `Health` and `Redirection`. */
   tick(): void {
-    const { raft, health } = this.#ports;
+    const { node, health } = this.#ports;
     const { heartbeatIntervalMs, electionTicks } = this.#options;
-    const { id, transferee, persistedIndex } = raft.status;
+    const { id, transferee, persistedIndex } = node.status;
     this.nowMs += heartbeatIntervalMs;
-    const isStalled = raft.isLeader && health.disk.stall !== undefined;
+    const isStalled = node.isLeader && health.disk.stall !== undefined;
     this.#stalled = isStalled
       ? (this.#stalled ?? { sinceMs: this.nowMs, persistedIndex })
       : undefined;
     const stalledTicks =
       1 + (this.nowMs - (this.#stalled?.sinceMs ?? this.nowMs)) / heartbeatIntervalMs;
-    const length = this.#lastIndexes.push(raft.lastIndex);
+    const length = this.#lastIndexes.push(node.lastIndex);
     this.#lastIndexes.splice(0, length - electionTicks - (2 * stalledTicks) / WAIT_RATIO_MIN);
     this.priority.tick();
     const latest = this.#pending.at(-1);
@@ -126,16 +135,16 @@ export class Leadership {
       this.nowMs < latest.caughtUpMs &&
       stalledTicks % (electionTicks >> 1) === 0
     )
-      for (const to of [id, transferee]) raft.transferLeadership(to);
+      for (const to of [id, transferee]) node.transferLeadership(to);
     this.#consider();
   }
 
   /** An operator's transfer to the voter `to`. */
   moveLeader(to: MemberId, done: TransferDone): void {
-    const { raft } = this.#ports;
+    const { node } = this.#ports;
     if (this.#isLeaving) return done(serverStopped());
-    if (!raft.isLeader) return done(new ServerError('SERVER_NOT_LEADER', 'not leader'));
-    if (to === raft.id) {
+    if (!node.isLeader) return done(new ServerError('SERVER_NOT_LEADER', 'not leader'));
+    if (to === node.id) {
       this.priority.hold();
       return done(undefined);
     }
@@ -162,7 +171,7 @@ export class Leadership {
 
   /** Returns whether a transfer has begun. */
   #consider(request?: TransferRequest, done?: TransferDone): boolean {
-    const decision = this.#ports.raft.isLeader
+    const decision = this.#ports.node.isLeader
       ? decideSuccession(this.#situation(request))
       : undefined;
     this.blockedReason = decision?.to === undefined ? decision?.reason : undefined;
@@ -174,16 +183,16 @@ export class Leadership {
 
   #mayBegin({ urgency }: Decision): boolean {
     if (urgency === 'ordered') return true;
-    if (this.#isLeaving || this.#ports.raft.status.transferee !== NO_MEMBER) return false;
+    if (this.#isLeaving || this.#ports.node.status.transferee !== NO_MEMBER) return false;
     if (urgency === 'needed') return this.nowMs >= (this.#attempts?.retryMs ?? 0);
     return this.#pending.length === 0;
   }
 
   #situation(request: TransferRequest | undefined): Situation {
-    const { raft, state, health, divergence } = this.#ports;
+    const { node, state, health, divergence } = this.#ports;
     const [{ stall }, stalled] = [health.disk, this.#stalled];
     const others = state.cluster.members.filter(
-      ({ id, isLearner }) => !isLearner && id !== raft.id,
+      ({ id, isLearner }) => !isLearner && id !== node.id,
     );
     return {
       electionTimeoutMs: this.#options.electionTimeoutMs,
@@ -192,16 +201,16 @@ export class Leadership {
       stall: stall && stalled && { ...stall, knownMs: this.nowMs - stalled.sinceMs },
       // An idle WAL may be on the hung disk, so require recent progress.
       canVote:
-        stall?.stage !== 'WAL' && raft.status.persistedIndex > (stalled?.persistedIndex ?? 0),
+        stall?.stage !== 'WAL' && node.status.persistedIndex > (stalled?.persistedIndex ?? 0),
       isDiverged: divergence.isDiverged,
       slowThresholdMs: this.nowMs < this.#cooldownUntilMs ? undefined : this.slowThresholdMs,
-      transferee: raft.status.transferee,
+      transferee: node.status.transferee,
       tried: this.#attempts?.tried ?? [],
     };
   }
 
   #voter(id: MemberId): Voter {
-    const { raft, health, divergence, transport } = this.#ports;
+    const { node, health, divergence, transport } = this.#ports;
     const peer = health.peers.get(id);
     const isContested = divergence.isDiverged
       ? !divergence.outvotedBy.includes(id)
@@ -211,9 +220,9 @@ export class Leadership {
       id,
       trust: peer?.isInDoubt === true ? 'doubted' : trust,
       activeSince: transport.activeSince(id),
-      isReplicating: raft.status.progressOf(id)?.state === 'replicate',
+      isReplicating: node.status.progressOf(id)?.state === 'replicate',
       isSynced: health.isSynced(id),
-      match: raft.matchOf(id) ?? 0,
+      match: node.matchOf(id) ?? 0,
       lagMs: this.lagMsOf(id),
       waitMs: peer?.diskWaitMs,
       ackMs: (peer?.ackTicks ?? 0) * this.#options.heartbeatIntervalMs,
@@ -227,9 +236,9 @@ export class Leadership {
   }
 
   #begin(reason: Reason, to: Voter, done: TransferDone | undefined): void {
-    const { raft, scheduler } = this.#ports;
+    const { node, scheduler } = this.#ports;
     const { electionTimeoutMs, requestTimeoutMs } = this.#options;
-    assert(raft.isLeader && to.id !== raft.id, 'a leader transfers to another member');
+    assert(node.isLeader && to.id !== node.id, 'a leader transfers to another member');
     const tried = this.#attempts?.tried ?? [];
     const timeouts = Math.min(RETRY_TIMEOUTS_MIN * 2 ** tried.length, RETRY_TIMEOUTS_MAX);
     this.#attempts = {
@@ -250,10 +259,10 @@ export class Leadership {
       timer,
       done,
     };
-    for (const one of this.#pending) one.isReplaced ||= one.to === raft.status.transferee;
+    for (const one of this.#pending) one.isReplaced ||= one.to === node.status.transferee;
     this.#pending = [...this.#pending, transfer];
     this.#announce(reason, to);
-    raft.transferLeadership(to.id);
+    node.transferLeadership(to.id);
   }
 
   #announce(reason: Reason, { id, syncMs = 0 }: Voter): void {

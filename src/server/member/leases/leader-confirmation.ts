@@ -9,7 +9,6 @@
 import type { MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Raft, TermProof } from '../../../raft/index.ts';
-import type { MemberEvents } from '../member-events.ts';
 import { RoundPacer, type RoundPacerPorts } from '../node/round-pacer.ts';
 
 /** Called once: with false if this member does not lead, or stops leading before a confirmation. */
@@ -18,7 +17,7 @@ type Confirmed = (isLeader: boolean) => void;
 /** A heartbeat number that no member has echoed. */
 const UNSENT = Infinity;
 
-export interface LeaderConfirmationPorts extends Omit<RoundPacerPorts, 'wake'> {
+export interface LeaderConfirmationPorts extends RoundPacerPorts {
   readonly raft: Pick<
     Raft,
     | 'role'
@@ -29,7 +28,6 @@ export interface LeaderConfirmationPorts extends Omit<RoundPacerPorts, 'wake'> {
     | 'provenFollower'
     | 'isConfirmed'
   >;
-  readonly events: MemberEvents;
   readonly clock: Pick<Clock, 'monotonicMs'>;
 }
 
@@ -52,8 +50,7 @@ export class LeaderConfirmation {
 
   constructor(ports: LeaderConfirmationPorts) {
     this.#ports = ports;
-    this.#pacer = new RoundPacer({ ...ports, wake: () => ports.events.work.emit() });
-    ports.events.stepped.on(() => this.#advance());
+    this.#pacer = new RoundPacer(ports);
   }
 
   get #isLeader(): boolean {
@@ -62,11 +59,11 @@ export class LeaderConfirmation {
 
   /** `proof` is that of a forwarded call. */
   confirm(proof: TermProof | undefined, done: Confirmed): void {
-    const { raft, events } = this.#ports;
+    const { raft, wake } = this.#ports;
     if (!this.#isLeader) return done(false);
     if (raft.isConfirmed(UNSENT, raft.provenFollower(proof))) return done(true);
     this.#nextRound.push({ done, proof });
-    events.work.emit();
+    wake();
   }
 
   /**
@@ -83,10 +80,11 @@ export class LeaderConfirmation {
 
   stop(): void {
     this.#isStopped = true;
-    this.#advance();
+    this.advance();
   }
 
-  #advance(): void {
+  /** Completes the confirmed calls, and starts a round if one is due. To be called in each turn. */
+  advance(): void {
     if (this.#rounds.length > 0) {
       for (const round of this.#rounds) this.#release(round);
       this.#rounds = this.#rounds.filter(({ calls }) => calls.size > 0);

@@ -14,7 +14,7 @@ const CHECKPOINTS_PER_ENTRY = 1000;
 const ENTRIES_PER_LOOP = 500;
 
 export interface LeaseCheckpointsPorts {
-  readonly member: { readonly lessor: Lessor };
+  readonly state: { readonly lessor: Lessor };
   readonly clock: Clock;
   readonly writes: Pick<Writes, 'proposeAsLeader'>;
 }
@@ -39,7 +39,7 @@ export class LeaseCheckpoints {
    */
   reset(lease: LeaseId, done: (error?: Error) => void): void {
     // A checkpoint in flight must be cleared too, or it would take effect after the renewal.
-    if (!this.#ports.member.lessor.isCheckpointed(lease) && !this.#inFlight.has(lease)) {
+    if (!this.#ports.state.lessor.isCheckpointed(lease) && !this.#inFlight.has(lease)) {
       done();
       return;
     }
@@ -50,8 +50,8 @@ export class LeaseCheckpoints {
   }
 
   #proposeDue(entriesMax: number): void {
-    const { member, clock } = this.#ports;
-    const due = member.lessor.dueCheckpoints(clock.monotonicMs(), CHECKPOINTS_PER_ENTRY);
+    const { state, clock } = this.#ports;
+    const due = state.lessor.dueCheckpoints(clock.monotonicMs(), CHECKPOINTS_PER_ENTRY);
     if (due.length === 0) return;
     this.#inFlight = new Set(due.map(({ ID }) => ID));
     this.#propose(due, (error) => {

@@ -21,7 +21,7 @@ const OVERDUE_REVOKES_IN_FLIGHT = 2000;
 export const EXPIRY_LOOP_MS = 500;
 
 export interface LeaseExpiryPorts {
-  readonly member: { readonly lessor: Lessor };
+  readonly state: { readonly lessor: Lessor };
   readonly clock: Clock;
   /** Proposes to revoke a lease; `done` is called when that has been applied or has failed. */
   revoke(lease: LeaseId, done: () => void): void;
@@ -39,25 +39,25 @@ export class LeaseExpiry {
 
   /** To be called every {@link EXPIRY_LOOP_MS}; does nothing on a member that does not lead. */
   loop(): void {
-    const { member, clock } = this.#ports;
-    if (!member.lessor.isPrimary) {
+    const { state, clock } = this.#ports;
+    if (!state.lessor.isPrimary) {
       this.#expired = [];
       return;
     }
     // Finish the previous batch first. The lessor reports a lease again if its revocation fails.
     this.#revokeNext(OVERDUE_REVOKES_IN_FLIGHT);
     if (this.#expired.length > 0) return;
-    this.#expired = member.lessor.expired(clock.monotonicMs(), EXPIRED_PER_LOOP);
+    this.#expired = state.lessor.expired(clock.monotonicMs(), EXPIRED_PER_LOOP);
     this.#revokeNext();
   }
 
   #revokeNext(inFlightMax = REVOKES_IN_FLIGHT): void {
-    const { member, clock } = this.#ports;
+    const { state, clock } = this.#ports;
     while (this.#inFlight < inFlightMax) {
       const lease = this.#expired.shift();
       if (lease === undefined) return;
       // While it waited, a new term may have extended the lease, or its ID may have been reused.
-      if (!member.lessor.isExpired(lease, clock.monotonicMs())) continue;
+      if (!state.lessor.isExpired(lease, clock.monotonicMs())) continue;
       this.#inFlight += 1;
       this.#ports.revoke(lease, () => {
         assert(this.#inFlight > 0, 'NODE-I5: a revocation completes once');

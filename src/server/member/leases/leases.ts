@@ -33,8 +33,8 @@ export interface LeasesOptions {
   readonly fastLeaseKeepAlive: boolean;
 }
 
-export interface LeasesPorts extends Pick<RoundPacerPorts, 'mayOverlap'> {
-  readonly member: { readonly lessor: Lessor; readonly auth: Pick<AuthStore, 'root'> };
+export interface LeasesPorts extends Pick<RoundPacerPorts, 'mayOverlap' | 'wake'> {
+  readonly state: { readonly lessor: Lessor; readonly auth: Pick<AuthStore, 'root'> };
   readonly raft: Raft;
   readonly events: MemberEvents;
   readonly writes: Pick<Writes, 'proposeAsLeader'>;
@@ -62,11 +62,20 @@ export class Leases {
     this.#confirmation = new LeaderConfirmation(ports);
     this.#unapplied = new UnappliedLeases(ports.raft);
     this.#checkpoints = new LeaseCheckpoints(ports);
-    this.#expiry = new LeaseExpiry({ ...ports, revoke: (id, done) => this.#revoke(id, done) });
+    this.#expiry = new LeaseExpiry({
+      state: ports.state,
+      clock: ports.clock,
+      revoke: (id, done) => this.#revoke(id, done),
+    });
     ports.events.termStarted.on((term) => this.#promote(term));
     ports.events.roleChanged.on(({ role }) => {
-      if (role !== 'leader') ports.member.lessor.demote();
+      if (role !== 'leader') ports.state.lessor.demote();
     });
+  }
+
+  /** See `LeaderConfirmation.advance`. */
+  confirmLeadership(): void {
+    this.#confirmation.advance();
   }
 
   /** Renews a lease at the leader. The result is its TTL; 0 or LEASE_NOT_FOUND if it is gone. */
@@ -110,13 +119,13 @@ export class Leases {
 
   /** Like {@link renew}, but fails with LEASE_NOT_PRIMARY instead of forwarding the request. */
   renewAsLeader(id: LeaseId, done: LeaderDone<number>, proof?: TermProof): void {
-    const { member, clock } = this.#ports;
+    const { state, clock } = this.#ports;
     // The lease must not expire while its renewal waits.
-    member.lessor.extend(id, clock.monotonicMs());
+    state.lessor.extend(id, clock.monotonicMs());
     this.#whenCurrent({ id, proof, needsAll: !this.#options.fastLeaseKeepAlive }, done, () =>
       this.#checkpoints.reset(id, (error) => {
-        if (error !== undefined || !member.lessor.isPrimary) done({ error: notPrimary() });
-        else done({ value: member.lessor.renew(id, clock.monotonicMs()) });
+        if (error !== undefined || !state.lessor.isPrimary) done({ error: notPrimary() });
+        else done({ value: state.lessor.renew(id, clock.monotonicMs()) });
       }),
     );
   }
@@ -128,20 +137,20 @@ export class Leases {
     done: LeaderDone<LeaseInfo | undefined>,
     proof?: TermProof,
   ): void {
-    const { member, clock } = this.#ports;
+    const { state, clock } = this.#ports;
     this.#whenCurrent({ id, proof, needsAll: withKeys }, done, () => {
-      if (!member.lessor.isPrimary) done({ error: notPrimary() });
-      else done({ value: member.lessor.timeToLive(id, clock.monotonicMs(), withKeys) });
+      if (!state.lessor.isPrimary) done({ error: notPrimary() });
+      else done({ value: state.lessor.timeToLive(id, clock.monotonicMs(), withKeys) });
     });
   }
 
   /** To be called before each tick of raft. `canApply` is false while a stall blocks apply. */
   tick(canApply: boolean): void {
-    const { member, raft, clock } = this.#ports;
+    const { state, raft, clock } = this.#ports;
     const canRenew = this.#confirmation.tick() && canApply;
     if (!canRenew && raft.role === 'leader') return;
     const durationMs = LEASE_CLOCK_TICKS * this.#options.heartbeatIntervalMs;
-    member.lessor.clock.run(clock.monotonicMs(), durationMs);
+    state.lessor.clock.run(clock.monotonicMs(), durationMs);
   }
 
   /** Proposes the revocations and checkpoints that are due. To be called periodically. */
@@ -180,24 +189,24 @@ export class Leases {
 
   /** A leader may expire leases once it has applied all entries of earlier terms. */
   #promote(term: Term): void {
-    const { member, raft, clock, scheduler } = this.#ports;
+    const { state, raft, clock, scheduler } = this.#ports;
     if (raft.role !== 'leader' || term !== raft.term) return;
-    member.lessor.promote(clock.monotonicMs(), this.#options.electionTimeoutMs);
+    state.lessor.promote(clock.monotonicMs(), this.#options.electionTimeoutMs);
     const resume = (): void => {
-      if (member.lessor.continuePromotion()) scheduler.defer(resume);
+      if (state.lessor.continuePromotion()) scheduler.defer(resume);
     };
     resume();
   }
 
   #revoke(ID: LeaseId, done: () => void): void {
-    const { member, writes, meters } = this.#ports;
+    const { state, writes, meters } = this.#ports;
     this.expiring.add(ID);
     const revoked = ({ error }: { readonly error?: Error | undefined }): void => {
       if (error === undefined) meters.expiredLeases++;
       this.expiring.delete(ID);
       done();
     };
-    writes.proposeAsLeader('leaseRevoke', { ID }, revoked, member.auth.root);
+    writes.proposeAsLeader('leaseRevoke', { ID }, revoked, state.auth.root);
   }
 }
 

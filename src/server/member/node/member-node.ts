@@ -73,22 +73,33 @@ export class MemberNode {
     this.#ports = ports;
     this.#options = options;
     this.wal = new NodeWal(ports);
-    this.#quickElection = new QuickElection(options, { ...ports, wake: () => this.wake() });
+    this.#quickElection = new QuickElection(options, {
+      raft: ports.raft,
+      scheduler: ports.scheduler,
+      clock: ports.clock,
+      wake: () => this.wake(),
+    });
     this.#membership = new MembershipCommit(ports.raft.commitIndex);
     this.#reads = new LinearizableReads(options.requestTimeoutMs, {
-      ...ports,
+      logger: ports.logger,
+      scheduler: ports.scheduler,
+      mayOverlap: ports.mayOverlap,
       wake: () => this.wake(),
       requestReadIndex: () => this.#requestReadIndex(),
     });
     const canApply = (): boolean => this.#canApply;
-    this.#committed = new ApplyQueue({ ...ports, canApply });
-    this.resync = new StateResync({ ...ports, wake: () => this.wake() });
+    this.#committed = new ApplyQueue({ clock: ports.clock, entries: ports.entries, canApply });
+    this.resync = new StateResync({
+      raft: ports.raft,
+      entries: ports.entries,
+      transport: ports.transport,
+      states: ports.states,
+      wake: () => this.wake(),
+    });
     this.#afterPersist = new MessagesAfterPersist(ports.transport);
     this.#heartbeats = new LateHeartbeatDetector(options.heartbeatIntervalMs, ports);
-    const { events } = ports;
-    events.work.on(() => this.wake());
     // A new leader holds ReadIndex requests until its first commit, or drops them.
-    events.termStarted.on(() => {
+    ports.events.termStarted.on(() => {
       this.#reads.retry(ports.clock.monotonicMs());
       this.wake();
     });
@@ -304,14 +315,15 @@ export class MemberNode {
   /** Gives raft all input since the last turn; messages first, since they may change the leader. */
   #turn(): void {
     if (this.#isStopped) return;
-    const { raft, clock, events } = this.#ports;
+    const { raft, clock, proposeQueued, confirmLeadership } = this.#ports;
     for (const message of this.#received.splice(0)) {
       if (!this.#mustWait(message)) raft.step(message);
       // Empty appends are dropped: no window limits them, and each heartbeat brings a new one.
       else if (message.entries.length > 0) this.#received.push(message);
     }
     if (raft.leader === this.#removedLeader) this.#quickElection.peerGone(raft.leader, true);
-    events.stepped.emit();
+    proposeQueued();
+    confirmLeadership();
     if (this.#reads.hasReads) this.#reads.startRound(clock.monotonicMs());
     this.#advance();
   }
@@ -385,7 +397,7 @@ export class MemberNode {
     }
     for (const { context, index } of readStates) {
       this.#reads.confirmed(readContextId(context), index);
-      this.#ports.events.readIndexConfirmed.emit(index);
+      this.#ports.onReadIndex(index);
     }
     for (const entry of committedEntries) this.#committed.push(entry);
   }
@@ -413,7 +425,7 @@ export class MemberNode {
       this.#membership.persisted(number);
       raft.persisted(number);
       this.wal.synced();
-      this.#ports.events.persisted.emit();
+      this.#ports.onPersisted();
       this.#afterPersist.persisted(number);
       this.#advance();
     }, fatal);

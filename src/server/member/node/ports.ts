@@ -55,6 +55,13 @@ export interface MemberNodePorts extends Pick<RoundPacerPorts, 'mayOverlap'> {
   /** The source of ReadIndex request contexts, which must differ between members. */
   readonly ids: RequestIds;
   readonly events: MemberEvents;
+  /** The steps of a turn that other parts own: `Writes.proposeQueued` and `Leases.confirmLeadership`. */
+  readonly proposeQueued: () => void;
+  readonly confirmLeadership: () => void;
+  /** The WAL has synced more of the raft log. */
+  readonly onPersisted: () => void;
+  /** The leader has responded to a ReadIndex request. */
+  readonly onReadIndex: (index: LogIndex) => void;
   readonly scheduler: Scheduler;
   readonly clock: Clock;
   readonly logger: Logger;

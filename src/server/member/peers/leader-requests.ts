@@ -64,8 +64,8 @@ export interface LeaderRequest<T> {
 }
 
 export interface LeaderRequestHandlerPorts {
-  readonly raft: { readonly isLeader: boolean; readonly leader: MemberId; readonly term: Term };
-  readonly member: { readonly cluster: Cluster };
+  readonly node: { readonly isLeader: boolean; readonly leader: MemberId; readonly term: Term };
+  readonly state: { readonly cluster: Cluster };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
   /** Forwards requests to the leader. Undefined only in unit tests. */
@@ -99,7 +99,7 @@ export class LeaderRequestHandler {
    * retried, since a paused leader would hold them for longer than a short lease lasts.
    */
   leaderIs(leader: MemberId): void {
-    const { term } = this.#ports.raft;
+    const { term } = this.#ports.node;
     if (leader === NO_MEMBER || term === this.#lastTerm) return;
     this.#lastTerm = term;
     this.#ports.requests?.abortLeaseRequests();
@@ -115,7 +115,7 @@ export class LeaderRequestHandler {
     done: LeaderDone<T>,
     { deadlineMs, wasForwarded }: Progress,
   ): void {
-    const { raft, clock, scheduler } = this.#ports;
+    const { node, clock, scheduler } = this.#ports;
     const retry = (isForwarded = false): void => {
       const progress = { deadlineMs, wasForwarded: isForwarded };
       scheduler.after(RETRY_MS, () => {
@@ -130,7 +130,7 @@ export class LeaderRequestHandler {
     }
     if (clock.monotonicMs() >= deadlineMs) {
       done({ error: this.#timeoutError(wasForwarded) });
-    } else if (raft.isLeader && here !== undefined) {
+    } else if (node.isLeader && here !== undefined) {
       here((result) => {
         const { error } = result;
         if (error instanceof CodedError && error.code === 'LEASE_NOT_PRIMARY') retry();
@@ -142,16 +142,16 @@ export class LeaderRequestHandler {
   }
 
   #timeoutError(wasForwarded: boolean): ServerError {
-    const { raft, member } = this.#ports;
-    return !wasForwarded && member.cluster.member(raft.leader) === undefined
+    const { node, state } = this.#ports;
+    return !wasForwarded && state.cluster.member(node.leader) === undefined
       ? new ServerError('SERVER_NO_LEADER', 'no leader')
       : new ServerError('SERVER_TIMEOUT', 'request timed out');
   }
 
   #forward<T>(request: LeaderRequest<T>, { done, retry }: AttemptCallbacks<T>): void {
-    const { raft, member, requests, scheduler } = this.#ports;
-    const { cluster } = member;
-    const leader = cluster.member(raft.leader);
+    const { node, state, requests, scheduler } = this.#ports;
+    const { cluster } = state;
+    const leader = cluster.member(node.leader);
     if (leader === undefined || requests === undefined) {
       retry();
       return;

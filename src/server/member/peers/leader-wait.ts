@@ -7,7 +7,7 @@ import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 
 export interface LeaderWaitPorts {
-  readonly raft: { readonly leader: MemberId; readonly leaderExpectedUntilMs: number };
+  readonly node: { readonly leader: MemberId; readonly leaderExpectedUntilMs: number };
   readonly clock: Clock;
   readonly scheduler: Scheduler;
 }
@@ -35,13 +35,13 @@ export class LeaderWait {
    * must not make streams that require a leader fail sooner.
    */
   get isLeaderLost(): boolean {
-    return this.#ports.raft.leader === NO_MEMBER && this.#remainingMs <= this.#electionTimeoutMs;
+    return this.#ports.node.leader === NO_MEMBER && this.#remainingMs <= this.#electionTimeoutMs;
   }
 
   /** For a member without a leader: how long the election may still take. */
   get #remainingMs(): number {
-    const { raft, clock } = this.#ports;
-    return Math.max(0, raft.leaderExpectedUntilMs - clock.monotonicMs());
+    const { node, clock } = this.#ports;
+    return Math.max(0, node.leaderExpectedUntilMs - clock.monotonicMs());
   }
 
   /** To be called when raft reports a leader. The calls resume outside the Ready loop. */

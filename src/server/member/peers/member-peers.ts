@@ -1,5 +1,5 @@
 /** A member's peer connections, and its requests to the leader. */
-import type { MemberId } from '../../../base/ids.ts';
+import type { MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { PeerTransport, SnapshotExchange } from '../../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
@@ -21,8 +21,8 @@ import type { Removal } from './removal.ts';
 import { isRequested } from './transfer-mark.ts';
 
 export interface MemberPeersPorts {
-  readonly raft: MemberNode;
-  readonly member: { readonly cluster: Cluster };
+  readonly node: MemberNode;
+  readonly state: { readonly cluster: Cluster };
   readonly events: MemberEvents;
   readonly clock: Clock;
   readonly transport: PeerTransport<Message>;
@@ -52,7 +52,7 @@ export class MemberPeers {
         ? undefined
         : (id, token, done) => this.#promote(id, token, done);
     this.leaderWait = new LeaderWait(options, ports);
-    this.#links = new PeerLinks(ports.member, ports.transport);
+    this.#links = new PeerLinks(ports.state, ports.transport);
     ports.events.reconfigured.on(() => this.#links.sync());
     ports.events.stateReplaced.on(() => this.#links.sync());
     ports.events.roleChanged.on(({ leader }) => {
@@ -68,9 +68,9 @@ export class MemberPeers {
 
   /** The error for a request that began at `startMs` and has timed out. */
   timeoutError(startMs: number): ServerError {
-    const { raft, member, transport: peers } = this.#ports;
-    const { leader, leaderSinceMs } = raft;
-    const { cluster } = member;
+    const { node, state, transport: peers } = this.#ports;
+    const { leader, leaderSinceMs } = node;
+    const { cluster } = state;
     const electionTimeoutMs = this.#electionTimeoutMs;
     return timeoutError(startMs, { leader, leaderSinceMs, electionTimeoutMs, cluster, peers });
   }
@@ -92,18 +92,19 @@ export class MemberPeers {
 /** The callbacks from the peer transport to a member. An exception in an event handler is fatal. */
 export function peerCallbacks(
   {
-    raft,
-    member,
+    node,
+    state,
     removal,
     disk,
-    events,
+    onLeadershipRequested,
     fatal,
   }: {
-    readonly raft: MemberNode;
-    readonly member: { readonly cluster: Cluster };
+    readonly node: MemberNode;
+    readonly state: { readonly cluster: Cluster };
     readonly removal: Removal;
     readonly disk: { readonly blocksApply: boolean };
-    readonly events: MemberEvents;
+    /** The leader of `term` transfers leadership to this member, at an operator's request. */
+    readonly onLeadershipRequested: (term: Term) => void;
     readonly fatal: (error: unknown) => void;
   },
   snapshots: SnapshotExchange<Message>,
@@ -111,22 +112,22 @@ export function peerCallbacks(
   const guard = (event: () => void): void => guarded(event, fatal);
   // A follower that cannot apply would keep all further entries in memory.
   const acceptable = (messages: readonly Message[]): readonly Message[] =>
-    disk.blocksApply && raft.status.isLogFull
+    disk.blocksApply && node.status.isLogFull
       ? messages.filter(({ type }) => type !== MessageType.MsgApp)
       : messages;
   const receive = (messages: readonly Message[]): void => {
     const request = messages.find(isRequested);
-    if (request !== undefined) events.leadershipRequested.emit(request.term);
-    raft.received(acceptable(messages));
+    if (request !== undefined) onLeadershipRequested(request.term);
+    node.received(acceptable(messages));
   };
   return {
-    isRemoved: (id) => member.cluster.isRemoved(id),
+    isRemoved: (id) => state.cluster.isRemoved(id),
     snapshots,
     events: {
       received: (messages) => guard(() => receive(messages)),
-      unreachable: (id) => guard(() => raft.unreachable(id)),
-      gone: (id) => guard(() => raft.peerGone(id)),
-      snapshotSent: (id, isSaved) => guard(() => raft.snapshotSent(id, isSaved)),
+      unreachable: (id) => guard(() => node.unreachable(id)),
+      gone: (id) => guard(() => node.peerGone(id)),
+      snapshotSent: (id, isSaved) => guard(() => node.snapshotSent(id, isSaved)),
       removed: () => guard(() => removal.reportedByPeer()),
       becameActive: () => undefined,
     },

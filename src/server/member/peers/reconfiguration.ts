@@ -40,15 +40,15 @@ export type PromoteAtLeader = (
 ) => void;
 
 export interface ReconfigurationPorts {
-  readonly member: { readonly cluster: Cluster };
-  readonly raft: {
+  readonly state: { readonly cluster: Cluster };
+  readonly node: {
     readonly isLeader: boolean;
     readonly leaderSinceMs: number;
     readonly term: number;
     /** Raft's match index of member `id`; undefined if it is not a member. */
     matchOf(id: MemberId): number | undefined;
   };
-  readonly peers: PeerActivity;
+  readonly transport: PeerActivity;
   readonly keepsUp: (id: MemberId) => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -111,8 +111,8 @@ export class Reconfiguration {
     done: ReconfigurationDone,
     call?: WriteCall,
   ): void {
-    const { member, linearizable } = this.#ports;
-    const isLearner = (): boolean => member.cluster.member(id)?.isLearner === true;
+    const { state, linearizable } = this.#ports;
+    const isLearner = (): boolean => state.cluster.member(id)?.isLearner === true;
     const run = (): void => {
       const context = utf8Bytes(updateJson(id, peerURLs, isLearner()));
       const change = { type: ConfChangeType.ConfChangeUpdateNode, nodeId: id, context };
@@ -135,7 +135,7 @@ export class Reconfiguration {
   }
 
   #promote(id: MemberId, token: string | undefined, done: ReconfigurationDone): void {
-    if (!this.#ports.raft.isLeader) return this.#forwardPromotion(id, token, done);
+    if (!this.#ports.node.isLeader) return this.#forwardPromotion(id, token, done);
     const finish: ReconfigurationDone = (outcome) =>
       outcome.error !== undefined && codeOf(outcome.error) === 'SERVER_NOT_LEADER'
         ? this.#forwardPromotion(id, token, done)
@@ -147,15 +147,15 @@ export class Reconfiguration {
   }
 
   #forwardPromotion(id: MemberId, token: string | undefined, done: ReconfigurationDone): void {
-    const { raft, member, promoteAtLeader, linearizable } = this.#ports;
+    const { node, state, promoteAtLeader, linearizable } = this.#ports;
     if (promoteAtLeader === undefined) return this.#promoteHere(id, this.#withCounters(done));
-    const { term } = raft;
-    const wasLearner = member.cluster.member(id)?.isLearner === true;
+    const { term } = node;
+    const wasLearner = state.cluster.member(id)?.isLearner === true;
     promoteAtLeader(id, token, (outcome) => {
       const isVoter = outcome.error && codeOf(outcome.error) === 'MEMBERSHIP_NOT_LEARNER';
-      if (isVoter !== true || !wasLearner || raft.term === term) return done(outcome);
+      if (isVoter !== true || !wasLearner || node.term === term) return done(outcome);
       // The previous leader has promoted the learner, and stopped before it could respond.
-      const run = (): void => done({ members: member.cluster.members });
+      const run = (): void => done({ members: state.cluster.members });
       linearizable({ run, fail: (error) => done({ error }) });
     });
   }
@@ -186,19 +186,19 @@ export class Reconfiguration {
    * Why `id` cannot be promoted yet. Whether it is a learner is checked when the change is applied.
    */
   #checkReadiness(id: MemberId): Error | 'wait' | undefined {
-    const { raft, member, peers, clock, logger } = this.#ports;
-    const leaderMatch = raft.matchOf(member.cluster.localId);
-    if (!raft.isLeader || leaderMatch === undefined) {
+    const { node, state, transport, clock, logger } = this.#ports;
+    const leaderMatch = node.matchOf(state.cluster.localId);
+    if (!node.isLeader || leaderMatch === undefined) {
       return new ServerError('SERVER_NOT_LEADER', 'not leader');
     }
-    const match = raft.matchOf(id);
+    const match = node.matchOf(id);
     if (match === undefined) {
       return new MembershipError('MEMBERSHIP_ID_NOT_FOUND', `member ${hexId(id)} not found`);
     }
     if (match >= READY_PART_MIN * leaderMatch) return undefined;
     // A new leader knows no match index before the learner's first response.
-    const isNew = clock.monotonicMs() < raft.leaderSinceMs + this.#electionTimeoutMs;
-    if (isNew && match === 0 && peers.activeSince(id) !== undefined) return 'wait';
+    const isNew = clock.monotonicMs() < node.leaderSinceMs + this.#electionTimeoutMs;
+    if (isNew && match === 0 && transport.activeSince(id) !== undefined) return 'wait';
     logger.error('rejecting promote learner: learner is not ready', {
       'learner-ready-percent': match / leaderMatch,
       'ready-percent-threshold': READY_PART_MIN,
@@ -215,9 +215,9 @@ export class Reconfiguration {
     check: (view: Parameters<typeof checkMayPromote>[0]) => void,
   ): Error | undefined {
     if (!this.#isStrict) return undefined;
-    const { member, peers, keepsUp, clock, logger } = this.#ports;
+    const { state, transport, keepsUp, clock, logger } = this.#ports;
     try {
-      check({ cluster: member.cluster, peers, keepsUp, nowMs: clock.monotonicMs() });
+      check({ cluster: state.cluster, peers: transport, keepsUp, nowMs: clock.monotonicMs() });
       return undefined;
     } catch (error) {
       if (!(error instanceof ServerError)) throw error;
@@ -227,17 +227,17 @@ export class Reconfiguration {
   }
 
   #propose(proposed: ProposedChange, done: ReconfigurationDone): void {
-    const { propose, member, logger } = this.#ports;
+    const { propose, state, logger } = this.#ports;
     const { change, validate } = proposed;
     const rejection = validate();
     if (rejection instanceof Error) return done({ error: rejection });
     propose(proposed, (error) => {
       if (error !== undefined) return done({ error });
-      logger.info('applied a configuration change through raft', {
-        'raft-conf-change-type': change.type,
-        'raft-conf-change-node-id': hexId(change.nodeId),
+      logger.info('applied a configuration change through node', {
+        'node-conf-change-type': change.type,
+        'node-conf-change-node-id': hexId(change.nodeId),
       });
-      done({ members: member.cluster.members });
+      done({ members: state.cluster.members });
     });
   }
 }

@@ -10,6 +10,7 @@ import type { Quota } from './quota.ts';
 
 export interface ApplyEventsPorts {
   readonly events: MemberEvents;
+  readonly onVersionSet: ApplyEvents['versionSet'];
   readonly writes: Writes;
   readonly quota: Quota;
   readonly removal: Removal;
@@ -38,7 +39,7 @@ export function applyEvents(ports: ApplyEventsPorts): ApplyEvents {
       events.reconfigured.emit();
       writes.settleChange(id, error);
     },
-    versionSet: (previous) => events.versionSet.emit(previous),
+    versionSet: ports.onVersionSet,
     removed: () => removal.applied(),
   };
 }

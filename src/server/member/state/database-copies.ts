@@ -8,7 +8,7 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import type { DatabaseFile } from '../../storage/database-file.ts';
-import type { MemberState } from './member-state.ts';
+import type { StateData } from './state-data.ts';
 import { isTooLarge, PACE_CHECK_MS, WritePace } from './write-pace.ts';
 
 export interface DatabaseCopiesPorts {
@@ -17,7 +17,7 @@ export interface DatabaseCopiesPorts {
   readonly clock: Clock;
   readonly logger: Logger;
   /** Returns the current state, which a snapshot install can replace. */
-  readonly state: () => MemberState;
+  readonly state: () => StateData;
   /** Called when a scheduled copy meets corrupt data. */
   readonly onCorruption: (error: unknown) => void;
 }

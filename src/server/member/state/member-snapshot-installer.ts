@@ -13,7 +13,7 @@ import type { StageState } from '../../snapshot/ports.ts';
 import type { ReceivedSnapshots } from '../../snapshot/received-snapshots.ts';
 import { type StagedSnapshot, stageSnapshot } from '../../snapshot/stage-snapshot.ts';
 import type { SnapshotInstaller } from '../node/ports.ts';
-import type { MemberState } from './member-state.ts';
+import type { StateData } from './state-data.ts';
 import type { StateMachine } from './state-machine.ts';
 
 export interface SnapshotInstallerPorts {
@@ -23,9 +23,9 @@ export interface SnapshotInstallerPorts {
   readonly logger: Logger;
   readonly meters: Pick<MemberMeters, 'isInstalling'>;
   /** Loads the in-memory state from the snapshot's staged backend. */
-  readonly restore: (staged: StagedSnapshot) => Promise<MemberState>;
+  readonly restore: (staged: StagedSnapshot) => Promise<StateData>;
   /** Swaps in `state` synchronously. Returns the previous state machine, halted. */
-  readonly replace: (state: MemberState, index: LogIndex) => StateMachine;
+  readonly replace: (state: StateData, index: LogIndex) => StateMachine;
   /**
    * Called when a snapshot cannot be installed; never after {@link MemberSnapshotInstaller.stop}.
    */
@@ -84,7 +84,7 @@ export class MemberSnapshotInstaller implements SnapshotInstaller {
 
   async #swapIn(staged: StagedSnapshot, done: () => void): Promise<StateMachine> {
     const { restore, replace } = this.#ports;
-    let state: MemberState | undefined;
+    let state: StateData | undefined;
     try {
       state = await restore(staged);
       this.#throwIfStopped();

@@ -1,5 +1,5 @@
 /**
- * Applies entries to one `MemberState`, flushes it to the backend, measures its size and takes
+ * Applies entries to one `StateData`, flushes it to the backend, measures its size and takes
  * snapshots of it. Installing a snapshot replaces the whole state machine.
  */
 import type { LogIndex } from '../../../base/ids.ts';
@@ -21,7 +21,7 @@ import type { ResponseMemory } from '../response-memory.ts';
 import { BackendFlusher } from './backend-flusher.ts';
 import { checkSnapshot } from './checked-snapshot.ts';
 import { type LogSnapshotOptions, LogSnapshots } from './log-snapshots.ts';
-import type { MemberState } from './member-state.ts';
+import type { StateData } from './state-data.ts';
 
 /** How many of the next entries have their values read together with those of a suspended one. */
 const PREFETCH_ENTRIES = 256;
@@ -34,7 +34,7 @@ export interface StateMachineOptions {
 }
 
 export interface StateMachinePorts {
-  readonly state: MemberState;
+  readonly state: StateData;
   readonly raft: Raft;
   readonly log: LogWriter;
   readonly scheduler: Scheduler;
@@ -54,7 +54,7 @@ export interface StateMachinePorts {
 }
 
 export class StateMachine implements EntrySink {
-  readonly state: MemberState;
+  readonly state: StateData;
   readonly #ports: StateMachinePorts;
   readonly #applier: Applier;
   readonly #flusher: BackendFlusher;
@@ -75,10 +75,24 @@ export class StateMachine implements EntrySink {
     const fatal = (error: unknown): void => this.#fail(error);
     this.state = ports.state;
     this.#ports = ports;
-    this.#applier = new Applier({ ...ports, buffer });
-    this.#flusher = new BackendFlusher(options.backendBatchIntervalMs, { ...ports, buffer, fatal });
+    this.#applier = new Applier({
+      state: ports.state,
+      raft: ports.raft,
+      quota: ports.quota,
+      events: ports.events,
+      logger: ports.logger,
+      buffer,
+    });
+    this.#flusher = new BackendFlusher(options.backendBatchIntervalMs, {
+      scheduler: ports.scheduler,
+      resumeApply: ports.resumeApply,
+      buffer,
+      fatal,
+    });
     this.#snapshots = new LogSnapshots(options.snapshots, options.snapshotIndex, {
-      ...ports,
+      raft: ports.raft,
+      log: ports.log,
+      logger: ports.logger,
       buffer,
       cluster,
       fatal,

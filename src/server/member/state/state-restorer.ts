@@ -11,11 +11,11 @@ import type { OpenedStorage } from '../../storage/open-storage.ts';
 import type { OpenState } from '../../storage/recover-state.ts';
 import { leaseTtlSMin, type MemberOptions } from '../member-options.ts';
 import {
-  type MemberState,
-  type MemberStateOptions,
-  type MemberStatePorts,
-  restoreMemberState,
-} from './member-state.ts';
+  restoreStateData,
+  type StateData,
+  type StateDataOptions,
+  type StateDataPorts,
+} from './state-data.ts';
 
 /** etcd's gRPC overhead. Watch responses above `--max-request-bytes` plus this are fragmented. */
 const REQUEST_OVERHEAD_BYTES = 512 * 1024;
@@ -30,23 +30,23 @@ export interface StateRestorerPorts {
   readonly logger: Logger;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
-  readonly compactions: MemberStatePorts['compactions'];
+  readonly compactions: StateDataPorts['compactions'];
   /** Is notified of every key change, and outlives snapshot installs. */
   readonly hub: WatchHub;
-  readonly responses?: MemberStatePorts['responses'];
+  readonly responses?: StateDataPorts['responses'];
   readonly untilSynced: UntilSynced;
   readonly fatal: (error: unknown) => void;
 }
 
 /** Loads an opened backend into memory. `previous` is the state that it will replace, if any. */
-export type RestoreState = (opened: OpenState, previous?: MemberState) => Promise<MemberState>;
+export type RestoreState = (opened: OpenState, previous?: StateData) => Promise<StateData>;
 
 /** The components that `Member.start` creates before it constructs the member. */
 export interface RestoredParts {
   /** Logs the warnings about slow applies. */
   readonly slowApplies: BoundedLog;
   readonly storage: OpenedStorage;
-  readonly state: MemberState;
+  readonly state: StateData;
   readonly hub: WatchHub;
   readonly meters: MemberMeters;
   readonly restore: RestoreState;
@@ -60,14 +60,19 @@ export function stateRestorer(
 ): RestoreState {
   const { scheduler } = ports;
   const tokens = new SimpleTokens({ ttlMs: options.authTokenTtlMs }, ports.clock);
-  const stateOptions: MemberStateOptions = {
+  const stateOptions: StateDataOptions = {
     ...options,
     cluster: { cluster, local: member, maxLearners: options.maxLearners },
     leaseTtlSMin: leaseTtlSMin(options),
   };
   return ({ backend, meta }, previous) =>
-    restoreMemberState(stateOptions, meta, {
-      ...ports,
+    restoreStateData(stateOptions, meta, {
+      logger: ports.logger,
+      hub: ports.hub,
+      responses: ports.responses,
+      untilSynced: ports.untilSynced,
+      compactions: ports.compactions,
+      fatal: ports.fatal,
       backend,
       previous,
       tokens,
@@ -90,6 +95,7 @@ export function watchHubOf(
     // No object spread: it would cost a microsecond for each response.
     header: () => ({ clusterId: cluster, memberId: member, raftTerm: term() }),
     fragmentBytesMin: maxRequestBytes + REQUEST_OVERHEAD_BYTES,
-    ...ports,
+    observer: ports.observer,
+    responses: ports.responses,
   });
 }

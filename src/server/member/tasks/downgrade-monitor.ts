@@ -6,9 +6,9 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import { DowngradeInfoSetRequest } from '../../../pb/index.ts';
 import { ETCD_VERSION } from '../../cluster/release.ts';
 import { isSameMinor } from '../../cluster/versions.ts';
+import type { FetchPeerVersions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTasks } from '../periodic-tasks.ts';
-import type { FetchPeerVersions } from './version-monitor.ts';
 
 export interface DowngradeMonitorPorts {
   readonly member: Pick<MemberView, 'cluster' | 'raft' | 'propose'>;

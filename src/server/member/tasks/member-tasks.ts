@@ -36,10 +36,14 @@ export class MemberTasks {
   readonly #tasks: { start(): void }[];
 
   constructor(options: MemberOptions, member: MemberView, basePorts: MemberTasksPorts) {
-    this.periodic = new PeriodicTasks({ ...basePorts, member });
+    this.periodic = new PeriodicTasks({
+      scheduler: basePorts.scheduler,
+      clock: basePorts.clock,
+      logger: basePorts.logger,
+      member,
+    });
     const ports = { ...basePorts, member, periodic: this.periodic };
     this.versions = new MemberVersioning(options, member, ports);
-    ports.events.versionSet.on((previous) => this.versions.versionSet(previous));
     ports.events.termStarted.on((term) => {
       if (member.raft.isLeader && term === member.raft.term) this.versions.run();
     });
@@ -48,7 +52,12 @@ export class MemberTasks {
     this.#cleanup = new TakeoverCleanup(ports);
     this.rollbackSize =
       options.maxClusterVersion === undefined ? undefined : new RollbackSize(ports);
-    this.#quotaWatch = new QuotaWatch({ ...ports, rollbackSize: this.rollbackSize });
+    this.#quotaWatch = new QuotaWatch({
+      member: ports.member,
+      periodic: ports.periodic,
+      logger: ports.logger,
+      rollbackSize: this.rollbackSize,
+    });
     this.#tasks = [
       this.versions,
       new CorruptionMonitor(

@@ -13,10 +13,11 @@ import {
   minorText,
   versionText,
 } from '../../cluster/versions.ts';
+import type { FetchPeerVersions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTasks } from '../periodic-tasks.ts';
 import { DowngradeMonitor } from './downgrade-monitor.ts';
-import { type FetchPeerVersions, VersionMonitor } from './version-monitor.ts';
+import { VersionMonitor } from './version-monitor.ts';
 
 export interface MemberVersioningPorts {
   readonly scheduler: Scheduler;

@@ -5,21 +5,15 @@
  */
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import type { ClusterMember } from '../../cluster/member.ts';
 import { minorText, nextClusterVersion, peerServerVersion } from '../../cluster/versions.ts';
 import { firstResponse, type RemoteCluster } from '../../storage/remote-cluster.ts';
+import type { FetchPeerVersions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTasks } from '../periodic-tasks.ts';
 
 const CHECK_INTERVAL_MS = 4000;
 /** The shorter interval while the cluster has no version, and clients are rejected. */
 const RETRY_MS = 500;
-
-/** Fetches the server version of each member; undefined for a member whose request fails. */
-export type FetchPeerVersions = (
-  members: readonly ClusterMember[],
-  done: (servers: readonly (string | undefined)[]) => void,
-) => void;
 
 /** Queries all members concurrently over the peer port, and the URLs of each in order. */
 export function peerVersionFetcher(remote: RemoteCluster, timeoutMs: number): FetchPeerVersions {

@@ -78,6 +78,8 @@ export interface WritesPorts {
   /** While true, writes stay in the queue, where it is certain that they have had no effect. */
   readonly isCutOff: () => boolean;
   readonly events: MemberEvents;
+  /** Schedules a turn of the Ready loop. */
+  readonly wake: () => void;
   readonly ids: RequestIds;
   readonly clock: Clock;
   readonly meters: Pick<MemberMeters, 'failedProposals' | 'requests' | 'applies'>;
@@ -105,19 +107,22 @@ export class Writes {
   constructor(options: WritesOptions, ports: WritesPorts) {
     this.#options = options;
     this.#ports = ports;
-    ports.events.stepped.on(() => {
-      if (this.#queue.length + this.#changes.length === 0 || !ports.raft.acceptsProposals) return;
-      if (ports.isCutOff()) this.#heldMs = ports.clock.monotonicMs();
-      else {
-        this.#drainQueue((wanted) => this.#proposeAll(wanted));
-        this.#proposeNextChange();
-      }
-    });
     ports.events.termStarted.on((term) => this.#requeueLost(term));
     ports.events.stateReplaced.on(() => {
       // The snapshot may include any write that has left.
       for (const write of this.#waiters) if (write.state === 'proposed') write.enter('unprovable');
     });
+  }
+
+  /** Gives the queued writes to raft, as one batch. To be called in each turn. */
+  proposeQueued(): void {
+    const ports = this.#ports;
+    if (this.#queue.length + this.#changes.length === 0 || !ports.raft.acceptsProposals) return;
+    if (ports.isCutOff()) this.#heldMs = ports.clock.monotonicMs();
+    else {
+      this.#drainQueue((wanted) => this.#proposeAll(wanted));
+      this.#proposeNextChange();
+    }
   }
 
   /** Number of writes that wait for their outcome. As in etcd, no metric counts membership changes. */
@@ -160,7 +165,7 @@ export class Writes {
 
   /** Queues a membership change. `done` is called once, without an error when it is applied. */
   proposeChange(proposed: ProposedChange, done: QueuedChange['done']): void {
-    const { ids, clock, events } = this.#ports;
+    const { ids, clock, wake } = this.#ports;
     if (this.#isStopped) return done(serverStopped());
     if (this.#changes.length >= CONF_CHANGES_WAITING_MAX)
       return done(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
@@ -174,14 +179,14 @@ export class Writes {
     });
     this.#waiters.add(write);
     this.#changes.push({ ...proposed, write, done });
-    events.work.emit();
+    wake();
   }
 
   /** To be called for every applied membership change; with `error` if it was rejected. */
   settleChange(id: bigint, error: Error | undefined): void {
     const [first] = this.#changes;
     if (first === undefined) return;
-    this.#ports.events.work.emit();
+    this.#ports.wake();
     if (first.write.id !== id) return;
     this.#finish(first.write, this.#ports.clock.monotonicMs());
     first.done(error);
@@ -242,7 +247,7 @@ export class Writes {
     done: Done<K>,
     { identity = NOBODY, call, isInternal }: Requester,
   ): Write | ServerError {
-    const { ids, clock, events } = this.#ports;
+    const { ids, clock, wake } = this.#ports;
     if (this.#isStopped) return serverStopped();
     if (this.#isBusy(kind)) return new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests');
     const id = ids.next();
@@ -255,7 +260,7 @@ export class Writes {
     // The cast is safe: the entry with this ID holds a request of `kind`.
     const write = new Write({ id, startMs, kind, data, call, done: done as Done<RequestKind> });
     this.#waiters.add(write);
-    events.work.emit();
+    wake();
     return write;
   }
 
@@ -300,7 +305,7 @@ export class Writes {
       this.queuedBytes += write.data.length;
     }
     this.#queue = [...lost.filter(({ kind }) => kind !== 'confChange'), ...this.#queue];
-    this.#ports.events.work.emit();
+    this.#ports.wake();
   }
 
   #enqueue(write: Write): void {

@@ -286,7 +286,7 @@ describe('leader watch', () => {
     const time = { nowMs: 0, monotonicMs: () => time.nowMs, wallMs: () => 0 };
     const options = { electionTimeoutMs: 1000 };
     const leaderWait = new LeaderWait(options, {
-      raft: Object.assign(raft, { leaderExpectedUntilMs: 1500 }),
+      node: Object.assign(raft, { leaderExpectedUntilMs: 1500 }),
       clock: time,
       scheduler,
     });

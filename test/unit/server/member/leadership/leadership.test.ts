@@ -29,18 +29,18 @@ function leaderOf(peers: Peer[]) {
   }));
   const seen: string[] = [];
   let [nowMs, abortMs, restartMs] = [900, 0, 0];
-  const raft = {
+  const node = {
     id: 1n,
     isLeader: true,
     lastIndex: 100,
     transferLeadership(to: bigint) {
-      if (to === raft.status.transferee) return;
+      if (to === node.status.transferee) return;
       if (to === 1n) restartMs = nowMs;
       else if (restartMs !== nowMs) seen.push(`${to} at ${nowMs}`);
-      raft.status.transferee = to === 1n ? 0n : to;
+      node.status.transferee = to === 1n ? 0n : to;
       abortMs = nowMs + 1000;
     },
-    matchOf: (id: bigint) => peer(id).match ?? raft.lastIndex - (peer(id).lag ?? 0),
+    matchOf: (id: bigint) => peer(id).match ?? node.lastIndex - (peer(id).lag ?? 0),
     status: { id: 1n, transferee: 0n, persistedIndex: 1, progressOf: () => undefined },
   };
   const health = { peers: new Map(), disk: { syncsMs: [] }, isSynced: () => true };
@@ -55,7 +55,7 @@ function leaderOf(peers: Peer[]) {
       redirectClients: true,
     },
     {
-      raft,
+      node,
       events,
       health: { ...health, self: {} },
       state: { cluster: { members, member: () => undefined } },
@@ -69,11 +69,11 @@ function leaderOf(peers: Peer[]) {
     for (const endMs = nowMs + ms; nowMs < endMs; ) {
       nowMs += 100;
       time.advance(100);
-      raft.lastIndex++;
-      if (nowMs === abortMs) raft.status.transferee = 0n;
+      node.lastIndex++;
+      if (nowMs === abortMs) node.status.transferee = 0n;
       Object.assign(health.disk, { stall: stage && { stage, durationMs: nowMs } });
       leadership.tick();
-      if (!isIdle) raft.status.persistedIndex = 2;
+      if (!isIdle) node.status.persistedIndex = 2;
       for (const [at, { isEtcd, isInDoubt, syncMs, waitMs = 0 }] of peers.entries())
         health.peers.set(BigInt(at + 2), {
           isInDoubt,
@@ -84,7 +84,7 @@ function leaderOf(peers: Peer[]) {
     return seen;
   };
   const leaderIs = (leader: bigint) => events.roleChanged.emit({ role: 'follower', leader });
-  return { leadership, raft, seen, pass, leaderIs };
+  return { leadership, node, seen, pass, leaderIs };
 }
 
 /** The transfers in a stall of 10 s. */
@@ -133,7 +133,7 @@ describe('a requested transfer', () => {
       leaderOf([{}]),
       leaderOf([{}]),
     ];
-    follower.raft.isLeader = false;
+    follower.node.isLeader = false;
     halted.leadership.stop();
     for (const { leadership, seen } of [alone, follower, halted]) {
       await leadership.request({ reason: 'stop' });

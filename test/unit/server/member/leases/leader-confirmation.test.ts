@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { RoleName } from '../../../../../src/raft/index.ts';
 import { LeaderConfirmation } from '../../../../../src/server/member/leases/leader-confirmation.ts';
-import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
 
 function setUp() {
   let newest = 0;
@@ -17,12 +16,11 @@ function setUp() {
     numberHeartbeats: () => ++newest,
     sendHeartbeats: () => void sent.push(newest),
   };
-  const events = new MemberEvents();
   const clock = { nowMs: 0, monotonicMs: (): number => clock.nowMs };
   const scheduler = { after: () => ({ cancel: () => undefined }) };
   const confirmation = new LeaderConfirmation({
     raft,
-    events,
+    wake: () => undefined,
     clock,
     scheduler,
     mayOverlap: () => true,
@@ -32,7 +30,7 @@ function setUp() {
     confirmation.confirm(undefined, (leads) => seen.push(`${name} ${leads}`));
   const turn = (changes: Partial<typeof raft> = {}) => {
     Object.assign(raft, changes);
-    events.stepped.emit();
+    confirmation.advance();
   };
   return { raft, clock, confirmation, sent, seen, ask, turn };
 }

@@ -23,7 +23,7 @@ function setUp(leases: number) {
   for (let id = 1; id <= leases; id++) lessor.grant(BigInt(id), 900, 0);
   const waiting: { checkpoints: LeaseCheckpoint[]; settle: (error?: Error) => void }[] = [];
   const checkpoints = new LeaseCheckpoints({
-    member: { lessor },
+    state: { lessor },
     clock: { monotonicMs: () => INTERVAL_MS, wallMs: () => 0 },
     writes: {
       proposeAsLeader: (_, request, done) => {

@@ -16,7 +16,7 @@ function setUp(leases: number) {
   let nowMs = 60_000;
   const waiting: { lease: bigint; done: () => void }[] = [];
   const expiry = new LeaseExpiry({
-    member: { lessor },
+    state: { lessor },
     clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
     revoke: (lease, done) => waiting.push({ lease, done }),
   });

@@ -23,7 +23,7 @@ function follower() {
     const peerURLs = [`http://${id}:2380`];
     cluster.add({ id, peerURLs, isLearner: false, name: '', clientURLs: [] });
   }
-  const raft = { isLeader: false, leader: 2n, term: 2 };
+  const node = { isLeader: false, leader: 2n, term: 2 };
   const pending: (() => void)[] = [];
   const abortLeaseRequests = (): void => {
     for (const abort of pending.splice(0)) abort();
@@ -31,8 +31,8 @@ function follower() {
   const handler = new LeaderRequestHandler(
     { requestTimeoutMs: 1000 },
     {
-      raft,
-      member: { cluster },
+      node,
+      state: { cluster },
       clock: scheduler,
       scheduler,
       requests: { abortLeaseRequests } as LeaderRequests,
@@ -55,7 +55,7 @@ function follower() {
       await new Promise(setImmediate);
     }
   };
-  return { raft, pending, handler, results, ask, pass };
+  return { node, pending, handler, results, ask, pass };
 }
 
 const NOT_PRIMARY = { error: new LeaseError('LEASE_NOT_PRIMARY', 'not yet') };
@@ -93,9 +93,9 @@ describe('requests that only the leader can serve', () => {
   });
 
   it('on a leader whose lessor is not primary yet -> retried until it is', async () => {
-    const { raft, results, ask, pass } = follower();
-    raft.isLeader = true;
-    raft.leader = 1n;
+    const { node, results, ask, pass } = follower();
+    node.isLeader = true;
+    node.leader = 1n;
     let tries = 0;
     ask({
       here: (done) => done(++tries < 3 ? NOT_PRIMARY : { value: 'here' }),
@@ -107,18 +107,18 @@ describe('requests that only the leader can serve', () => {
   });
 
   it('no leader, or one that is not a known member, until the timeout -> SERVER_NO_LEADER', async () => {
-    const { raft, results, ask, pass } = follower();
-    raft.leader = 0n;
+    const { node, results, ask, pass } = follower();
+    node.leader = 0n;
     ask({ there: () => assert.fail('there is no leader') });
     await pass(900);
     assert.deepEqual(results, []);
-    raft.leader = 7n;
+    node.leader = 7n;
     await pass(200);
     assert.deepEqual(results, ['SERVER_NO_LEADER']);
   });
 
   it('a forwarded request lasts until the timeout -> SERVER_TIMEOUT, even without a leader', async () => {
-    const { raft, results, ask, pass } = follower();
+    const { node, results, ask, pass } = follower();
     let timeOut = (): void => assert.fail('no request was sent');
     ask({
       there: () =>
@@ -126,7 +126,7 @@ describe('requests that only the leader can serve', () => {
           timeOut = () => reject(new TypeError('timed out'));
         }),
     });
-    raft.leader = 0n;
+    node.leader = 0n;
     await pass(990);
     assert.deepEqual(results, []);
     timeOut();
@@ -135,12 +135,12 @@ describe('requests that only the leader can serve', () => {
   });
 
   it('forwarding fails, then there is no leader until the timeout -> SERVER_NO_LEADER', async () => {
-    const { raft, results, ask, pass } = follower();
+    const { node, results, ask, pass } = follower();
     let attempts = 0;
     ask({
       there: () => {
         attempts++;
-        raft.leader = 0n;
+        node.leader = 0n;
         return Promise.reject(new TypeError('connection refused'));
       },
     });
@@ -149,17 +149,17 @@ describe('requests that only the leader can serve', () => {
   });
 
   it('NODE-I13: the member turns out to have lost leadership -> the request goes to the new leader', async () => {
-    const { raft, results, ask, pass } = follower();
-    Object.assign(raft, { isLeader: true, leader: 1n });
+    const { node, results, ask, pass } = follower();
+    Object.assign(node, { isLeader: true, leader: 1n });
     ask({ here: (done) => done(NOT_PRIMARY), there: () => Promise.resolve('there') });
     assert.deepEqual(results, []);
-    Object.assign(raft, { isLeader: false, leader: 2n });
+    Object.assign(node, { isLeader: false, leader: 2n });
     await pass(100);
     assert.deepEqual(results, ['there']);
   });
 
   it('NODE-I27: another member becomes leader -> pending requests are retried there', async () => {
-    const { raft, pending, handler, results, ask, pass } = follower();
+    const { node, pending, handler, results, ask, pass } = follower();
     handler.leaderIs(2n);
     ask({
       here: (done) => done({ value: 'here' }),
@@ -168,29 +168,29 @@ describe('requests that only the leader can serve', () => {
     handler.leaderIs(0n);
     handler.leaderIs(2n);
     assert.equal(pending.length, 1, 'the same leader may still respond');
-    Object.assign(raft, { isLeader: true, leader: 1n, term: 3 });
+    Object.assign(node, { isLeader: true, leader: 1n, term: 3 });
     handler.leaderIs(1n);
     await pass(100);
     assert.deepEqual(results, ['here']);
   });
 
   it('on a leader, a request without a local handler -> is sent to its own peer URL', async () => {
-    const { raft, results, ask, pass } = follower();
-    Object.assign(raft, { isLeader: true, leader: 1n });
+    const { node, results, ask, pass } = follower();
+    Object.assign(node, { isLeader: true, leader: 1n });
     ask({ there: (_, urls) => Promise.resolve(urls.join()) });
     await pass(20);
     assert.deepEqual(results, ['http://1:2380']);
   });
 
   it('no leader -> forwarded after the election; a stop -> SERVER_STOPPED', async () => {
-    const { raft, handler, results, ask, pass } = follower();
-    raft.leader = 0n;
+    const { node, handler, results, ask, pass } = follower();
+    node.leader = 0n;
     ask({ there: () => Promise.resolve('there') });
     await pass(300);
     assert.deepEqual(results, []);
-    raft.leader = 2n;
+    node.leader = 2n;
     await pass(100);
-    raft.leader = 0n;
+    node.leader = 0n;
     ask({ there: () => Promise.resolve('never') });
     handler.stop();
     await pass(100);

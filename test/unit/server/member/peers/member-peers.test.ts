@@ -31,7 +31,7 @@ function setUp(requests?: LeaderRequests) {
   cluster.add(member(4n, true));
   const active = new Map<bigint, number>();
   const connected: string[] = [];
-  const raft = {
+  const node = {
     isLeader: true,
     leader: 1n,
     leaderSinceMs: 0,
@@ -41,8 +41,8 @@ function setUp(requests?: LeaderRequests) {
   const peers = new MemberPeers(
     { requestTimeoutMs: 7000, electionTimeoutMs: 1000 },
     {
-      raft: raft as never,
-      member: { cluster },
+      node: node as never,
+      state: { cluster },
       events,
       clock: scheduler,
       scheduler,
@@ -65,7 +65,7 @@ function setUp(requests?: LeaderRequests) {
       await new Promise(setImmediate);
     }
   };
-  return { peers, events, leaderIs, cluster, raft, active, connected, pass };
+  return { peers, events, leaderIs, cluster, node, active, connected, pass };
 }
 
 describe('member peers', () => {
@@ -78,11 +78,11 @@ describe('member peers', () => {
   });
 
   it('a timeout -> its error code depends on the current leader and peer connections', () => {
-    const { peers, raft, active } = setUp();
+    const { peers, node, active } = setUp();
     assert.equal(peers.timeoutError(5).code, 'SERVER_TIMEOUT_CONNECTION_LOST');
     active.set(2n, 1).set(3n, 1);
     assert.equal(peers.timeoutError(5).code, 'SERVER_TIMEOUT');
-    raft.leaderSinceMs = 6;
+    node.leaderSinceMs = 6;
     assert.equal(peers.timeoutError(5).code, 'SERVER_TIMEOUT_LEADER_FAILED');
   });
 
@@ -91,8 +91,8 @@ describe('member peers', () => {
       promote: (urls: readonly string[], id: bigint) =>
         id === 4n ? Promise.resolve([member(4n)]) : Promise.reject(new TypeError(urls.join())),
     } as LeaderRequests;
-    const { peers, raft, pass } = setUp(requests);
-    Object.assign(raft, { isLeader: false, leader: 2n });
+    const { peers, node, pass } = setUp(requests);
+    Object.assign(node, { isLeader: false, leader: 2n });
     const ends: unknown[] = [];
     const done: ReconfigurationDone = (outcome) =>
       ends.push(
@@ -115,8 +115,8 @@ describe('transport events', () => {
     const types = [MessageType.MsgApp, MessageType.MsgHeartbeat];
     const delivered = (blocksApply: boolean, isLogFull: boolean) => {
       let seen: Message[] = [];
-      const raft = { status: { isLogFull }, received: (messages: Message[]) => (seen = messages) };
-      peerCallbacks({ raft, disk: { blocksApply } } as never, {} as never).events.received(
+      const node = { status: { isLogFull }, received: (messages: Message[]) => (seen = messages) };
+      peerCallbacks({ node, disk: { blocksApply } } as never, {} as never).events.received(
         types.map((type) => Message.create({ type })),
       );
       return seen.map(({ type }) => type);
@@ -130,14 +130,14 @@ describe('transport events', () => {
     const fatals: unknown[] = [];
     const snapshots = { open: () => Promise.reject(), save: () => Promise.resolve() };
     const member = {
-      raft: {
+      node: {
         received: (messages: readonly unknown[]) => calls.push(`received ${messages.length}`),
         unreachable: (id: bigint) => calls.push(`unreachable ${id}`),
         snapshotSent: () => {
           throw new TypeError('a bug');
         },
       },
-      member: { cluster: { isRemoved: (id: bigint) => id === 3n } },
+      state: { cluster: { isRemoved: (id: bigint) => id === 3n } },
       disk: {},
       removal: { reportedByPeer: () => calls.push('removed') },
       fatal: (error: unknown) => fatals.push(error),

@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { BackendError } from '../../../../../src/base/ports/backend.ts';
 import { DatabaseCopies } from '../../../../../src/server/member/state/database-copies.ts';
-import type { MemberState } from '../../../../../src/server/member/state/member-state.ts';
+import type { StateData } from '../../../../../src/server/member/state/state-data.ts';
 import { DatabaseFile } from '../../../../../src/server/storage/database-file.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
@@ -20,7 +20,7 @@ it('a stop with a database too large to write in time -> member/snap/db is skipp
     writeState,
   });
   const buffer = { flush: () => Promise.resolve() };
-  const state = { buffer, size: { inUseBytes: 30e9 } } as MemberState;
+  const state = { buffer, size: { inUseBytes: 30e9 } } as StateData;
   const { scheduler } = sim;
   const ports = { databaseFile, scheduler, clock: scheduler, logger, state: () => state };
   await new DatabaseCopies({ ...ports, onCorruption: warn }).writeAtStop(7000);
@@ -35,7 +35,7 @@ for (const [code, reports] of [
   it(`MEMBER-I7: a scheduled copy fails with ${code} -> ${reports} reports of corruption`, async (t) => {
     const { scheduler } = new SimMember(1);
     const write = () => Promise.reject(new BackendError(code, 'failed'));
-    const state = {} as MemberState;
+    const state = {} as StateData;
     const onCorruption = t.mock.fn();
     new DatabaseCopies({
       databaseFile: { write } as unknown as DatabaseFile,

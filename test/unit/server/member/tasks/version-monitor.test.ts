@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
 import type { ClusterMember } from '../../../../../src/server/cluster/member.ts';
 import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
+import type { FetchPeerVersions } from '../../../../../src/server/member/member-options.ts';
 import {
-  type FetchPeerVersions,
   peerVersionFetcher,
   VersionMonitor,
   type VersionMonitorPorts,

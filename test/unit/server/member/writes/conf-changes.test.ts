@@ -27,7 +27,6 @@ function setUp() {
   };
   let wakes = 0;
   const events = new MemberEvents();
-  events.work.on(() => void wakes++);
   const proposals = new Writes(
     { requestTimeoutMs: 7000, maxRequestBytes: 0, priorityRequest: false, queuedBytesMax: 0 },
     {
@@ -35,6 +34,7 @@ function setUp() {
       ids: new RequestIds(1n, 0),
       clock,
       events,
+      wake: () => void wakes++,
       isCutOff: () => false,
       supportsFailover: () => true,
       meters: Object.freeze({}) as never,
@@ -57,7 +57,7 @@ function setUp() {
     );
   const offer = (): void => {
     const before = wakes;
-    events.stepped.emit();
+    proposals.proposeQueued();
     if (wakes > before) offer();
   };
   const at = (ms: number): void => {

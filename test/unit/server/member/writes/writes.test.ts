@@ -53,6 +53,7 @@ function setUp(options: Partial<WritesOptions> = {}, canBind = true) {
     {
       raft,
       events,
+      wake: () => undefined,
       isCutOff: () => raft.isCutOff,
       supportsFailover: () => canBind,
       ids: new RequestIds(0xabcdn, 1),
@@ -66,7 +67,7 @@ function setUp(options: Partial<WritesOptions> = {}, canBind = true) {
     writes.propose('put', PutRequest.create({ value: new Uint8Array(bytes) }), done, requester);
   /** Runs a turn, and returns how many entries raft has accepted so far. */
   const turn = (): number => {
-    events.stepped.emit();
+    writes.proposeQueued();
     return batches.flat().length;
   };
   const startTerm = (term: number): number => {

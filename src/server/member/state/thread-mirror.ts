@@ -32,7 +32,7 @@ export interface MemberStatus extends StatusFlags {
  * The status at one moment. A decision made on it is valid while `SharedStatus.load` returns it.
  */
 export interface StatusSnapshot extends MemberStatus {
-  /** See {@link SharedState.epoch}. */
+  /** See {@link ThreadMirror.epoch}. */
   readonly epoch: number;
 }
 
@@ -95,7 +95,7 @@ const STOPPED: StatusFlags = { ...snapshotOf(0), isStopped: true };
  * The main thread's side, where the status is read from the member itself. No memory is allocated
  * for rows before {@link open}.
  */
-export class SharedState implements MemberStatus {
+export class ThreadMirror implements MemberStatus {
   hasRateLimits = false;
   isStopped = false;
   readonly #member: MemberView;

@@ -32,12 +32,12 @@ import {
   MemberSnapshotInstaller,
   type SnapshotInstallerPorts,
 } from './member-snapshot-installer.ts';
-import type { MemberState } from './member-state.ts';
+import type { StateData } from './state-data.ts';
 import { StateMachine, type StateMachinePorts } from './state-machine.ts';
 import type { RestoredParts } from './state-restorer.ts';
 import { WatchCatchUp } from './watch-catch-up.ts';
 
-export interface CurrentStatePorts
+export interface StateMachineHolderPorts
   extends Omit<StateMachinePorts, 'state'>,
     Pick<SnapshotExchangePorts, 'beforeReceive'>,
     Pick<DatabaseCopiesPorts, 'databaseFile'> {
@@ -68,18 +68,22 @@ export interface Closing {
   readonly writeDbAtStopTimeoutMs: number;
 }
 
-export class CurrentState {
+export class StateMachineHolder {
   readonly hub: WatchHub;
   readonly catchUp: WatchCatchUp;
   readonly snapshots: StateTransfer;
   readonly #copies: DatabaseCopies;
   readonly #options: MemberOptions;
-  readonly #ports: CurrentStatePorts;
+  readonly #ports: StateMachineHolderPorts;
   readonly #meters: MemberMeters;
   #machine: StateMachine;
   #isHalted = false;
 
-  constructor(options: MemberOptions, restoredParts: RestoredParts, ports: CurrentStatePorts) {
+  constructor(
+    options: MemberOptions,
+    restoredParts: RestoredParts,
+    ports: StateMachineHolderPorts,
+  ) {
     const { state, storage, hub, meters, restore } = restoredParts;
     this.hub = hub;
     this.#options = options;
@@ -87,9 +91,19 @@ export class CurrentState {
     this.#meters = meters;
     this.catchUp = new WatchCatchUp(hub, ports.fatal);
     this.#machine = this.#newMachine(state, storage.snapshot.index);
-    this.#copies = new DatabaseCopies({ ...ports, state: () => this.#machine.state });
+    this.#copies = new DatabaseCopies({
+      databaseFile: ports.databaseFile,
+      scheduler: ports.scheduler,
+      clock: ports.clock,
+      logger: ports.logger,
+      onCorruption: ports.onCorruption,
+      state: () => this.#machine.state,
+    });
     this.snapshots = stateTransfer(ports.snapshotStorage, {
-      ...ports,
+      scheduler: ports.scheduler,
+      logger: ports.logger,
+      fatal: ports.fatal,
+      beforeReceive: ports.beforeReceive,
       meters,
       stateSnapshot: (format) =>
         ports.isDiverged() ? rejectSnapshot() : this.#machine.snapshot(format),
@@ -107,23 +121,23 @@ export class CurrentState {
     return this.#machine;
   }
 
-  get lessor(): MemberState['lessor'] {
+  get lessor(): StateData['lessor'] {
     return this.#machine.state.lessor;
   }
 
-  get cluster(): MemberState['cluster'] {
+  get cluster(): StateData['cluster'] {
     return this.#machine.state.cluster;
   }
 
-  get alarms(): MemberState['alarms'] {
+  get alarms(): StateData['alarms'] {
     return this.#machine.state.alarms;
   }
 
-  get auth(): MemberState['auth'] {
+  get auth(): StateData['auth'] {
     return this.#machine.state.auth;
   }
 
-  get size(): MemberState['size'] {
+  get size(): StateData['size'] {
     return this.#machine.state.size;
   }
 
@@ -142,7 +156,12 @@ export class CurrentState {
     for (;;) {
       const { store, size } = this.#machine.state;
       try {
-        return await defragmentBackend({ ...this.#ports, store, size });
+        return await defragmentBackend({
+          clock: this.#ports.clock,
+          logger: this.#ports.logger,
+          store,
+          size,
+        });
       } catch (error) {
         if (isFatal(error) || this.#machine.state.store === store) throw error;
       }
@@ -181,7 +200,7 @@ export class CurrentState {
     if (closeError !== undefined && flushes) throw closeError;
   }
 
-  #newMachine(state: MemberState, snapshotIndex: LogIndex): StateMachine {
+  #newMachine(state: StateData, snapshotIndex: LogIndex): StateMachine {
     const { backendBatchIntervalMs, snapshots } = this.#options;
     const onApplied = (entry: Entry): void => {
       this.catchUp.kick();
@@ -189,7 +208,21 @@ export class CurrentState {
     };
     return new StateMachine(
       { backendBatchIntervalMs, snapshots, snapshotIndex },
-      { ...this.#ports, state, onApplied },
+      {
+        raft: this.#ports.raft,
+        log: this.#ports.log,
+        scheduler: this.#ports.scheduler,
+        logger: this.#ports.logger,
+        quota: this.#ports.quota,
+        events: this.#ports.events,
+        responses: this.#ports.responses,
+        resumeApply: this.#ports.resumeApply,
+        takeSnapshot: this.#ports.takeSnapshot,
+        onCorruption: this.#ports.onCorruption,
+        fatal: this.#ports.fatal,
+        state,
+        onApplied,
+      },
     );
   }
 
@@ -197,7 +230,7 @@ export class CurrentState {
    * Swaps in `state` synchronously, so that no reader sees parts of two states. Returns the
    * previous state machine, halted.
    */
-  #replace(state: MemberState, snapshotIndex: LogIndex): StateMachine {
+  #replace(state: StateData, snapshotIndex: LogIndex): StateMachine {
     const previous = this.#machine;
     previous.halt();
     this.#machine = this.#newMachine(state, snapshotIndex);
@@ -226,13 +259,23 @@ function stateTransfer(snapshotStorage: SnapshotStorage, ports: StateTransferPor
   const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
   const createFile = measuredSyncs(snapshotStorage.createFile, meters.receivedSnapshotSyncs);
   const exchange = new MemberSnapshotExchange({
-    ...ports,
+    stateSnapshot: ports.stateSnapshot,
+    appliedIndex: ports.appliedIndex,
+    beforeReceive: ports.beforeReceive,
     ...snapshotStorage,
     createFile,
     stage: measuredStaging(snapshotStorage.stage, meters.receivedSnapshotSyncs),
     yieldTurn,
   });
-  const installer = new MemberSnapshotInstaller({ ...ports, ...snapshotStorage });
+  const installer = new MemberSnapshotInstaller({
+    scheduler,
+    logger: ports.logger,
+    meters,
+    restore: ports.restore,
+    replace: ports.replace,
+    fatal: ports.fatal,
+    ...snapshotStorage,
+  });
   return {
     exchange: measuredExchange(exchange, meters),
     installer,

@@ -38,7 +38,7 @@ export interface StateSettings extends Omit<StoreOptions, 'sliceKeysMax'> {
   readonly sliceKeysMax?: number;
 }
 
-export interface MemberStateOptions extends StateSettings {
+export interface StateDataOptions extends StateSettings {
   readonly cluster: ClusterOptions;
   /** Shortest lease TTL in seconds. */
   readonly leaseTtlSMin: number;
@@ -46,7 +46,7 @@ export interface MemberStateOptions extends StateSettings {
   readonly memory?: MemoryPlan;
 }
 
-export interface MemberStatePorts {
+export interface StateDataPorts {
   readonly backend: Backend;
   readonly logger: Logger;
   /** The watch hub, notified of every key change. The caller attaches it to the restored store. */
@@ -57,7 +57,7 @@ export interface MemberStatePorts {
   /** Auth tokens. They survive when a received snapshot replaces the state. */
   readonly tokens: Tokens;
   /** The state being replaced, if any. Its counters carry over, so that metrics never decrease. */
-  readonly previous?: MemberState | undefined;
+  readonly previous?: StateData | undefined;
   readonly yieldTurn: () => Promise<void>;
   readonly compactionPause: () => Promise<void>;
   readonly compactions: Pick<CompactionLog, 'began' | 'slice' | 'ended'>;
@@ -65,7 +65,7 @@ export interface MemberStatePorts {
 }
 
 /** The replicated state, with the backend and write buffer that persist it. */
-export interface MemberState extends ReplicatedState {
+export interface StateData extends ReplicatedState {
   readonly backend: Backend;
   readonly buffer: WriteBuffer;
   readonly size: StateSize;
@@ -75,11 +75,11 @@ export interface MemberState extends ReplicatedState {
  * Loads the state into memory. Rejects with BACKEND_CORRUPT if rows are corrupt or missing, and
  * with SERVER_START_REFUSED if the stored versions, learner count or index size rule out a start.
  */
-export async function restoreMemberState(
-  options: MemberStateOptions,
+export async function restoreStateData(
+  options: StateDataOptions,
   meta: BackendMeta,
-  ports: MemberStatePorts,
-): Promise<MemberState> {
+  ports: StateDataPorts,
+): Promise<StateData> {
   const { backend, previous } = ports;
   const { memory = MEMORY_PLAN_DEFAULT } = options;
   const bounds = {
@@ -124,10 +124,10 @@ export async function restoreMemberState(
 }
 
 function restoreStore(
-  options: MemberStateOptions & { readonly memory: MemoryPlan },
+  options: StateDataOptions & { readonly memory: MemoryPlan },
   meta: BackendMeta,
-  ports: MemberStatePorts &
-    Pick<MemberState, 'buffer' | 'lessor' | 'size'> & { readonly index: KeyIndex },
+  ports: StateDataPorts &
+    Pick<StateData, 'buffer' | 'lessor' | 'size'> & { readonly index: KeyIndex },
 ): Promise<Store> {
   const { backend, logger, hub, previous, buffer, index, lessor, size } = ports;
   const { shares, indexBytesMax } = options.memory;
