@@ -70,13 +70,15 @@ export class WatchClient extends SimClient {
     });
     this.#stream = stream;
     const startRevision = this.#next;
+    // A large delete postpones only the watchers of previous values, so both kinds must meet.
+    const asksPrevious = (this.number + this.sessions.length) % 3 !== 0;
     this.#responses = [];
     this.sessions.push({
       name: `watcher ${this.number}, session ${this.sessions.length + 1}`,
       span: this.#span,
       startRevision,
       sees: 'all',
-      asksPrevious: true,
+      asksPrevious,
       mayFragment: false,
       responses: this.#responses,
     });
@@ -85,7 +87,7 @@ export class WatchClient extends SimClient {
       rangeEnd: end === undefined ? OPEN_END : fromLatin1(end),
       startRevision,
       progressNotify: true,
-      prevKv: true,
+      prevKv: asksPrevious,
     });
     stream.send(wire.WatchRequest.encode(wire.WatchRequest.create({ createRequest })));
   }

@@ -407,6 +407,8 @@ export class MemberNode {
     const { raft, states } = this.#ports;
     if (this.#isStopped) return;
     defined(states, 'snapshots without a state are dropped').install(metadata, () => {
+      // A removal halts the member before its owner stops the installer.
+      if (this.#isStopped) return;
       raft.applied(metadata.index);
       this.wake();
     });
