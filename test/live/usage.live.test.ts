@@ -5,6 +5,8 @@ import { describe, it, type TestContext } from 'node:test';
 import { grpcClient, KV } from '../support/grpc-client.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../support/processes.ts';
 import { comes, ctl, utl } from '../support/self-healing.ts';
+import { Authority } from '../support/tls/certificates.ts';
+import { TlsFiles } from '../support/tls/tls-files.ts';
 import { until } from '../support/until.ts';
 
 async function usage(...args: string[]) {
@@ -45,6 +47,7 @@ describe('etcdutl-ts usage', { skip: liveSkipReason('etcd', 'etcdctl') }, () => 
       await ctl(member, 'snapshot', 'save', file);
       const saved = await usage(file);
       assert.deepEqual([saved.rows[0].keys, saved.rows[0].historyRevisions], [1001, 2999]);
+      assert.ok(saved.compactableBytes <= saved.historyBytes + saved.overheadBytes);
       const endpoints = `--endpoints=${member.endpoint}`;
       if (kind === 'etcd') assert.match(await utl('usage', endpoints), /^1 .*snapshot save/s);
       else assert.deepEqual(withoutRates(await usage(endpoints)), saved.rows);
@@ -119,4 +122,23 @@ describe('etcdutl-ts usage', { skip: liveSkipReason('etcd', 'etcdctl') }, () => 
     assert.match(await utl('usage', both), /^1 .*user name is empty/);
     assert.match(await utl('usage', alone, '--user=root:a'), /^1 .*add a voter/s);
   });
+});
+
+it('a missing client certificate -> the dial fails, without waiting for the command timeout', async (t) => {
+  const [files, authority] = [new TlsFiles(), await Authority.make('ca')];
+  t.after(() => files.remove());
+  files.write(files.caFile, authority.certificate);
+  files.writePair(
+    await authority.sign({ commonName: 'm', ips: ['127.0.0.1'], usages: ['server'] }),
+  );
+  const flags = [
+    `--cert-file=${files.certFile}`,
+    `--key-file=${files.keyFile}`,
+    `--trusted-ca-file=${files.caFile}`,
+    '--client-cert-auth',
+  ];
+  const member = await MemberProcess.start({ kind: 'etcd-ts', servesTls: true, flags });
+  t.after(() => member.dispose());
+  const target = [`--endpoints=${member.secureEndpoint}`, `--cacert=${files.caFile}`];
+  assert.match(await utl('usage', ...target, '--command-timeout=15s'), /^1 .*while dialing/);
 });

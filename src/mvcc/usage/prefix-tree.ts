@@ -12,6 +12,8 @@ export const CHILDREN_MAX = 50;
 const DETAIL_SHARE = 0.05;
 /** A prefix that ends within a word is shown only if it has more children than this. */
 const FEW_CHILDREN = 9;
+/** If it takes more folders than this to hold half of a node, they are too small to stand for it. */
+const FEW_FOLDERS = 5;
 
 export interface PrefixNode {
   name: Uint8Array;
@@ -131,7 +133,7 @@ function dropDetail({ children }: PrefixNode, bytesMin: number): void {
 /** Such a node, like `/registry/p` above `pods/` and `podtemplates/`, would only hide them. */
 function isMostlyFolders({ children, length, usage }: OpenNode): boolean {
   let bytes = 0;
-  for (const child of children)
+  for (const child of children.slice(0, FEW_FOLDERS))
     if (child.name.includes(SLASH, length)) bytes += usedBytes(child.usage);
   return 2 * bytes >= usedBytes(usage);
 }

@@ -41,12 +41,13 @@ export class UsageReporter {
   finish({ revision, dbBytes, freeBytes, rowBytes }: DatabaseSizes): UsageReport {
     const root = this.#tree.finish();
     const bytes = usedBytes(root.usage);
-    const outsideBytes = root.name.length === 0 ? 0 : rowBytes - bytes;
-    const restBytes = dbBytes - bytes - outsideBytes;
+    const outsideBytes = root.name.length === 0 ? 0 : Math.max(0, rowBytes - bytes);
+    // A running member's size can lack the last batch.
+    const restBytes = Math.max(0, dbBytes - bytes - outsideBytes);
     const free = Math.max(0, Math.min(freeBytes, restBytes));
     return UsageReport.create({
       revision,
-      dbBytes,
+      dbBytes: bytes + outsideBytes + restBytes,
       outsideBytes,
       freeBytes: free,
       overheadBytes: restBytes - free,

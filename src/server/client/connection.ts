@@ -129,6 +129,8 @@ export class Connection {
     });
     const timer = this.#ports.scheduler.after(dialTimeoutMs, () => {
       session.destroy(new ClientError('CLIENT_TIMEOUT', `no response within ${dialTimeoutMs} ms`));
+      // A session closes only after its socket, which can wait for ever if the server has rejected it.
+      socket.destroy();
     });
     this.#session = session;
     this.#open.add(session);

@@ -79,7 +79,10 @@ async function usageOfFile(file: BboltFile, index: RowIndex): Promise<UsageRepor
   }
   const neededBytes = keys.bytes + others.bytes + FIXED_PAGES * pageBytes;
   const report = index.report(file.sizeBytes, file.sizeBytes - neededBytes);
-  const padding = keys.bytes / Math.max(1, index.rowBytes);
+  // A snapshot of etcd-ts is denser than etcd's layout.
+  const padding =
+    Math.max(index.rowBytes, keys.bytes - Math.max(0, neededBytes - file.sizeBytes)) /
+    Math.max(1, index.rowBytes);
   return { ...report, compactableBytes: Math.round(report.compactableBytes * padding) };
 }
 

@@ -39,10 +39,6 @@ function Usage({ prefix }: { prefix: Bytes }) {
               <h2>{t.usage.byPrefix}</h2>
               <p class="quiet">{t.usage.howToDescend}</p>
               <Icicle rows={report.rows} />
-              <Rows label={t.usage.byPrefix} rows={report.rows} report={report} />
-              {report.recentMs > 0 && (
-                <p class="quiet">{t.usage.period(report.recentMs, report.isBeforeAlarm)}</p>
-              )}
             </section>
             {report.mostHistory.length > 0 && (
               <section class="box">
@@ -50,6 +46,13 @@ function Usage({ prefix }: { prefix: Bytes }) {
                 <Rows label={t.usage.mostHistory} rows={report.mostHistory} report={report} />
               </section>
             )}
+            <section class="box">
+              <h2>{t.usage.largest}</h2>
+              <Rows label={t.usage.largest} rows={report.rows} report={report} />
+              {report.recentMs > 0 && (
+                <p class="quiet">{t.usage.period(report.recentMs, report.isBeforeAlarm)}</p>
+              )}
+            </section>
           </>
         )}
       </Loaded>
@@ -79,7 +82,7 @@ function Parts({ report }: { report: Report }) {
       ['history', historyBytes],
       ['outside', report.outsideBytes],
       ['free', report.freeBytes],
-      ['overhead', Math.max(0, report.overheadBytes)],
+      ['overhead', report.overheadBytes],
     ] as const
   ).filter(([part]) => part !== 'outside' || name !== '');
   return (
@@ -113,7 +116,7 @@ function Rows({ label, rows, report }: { label: string; rows: readonly Row[]; re
     <Table label={label} heads={t.usage.columns}>
       {rows.map((row) => (
         <tr>
-          <td class="wraps">
+          <td class="wraps row-name">
             <div style={{ marginInlineStart: `${row.depth}rem` }}>
               {row.isRest || row === report.rows[0] ? (
                 nameOf(row)

@@ -24,5 +24,6 @@ export const usage = {
   columns: ['Prefix or key', 'Keys', 'Live data', 'Old revisions', 'History', 'Writes per second'],
   period: (ms: number, isBeforeAlarm: boolean) =>
     `Write rates cover the last ${duration(ms)}${isBeforeAlarm ? ' before the NOSPACE alarm' : ''}.`,
+  largest: 'Largest prefixes and keys',
   mostHistory: 'Keys with the most history',
 };

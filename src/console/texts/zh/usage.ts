@@ -23,5 +23,6 @@ export const usage: typeof english = {
   columns: ['前缀或键', '键数', '当前数据', '旧版本数', '历史', '每秒写入'],
   period: (ms, isBeforeAlarm) =>
     `写入速率的统计范围：${isBeforeAlarm ? 'NOSPACE 告警之前的' : '最近'} ${duration(ms)}。`,
+  largest: '最大的前缀和键',
   mostHistory: '历史占用最多的键',
 };

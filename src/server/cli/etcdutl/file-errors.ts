@@ -1,7 +1,7 @@
 /** Formats file system errors with Go's wording. */
 import { FileError, type FileSystem } from '../../../base/ports/file-system.ts';
 import { BboltError } from '../../../bbolt/index.ts';
-import { CommandError } from '../cobra/flag.ts';
+import { CommandError, ExitCode } from '../cobra/flag.ts';
 
 const ERRNO_TEXTS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',
@@ -29,7 +29,7 @@ export function errorText(error: Error): string {
 }
 
 /** Throws CommandError when there is nothing at `path`. */
-export function checkExists(path: string, files: FileSystem): void {
+export function checkExists(path: string, files: FileSystem, hint?: string): void {
   if (files.stat(path) !== undefined) return;
-  throw new CommandError(`stat ${path}: ${ERRNO_TEXTS['ENOENT']}`);
+  throw new CommandError(`stat ${path}: ${ERRNO_TEXTS['ENOENT']}`, ExitCode.error, hint);
 }

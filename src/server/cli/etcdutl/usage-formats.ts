@@ -49,7 +49,7 @@ function summaryLines(report: UsageReport): string[] {
   const { member, revision, dbBytes, outsideBytes, freeBytes, overheadBytes } = report;
   const { name, liveBytes, historyBytes } = rootOf(report);
   const part = (bytes: number, what: string): string[] => [
-    (bytes < 0 ? '-' : '') + humanBytes(Math.abs(bytes)),
+    humanBytes(bytes),
     percent(bytes, dbBytes),
     what,
   ];
@@ -82,9 +82,10 @@ function rowLines(rows: readonly UsageRow[], title: string, report: UsageReport)
   ]);
 }
 
-function noteLines({ recentMs, isBeforeAlarm, isCompacting }: UsageReport): string[] {
+function noteLines({ recentMs, isBeforeAlarm, isCompacting, rows }: UsageReport): string[] {
   const period = `${Math.ceil(recentMs / 1000)} s`;
   return [
+    rows.every((row) => usedBytes(row) === 0) && 'No keys match.',
     recentMs > 0 &&
       `Write rates cover the last ${period}${isBeforeAlarm ? ' before the NOSPACE alarm' : ''}.`,
     isCompacting &&

@@ -68,14 +68,17 @@ async function run(call: CommandCall): Promise<void> {
       ExitCode.badArguments,
       'to descend into a prefix, use --prefix',
     );
-  checkExists(path, ports.files);
-  // Opening LevelDB creates files. etcd's directories are only read.
-  if (
-    ports.files.stat(path)?.isDirectory === true &&
-    ports.files.stat(dataDirPaths(path).kv) !== undefined
-  )
-    warnOfOwner(path, logger);
+  checkPath(path, call);
   print(format(await usageOfPath(path, query, ports)));
+}
+
+function checkPath(path: string, { ports: { files }, logger }: CommandCall): void {
+  checkExists(path, files, 'for a running member, use --endpoints');
+  if (files.stat(path)?.isDirectory !== true) return;
+  const { member, kv } = dataDirPaths(path);
+  checkExists(member, files, 'give the data directory, which contains "member"');
+  // Opening LevelDB creates files. etcd's directories are only read.
+  if (files.stat(kv) !== undefined) warnOfOwner(path, logger);
 }
 
 /** The inverse of `printableBytes`. */

@@ -1,6 +1,12 @@
 /** A running member's usage reports. Revisions carry no time, so it samples them for the write rates. */
 import type { Revision } from '../../../base/ids.ts';
-import { type Caller, MvccError, type OrMvccError, UsageReporter } from '../../../mvcc/index.ts';
+import {
+  type Caller,
+  MvccError,
+  type OrMvccError,
+  UsageReporter,
+  usedBytes,
+} from '../../../mvcc/index.ts';
 import { AlarmType, type UsageReport } from '../../../pb/index.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTask } from '../periodic-tasks.ts';
@@ -51,7 +57,7 @@ export class UsageReports implements PeriodicTask {
 
   async #scan(prefix: Uint8Array, reporter: UsageReporter, caller: Caller): UsageScan['report'] {
     const { store, size } = this.#member;
-    const { currentRevision: revision, rowBytes } = store;
+    const revision = store.currentRevision;
     const { totalBytes: dbBytes, inUseBytes } = size;
     const end = this.#periodEnd();
     // The index has lost the changes below the compact revision.
@@ -63,7 +69,13 @@ export class UsageReports implements PeriodicTask {
       isBeforeAlarm: end === this.#atAlarm,
     };
     const recent = { after: start.revision, last: end.revision };
-    if (!(await store.walkUsage(reporter.add, { prefix, recent }, caller)))
+    // During a compaction, `rowBytes` includes rows that have left the index, and so belong to no prefix.
+    const countsAll = facts.isCompacting && prefix.length > 0;
+    let rowBytes = countsAll ? 0 : store.rowBytes;
+    const walks = [store.walkUsage(reporter.add, { prefix, recent }, caller)];
+    if (countsAll)
+      walks.push(store.walkUsage((_, usage) => (rowBytes += usedBytes(usage)), {}, caller));
+    if ((await Promise.all(walks)).includes(false))
       return new MvccError('MVCC_CLOSED', 'the usage scan was aborted');
     const sizes = { revision, dbBytes, rowBytes, freeBytes: dbBytes - inUseBytes };
     return { ...reporter.finish(sizes), ...facts };

@@ -61,6 +61,18 @@ describe('usage report', () => {
     });
   }
 
+  it('many small folders -> their common start', () => {
+    const keys = ['job:', 'sess:'].flatMap((start) =>
+      Array.from({ length: 90 }, (_, i) => `${start}${i}/state`),
+    );
+    assert.deepEqual(namesAt(1, keys), ['job:', 'sess:']);
+  });
+
+  it('the database size lacks the last batch -> no part is negative', () => {
+    const { dbBytes, overheadBytes } = reportOf(['a']);
+    assert.deepEqual([dbBytes, overheadBytes], [100, 0]);
+  });
+
   it('a prefix does not end within a character', () => {
     const keys = Array.from({ length: 40 }, (_, i) =>
       latin1(Buffer.from(`x${String.fromCodePoint(0x4e00 + i)}`)),

@@ -21,15 +21,12 @@ it('INSTALL-I9: a stop while kv/current is being switched -> the member stops wi
   assert.deepEqual([follower.fatals, pair.snapshotsSent], [[], 1]);
 });
 
-it('INSTALL-I9: a removal while kv/current is being switched -> the halted raft does not advance', async (t) => {
+it('INSTALL-I9: a halt while kv/current is being switched -> the halted raft does not advance', async (t) => {
   const pair = await lagging();
   const { member, disks } = pair.follower;
   const [before, { appliedIndex }] = [member.store, member.raft];
   t.mock.method(disks.files.background, 'rename', async (from: string, to: string) => {
-    if (to === '/data/member/kv/current') {
-      member.removal.applied();
-      while (pair.follower.fatals.length === 0) await new Promise(setImmediate);
-    }
+    if (to === '/data/member/kv/current') member.fatal(new Error('halted'));
     disks.files.rename(from, to);
   });
   pair.isCut = false;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { UsageReports } from '../../../../../src/server/member/tasks/usage-reports.ts';
-import { StoreHarness } from '../../../../support/mvcc/store-harness.ts';
+import { StoreHarness, turn } from '../../../../support/mvcc/store-harness.ts';
 
 it('write rates cover five minutes, but nothing compacted, and during NOSPACE the time before it', async (t) => {
   const harness = await StoreHarness.open();
@@ -26,7 +26,11 @@ it('write rates cover five minutes, but nothing compacted, and during NOSPACE th
   assert.deepEqual(await after(0), [0, 0, false]);
   assert.deepEqual(await after(100), [30, 300_000, false]);
   harness.compact(harness.store.currentRevision - 5);
-  await harness.store.compactionsSettled();
+  do {
+    const report = await reports.scan(Buffer.from('k'), { cancelled: false }).report;
+    assert.ok(!(report instanceof Error) && report.outsideBytes === 0);
+    await turn();
+  } while (harness.store.tasks.length > 0);
   assert.deepEqual(await after(0), [5, 50_000, false]);
   now.isFull = true;
   assert.deepEqual(await after(100), [5, 50_000, true]);
