@@ -1,3 +1,5 @@
+// run: with threads
+
 /**
  * The history of real clients under every kind of fault, checked as the simulator's is. Node.js
  * starts files in the order of their names, and this long one should be the first of its pass.

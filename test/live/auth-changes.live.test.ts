@@ -1,3 +1,5 @@
+// run: with threads
+
 /**
  * Compares how etcd and etcd-ts treat active clients when auth is enabled, a password or role
  * changes, or a user is deleted: which requests and streams continue, and which errors occur.

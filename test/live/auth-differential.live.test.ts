@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /**
  * Sends the same auth commands and requests to etcd and etcd-ts, as root, as other users and
  * anonymously, and compares responses and errors. `SEED=` and `STEPS=` vary the history.

@@ -1,3 +1,5 @@
+// run: with threads
+
 /**
  * Auth in a cluster of two etcd members and one etcd-ts member. Requests go through any member,
  * with tokens issued by any member; afterwards all three have the same users, roles and keys.

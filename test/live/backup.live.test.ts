@@ -1,3 +1,5 @@
+// run: long
+
 /** Backups to a real S3 server, restores to random points in time, and undo. */
 import assert from 'node:assert/strict';
 import { randomBytes, randomInt } from 'node:crypto';

@@ -1,3 +1,5 @@
+// run: with threads
+
 /** A client that gives up must not count as a server error, on which operators alert. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';

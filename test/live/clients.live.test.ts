@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /**
  * Third-party clients, each with its own HTTP/2 stack, against a member process. etcdctl (grpc-go)
  * and @grpc/grpc-js also have separate tests.

@@ -1,3 +1,5 @@
+// run: long
+
 /**
  * Replaces the members of an etcd cluster with etcd-ts one by one, and back again, while clients
  * write, watch and renew a lease. The clients lose nothing.

@@ -1,3 +1,5 @@
+// run: alone, with threads
+
 /**
  * How long writes are interrupted when a member is lost, at the default timeouts. These are upper
  * bounds on wall-clock time, so this file needs the machine to itself. `cluster.live.test.ts`

@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /**
  * A cluster of three etcd-ts processes: requests through any member, and the failures that it
  * survives. `cluster.clock.test.ts` measures how long those failures interrupt writes.

@@ -1,3 +1,5 @@
+// run: long, with threads
+
 /**
  * Optional work, such as a snapshot or backup, never crashes a member. Each member is unprivileged
  * and niced, on a read-only root file system, and faces a nearly full disk, a value of the maximum

@@ -1,3 +1,5 @@
+// run: with threads
+
 /** Compares with etcd which requests a cluster rejects and serves under a CORRUPT alarm. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -1,3 +1,5 @@
+// run: with threads
+
 /**
  * A leader that was replaced, and does not know it yet, serves no stale linearizable read (etcd's
  * issue 20418). A follower's ReadIndex retry and its response to the first attempt's heartbeat are

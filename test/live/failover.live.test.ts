@@ -1,3 +1,5 @@
+// run: with threads
+
 /** The clients of the other members do not notice a leader's failure, and no write is repeated. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

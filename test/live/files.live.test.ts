@@ -1,3 +1,5 @@
+// run: long
+
 /** The flags for WAL and snapshot file retention and for fsync; also run on etcd if installed. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

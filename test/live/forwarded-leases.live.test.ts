@@ -1,3 +1,5 @@
+// run: with threads
+
 /** Leases that clients renew in time through a follower do not expire. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

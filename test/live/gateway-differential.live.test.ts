@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /** The JSON gateways of etcd-ts and etcd return the same HTTP status and JSON. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /** Raw gRPC calls get the same bytes, status codes and messages from etcd-ts as from etcd. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

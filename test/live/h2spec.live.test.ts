@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /**
  * Runs h2spec, the HTTP/2 and HPACK conformance suite, in strict mode against the HTTP/2 server. It
  * uses a minimal handler, because the member's handlers respond before a request has ended.

@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /**
  * Heavy, stalled and cancelling clients. Those that keep reading get the same results as in etcd.
  */

@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /**
  * Abusive HTTP/2 clients against a member process. Each loses its stream or connection with the
  * error code for the limit that it exceeded, other clients are unaffected, and memory stays

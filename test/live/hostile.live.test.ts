@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /**
  * Malicious or faulty clients against a member process: oversized requests, thousands of watches,
  * stalled readers and dropped connections. The member returns clear errors, keeps running, and its

@@ -1,3 +1,5 @@
+// run: alone, with threads
+
 /** A block device that stops reads too. It runs alone, since another test's `mount` could wait for it. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';

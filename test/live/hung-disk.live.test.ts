@@ -1,3 +1,5 @@
+// run: with threads
+
 /** A disk that hangs must not block the main thread, or what it serves from memory. */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';

@@ -1,3 +1,5 @@
+// run: with threads
+
 /** Compares the Lock and Election services with etcd's, and runs etcdctl's `lock` and `elect`. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

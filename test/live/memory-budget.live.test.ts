@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /** More values than memory: the budget holds under load and after a restart, which reads only keys. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -1,3 +1,5 @@
+// run: with threads
+
 /** Compares headers, limits, malformed requests and the minor services of etcd and etcd-ts. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /**
  * Checks `/metrics` of etcd-ts against the committed list. Then sends the same requests to etcd and
  * etcd-ts, and compares names, types, labels, help texts and, where possible, values.

@@ -1,3 +1,5 @@
+// run: with threads
+
 /** A member that is partitioned from the others returns the same errors as etcd, equally fast. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -1,3 +1,5 @@
+// run: long, with and without threads
+
 /**
  * A random mix (`LIVE_SEED`) of heavy, slow, stalled and cancelling clients, against a small memory
  * budget or a container limit. Clients that keep reading get no error, and no member exceeds its

@@ -1,3 +1,5 @@
+// run: with threads
+
 /**
  * Compares the errors of etcd and etcd-ts when a three-member cluster has lost its quorum or its
  * leader. Status code, message and timing must match.

@@ -1,3 +1,5 @@
+// run: long
+
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { it } from 'node:test';

@@ -1,3 +1,5 @@
+// run: alone, with threads
+
 /**
  * How long a network partition interrupts writes. These tests measure wall-clock time against the
  * election timeout, so they need the machine to themselves.

@@ -1,3 +1,5 @@
+// run: with threads
+
 /**
  * Network partitions among three members. The majority keeps serving, a returning member does not
  * disrupt it, no acknowledged write is lost, and all members converge. `partition.clock.test.ts`

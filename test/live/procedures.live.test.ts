@@ -1,3 +1,5 @@
+// run: long
+
 /** The manual's procedures, one after another, with its production configuration: mTLS and authentication. */
 import { join } from 'node:path';
 import { describe, it } from 'node:test';

@@ -1,3 +1,5 @@
+// run: alone, with threads
+
 /** How long a member takes to stop. This measures wall-clock time, so it needs the machine to itself. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,3 +1,5 @@
+// run: with threads
+
 /** The member process: startup, startup failures and shutdown. Does not need etcd. */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// run: with threads
+
 /**
  * Runs one random script on etcd and etcd-ts, and compares responses and state across compactions,
  * kill -9 and restarts. `SEED=` replays one script, and `SEEDS=` sets how many run.

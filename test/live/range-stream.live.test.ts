@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /** KV.RangeStream with slow clients, against a member process. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

@@ -1,3 +1,6 @@
+// run: alone, with threads
+// It runs six clusters at once, and times their faults.
+
 /**
  * Many kinds of clients go through the same faults on etcd and on etcd-ts, and none may fare worse
  * on etcd-ts. `LIVE_MATRIX=more` runs the further rounds, with other combinations of their options.

@@ -1,3 +1,6 @@
+// run: alone, with threads
+// Its open-loop load takes a whole CPU: with less, the healthy members fall behind.
+
 /** etcd's Go client while one of three members cannot serve (decision 0026). */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';

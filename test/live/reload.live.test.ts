@@ -1,3 +1,5 @@
+// run: with threads
+
 /** Settings that change while a member runs. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';

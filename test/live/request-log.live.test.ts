@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /** Request logging (slow requests, audit log, traces), and gRPC reflection. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

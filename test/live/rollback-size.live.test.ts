@@ -1,3 +1,5 @@
+// run: long
+
 /** Compares the files that etcd-ts writes, and its estimates, with etcd's after a defragmentation. */
 import assert from 'node:assert/strict';
 import { mkdirSync, rmSync, statSync, writeFileSync } from 'node:fs';

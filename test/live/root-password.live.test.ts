@@ -1,3 +1,5 @@
+// run: with threads
+
 /** `--root-password-file` on a member that already has data. The Helm chart's tests cover a cluster. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';

@@ -1,3 +1,5 @@
+// run: long
+
 /**
  * Writes random data to etcd and etcd-ts, moves it from each to the other through a snapshot file,
  * and checks that it is unchanged. `SEED=` varies the data, and `KEYS=` and `LARGE=` set its size

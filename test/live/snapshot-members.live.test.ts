@@ -1,3 +1,5 @@
+// run: with threads
+
 /** Members that need raft entries which are already compacted catch up from a leader's snapshot. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

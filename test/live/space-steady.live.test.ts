@@ -1,3 +1,5 @@
+// run: long
+
 /** A steady, compacted load runs within the quota that etcd needs for it, whatever the value size. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';

@@ -1,3 +1,5 @@
+// run: with threads
+
 /** Members whose disks are slow or hang, while their processes and the network stay healthy. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';

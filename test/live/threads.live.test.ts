@@ -1,3 +1,5 @@
+// run: with threads
+
 /** Members with connection threads. `READS=10000000` makes the first test a long one. */
 import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';

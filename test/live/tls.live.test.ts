@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /** TLS on the client ports: etcd and etcd-ts accept and reject the same clients. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

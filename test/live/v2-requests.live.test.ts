@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /** Responses from `/v2/` equal those recorded from etcd, byte for byte. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -1,3 +1,5 @@
+// run: with and without threads
+
 /** What a member serves while it waits for its peers or for `bootstrap`. */
 
 import assert from 'node:assert/strict';

@@ -1,3 +1,5 @@
+// run: with threads
+
 /** npm's `etcd3` and Python's grpcio, with their default limits, miss no event of a cluster. */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';

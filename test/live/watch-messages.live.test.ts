@@ -1,3 +1,5 @@
+// run: with threads
+
 /** Bounds the sizes, counts and headers of watch responses against etcd, which other comparisons cannot. */
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
