@@ -1,7 +1,7 @@
 /** Bugs that the history of real clients and processes must reveal. They need root and `bindfs`. */
 import type { Mutant, MutantTest } from './mutant.ts';
 
-const test: MutantTest = { file: 'live/all-faults.live', pattern: '^three members' };
+const test: MutantTest = { file: 'live/all-faults/all-faults.live', pattern: '^three members' };
 
 export const LIVE_MUTANTS: readonly Mutant[] = [
   {

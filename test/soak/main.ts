@@ -1,5 +1,5 @@
 /**
- * `npm run soak`: three members with auth, under the load and the faults of `test/live/history`. Exits
+ * `npm run soak`: three members with auth, under the load and the faults of `test/live/all-faults`. Exits
  * with 1 if the history breaks a guarantee, a member exits, or the memory of etcd-ts settles too high.
  */
 import assert from 'node:assert/strict';
@@ -7,11 +7,11 @@ import { rmSync } from 'node:fs';
 import { finished } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { Clients } from '../live/history/clients.ts';
-import { FAULTS, injectFault } from '../live/history/faults.ts';
-import { DATA, rangeOf } from '../live/history/load.ts';
-import { SLOW_CALL_MS_MAX } from '../live/history/session.ts';
-import { Testbed, testbedSkipReason } from '../live/history/testbed.ts';
+import { Clients } from '../live/all-faults/clients.ts';
+import { FAULTS, injectFault } from '../live/all-faults/faults.ts';
+import { DATA, rangeOf } from '../live/all-faults/load.ts';
+import { SLOW_CALL_MS_MAX } from '../live/all-faults/session.ts';
+import { Testbed, testbedSkipReason } from '../live/all-faults/testbed.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { temporaryFolder } from '../support/processes.ts';
 import { MemoryRecord, probeEnvironment } from './memory-record.ts';

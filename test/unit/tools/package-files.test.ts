@@ -1,4 +1,4 @@
-/** The `files` of `package.json`. `test/live/npm-package.live.test.ts` packs and installs them. */
+/** The `files` of `package.json`. `test/live/install/npm-package.live.test.ts` packs and installs them. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { join, posix } from 'node:path';

@@ -1,6 +1,6 @@
 /**
  * The responses of a member without a quorum. Codes, messages and timing match etcd 3.5.30 and
- * 3.6.14; `test/live/no-leader.live.test.ts` compares them.
+ * 3.6.14; `test/live/failover/no-leader.live.test.ts` compares them.
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

@@ -1,5 +1,5 @@
 /**
- * Tests how a sender is chosen; the real ones are tried in `test/live/systemd-notify.live.test.ts`.
+ * Tests how a sender is chosen; the real ones are tried in `test/live/install/systemd-notify.live.test.ts`.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';

@@ -1,0 +1,229 @@
+/** What operators and other programs do to a data directory, with real processes and files. */
+import assert from 'node:assert/strict';
+import { cpSync, existsSync, readdirSync, rmSync, statSync, truncateSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { call, type Fields, grpcClient, KV } from '../../support/grpc-client.ts';
+import { LiveCluster } from '../../support/live-cluster.ts';
+import {
+  ETCD_TS,
+  etcdctls,
+  etcdLine,
+  liveSkipReason,
+  type MemberOptions,
+  MemberProcess,
+  realTool,
+  run,
+} from '../../support/processes.ts';
+
+const ETCDUTL_TS = join(ETCD_TS, '..', 'etcdutl-ts.js');
+const skip = liveSkipReason('etcd', 'etcdctl');
+
+async function started(t: TestContext, options: Partial<MemberOptions> = {}) {
+  const member = await MemberProcess.start({ kind: 'etcd-ts', ...options });
+  t.after(() => member.dispose());
+  return member;
+}
+
+async function put({ endpoint }: MemberProcess, prefix: string, count: number, bytes = 1) {
+  const client = grpcClient(endpoint);
+  for (let n = 0; n < count; n++) {
+    await KV.put(client, Buffer.from(`${prefix}/${n}`), Buffer.alloc(bytes));
+  }
+  client.close();
+}
+
+async function keyCount({ endpoint }: MemberProcess): Promise<number> {
+  const client = grpcClient(endpoint);
+  const all = { key: Buffer.of(0), rangeEnd: Buffer.of(0), countOnly: true };
+  const { count } = await call(client, '/etcdserverpb.KV/Range', all);
+  client.close();
+  return Number(count ?? 0);
+}
+
+/** Starts another server on the directory of `first`, and returns its log once it has exited. */
+async function rejected(t: TestContext, first: MemberProcess, kind: MemberOptions['kind']) {
+  const second = await MemberProcess.launch({ kind, folder: first.folder });
+  t.after(() => second.kill());
+  await assert.rejects(second.untilServing(), /the member ended/);
+  return second.log;
+}
+
+async function failedStart(member: MemberProcess): Promise<string> {
+  await assert.rejects(member.restart(), /the member ended \(1\)/);
+  return member.log;
+}
+
+/** Runs the `mv` command that an error message gives. */
+async function followAdvice(log: string): Promise<void> {
+  const [, from = '', to = ''] = /mv (\S+) (\S+?)[.,]? /.exec(log) ?? [];
+  assert.equal((await run('mv', [from, to])).code, 0, log);
+}
+
+const copy = (from: string, to: string): void => cpSync(from, to, { recursive: true });
+const inMember = ({ dataDir }: MemberProcess, path: string) => join(dataDir, 'member', path);
+
+describe('the lock on the data directory', { skip }, () => {
+  it('STORAGE-I15: etcd-ts runs -> etcd finds the WAL locked, in later segments too', async (t) => {
+    const member = await started(t, { flags: ['--snapshot-count=20'] });
+    await put(member, 'small', 5);
+    assert.match(await rejected(t, member, 'etcd'), /file already locked/);
+    await put(member, 'large', 140, 1_000_000);
+    await put(member, 'small', 50);
+    assert.match(await rejected(t, member, 'etcd-ts'), /0{15}[12]-\w+\.wal is in use/);
+    await member.kill();
+    await member.restart();
+    assert.equal(await keyCount(member), 190);
+  });
+
+  it('STORAGE-I15: etcd runs -> etcd-ts and migrate find the WAL locked', async (t) => {
+    const etcd = await started(t, { kind: 'etcd' });
+    assert.match(await rejected(t, etcd, 'etcd-ts'), /\.wal is in use by another process/);
+    assert.equal(existsSync(inMember(etcd, 'kv')), false);
+    const words = ['migrate', `--data-dir=${etcd.dataDir}`, '--target-version=3.5'];
+    const { stderr } = await run(process.execPath, [ETCDUTL_TS, ...words]);
+    assert.match(stderr, /\.wal is in use by another process/);
+    await put(etcd, 'after', 1);
+  });
+});
+
+describe('an older copy is restored over the data directory', () => {
+  /** A member with ten keys, and a copy of its directory. */
+  async function copied(t: TestContext, isRunning: boolean) {
+    const member = await started(t);
+    await put(member, 'before', 10);
+    // A restart leaves nothing in the write buffer that could be flushed during the copy.
+    await member.stop();
+    if (isRunning) await member.restart();
+    const backup = join(member.folder, 'copy');
+    member.signal('SIGSTOP');
+    copy(member.dataDir, backup);
+    member.signal('SIGCONT');
+    if (isRunning) rmSync(join(backup, 'member/snap/db'), { force: true });
+    else await member.restart();
+    return { member, putBack: () => copy(backup, member.dataDir) };
+  }
+
+  for (const [isRunning, restarts, end] of [
+    [true, 1, 'stop'],
+    [true, 0, 'stop'],
+    [true, 2, 'kill'],
+    [false, 0, 'stop'],
+  ] as const) {
+    const title = `copy of a ${isRunning ? 'running' : 'stopped'} member, ${restarts} restarts, ${end}`;
+    it(`STORAGE-I16: ${title} -> starts with the keys of the copy`, async (t) => {
+      const { member, putBack } = await copied(t, isRunning);
+      for (let n = 0; n < restarts; n++) {
+        await member.stop();
+        await member.restart();
+      }
+      await put(member, 'after', 20);
+      await member[end]();
+      putBack();
+      await member.restart();
+      assert.equal(await keyCount(member), 10);
+      await put(member, 'again', 3);
+      await member.kill();
+      await member.restart();
+      assert.equal(await keyCount(member), 13);
+      if (end === 'stop') assert.notDeepEqual(readdirSync(inMember(member, 'newer-than-wal')), []);
+    });
+  }
+
+  it('a newer WAL segment is left over -> the error gives commands that fix it', async (t) => {
+    const { member, putBack } = await copied(t, true);
+    await put(member, 'after', 70, 1_000_000);
+    await member.kill();
+    putBack();
+    await followAdvice(await failedStart(member));
+    putBack();
+    await member.restart();
+    assert.equal(await keyCount(member), 10);
+  });
+
+  it('STORAGE-I16: only the WAL is older -> startup fails; data can be saved', async (t) => {
+    const { member } = await copied(t, false);
+    await put(member, 'after', 20);
+    await member.stop();
+    copy(join(member.folder, 'copy/member/wal'), inMember(member, 'wal'));
+    rmSync(inMember(member, 'snap/db'));
+    assert.match(await failedStart(member), /but the WAL ends at .*etcdutl-ts snapshot save/);
+    assert.equal(existsSync(inMember(member, 'newer-than-wal')), false);
+    const file = join(member.folder, 'state.db');
+    const utl = (...words: string[]) => run(process.execPath, [ETCDUTL_TS, 'snapshot', ...words]);
+    assert.equal((await utl('save', `--data-dir=${member.dataDir}`, file)).code, 0);
+    rmSync(member.dataDir, { recursive: true });
+    assert.equal((await utl('restore', `--data-dir=${member.dataDir}`, file)).code, 0);
+    await member.restart();
+    assert.equal(await keyCount(member), 30);
+  });
+});
+
+describe('files that a start does not need', { skip }, () => {
+  for (const kind of ['etcd', 'etcd-ts'] as const) {
+    it(`STORAGE-I17: ${kind} left no .snap file and a purged WAL -> starts`, async (t) => {
+      const first = await started(t, { kind, flags: ['--snapshot-count=20'] });
+      await put(first, 'large', 70, 1_000_000);
+      await put(first, 'small', 50);
+      await first.stop();
+      const snap = inMember(first, 'snap');
+      for (const name of readdirSync(snap)) if (name.endsWith('.snap')) rmSync(join(snap, name));
+      const wal = inMember(first, 'wal');
+      rmSync(join(wal, readdirSync(wal).find((name) => name.startsWith('0'.repeat(16))) ?? ''));
+      const member = await started(t, { folder: first.folder });
+      await member.kill();
+      await member.restart();
+      assert.equal(await keyCount(member), 120);
+      const client = grpcClient(member.endpoint);
+      const { members } = await call(client, '/etcdserverpb.Cluster/MemberList', {});
+      client.close();
+      assert.deepEqual((members as Fields[])[0]?.['peerURLs'], [first.peerUrl]);
+    });
+  }
+
+  it('STORAGE-I17: member/snap/db is truncated -> starts from member/kv', async (t) => {
+    const member = await started(t);
+    await put(member, 'key', 10, 10_000);
+    for (const share of [0.5, 0.001]) {
+      await member.stop();
+      const database = inMember(member, 'snap/db');
+      truncateSync(database, Math.floor(statSync(database).size * share));
+      await member.restart();
+      assert.equal(await keyCount(member), 10);
+      assert.ok(existsSync(`${database}.broken`));
+    }
+  });
+
+  it('with --enable-v2, a guard file makes etcdctl backup fail; a stop removes it', async (t) => {
+    const member = await started(t, { flags: ['--enable-v2'] });
+    assert.match(member.log, /etcdctl backup does not copy v2 keys/);
+    // etcdctl 3.6 removed the v2 commands, and with them `backup`.
+    const withBackup = etcdctls().filter(
+      (path) => etcdLine() === '3.5' || path !== realTool('etcdctl'),
+    );
+    for (const [at, etcdctl] of withBackup.entries()) {
+      const words = [`--data-dir=${member.dataDir}`, `--backup-dir=${member.folder}/backup${at}`];
+      const { code, stderr } = await run('env', ['ETCDCTL_API=2', etcdctl, 'backup', ...words]);
+      assert.notEqual(code, 0, stderr);
+    }
+    await member.stop();
+    assert.deepEqual(readdirSync(inMember(member, 'snap')), ['db']);
+  });
+});
+
+describe('the survivor of a cluster of two', () => {
+  for (const removed of ['leader', 'follower'] as const) {
+    it(`the ${removed} acknowledges its own removal, then both are killed -> the survivor restarts and accepts writes`, async (t) => {
+      const cluster = await LiveCluster.start(2, { flags: ['--strict-reconfig-check=false'] });
+      t.after(() => cluster.dispose());
+      const leader = await cluster.leader();
+      const follower = cluster.members.find((member) => member !== leader) as MemberProcess;
+      const [gone, survivor] = removed === 'leader' ? [leader, follower] : [follower, leader];
+      const { id: ID } = await cluster.status(gone);
+      await call(cluster.client(gone), '/etcdserverpb.Cluster/MemberRemove', { ID });
+      await Promise.all([survivor.kill(), gone.kill()]);
+      await survivor.restart();
+      await put(survivor, 'after', 1);
+    });
+  }
+});

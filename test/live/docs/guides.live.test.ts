@@ -1,0 +1,47 @@
+/** Runs the commands of the guides in `docs/guide`, and checks the output that they show. */
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it } from 'node:test';
+import { followGuide, type GuideOptions, looksLike, stepsOf } from '../../support/guide.ts';
+import { liveSkipReason, ROOT } from '../../support/processes.ts';
+import { networkSkipReason } from '../../support/switched-network.ts';
+import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../../support/v2/etcdctl.ts';
+
+const FOLDER = join(ROOT, 'docs', 'guide');
+
+describe('expected output in guides', () => {
+  it('`…` is a wildcard, and all other text matches literally', () => {
+    assert.ok(looksLike('took = 3ms\nand (more) \n', 'took = …\nand (more)\n'));
+    assert.ok(!looksLike('took = 3ms\nand less\n', 'took = …\nand (more)\n'));
+    assert.ok(!looksLike('more than that', 'more'));
+  });
+
+  it("a code block without a language is the previous block's expected output", () => {
+    const steps = stepsOf(
+      '# A\n\n```sh\nls\n```\n\n```\nx\n```\n\n```ts\nno\n```\n```sh\ncd\n```\n',
+    );
+    assert.deepEqual(steps, [
+      { commands: 'ls\n', line: 3, output: 'x\n' },
+      { commands: 'cd\n', line: 14, output: undefined },
+    ]);
+  });
+});
+
+const lacking = liveSkipReason('etcd', 'etcdctl');
+const skip = lacking === false ? networkSkipReason() : lacking;
+
+const OPTIONS: Readonly<Record<string, GuideOptions>> = {
+  'v2.md': { etcdctl: V2_ETCDCTL },
+};
+
+// A guide spends most of its time waiting for elections, lease expiry and timeouts.
+describe('guides', { skip, concurrency: 3 }, () => {
+  for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.md'))) {
+    // It needs three machines: see `procedures.live.test.ts`.
+    if (name === 'migrate.md') continue;
+    it(name, { skip: name === 'v2.md' && V2_ETCDCTL_SKIP }, () =>
+      followGuide(join(FOLDER, name), OPTIONS[name]),
+    );
+  }
+});

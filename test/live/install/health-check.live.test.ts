@@ -1,0 +1,59 @@
+/** The image's HEALTHCHECK against real processes, without a container. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, it, type TestContext } from 'node:test';
+import { freePort, ROOT, run, temporaryFolder } from '../../support/processes.ts';
+import { until } from '../../support/until.ts';
+
+const freeUrl = async (): Promise<string> => `http://127.0.0.1:${await freePort()}`;
+
+/** Configures a member through variables, which the check reads too, and waits for `logged`. */
+async function start(t: TestContext, logged: string, more: Record<string, string>, peers = '') {
+  const [folder, client, peer] = [temporaryFolder(), await freeUrl(), await freeUrl()];
+  const env = {
+    ETCD_DATA_DIR: folder,
+    ETCD_LISTEN_CLIENT_URLS: client,
+    ETCD_ADVERTISE_CLIENT_URLS: client,
+    ETCD_LISTEN_PEER_URLS: peer,
+    ETCD_INITIAL_ADVERTISE_PEER_URLS: peer,
+    ETCD_INITIAL_CLUSTER: `default=${peer}${peers}`,
+    ...more,
+  };
+  const member = spawn(process.execPath, [join(ROOT, 'dist/bin/etcd-ts.js')], { env });
+  const exited = once(member, 'exit');
+  t.after(async () => {
+    member.kill('SIGKILL');
+    await exited;
+    rmSync(folder, { recursive: true });
+  });
+  let log = '';
+  member.stderr.on('data', (chunk) => (log += chunk));
+  await until(
+    () => `${logged} in ${log}`,
+    () => log.includes(logged),
+  );
+  const check = async (): Promise<string> => {
+    const script = join(ROOT, 'contrib/containers/health-check.js');
+    const { code, stdout } = await run(process.execPath, [script], { env });
+    return `${code} ${stdout}`;
+  };
+  return { member, check };
+}
+
+describe("the image's health check", { concurrency: true }, () => {
+  it('a member that waits for its first quorum -> healthy', async (t) => {
+    const { check } = await start(t, 'opened storage', {}, `,absent=${await freeUrl()}`);
+    assert.match(await check(), /^0 .*livez: 200/);
+  });
+
+  it('--listen-client-http-urls -> healthy; unhealthy once the process hangs', async (t) => {
+    const urls = { ETCD_LISTEN_CLIENT_HTTP_URLS: await freeUrl() };
+    const { member, check } = await start(t, 'ready to serve', urls);
+    assert.match(await check(), /^0 .*livez: 200/);
+    member.kill('SIGSTOP');
+    assert.match(await check(), /^1 .*no response/);
+  });
+});
