@@ -3,6 +3,7 @@
  * `settle`.
  */
 import assert from 'node:assert/strict';
+import type { Message } from '../../../src/pb/index.ts';
 import { Member, type MemberOptions } from './member.ts';
 
 export class Network {
@@ -21,14 +22,22 @@ export class Network {
     return member;
   }
 
-  /** Processes Readys and delivers messages until the cluster is idle. */
-  settle(): void {
+  drops({ from, to }: Message): boolean {
+    return this.isolated.has(from) || this.isolated.has(to);
+  }
+
+  /**
+   * Processes Readys and delivers messages until the cluster is idle. `observe` gets the messages of
+   * each hop before they are delivered, and finally an empty list.
+   */
+  settle(observe?: (messages: readonly Message[]) => void): void {
     for (let round = 0; ; round++) {
       assert.ok(round < 10_000, 'a network without input comes to rest');
       const messages = [...this.members.values()].flatMap((member) => member.sent());
+      observe?.(messages);
       if (messages.length === 0) return;
       for (const message of messages) {
-        if (this.isolated.has(message.from) || this.isolated.has(message.to)) continue;
+        if (this.drops(message)) continue;
         this.members.get(message.to)?.raft.step(message);
       }
     }
