@@ -1,6 +1,7 @@
 /**
  * The messages with which a leader replicates its log: appends, commit index updates, and snapshots
- * for followers that need compacted entries (Raft §5.3, §7).
+ * for followers that need compacted entries (Raft §5.3, §7). `test/golden/raft/snapshot.txt` shows
+ * all three.
  */
 import { defined } from '../base/assert.ts';
 import type { LogIndex, MemberId, Term } from '../base/ids.ts';
@@ -25,6 +26,7 @@ export function maybeSendCommit(state: RaftState, to: MemberId, progress: Progre
 
 /**
  * Sends one append, which is empty if there are no new entries or the in-flight window is full.
+ * An empty append carries the commit index, and its rejection reveals that earlier ones were lost.
  * Returns false if nothing was sent.
  */
 export function sendAppend(state: RaftState, to: MemberId, progress: Progress): boolean {

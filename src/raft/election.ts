@@ -1,6 +1,6 @@
 /**
  * Leader election: terms, votes and role transitions (Raft §5.1, §5.2, §5.4.1; PreVote: thesis
- * §9.6; CheckQuorum: thesis §6.2).
+ * §9.6; CheckQuorum: thesis §6.2). `test/golden/raft/election.txt` shows the messages.
  */
 
 import { assert } from '../base/assert.ts';
@@ -152,6 +152,10 @@ function promotable(state: RaftState): boolean {
   return !state.log.isInstalling && !state.log.hasUnappliedConfChange;
 }
 
+/**
+ * Asks for votes without raising the term. A member that is cut off would otherwise raise it at
+ * every timeout, and depose a healthy leader on its return.
+ */
 function startPreVote(state: RaftState): void {
   const votes = new Map([[state.id, true]]);
   if (voteResult(state.configuration, votes) === 'won') {
@@ -187,7 +191,10 @@ function requestVotes(
   }
 }
 
-/** Counts a candidate's vote for itself, once that vote is persisted. */
+/**
+ * Counts a candidate's vote for itself, once that vote is persisted. After a crash, it could
+ * otherwise vote for another member in a term that it has already won.
+ */
 export function countOwnVote(state: RaftState, candidate: CandidateRole): void {
   if (state.durable.term === state.term) countVote(state, candidate, state.id, true);
 }
@@ -218,7 +225,7 @@ function countVote(
 
 /**
  * Counts a pre-vote response. A grant carries the requested term, a rejection its sender's current
- * term.
+ * term. Any other term belongs to an earlier attempt, and says nothing about this one.
  */
 export function handlePreVoteResponse(
   state: RaftState,

@@ -26,6 +26,7 @@ export function handleAppend(state: RaftState, message: Message): void {
     else state.send({ type: MessageType.MsgAppResp, ...rejection });
     return;
   }
+  // Entries after `lastNewIndex` were not compared, and may be a previous leader's.
   log.commitTo(Math.min(message.commit, lastNewIndex));
   acknowledge(state, to, lastNewIndex);
   if (state.isWalLate && log.mayRunAhead && !log.isInstalling) sendReceipt(state, to, lastNewIndex);
@@ -80,7 +81,7 @@ export function handleSnapshot(state: RaftState, message: Message): void {
 
 /**
  * Acknowledges the log up to `index`. Replaces the last queued acknowledgement if this one covers
- * it.
+ * it: both wait for the same sync, and the leader uses only the higher index.
  */
 function acknowledge(state: RaftState, to: MemberId, index: LogIndex): void {
   const previous = state.messagesAfterPersist.at(-1);

@@ -6,7 +6,8 @@ import type { LeaderRole } from './role.ts';
 
 /**
  * Sends every member a heartbeat. Its context covers all pending reads, so a later heartbeat makes
- * up for a lost one. Its commit index is limited to the entries that the member is known to have.
+ * up for a lost one. Its commit index is limited to the entries that the member is known to have:
+ * a heartbeat has no log position to check, and later entries there may be a previous leader's.
  */
 export function broadcastHeartbeat(state: RaftState, leader: LeaderRole): void {
   const context = leader.reads.heartbeatContext;

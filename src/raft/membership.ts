@@ -1,4 +1,9 @@
-/** Applying a committed configuration change (Raft §6). */
+/**
+ * Applying a committed configuration change (Raft §6). As in etcd, and unlike in the paper, a change
+ * takes effect when it is applied, so overwriting an entry never has to undo one. In return, only
+ * one may be unapplied (RAFT-I10): the quorums of configurations that are two changes apart need
+ * not overlap. `test/golden/raft/joint-change.txt` shows the messages.
+ */
 
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';

@@ -1,5 +1,13 @@
 /**
  * Proposals: appending them on the leader, and forwarding them from followers (Raft §5.3, §6, §8).
+ *
+ * A proposal can be *bound* to a term, so that its loss can be proved (RAFT-I14). Suppose that a
+ * follower forwards a write bound to term 5: the receiver may append it only as the leader of term
+ * 5, and never forwards it. A leader binds its own clients' writes too. The transport delivers a
+ * message at most once, so at most one entry holds the write, and that entry has term 5.
+ *
+ * Terms never decrease along the committed log. So once the follower applies an entry of term 6
+ * without having seen its write, the write can never commit, and may be proposed again.
  */
 
 import { assert } from '../base/assert.ts';

@@ -265,7 +265,11 @@ export class Raft {
     return this.#ready.takeVolatile();
   }
 
-  /** Reports that all Readys up to `number` are persisted. */
+  /**
+   * Reports that all Readys up to `number` are persisted. A log index would be ambiguous: an entry
+   * that was overwritten while its write was in flight can reappear with the same index and term,
+   * and the older write must not mark it as durable.
+   */
   persisted(number: number): void {
     const state = this.#state;
     this.#ready.persisted(number);

@@ -3,7 +3,7 @@
  *
  * The read index is the leader's commit index when the request arrives. A new leader first waits
  * until it has committed an entry of its own term, because until then its commit index may lag
- * behind that of earlier leaders.
+ * behind that of earlier leaders. `test/golden/raft/follower-read.txt` shows the messages.
  */
 
 import { Entry, type Message, MessageType } from '../pb/index.ts';
@@ -41,7 +41,10 @@ export function handleReadIndex(state: RaftState, { entries, from, logTerm }: Me
   }
 }
 
-/** `logTerm` is the term of the requester's `TermProof`, or 0. */
+/**
+ * `logTerm` is the term of the requester's `TermProof`, or 0. etcd's raft does not allow `term` in a
+ * MsgReadIndex, and ignores `logTerm`. A relay sends 0: its own term proves nothing about `from`.
+ */
 function forwardRead(
   state: RaftState,
   request: Pick<Message, 'from' | 'entries' | 'logTerm'>,

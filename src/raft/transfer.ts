@@ -1,4 +1,7 @@
-/** Leadership transfer (thesis §3.10). */
+/**
+ * Leadership transfer (thesis §3.10). The leader drops proposals meanwhile, or the transferee might
+ * never have the whole log. `test/golden/raft/transfer.txt` shows the messages.
+ */
 
 import type { MemberId } from '../base/ids.ts';
 import { type Message, MessageType } from '../pb/index.ts';
@@ -55,7 +58,10 @@ function startTransfer(state: RaftState, leader: LeaderRole, to: MemberId): Tran
   return 'started';
 }
 
-/** Sends MsgTimeoutNow if `id` is the transferee and has the whole log. */
+/**
+ * Sends MsgTimeoutNow if `id` is the transferee and has the whole log. With a shorter log, its new
+ * term would depose this leader, and it could still lose the election (§5.4.1).
+ */
 export function completeTransfer(state: RaftState, leader: LeaderRole, id: MemberId): void {
   if (id !== leader.transferee) return;
   if (leader.progress.get(id)?.match !== state.log.lastIndex) return;
