@@ -1,4 +1,4 @@
-/** `npm run bench:usage`: the cost of `etcdutl-ts usage` to the leader of three members, and to one caller's puts. */
+/** `npm run bench:usage`: the cost of `etcdutl-ts usage` to the leader, and to one caller's puts. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { KVService, SpaceService } from '../src/pb/index.ts';
@@ -14,8 +14,9 @@ import { parseEndpoint, startServer } from './run/servers.ts';
 import { tableText } from './run/table.ts';
 import { percentile } from './statistics.ts';
 
-const SERVER = { members: 3, flags: [], tls: false, hasAuth: false, valueBytes: 0 };
+const SERVER = { flags: [], tls: false, hasAuth: false, valueBytes: 0 };
 const PREFIX_KEYS = 10_000;
+const FILLERS = 10;
 const VALUE_BYTES = 16;
 const WINDOW_MS = 5000;
 const MARK = { key: Buffer.from('mark'), value: Buffer.alloc(1000) };
@@ -23,12 +24,21 @@ const MARK = { key: Buffer.from('mark'), value: Buffer.alloc(1000) };
 const { values } = parseArgs({
   options: {
     keys: { type: 'string', default: '1000000' },
+    'sync-delay': { type: 'string', default: '5' },
+    members: { type: 'string', default: '3' },
     rounds: { type: 'string', default: '3' },
   },
 });
 
 const servers = await measureClusters(
-  [() => startServer('etcd-ts', SERVER)],
+  [
+    () =>
+      startServer('etcd-ts', {
+        ...SERVER,
+        members: positive(values.members),
+        syncDelayMs: Number(values['sync-delay']),
+      }),
+  ],
   positive(values.rounds),
   async (cluster) => {
     const leader = await cluster.leader();
@@ -49,10 +59,16 @@ console.log(tableText(`${values.keys} keys`, servers, figures));
 
 async function measure(newCaller: () => Call, pid: number): Promise<Record<string, number>> {
   const [writer, reporter] = [newCaller(), newCaller()];
-  for (let set = 0; set * PREFIX_KEYS < positive(values.keys); set++)
-    await new DataSet(`/registry/kind-${set % 20}/namespace-${set}`, PREFIX_KEYS, VALUE_BYTES).fill(
-      writer,
-    );
+  let sets = 0;
+  const fill = async (call: Call): Promise<void> => {
+    for (let set = sets++; set * PREFIX_KEYS < positive(values.keys); set = sets++)
+      await new DataSet(
+        `/registry/kind-${set % 20}/namespace-${set}`,
+        PREFIX_KEYS,
+        VALUE_BYTES,
+      ).fill(call);
+  };
+  await Promise.all(Array.from({ length: FILLERS }, () => fill(newCaller())));
   const p99Until = async (until: Promise<unknown>): Promise<number> => {
     const latencies: number[] = [];
     const put = async (): Promise<void> => {
@@ -76,8 +92,11 @@ async function measure(newCaller: () => Call, pid: number): Promise<Record<strin
   const beside = await p99Until(reports);
   const { failed, slowestMs } = await reports;
   if (failed > 0) throw new BenchError('BENCH_STATUS', 'a report failed');
+  const startMs = performance.now();
+  await reporter(SpaceService.methods.Usage, {});
   return {
-    'slowest report, ms': slowestMs,
+    'report alone, ms': performance.now() - startMs,
+    'slowest beside puts, ms': slowestMs,
     'rise of RSS, MiB': (peakResidentBytes(pid) - before) / 2 ** 20,
     'p99 of puts alone, ms': alone,
     'p99 beside reports, ms': beside,

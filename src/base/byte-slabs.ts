@@ -190,6 +190,20 @@ export class ByteSlabs {
     return this.#slabOf(ref).bytes.slice(at, at + length);
   }
 
+  /**
+   * Copies the words that hold the entry's first `length` bytes, without allocating a view. Returns the
+   * number of bytes before the first word that changed in `target`.
+   */
+  read(ref: SlabRef, length: number, target: Uint32Array): number {
+    const { words } = this.#slabOf(ref);
+    const start = (this.#offset(ref) + HEADER_BYTES) >>> 2;
+    const count = (length + 3) >>> 2;
+    let same = 0;
+    while (same < count && target[same] === words[start + same]) same++;
+    for (let at = same; at < count; at++) target[at] = words[start + at] as number;
+    return 4 * same;
+  }
+
   length(ref: SlabRef): number {
     return this.#slabOf(ref).words[(this.#offset(ref) >>> 2) + 1] as number;
   }

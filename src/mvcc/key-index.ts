@@ -235,10 +235,19 @@ export class KeyIndex {
     this.#columns.page(slot).setRowBytes(rowOf(slot), bytes);
   }
 
-  /** An owned copy of the key, or of its first `bytesMax` bytes. */
-  key(slot: Slot, bytesMax: number = Number.POSITIVE_INFINITY): Uint8Array {
-    const ref = this.#keyRef(slot);
-    return this.#slabs.copy(ref, Math.min(this.#slabs.length(ref), bytesMax));
+  /** An owned copy of the key. */
+  key(slot: Slot): Uint8Array {
+    return this.#slabs.copy(this.#keyRef(slot));
+  }
+
+  /** In separate short loops, the CPU overlaps the cache misses. */
+  keyLengths(slots: readonly Slot[]): number[] {
+    return slots.map((slot) => this.#keyRef(slot)).map((ref) => this.#slabs.length(ref));
+  }
+
+  /** See `ByteSlabs.read`. */
+  readKey(slot: Slot, length: number, target: Uint32Array): number {
+    return this.#slabs.read(this.#keyRef(slot), length, target);
   }
 
   /**

@@ -31,8 +31,11 @@ export interface UsageScope {
   readonly recent?: { readonly after: Revision; readonly last: Revision } | undefined;
 }
 
-/** May keep its arguments. Unless `isKey`, `name` is only the start of a long key. */
-export type VisitUsage = (name: Uint8Array, usage: Usage, isKey: boolean) => void;
+/**
+ * `name` is valid during the call. Unless `isKey`, it is only the start of a long key. It does not differ
+ * from the previous name before offset `same`.
+ */
+export type VisitUsage = (name: Uint8Array, usage: Usage, isKey: boolean, same?: number) => void;
 
 export function noUsage(): Usage {
   return { keys: 0, liveBytes: 0, historyRevisions: 0, historyBytes: 0, recentWrites: 0 };
@@ -55,23 +58,34 @@ export function* walkUsage(index: KeyIndex, scope: UsageScope, visit: VisitUsage
   const { start, end } = prefixSpan(scope.prefix);
   const nameBytesMax = start.length + NAME_BYTES_MAX;
   const counter = new RowCounter(index, scope);
+  const words = new Uint32Array(Math.ceil(nameBytesMax / 4));
+  let same = 0;
+  // One view for each length, so that a key allocates none.
+  const names: Uint8Array[] = [];
   const report = (name: Uint8Array): void => {
     const usage = counter.take();
-    if (usedBytes(usage) > 0) visit(name, usage, name.length < nameBytesMax);
+    if (usedBytes(usage) === 0) return;
+    visit(name, usage, name.length < nameBytesMax, same);
+    same = name.length;
   };
   for (let from: Uint8Array | undefined = start; from !== undefined; yield) {
     const slots: Slot[] = [];
     from = index.walk({ start: from, end }, STEP_KEYS, (slot) => slots.push(slot));
     counter.budget = STEP_REVISIONS;
-    for (const slot of slots) {
+    const lengths = index.keyLengths(slots);
+    for (let at = 0; at < slots.length; at++) {
+      const slot = slots[at] as Slot;
+      const length = Math.min(lengths[at] as number, nameBytesMax);
+      const name = (names[length - start.length] ??= new Uint8Array(words.buffer, 0, length));
+      same = Math.min(same, index.readKey(slot, length, words));
       if (counter.count(slot)) {
-        report(index.key(slot, nameBytesMax));
+        report(name);
         continue;
       }
       // Slots are not valid beyond a step, so the walk resumes by key.
       const key = index.key(slot);
       yield* counter.countRest(key);
-      report(key.slice(0, nameBytesMax));
+      report(name);
       from = keySuccessor(key);
       break;
     }

@@ -32,7 +32,7 @@ export class PrefixShares {
   add(key: Uint8Array, usage: Usage): void {
     let end = 0;
     for (let depth = 0; depth < PREFIX_DEPTH_MAX; depth++) end = nextEnd(key, end);
-    this.#tree.add(key.slice(0, end), usage, false);
+    this.#tree.add(key.subarray(0, end), usage, false);
   }
 
   /** Like {@link add}, but leaves out the key's history. */

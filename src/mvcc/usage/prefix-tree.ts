@@ -3,21 +3,23 @@
  * its sums are final when the next prefix begins. Only then is it decided whether it is worth showing.
  */
 import { defined } from '../../base/assert.ts';
-import { addUsage, noUsage, type Usage, usedBytes } from './key-usage.ts';
+import { addUsage, NAME_BYTES_MAX, noUsage, type Usage, usedBytes } from './key-usage.ts';
 
 export const SLASH = 0x2f;
 const PUNCTUATION = new Set(Array.from(':._-|#@= \\', (mark) => mark.charCodeAt(0)));
 /** A node keeps only this many children, and none if it has under {@link DETAIL_SHARE} of an ancestor. */
 export const CHILDREN_MAX = 50;
 const DETAIL_SHARE = 0.05;
+/** A key gets a node only with this share of the bytes so far. Most keys of a large database need none. */
+const KEY_SHARE = 1 / 20_000;
 /** A prefix that ends within a word is shown only if it has more children than this. */
 const FEW_CHILDREN = 9;
 /** If it takes more folders than this to hold half of a node, they are too small to stand for it. */
 const FEW_FOLDERS = 5;
 
 export interface PrefixNode {
-  name: Uint8Array;
-  isKey: boolean;
+  readonly name: Uint8Array;
+  readonly isKey: boolean;
   /** Of all names that begin with `name`, also those of dropped children. */
   readonly usage: Usage;
   /** The largest first. */
@@ -27,65 +29,95 @@ export interface PrefixNode {
 /** A `folder` ends with a slash. `any` prefix may also end at punctuation, or within a word. */
 export type Grouping = 'folder' | 'any';
 
-interface OpenNode extends PrefixNode {
-  /** While the node is open, `name` is its first name, and the prefix has this length. */
+/** The first `length` bytes of the last name. */
+interface OpenNode extends Pick<PrefixNode, 'usage' | 'children'> {
   readonly length: number;
+  /** The number of children, dropped ones included. */
+  branches: number;
 }
 
 export class PrefixTree {
   readonly #grouping: Grouping;
-  /** Prefixes of the last name, from the root to the name itself. */
+  /** From the root to the longest. */
   readonly #open: OpenNode[];
+  /** Holds the last name. */
+  readonly #name: Uint8Array;
+  #nameLength: number;
+  /** Of the last name, if it is a key. The next name decides its parent. */
+  #keyUsage: Usage | undefined;
+  #bytes = 0;
 
   /** All names must begin with `prefix`. */
   constructor(prefix: Uint8Array, grouping: Grouping) {
     this.#grouping = grouping;
-    this.#open = [openNode(prefix, prefix.length)];
+    this.#open = [openNode(prefix.length)];
+    this.#name = new Uint8Array(prefix.length + NAME_BYTES_MAX);
+    this.#name.set(prefix);
+    this.#nameLength = prefix.length;
   }
 
-  /** Keeps `name`. A name that is no key may be added repeatedly. */
-  add(name: Uint8Array, usage: Usage, isKey: boolean): void {
-    const last = this.#last;
-    const end = Math.min(last.name.length, name.length);
-    let common = 0;
-    while (common < end && last.name[common] === name[common]) common++;
-    this.#closeTo(common);
-    // A key is closed even if the next name extends it, as if it had a terminator.
-    const length = name.length + Number(isKey);
-    if (length > this.#last.length) this.#open.push(openNode(name, length, isKey));
-    addUsage(this.#last.usage, usage);
+  /** See `VisitUsage`. A name that is no key may be added repeatedly. */
+  add(name: Uint8Array, usage: Usage, isKey: boolean, same = 0): void {
+    const last = this.#name;
+    const end = Math.min(this.#nameLength, name.length);
+    let at = Math.min(same, end);
+    while (at < end && last[at] === name[at]) at++;
+    this.#closeTo(at);
+    for (; at < name.length; at++) last[at] = name[at] as number;
+    this.#nameLength = at;
+    this.#bytes += usedBytes(usage);
+    this.#keyUsage = isKey ? usage : undefined;
+    if (!isKey) addUsage(this.#openTo(at).usage, usage);
   }
 
   /** Returns the root, after the last name. */
   finish(): PrefixNode {
-    this.#closeTo(defined(this.#open[0], 'the root stays open').length);
-    dropDetail(this.#last, DETAIL_SHARE * usedBytes(this.#last.usage));
-    return this.#last;
+    const root = defined(this.#open[0], 'the root stays open');
+    this.#closeTo(root.length);
+    return this.#finishNode(root, root.length);
   }
 
-  get #last(): OpenNode {
-    return this.#open[this.#open.length - 1] as OpenNode;
+  /** Returns the longest open node, which has at least `length` afterwards. */
+  #openTo(length: number): OpenNode {
+    let last = this.#open[this.#open.length - 1] as OpenNode;
+    if (last.length < length) this.#open.push((last = openNode(length)));
+    return last;
   }
 
   #closeTo(length: number): void {
-    while (this.#last.length > length) {
-      const node = this.#open.pop() as OpenNode;
-      if (this.#last.length < length) this.#open.push(openNode(node.name, length));
-      this.#close(node, this.#last);
+    let node = this.#openTo(length);
+    if (this.#keyUsage !== undefined) this.#closeKey(this.#keyUsage, node);
+    while (node.length > length) {
+      this.#open.pop();
+      const parent = this.#openTo(length);
+      this.#close(node, parent);
+      node = parent;
     }
+  }
+
+  #closeKey(usage: Usage, parent: OpenNode): void {
+    addUsage(parent.usage, usage);
+    parent.branches++;
+    if (usedBytes(usage) < KEY_SHARE * this.#bytes) return;
+    keep(parent, { name: this.#name.slice(0, this.#nameLength), isKey: true, usage, children: [] });
   }
 
   #close(node: OpenNode, parent: OpenNode): void {
     addUsage(parent.usage, node.usage);
-    if (node.children.length === 0) return keep(parent, node);
-    const length = this.#shownLength(node, parent.length);
+    const length = node.branches === 0 ? node.length : this.#shownLength(node, parent.length);
     if (length > parent.length) {
-      node.name = node.name.slice(0, length);
-      dropDetail(node, DETAIL_SHARE * usedBytes(node.usage));
-      keep(parent, node);
+      parent.branches++;
+      keep(parent, this.#finishNode(node, length));
     } else {
+      parent.branches += node.branches;
       for (const child of node.children) keep(parent, child);
     }
+  }
+
+  #finishNode({ usage, children }: OpenNode, length: number): PrefixNode {
+    const node = { name: this.#name.slice(0, length), isKey: false, usage, children };
+    dropDetail(node, DETAIL_SHARE * usedBytes(usage));
+    return node;
   }
 
   /**
@@ -93,12 +125,12 @@ export class PrefixTree {
    * With any other result, the node's children take its place.
    */
   #shownLength(node: OpenNode, from: number): number {
-    const { name, length, children } = node;
-    const folderEnd = name.lastIndexOf(SLASH, length - 1) + 1;
-    if (folderEnd > from || this.#grouping === 'folder' || isMostlyFolders(node)) return folderEnd;
-    for (let end = length; end > from; end--)
+    const name = this.#name;
+    for (let end = node.length; end > from; end--) if (name[end - 1] === SLASH) return end;
+    if (this.#grouping === 'folder' || isMostlyFolders(node)) return from;
+    for (let end = node.length; end > from; end--)
       if (PUNCTUATION.has(name[end - 1] as number)) return end;
-    return children.length > FEW_CHILDREN ? characterStart(name, length) : from;
+    return node.branches > FEW_CHILDREN ? characterStart(name, node.length) : from;
   }
 }
 
@@ -109,11 +141,11 @@ export function restOf({ usage }: PrefixNode, children: readonly PrefixNode[]): 
   return rest;
 }
 
-function openNode(name: Uint8Array, length: number, isKey = false): OpenNode {
-  return { name, length, isKey, usage: noUsage(), children: [] };
+function openNode(length: number): OpenNode {
+  return { length, branches: 0, usage: noUsage(), children: [] };
 }
 
-function keep({ children }: PrefixNode, child: PrefixNode): void {
+function keep({ children }: OpenNode, child: PrefixNode): void {
   const bytes = usedBytes(child.usage);
   let at = children.length;
   for (; at > 0 && usedBytes((children[at - 1] as PrefixNode).usage) < bytes; at--)

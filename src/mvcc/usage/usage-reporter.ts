@@ -1,4 +1,6 @@
 /** Builds a `UsageReport` from the usage of keys. A running member and the offline command share it. */
+
+import { copyBytes } from '../../base/bytes.ts';
 import { UsageReport, type UsageRow } from '../../pb/index.ts';
 import { type Usage, usedBytes, type VisitUsage } from './key-usage.ts';
 import { type PrefixNode, PrefixTree, restOf } from './prefix-tree.ts';
@@ -29,12 +31,12 @@ export class UsageReporter {
     this.#tree = new PrefixTree(prefix, 'any');
   }
 
-  readonly add: VisitUsage = (name, usage, isKey) => {
+  readonly add: VisitUsage = (name, usage, isKey, same) => {
     this.scannedKeys++;
-    this.#tree.add(name, usage, isKey);
+    this.#tree.add(name, usage, isKey, same);
     const most = this.#mostHistory;
     if (usage.historyBytes <= (most[MOST_HISTORY_KEYS - 1]?.historyBytes ?? 0)) return;
-    most.push({ ...usage, name, isKey, isRest: false, depth: 0 });
+    most.push({ ...usage, name: copyBytes(name), isKey, isRest: false, depth: 0 });
     most.sort((a, b) => b.historyBytes - a.historyBytes).splice(MOST_HISTORY_KEYS);
   };
 

@@ -16,7 +16,12 @@ import { StoreHarness, VALUE_BYTES_TINY } from '../../../support/mvcc/store-harn
 
 async function walked({ store }: StoreHarness) {
   const found = new Map<string, Usage>();
-  assert.ok(await store.walkUsage((key, usage) => found.set(latin1(key), usage)));
+  let previous = '';
+  const isWhole = await store.walkUsage((key, usage, _isKey, same = 0) => {
+    assert.ok(previous.startsWith(latin1(key).slice(0, same)));
+    found.set((previous = latin1(key)), usage);
+  });
+  assert.ok(isWhole);
   return found;
 }
 
@@ -56,7 +61,7 @@ describe('key usage', () => {
     const harness = await StoreHarness.open({ valueBytesMax: VALUE_BYTES_TINY });
     for (let round = 0; round < 4; round++) {
       for (let i = 0; i < 6000; i++) {
-        const key = `k${i % 2 === 0 ? 3 : random.below(700)}`;
+        const key = `k/prefix/${i % 2 === 0 ? 3 : random.below(700)}`;
         if (random.below(5) === 0) harness.delete(key);
         else harness.put(key, 'v'.repeat(random.below(300)));
       }
