@@ -48,6 +48,8 @@ async function fill(run: Run): Promise<void> {
   run.clearsAlarms = false;
   const filling = cluster.control.every(20, () => void run.put('_large', 'x'.repeat(20_000)));
   await run.until('NOSPACE', isFull);
+  // The alarm, and reclaiming space, then meet crashes, pauses and cuts.
+  if (run.random.chance(500)) await run.underFaults(() => cluster.pass(3000));
   filling.cancel();
   const { size } = acknowledged;
   await run.until('writes again', () => !isFull() && acknowledged.size > size + 10);

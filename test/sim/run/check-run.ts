@@ -1,5 +1,6 @@
 /** Checks what the clients of a run saw against one another and against what really happened. */
 
+import { AlarmAction, AlarmType } from '../../../src/pb/index.ts';
 import { ROW_PREFIX } from '../../../src/v2/index.ts';
 import { contentOf } from '../../support/restored.ts';
 import { checkAuth } from '../check/auth.ts';
@@ -62,9 +63,15 @@ function checkLessees({ recoveriesMs }: Run, { lessees, requests }: Clients): Vi
   const durationsMs = recoveriesMs.map((ms, at) => ms - (recoveriesMs[at - 1] ?? 0));
   const facts = lessees.flatMap((lessee) => lessee.facts);
   const known = new Set(facts.map(({ lease }) => lease));
-  for (const { logged, atMs } of requests)
-    if (logged.kind === 'leaseRevoke' && known.has(logged.request.ID))
+  // Apply rejects a revocation while any member has a CORRUPT alarm.
+  const corrupt = new Set<bigint>();
+  for (const { logged, atMs } of requests) {
+    if (logged.kind === 'leaseRevoke' && known.has(logged.request.ID) && corrupt.size === 0)
       facts.push({ lease: logged.request.ID, kind: 'gone', atMs });
+    if (logged.kind !== 'alarm' || logged.request.alarm !== AlarmType.CORRUPT) continue;
+    if (logged.request.action === AlarmAction.ACTIVATE) corrupt.add(logged.request.memberID);
+    if (logged.request.action === AlarmAction.DEACTIVATE) corrupt.delete(logged.request.memberID);
+  }
   return checkLeases(facts, {
     earlyMs: LEASE_TTL_MS_MAX * (CLOCK_RATE_MAX - 1),
     lateMs: Math.max(0, ...durationsMs) + EXPIRE_MS,
