@@ -62,9 +62,14 @@ export async function openSeries(
     restoredFrom: ports.restoredFrom(),
   };
   const choice = await chooseSeries(all, candidate, store);
-  // The file names of an idle cluster lag its uptime; the remembered heads kept counting.
-  const uptimeOf = (name: string | undefined, atLeastMs = 0): number =>
-    Math.max(atLeastMs, ...heads.filter(({ series }) => series === name).map((h) => h.uptimeMs));
+  const uptimeOf = (name: string | undefined, atLeastMs = 0): number => {
+    const stored = all.find((one) => one.name === name);
+    const revision = (stored && endOf(stored)?.revision) ?? 0;
+    // The file names of an idle cluster lag its uptime; the remembered heads kept counting. A head that
+    // has missed writes may be ahead of their writer's count, and would age their files at a stroke.
+    const current = heads.filter((head) => head.series === name && head.revision >= revision);
+    return Math.max(atLeastMs, ...current.map(({ uptimeMs }) => uptimeMs));
+  };
   if (choice.kind === 'begin') {
     const { ancestor } = choice.manifest ?? {};
     const uptimeMs = uptimeOf(ancestor?.series, ancestor?.endUptimeMs);
