@@ -233,9 +233,9 @@ export class Reconfiguration {
     if (rejection instanceof Error) return done({ error: rejection });
     propose(proposed, (error) => {
       if (error !== undefined) return done({ error });
-      logger.info('applied a configuration change through node', {
-        'node-conf-change-type': change.type,
-        'node-conf-change-node-id': hexId(change.nodeId),
+      logger.info('applied a configuration change through raft', {
+        'raft-conf-change-type': change.type,
+        'raft-conf-change-node-id': hexId(change.nodeId),
       });
       done({ members: state.cluster.members });
     });

@@ -76,6 +76,14 @@ describe('member changes', () => {
     assert.equal(members.length, 2);
   });
 
+  it('an applied change is logged with the words of etcd', async () => {
+    const sim = await started();
+    await addLearner(sim);
+    assert.ok(
+      sim.logLines.some(({ message }) => message === 'applied a configuration change through raft'),
+    );
+  });
+
   it('MemberAdd -> sorts the URLs, derives the ID from URLs and time, returns all members', async () => {
     const sim = await started();
     const call = add(sim, true, ' http://b:2 ', 'http://b:1');
