@@ -39,9 +39,9 @@ export class LogSession {
   readonly #snapshots: SnapshotFiles;
 
   constructor(options: LogSessionOptions) {
-    const { snapshotDirectory: directory, ...rest } = options;
-    this.#writer = new WalWriter(rest, options.position);
-    this.#snapshots = new SnapshotFiles({ ...rest, directory });
+    const { files, logger, snapshotDirectory: directory } = options;
+    this.#writer = new WalWriter(options, options.position);
+    this.#snapshots = new SnapshotFiles({ files, logger, directory });
   }
 
   /**

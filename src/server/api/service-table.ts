@@ -49,11 +49,14 @@ export interface ServicePorts {
 }
 
 export function serviceTable(options: ServiceOptions, ports: ServicePorts): ServiceTable {
-  const { member } = ports;
+  const { member, scheduler, random, passwords, calls, streams } = ports;
   const callers = new Callers(options, member);
-  const redirector = new Redirector(member, ports.calls);
-  const admission = {
-    ...ports,
+  const redirector = new Redirector(member, calls);
+  const admission: AdmissionPorts = {
+    calls,
+    streams,
+    limits: ports.limits,
+    requests: ports.requests,
     redirector,
     callers,
     status: member.shared,
@@ -69,16 +72,19 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
       ...clusterService(member),
       ...maintenanceService(member, callers),
       ...snapshotService(member),
-      usageMethod(member, ports.scheduler),
+      usageMethod(member, scheduler),
       ...watchService(options, {
-        ...ports,
+        scheduler,
+        random,
+        calls,
+        streams,
         hub: member.hub,
         meters: member.meters.watches,
         callers,
         auth: () => member.auth,
         catchUp: () => member.catchUp.kick(),
       }),
-      ...authService(member, { ...ports, callers, signedTokens: options.signedTokens }),
+      ...authService(member, { callers, passwords, random, signedTokens: options.signedTokens }),
       ...healthService(member),
       ...reflectionService(),
     ]),
@@ -86,7 +92,7 @@ export function serviceTable(options: ServiceOptions, ports: ServicePorts): Serv
     options,
     admission,
   );
-  const local = { ...ports, table };
+  const local = { table, member, calls };
   const composed = new Map([...lockService(local), ...electionService(local)]);
   const all = new Map([...table, ...withAdmission(composed, REQUEST_CHECKS, options, admission)]);
   return withAdmission(all, CLIENT_CHECKS, options, admission);

@@ -62,7 +62,8 @@ export interface MemberParts {
   readonly divergence: DivergenceCheck;
 }
 
-export interface AssemblyPorts extends MemberPorts {
+/** What `Member` gives its parts. Its `scheduler` and `fatal` halt it, unlike the injected ones. */
+export interface MemberHooks extends Pick<MemberPorts, 'scheduler' | 'fatal'> {
   readonly events: MemberEvents;
   readonly conditions: HealthConditions;
   /** Halts the member, which has been removed from its cluster. */
@@ -74,7 +75,8 @@ export interface AssemblyPorts extends MemberPorts {
 export function assembleMember(
   configured: MemberOptions,
   restored: RestoredParts,
-  ports: AssemblyPorts,
+  ports: Omit<MemberPorts, keyof MemberHooks>,
+  hooks: MemberHooks,
 ): MemberParts {
   const options = {
     ...configured,
@@ -83,8 +85,8 @@ export function assembleMember(
     queuedBytesMax: configured.memory.shares.requestQueue,
   };
   const { meters, storage } = restored;
-  const { clock, scheduler, random, logger, fatal, events, conditions } = ports;
-  const { log, callPeer, provenance, onVersionSet } = ports;
+  const { clock, random, logger, log, callPeer, provenance } = ports;
+  const { scheduler, fatal, events, conditions, onVersionSet } = hooks;
 
   const wake = (): void => node.wake();
   const whenApplied = (read: WaitingRead): void => node.whenApplied(read);
@@ -143,7 +145,7 @@ export function assembleMember(
   });
   const removal = new Removal(options, {
     scheduler,
-    end: ports.end,
+    end: hooks.end,
     hasUnapplied: () => raft.appliedIndex < raft.commitIndex,
   });
 
@@ -158,7 +160,7 @@ export function assembleMember(
     responses: ports.responses,
     log,
     takeSnapshot: ports.takeSnapshot,
-    onCorruption: ports.onCorruption,
+    onCorruption: hooks.onCorruption,
     fatal,
     databaseFile: ports.databaseFile,
     events: applyEvents({ writes, quota, removal, onVersionSet, events, meters, clock }),

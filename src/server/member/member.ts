@@ -136,7 +136,8 @@ export class Member implements MemberView {
       await defragmentAtStart(options.bootstrapDefragThresholdBytes, {
         clock: ports.clock,
         logger: ports.logger,
-        ...state,
+        store: state.store,
+        size: state.size,
       });
       hub.attach(state.store);
       started = new Member(options, { storage, state, hub, meters, slowApplies, restore }, ports);
@@ -159,9 +160,11 @@ export class Member implements MemberView {
     const fatal = (error: unknown): void => this.fatal(error);
     const scheduler = guardedScheduler(ports.scheduler, fatal);
     const { events, conditions } = this;
-    const guarded = { ...ports, scheduler, fatal, events };
-    const parts = assembleMember(options, restoredParts, {
-      ...guarded,
+    const { clock, logger } = ports;
+    const parts = assembleMember(options, restoredParts, ports, {
+      scheduler,
+      fatal,
+      events,
       conditions,
       onVersionSet: (previous) => this.tasks.versions.versionSet(previous),
       end: (error) => this.#end(error),
@@ -184,20 +187,23 @@ export class Member implements MemberView {
     this.reconfiguration = parts.reconfiguration;
     // The `MemberView` is complete now. What follows uses it as the services do.
     this.shared = new ThreadMirror(this, events);
-    const publisher = new Publisher({ requestTimeoutMs: requestTimeoutMs(options) }, this, guarded);
+    const publisher = new Publisher({ requestTimeoutMs: requestTimeoutMs(options) }, this, {
+      scheduler,
+      logger,
+    });
     events.stateReplaced.on(() => publisher.stateReplaced());
     this.#publisher = publisher;
     const { state } = parts;
     this.tasks = new MemberTasks(options, this, {
-      scheduler: guarded.scheduler,
-      logger: guarded.logger,
-      fetchPeerVersions: guarded.fetchPeerVersions,
-      remoteHashes: guarded.remoteHashes,
-      responses: guarded.responses,
-      etcdDbFiles: guarded.etcdDbFiles,
-      fatal: guarded.fatal,
-      clock: guarded.clock,
-      events: guarded.events,
+      scheduler,
+      logger,
+      fatal,
+      clock,
+      events,
+      fetchPeerVersions: ports.fetchPeerVersions,
+      remoteHashes: ports.remoteHashes,
+      responses: ports.responses,
+      etcdDbFiles: ports.etcdDbFiles,
       onSettled: () => publisher.versionSettled(),
       forceSnapshot: () => state.machine.forceSnapshot(),
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),

@@ -170,10 +170,20 @@ export class MemberListeners {
 
   /** Starts serving peers, which must happen before clients can be served. Call once. */
   servePeers(handlers: PortHandlers): void {
-    const { table, peerHttp } = handlers;
+    const { table, peerHttp, counters, record, onHandlerError } = handlers;
     const { maxRequestBytes } = this.#config;
-    const ports = { clock: realClock, scheduler: realScheduler, ...handlers, gzip: nodeGzip };
-    this.#grpc = new GrpcServer(table, { maxRequestBytes }, ports);
+    this.#grpc = new GrpcServer(
+      table,
+      { maxRequestBytes },
+      {
+        clock: realClock,
+        scheduler: realScheduler,
+        gzip: nodeGzip,
+        counters,
+        record,
+        onHandlerError,
+      },
+    );
     const http = httpServer(onCleanPaths(peerHttp));
     const grpc = servesClientsOnPeerPorts(this.#config) ? this.#grpc : undefined;
     this.#ports.peer.serve({ grpc, http });

@@ -8,7 +8,7 @@ import { openStateDir } from '../backend/state-dir.ts';
 import { writeDatabase } from '../snapshot/write-database.ts';
 import { fileSource } from './database-source.ts';
 import { type DataDirPaths, layoutOf, withDatabase } from './open-data-dir.ts';
-import type { OfflinePorts } from './ports.ts';
+import type { OfflinePorts, StoppedPorts } from './ports.ts';
 import { checkPages } from './snapshot-status.ts';
 
 /** The temporary name of the new database. etcd removes `db.tmp*` files at startup. */
@@ -20,7 +20,7 @@ interface Sizes {
   readonly inUseBytes?: number;
 }
 
-interface DefragmentPorts extends Omit<OfflinePorts, 'names' | 'pause'> {
+interface DefragmentPorts extends StoppedPorts, Pick<OfflinePorts, 'yieldTurn' | 'clock'> {
   readonly logger: Logger;
 }
 

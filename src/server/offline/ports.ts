@@ -18,7 +18,7 @@ export interface StoppedPorts {
   /** Detects a running etcd by its file locks. */
   readonly locks: FileLocks;
   /** Waits, with a timeout, for etcd to unlock a file. If absent, a locked file fails at once. */
-  readonly untilUnlocked?: (path: string) => Promise<void>;
+  readonly untilUnlocked?: ((path: string) => Promise<void>) | undefined;
 }
 
 /** All that a command of `etcdutl-ts` can use. */

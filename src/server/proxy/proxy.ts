@@ -62,16 +62,17 @@ export class Proxy {
 
   constructor(options: ProxyOptions, ports: ProxyPorts) {
     const { namespace, isOrdered, leasingPrefix, address, hostName, resolver } = options;
+    const { clock, scheduler, logger } = ports;
     const inside = namespaced(ports.upstream, namespace);
     const direct = isOrdered ? new Ordered(inside) : inside;
-    this.cache = new RangeCache(ports.clock);
+    this.cache = new RangeCache(clock);
     this.watches = new SharedWatches({
       upstream: direct,
-      scheduler: ports.scheduler,
+      scheduler,
       onEvent: (event) => this.#invalidateForEvent(event),
     });
     const { cache, cacheCounters: counters, watches } = this;
-    const directPorts = { ...ports, upstream: direct, watches };
+    const directPorts = { upstream: direct, watches, clock, scheduler, logger };
     if (leasingPrefix !== '') this.#leased = new Leased(leasingPrefix, directPorts);
     const upstream = this.#leased ?? direct;
     if (resolver !== undefined && address !== '') {

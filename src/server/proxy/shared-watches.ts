@@ -76,7 +76,9 @@ class WatchGroup {
     this.#request = request;
     this.#ports = ports;
     this.#feedPorts = {
-      ...ports,
+      upstream: ports.upstream,
+      scheduler: ports.scheduler,
+      onUpdate: ports.onUpdate,
       onDrained: (feed) => this.#tryMerge(feed),
       onEvicted: (follower) => this.attach(follower),
       onEmpty: (feed) => this.#remove(feed),

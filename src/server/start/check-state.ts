@@ -15,14 +15,19 @@ import type { Stored } from './storage.ts';
 export async function checkState(
   { config, storage, others, logger: serverLogger }: Stored,
   state: StateData,
-  { remoteHashes, extensionRpc, provenance }: PeerClients & { readonly provenance: Provenance },
+  {
+    remoteHashes,
+    extensionRpc,
+    provenance,
+  }: Pick<PeerClients, 'remoteHashes' | 'extensionRpc'> & { readonly provenance: Provenance },
 ): Promise<void> {
+  const { store, cluster } = state;
   const logger = serverLogger.named('member');
   const askPeers = askPeersOver(remoteHashes, logger);
   const isDecided =
     config.selfHealing.autoRejoin &&
     (await checkStart(
-      { ...state, appliedIndex: storage.meta.consistentIndex, clock: realClock },
+      { store, cluster, appliedIndex: storage.meta.consistentIndex, clock: realClock },
       {
         askPeers,
         provenance,

@@ -23,6 +23,8 @@ import { openRequestLog, type RequestLog } from '../request-log/request-log.ts';
 import { ConnectionThreads } from '../threads/connection-threads.ts';
 import type { ServingParts } from './serving-parts.ts';
 
+type ClientServicesParts = Pick<ServingParts, 'member' | 'logger'>;
+
 export class ClientServices {
   settings: LiveSettings;
   readonly autoReload: ReloadMeters = { results: { applied: 0, failed: 0 }, waiting: [] };
@@ -37,13 +39,13 @@ export class ClientServices {
   readonly passwords: PasswordChecks;
   readonly callers: Callers;
   readonly #config: Config;
-  readonly #parts: ServingParts;
+  readonly #parts: ClientServicesParts;
   readonly #bcrypt: PasswordThreads;
   #audit: AuditFile | undefined;
   #isClosed = false;
 
   /** Throws if the audit log cannot be opened. It is opened first, so nothing leaks. */
-  constructor(settings: LiveSettings, parts: ServingParts) {
+  constructor(settings: LiveSettings, parts: ClientServicesParts) {
     const { config } = settings;
     const { member } = parts;
     const { meters } = member;
@@ -137,8 +139,13 @@ export class ClientServices {
   /** To be called when the member is published, and before it serves clients. */
   enableAuth(): Promise<void> {
     const { member, logger } = this.#parts;
-    const ports = { member, passwords: this.passwords, scheduler: realScheduler, readFile };
-    return enableAuth(this.#config.rootPasswordFile, { ...ports, logger: logger.named('auth') });
+    return enableAuth(this.#config.rootPasswordFile, {
+      member,
+      passwords: this.passwords,
+      scheduler: realScheduler,
+      readFile,
+      logger: logger.named('auth'),
+    });
   }
 
   /** Resolves when the request log and the audit log are written. */

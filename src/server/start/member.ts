@@ -3,7 +3,6 @@ import { resolve } from 'node:path';
 import { defined } from '../../base/assert.ts';
 import { writeStateInThread } from '../backend/database-thread.ts';
 import { takeSnapshotInThread } from '../backend/snapshot-thread.ts';
-import type { ClusterMember } from '../cluster/member.ts';
 import { type Config, requestTimeoutMs } from '../config/config.ts';
 import { Provenance } from '../member/divergence/provenance.ts';
 import { peerReadTimeoutMs } from '../member/health/health.ts';
@@ -40,28 +39,33 @@ export async function startMember(stored: Stored): Promise<Joined> {
   if (config.forceNewCluster) await provenance.acquit();
   const peerClients = openPeerClients(stored);
   attempt.stack.push(() => peerClients.close());
+  const { atLeader, remoteCluster, remoteHashes, extensionRpc, pollingRpc } = peerClients;
   let connected: HttpPeerTransport | undefined;
-  const ports = {
-    ...diskPorts(stored),
-    clock: realClock,
-    scheduler: realScheduler,
-    ...peerClients,
-    logger: logger.named('member'),
-    provenance,
-    random: realRandom,
-    others: stored.others,
-    syncs: stored.disk.wal.syncSeconds,
-    callPeer: peerClients.pollingRpc.callText,
-    readAtPeer: ({ peerURLs }: ClusterMember) =>
-      peerClients.remoteCluster.servesRead(peerURLs, peerReadTimeoutMs(config)),
-    fetchPeerVersions: peerVersionFetcher(peerClients.remoteCluster, requestTimeoutMs(config)),
-    fatal: attempt.fail,
-  };
+  const disk = diskPorts(stored);
   stored.takeOwnership();
   const member = await Member.start(memberOptions(config), storage, {
-    ...ports,
+    clock: realClock,
+    scheduler: realScheduler,
+    random: realRandom,
+    logger: logger.named('member'),
+    log: stored.log,
+    syncs: stored.disk.wal.syncSeconds,
+    etcdDbFiles: storage.etcdDbFiles,
+    walFiles: disk.walFiles,
+    snapshotStorage: disk.snapshotStorage,
+    takeSnapshot: disk.takeSnapshot,
+    databaseFile: disk.databaseFile,
+    responses: disk.responses,
+    provenance,
+    others: stored.others,
+    atLeader,
+    remoteHashes,
+    callPeer: pollingRpc.callText,
+    readAtPeer: ({ peerURLs }) => remoteCluster.servesRead(peerURLs, peerReadTimeoutMs(config)),
+    fetchPeerVersions: peerVersionFetcher(remoteCluster, requestTimeoutMs(config)),
+    fatal: attempt.fail,
     inspect: async (state) => {
-      await checkState(stored, state, { ...peerClients, provenance });
+      await checkState(stored, state, { remoteHashes, extensionRpc, provenance });
       // The WAL, or a resumed compaction, may have failed while the state was read.
       attempt.throwIfFailed();
     },
@@ -81,15 +85,14 @@ export async function startMember(stored: Stored): Promise<Joined> {
   return { ...stored, member, transport, peerClients, provenance };
 }
 
-function diskPorts({ config, storage, log, listeners, logger: serverLogger }: Stored) {
+function diskPorts({ config, storage, listeners, logger: serverLogger }: Stored) {
   const logger = serverLogger.named('storage');
   const { unsafeNoFsync } = config;
   return {
-    log,
     walFiles: new NodeFileSystem(config).background,
-    etcdDbFiles: storage.etcdDbFiles,
     snapshotStorage: {
-      ...storage,
+      received: storage.received,
+      stage: storage.stage,
       checkSpace: checkSpaceAsync,
       createFile: growingFiles({ unsafeNoFsync }),
     },

@@ -11,7 +11,9 @@ import type { ServingParts } from './serving-parts.ts';
 export function openSelfHealing(config: Config, parts: ServingParts): SelfHealing {
   const { member, transport, extensionRpc, askPeers, logger } = parts;
   return new SelfHealing(config.selfHealing, {
-    ...parts.origin,
+    provenance: parts.provenance,
+    mountPoints: parts.mountPoints,
+    hasSnapshot: parts.hasSnapshot,
     member,
     askPeers,
     peers: transport,

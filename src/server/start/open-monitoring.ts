@@ -13,7 +13,8 @@ import type { ClientServices } from './client-services.ts';
 import type { ServingParts } from './serving-parts.ts';
 import type { V2Service } from './v2-service.ts';
 
-export interface MonitoredParts extends ServingParts {
+/** What `Serving` opens before the handlers of the ports. */
+export interface OpenedServices {
   readonly services: ClientServices;
   readonly v2: V2Service;
   readonly selfHealing: SelfHealing;
@@ -25,9 +26,13 @@ interface Monitoring {
   readonly metrics: ReturnType<typeof memberMetrics>;
 }
 
-export function openMonitoring(config: Config, parts: MonitoredParts): Monitoring {
-  const { member, transport, disk, logger, v2, selfHealing, backups } = parts;
-  const { table, counters, requests, threads, limits, autoReload } = parts.services;
+export function openMonitoring(
+  config: Config,
+  parts: ServingParts,
+  { services, v2, selfHealing, backups }: OpenedServices,
+): Monitoring {
+  const { member, transport, disk, logger } = parts;
+  const { table, counters, requests, threads, limits, autoReload } = services;
   return {
     health: memberHealth(member, logger.named('health'), parts.isStarting),
     metrics: memberMetrics({

@@ -42,7 +42,7 @@ export function openPeerClients({ config, storage, dialTls }: Stored): PeerClien
 /** For raft messages and snapshots. */
 export function openTransport(
   { config, storage, dialTls, logger }: Stored,
-  ends: PeerCallbacks,
+  { events, isRemoved, snapshots }: PeerCallbacks,
 ): HttpPeerTransport {
   return new HttpPeerTransport(
     {
@@ -52,6 +52,13 @@ export function openTransport(
       dialTimeoutMs: dialTimeoutMs(config),
       tls: dialTls,
     },
-    { clock: realClock, scheduler: realScheduler, logger: logger.named('peers'), ...ends },
+    {
+      clock: realClock,
+      scheduler: realScheduler,
+      logger: logger.named('peers'),
+      events,
+      isRemoved,
+      snapshots,
+    },
   );
 }

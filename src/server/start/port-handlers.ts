@@ -12,17 +12,19 @@ import type { PortHandlers } from '../net/member-listeners.ts';
 import { peerHttpHandler } from '../peer/serve/peer-http-handler.ts';
 import { memberServices } from '../peer/serve/peer-services.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
-import { type MonitoredParts, openMonitoring } from './open-monitoring.ts';
+import { type OpenedServices, openMonitoring } from './open-monitoring.ts';
+import type { ServingParts } from './serving-parts.ts';
 
 export function portHandlers(
   config: Config,
-  parts: MonitoredParts,
+  parts: ServingParts,
+  opened: OpenedServices,
   serveExtensionRpc: (name: string, body: Uint8Array) => Promise<Uint8Array | undefined>,
 ): PortHandlers {
-  const { member, transport, profiler, logger, v2 } = parts;
-  const { table, counters, threads, requestLog, onHandlerError } = parts.services;
+  const { member, transport, profiler, logger } = parts;
+  const { table, counters, threads, requestLog, onHandlerError } = opened.services;
   const version = versionView(member);
-  const monitoring = openMonitoring(config, parts);
+  const { health, metrics } = openMonitoring(config, parts, opened);
   const calls = config.logLevel === 'debug' ? { table, counters } : undefined;
   return {
     table,
@@ -33,13 +35,14 @@ export function portHandlers(
     http: (grpc) =>
       clientHttpServer({
         access: new HttpAccess(config, () => member.auth),
-        v2: config.enableV2 ? v2 : new V2DisabledHandler(logger.named('http')),
+        v2: config.enableV2 ? opened.v2 : new V2DisabledHandler(logger.named('http')),
         gateway: config.enableGrpcGateway ? new JsonGateway(config, grpc) : undefined,
-        ...monitoring,
+        health,
+        metrics,
         version,
         debug: { raft: member.raft.status, profiler, calls },
       }),
-    metricsHttp: monitoringHandler(monitoring),
+    metricsHttp: monitoringHandler({ health, metrics }),
     peerHttp: peerHttpHandler({
       transport,
       handleExtensionRpc: serveExtensionRpc,

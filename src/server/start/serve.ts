@@ -60,11 +60,9 @@ function openServing(joined: Joined, isStarting: () => boolean): Serving {
     profiler: joined.profiler,
     askPeers: askPeersOver(peerClients.remoteHashes, logger.named('care')),
     extensionRpc: peerClients.extensionRpc,
-    origin: {
-      provenance: joined.provenance,
-      mountPoints: new DataVolumes(config).mountPoints,
-      hasSnapshot: storage.snapshot.index > 0,
-    },
+    provenance: joined.provenance,
+    mountPoints: new DataVolumes(config).mountPoints,
+    hasSnapshot: storage.snapshot.index > 0,
     pendingV2Rows: storage.pendingV2Rows,
   });
 }

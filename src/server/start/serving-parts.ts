@@ -10,14 +10,14 @@ import type { NamedLogger } from '../platform/logging/logger.ts';
 import type { MainThreadProfiler } from '../platform/profiler.ts';
 import type { SelfHealingPorts } from '../self-healing/self-healing.ts';
 
-export interface ServingParts {
+export interface ServingParts
+  extends Pick<SelfHealingPorts, 'provenance' | 'mountPoints' | 'hasSnapshot'> {
   readonly member: Member;
   readonly transport: HttpPeerTransport;
   readonly extensionRpc: ExtensionRpcClient;
   readonly disk: DiskMeters;
   readonly certificates: CertificateExpiry;
   readonly askPeers: AskPeers;
-  readonly origin: Pick<SelfHealingPorts, 'provenance' | 'mountPoints' | 'hasSnapshot'>;
   /** Whether the client port is not served yet. */
   readonly isStarting: () => boolean;
   readonly profiler: MainThreadProfiler | undefined;

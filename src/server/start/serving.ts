@@ -39,8 +39,8 @@ export class Serving implements Reloadable {
     this.selfHealing = openSelfHealing(config, parts);
     this.backups = openBackups(config, parts, this.selfHealing);
     const { services, selfHealing, backups } = this;
-    const opened = { ...parts, services, selfHealing, backups, v2: this.#v2 };
-    this.handlers = portHandlers(config, opened, (name, body) =>
+    const opened = { services, selfHealing, backups, v2: this.#v2 };
+    this.handlers = portHandlers(config, parts, opened, (name, body) =>
       this.#serveExtensionRpc(name, body),
     );
   }
@@ -61,12 +61,16 @@ export class Serving implements Reloadable {
   async openConsole(ports: MemberListeners): Promise<void> {
     if (this.#config.console.urls.length === 0) return;
     const { WebConsole } = await import('../console/web-console.ts');
+    const { table, counters, record, onHandlerError } = this.handlers;
     this.#console = new WebConsole({
       member: this.#parts.member,
       extensionRpc: this.#parts.extensionRpc,
       disk: this.#parts.disk,
       logger: this.#parts.logger,
-      ...this.handlers,
+      table,
+      counters,
+      record,
+      onHandlerError,
       config: this.#config,
       callers: this.services.callers,
       calls: this.services.calls,

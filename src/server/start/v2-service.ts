@@ -8,13 +8,15 @@ import { type OpenedV2, openV2 } from '../http/v2/open-v2.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import type { ServingParts } from './serving-parts.ts';
 
+type V2Parts = Pick<ServingParts, 'member' | 'transport' | 'pendingV2Rows' | 'logger'>;
+
 export class V2Service {
   readonly #config: Config;
-  readonly #parts: ServingParts;
+  readonly #parts: V2Parts;
   readonly #passwords: PasswordChecks;
   #opened: OpenedV2 | undefined;
 
-  constructor(config: Config, parts: ServingParts, passwords: PasswordChecks) {
+  constructor(config: Config, parts: V2Parts, passwords: PasswordChecks) {
     this.#config = config;
     this.#parts = parts;
     this.#passwords = passwords;

@@ -127,7 +127,7 @@ export async function openStorage(
 }
 
 async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promise<OpenedStorage> {
-  const { files, logger } = ports;
+  const { files, logger, yieldTurn } = ports;
   const memberDir = `${options.dataDir}/member`;
   const snapshotDirectory = `${memberDir}/snap`;
   const walDirectory = options.walDir ?? `${memberDir}/wal`;
@@ -163,7 +163,8 @@ async function openOrCreate(options: StorageOptions, ports: StoragePorts): Promi
     };
     const choice = etcdDb === undefined ? undefined : chooseDatabase(current, etcdDb, wal);
     const resolveOptions = { ...options, etcdDb, choice, walDirectory, snapshot };
-    const state = await resolveBackend(current, resolveOptions, { ...ports, received, stage });
+    const resolvePorts = { files, logger, yieldTurn, received, stage };
+    const state = await resolveBackend(current, resolveOptions, resolvePorts);
     const { meta } = state;
     backend = state.backend;
     const log = readLog(where, { snapshot, meta, etcdDb, choice }, ports);

@@ -141,24 +141,19 @@ export class ConnectionThreads implements ClientThreads {
   #startOnce({ http, held, certificate, giveBack }: ClientPortFacts): readonly ConnectionThread[] {
     if (this.#hasStarted) return this.#threads;
     this.#hasStarted = true;
-    const { member, loggers } = this.#ports;
+    const { member, loggers, table, writeAudit, onHandlerError, fatal } = this.#ports;
     const threads = this.#count;
     loggers['etcd-ts'].info('starting connection threads', { threads });
     const { sharedRows, youngGeneration } = this.#config.memory.shares;
     presizeYoungGenerations(youngGeneration);
     const shared = member.shared.open(sharedRows);
     const data = { config: this.#config, member: shared, held, certificate, threads };
-    const ports: Omit<ConnectionThreadPorts, 'onStartFailure'> = {
-      ...this.#ports,
-      shared: new SharedMessages(),
-      http,
-      giveBack,
-      onCounts: (counts, reads) => {
-        addCounts(this.#ports, counts);
-        // Fast-path reads bypass the store, but must count in `etcd_mvcc_range_total`.
-        member.store.counters.ranges += reads;
-        this.#reads += reads;
-      },
+    const messages = new SharedMessages();
+    const onCounts: ConnectionThreadPorts['onCounts'] = (counts, reads) => {
+      addCounts(this.#ports, counts);
+      // Fast-path reads bypass the store, but must count in `etcd_mvcc_range_total`.
+      member.store.counters.ranges += reads;
+      this.#reads += reads;
     };
     for (let number = 1; number <= threads; number++) {
       const onStartFailure = (error: unknown): void => {
@@ -170,15 +165,15 @@ export class ConnectionThreads implements ClientThreads {
         const thread = new ConnectionThread(
           { ...data, number },
           {
-            table: ports.table,
-            shared: ports.shared,
-            http: ports.http,
-            loggers: ports.loggers,
-            writeAudit: ports.writeAudit,
-            onCounts: ports.onCounts,
-            onHandlerError: ports.onHandlerError,
-            giveBack: ports.giveBack,
-            fatal: ports.fatal,
+            table,
+            shared: messages,
+            http,
+            loggers,
+            writeAudit,
+            onCounts,
+            onHandlerError,
+            giveBack,
+            fatal,
             onStartFailure,
           },
         );

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { backup } from '../../offline/export/backup.ts';
-import type { Command, CommandCall } from './command.ts';
+import { type Command, type CommandCall, migratePorts } from './command.ts';
 import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
 
 export const backupCommand: Command = {
@@ -42,5 +42,5 @@ async function run({ flags, ports, logger }: CommandCall): Promise<void> {
     withV3: flags.isSet('with-v3'),
     wallMs: ports.clock.wallMs(),
   };
-  await backup(options, { ...ports, logger });
+  await backup(options, migratePorts(ports, logger));
 }

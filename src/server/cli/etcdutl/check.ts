@@ -46,7 +46,16 @@ async function run({ flags, ports, logger, print }: CommandCall): Promise<void> 
     logger.info('checking the key history', { rows });
   };
   const paths = pathsOf(flags);
-  const report = await checkDataDir(paths, { ...ports, logger, onProgress });
+  const { files, openBackend, locks, untilUnlocked, yieldTurn } = ports;
+  const report = await checkDataDir(paths, {
+    files,
+    openBackend,
+    locks,
+    untilUnlocked,
+    yieldTurn,
+    logger,
+    onProgress,
+  });
   print(format(report));
   if (report.findings.count > 0)
     throw new CommandError(`${paths.dataDir} failed the integrity check`);

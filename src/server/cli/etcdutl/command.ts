@@ -3,6 +3,7 @@
  * command lines and formats help and errors as etcdutl does.
  */
 
+import type { MigratePorts } from '../../offline/export/migrate-own.ts';
 import type { OfflinePorts } from '../../offline/ports.ts';
 import type { NamedLogger } from '../../platform/logging/logger.ts';
 import type { CommandFlagValues } from '../cobra/flag.ts';
@@ -36,6 +37,12 @@ export interface CommandCall {
   readonly describe: (topic: readonly string[]) => void;
   /** Prints values in the format of `--write-out`. Throws CommandError for an unknown format. */
   readonly printer: () => Printer;
+}
+
+/** What the commands that export or convert a stopped member's data use. */
+export function migratePorts(ports: OfflinePorts, logger: NamedLogger): MigratePorts {
+  const { files, openBackend, locks, untilUnlocked, yieldTurn } = ports;
+  return { files, openBackend, locks, untilUnlocked, yieldTurn, logger };
 }
 
 /** Requires exactly `count` arguments, with the error message of cobra's `ExactArgs`. */

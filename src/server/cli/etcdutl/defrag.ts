@@ -18,8 +18,17 @@ export const defragCommand: Command = {
 async function run({ flags, ports, logger }: CommandCall): Promise<void> {
   warnOfOwner(flags.text('data-dir'), logger);
   const dataDir = flags.text('data-dir');
+  const { files, openBackend, locks, untilUnlocked, yieldTurn, clock } = ports;
   try {
-    await defragment(dataDirPaths(dataDir), { ...ports, logger });
+    await defragment(dataDirPaths(dataDir), {
+      files,
+      openBackend,
+      locks,
+      untilUnlocked,
+      yieldTurn,
+      clock,
+      logger,
+    });
   } catch (error) {
     if (!(error instanceof CodedError)) throw error;
     throw new CommandError(`Failed to defragment etcd data[${dataDir}] (${errorText(error)})`);

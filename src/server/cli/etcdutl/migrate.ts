@@ -11,7 +11,7 @@ import {
 import { reportQuota } from '../../offline/export/report-quota.ts';
 import { layoutOf } from '../../offline/open-data-dir.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
-import type { Command, CommandCall } from './command.ts';
+import { type Command, type CommandCall, migratePorts } from './command.ts';
 import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
 
 export const migrateCommand: Command = {
@@ -42,13 +42,13 @@ async function run({ flags, ports, logger }: CommandCall): Promise<void> {
   const target = parseTargetVersion(flags.text('target-version'));
   const paths = pathsOf(flags);
   const options = { paths, target, force: flags.isSet('force') };
-  checkMigration(options, { ...ports, logger });
+  checkMigration(options, migratePorts(ports, logger));
   warnOfOwner(flags.text('data-dir'), logger);
   const migrate = (await layoutOf(paths, ports)) === 'etcd' ? migrateEtcd : convertOwn;
   const unlock = ports.lockWal?.(paths.wal, logger);
   try {
-    await migrate(options, { ...ports, logger });
-    reportQuota(paths.database, { ...ports, logger });
+    await migrate(options, migratePorts(ports, logger));
+    reportQuota(paths.database, migratePorts(ports, logger));
   } finally {
     unlock?.();
   }

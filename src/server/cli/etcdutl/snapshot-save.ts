@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { saveSnapshot } from '../../offline/export/save-snapshot.ts';
-import { type Command, type CommandCall, exactly } from './command.ts';
+import { type Command, type CommandCall, exactly, migratePorts } from './command.ts';
 import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
 
 /** Like `etcdctl snapshot save`, but for a stopped member. etcdutl has no such command. */
@@ -18,7 +18,7 @@ async function run({ args, flags, ports, logger, print }: CommandCall): Promise<
   warnOfOwner(flags.text('data-dir'), logger);
   const [path = ''] = args;
   const options = { paths: pathsOf(flags), file: resolve(path) };
-  const { index, unsure, sizeBytes } = await saveSnapshot(options, { ...ports, logger });
+  const { index, unsure, sizeBytes } = await saveSnapshot(options, migratePorts(ports, logger));
   if (unsure > 0) {
     logger.warn('the WAL has entries that may not be committed; they are not in the snapshot', {
       'last-index': index,

@@ -112,8 +112,7 @@ export async function restoreStateData(
   // Users may have changed in entries that the snapshot skipped, so invalidate all tokens.
   if (previous !== undefined && previous.auth.revision !== auth.revision) ports.tokens.dropAll();
   const size = new StateSize({ backend, buffer });
-  const store = await restoreStore({ ...options, memory }, meta, {
-    ...ports,
+  const store = await restoreStore({ ...options, memory }, meta, ports, {
     buffer,
     index,
     lessor,
@@ -126,10 +125,15 @@ export async function restoreStateData(
 function restoreStore(
   options: StateDataOptions & { readonly memory: MemoryPlan },
   meta: BackendMeta,
-  ports: StateDataPorts &
-    Pick<StateData, 'buffer' | 'lessor' | 'size'> & { readonly index: KeyIndex },
+  ports: StateDataPorts,
+  {
+    buffer,
+    index,
+    lessor,
+    size,
+  }: Pick<StateData, 'buffer' | 'lessor' | 'size'> & { readonly index: KeyIndex },
 ): Promise<Store> {
-  const { backend, logger, hub, previous, buffer, index, lessor, size } = ports;
+  const { backend, logger, hub, previous } = ports;
   const { shares, indexBytesMax } = options.memory;
   const report = restoreReporter(logger);
   return Store.restore(

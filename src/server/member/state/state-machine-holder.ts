@@ -256,15 +256,17 @@ interface StateTransferPorts
 
 function stateTransfer(snapshotStorage: SnapshotStorage, ports: StateTransferPorts): StateTransfer {
   const { scheduler, meters } = ports;
+  const { received, stage, checkSpace } = snapshotStorage;
   const yieldTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
   const createFile = measuredSyncs(snapshotStorage.createFile, meters.receivedSnapshotSyncs);
   const exchange = new MemberSnapshotExchange({
     stateSnapshot: ports.stateSnapshot,
     appliedIndex: ports.appliedIndex,
     beforeReceive: ports.beforeReceive,
-    ...snapshotStorage,
+    received,
+    checkSpace,
     createFile,
-    stage: measuredStaging(snapshotStorage.stage, meters.receivedSnapshotSyncs),
+    stage: measuredStaging(stage, meters.receivedSnapshotSyncs),
     yieldTurn,
   });
   const installer = new MemberSnapshotInstaller({
@@ -274,7 +276,8 @@ function stateTransfer(snapshotStorage: SnapshotStorage, ports: StateTransferPor
     restore: ports.restore,
     replace: ports.replace,
     fatal: ports.fatal,
-    ...snapshotStorage,
+    received,
+    stage,
   });
   return {
     exchange: measuredExchange(exchange, meters),

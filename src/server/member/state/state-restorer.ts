@@ -88,14 +88,15 @@ export function watchHubOf(
   { cluster, member }: MemberIdentity,
   {
     term,
-    ...ports
+    observer,
+    responses,
   }: { readonly term: () => Term } & Pick<WatchHubOptions, 'observer' | 'responses'>,
 ): WatchHub {
   return new WatchHub({
     // No object spread: it would cost a microsecond for each response.
     header: () => ({ clusterId: cluster, memberId: member, raftTerm: term() }),
     fragmentBytesMin: maxRequestBytes + REQUEST_OVERHEAD_BYTES,
-    observer: ports.observer,
-    responses: ports.responses,
+    observer,
+    responses,
   });
 }

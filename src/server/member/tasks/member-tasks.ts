@@ -35,45 +35,56 @@ export class MemberTasks {
   readonly #cleanup: TakeoverCleanup;
   readonly #tasks: { start(): void }[];
 
-  constructor(options: MemberOptions, member: MemberView, basePorts: MemberTasksPorts) {
-    this.periodic = new PeriodicTasks({
-      scheduler: basePorts.scheduler,
-      clock: basePorts.clock,
-      logger: basePorts.logger,
-      member,
+  constructor(options: MemberOptions, member: MemberView, ports: MemberTasksPorts) {
+    const { scheduler, clock, logger } = ports;
+    const periodic = new PeriodicTasks({ member, scheduler, clock, logger });
+    this.periodic = periodic;
+    this.versions = new MemberVersioning(options, member, {
+      scheduler,
+      periodic,
+      logger,
+      fetchPeerVersions: ports.fetchPeerVersions,
+      onSettled: ports.onSettled,
+      forceSnapshot: ports.forceSnapshot,
     });
-    const ports = { ...basePorts, member, periodic: this.periodic };
-    this.versions = new MemberVersioning(options, member, ports);
     ports.events.termStarted.on((term) => {
       if (member.raft.isLeader && term === member.raft.term) this.versions.run();
     });
-    this.scrub = new Scrub(options.scrubIntervalMs ?? 0, ports);
+    this.scrub = new Scrub(options.scrubIntervalMs ?? 0, { member, periodic, logger });
     this.usage = new UsageReports(options.attributes.name, member);
-    this.#cleanup = new TakeoverCleanup(ports);
+    const { etcdDbFiles, checkpointed, onTakenOver, fatal } = ports;
+    this.#cleanup = new TakeoverCleanup({
+      etcdDbFiles,
+      checkpointed,
+      onTakenOver,
+      scheduler,
+      logger,
+      fatal,
+    });
     this.rollbackSize =
-      options.maxClusterVersion === undefined ? undefined : new RollbackSize(ports);
+      options.maxClusterVersion === undefined ? undefined : new RollbackSize({ member, periodic });
     this.#quotaWatch = new QuotaWatch({
-      member: ports.member,
-      periodic: ports.periodic,
-      logger: ports.logger,
+      member,
+      periodic,
+      logger,
       rollbackSize: this.rollbackSize,
     });
     this.#tasks = [
       this.versions,
-      new CorruptionMonitor(
-        { ...options, requestTimeoutMs: requestTimeoutMs(options) },
-        member,
-        ports,
-      ),
+      new CorruptionMonitor({ ...options, requestTimeoutMs: requestTimeoutMs(options) }, member, {
+        periodic,
+        logger,
+        remoteHashes: ports.remoteHashes,
+      }),
       this.#quotaWatch,
-      new IndexSizeWatch(options.memory, ports),
+      new IndexSizeWatch(options.memory, { member, periodic, logger, responses: ports.responses }),
       this.scrub,
       this.#cleanup,
     ];
     if (this.rollbackSize !== undefined) this.#tasks.push(this.rollbackSize);
-    const { autoCompactionRetention } = options;
-    if (autoCompactionRetention !== undefined) {
-      this.#tasks.push(new AutoCompaction(autoCompactionRetention, ports));
+    const { autoCompactionRetention: retention } = options;
+    if (retention !== undefined) {
+      this.#tasks.push(new AutoCompaction(retention, { member, clock, periodic, logger }));
     }
   }
 

@@ -47,10 +47,18 @@ export class MemberVersioning {
   ) {
     this.#owner = owner;
     this.#ports = ports;
-    const monitored = { ...ports, member: owner };
-    this.#monitor = new VersionMonitor(monitored, options.maxClusterVersion);
+    const { scheduler, periodic, logger, fetchPeerVersions, onSettled } = ports;
+    this.#monitor = new VersionMonitor(
+      { member: owner, scheduler, periodic, logger, fetchPeerVersions, onSettled },
+      options.maxClusterVersion,
+    );
     this.#maxClusterVersion = options.maxClusterVersion;
-    this.#downgrades = new DowngradeMonitor(options.downgradeCheckTimeMs, monitored);
+    this.#downgrades = new DowngradeMonitor(options.downgradeCheckTimeMs, {
+      member: owner,
+      periodic,
+      logger,
+      fetchPeerVersions,
+    });
   }
 
   start(): void {

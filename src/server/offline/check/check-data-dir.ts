@@ -97,14 +97,14 @@ async function checkState(
   findings: Findings,
 ): Promise<StateFacts> {
   const { layout, paths } = opened;
-  const { yieldTurn } = ports;
+  const { yieldTurn, onProgress } = ports;
   if (opened.layout === 'etcd')
     await findings.of(paths.database, () => checkPages(opened.file, yieldTurn));
   else await findings.of(paths.kv, () => loadMeta(opened.backend));
   const rows = await checkSmallRows(opened.source, findings, yieldTurn);
   const compactRevision = checkCompactRevision(rows, findings);
   const history = await findings.of('key', () =>
-    checkHistory(opened.source, compactRevision, { ...ports, findings }),
+    checkHistory(opened.source, compactRevision, { findings, yieldTurn, onProgress }),
   );
   if (layout === 'etcd-ts') {
     const alone = rows.members.size === 1;

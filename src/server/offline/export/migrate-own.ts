@@ -100,16 +100,18 @@ export async function migrateOwn(options: MigrateOptions, ports: MigratePorts): 
 /** Opens a directory as at startup: locks it, repairs the WAL and opens the backend. */
 export function openOwn(
   { paths, segmentBytes }: Pick<MigrateOptions, 'paths' | 'segmentBytes'>,
-  { openBackend, ...ports }: MigratePorts,
+  { files, logger, locks, yieldTurn, openBackend }: MigratePorts,
 ): Promise<OpenedStorage> {
-  const { files } = ports;
   const segments = segmentBytes === undefined ? {} : { segmentBytes };
   const noLog = (): Promise<never> =>
     Promise.reject(new OfflineError('OFFLINE_REFUSED', `no WAL found in ${paths.wal}`));
   return openStorage(
     { ...segments, dataDir: paths.dataDir, walDir: paths.wal, identity: noLog },
     {
-      ...ports,
+      files,
+      logger,
+      locks,
+      yieldTurn,
       openBackend: (directory) => openStateDir(directory, files, openBackend),
       leftovers: (directory) => leftoverLogs(directory, files),
       keptStates: (directory) => keptStates(directory, files, openBackend),
