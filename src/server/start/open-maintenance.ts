@@ -1,7 +1,9 @@
 /** Creates self-healing and continuous backup. `serve.ts` starts them. */
+import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { Backups } from '../backup/backups.ts';
+import { decodeManifest, type Manifest, RESTORED_FROM } from '../backup/manifest.ts';
 import { openStore } from '../backup-stores/open-store.ts';
-import { readRestoredFrom } from '../backup-stores/restored-from.ts';
 import type { Config } from '../config/config.ts';
 import { quarantineState } from '../platform/quarantine.ts';
 import { realRandom, realScheduler } from '../platform/real-ports.ts';
@@ -44,4 +46,16 @@ export function openBackups(
     logger: logger.named('care'),
   };
   return backup && new Backups(backup, ports, selfHealing.repair);
+}
+
+/**
+ * The manifest that a point-in-time restore left in `member/restored-from.json`. Undefined if the
+ * file is missing or invalid: the first series then has no ancestor.
+ */
+function readRestoredFrom(dataDir: string): Manifest | undefined {
+  try {
+    return decodeManifest(readFileSync(resolve(dataDir, 'member', RESTORED_FROM)));
+  } catch {
+    return undefined;
+  }
 }

@@ -1,6 +1,8 @@
 /** `/v2/members` and `/v2/machines`: lists and changes the cluster membership. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
+import { fromLatin1 } from '../../../base/bytes.ts';
 import type { MemberId } from '../../../base/ids.ts';
+import { utf8Text } from '../../../base/utf8.ts';
 import { type ClusterMember, goJson, hexId } from '../../cluster/member.ts';
 import { MembershipError } from '../../cluster/membership-error.ts';
 import { ConfigError } from '../../config/errors.ts';
@@ -10,7 +12,6 @@ import type { ReconfigurationDone } from '../../member/peers/reconfiguration.ts'
 import { sendText } from '../responses.ts';
 import { readBody } from './body.ts';
 import type { V2Callers } from './caller.ts';
-import { peerUrlsOf } from './members-body.ts';
 import { sendEmpty, sendV2Json, sendV2Message } from './v2-responses.ts';
 
 export const MEMBERS_PATH = '/v2/members';
@@ -162,4 +163,23 @@ function sendNoSuchMember(response: ServerResponse, id: string): void {
 function rejectMethod(response: ServerResponse, allowed: string): void {
   response.setHeader('Allow', allowed);
   sendText(response, 405, 'Method Not Allowed\n');
+}
+
+/**
+ * Parses a body such as `{"peerURLs":["http://10.0.0.4:2380"]}`. Returns the URLs or an error text.
+ * Common errors use the wording of Go's JSON decoder.
+ */
+function peerUrlsOf(body: string): string[] | string {
+  const text = utf8Text(fromLatin1(body)) ?? '';
+  let document: unknown;
+  try {
+    document = JSON.parse(text);
+  } catch (error) {
+    const truncatedPattern = /end of (?:JSON input|data)|Unterminated|Expected property name/i;
+    const reason = error instanceof SyntaxError ? error.message : String(error);
+    return truncatedPattern.test(reason) ? 'unexpected end of JSON input' : reason;
+  }
+  const urls = (document as { peerURLs?: unknown } | null)?.peerURLs ?? [];
+  const isList = Array.isArray(urls) && urls.every((url) => typeof url === 'string');
+  return isList ? urls : 'json: cannot unmarshal peerURLs into a list of strings';
 }

@@ -1,7 +1,8 @@
 /** Runs the v2 proxy in a process: listeners, TLS and member list refresh. */
 import { resolve } from 'node:path';
 import { CallCounters, GrpcServer } from '../../../grpc/index.ts';
-import { PeerAgents } from '../../client/peer-agents.ts';
+import { clientDialTls } from '../../client/dial-tls.ts';
+import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import type { Config } from '../../config/config.ts';
 import { listenPoints } from '../../config/listen-points.ts';
 import type { NameResolver } from '../../config/name-resolver.ts';
@@ -23,7 +24,6 @@ import { Endpoints } from './endpoints.ts';
 import { firstPeers } from './first-peers.ts';
 import { Forwarder } from './forwarder.ts';
 import { MemberList } from './member-list.ts';
-import { memberTls } from './member-tls.ts';
 import { proxyHandler } from './proxy-handler.ts';
 import { ProxyMeters } from './proxy-meters.ts';
 import { proxyDirectory } from './role.ts';
@@ -137,4 +137,20 @@ export class V2ProxyServer {
       isReadonly: v2Proxy.mode === 'readonly',
     });
   }
+}
+
+/**
+ * The proxy presents its server certificate to members, and trusts the same CAs as for clients.
+ * Without a server certificate it uses the peer TLS settings. Rejects with TlsError.
+ */
+async function memberTls(
+  own: ServerTls | undefined,
+  peerTls: PeerTls,
+  logger: NamedLogger,
+): Promise<DialTls> {
+  if (own === undefined) return peerTls.connect;
+  const { trustedCaFile, certificate } = own.config;
+  const isVerifiable = certificate.from === 'files';
+  const rules = { trustedCaFile, serverName: '', verifiesServer: isVerifiable };
+  return clientDialTls({ ...rules, shown: own.files }, logger);
 }
