@@ -14,6 +14,12 @@ import { type StreamSink, StreamWriter } from './stream-writer.ts';
 import { isBoundProposal } from './wire/bound-proposals.ts';
 import { STREAM_KINDS, type StreamKind } from './wire/stream-codec.ts';
 
+/**
+ * A POST that fails costs far more than a heartbeat on a stream. So a peer in dial backoff is sent one
+ * heartbeat of this many, which is less than the five that the shortest election timeout has.
+ */
+export const HEARTBEATS_PER_POST = 4;
+
 /** A cluster member, with streams in both directions and the pipeline as a fallback. */
 export class Peer {
   readonly #view: PeerView;
@@ -26,6 +32,7 @@ export class Peer {
   readonly #prober: Prober;
   /** Whether the reader of the current `message` stream accepts bound proposals. */
   #streamSupportsFailover = false;
+  #heartbeatsWhileAway = 0;
 
   /** Starts dialling both streams immediately. */
   constructor(view: PeerView, urls: readonly MemberUrl[], context: PeerContext) {
@@ -60,9 +67,18 @@ export class Peer {
       this.#snapshots.send(message);
       return;
     }
+    if (message.type === MessageType.MsgHeartbeat && this.#skipsHeartbeat()) {
+      this.#view.counters.sentFailures++;
+      return;
+    }
     const writer = this.#writerFor(message);
     const isQueued = writer === undefined ? this.#pipeline.send(message) : writer.queue(message);
     if (!isQueued) this.#reportDropped(message);
+  }
+
+  #skipsHeartbeat(): boolean {
+    const isAway = this.status.isDown && this.#readers.every(({ isInBackoff }) => isInBackoff);
+    return isAway && this.#heartbeatsWhileAway++ % HEARTBEATS_PER_POST !== 0;
   }
 
   flush(): void {

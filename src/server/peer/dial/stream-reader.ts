@@ -24,8 +24,8 @@ import type { UrlPicker } from './url-picker.ts';
 /** Minimum time between the starts of two dials. */
 export const DIAL_RETRY_MS = 100;
 /**
- * After this many failed dials, a peer that is down is dialled less often. That delays no message:
- * they use the pipeline meanwhile, and the first contact in either direction ends the backoff.
+ * After this many failed dials, a peer that is down is dialled less often. Messages
+ * use the pipeline meanwhile, and the first contact in either direction ends the backoff.
  */
 export const QUICK_DIALS_MAX = 30;
 export const DIAL_BACKOFF_MS = 1000;
@@ -66,8 +66,12 @@ export class StreamReader {
     this.#context.logger.info('stopped stream reader with remote peer', this.#fields());
   }
 
+  get isInBackoff(): boolean {
+    return this.#failedDials >= QUICK_DIALS_MAX;
+  }
+
   endBackoff(): void {
-    const isWaiting = this.#failedDials >= QUICK_DIALS_MAX && this.#retry !== undefined;
+    const isWaiting = this.isInBackoff && this.#retry !== undefined;
     this.#failedDials = 0;
     if (!isWaiting || this.#isStopped) return;
     this.#retry?.cancel();
@@ -218,7 +222,7 @@ export class StreamReader {
 
   #dialLater(): void {
     const { clock, scheduler } = this.#context;
-    const intervalMs = this.#failedDials < QUICK_DIALS_MAX ? DIAL_RETRY_MS : DIAL_BACKOFF_MS;
+    const intervalMs = this.isInBackoff ? DIAL_BACKOFF_MS : DIAL_RETRY_MS;
     const delayMs = Math.max(0, this.#dialledMs + intervalMs - clock.monotonicMs());
     this.#retry = scheduler.after(delayMs, () => this.#dial());
   }

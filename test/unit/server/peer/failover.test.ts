@@ -11,6 +11,7 @@ import {
   DIAL_RETRY_MS,
   QUICK_DIALS_MAX,
 } from '../../../../src/server/peer/dial/stream-reader.ts';
+import { HEARTBEATS_PER_POST } from '../../../../src/server/peer/peer.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { TestMember } from '../../../support/peer/test-member.ts';
 import { until } from '../../../support/until.ts';
@@ -69,6 +70,12 @@ describe('the peer transport in a failover', () => {
     }
     time.advance(DIAL_BACKOFF_MS / 2);
     assert.equal(mock.callCount(), 0);
+    const heartbeat = Message.create({ type: MessageType.MsgHeartbeat, from: A, to: B });
+    const posts = () => mock.calls.filter(({ arguments: [one] }) => one.method === 'POST').length;
+    a.transport.send(Array.from({ length: 2 * HEARTBEATS_PER_POST }, () => heartbeat));
+    assert.equal(posts(), 2, 'some heartbeats still try the way there');
+    a.transport.send([Message.create({ type: MessageType.MsgPreVote, from: A, to: B })]);
+    assert.equal(posts(), 3, 'and all other messages');
     b.transport.addPeer(A, [a.url]);
     await until('the next dials', () => {
       time.advance(0);
