@@ -4,6 +4,7 @@
  *
  * Each result keeps its whole shared buffer alive, so do not use the arena for long-lived data.
  */
+import { isLasting } from './byte-slabs.ts';
 import { EMPTY_BYTES } from './bytes.ts';
 
 const BUFFER_BYTES = 65_536;
@@ -43,3 +44,8 @@ export class ByteArena {
 
 /** The arena for bytes that live for an event loop turn or two, such as outgoing responses. */
 export const briefBytes: ByteArena = new ByteArena();
+
+/** A borrowed view's bytes, for the rest of a request. */
+export function retained(view: Uint8Array): Uint8Array {
+  return isLasting(view) ? view : briefBytes.copy(view);
+}

@@ -4,6 +4,7 @@
  */
 import type { Clock } from '../base/ports/clock.ts';
 import type { Scheduler } from '../base/ports/scheduler.ts';
+import { responsePages } from '../base/response-pages.ts';
 import type { RpcFailure } from './status.ts';
 
 /** A call that reached its handler, and has completed. */
@@ -39,7 +40,7 @@ export interface EndedCall {
   metadata(name: string): string | undefined;
 }
 
-/** Receives each call once, after its response is queued. `endMs` is monotonic time. */
+/** Receives each call once, after its response is queued. The response is valid until it returns. `endMs` is monotonic time. */
 export type CallRecorder = (calls: readonly EndedCall[], endMs: number) => void;
 
 export class EndedCalls {
@@ -47,6 +48,7 @@ export class EndedCalls {
   readonly #scheduler: Pick<Scheduler, 'defer'>;
   readonly #record: CallRecorder | undefined;
   #calls: EndedCall[] = [];
+  readonly #sentPages: Uint8Array[] = [];
   /** Caches `turnMs` until the end of the turn. */
   #turnMs: number | undefined;
   #isTurnEnding = false;
@@ -78,6 +80,13 @@ export class EndedCalls {
     this.#endTurnLater();
   }
 
+  /** Frees a page of a response that has been sent, once the request log has read that response. */
+  readonly releasePage = (chunk: Uint8Array): void => {
+    if (!responsePages.endsPage(chunk)) return;
+    this.#sentPages.push(chunk);
+    this.#endTurnLater();
+  };
+
   #endTurnLater(): void {
     if (this.#isTurnEnding) return;
     this.#isTurnEnding = true;
@@ -88,8 +97,10 @@ export class EndedCalls {
     const calls = this.#calls;
     this.#isTurnEnding = false;
     this.#turnMs = undefined;
-    if (calls.length === 0) return;
-    this.#calls = [];
-    this.#record?.(calls, this.#clock.monotonicMs());
+    if (calls.length > 0) {
+      this.#calls = [];
+      this.#record?.(calls, this.#clock.monotonicMs());
+    }
+    while (this.#sentPages.length > 0) responsePages.release(this.#sentPages.pop() as Uint8Array);
   }
 }

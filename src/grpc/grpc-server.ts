@@ -74,7 +74,10 @@ export class GrpcServer {
       messageBytesMax: messageBytesMax(options.maxRequestBytes),
       deadlines: this.#deadlines,
       ended: new EndedCalls(ports, ports.record),
-      ...ports,
+      counters: ports.counters,
+      clock: ports.clock,
+      gzip: ports.gzip,
+      onHandlerError: ports.onHandlerError,
     };
     for (const [path, method] of table) {
       const counters = ports.counters.of(path);

@@ -230,7 +230,9 @@ export abstract class ServedCall implements Call, Expiring, EndedCall {
     const bytes = lengthOf(chunks);
     if (format.isGzip && bytes <= GZIP_BYTES_MAX) return this.sendMessage(concatBytes(chunks));
     this.#beginMessage(bytes);
-    const isWritable = stream.sendChunks([messagePrefix(0, bytes), ...chunks]);
+    // The messages of a stream may be shared with other streams.
+    const onSent = this.kind === 'unary' ? this.scope.server.ended.releasePage : undefined;
+    const isWritable = stream.sendChunks([messagePrefix(0, bytes), ...chunks], onSent);
     this.#isBlocked = !isWritable;
     return isWritable;
   }

@@ -11,15 +11,20 @@ export const MESSAGE_PREFIX_BYTES = 5;
  */
 const SHORT_BYTES = 32_768;
 
+/** Called during a flush, with a chunk that has been copied to the output, as have all before it. */
+export type ChunkListener = (chunk: Uint8Array) => void;
+
 class Chunk {
   bytes: Uint8Array;
   /** Length of the prefix to send before `bytes`: 0 or {@link MESSAGE_PREFIX_BYTES}. */
   readonly prefixBytes: number;
+  readonly onSent: ChunkListener | undefined;
   next: Chunk | undefined = undefined;
 
-  constructor(bytes: Uint8Array, prefixBytes: number) {
+  constructor(bytes: Uint8Array, prefixBytes: number, onSent: ChunkListener | undefined) {
     this.bytes = bytes;
     this.prefixBytes = prefixBytes;
+    this.onSent = onSent;
   }
 }
 
@@ -39,9 +44,9 @@ export class SendBuffer {
   }
 
   /** Appends `bytes`, which must not change any more. */
-  add(bytes: Uint8Array, prefixBytes: number): void {
+  add(bytes: Uint8Array, prefixBytes: number, onSent?: ChunkListener): void {
     if (bytes.length + prefixBytes === 0) return;
-    const chunk = new Chunk(bytes, prefixBytes);
+    const chunk = new Chunk(bytes, prefixBytes, onSent);
     if (this.#last === undefined) this.#first = chunk;
     else this.#last.next = chunk;
     this.#last = chunk;
@@ -124,5 +129,6 @@ export class SendBuffer {
     // Unlink, or a chunk in V8's old generation would keep all its successors alive in minor GCs.
     chunk.next = undefined;
     this.#sentBytes = 0;
+    chunk.onSent?.(chunk.bytes);
   }
 }

@@ -6,6 +6,7 @@
  * the stream, its methods do nothing and there are no more callbacks.
  */
 import type { ErrorCode } from './error-code.ts';
+import type { ChunkListener } from './send-buffer.ts';
 
 /** A request header. Name and value are Latin-1 strings. */
 export interface RequestField {
@@ -71,8 +72,8 @@ export interface Http2Stream {
    */
   allowBursts(): void;
 
-  /** Like `send`, for bytes in several chunks. */
-  sendChunks(chunks: readonly Uint8Array[]): boolean;
+  /** Like `send`, for bytes in several chunks. `onSent` must not use the stream. */
+  sendChunks(chunks: readonly Uint8Array[], onSent?: ChunkListener): boolean;
 
   /** As `send`, with gRPC's five-byte prefix of an uncompressed message before the bytes. */
   sendMessage(bytes: Uint8Array): boolean;

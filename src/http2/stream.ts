@@ -8,7 +8,7 @@
  */
 import type { ErrorCode } from './error-code.ts';
 import { WINDOW_BYTES_DEFAULT } from './frame.ts';
-import { MESSAGE_PREFIX_BYTES, SendBuffer } from './send-buffer.ts';
+import { type ChunkListener, MESSAGE_PREFIX_BYTES, SendBuffer } from './send-buffer.ts';
 import type { StreamList } from './stream-list.ts';
 import { type Http2Stream, SEND_BUFFER_BYTES, type StreamUser } from './stream-port.ts';
 
@@ -101,10 +101,10 @@ export class Stream implements Http2Stream {
     this.#allowsBursts = true;
   }
 
-  sendChunks(chunks: readonly Uint8Array[]): boolean {
+  sendChunks(chunks: readonly Uint8Array[], onSent?: ChunkListener): boolean {
     if (this.#isFinished) return true;
     const bytes = chunks.reduce((sum, chunk) => sum + chunk.length, 0);
-    for (const chunk of chunks) this.body.add(chunk, 0);
+    for (const chunk of chunks) this.body.add(chunk, 0, onSent);
     return this.#afterQueue(bytes);
   }
 

@@ -1,4 +1,4 @@
-import { briefBytes } from '../base/byte-arena.ts';
+import { briefBytes, retained } from '../base/byte-arena.ts';
 import type { Revision } from '../base/ids.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
@@ -186,8 +186,8 @@ export class HistoryReader {
   ): Promise<(Uint8Array | undefined)[]> {
     const pinned = this.#ports.buffer.pin();
     try {
-      const values = await this.#values.fromBackend(misses, pinned.view);
-      for (const [i, index] of indexes.entries()) found[index] = values[i];
+      const keep = (at: number, row: Uint8Array) => (found[indexes[at] as number] = retained(row));
+      await this.#values.fromBackend(misses, keep, pinned.view);
       return found;
     } finally {
       await pinned.close();

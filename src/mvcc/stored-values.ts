@@ -3,11 +3,17 @@
  * rows, or in the backend.
  */
 
-import { copyBytes } from '../base/bytes.ts';
+import { retained } from '../base/byte-arena.ts';
+import { copyBytes, EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
-import { BackendError, type BackendView, Bucket } from '../base/ports/backend.ts';
+import {
+  BackendError,
+  type BackendView,
+  Bucket,
+  type ValueVisitor,
+} from '../base/ports/backend.ts';
 import type { Steps } from '../base/steps.ts';
-import { revisionKey } from './backend/revision-key.ts';
+import { revisionKey, revisionKeys } from './backend/revision-key.ts';
 import type { KeyIndex, RevisionPair, Slot } from './key-index.ts';
 
 import { SLICE_BYTES_MAX } from './range/range-scan.ts';
@@ -94,9 +100,9 @@ export class StoredValues {
    */
   keep(miss: Miss, encoded: Uint8Array, isHot: boolean): void {
     const { index, values } = this.#ports;
+    if (!isHot && !values.accepts(encoded.length)) return;
     if (!isNewest(index, miss.slot, miss) || values.has(miss.slot)) return;
-    if (isHot) values.set(miss.slot, encoded);
-    else values.offer(miss.slot, encoded);
+    values.set(miss.slot, encoded);
   }
 
   /** Reads the values that the next writes will need; undefined if all are in memory. */
@@ -123,8 +129,7 @@ export class StoredValues {
   async #fetch(misses: readonly Miss[], shouldContinue: () => boolean): Promise<void> {
     for (let at = 0; at < misses.length && shouldContinue(); at += PREFETCH_ROWS) {
       const step = misses.slice(at, at + PREFETCH_ROWS);
-      for (const [i, row] of (await this.fromBackend(step)).entries())
-        this.#keepPrefetched(step[i] as Miss, row);
+      await this.fromBackend(step, (i, row) => this.#keepPrefetched(step[i] as Miss, row));
     }
   }
 
@@ -140,16 +145,24 @@ export class StoredValues {
     }
   }
 
-  /** Reads the KeyValues at `pairs` off the main thread, and returns them in the same order. */
-  async fromBackend(pairs: readonly RevisionPair[], view?: BackendView): Promise<Uint8Array[]> {
-    const keys = pairs.map(({ main, sub }) => revisionKey(main, sub));
+  /** Reads the KeyValues at `pairs` off the main thread, as one batch. See `Backend.visitRows`. */
+  async fromBackend(
+    pairs: readonly RevisionPair[],
+    visit: ValueVisitor,
+    view?: BackendView,
+  ): Promise<void> {
+    const isFound = pairs.map(() => false);
+    const found: ValueVisitor = (at, row) => {
+      isFound[at] = true;
+      visit(at, row);
+    };
     this.fetches++;
     try {
-      const rows = await this.#ports.backend.getMany(Bucket.key, keys, view);
-      return rows.map((row, i) => row ?? missing(pairs[i]));
+      await this.#ports.backend.visitRows(revisionKeys(pairs), found, view);
     } finally {
       this.fetches--;
     }
+    if (isFound.includes(false)) missing(pairs[isFound.indexOf(false)]);
   }
 
   /** The slot's put that is visible at `revision`, if its value is neither in memory nor loaded. */
@@ -175,7 +188,11 @@ export class StoredValues {
   /** Reads what the suspended write waits for; undefined if that is nothing. */
   fetchWanted(): Promise<unknown> | undefined {
     const wanted = this.#wanted;
-    return wanted && this.fromBackend(wanted.pairs).then((rows) => (wanted.rows = rows));
+    if (wanted === undefined) return undefined;
+    const rows: Uint8Array[] = wanted.pairs.map(() => EMPTY_BYTES);
+    return this.fromBackend(wanted.pairs, (at, row) => (rows[at] = retained(row))).then(
+      () => (wanted.rows = rows),
+    );
   }
 
   /** {@link read}s the values that `slots` had at `revision`, up to a slice's bytes, for {@link fromDisk}. */

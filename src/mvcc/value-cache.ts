@@ -104,16 +104,15 @@ export class ValueCache {
     return isLasting(copy) ? copy : undefined;
   }
 
-  /**
-   * Like {@link set} if that evicts nothing and, for a long value, the cache is nearly empty.
-   * Otherwise the slot has no value afterwards.
-   */
-  offer(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
-    const { length } = encoded;
+  /** Whether a value of `length` bytes would evict nothing and, if it is long, the cache is nearly empty. */
+  accepts(length: number): boolean {
     const isNearlyEmpty = this.#slabs.closedBytes + length <= OFFERED_SHARE * this.bytesMax;
-    if ((length <= SHORT_BYTES_MAX || isNearlyEmpty) && this.#fits(length)) {
-      return this.set(slot, encoded);
-    }
+    return (length <= SHORT_BYTES_MAX || isNearlyEmpty) && this.#fits(length);
+  }
+
+  /** Like {@link set} if the cache {@link accepts} the value. Otherwise the slot has no value afterwards. */
+  offer(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
+    if (this.accepts(encoded.length)) return this.set(slot, encoded);
     this.remove(slot);
     return undefined;
   }

@@ -174,6 +174,21 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.deepEqual(await backend.getMany(Bucket.key, []), []);
     });
 
+    test('visitRows: visits each key that exists once, and rejects with the error of a visit', async (t) => {
+      const { backend } = await opened(t);
+      await write(backend, { a: '1', b: '2' });
+      const keys = [b('b'), b('x'), b('a'), b('b')];
+      const visits: string[] = [];
+      await backend.visitRows(keys, (at, value) =>
+        visits.push(`${at}=${Buffer.from(value).toString()}`),
+      );
+      assert.deepEqual(visits.sort(), ['0=2', '2=1', '3=2']);
+      const visit = t.mock.fn(() => assert.fail('a bug'));
+      await assert.rejects(backend.visitRows(keys, visit), /a bug/);
+      await backend.getMany(Bucket.key, keys);
+      assert.equal(visit.mock.callCount(), 1);
+    });
+
     test('scan: [from, to), forward and in reverse', async (t) => {
       const { backend } = await opened(t);
       await write(backend, { a: '1', b: '2', c: '3', d: '4' });

@@ -15,10 +15,10 @@ export const LIVE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reader-buffer-reused',
-    file: 'src/server/backend/rows/read-values.ts',
-    text: 'value && copyAligned(value)',
-    replacement: 'value',
-    breaks: "the reader thread's next chunk overwrites a value whose checksum was already verified",
+    file: 'src/base/byte-arena.ts',
+    text: 'isLasting(view) ? view : briefBytes.copy(view)',
+    replacement: 'view',
+    breaks: 'the next row from the disk overwrites a value whose checksum was already verified',
     test,
   },
   {

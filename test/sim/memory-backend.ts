@@ -3,6 +3,7 @@
  * that take long, fail or are lost in a crash, and batches that vanish from a damaged log.
  */
 import { assert, defined } from '../../src/base/assert.ts';
+import { isLasting } from '../../src/base/byte-slabs.ts';
 import { copyBytes, fromLatin1, latin1 } from '../../src/base/bytes.ts';
 import {
   type Backend,
@@ -14,7 +15,10 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
+  type KeyList,
   type ScanOptions,
+  type ValueVisitor,
+  visitWithGetMany,
 } from '../../src/base/ports/backend.ts';
 import { ReadProgress } from '../../src/server/backend/rows/read-progress.ts';
 
@@ -161,6 +165,16 @@ export class MemoryBackend implements Backend {
     const delay = this.delayRead();
     if (delay !== undefined) await this.#progress.follow(() => delay);
     return values;
+  }
+
+  /** As unkind as the contract allows: the odd rows come first, and each is overwritten after its visit. */
+  async visitRows(keys: KeyList, visit: ValueVisitor, view?: BackendView): Promise<void> {
+    const found: [number, Uint8Array][] = [];
+    await visitWithGetMany(this, keys, (at, value) => found.push([at, value]), view);
+    for (const [at, value] of found.sort(([a], [b]) => (b % 2) - (a % 2))) {
+      visit(at, value);
+      if (!isLasting(value)) value.fill(0xee);
+    }
   }
 
   get readPosition(): number | undefined {

@@ -125,14 +125,16 @@ export class RangeReader {
   *readInSlices(query: RangeQuery, slice: TxnSlice): Steps<EncodedRangeResponse> {
     // A txn reads its own writes, so the index is never ahead of it.
     const revisions = { ...this.#revisions, current: query.current, isIndexAhead: false };
-    const scan = new RangeScan({ ...this.sources, revisions }, query);
+    const { index, leases, values, sliceKeysMax } = this.sources;
+    const scan = new RangeScan({ index, leases, values, revisions, sliceKeysMax }, query);
     for (;;) {
       scan.collect(this.#ports.buffer, SLICE_BYTES_MAX);
       const { misses } = scan;
-      if (misses.length > 0) scan.settle(yield* slice.run(this.#values.read(misses)));
+      const rows = misses.length > 0 ? yield* slice.run(this.#values.read(misses)) : [];
+      for (const [at, row] of rows.entries()) scan.settle(at, row);
       if (scan.isDone) break;
       scan.offerRows();
-      if (misses.length === 0) yield* slice.pause();
+      if (rows.length === 0) yield* slice.pause();
     }
     const response = yield* slice.run(scan.respond());
     slice.add(response.count, scan.bytes);
@@ -233,7 +235,7 @@ export class RangeReader {
   async #fetchMisses({ scan, query, pinned, budget, ticket }: OpenRead): Promise<void> {
     if (isCancelled(query)) return;
     budget.hold(ticket, scan.bytesHeld + scan.sliceBytes);
-    scan.settle(await this.#values.fromBackend(scan.misses, pinned.view));
+    await this.#values.fromBackend(scan.misses, (at, row) => scan.settle(at, row), pinned.view);
     budget.hold(ticket, scan.bytesHeld);
   }
 

@@ -4,9 +4,9 @@
  * backend: the caller supplies the values that are not in memory.
  */
 import { assert, defined } from '../../base/assert.ts';
-import { briefBytes } from '../../base/byte-arena.ts';
+import { retained } from '../../base/byte-arena.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
-import { copyBytes, EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
+import { copyBytes, keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Spool } from '../../base/spool.ts';
 import { KeyValue, type RangeRequest, SortTarget } from '../../pb/index.ts';
@@ -32,6 +32,7 @@ import {
 } from './range-order.ts';
 import { EncodedRangeResponse } from './range-response.ts';
 import { RowPages } from './row-pages.ts';
+import { RowSequence } from './row-sequence.ts';
 import type { Scan } from './scan.ts';
 import { valueStart, withoutValue } from './value-field.ts';
 
@@ -115,12 +116,12 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   /** The scan stops when its rows reach this size. */
   readonly #bytesMax: number;
 
-  /** This slice's rows, starting at its first miss. Misses have an empty placeholder. */
-  #slice: Uint8Array[] = [];
+  readonly #slice = new RowSequence(
+    (row) => this.#settleRow(row),
+    (row) => (this.#isIndexOnly ? withoutValue(row) : retained(row)),
+  );
   #sliceBytes = 0;
   #sliceBytesMax = SLICE_BYTES_MAX;
-  #misses: Miss[] = [];
-  #missIndexes: number[] = [];
 
   constructor({ index, leases, values, revisions, sliceKeysMax }: RangeSources, query: RangeQuery) {
     const { request, part } = query;
@@ -150,11 +151,11 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   }
 
   get isDone(): boolean {
-    return this.#rest === undefined && this.#sortedKeys === undefined && this.#misses.length === 0;
+    return this.#rest === undefined && this.#sortedKeys === undefined && this.misses.length === 0;
   }
 
   get misses(): readonly RevisionPair[] {
-    return this.#misses;
+    return this.#slice.misses;
   }
 
   get sliceBytes(): number {
@@ -178,13 +179,13 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
     const { current, isIndexAhead } = this.#revisions;
     const isNow = current === this.#query.current && isIndexAhead !== true;
     this.#sliceBytesMax = bytesMax;
-    assert(this.#slice.length === 0, 'the slice before is settled');
+    assert(this.misses.length === 0, 'the slice before is settled');
     const rest = this.#rest;
     if (rest === undefined) this.#collectSorted(rows);
     else if (rest.kind === 'key') this.#collectKey(rest.key, rows);
     else if (isNow && this.#isNewest) this.#collectLive(rest.span, rows);
     else this.#collectHistory(rest.span, rows);
-    if (this.#misses.length === 0) this.#endSlice();
+    if (this.misses.length === 0) this.#endSlice();
   }
 
   /** The part of a row that the response needs, copied unless it is safe to retain. */
@@ -279,7 +280,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
 
   get #isSliceFull(): boolean {
     if (this.#sliceBytes >= this.#sliceBytesMax) return true;
-    return this.#misses.length > 0 && this.#sliceBytes >= this.#bytesMax;
+    return this.misses.length > 0 && this.#sliceBytes >= this.#bytesMax;
   }
 
   #visit(slot: Slot, rows: RowSource): void {
@@ -293,9 +294,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
     const encoded = this.#values.inMemory(slot, at, rows) ?? this.#fromIndex(slot, at);
     if (encoded !== undefined) return this.#takeRow(encoded);
     this.#rowsTaken++;
-    this.#missIndexes.push(this.#slice.length);
-    this.#misses.push({ slot, main: at.main, sub: at.sub });
-    this.#slice.push(EMPTY_BYTES);
+    this.#slice.addMiss({ slot, main: at.main, sub: at.sub });
     this.#sliceBytes += this.#values.bytesOnDisk(slot, at);
   }
 
@@ -317,23 +316,13 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   #takeRow(encoded: Uint8Array): void {
     this.#rowsTaken++;
     this.#sliceBytes += this.#isIndexOnly ? valueStart(encoded) : encoded.length;
-    if (this.#misses.length === 0) this.#settleRow(encoded);
-    else if (this.#isIndexOnly || isLasting(encoded)) this.#slice.push(this.#copyOf(encoded));
-    else this.#slice.push(briefBytes.copy(encoded));
+    this.#slice.add(encoded);
   }
 
-  settle(fetched: readonly Uint8Array[]): void {
-    assert(fetched.length === this.#misses.length, 'one value for each miss');
-    const slice = this.#slice;
-    fetched.forEach((row, i) => {
-      slice[this.#missIndexes[i] as number] = row;
-      this.#values.keep(this.#misses[i] as Miss, row, this.isPoint);
-    });
-    for (const row of slice) this.#settleRow(row);
-    this.#slice = [];
-    this.#misses = [];
-    this.#missIndexes = [];
-    this.#endSlice();
+  settle(at: number, row: Uint8Array): void {
+    this.#values.keep(this.#slice.misses[at] as Miss, row, this.isPoint);
+    this.#slice.settle(at, row);
+    if (this.misses.length === 0) this.#endSlice();
   }
 
   #endSlice(): void {

@@ -2,20 +2,18 @@
  * The rows of a response in wire format: consecutive `kvs` fields of a RangeResponse, packed into
  * pages. A response of any size thus takes few objects, and is never concatenated. A large
  * immutable row (see `isLasting`) is not copied, but becomes a chunk of its own.
+ *
+ * Once the parts are passed to a call's `reply`, they must not be read again: their pages are reused.
  */
 import { assert } from '../../base/assert.ts';
 import { briefBytes } from '../../base/byte-arena.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
 import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { PAGE_BYTES, responsePages } from '../../base/response-pages.ts';
 import { isInMemory, type Part, type Spool, settleParts } from '../../base/spool.ts';
 import { RangeResponse } from '../../pb/index.ts';
 import { valueEnd, valueStart } from './value-field.ts';
 
-/**
- * Page size. It is below malloc's mmap threshold, so that pages are not mapped and unmapped each
- * time.
- */
-const PAGE_BYTES = 65_536;
 /** Tag of field 2, `kvs`, which is length-delimited. */
 const KVS_TAG = 0x12;
 /** Maximum size of a row's prefix: a tag and a varint length. */
@@ -60,6 +58,13 @@ export class RowPages {
     }
     this.#begin(row.length, { reserved: row.length, follow });
     this.#append(row, follow);
+  }
+
+  /** Adds short encoded fields before or after a row. `bytesToFollow` determines the size of a new page. */
+  addFields(fields: Uint8Array, bytesToFollow: number): void {
+    if (this.#fill + fields.length > this.#page.length) this.#newPage(fields.length, bytesToFollow);
+    this.#copy(fields, 0, fields.length, 0);
+    this.bytes += fields.length;
   }
 
   /** Adds an encoded KeyValue without its value. */
@@ -122,7 +127,8 @@ export class RowPages {
 
   #newPage(size: number, bytesToFollow: number): void {
     this.#endChunk();
-    this.#page = briefBytes.take(Math.max(size, Math.min(size + bytesToFollow, PAGE_BYTES)));
+    const length = Math.max(size, Math.min(size + bytesToFollow, PAGE_BYTES));
+    this.#page = length === PAGE_BYTES ? responsePages.take() : briefBytes.take(length);
     this.#start = 0;
     this.#fill = 0;
   }

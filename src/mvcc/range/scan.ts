@@ -1,6 +1,6 @@
 /**
  * Every range and read-only txn has this form. `collect` finds in the index which rows the next slice needs.
- * The caller fetches the `misses` as one batch, and passes them to `settle`. Neither method waits.
+ * The caller fetches the `misses` as one batch, and passes each to `settle`. Neither method waits.
  */
 
 import type { Steps } from '../../base/steps.ts';
@@ -20,8 +20,11 @@ export interface ScanPart {
   readonly bytesHeld: number;
   /** Looks up unflushed rows in `rows`. The slice ends with the row that reaches `bytesMax`. */
   collect(rows: RowSource, bytesMax: number): void;
-  /** `fetched` has the values for {@link misses}, in the same order. */
-  settle(fetched: readonly Uint8Array[]): void;
+  /**
+   * Supplies the value of `misses[at]`, valid during the call. Any order works, and theirs needs the
+   * fewest copies. After the last one, `misses` is empty.
+   */
+  settle(at: number, row: Uint8Array): void;
   /** Passes the collected rows to the response's spool. After that the scan cannot be restarted. */
   offerRows(): void;
 }

@@ -2,15 +2,21 @@
  * Encodes responses to txns and deletes that hold many rows. Their slices have encoded the rows
  * already; the generated codecs would handle each row again, all in one turn.
  */
+import { assert } from '../../base/assert.ts';
 import { concatBytes } from '../../base/bytes.ts';
 import { lengthOf } from '../../base/chunks.ts';
-import { BLOCK_BYTES, type Part, type Spool, type SpoolableMessage } from '../../base/spool.ts';
+import {
+  BLOCK_BYTES,
+  isInMemory,
+  type Part,
+  type Spool,
+  type SpoolableMessage,
+} from '../../base/spool.ts';
 import {
   DeleteRangeResponse,
   encodeBrief,
   type MessageCodec,
   PutResponse,
-  RangeResponse,
   type ResponseHeader,
   ResponseOp,
   TxnResponse,
@@ -20,17 +26,13 @@ import { EncodedRangeResponse } from '../range/range-response.ts';
 import { RowPages } from '../range/row-pages.ts';
 
 /** Tags of length-delimited fields. */
-const KVS_TAG = 0x12;
 const PREV_KVS_TAG = 0x1a;
-const RESPONSES_TAG = 0x1a;
-const OP_RANGE_TAG = 0x0a;
+export const RESPONSES_TAG = 0x1a;
+export const OP_RANGE_TAG = 0x0a;
 const PREV_KV_TAG = 0x12;
 const OP_PUT_TAG = 0x12;
 const OP_DELETE_TAG = 0x1a;
 const OP_TXN_TAG = 0x22;
-
-/** The row of a get in a txn is sent without a copy from this length on. */
-const LONG_ROW_BYTES = 16_384;
 
 const writer = new Writer();
 
@@ -85,6 +87,35 @@ export class PrevKvResponse implements PutResponse {
   }
 }
 
+/** The response to a read-only txn. */
+export class ReadTxnResponse implements TxnResponse {
+  header: ResponseHeader | undefined;
+  readonly succeeded: boolean;
+  readonly #responses: readonly Part[];
+
+  /** `responses` are the encoded fields of that name. */
+  constructor(header: ResponseHeader, succeeded: boolean, responses: readonly Part[]) {
+    this.header = header;
+    this.succeeded = succeeded;
+    this.#responses = responses;
+  }
+
+  get responses(): ResponseOp[] {
+    assert(isInMemory(this.#responses), 'spooled rows are only sent');
+    return TxnResponse.decode(concatBytes(this.#responses as Uint8Array[])).responses;
+  }
+
+  encode(): readonly Part[] {
+    const { header, succeeded } = this;
+    return [encodeBrief(TxnResponse, { header, succeeded, responses: [] }), ...this.#responses];
+  }
+}
+
+/** A range's response as an element of `TxnResponse.responses`. */
+export function rangeOpParts(response: EncodedRangeResponse): readonly Part[] {
+  return delimited(RESPONSES_TAG, delimited(OP_RANGE_TAG, chunksOf(response)));
+}
+
 /**
  * Encodes any response of the store. Unlike `encodeBrief`, it does not copy the rows of a long one.
  */
@@ -101,9 +132,9 @@ export function responseBytes<T extends object>(codec: MessageCodec<T>, response
 }
 
 function isLong(response: object): boolean {
+  if (response instanceof ReadTxnResponse) return true;
   if ('responses' in response) return (response as TxnResponse).responses.some(isLongOp);
   if (response instanceof EncodedRangeResponse) return response.isLong;
-  if ('kvs' in response) return lengthOf((response as RangeResponse).kvs) >= LONG_ROW_BYTES;
   return response instanceof PrevKvsResponse;
 }
 
@@ -123,14 +154,7 @@ function chunksOf(response: object): readonly Part[] {
   if (response instanceof EncodedRangeResponse || response instanceof PrevKvsResponse) {
     return [response.encode()].flat();
   }
-  if ('kvs' in response) {
-    const { header, kvs, more, count } = response as RangeResponse;
-    return [
-      RangeResponse.encode({ header, kvs: [], more: false, count: 0 }),
-      ...kvs.flatMap((row) => delimited(KVS_TAG, [row])),
-      RangeResponse.encode({ header: undefined, kvs: [], more, count }),
-    ];
-  }
+  if (response instanceof ReadTxnResponse) return response.encode();
   const { header, succeeded, responses } = response as TxnResponse;
   const head = TxnResponse.encode({ header, succeeded, responses: [] });
   return [head, ...responses.flatMap((op) => delimited(RESPONSES_TAG, opChunks(op)))];

@@ -2,15 +2,10 @@
 
 import { defined } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Part } from '../../base/spool.ts';
 import type { Steps } from '../../base/steps.ts';
-import type {
-  RangeRequest,
-  RangeResponse,
-  RequestOp,
-  TxnRequest,
-  TxnResponse,
-} from '../../pb/index.ts';
-import { ResponseHeader, ResponseOp } from '../../pb/index.ts';
+import type { RangeRequest, RequestOp, TxnRequest, TxnResponse } from '../../pb/index.ts';
+import { ResponseHeader } from '../../pb/index.ts';
 import { isPlainGet } from '../check-request.ts';
 import type { MvccError, OrMvccError } from '../errors.ts';
 import type { RevisionPair } from '../key-index.ts';
@@ -20,13 +15,21 @@ import { RangeScan, rowsToFetch, SLICE_BYTES_MAX } from '../range/range-scan.ts'
 import type { Scan, ScanPart } from '../range/scan.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { RowSource } from '../stored-values.ts';
-import { CompareScan, GetScan } from './key-scan.ts';
+import { CompareScan } from './compare-scan.ts';
+import { GetScan } from './get-scan.ts';
+import { ReadTxnResponse, rangeOpParts } from './long-responses.ts';
 import type { TxnExecutor } from './txn-executor.ts';
 
 /** A txn of at most this many single keys is served like a get. */
 const POINT_KEYS_MAX = 16;
 
 type Reading = Pick<RangeQuery, 'caller' | 'spool'>;
+
+/** A part that has misses, and the position of its first among those of the txn. */
+interface Fetching {
+  readonly part: ScanPart;
+  readonly start: number;
+}
 
 export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
   readonly isPoint: boolean;
@@ -40,8 +43,11 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
   readonly #errors: Readonly<Record<'success' | 'failure', MvccError | undefined>>;
   readonly #compares: CompareScan;
   #parts: ScanPart[];
+  #fetching: Fetching[] = [];
+  /** How many of the misses are settled. */
+  #settled = 0;
   /** Undefined until the compares are evaluated. */
-  #results: (RangeResponse | RangeScan)[] | undefined;
+  #results: (GetScan | RangeScan)[] | undefined;
 
   constructor(executor: TxnExecutor, request: TxnRequest, reading: Reading) {
     const { compare, success, failure } = request;
@@ -107,34 +113,39 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
       const { bytes } = part;
       part.collect(rows, bytesMax - this.sliceBytes);
       this.sliceBytes += Math.max(part.sliceBytes, part.bytes - bytes);
-      if (part.misses.length > 0) this.misses = this.misses.concat(part.misses);
-      // It has visited a whole slice of keys.
-      else if (!part.isDone) return;
+      if (part.misses.length > 0) {
+        this.#fetching.push({ part, start: this.misses.length });
+        this.misses = this.misses.concat(part.misses);
+      } else if (!part.isDone) return; // It has visited a whole slice of keys.
       if (this.sliceBytes >= bytesMax) return;
     }
   }
 
   #beginBranch(): void {
     const { sources } = this.#executor.parts.ranges;
-    const gets = new GetScan(sources);
+    const { revision: current } = this.#header;
     const ops = this.#errors[this.#branch] === undefined ? this.#request[this.#branch] : [];
-    this.#results = ops.map(rangeOf).map((request) => {
-      const got = isPlainGet(request) ? gets.add(request.key, this.#header) : undefined;
-      const revision = request.revision > 0 ? request.revision : this.#header.revision;
-      const { current } = sources.revisions;
-      return (
-        got ??
-        new RangeScan(sources, { ...this.#reading, request, revision, current, part: undefined })
-      );
-    });
-    this.#parts = [gets, ...this.#results.filter((result) => result instanceof RangeScan)];
+    const results: (GetScan | RangeScan)[] = [];
+    for (const op of ops) {
+      const request = rangeOf(op);
+      if (isPlainGet(request)) {
+        if (!(results.at(-1) instanceof GetScan))
+          results.push(new GetScan(sources, current, this.#reading.spool));
+        (results.at(-1) as GetScan).keys.push(request.key);
+        continue;
+      }
+      const revision = request.revision > 0 ? request.revision : current;
+      const query = { request, revision, current: sources.revisions.current, part: undefined };
+      results.push(new RangeScan(sources, { ...this.#reading, ...query }));
+    }
+    this.#parts = this.#results = results;
   }
 
-  settle(fetched: readonly Uint8Array[]): void {
-    let at = 0;
-    for (const part of this.#parts)
-      if (part.misses.length > 0) part.settle(fetched.slice(at, (at += part.misses.length)));
-    this.misses = [];
+  settle(at: number, row: Uint8Array): void {
+    const { part, start } = this.#fetching.findLast((one) => one.start <= at) as Fetching;
+    part.settle(at - start, row);
+    if (++this.#settled === this.misses.length)
+      [this.misses, this.#fetching, this.#settled] = [[], [], 0];
   }
 
   offerRows(): void {
@@ -144,19 +155,23 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
   *respond(): Steps<OrMvccError<TxnResponse>> {
     const { counters } = this.#executor.parts;
     const results = defined(this.#results, 'the compares are evaluated');
+    const { compare, [this.#branch]: ops } = this.#request;
+    const error = this.#errors[this.#branch];
     counters.begin();
-    counters.ranges +=
-      Math.min(this.#compares.failed + 1, this.#request.compare.length) + results.length;
+    counters.ranges += Math.min(this.#compares.failed + 1, compare.length);
+    counters.ranges += error === undefined ? ops.length : 0;
     counters.end();
-    const responses: ResponseOp[] = [];
+    const responses: (readonly Part[])[] = [];
     for (const result of results) {
-      const response = ResponseOp.create();
-      response.responseRange = result instanceof RangeScan ? yield* result.respond() : result;
-      response.responseRange.header = this.#header;
-      responses.push(response);
+      if (result instanceof GetScan) responses.push(result.parts());
+      else {
+        const response = yield* result.respond();
+        response.header = this.#header;
+        responses.push(rangeOpParts(response));
+      }
     }
     const succeeded = this.#branch === 'success';
-    return this.#errors[this.#branch] ?? { header: { ...this.#header }, succeeded, responses };
+    return error ?? new ReadTxnResponse({ ...this.#header }, succeeded, responses.flat());
   }
 }
 

@@ -137,7 +137,8 @@ export class PassEvents {
       this.#unsynced.visit(text, count);
       if (readers === 0) continue;
       bytes += readers * row.kv.length;
-      const needsPrevKv = prevKvWanted > 0 && KeyValue.decode(row.kv).createRevision !== row.main;
+      const needsPrevKv =
+        prevKvWanted > 0 && (row.tombstone || KeyValue.decode(row.kv).createRevision !== row.main);
       matches.push({ row, at, key, text, needsPrevKv, readers });
     }
     return { matches, end: at };

@@ -3,6 +3,9 @@ import type { Revision } from '../../base/ids.ts';
 import { Event, EventType, KeyValue, type Writer } from '../../pb/index.ts';
 import type { Change, HistoryRow } from '../ports.ts';
 
+/** The type, and the tags and lengths of an Event and its two KeyValues. */
+const FRAMING_BYTES_MAX = 20;
+
 /** A change to one key, as delivered to watchers. */
 export class WatchEvent {
   readonly revision: Revision;
@@ -30,6 +33,11 @@ export class WatchEvent {
   /** Bytes of its keys and values. */
   get bytes(): number {
     return this.kv.length + (this.#prevKv?.length ?? 0);
+  }
+
+  /** An upper bound for its field in a WatchResponse. */
+  bytesMax(withPrevKv: boolean): number {
+    return (withPrevKv ? this.bytes : this.kv.length) + FRAMING_BYTES_MAX;
   }
 
   /** Writes the Event; `withPrevKv` makes no difference when there is no previous value. */

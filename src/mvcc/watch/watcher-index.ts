@@ -83,7 +83,8 @@ export class WatcherIndex {
 
   /** Visits the watcher sets that match `key`. `visit` must not change the index. */
   visit(key: string, visit: (watcherSet: WatcherSet) => void): void {
-    const single = this.#singles.get(key);
+    // Hashing a new string is costly, even for an empty map.
+    const single = this.#singles.size === 0 ? undefined : this.#singles.get(key);
     if (single !== undefined) visit(single);
     this.#ranges.stab(key, visit);
   }

@@ -20,7 +20,10 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
+  type KeyList,
   type ScanOptions,
+  type ValueVisitor,
+  visitWithGetMany,
 } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BackendMeters } from '../meters/disk-meters.ts';
@@ -177,6 +180,10 @@ export class LevelBackend implements Backend, SharedStore {
         digests: this.#digests,
       });
     });
+  }
+
+  visitRows(keys: KeyList, visit: ValueVisitor, view?: BackendView): Promise<void> {
+    return visitWithGetMany(this, keys, visit, view);
   }
 
   view(): BackendView {

@@ -34,8 +34,10 @@ export class FakeStream implements GrpcStream {
 
   allowBursts(): void {}
 
-  sendChunks(pieces: readonly Uint8Array[]): boolean {
-    return this.send(concatBytes(pieces));
+  sendChunks(pieces: readonly Uint8Array[], onSent?: (chunk: Uint8Array) => void): boolean {
+    const isWritable = this.send(concatBytes(pieces));
+    for (const piece of pieces) onSent?.(piece);
+    return isWritable;
   }
 
   sendMessage(bytes: Uint8Array): boolean {

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { responsePages } from '../../../src/base/response-pages.ts';
 import { RpcError, type ServiceTable, type UnaryCall } from '../../../src/grpc/index.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
 import { FakeServer } from '../../support/grpc/fake-server.ts';
@@ -47,6 +48,28 @@ describe('ended calls', () => {
       [common, { request: REQUEST, response: [Uint8Array.of(3)], code: undefined }],
       [common, { request: REQUEST, response: undefined, code: 'NotFound' }],
     ]);
+  });
+
+  it('GRPC-I10: the pages of a unary response are freed after the log has read it', (t) => {
+    const { server, calls } = serving();
+    const page = responsePages.take();
+    const logged: number[] = [];
+    t.mock.method(responsePages, 'release', () => logged.push(server.records.length));
+    server.call(BODY);
+    calls[0]?.reply([page.subarray(0, 9), page.subarray(9)]);
+    assert.deepEqual(logged, []);
+    server.time.endTurn();
+    assert.deepEqual(logged, [1]);
+  });
+
+  it("GRPC-I10: a stream's message, which others may share, frees no page", () => {
+    const page = responsePages.take();
+    const server = new FakeServer(
+      new Map([['/t.T/M', { kind: 'server-stream', handler: (call) => call.sendChunks([page]) }]]),
+    );
+    server.call(BODY);
+    server.time.endTurn();
+    assert.ok(responsePages.endsPage(page));
   });
 
   it('a cancelled or timed-out call -> logged as Canceled or DeadlineExceeded', () => {

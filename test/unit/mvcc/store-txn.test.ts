@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { concatBytes } from '../../../src/base/bytes.ts';
+import { joinUnspooled } from '../../../src/base/spool.ts';
 import { encodeResponse } from '../../../src/mvcc/index.ts';
 import { StoredValues } from '../../../src/mvcc/stored-values.ts';
 import { isReadTxn, isSerializableTxn } from '../../../src/mvcc/txn/txn-request.ts';
@@ -380,6 +381,26 @@ describe('txn: read-only', () => {
       assert.ok(Array.isArray(chunks));
       assert.deepEqual(concatBytes(chunks), TxnResponse.encode(ok(response)));
     }));
+
+  it('gets of any length, cached or not, between ranges -> the bytes of the same reads in a write txn', async () => {
+    const harness = await StoreHarness.open({ valueBytesMax: VALUE_BYTES_TINY });
+    const near = (length: number) => Array.from({ length: 30 }, (_, less) => length - less);
+    const lengths = [0, ...near(128), ...near(16_384), 4096, 40_000, 65_536, 200_000];
+    for (const length of lengths) harness.put(`k${length}`, String(length % 10).repeat(length));
+    await harness.now.buffer.flush();
+    await harness.restart();
+    const get = (key: string) =>
+      RequestOp.create({ requestRange: RangeRequest.create({ key: b(key) }) });
+    const ops = lengths.flatMap((length, at) => [
+      get(`k${length}`),
+      ...(at % 7 === 0 ? [get('missing')] : []),
+      ...(at % 20 === 0 ? [rangeOp('k1', 'k11')] : []),
+    ]);
+    const bytesOf = (response: TxnResponse) => joinUnspooled(encodeResponse(TxnResponse, response));
+    const read = bytesOf(ok(await harness.store.readTxn(txnOf(ops))));
+    assert.deepEqual(read, bytesOf(ok(harness.txn(txnOf(ops)))));
+    await harness.close();
+  });
 
   it('fails entirely if one of its ranges fails', () =>
     withStore((harness) => {

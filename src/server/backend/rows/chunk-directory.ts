@@ -9,7 +9,7 @@
 import { assert } from '../../../base/assert.ts';
 import { compareBytes } from '../../../base/bytes.ts';
 import type { ChunkAddress } from './chunk-address.ts';
-import { DirectoryPage } from './directory-page.ts';
+import { DirectoryPage, rankOf } from './directory-page.ts';
 
 const PAGE_CHUNKS = 2048;
 
@@ -174,12 +174,14 @@ export class ChunkDirectory {
   #lastUpTo(key: Uint8Array): number {
     const pages = this.#pages;
     const last = pages.at(-1);
+    const rank = rankOf(key);
+    const isUpTo = (page: DirectoryPage, at: number): boolean => page.compare(at, key, rank) <= 0;
     // Fast path: loading at startup and nearly all commits only append.
-    if (last === undefined || last.compare(last.count - 1, key) <= 0) return this.size - 1;
-    const index = lastWhere(pages.length, (i) => (pages[i] as DirectoryPage).compare(0, key) <= 0);
+    if (last === undefined || isUpTo(last, last.count - 1)) return this.size - 1;
+    const index = lastWhere(pages.length, (i) => isUpTo(pages[i] as DirectoryPage, 0));
     const page = pages[index];
     if (page === undefined) return -1;
-    return index * this.#pageChunks + lastWhere(page.count, (at) => page.compare(at, key) <= 0);
+    return index * this.#pageChunks + lastWhere(page.count, (at) => isUpTo(page, at));
   }
 
   #chunksOf(file: number): number[] {

@@ -1,11 +1,24 @@
 /** A page of the chunk directory: consecutive entries in typed arrays, about 40 bytes each. */
 import type { ChunkAddress } from './chunk-address.ts';
 
-/** The 32-bit fields of an entry. A `LENGTH` of 0 marks a removed chunk. */
-const [KEY_AT, KEY_LENGTH, FILE, OFFSET, LENGTH, CRC] = [0, 1, 2, 3, 4, 5];
-const ENTRY_WORDS = 6;
+/**
+ * The 32-bit fields of an entry. `KEY` has the key's offset, and its length in the lowest byte. A
+ * `LENGTH` of 0 marks a removed chunk.
+ */
+const [KEY, FILE, OFFSET, LENGTH, CRC] = [0, 1, 2, 3, 4];
+const ENTRY_WORDS = 5;
 /** The length of an encoded revision, which nearly every key is. */
 const USUAL_KEY_BYTES = 17;
+
+/** A number that never falls as keys ascend: their first eight bytes, which are the main revision, up to 2^32 - 1. */
+export function rankOf(key: Uint8Array): number {
+  let rank = 0;
+  for (let at = 0; at < 8; at++) {
+    if (rank >= 2 ** 24) return 2 ** 32 - 1;
+    rank = 256 * rank + (at < key.length ? (key[at] as number) : 0);
+  }
+  return rank;
+}
 
 export class DirectoryPage {
   /** The number of entries, including those of removed chunks. */
@@ -14,12 +27,15 @@ export class DirectoryPage {
   /** A superset of the row files that hold this page's chunks. */
   readonly files: Set<number> = new Set();
   readonly #entries: Uint32Array;
+  /** The {@link rankOf} each key. They are adjacent, since a search's time goes to cache misses. */
+  readonly #ranks: Uint32Array;
   /** Only appended to, so a view of a key stays valid. */
   #keys: Uint8Array;
   #keysFill = 0;
 
   constructor(capacity: number) {
     this.#entries = new Uint32Array(capacity * ENTRY_WORDS);
+    this.#ranks = new Uint32Array(capacity);
     this.#keys = new Uint8Array(capacity * USUAL_KEY_BYTES);
   }
 
@@ -40,8 +56,8 @@ export class DirectoryPage {
   }
 
   keyAt(at: number): Uint8Array {
-    const start = this.#word(at, KEY_AT);
-    return this.#keys.subarray(start, start + this.#word(at, KEY_LENGTH));
+    const word = this.#word(at, KEY);
+    return this.#keys.subarray(word >>> 8, (word >>> 8) + (word & 0xff));
   }
 
   addressAt(at: number): ChunkAddress {
@@ -54,10 +70,12 @@ export class DirectoryPage {
   }
 
   /** Compares an entry's key with `key`, without allocating: a row lookup makes about 20 calls. */
-  compare(at: number, key: Uint8Array): number {
+  compare(at: number, key: Uint8Array, rank: number = rankOf(key)): number {
+    const own = this.#ranks[at] as number;
+    if (own !== rank) return own < rank ? -1 : 1;
     const keys = this.#keys;
-    const start = this.#word(at, KEY_AT);
-    const length = this.#word(at, KEY_LENGTH);
+    const start = this.#word(at, KEY) >>> 8;
+    const length = this.#word(at, KEY) & 0xff;
     for (let i = 0, end = Math.min(length, key.length); i < end; i++) {
       const difference = (keys[start + i] as number) - (key[i] as number);
       if (difference !== 0) return difference;
@@ -69,12 +87,15 @@ export class DirectoryPage {
   insert(at: number, key: Uint8Array, address: ChunkAddress): void {
     const entries = this.#entries;
     const entry = at * ENTRY_WORDS;
-    if (at < this.count) entries.copyWithin(entry + ENTRY_WORDS, entry, this.count * ENTRY_WORDS);
+    if (at < this.count) {
+      entries.copyWithin(entry + ENTRY_WORDS, entry, this.count * ENTRY_WORDS);
+      this.#ranks.copyWithin(at + 1, at, this.count);
+    }
+    this.#ranks[at] = rankOf(key);
     this.count++;
     if (this.#keysFill + key.length > this.#keys.length) this.#growKeys(key.length);
     this.#keys.set(key, this.#keysFill);
-    entries[entry + KEY_AT] = this.#keysFill;
-    entries[entry + KEY_LENGTH] = key.length;
+    entries[entry + KEY] = (this.#keysFill << 8) | key.length;
     this.#keysFill += key.length;
     this.#write(entry, address);
   }

@@ -3,7 +3,7 @@
  * files ({@link PackedRows}); all other buckets are in LevelDB.
  */
 import { assert } from '../../../base/assert.ts';
-import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
 import {
   type Backend,
   type BackendBatch,
@@ -13,8 +13,10 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
+  type KeyList,
   type KeyRow,
   type ScanOptions,
+  type ValueVisitor,
 } from '../../../base/ports/backend.ts';
 import { BackendMeters } from '../../meters/disk-meters.ts';
 import type { SharedStore, StoreReader } from '../backend-reader-thread.ts';
@@ -150,12 +152,19 @@ export class PackedBackend implements Backend, SharedStore {
     keys: readonly Uint8Array[],
     view?: BackendView,
   ): Promise<(Uint8Array | undefined)[]> {
-    const pinned = view === undefined ? undefined : openView(view);
-    if (bucket !== PACKED) return this.#entries.getMany(bucket, keys, pinned?.entries);
+    if (bucket !== PACKED)
+      return this.#entries.getMany(bucket, keys, view && openView(view).entries);
+    const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
+    await this.visitRows(keys, (at, value) => (values[at] = copyBytes(value)), view);
+    return values;
+  }
+
+  async visitRows(keys: KeyList, visit: ValueVisitor, view?: BackendView): Promise<void> {
+    const pinned = view && openView(view);
     this.#assertUsable();
     const read = this.#files.reads.begin();
     try {
-      return await this.#rows.getMany(keys, pinned);
+      await this.#rows.visit(keys, visit, pinned);
     } finally {
       this.#files.reads.end(read);
     }

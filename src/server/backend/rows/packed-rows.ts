@@ -12,6 +12,8 @@ import {
   BackendError,
   type BackendView,
   type Bucket,
+  type KeyList,
+  type ValueVisitor,
 } from '../../../base/ports/backend.ts';
 import type { BackendMeters } from '../../meters/disk-meters.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
@@ -26,7 +28,7 @@ import type { ChunkDirectory, ChunkSpan, DirectoryMark } from './chunk-directory
 import { ChunkUpdates } from './chunk-updates.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { floorEntry } from './packed-cursor.ts';
-import { readValues } from './read-values.ts';
+import { valuesOf } from './read-values.ts';
 import { isReclaimError } from './reclaim-error.ts';
 import { RowChanges } from './row-changes.ts';
 import type { RowFiles } from './row-files.ts';
@@ -197,35 +199,38 @@ export class PackedRows {
     return address && valueIn(this.#ports.files.readSync(address), key)?.slice();
   }
 
-  /** Reads the values of `keys` in `view`, or the current values if there is no view. */
-  async getMany(
-    keys: readonly Uint8Array[],
-    view: PackedView | undefined,
-  ): Promise<(Uint8Array | undefined)[]> {
-    if (view === undefined || this.#directory.hasOnlyGrown(view.mark)) {
-      const end = view?.mark.size ?? this.#directory.size;
-      return readValues(
-        this.#ports.files,
-        keys,
-        keys.map((key) => this.#addressFor(key, end)),
-        view === undefined,
-      );
-    }
-    // Looking up an address in the view costs a LevelDB iterator, so try the directory first. It
-    // still finds rows that have only moved, or whose neighbours were removed.
-    const { size } = this.#directory;
+  /** Visits the values of `keys` in `view`, or the current values if there is no view. */
+  visit(keys: KeyList, visit: ValueVisitor, view: PackedView | undefined): Promise<void> {
+    if (view !== undefined && !this.#directory.hasOnlyGrown(view.mark))
+      return this.#visitInOldView(keys, visit, view);
+    const end = view?.mark.size ?? this.#directory.size;
+    const addresses = mapKeys(keys, (key) => this.#addressFor(key, end));
+    return this.#ports.files.visit(addresses, valuesOf(keys, visit), view === undefined);
+  }
+
+  /**
+   * Looking up an address in the view costs a LevelDB iterator, so this tries the directory first. It
+   * still finds rows that have only moved, or whose neighbours were removed.
+   */
+  async #visitInOldView(keys: KeyList, visit: ValueVisitor, view: PackedView): Promise<void> {
+    const { files, entries, bucket } = this.#ports;
     const { rewrites, lastChunkKey } = view.mark;
-    const isUnchanged = (key: Uint8Array): boolean =>
-      rewrites === this.#rewrites && compareBytes(key, lastChunkKey) < 0;
-    const values = await readValues(
-      this.#ports.files,
-      keys,
-      keys.map((key) => (isUnchanged(key) ? this.#addressFor(key, size) : undefined)),
-    );
-    const rest = keys.filter((_, at) => values[at] === undefined);
-    const inView = await readValues(this.#ports.files, rest, await this.#addressesIn(view, rest));
-    let next = 0;
-    return values.map((value) => value ?? inView[next++]);
+    const isFound = new Uint8Array(keys.length);
+    const visitChunk = valuesOf(keys, (at, value) => {
+      isFound[at] = 1;
+      visit(at, value);
+    });
+    const current = mapKeys(keys, (key) => {
+      const isUnchanged = rewrites === this.#rewrites && compareBytes(key, lastChunkKey) < 0;
+      return isUnchanged ? this.#addressFor(key, this.#directory.size) : undefined;
+    });
+    await files.visit(current, visitChunk, false);
+    const inView = mapKeys(keys, async (key, at) => {
+      if (isFound[at] === 1) return undefined;
+      const entry = await floorEntry(entries, { bucket, key: copyBytes(key), view: view.entries });
+      return entry && readAddress(entry.value);
+    });
+    await files.visit(await Promise.all(inView), visitChunk, false);
   }
 
   /** The length of the chunk that has the row; nothing is read. */
@@ -264,20 +269,6 @@ export class PackedRows {
   #addressFor(key: Uint8Array, end: number): ChunkAddress | undefined {
     const number = this.#directory.floor(key);
     return number < 0 || number >= end ? undefined : this.#directory.addressAt(number);
-  }
-
-  /** Looks up chunk addresses in LevelDB, for a view that is older than the chunk directory. */
-  #addressesIn(
-    { entries: view }: PackedView,
-    keys: readonly Uint8Array[],
-  ): Promise<(ChunkAddress | undefined)[]> {
-    const { entries, bucket } = this.#ports;
-    return Promise.all(
-      keys.map(async (key) => {
-        const entry = await floorEntry(entries, { bucket, key, view });
-        return entry === undefined ? undefined : readAddress(entry.value);
-      }),
-    );
   }
 
   async #scanEntries(visit: RowVisitor): Promise<void> {
@@ -402,4 +393,10 @@ export class PackedRows {
       return written;
     });
   }
+}
+
+function mapKeys<T>(keys: KeyList, convert: (key: Uint8Array, at: number) => T): T[] {
+  const results: T[] = [];
+  for (let at = 0; at < keys.length; at++) results.push(convert(keys.at(at) as Uint8Array, at));
+  return results;
 }

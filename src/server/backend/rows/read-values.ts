@@ -1,35 +1,27 @@
-/** Reads the values of many rows, off the calling thread. */
+/** Takes the values of rows out of their chunks. */
 
-import { briefBytes } from '../../../base/byte-arena.ts';
+import type { KeyList, ValueVisitor } from '../../../base/ports/backend.ts';
 import { valueIn } from './chunk.ts';
-import type { ChunkAddress } from './chunk-address.ts';
-import type { RowFiles } from './row-files.ts';
+import type { ChunkVisitor } from './visit-chunks.ts';
 
-/**
- * Reads the values of `keys`, whose chunks are at `addresses`. Returns copies, since a view would
- * retain its whole chunk outside the memory budget. Short values share buffers.
- */
-export async function readValues(
-  files: RowFiles,
-  keys: readonly Uint8Array[],
-  addresses: readonly (ChunkAddress | undefined)[],
-  isUrgent = false,
-): Promise<(Uint8Array | undefined)[]> {
-  const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
-  await files.visit(
-    addresses,
-    (at, chunk) => {
-      const value = valueIn(chunk, keys[at] as Uint8Array);
-      values[at] = value && copyAligned(value);
-    },
-    isUrgent,
-  );
-  return values;
+/** A longer value gets a buffer of its own, which its reader can keep without a copy. */
+const SCRATCH_VALUE_BYTES_MAX = 32 * 1024;
+/** So much longer than any value in it that none `isLasting`. */
+const scratch = new ArrayBuffer(SCRATCH_VALUE_BYTES_MAX + 256);
+
+/** Returns the visitor for the chunks of `keys`, which passes their values to `visit`. */
+export function valuesOf(keys: KeyList, visit: ValueVisitor): ChunkVisitor {
+  return (at, chunk) => {
+    const value = valueIn(chunk, keys.at(at) as Uint8Array);
+    if (value !== undefined) visit(at, unshared(value));
+  };
 }
 
 /** V8 copies from shared memory byte by byte, unless both sides are aligned alike. */
-function copyAligned(value: Uint8Array): Uint8Array {
-  const copy = briefBytes.take(value.length, value.byteOffset % 8);
+function unshared(value: Uint8Array): Uint8Array {
+  const [{ length }, skew] = [value, value.byteOffset % 8];
+  const buffer = length > SCRATCH_VALUE_BYTES_MAX ? new ArrayBuffer(skew + length) : scratch;
+  const copy = new Uint8Array(buffer, skew, length);
   copy.set(value);
   return copy;
 }

@@ -20,6 +20,7 @@ interface Visit {
   readonly resolve: () => void;
   readonly reject: (error: unknown) => void;
   left: number;
+  hasFailed: boolean;
 }
 
 /** One object without closures, since thousands wait at once, and survive garbage collections. */
@@ -41,7 +42,8 @@ class Lookup implements BatchedRead {
   }
 
   done(chunk: Uint8Array, isVerified: boolean): void {
-    const { source, visit, resolve } = this.#visit;
+    const { source, visit, resolve, hasFailed } = this.#visit;
+    if (hasFailed) return;
     try {
       source.verify(this.address, chunk, isVerified);
       visit(this.at, chunk);
@@ -53,33 +55,35 @@ class Lookup implements BatchedRead {
   }
 
   fail(error: unknown): void {
+    this.#visit.hasFailed = true;
     this.#visit.reject(error);
   }
 }
 
-/** Visits the defined addresses in any order. A chunk whose address is repeated is read once. */
+/**
+ * Visits the defined addresses, mostly in order. A chunk whose address is repeated is read once.
+ * After a failure, nothing more is visited.
+ */
 export function visitChunks(
   addresses: readonly (ChunkAddress | undefined)[],
   visit: ChunkVisitor,
   source: ChunkSource,
 ): Promise<void> {
   return new Promise<void>((resolve, reject) => {
-    const shared = { source, visit, resolve, reject, left: 0 };
-    const all: Lookup[] = [];
-    addresses.forEach((address, at) => address && all.push(new Lookup(address, at, shared)));
-    let last: Lookup | undefined;
-    for (const lookup of all.sort(byPosition)) {
-      if (last !== undefined && byPosition(last, lookup) === 0) last.twin = lookup;
+    const shared = { source, visit, resolve, reject, left: 0, hasFailed: false };
+    const lastAt = new Map<number, Lookup>();
+    for (let at = 0; at < addresses.length; at++) {
+      const address = addresses[at];
+      if (address === undefined) continue;
+      const lookup = new Lookup(address, at, shared);
+      const last = lastAt.get(address.offset);
+      lastAt.set(address.offset, lookup);
+      if (last?.address.file === address.file) last.twin = lookup;
       else {
         shared.left++;
-        source.fileOf(lookup.address).readBatched(lookup);
+        source.fileOf(address).readBatched(lookup);
       }
-      last = lookup;
     }
-    if (last === undefined) resolve();
+    if (shared.left === 0) resolve();
   }).catch(throwBackendError);
-}
-
-function byPosition({ address: a }: Lookup, { address: b }: Lookup): number {
-  return a.file - b.file || a.offset - b.offset;
 }

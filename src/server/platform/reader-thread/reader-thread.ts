@@ -6,7 +6,13 @@
 import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
 import { WorkerScript } from '../worker-script.ts';
-import { aligned, type BatchRequest, createBatch, type ReadBatch } from './read-batch.ts';
+import {
+  aligned,
+  BATCH_READS_MAX,
+  type BatchRequest,
+  createBatch,
+  type ReadBatch,
+} from './read-batch.ts';
 import { type FileRead, ReadQueue } from './read-queue.ts';
 
 const SCRIPT = new WorkerScript(new URL('./reader-thread-worker.js', import.meta.url));
@@ -34,7 +40,10 @@ export class ReaderThread {
   /** The file must stay open until the read has completed. */
   add(read: FileRead): void {
     const queue = read.read.isUrgent === true ? this.#urgent : this.#other;
-    if (queue.requested.push(read) === 1) queueMicrotask(() => this.#distribute(queue));
+    const requested = queue.requested.push(read);
+    if (requested === 1) queueMicrotask(() => this.#distribute(queue));
+    // An idle thread starts while the caller looks up the rest.
+    else if (requested === BATCH_READS_MAX && this.#sent.size === 0) this.#distribute(queue);
   }
 
   #distribute(queue: ReadQueue): void {
@@ -59,7 +68,7 @@ export class ReaderThread {
     const [urgent, other] = [this.#urgent.batches, this.#other.batches];
     if (urgent.length > 0) return (number === 0 ? other.shift() : undefined) ?? urgent.shift();
     // The last batch can still grow, and the disk serves the reads of one batch in parallel.
-    return this.#sent.size === 0 || other.length > 1 ? other.shift() : undefined;
+    return this.#sent.size <= 1 || other.length > 1 ? other.shift() : undefined;
   }
 
   #fillPool(queue: ReadQueue): void {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
+import { revisionKey } from '../../../../../src/mvcc/backend/revision-key.ts';
 import type { ChunkAddress } from '../../../../../src/server/backend/rows/chunk-address.ts';
 import { ChunkDirectory } from '../../../../../src/server/backend/rows/chunk-directory.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
@@ -26,6 +27,23 @@ describe('chunk directory', () => {
     assert.equal(floorOf(directory, 'b'), 'b');
     assert.equal(floorOf(directory, 'c'), 'b');
     assert.equal(floorOf(directory, 'z'), 'f');
+  });
+
+  test('floor: orders revisions around 2^32, and keys shorter than a revision', () => {
+    const mains = [1, 255, 256, 2 ** 24, 2 ** 32 - 1, 2 ** 32, 2 ** 32 + 1, 2 ** 53 - 1];
+    const keys = [
+      Uint8Array.of(0),
+      Uint8Array.of(0, 0),
+      ...mains.flatMap((main) => [revisionKey(main, 0), revisionKey(main, 300)]),
+      Uint8Array.of(1),
+    ];
+    const directory = new ChunkDirectory(4);
+    for (const [at, key] of [...keys.entries()].reverse()) directory.set(key, address(at));
+    directory.checkInvariants();
+    assert.deepEqual(
+      keys.map((key) => directory.addressAt(directory.floor(key)).offset),
+      [...keys.keys()],
+    );
   });
 
   test('set: returns the previous address; lookups skip a removed chunk', () => {

@@ -1,0 +1,118 @@
+/** Consecutive plain gets of a read-only txn, which need less than a `RangeScan` each. */
+
+import { retained } from '../../base/byte-arena.ts';
+import { isLasting } from '../../base/byte-slabs.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
+import type { Revision } from '../../base/ids.ts';
+import type { Part, Spool } from '../../base/spool.ts';
+import { RangeResponse, ResponseHeader, Writer } from '../../pb/index.ts';
+import { NO_SLOT } from '../key-index.ts';
+import type { RangeSources } from '../range/range-scan.ts';
+import { RowPages } from '../range/row-pages.ts';
+import { RowSequence } from '../range/row-sequence.ts';
+import type { ScanPart } from '../range/scan.ts';
+import type { Miss, RowSource } from '../stored-values.ts';
+import { OP_RANGE_TAG, RESPONSES_TAG } from './long-responses.ts';
+
+/** Of each batch. A txn that is repeated is soon cached, and others cause few evictions. */
+export const HOT_MISSES_MAX = 8;
+
+/** What follows the row in a RangeResponse. */
+const COUNT_OF_ONE = RangeResponse.encode(RangeResponse.create({ count: 1 }));
+
+const writer = new Writer();
+
+/** Encodes each row into the response when it arrives, which is its only copy. */
+export class GetScan implements ScanPart {
+  readonly keys: Uint8Array[] = [];
+  sliceBytes = 0;
+  readonly #sources: RangeSources;
+  readonly #revision: Revision;
+  readonly #spool: Spool | undefined;
+  /** What precedes the row in a RangeResponse. */
+  readonly #header: Uint8Array;
+  readonly #pages = new RowPages();
+  readonly #slice = new RowSequence((row) => this.#encode(row), retained);
+  #collected = 0;
+  #encoded = 0;
+
+  constructor(sources: RangeSources, revision: Revision, spool: Spool | undefined) {
+    this.#sources = sources;
+    this.#revision = revision;
+    this.#spool = spool;
+    const header = ResponseHeader.create({ revision });
+    this.#header = RangeResponse.encode(RangeResponse.create({ header }));
+  }
+
+  get isDone(): boolean {
+    return this.#encoded === this.keys.length;
+  }
+
+  get misses(): readonly Miss[] {
+    return this.#slice.misses;
+  }
+
+  get bytes(): number {
+    return this.#pages.bytes;
+  }
+
+  get bytesHeld(): number {
+    return this.bytes - (this.#spool?.freesMemory === true ? this.#pages.spooledBytes : 0);
+  }
+
+  collect(rows: RowSource, bytesMax: number): void {
+    const { index, values } = this.#sources;
+    for (this.sliceBytes = 0; this.sliceBytes < bytesMax; this.#collected++) {
+      const key = this.keys[this.#collected];
+      if (key === undefined) return;
+      const slot = index.find(key);
+      const at = slot === NO_SLOT ? undefined : index.at(slot, this.#revision);
+      if (at === undefined) {
+        this.#slice.add(EMPTY_BYTES);
+        continue;
+      }
+      const row = values.inMemory(slot, at, rows);
+      this.sliceBytes += row?.length ?? values.bytesOnDisk(slot, at);
+      if (row !== undefined) this.#slice.add(row);
+      else this.#slice.addMiss({ slot, main: at.main, sub: at.sub });
+    }
+  }
+
+  settle(at: number, row: Uint8Array): void {
+    this.#sources.values.keep(this.misses[at] as Miss, row, at < HOT_MISSES_MAX);
+    this.#slice.settle(at, row);
+  }
+
+  offerRows(): void {
+    this.#pages.offerTo(this.#spool);
+  }
+
+  /** The `responses` fields of the TxnResponse, for a scan that is done. */
+  parts(): readonly Part[] {
+    this.offerRows();
+    return this.#pages.parts();
+  }
+
+  /** `row` is empty if the key does not exist. */
+  #encode(row: Uint8Array): void {
+    const follow = this.keys.length - ++this.#encoded;
+    const restBytes = row.length === 0 ? 0 : delimitedBytes(row.length) + COUNT_OF_ONE.length;
+    writer.reset();
+    writer.fields(this.#header);
+    for (const tag of [OP_RANGE_TAG, RESPONSES_TAG]) {
+      writer.uint32(writer.length + restBytes);
+      writer.tag(tag);
+    }
+    const copiedBytes = isLasting(row) ? restBytes - row.length : restBytes;
+    const bytesToFollow = follow * (writer.length + copiedBytes);
+    this.#pages.addFields(writer.view(), copiedBytes + bytesToFollow);
+    if (row.length === 0) return;
+    this.#pages.add(row, follow);
+    this.#pages.addFields(COUNT_OF_ONE, bytesToFollow);
+  }
+}
+
+/** The size of a field of `length` bytes, with its tag and its varint length. */
+function delimitedBytes(length: number): number {
+  return 1 + Math.ceil((32 - Math.clz32(length)) / 7) + length;
+}
