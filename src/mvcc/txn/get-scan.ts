@@ -20,6 +20,8 @@ export const HOT_MISSES_MAX = 8;
 /** What follows the row in a RangeResponse. */
 const COUNT_OF_ONE = RangeResponse.encode(RangeResponse.create({ count: 1 }));
 
+const PAGE_GROWTH = 4;
+
 const writer = new Writer();
 
 /** Encodes each row into the response when it arrives, which is its only copy. */
@@ -104,7 +106,9 @@ export class GetScan implements ScanPart {
       writer.tag(tag);
     }
     const copiedBytes = isLasting(row) ? restBytes - row.length : restBytes;
-    const bytesToFollow = follow * (writer.length + copiedBytes);
+    const size = writer.length + copiedBytes;
+    // The other keys may not exist, so the first row does not get a whole page.
+    const bytesToFollow = Math.min(follow * size, PAGE_GROWTH * (this.bytes + size));
     this.#pages.addFields(writer.view(), copiedBytes + bytesToFollow);
     if (row.length === 0) return;
     this.#pages.add(row, follow);

@@ -34,6 +34,8 @@ const OP_PUT_TAG = 0x12;
 const OP_DELETE_TAG = 0x1a;
 const OP_TXN_TAG = 0x22;
 
+const SHORT_PART_BYTES = 4096;
+
 const writer = new Writer();
 
 /** The response to a delete of a range with `prev_kv`, whose rows are encoded already. */
@@ -123,7 +125,28 @@ export function encodeResponse<T extends object>(
   codec: MessageCodec<T>,
   response: T,
 ): SpoolableMessage {
-  return isLong(response) ? chunksOf(response) : encodeBrief(codec, response);
+  return isLong(response) ? joinShort(chunksOf(response)) : encodeBrief(codec, response);
+}
+
+/** Joins adjacent short parts. A queued part takes hundreds of bytes, and only its length is counted. */
+function joinShort(parts: readonly Part[]): SpoolableMessage {
+  const joined: Part[] = [];
+  const short: Uint8Array[] = [];
+  const endShort = (): void => {
+    if (short.length <= 1) return void joined.push(...short.splice(0));
+    writer.reset();
+    for (const part of short.splice(0).reverse()) writer.fields(part);
+    joined.push(writer.finishBrief());
+  };
+  for (const part of parts) {
+    if (part instanceof Uint8Array && part.length < SHORT_PART_BYTES) short.push(part);
+    else {
+      endShort();
+      joined.push(part);
+    }
+  }
+  endShort();
+  return joined.length === 1 && joined[0] instanceof Uint8Array ? joined[0] : joined;
 }
 
 /** The length of {@link encodeResponse}'s result, without copying the rows of a long response. */

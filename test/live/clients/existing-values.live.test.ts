@@ -6,8 +6,9 @@ import { FlowClient, prefix } from '../../support/flow-client.ts';
 import type { Fields } from '../../support/grpc-client.ts';
 import { MemberProcess } from '../../support/processes.ts';
 
-const KEYS = 3000;
-const LENGTHS = [30, 700, 2500, 2500, 2500, 4096, 10_000, 10_000, 40_000];
+const KEYS = 6000;
+/** Mostly values that are copied into pages. A long one is sent from a buffer of its own. */
+const LENGTHS = [30, 700, 4096, 10_000, 40_000, ...Array<number>(96).fill(3900)];
 
 const keyOf = (number: number): string => `/k/${String(number).padStart(5, '0')}`;
 const valueOf = (number: number): Buffer =>
@@ -29,13 +30,22 @@ it('GRPC-I10: concurrent pages, txns and abandoned pages -> each gets its own va
     assert.equal(await clients[0]?.call('KV/Txn', { success }), 'ok');
   }
 
-  const check = async (client: FlowClient, method: string, request: Fields, expected: number[]) => {
+  /** The response is not read until `meanwhile` resolves, so the server holds half-sent pages. */
+  const check = async (
+    client: FlowClient,
+    [method, request]: [string, Fields],
+    expected: number[],
+    meanwhile?: () => Promise<void>,
+  ) => {
     let ranges: Fields[] = [];
-    const outcome = await client.call(method, request, (response) => {
+    const { stream, outcome } = client.open(method, request, (response) => {
       const ops = response['responses'] as Fields[] | undefined;
       ranges = ops?.map((op) => op['responseRange'] as Fields) ?? [response];
     });
-    assert.equal(outcome, 'ok');
+    await once(stream.end().pause(), 'response');
+    await meanwhile?.();
+    stream.resume();
+    assert.equal(await outcome, 'ok');
     const values = ranges.flatMap(({ kvs }) => (kvs as Fields[]).map(({ value }) => value));
     assert.equal(values.length, expected.length);
     const wrong = expected.filter((number, at) => !valueOf(number).equals(values[at] as Buffer));
@@ -46,10 +56,11 @@ it('GRPC-I10: concurrent pages, txns and abandoned pages -> each gets its own va
     for (let round = 0; round < 10; round++) {
       const from = (caller * 331 + round * 97) % (KEYS - 300);
       const page = { ...prefix('/k/'), key: keyOf(from), limit: 300 };
-      await check(client, 'KV/Range', page, numbers(from, 300));
       const gets = numbers(from, 128, 23);
       const success = gets.map((number) => ({ requestRange: { key: keyOf(number) } }));
-      await check(client, 'KV/Txn', { success }, gets);
+      await check(client, ['KV/Range', page], numbers(from, 300), () =>
+        check(client, ['KV/Txn', { success }], gets),
+      );
       const leaving = new FlowClient(member.endpoint);
       await once(leaving.open('KV/Range', page).stream, 'data');
       leaving.close();

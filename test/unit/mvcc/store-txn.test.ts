@@ -402,6 +402,20 @@ describe('txn: read-only', () => {
     await harness.close();
   });
 
+  it('many short ranges -> few chunks, since a stalled stream is charged only for their bytes', () =>
+    withStore((harness) => {
+      harness.put('a', '1');
+      harness.put('long', 'v'.repeat(20_000));
+      const short = Array.from({ length: 60 }, () => rangeOp('a', 'b'));
+      const chunksOf = (ops: RequestOp[]) => {
+        const response = harness.store.readTxn(txnOf(ops));
+        assert.ok(!(response instanceof Promise));
+        return [encodeResponse(TxnResponse, ok(response))].flat();
+      };
+      assert.equal(chunksOf(short).length, 1);
+      assert.equal(chunksOf([...short, rangeOp('long', 'm'), ...short]).length, 3);
+    }));
+
   it('fails entirely if one of its ranges fails', () =>
     withStore((harness) => {
       const outcome = harness.store.readTxn(
