@@ -263,7 +263,10 @@ describe('FLOW-I8: after a peak', () => {
         .stream.end()
         .pause(),
     );
-    await until('the responses are in memory', () => memoryMib(member) > idleMib + 200);
+    const buffered = () => metric(member, 'etcd_ts_memory_used_bytes{consumer="client_buffers"}');
+    await until('the responses are in memory', async () => (await buffered()) > 200 * 2 ** 20);
+    // They partly replace the garbage of the load.
+    assert.ok(memoryMib(member) > idleMib + 100);
     for (const list of lists) list.close();
     await until(
       () => `${idleMib} MiB again, not ${memoryMib(member)}`,

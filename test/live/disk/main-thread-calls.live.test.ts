@@ -120,7 +120,12 @@ it('the main thread of a follower touches no disk while it installs a snapshot f
     links,
     flags: ['--snapshot-count=10', '--election-timeout=3000'],
     // Enough entries that no snapshot is sent early: etcd then keeps its raft log for 30 s.
-    memberFlags: [[`--${etcdLine() === '3.5' ? 'experimental-' : ''}snapshot-catchup-entries=300`]],
+    // Since 3.6, it logs a truncation at the debug level.
+    memberFlags: [
+      etcdLine() === '3.5'
+        ? ['--experimental-snapshot-catchup-entries=300']
+        : ['--snapshot-catchup-entries=300', '--log-level=debug'],
+    ],
   });
   t.after(() => cluster.dispose());
   const [leader = assert.fail(), , follower = assert.fail()] = cluster.members;
