@@ -138,7 +138,7 @@ export function isKnownDifference(line: string, etcd: Outcome, ours: Outcome): b
 function withoutAddedCommands({ code, stdout, stderr }: Outcome): Outcome {
   const without = (text: string): string =>
     text.includes('Usage:\n  etcdutl [command]\n')
-      ? text.replace(/^ {2}(backup|bootstrap|check|member|restore|undo|usage) .*\n/gm, '')
+      ? text.replace(/^ {2}(backup|bootstrap|check|downgrade|member|restore|undo|usage) .*\n/gm, '')
       : text;
   return { code, stdout: without(stdout), stderr: without(stderr) };
 }
