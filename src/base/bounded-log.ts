@@ -24,9 +24,9 @@ type RepeatedLevel = Exclude<keyof Logger, 'fatal'>;
 export interface RepeatedLine {
   /** A category from a fixed set. Suppressed lines are counted per kind. */
   readonly kind?: string;
-  /** The suppressed line with the highest weight is logged; on a tie, the latest. */
+  /** The first suppressed line with the highest weight is logged; without weights, the latest. */
   readonly weight?: number;
-  /** Builds the fields lazily: only if the line is logged, which may be up to a second later. */
+  /** Called only if the line may be logged, and before `repeat` returns: it may read reused buffers. */
   readonly fields: () => LogFields;
 }
 
@@ -121,7 +121,7 @@ class Period {
   readonly #write: (fields: LogFields) => void;
   #suppressed = 0;
   readonly #kinds = new Map<string, number>();
-  #worst: RepeatedLine | undefined;
+  #worst: { kind: string | undefined; weight: number; fields: LogFields } | undefined;
 
   constructor(endMs: number, write: (fields: LogFields) => void) {
     this.endMs = endMs;
@@ -133,10 +133,11 @@ class Period {
     this.#write(line.fields());
   }
 
-  suppress(line: RepeatedLine): void {
+  suppress({ kind, weight, fields }: RepeatedLine): void {
     this.#suppressed++;
-    if (line.kind !== undefined) this.#count(line.kind, 1);
-    if ((line.weight ?? 0) >= (this.#worst?.weight ?? 0)) this.#worst = line;
+    if (kind !== undefined) this.#count(kind, 1);
+    if (weight === undefined || this.#worst === undefined || weight > this.#worst.weight)
+      this.#worst = { kind, weight: weight ?? 0, fields: fields() };
   }
 
   /** Logs the suppressed line with the highest weight, with the count and kinds of the others. */
@@ -147,7 +148,7 @@ class Period {
     if (worst.kind !== undefined) this.#count(worst.kind, -1);
     const kinds = [...this.#kinds].filter(([, count]) => count > 0);
     this.#write({
-      ...worst.fields(),
+      ...worst.fields,
       ...(this.#suppressed === 1 ? {} : { 'not-logged-before': this.#suppressed - 1 }),
       ...(kinds.length === 0 ? {} : { 'not-logged-kinds': Object.fromEntries(kinds) }),
     });

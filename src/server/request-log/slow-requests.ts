@@ -45,7 +45,7 @@ export interface SlowRequestPorts extends BoundedLogPorts {
 
 /**
  * Returns a recorder that logs slow calls. It counts all slow reads, but formats only the lines
- * that pass the log's rate limit: under overload every call is slow, and logging each would add to
+ * that the log's rate limit may let pass: under overload every call is slow, and logging each would add to
  * the load.
  */
 export function slowRequests(options: SlowRequestOptions, ports: SlowRequestPorts): CallRecorder {

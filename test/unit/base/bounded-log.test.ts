@@ -28,7 +28,7 @@ describe('bounded log', () => {
       ['a', 9],
       ['a', 1],
       ['b', 3],
-      ['b', 2],
+      ['b', 3],
       ['c', 1],
     ] as const) {
       time.advance(100);
@@ -38,11 +38,11 @@ describe('bounded log', () => {
       };
       log.repeat('warn', 'slow', { kind, weight, fields });
     }
-    assert.equal(made, 1);
+    assert.equal(made, 3);
     time.advance(599);
     assert.equal(logger.lines.length, 1);
     time.advance(1);
-    assert.equal(made, 2);
+    assert.equal(made, 3);
     assert.deepEqual(logger.lines[1], {
       level: 'warn',
       message: 'slow',

@@ -75,6 +75,7 @@ function logged(
   calls: readonly (Partial<EndedCall> | undefined)[],
   tookMs: number,
   isDebugging = false,
+  afterRecording?: () => void,
 ): { logger: RecordingLogger; slowReads: number; recent: readonly SlowCall[] } {
   const logger = new RecordingLogger();
   const ranges = { slow: 0 };
@@ -104,6 +105,7 @@ function logged(
     })),
     50 + tookMs,
   );
+  afterRecording?.();
   time.advance(1000);
   return { logger, slowReads: ranges.slow, recent: recent.recent };
 }
@@ -193,6 +195,15 @@ describe('slow requests', () => {
       [Put.path]: 1,
       [Txn.path]: 1,
     });
+  });
+
+  it('GRPC-I10: a suppressed call is logged after its response was overwritten', () => {
+    const page = RangeResponse.encode(RangeResponse.create({ count: 5 }));
+    const range = { ...CALLS['range'], response: [page] };
+    const calls = Array.from({ length: REPEATED_LINES_MAX + 1 }, () => range);
+    const { logger } = logged(calls, 301, false, () => page.fill(0xff));
+    assert.equal(logger.lines.length, 2 * calls.length);
+    assert.equal(logger.lines.at(-1)?.fields['response count'], 5);
   });
 
   it('fast calls are logged only at debug level', () => {
