@@ -91,7 +91,6 @@ export class GetScan implements ScanPart {
 
   /** The `responses` fields of the TxnResponse, for a scan that is done. */
   parts(): readonly Part[] {
-    this.offerRows();
     return this.#pages.parts();
   }
 

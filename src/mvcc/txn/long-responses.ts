@@ -2,12 +2,11 @@
  * Encodes responses to txns and deletes that hold many rows. Their slices have encoded the rows
  * already; the generated codecs would handle each row again, all in one turn.
  */
-import { assert } from '../../base/assert.ts';
 import { concatBytes } from '../../base/bytes.ts';
 import { lengthOf } from '../../base/chunks.ts';
 import {
   BLOCK_BYTES,
-  isInMemory,
+  joinUnspooled,
   type Part,
   type Spool,
   type SpoolableMessage,
@@ -93,23 +92,25 @@ export class PrevKvResponse implements PutResponse {
 export class ReadTxnResponse implements TxnResponse {
   header: ResponseHeader | undefined;
   readonly succeeded: boolean;
-  readonly #responses: readonly Part[];
+  readonly #responses: () => readonly Part[];
 
-  /** `responses` are the encoded fields of that name. */
-  constructor(header: ResponseHeader, succeeded: boolean, responses: readonly Part[]) {
+  /**
+   * `responses` returns the encoded fields of that name. Which of them are in a file is known only
+   * when the spool has been written.
+   */
+  constructor(header: ResponseHeader, succeeded: boolean, responses: () => readonly Part[]) {
     this.header = header;
     this.succeeded = succeeded;
     this.#responses = responses;
   }
 
   get responses(): ResponseOp[] {
-    assert(isInMemory(this.#responses), 'spooled rows are only sent');
-    return TxnResponse.decode(concatBytes(this.#responses as Uint8Array[])).responses;
+    return TxnResponse.decode(joinUnspooled(this.#responses())).responses;
   }
 
   encode(): readonly Part[] {
     const { header, succeeded } = this;
-    return [encodeBrief(TxnResponse, { header, succeeded, responses: [] }), ...this.#responses];
+    return [encodeBrief(TxnResponse, { header, succeeded, responses: [] }), ...this.#responses()];
   }
 }
 

@@ -10,6 +10,7 @@ import { isPlainGet } from '../check-request.ts';
 import type { MvccError, OrMvccError } from '../errors.ts';
 import type { RevisionPair } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
+import type { EncodedRangeResponse } from '../range/range-response.ts';
 import type { RangeQuery } from '../range/range-scan.ts';
 import { RangeScan, rowsToFetch, SLICE_BYTES_MAX } from '../range/range-scan.ts';
 import type { Scan, ScanPart } from '../range/scan.ts';
@@ -161,17 +162,21 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
     counters.ranges += Math.min(this.#compares.failed + 1, compare.length);
     counters.ranges += error === undefined ? ops.length : 0;
     counters.end();
-    const responses: (readonly Part[])[] = [];
+    const responses: (GetScan | EncodedRangeResponse)[] = [];
     for (const result of results) {
-      if (result instanceof GetScan) responses.push(result.parts());
-      else {
+      if (result instanceof GetScan) {
+        result.offerRows();
+        responses.push(result);
+      } else {
         const response = yield* result.respond();
         response.header = this.#header;
-        responses.push(rangeOpParts(response));
+        responses.push(response);
       }
     }
+    const encode = (): Part[] =>
+      responses.flatMap((one) => (one instanceof GetScan ? one.parts() : rangeOpParts(one)));
     const succeeded = this.#branch === 'success';
-    return error ?? new ReadTxnResponse({ ...this.#header }, succeeded, responses.flat());
+    return error ?? new ReadTxnResponse({ ...this.#header }, succeeded, encode);
   }
 }
 

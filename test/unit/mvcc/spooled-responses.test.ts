@@ -1,6 +1,7 @@
 /** A response that goes through a spool has the same bytes as one that stays in memory. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { lengthOf } from '../../../src/base/chunks.ts';
 import { isInMemory, type SpoolableMessage } from '../../../src/base/spool.ts';
 import { runSteps } from '../../../src/base/steps.ts';
 import { encodeResponse, type Store } from '../../../src/mvcc/index.ts';
@@ -57,6 +58,22 @@ describe('FLOW-I7: a response that does not fit into memory', () => {
         );
       });
     }
+  }
+
+  for (const diskBytesMax of [Infinity, 0]) {
+    const outcome = diskBytesMax === 0 ? 'with a full disk, all' : 'none';
+    it(`a read txn whose last slice needs the file -> ${outcome} of its rows are queued in memory`, async () => {
+      const { files, spool } = fakeSpools({ memoryBytesMax: 250_000, diskBytesMax });
+      const store = await loaded(spool);
+      // A sorted range passes its rows to the spool only when the txn responds.
+      const sorted = rangeOp('k020', 'k030');
+      Object.assign(sorted.requestRange ?? {}, { sortTarget: SortTarget.VALUE });
+      const response = await store.readTxn(txnOf([rangeOp('k000', 'k020'), sorted]), caller);
+      const parts = [encodeResponse(TxnResponse, ok(response))].flat();
+      const queuedBytes = lengthOf(parts.filter((part) => part instanceof Uint8Array));
+      assert.equal(files.length, 1);
+      assert.ok(diskBytesMax === 0 ? queuedBytes === lengthOf(parts) : queuedBytes < 100);
+    });
   }
 
   it('a txn with long previous values of single keys -> the bytes of the generated codec', async () => {
