@@ -10,6 +10,7 @@ import type { Logger } from '../../src/base/ports/logger.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
 import { OpenCalls } from '../../src/server/api/open-calls.ts';
+import type { Redirector } from '../../src/server/api/redirect/redirector.ts';
 import { writeBackend } from '../../src/server/backend/database-writer.ts';
 import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
 import { Member } from '../../src/server/member/member.ts';
@@ -99,6 +100,7 @@ export class MemberProcess {
   #log: SimLogWriter | undefined;
   #member: Member | undefined;
   #table: ServiceTable | undefined;
+  #redirector: Redirector | undefined;
 
   constructor(options: ProcessOptions, ports: MemberProcessPorts) {
     this.#options = options;
@@ -158,6 +160,10 @@ export class MemberProcess {
     return this.#calls;
   }
 
+  get redirector(): Redirector {
+    return defined(this.#redirector, 'the member runs');
+  }
+
   /** Opens the storage, as a start does first. */
   open(): Promise<OpenedStorage> {
     const { disks, logger, identity } = this.#ports;
@@ -207,10 +213,12 @@ export class MemberProcess {
       fatal,
     });
     this.#member = member;
-    this.#table = simServices(
+    const { table, redirector } = simServices(
       { member, scheduler: time, random, calls: this.#calls },
       { maxRequestBytes: this.#options.maxRequestBytes },
-    ).table;
+    );
+    this.#table = table;
+    this.#redirector = redirector;
     const { threads = 0 } = this.#ports;
     if (threads > 0) this.threads = new SimThreads(threads, member, this.#table, { time, random });
     return member;

@@ -6,7 +6,6 @@ import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { Call, RpcFailure } from '../../grpc/index.ts';
 import type { ResumptionLimits } from '../../mvcc/index.ts';
 import type { WatchCreateRequest } from '../../pb/index.ts';
-import { Signal } from '../member/member-events.ts';
 import { failureOf } from './rpc-errors.ts';
 
 /** Reports events of open streams to the audit log. */
@@ -30,8 +29,6 @@ const TIMEOUTS_WITHOUT_LEADER = 3;
 export class OpenCalls {
   /** Election timeouts until the calls that require a leader are aborted. `LeaderWatch` counts. */
   leaderTimeoutsLeft: number = TIMEOUTS_WITHOUT_LEADER;
-  /** Emitted just before they are. */
-  readonly leaderOverdue: Signal = new Signal();
   readonly #all = new Set<Call>();
   /** Calls with the `hasleader` metadata (`WithRequireLeader` in etcd's Go client). */
   readonly #needingLeader = new Set<Call>();
@@ -72,7 +69,6 @@ export class OpenCalls {
 
   /** Aborts the calls that require a leader, after too long without one. */
   abortRequiringLeader(): void {
-    this.leaderOverdue.emit();
     for (const call of this.#needingLeader) {
       // The gRPC proxy resumes its watchers, and a quiet one's last event may be compacted by now.
       this.#watches.get(call)?.sendLastProgress();
@@ -85,6 +81,7 @@ export interface LeaderWatchPorts {
   readonly scheduler: Scheduler;
   readonly leaderWait: { readonly isLeaderLost: boolean };
   readonly calls: OpenCalls;
+  readonly redirector: { sweep(): void };
 }
 
 /**
@@ -105,10 +102,13 @@ export class LeaderWatch {
   }
 
   #check(): void {
-    const { calls, leaderWait } = this.#ports;
+    const { calls, leaderWait, redirector } = this.#ports;
     calls.leaderTimeoutsLeft = leaderWait.isLeaderLost
       ? calls.leaderTimeoutsLeft - 1
       : TIMEOUTS_WITHOUT_LEADER;
-    if (calls.leaderTimeoutsLeft <= 0) calls.abortRequiringLeader();
+    if (calls.leaderTimeoutsLeft > 0) return;
+    // A client resumes a redirected stream at another member, but gives up an aborted one.
+    redirector.sweep();
+    calls.abortRequiringLeader();
   }
 }

@@ -23,7 +23,7 @@ import { lockService } from './lock.ts';
 import { maintenanceService } from './maintenance.ts';
 import type { OpenCalls, StreamAudit } from './open-calls.ts';
 import { rangeStreamMethod } from './range-stream.ts';
-import { Redirector } from './redirect/redirector.ts';
+import type { Redirector } from './redirect/redirector.ts';
 import { reflectionService } from './reflection.ts';
 import { snapshotService } from './snapshot.ts';
 import { usageMethod } from './usage.ts';
@@ -43,15 +43,15 @@ export interface ServicePorts {
   readonly passwords: Passwords;
   /** Tracks long-lived calls, so that they can be aborted. */
   readonly calls: OpenCalls;
+  readonly redirector: Redirector;
   readonly requests: ClientRequests;
   /** Notified of new streams and watchers, for the audit log. */
   readonly streams?: StreamAudit | undefined;
 }
 
 export function serviceTable(options: ServiceOptions, ports: ServicePorts): ServiceTable {
-  const { member, scheduler, random, passwords, calls, streams } = ports;
+  const { member, scheduler, random, passwords, calls, redirector, streams } = ports;
   const callers = new Callers(options, member);
-  const redirector = new Redirector(member, calls);
   const admission: AdmissionPorts = {
     calls,
     streams,

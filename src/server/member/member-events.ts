@@ -37,6 +37,6 @@ export class MemberEvents {
   readonly servingChanged: Signal<boolean> = new Signal();
   /** The member has begun or ceased to redirect its clients, or does so for another cause. */
   readonly redirectionChanged: Signal = new Signal();
-  /** Emitted at each tick while the member redirects its clients. */
+  /** Emitted at each tick while the member redirects. A signal, since the API is built after the member. */
   readonly redirecting: Signal = new Signal();
 }

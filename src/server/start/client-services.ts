@@ -7,6 +7,7 @@ import { Callers } from '../api/callers.ts';
 import { ClientRequests } from '../api/client-requests.ts';
 import { LeaderWatch, OpenCalls } from '../api/open-calls.ts';
 import { RateLimiter } from '../api/rate-limit/rate-limiter.ts';
+import { Redirector } from '../api/redirect/redirector.ts';
 import { withMainThreadMethods } from '../api/relayed/main-thread-methods.ts';
 import { type ServiceOptions, serviceTable } from '../api/service-table.ts';
 import { PasswordChecks } from '../authn/password-checks.ts';
@@ -71,6 +72,7 @@ export class ClientServices {
       callers: this.callers,
       scheduler: realScheduler,
     });
+    const redirector = new Redirector(member, this.calls);
     this.table = serviceTable(options, {
       member,
       limits: this.limits,
@@ -78,6 +80,7 @@ export class ClientServices {
       scheduler: realScheduler,
       random: realRandom,
       calls: this.calls,
+      redirector,
       requests: this.requests,
       streams: this.requestLog.streams,
     });
@@ -99,6 +102,7 @@ export class ClientServices {
         scheduler: realScheduler,
         leaderWait: member.peers.leaderWait,
         calls: this.calls,
+        redirector,
       },
     );
   }

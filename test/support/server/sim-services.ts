@@ -5,6 +5,7 @@ import { Callers } from '../../../src/server/api/callers.ts';
 import { ClientRequests } from '../../../src/server/api/client-requests.ts';
 import { OpenCalls } from '../../../src/server/api/open-calls.ts';
 import { RateLimiter } from '../../../src/server/api/rate-limit/rate-limiter.ts';
+import { Redirector } from '../../../src/server/api/redirect/redirector.ts';
 import {
   type ServiceOptions,
   type ServicePorts,
@@ -23,14 +24,16 @@ export const SERVICE_OPTIONS: ServiceOptions = {
 export function simServices(
   ports: Pick<ServicePorts, 'member' | 'scheduler' | 'random'> & Partial<ServicePorts>,
   overrides: Partial<ServiceOptions> = {},
-): { table: ServiceTable; limits: RateLimiter } {
+): { table: ServiceTable; limits: RateLimiter; redirector: Redirector } {
   const { member, scheduler, random, streams, calls = new OpenCalls() } = ports;
   const options = { ...SERVICE_OPTIONS, ...overrides };
   const callers = new Callers(options, member);
   const limits = new RateLimiter({ member, scheduler, callers, logger: new RecordingLogger() });
-  const own = { limits, passwords: PLAIN_PASSWORDS, requests: new ClientRequests() };
+  const redirector = new Redirector(member, calls);
+  const own = { limits, redirector, passwords: PLAIN_PASSWORDS, requests: new ClientRequests() };
   return {
     limits,
+    redirector,
     table: serviceTable(options, { member, scheduler, random, streams, calls, ...own }),
   };
 }

@@ -37,10 +37,7 @@ export class Redirector {
     this.#member = member;
     this.#calls = calls;
     this.#returning = new ReturningCalls(redirection.options.requestTimeoutMs);
-    events.redirecting.on(() => this.#sweep());
-    calls.leaderOverdue.on(() => {
-      if (redirection.cause !== undefined) this.#sweep();
-    });
+    events.redirecting.on(() => this.sweep());
     events.redirectionChanged.on(() => {
       if (redirection.cause !== undefined) return;
       this.#returning.clear();
@@ -135,8 +132,10 @@ export class Redirector {
     );
   }
 
-  #sweep(): void {
+  /** While the member redirects, ends the waiting calls and open streams that should leave now. */
+  sweep(): void {
     const { clock, redirection, writes, raft } = this.#member;
+    if (redirection.cause === undefined) return;
     const leaves = ({ redirect }: Pick<Call, 'redirect'>): boolean => {
       if (redirect === undefined || redirect === 'watch' || redirect === 'keep-alive') return false;
       if (redirect !== 'bundle') redirection.redirectedCalls++;

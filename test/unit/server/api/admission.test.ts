@@ -290,7 +290,8 @@ describe('leader watch', () => {
       clock: time,
       scheduler,
     });
-    const watch = new LeaderWatch(options, { scheduler, leaderWait, calls });
+    const redirector = { sweep: () => undefined };
+    const watch = new LeaderWatch(options, { scheduler, leaderWait, calls, redirector });
     state.leader = 0n;
     await pass(1);
     time.nowMs = 1000;

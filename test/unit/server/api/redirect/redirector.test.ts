@@ -239,11 +239,12 @@ describe('redirection: a member that is cut off', () => {
 
   it('API-I26: a stream that was ended here needs a leader no sooner, and no later, than one that stayed', async () => {
     const { sim, sick, isolate } = await start();
-    const { member, calls } = sick.process;
+    const { member, calls, redirector } = sick.process;
     const ports = {
       scheduler: sick.host.time,
       leaderWait: member.peers.leaderWait,
       calls,
+      redirector,
     };
     const leaderWatch = new LeaderWatch({ electionTimeoutMs: 1000 }, ports);
     const keepAlive = (headers: Record<string, string>) => {
