@@ -1,6 +1,6 @@
 /** A RangeResponse whose rows are already in wire format. */
 import type { Revision } from '../../base/ids.ts';
-import { type SpoolableMessage, SpooledBytes } from '../../base/spool.ts';
+import { type Part, type SpoolableMessage, SpooledBytes } from '../../base/spool.ts';
 import { encodeBrief, RangeResponse, ResponseHeader, Writer } from '../../pb/index.ts';
 import { type RowPages, SHORT_RESPONSE_BYTES } from './row-pages.ts';
 
@@ -42,7 +42,15 @@ export class EncodedRangeResponse implements RangeResponse {
 
   /** The encoded response. A large one is a list of immutable chunks, to be sent in order. */
   encode(): SpoolableMessage {
-    const rows = this.#rows.parts();
+    return this.#encodeWith(this.#rows.parts());
+  }
+
+  /** See {@link RowPages.unsettledParts}. */
+  encodeUnsettled(): SpoolableMessage {
+    return this.#encodeWith(this.#rows.unsettledParts());
+  }
+
+  #encodeWith(rows: readonly Part[]): SpoolableMessage {
     const [first] = rows;
     const head = { header: this.header, kvs: [], more: false, count: 0 };
     const tail = { header: undefined, kvs: [], more: this.more, count: this.count };

@@ -88,10 +88,14 @@ export class RowPages {
 
   /** The encoded rows, in order. Nothing is added afterwards. */
   parts(): readonly Part[] {
+    const parts = this.unsettledParts();
+    return this.#spooled === undefined ? parts : settleParts(parts);
+  }
+
+  /** Like {@link parts}, while the spool may still get or lose its file. They need `settleParts`. */
+  unsettledParts(): readonly Part[] {
     this.#endChunk();
-    return this.#spooled === undefined
-      ? this.#chunks
-      : [...settleParts(this.#spooled), ...this.#chunks];
+    return this.#spooled === undefined ? this.#chunks : [...this.#spooled, ...this.#chunks];
   }
 
   /** Like {@link parts}, for rows that are not in a file. */

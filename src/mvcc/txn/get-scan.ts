@@ -89,9 +89,10 @@ export class GetScan implements ScanPart {
     this.#pages.offerTo(this.#spool);
   }
 
-  /** The `responses` fields of the TxnResponse, for a scan that is done. */
+  /** The unsettled `responses` fields of the TxnResponse, for a scan that is done. */
   parts(): readonly Part[] {
-    return this.#pages.parts();
+    this.offerRows();
+    return this.#pages.unsettledParts();
   }
 
   /** `row` is empty if the key does not exist. */

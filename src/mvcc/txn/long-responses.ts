@@ -10,6 +10,7 @@ import {
   type Part,
   type Spool,
   type SpoolableMessage,
+  settleParts,
 } from '../../base/spool.ts';
 import {
   DeleteRangeResponse,
@@ -92,31 +93,29 @@ export class PrevKvResponse implements PutResponse {
 export class ReadTxnResponse implements TxnResponse {
   header: ResponseHeader | undefined;
   readonly succeeded: boolean;
-  readonly #responses: () => readonly Part[];
+  readonly #responses: readonly Part[];
 
-  /**
-   * `responses` returns the encoded fields of that name. Which of them are in a file is known only
-   * when the spool has been written.
-   */
-  constructor(header: ResponseHeader, succeeded: boolean, responses: () => readonly Part[]) {
+  /** `responses` are the encoded fields of that name, unsettled: the spool is not written yet. */
+  constructor(header: ResponseHeader, succeeded: boolean, responses: readonly Part[]) {
     this.header = header;
     this.succeeded = succeeded;
     this.#responses = responses;
   }
 
   get responses(): ResponseOp[] {
-    return TxnResponse.decode(joinUnspooled(this.#responses())).responses;
+    return TxnResponse.decode(joinUnspooled(settleParts(this.#responses))).responses;
   }
 
   encode(): readonly Part[] {
     const { header, succeeded } = this;
-    return [encodeBrief(TxnResponse, { header, succeeded, responses: [] }), ...this.#responses()];
+    const head = encodeBrief(TxnResponse, { header, succeeded, responses: [] });
+    return [head, ...settleParts(this.#responses)];
   }
 }
 
-/** A range's response as an element of `TxnResponse.responses`. */
+/** A range's response as an unsettled element of `TxnResponse.responses`. */
 export function rangeOpParts(response: EncodedRangeResponse): readonly Part[] {
-  return delimited(RESPONSES_TAG, delimited(OP_RANGE_TAG, chunksOf(response)));
+  return delimited(RESPONSES_TAG, delimited(OP_RANGE_TAG, [response.encodeUnsettled()].flat()));
 }
 
 /**

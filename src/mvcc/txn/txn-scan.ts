@@ -10,7 +10,6 @@ import { isPlainGet } from '../check-request.ts';
 import type { MvccError, OrMvccError } from '../errors.ts';
 import type { RevisionPair } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
-import type { EncodedRangeResponse } from '../range/range-response.ts';
 import type { RangeQuery } from '../range/range-scan.ts';
 import { RangeScan, rowsToFetch, SLICE_BYTES_MAX } from '../range/range-scan.ts';
 import type { Scan, ScanPart } from '../range/scan.ts';
@@ -162,21 +161,17 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
     counters.ranges += Math.min(this.#compares.failed + 1, compare.length);
     counters.ranges += error === undefined ? ops.length : 0;
     counters.end();
-    const responses: (GetScan | EncodedRangeResponse)[] = [];
+    const responses: (readonly Part[])[] = [];
     for (const result of results) {
-      if (result instanceof GetScan) {
-        result.offerRows();
-        responses.push(result);
-      } else {
+      if (result instanceof GetScan) responses.push(result.parts());
+      else {
         const response = yield* result.respond();
         response.header = this.#header;
-        responses.push(response);
+        responses.push(rangeOpParts(response));
       }
     }
-    const encode = (): Part[] =>
-      responses.flatMap((one) => (one instanceof GetScan ? one.parts() : rangeOpParts(one)));
     const succeeded = this.#branch === 'success';
-    return error ?? new ReadTxnResponse({ ...this.#header }, succeeded, encode);
+    return error ?? new ReadTxnResponse({ ...this.#header }, succeeded, responses.flat());
   }
 }
 
