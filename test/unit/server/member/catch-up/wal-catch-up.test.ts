@@ -192,7 +192,7 @@ describe('CATCHUP-I2 entries beyond the limit of etcd', () => {
     await pair.until(() => pair.isCut);
     await pair.pass(500);
     await replaceFollower(pair, disks);
-    assert.equal((await comeBack(pair))[0], 1);
+    assert.deepEqual(await comeBack(pair), [1, UNPROVEN]);
   });
 
   it('no response to log-tail -> one snapshot, however far the leader gets meanwhile', async () => {
