@@ -19,6 +19,7 @@ import {
 } from '../../pb/index.ts';
 import { decoded } from '../api/decoded-request.ts';
 import { failureOf } from '../api/rpc-errors.ts';
+import { findObstacle } from './resumption-check.ts';
 import type { Upstream, UpstreamCall } from './upstream.ts';
 import { boundedResponses, WatchUpdate, wholeRevisions } from './watch-update.ts';
 
@@ -30,6 +31,8 @@ const RETRY_MS = 250;
 const PAUSE_MS_MAX = 1000;
 /** Minimum interval between progress requests. More frequent ones are dropped. */
 const PROGRESS_MS = 100;
+/** After this many members in a row have had no leader, the feed waits at one for its return. */
+const LEADER_LOSSES_MAX = 2;
 
 const NO_LEADER = failureOf('SERVER_NO_LEADER').message;
 const DENIAL_CODES: ReadonlySet<RpcFailure['code']> = new Set([
@@ -99,6 +102,9 @@ export class WatchFeed {
   #fragments: readonly WatchResponse[] = [];
   #retry: Timer | undefined = undefined;
   #progress: Timer | undefined = undefined;
+  /** Streams that ended for lack of a leader, since a member with one last accepted the watcher. */
+  #leaderLosses = 0;
+  #leaderCheck: Timer | undefined = undefined;
 
   /** Opens an upstream watcher for `request`, starting at revision `first.next`. */
   constructor(request: WatchCreateRequest, first: Follower, ports: FeedPorts) {
@@ -163,11 +169,20 @@ export class WatchFeed {
     this.followers.delete(follower);
   }
 
+  /**
+   * A member that finds its leader again applies the missed writes and compactions at once. Only a
+   * watcher that is open by then gets those events, so it must not require a leader.
+   */
+  get #awaitsLeader(): boolean {
+    return this.#leaderLosses >= LEADER_LOSSES_MAX;
+  }
+
   #open(): void {
     const [opener] = this.followers;
     this.#opener = defined(opener, 'a feed without followers is closed');
     // Require a leader: a member without one would accept the watch but deliver no events.
-    const metadata = { ...this.#opener.metadata, hasleader: 'true' };
+    const metadata: Record<string, string> = { ...this.#opener.metadata, hasleader: 'true' };
+    if (this.#awaitsLeader) delete metadata['hasleader'];
     this.#fragments = [];
     const call = this.#ports.upstream.open(
       WatchService.methods.Watch.path,
@@ -183,6 +198,27 @@ export class WatchFeed {
     const createRequest = { ...this.#request, ...flags, startRevision: this.#next };
     call.send(WatchRequest.encode(WatchRequest.create({ createRequest })));
     if (this.#isPaused) call.pause();
+    if (this.#awaitsLeader) this.#checkLeaderLater(call, metadata);
+  }
+
+  /** Replaces `call` by one that requires a leader, as soon as that loses no event. */
+  #checkLeaderLater(call: UpstreamCall, metadata: Follower['metadata']): void {
+    const check = async (): Promise<void> => {
+      const position = { key: this.#request.key, next: this.#next };
+      const obstacle = await findObstacle(this.#ports.upstream, position, { metadata });
+      if (this.#call !== call) return;
+      if (obstacle === undefined) {
+        this.#leaderLosses = 0;
+        call.cancel();
+        return this.#open();
+      }
+      this.#checkLeaderLater(call, metadata);
+      // A quiet watcher gets past a compaction only by a progress notification.
+      if (obstacle.message !== NO_LEADER) return this.requestProgress();
+      for (const follower of this.followers) follower.leaderLost(obstacle);
+    };
+    this.#leaderCheck?.cancel();
+    this.#leaderCheck = this.#ports.scheduler.after(RETRY_MS, () => void check());
   }
 
   #close(): void {
@@ -191,6 +227,7 @@ export class WatchFeed {
     this.#retry?.cancel();
     this.#pauseTimer?.cancel();
     this.#progress?.cancel();
+    this.#leaderCheck?.cancel();
     this.#ports.onEmpty(this);
   }
 
@@ -201,7 +238,9 @@ export class WatchFeed {
       this.#onStreamEnd(response);
     } else if (response.canceled) {
       this.#onCancelled(response);
-    } else if (!response.created) {
+    } else if (response.created) {
+      if (!this.#awaitsLeader) this.#leaderLosses = 0;
+    } else {
       const [whole, rest] = wholeRevisions([...this.#fragments, response]);
       this.#fragments = rest;
       if (whole.length === 0) return;
@@ -323,6 +362,7 @@ export class WatchFeed {
       this.#open();
     });
     if (failure?.message !== NO_LEADER) return;
+    this.#leaderLosses++;
     for (const follower of this.followers) follower.leaderLost(failure);
   }
 }
