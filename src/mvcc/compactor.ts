@@ -115,7 +115,10 @@ export class Compactor {
     if (!isDone) {
       throw new BackendError('BACKEND_NO_SPACE', 'compaction is paused: no space left on device');
     }
-    await this.#ports.buffer.flush();
+    const { buffer } = this.#ports;
+    await buffer.flush();
+    // A commit in flight can outlast a failure, after which the member acknowledges nothing.
+    if (buffer.isAbandoned) throw new MvccError('MVCC_CLOSED', 'the store is closing');
   }
 
   /** Stops after the current slice. The remaining work resumes after the next restore. */

@@ -327,6 +327,10 @@ export class WriteBuffer implements BucketWriter {
     this.release();
   }
 
+  get isAbandoned(): boolean {
+    return this.#isAbandoned;
+  }
+
   async #commitFollowing(): Promise<void> {
     await this.#inFlight;
     while (this.#held !== undefined) await this.#held.released;
