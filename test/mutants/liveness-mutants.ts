@@ -79,8 +79,9 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'renewal-waits-for-disk',
     ...ALWAYS_WAITS,
-    moreEdits: [NO_EXTENSION],
-    breaks: 'a lease expires while its renewal waits for the slow disk of the leader',
+    breaks: 'a renewal waits for the hung disk of the leader',
+    // The simulator's clients hardly notice: the lease clock stops, and leadership soon moves.
+    test: { file: 'unit/server/member/health/stalled-leases', pattern: 'waits neither' },
   },
   {
     name: 'lease-clock-ignores-quorum',

@@ -84,6 +84,14 @@ for (const via of ['leader', 'follower'] as const) {
       });
     }
 
+    it("NODE-I30: a renewal waits neither for the leader's hung WAL nor for its successor", async () => {
+      const { sim, leader, [via]: endpoint } = await start();
+      const { raft } = leader.process.member;
+      await hangWal(sim, leader);
+      assert.equal(await renew(sim, endpoint), TTL);
+      assert.ok(raft.isLeader && raft.appliedIndex < raft.committedIndex);
+    });
+
     it('NODE-I30: the lease is revoked while a renewal resets its checkpoint -> TTL 0', async (t) => {
       const { sim, leader, [via]: endpoint } = await start(3, 'scheduled');
       const { member } = leader.process;
