@@ -1,3 +1,4 @@
+// run: long
 /**
  * Continuous backup to a directory: shutdowns, restore drills, multi-member restores, encryption,
  * and older backup formats.

@@ -1,4 +1,4 @@
-// run: with and without threads
+// run: long, with and without threads
 
 /** KV.RangeStream with slow clients, against a member process. */
 import assert from 'node:assert/strict';

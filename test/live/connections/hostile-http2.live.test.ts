@@ -1,4 +1,4 @@
-// run: with and without threads
+// run: long, with and without threads
 
 /**
  * Abusive HTTP/2 clients against a member process. Each loses its stream or connection with the

@@ -1,4 +1,4 @@
-// run: with and without threads
+// run: long, with and without threads
 
 /**
  * Malicious or faulty clients against a member process: oversized requests, thousands of watches,

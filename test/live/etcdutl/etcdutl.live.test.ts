@@ -1,3 +1,4 @@
+// run: long
 /**
  * Compares `etcdutl-ts` with etcdutl: the same command lines on the same files give the same
  * results and restore the same directories, on which etcd then starts. `SEED=` varies the data.

@@ -1,3 +1,4 @@
+// run: long
 /** The image and the Compose files. `containers.by-hand.test.ts` has the cases that take longer. */
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';

@@ -1,3 +1,4 @@
+// run: long
 /** `startEtcd` and `startCluster` from the bundle, in this process and in child processes. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

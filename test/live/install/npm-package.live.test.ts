@@ -1,3 +1,4 @@
+// run: long
 /**
  * Installs the output of `npm pack` in an empty directory, and runs the `package.json` scripts that
  * start members. Needs the npm registry, for dependencies.

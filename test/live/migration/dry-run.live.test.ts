@@ -1,3 +1,4 @@
+// run: long
 /** `etcd-ts dry-run` beside a running etcd. `procedures.live.test.ts` runs it in a cluster with mTLS. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';

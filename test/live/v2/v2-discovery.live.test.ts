@@ -1,3 +1,4 @@
+// run: long
 /** v2 discovery with etcd-ts as the discovery service: bootstrap, proxy fallback and errors. */
 import assert from 'node:assert/strict';
 import { existsSync, rmSync } from 'node:fs';
