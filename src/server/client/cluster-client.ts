@@ -33,6 +33,8 @@ export interface UnaryOptions extends CallOptions {
 const MESSAGE_BYTES_MAX = 2 ** 31 - 1;
 /** The minimum interval between redials of failed endpoints while others are ready. */
 const REDIAL_PAUSE_MS = 1000;
+/** How long calls that require a leader avoid a member that has failed one as Unavailable. */
+const AVOID_MS = 1000;
 
 export class ClusterClient {
   readonly #rules: ConnectionRules;
@@ -47,6 +49,8 @@ export class ClusterClient {
   #nextIndex = 0;
   /** Calls that wait for a connection; they fail when every endpoint has failed. */
   readonly #waiting = new Set<RemoteCall>();
+  /** When each connection last failed a call that required a leader. */
+  readonly #leaderlessAtMs = new WeakMap<Connection, number>();
 
   /** Connects lazily, on the first call. Throws CLIENT_ENDPOINT for an invalid endpoint. */
   constructor(options: ClusterClientOptions, ports: ClusterClientPorts) {
@@ -99,13 +103,13 @@ export class ClusterClient {
    */
   open(path: string, options: CallOptions, events: CallEvents): RemoteCall {
     const call = new RemoteCall(path, options, events, this.#scope);
-    const ready = this.#next();
+    const ready = this.#next(call);
     if (ready === undefined) {
       this.#waiting.add(call);
       this.#dial();
     } else {
       if (this.#ports.clock.monotonicMs() >= this.#redialAtMs) this.#dial();
-      ready.begin(call);
+      this.#begin(call, ready);
     }
     return call;
   }
@@ -135,25 +139,44 @@ export class ClusterClient {
     return this.#connections.some((connection) => connection.isDialling);
   }
 
-  /** The next ready connection in round-robin order, if any. */
-  #next(): Connection | undefined {
+  /**
+   * The next ready connection in round-robin order, if any. All calls share that order, so it alone
+   * could send each retry back to a member without a leader.
+   */
+  #next({ requiresLeader }: RemoteCall): Connection | undefined {
     const { length } = this.#connections;
+    let avoided: Connection | undefined;
     for (let tried = 0; tried < length; tried++) {
       const connection = this.#connections[this.#nextIndex++ % length];
-      if (connection?.isReady === true) return connection;
+      if (connection?.isReady !== true) continue;
+      if (!requiresLeader) return connection;
+      const atMs = this.#leaderlessAt(connection);
+      if (atMs + AVOID_MS <= this.#ports.clock.monotonicMs()) return connection;
+      if (avoided === undefined || atMs < this.#leaderlessAt(avoided)) avoided = connection;
     }
-    return undefined;
+    return avoided;
+  }
+
+  #leaderlessAt(connection: Connection): number {
+    return this.#leaderlessAtMs.get(connection) ?? -Infinity;
+  }
+
+  #begin(call: RemoteCall, connection: Connection): void {
+    if (call.requiresLeader)
+      call.onUnavailable = () =>
+        this.#leaderlessAtMs.set(connection, this.#ports.clock.monotonicMs());
+    connection.begin(call);
   }
 
   /** Starts the waiting calls, or fails them if no connection is ready or being dialled. */
   #dispatchWaiting(): void {
     for (const call of this.#waiting) {
-      const ready = this.#next();
+      const ready = this.#next(call);
       if (ready === undefined && this.#isDialling) return;
       this.#waiting.delete(call);
       if (call.isEnded) continue;
       if (ready === undefined) call.fail(this.#dialFailure());
-      else ready.begin(call);
+      else this.#begin(call, ready);
     }
   }
 

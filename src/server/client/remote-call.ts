@@ -53,6 +53,8 @@ export class RemoteCall implements Expiring {
   deadlineSlot = -1;
   deadlineNext: Expiring | undefined = undefined;
   deadlinePrevious: Expiring | undefined = undefined;
+  /** Called before `onEnd` if the stream closes as Unavailable. */
+  onUnavailable: (() => void) | undefined = undefined;
 
   readonly #path: string;
   readonly #options: CallOptions;
@@ -80,6 +82,10 @@ export class RemoteCall implements Expiring {
 
   get isEnded(): boolean {
     return this.#isEnded;
+  }
+
+  get requiresLeader(): boolean {
+    return this.#options.metadata?.['hasleader'] === 'true';
   }
 
   /**
@@ -203,6 +209,7 @@ export class RemoteCall implements Expiring {
       return;
     }
     this.#end();
+    if (failure?.code === 'Unavailable') this.onUnavailable?.();
     const progress = rstCode === NGHTTP2_REFUSED_STREAM ? 'untaken' : 'taken';
     this.#events.onEnd(failure && { ...failure, progress });
   }

@@ -1,7 +1,7 @@
 /**
  * What happens inside a member. A part subscribes to the events that it needs, so it depends
  * neither on the part that emits them nor on the whole member. Listeners run synchronously.
- * An event that only one part needs is a call in `assemble-member.ts` instead.
+ * An event that only one part needs is a call in `assemble-member.ts` instead, if that builds the part.
  */
 import type { Term } from '../../base/ids.ts';
 import type { Entry } from '../../pb/index.ts';

@@ -18,7 +18,11 @@ export async function findObstacle(
   { metadata }: UpstreamOptions,
 ): Promise<RpcFailure | undefined> {
   const range = { key, revision: next - 1, countOnly: true };
-  const options = { metadata: { ...metadata, hasleader: 'true' }, timeoutMs: TIMEOUT_MS };
+  const options = {
+    metadata: { ...metadata, hasleader: 'true' },
+    timeoutMs: TIMEOUT_MS,
+    isRepeatable: true,
+  };
   try {
     await ask(upstream, KVService.methods.Range, range, options);
     return undefined;

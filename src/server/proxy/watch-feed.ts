@@ -59,7 +59,7 @@ export interface Follower {
   cancelled(by: WatchResponse): void;
   /** The cluster denied the watch to this follower's user. */
   onDenied(reason: string): void;
-  /** The member has lost its leader. No updates arrive until one is elected. */
+  /** The feed finds no member with a leader. No updates arrive until one is elected. */
   leaderLost(failure: RpcFailure): void;
 }
 
@@ -363,6 +363,7 @@ export class WatchFeed {
     });
     if (failure?.message !== NO_LEADER) return;
     this.#leaderLosses++;
+    if (!this.#awaitsLeader) return;
     for (const follower of this.followers) follower.leaderLost(failure);
   }
 }

@@ -6,6 +6,7 @@ import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { type BacklogMemory, ResponseBacklog } from '../../mvcc/index.ts';
 import {
   KVService,
+  type RangeResponse,
   type ResponseHeader,
   type WatchCreateRequest,
   WatchRequest,
@@ -158,10 +159,16 @@ class WatchCall {
     // Without a token only the revision is needed, and counting a single key is cheaper.
     const end = 'token' in this.metadata || 'authorization' in this.metadata ? { rangeEnd } : {};
     const range = { key, ...end, serializable: true, countOnly: true, limit: 1 };
-    const options = { metadata: this.metadata, isRepeatable: true };
+    const check = (metadata: WatchCall['metadata']): Promise<RangeResponse> =>
+      ask(this.#ports.upstream, KVService.methods.Range, range, { metadata, isRepeatable: true });
     this.#isCheckingAccess = true;
     this.#call.pause();
-    ask(this.#ports.upstream, KVService.methods.Range, range, options)
+    // The revision of a member that is cut off may be one that the others have compacted.
+    check({ ...this.metadata, hasleader: 'true' })
+      .catch((error: unknown) => {
+        if (asRpcFailure(error).code !== 'Unavailable') throw error;
+        return check(this.metadata);
+      })
       .then(
         ({ header }) => this.#addWatcher(watch, header),
         (error: unknown) => this.#onCheckFailed(asRpcFailure(error)),

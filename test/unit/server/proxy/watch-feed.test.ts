@@ -93,13 +93,14 @@ function startFeed() {
 }
 
 describe('PROXY-I11: a feed whose member has no leader', () => {
-  it('the next member has one -> moves there, each time', async () => {
-    const { loseLeader } = startFeed();
+  it('the next member has one -> moves there, each time, and fails no client', async () => {
+    const { cluster, loseLeader } = startFeed();
     for (let round = 0; round < 3; round++) {
       const stream = await loseLeader();
       assert.ok(stream.requiresLeader);
       stream.respond({ created: true });
     }
+    assert.equal(cluster.leaderLosses, 0);
   });
 
   it('none has one -> keeps a watcher open until it has passed the missed compaction', async () => {
@@ -108,7 +109,7 @@ describe('PROXY-I11: a feed whose member has no leader', () => {
     const waiting = await loseLeader();
     waiting.respond({ created: true });
     await pass();
-    assert.deepEqual([waiting.requiresLeader, cluster.leaderLosses], [false, 3]);
+    assert.deepEqual([waiting.requiresLeader, cluster.leaderLosses], [false, 2]);
 
     Object.assign(cluster, { hasLeader: true, compactRevision: 9 });
     await pass();

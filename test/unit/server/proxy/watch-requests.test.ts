@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
-import { KVService } from '../../../../src/pb/index.ts';
+import { RpcError } from '../../../../src/grpc/index.ts';
+import { KVService, RangeResponse, ResponseHeader } from '../../../../src/pb/index.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 import { written } from '../../../support/server/requests.ts';
 
@@ -19,6 +20,26 @@ describe('proxy: watch requests', () => {
     assert.equal(response.watchId, 0n);
     assert.equal(bench.upstreamWatchers, 0);
   });
+
+  for (const hasLeader of [true, false]) {
+    it(`no start revision -> takes that of a member ${hasLeader ? 'with a leader' : 'without a leader, if none has one'}`, async (t) => {
+      const bench = await ProxyBench.start();
+      const current = await written(bench.sim, 'a', '1');
+      const stale = current - 1;
+      const call = bench.upstream.call.bind(bench.upstream);
+      const withCutOffMember: typeof call = async (path, request, options) => {
+        if (options.metadata?.['hasleader'] === undefined) {
+          const header = ResponseHeader.create({ revision: stale });
+          return RangeResponse.encode(RangeResponse.create({ header }));
+        }
+        if (!hasLeader) throw new RpcError('Unavailable', 'etcdserver: no leader');
+        return call(path, request, options);
+      };
+      t.mock.method(bench.upstream, 'call', withCutOffMember);
+      const { header } = await bench.watcher().watch('a');
+      assert.equal(header?.revision, hasLeader ? current : stale);
+    });
+  }
 
   it('PROXY-I6 progress is reported once all watchers of the stream have caught up', async () => {
     const bench = await ProxyBench.start();
