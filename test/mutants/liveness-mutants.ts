@@ -138,6 +138,8 @@ const MUTANTS: readonly Mutant[] = [
     text: 'stall.durationMs / WAIT_RATIO_MIN',
     replacement: 'Math.min(stall.durationMs / WAIT_RATIO_MIN, electionTimeoutMs - 1)',
     breaks: 'a hung leader stays for good if its successor needs the vote of a slow member',
+    // The simulator's slow voters sync within an election timeout.
+    test: { file: 'unit/server/member/leadership/leadership', pattern: 'the longer the stall' },
   },
   {
     name: 'quick-election-stops',
