@@ -7,6 +7,8 @@ import { ask, asRpcFailure, type Upstream, type UpstreamOptions } from './upstre
 
 const TIMEOUT_MS = 5000;
 const COMPACTED = failureOf('MVCC_COMPACTED').message;
+/** A learner cannot tell, and says so even if it has no leader. */
+const LEARNER = failureOf('API_NOT_FOR_LEARNER').message;
 
 /**
  * Resolves to the reason why a watcher of `key` cannot start at `next` now, if there is one. The read
@@ -18,11 +20,7 @@ export async function findObstacle(
   { metadata }: UpstreamOptions,
 ): Promise<RpcFailure | undefined> {
   const range = { key, revision: next - 1, countOnly: true };
-  const options = {
-    metadata: { ...metadata, hasleader: 'true' },
-    timeoutMs: TIMEOUT_MS,
-    isRepeatable: true,
-  };
+  const options = { metadata: { ...metadata, hasleader: 'true' }, timeoutMs: TIMEOUT_MS };
   try {
     await ask(upstream, KVService.methods.Range, range, options);
     return undefined;
@@ -31,6 +29,6 @@ export async function findObstacle(
     const { code, message } = failure;
     // A future revision is no obstacle, and the new watcher reports a denial itself.
     const isTransient = ['Unavailable', 'DeadlineExceeded', 'ResourceExhausted'].includes(code);
-    return isTransient || message === COMPACTED ? failure : undefined;
+    return isTransient || message === COMPACTED || message === LEARNER ? failure : undefined;
   }
 }

@@ -33,6 +33,8 @@ const PAUSE_MS_MAX = 1000;
 const PROGRESS_MS = 100;
 /** After this many members in a row have had no leader, the feed waits at one for its return. */
 const LEADER_LOSSES_MAX = 2;
+/** After a loss, a member that has not accepted the watcher by then counts as having no leader either. */
+const ACCEPT_MS_MAX = 1000;
 
 const NO_LEADER = failureOf('SERVER_NO_LEADER').message;
 const DENIAL_CODES: ReadonlySet<RpcFailure['code']> = new Set([
@@ -59,7 +61,7 @@ export interface Follower {
   cancelled(by: WatchResponse): void;
   /** The cluster denied the watch to this follower's user. */
   onDenied(reason: string): void;
-  /** The feed finds no member with a leader. No updates arrive until one is elected. */
+  /** Two attempts in a row have found no leader. No updates arrive until one does. */
   leaderLost(failure: RpcFailure): void;
 }
 
@@ -199,6 +201,17 @@ export class WatchFeed {
     call.send(WatchRequest.encode(WatchRequest.create({ createRequest })));
     if (this.#isPaused) call.pause();
     if (this.#awaitsLeader) this.#checkLeaderLater(call, metadata);
+    else if (this.#leaderLosses > 0) this.#abandonIfSilent(call);
+  }
+
+  /** The first member may have lost its leader because this one is frozen. */
+  #abandonIfSilent(call: UpstreamCall): void {
+    this.#leaderCheck?.cancel();
+    this.#leaderCheck = this.#ports.scheduler.after(ACCEPT_MS_MAX, () => {
+      if (this.#call !== call || this.#leaderLosses === 0) return;
+      call.cancel();
+      this.#onStreamEnd(failureOf('SERVER_NO_LEADER'));
+    });
   }
 
   /** Replaces `call` by one that requires a leader, as soon as that loses no event. */

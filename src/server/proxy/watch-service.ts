@@ -6,6 +6,7 @@ import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { type BacklogMemory, ResponseBacklog } from '../../mvcc/index.ts';
 import {
   KVService,
+  type RangeRequest,
   type RangeResponse,
   type ResponseHeader,
   type WatchCreateRequest,
@@ -17,7 +18,7 @@ import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
 import type { OpenCalls } from '../api/open-calls.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import type { SharedWatches } from './shared-watches.ts';
-import { ask, asRpcFailure, metadataOf, type Upstream } from './upstream.ts';
+import { ask, asRpcFailure, metadataOf, type Upstream, type UpstreamOptions } from './upstream.ts';
 import type { Follower, WatchFeed } from './watch-feed.ts';
 import type { WatchUpdate } from './watch-update.ts';
 
@@ -42,6 +43,9 @@ const NO_WATCHER = -1n;
 /** Cancel reasons for a failed create, identical to a member's. */
 const EMPTY_RANGE = 'mvcc: watcher range is empty';
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream';
+
+/** How long a new watch looks for a member with a leader, before it takes any member's revision. */
+const LEADER_SEARCH_MS = 1000;
 
 /** Codes that reject only the new watcher. Other codes are cluster faults, and fail the stream. */
 const REJECTION_CODES: ReadonlySet<RpcFailure['code']> = new Set([
@@ -159,16 +163,9 @@ class WatchCall {
     // Without a token only the revision is needed, and counting a single key is cheaper.
     const end = 'token' in this.metadata || 'authorization' in this.metadata ? { rangeEnd } : {};
     const range = { key, ...end, serializable: true, countOnly: true, limit: 1 };
-    const check = (metadata: WatchCall['metadata']): Promise<RangeResponse> =>
-      ask(this.#ports.upstream, KVService.methods.Range, range, { metadata, isRepeatable: true });
     this.#isCheckingAccess = true;
     this.#call.pause();
-    // The revision of a member that is cut off may be one that the others have compacted.
-    check({ ...this.metadata, hasleader: 'true' })
-      .catch((error: unknown) => {
-        if (asRpcFailure(error).code !== 'Unavailable') throw error;
-        return check(this.metadata);
-      })
+    this.#askPreferringLeader(range)
       .then(
         ({ header }) => this.#addWatcher(watch, header),
         (error: unknown) => this.#onCheckFailed(asRpcFailure(error)),
@@ -177,6 +174,19 @@ class WatchCall {
         this.#isCheckingAccess = false;
         this.#resumeReading();
       });
+  }
+
+  /** The revision of a member that is cut off may be one that the others have compacted. */
+  #askPreferringLeader(range: Partial<RangeRequest>): Promise<RangeResponse> {
+    const { metadata } = this;
+    const attempt = (options: UpstreamOptions): Promise<RangeResponse> =>
+      ask(this.#ports.upstream, KVService.methods.Range, range, { ...options, isRepeatable: true });
+    if (metadata['hasleader'] === 'true') return attempt({ metadata });
+    const withLeader = {
+      metadata: { ...metadata, hasleader: 'true' },
+      timeoutMs: LEADER_SEARCH_MS,
+    };
+    return attempt(withLeader).catch(() => attempt({ metadata }));
   }
 
   #onCheckFailed(failure: RpcFailure): void {

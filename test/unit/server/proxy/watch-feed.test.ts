@@ -30,9 +30,11 @@ interface Stream {
 function startFeed() {
   const time = new ManualTime();
   const streams: Stream[] = [];
-  const cluster = { hasLeader: false, compactRevision: 0, leaderLosses: 0 };
+  const cluster = { hasLeader: false, isLearner: false, compactRevision: 0, leaderLosses: 0 };
   const upstream: Upstream = {
     call: async (_path, bytes) => {
+      const refusal = failureOf('API_NOT_FOR_LEARNER');
+      if (cluster.isLearner) throw new RpcError(refusal.code, refusal.message);
       const { revision, serializable } = RangeRequest.decode(bytes);
       const isCompacted = !serializable && revision < cluster.compactRevision;
       const { code, message } = cluster.hasLeader ? failureOf('MVCC_COMPACTED') : NO_LEADER;
@@ -103,6 +105,16 @@ describe('PROXY-I11: a feed whose member has no leader', () => {
     assert.equal(cluster.leaderLosses, 0);
   });
 
+  for (const isFrozen of [true, false]) {
+    it(`the next member ${isFrozen ? 'is frozen -> tells the clients' : 'accepts the watcher -> stays'}`, async () => {
+      const { time, cluster, loseLeader } = startFeed();
+      const stream = await loseLeader();
+      if (!isFrozen) stream.respond({ created: true });
+      time.advance(1000);
+      assert.deepEqual([stream.isOpen, cluster.leaderLosses], isFrozen ? [false, 1] : [true, 0]);
+    });
+  }
+
   it('none has one -> keeps a watcher open until it has passed the missed compaction', async () => {
     const { streams, cluster, pass, last, loseLeader } = startFeed();
     await loseLeader();
@@ -120,6 +132,15 @@ describe('PROXY-I11: a feed whose member has no leader', () => {
     await pass();
     assert.deepEqual([waiting.isOpen, last().requiresLeader], [false, true]);
     assert.equal(last().requests[0]?.createRequest?.startRevision, 10);
+  });
+
+  it('its check reaches a learner -> keeps waiting', async () => {
+    const { cluster, pass, loseLeader } = startFeed();
+    await loseLeader();
+    const waiting = await loseLeader();
+    cluster.isLearner = true;
+    await pass();
+    assert.ok(waiting.isOpen);
   });
 
   it('closed while it waits -> leaves no stream and no timer', async () => {

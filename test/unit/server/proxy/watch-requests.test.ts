@@ -32,12 +32,13 @@ describe('proxy: watch requests', () => {
           const header = ResponseHeader.create({ revision: stale });
           return RangeResponse.encode(RangeResponse.create({ header }));
         }
-        if (!hasLeader) throw new RpcError('Unavailable', 'etcdserver: no leader');
-        return call(path, request, options);
+        if (hasLeader) return call(path, request, options);
+        throw new RpcError('DeadlineExceeded', 'context deadline exceeded');
       };
-      t.mock.method(bench.upstream, 'call', withCutOffMember);
+      const { mock } = t.mock.method(bench.upstream, 'call', withCutOffMember);
       const { header } = await bench.watcher().watch('a');
       assert.equal(header?.revision, hasLeader ? current : stale);
+      assert.equal(mock.calls[0]?.arguments[2].timeoutMs, 1000, 'the others may be frozen');
     });
   }
 
