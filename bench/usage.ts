@@ -1,4 +1,4 @@
-/** `npm run bench:usage`: the cost of `etcdutl-ts usage` to the leader, and to one caller's puts. */
+/** `npm run bench:usage`: the cost of `etcdutl-ts usage` to the leader, to one caller's puts, and to a compaction. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { KVService, SpaceService } from '../src/pb/index.ts';
@@ -19,6 +19,8 @@ const PREFIX_KEYS = 10_000;
 const FILLERS = 10;
 const VALUE_BYTES = 16;
 const WINDOW_MS = 5000;
+/** Lets a report begin before the compaction. */
+const HEAD_START_MS = 100;
 const MARK = { key: Buffer.from('mark'), value: Buffer.alloc(1000) };
 
 const { values } = parseArgs({
@@ -94,11 +96,31 @@ async function measure(newCaller: () => Call, pid: number): Promise<Record<strin
   if (failed > 0) throw new BenchError('BENCH_STATUS', 'a report failed');
   const startMs = performance.now();
   await reporter(SpaceService.methods.Usage, {});
+  const reportMs = performance.now() - startMs;
+  const riseBytes = peakResidentBytes(pid) - before;
+  const compactBesidePuts = async (reporters: Call[]): Promise<number> => {
+    const compaction = pause(HEAD_START_MS).then(() => timeCompaction(newCaller()));
+    const reporting = repeat(reporters, (call) => call(SpaceService.methods.Usage, {}), compaction);
+    await p99Until(reporting);
+    if ((await reporting).failed > 0) throw new BenchError('BENCH_STATUS', 'a report failed');
+    return compaction;
+  };
+  // Only the first compaction reads all rows.
+  await timeCompaction(writer);
   return {
-    'report alone, ms': performance.now() - startMs,
+    'compaction, ms': await compactBesidePuts([]),
+    'compaction beside reports, ms': await compactBesidePuts([reporter]),
+    'report alone, ms': reportMs,
     'slowest beside puts, ms': slowestMs,
-    'rise of RSS, MiB': (peakResidentBytes(pid) - before) / 2 ** 20,
+    'rise of RSS, MiB': riseBytes / 2 ** 20,
     'p99 of puts alone, ms': alone,
     'p99 beside reports, ms': beside,
   };
+}
+
+async function timeCompaction(call: Call): Promise<number> {
+  const { header } = await call(KVService.methods.Put, MARK);
+  const startMs = performance.now();
+  await call(KVService.methods.Compact, { revision: header?.revision ?? 0, physical: true });
+  return performance.now() - startMs;
 }

@@ -35,7 +35,7 @@ export {
 export { delimited, encodeResponse, responseBytes } from './txn/long-responses.ts';
 export type { NeededValues } from './txn/needed-values.ts';
 export { isReadTxn, isSerializableTxn } from './txn/txn-request.ts';
-export { type Usage, usedBytes, walkUsage } from './usage/key-usage.ts';
+export { type Usage, usedBytes, type VisitUsage, walkUsage } from './usage/key-usage.ts';
 export { type PrefixShare, PrefixShares, prefixText } from './usage/prefix-shares.ts';
 export { UsageReporter } from './usage/usage-reporter.ts';
 export { ValueCache } from './value-cache.ts';

@@ -372,13 +372,15 @@ export class Store implements History {
     return this.#defragmenter.run();
   }
 
-  /** Visits the usage of keys as of this call; later compactions wait. False if closed or cancelled first. */
-  walkUsage(visit: VisitUsage, scope: Partial<UsageScope> = {}, caller?: Caller): Promise<boolean> {
-    const { current: revision, compact } = this.#revisions;
-    const steps = walkUsage(this.#ports.index, { prefix: EMPTY_BYTES, ...scope, revision }, visit);
-    return this.ranges.keepReadable(compact, async () => {
-      for (; !this.#isClosed && caller?.cancelled !== true; await this.#ports.yieldTurn())
+  /** Visits the usage of keys, and delays no compaction (USAGE-I3). False if closed or cancelled first. */
+  walkUsage(visit: VisitUsage, given: Partial<UsageScope> = {}, caller?: Caller): Promise<boolean> {
+    const scope = { prefix: EMPTY_BYTES, ...given, revision: this.#revisions.current };
+    const steps = walkUsage(this.#ports.index, scope, visit);
+    return this.ranges.keepReadable(Infinity, async () => {
+      for (; !this.#isClosed && caller?.cancelled !== true; await this.#ports.yieldTurn()) {
+        scope.revision = Math.max(scope.revision, this.#revisions.compact);
         if (steps.next().done === true) return true;
+      }
       return false;
     });
   }

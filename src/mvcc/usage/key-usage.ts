@@ -25,7 +25,7 @@ export interface Usage {
 
 export interface UsageScope {
   readonly prefix: Uint8Array;
-  /** Later changes are ignored. */
+  /** Later changes are ignored. It is read for each key, and may rise between steps. */
   readonly revision: Revision;
   /** The revisions whose changes count as recent writes. */
   readonly recent?: { readonly after: Revision; readonly last: Revision } | undefined;
@@ -99,18 +99,17 @@ class RowCounter {
   readonly #index: KeyIndex;
   readonly #scope: UsageScope;
   #usage = noUsage();
-  /** The key's rows up to this revision are not counted yet. */
-  #next: Revision;
+  /** The key's rows up to this revision are not counted yet. Undefined before its first row. */
+  #next: Revision | undefined;
 
   constructor(index: KeyIndex, scope: UsageScope) {
     this.#index = index;
     this.#scope = scope;
-    this.#next = scope.revision;
   }
 
   /** Returns false if the budget ran out before the oldest row. */
   count(slot: Slot): boolean {
-    return this.#index.everyRevision(slot, this.#next, this.#add);
+    return this.#index.everyRevision(slot, this.#next ?? this.#scope.revision, this.#add);
   }
 
   *countRest(key: Uint8Array): Steps {
@@ -126,16 +125,16 @@ class RowCounter {
   take(): Usage {
     const usage = this.#usage;
     this.#usage = noUsage();
-    this.#next = this.#scope.revision;
+    this.#next = undefined;
     return usage;
   }
 
   readonly #add = (main: Revision, isTombstone: boolean, rowBytes: number): boolean => {
     // A txn can change a key more than once, and a step must not end between those rows.
-    if (--this.budget < 0 && main <= this.#next) return false;
+    if (--this.budget < 0 && main <= (this.#next ?? main)) return false;
     const usage = this.#usage;
-    const { revision, recent } = this.#scope;
-    if (this.#next === revision && !isTombstone) {
+    const { recent } = this.#scope;
+    if (this.#next === undefined && !isTombstone) {
       usage.keys = 1;
       usage.liveBytes = REVISION_KEY_BYTES + rowBytes;
     } else {

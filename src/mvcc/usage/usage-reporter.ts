@@ -24,6 +24,7 @@ export interface DatabaseSizes {
 
 export class UsageReporter {
   scannedKeys = 0;
+  scannedBytes = 0;
   readonly #tree: PrefixTree;
   readonly #mostHistory: UsageRow[] = [];
 
@@ -33,6 +34,7 @@ export class UsageReporter {
 
   readonly add: VisitUsage = (name, usage, isKey, same) => {
     this.scannedKeys++;
+    this.scannedBytes += usedBytes(usage);
     this.#tree.add(name, usage, isKey, same);
     const most = this.#mostHistory;
     if (usage.historyBytes <= (most[MOST_HISTORY_KEYS - 1]?.historyBytes ?? 0)) return;

@@ -142,7 +142,7 @@ export interface UsageReport {
   overheadBytes: number;
   /** What a compaction at `revision` would free under the prefix. An estimate. */
   compactableBytes: number;
-  /** Rows that a running compaction has yet to remove may count as overhead. */
+  /** A compaction ran during the report. The rows that it removes may count as overhead. */
   isCompacting: boolean;
   /** The period that recent_writes covers; 0 if there is none. */
   recentMs: number;
@@ -151,6 +151,8 @@ export interface UsageReport {
   /** A tree in preorder, whose root is the requested prefix. A row's children add up to it. */
   rows: UsageRow[];
   mostHistory: UsageRow[];
+  /** The member's --quota-backend-bytes; 0 if it has no quota, and for a file. */
+  quotaBytes: number;
 }
 
 export const UsageReport: MessageCodec<UsageReport> = {
@@ -168,8 +170,9 @@ export const UsageReport: MessageCodec<UsageReport> = {
     { protoName: 'is_before_alarm', name: 'isBeforeAlarm', number: 10, kind: 'bool', presence: 'implicit' },
     { protoName: 'rows', name: 'rows', number: 11, kind: 'message', presence: 'repeated', message: () => UsageRow },
     { protoName: 'most_history', name: 'mostHistory', number: 12, kind: 'message', presence: 'repeated', message: () => UsageRow },
+    { protoName: 'quota_bytes', name: 'quotaBytes', number: 13, kind: 'int64', presence: 'implicit', counter: true },
   ],
-  create: (given = {}) => ({ member: given.member ?? '', revision: given.revision ?? 0, dbBytes: given.dbBytes ?? 0, outsideBytes: given.outsideBytes ?? 0, freeBytes: given.freeBytes ?? 0, overheadBytes: given.overheadBytes ?? 0, compactableBytes: given.compactableBytes ?? 0, isCompacting: given.isCompacting ?? false, recentMs: given.recentMs ?? 0, isBeforeAlarm: given.isBeforeAlarm ?? false, rows: given.rows ?? [], mostHistory: given.mostHistory ?? [] }),
+  create: (given = {}) => ({ member: given.member ?? '', revision: given.revision ?? 0, dbBytes: given.dbBytes ?? 0, outsideBytes: given.outsideBytes ?? 0, freeBytes: given.freeBytes ?? 0, overheadBytes: given.overheadBytes ?? 0, compactableBytes: given.compactableBytes ?? 0, isCompacting: given.isCompacting ?? false, recentMs: given.recentMs ?? 0, isBeforeAlarm: given.isBeforeAlarm ?? false, rows: given.rows ?? [], mostHistory: given.mostHistory ?? [], quotaBytes: given.quotaBytes ?? 0 }),
   decode: (bytes) => UsageReport.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newUsageReport();
@@ -185,10 +188,10 @@ export const UsageReport: MessageCodec<UsageReport> = {
 };
 
 export function newUsageReport(): UsageReport {
-  return { member: '', revision: 0, dbBytes: 0, outsideBytes: 0, freeBytes: 0, overheadBytes: 0, compactableBytes: 0, isCompacting: false, recentMs: 0, isBeforeAlarm: false, rows: [], mostHistory: [] };
+  return { member: '', revision: 0, dbBytes: 0, outsideBytes: 0, freeBytes: 0, overheadBytes: 0, compactableBytes: 0, isCompacting: false, recentMs: 0, isBeforeAlarm: false, rows: [], mostHistory: [], quotaBytes: 0 };
 }
 
-const UsageReport_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
+const UsageReport_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13];
 
 export function mergeUsageReport(m: UsageReport, r: Reader): void {
   while (!r.done) {
@@ -250,6 +253,10 @@ export function mergeUsageReport(m: UsageReport, r: Reader): void {
         m.mostHistory.push(item);
         break;
       }
+      case 104: {
+        m.quotaBytes = r.int64Counter();
+        break;
+      }
       default:
         r.skipUnknown(tag, UsageReport_NUMBERS);
     }
@@ -257,6 +264,10 @@ export function mergeUsageReport(m: UsageReport, r: Reader): void {
 }
 
 export function writeUsageReport(m: UsageReport, w: Writer): void {
+  if (m.quotaBytes !== 0) {
+    w.int64Counter(m.quotaBytes);
+    w.tag(104);
+  }
   for (let i = m.mostHistory.length - 1; i >= 0; i--) {
     const mark = w.length;
     writeUsageRow(m.mostHistory[i] as UsageRow, w);

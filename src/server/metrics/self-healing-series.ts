@@ -24,7 +24,7 @@ export function selfHealingSeries({
       name: 'etcd_ts_prefix_bytes',
       help: 'Size of the keys and current values under each of the largest key prefixes.',
       read: () =>
-        space?.prefixes.map((share) => ({
+        space?.report.prefixes.map((share) => ({
           labels: { prefix: prefixText(share) },
           value: share.bytes,
         })) ?? [],

@@ -59,7 +59,7 @@ export class SelfHealing {
   async start(): Promise<void> {
     if (this.#introductions !== undefined) void this.#periodic.withFixedDelay(this.#introductions);
     if (this.repair !== undefined) await this.#periodic.withFixedDelay(this.repair);
-    for (const task of [this.space, this.learners, this.absences, this.disk]) {
+    for (const task of [this.space, this.space?.report, this.learners, this.absences, this.disk]) {
       if (task !== undefined) void this.#periodic.withFixedDelay(task);
     }
   }

@@ -1,20 +1,19 @@
 /**
  * `--auto-reclaim-space`: automates etcd's NOSPACE recovery procedure (compact, defragment, disarm
  * the alarm), and starts it before the quota is reached. It never deletes a live key; if those fill
- * the quota, it names the largest prefixes for the operator.
+ * the quota, `SpaceReport` names the largest prefixes for the operator.
  */
 import { goDurationText } from '../../base/go-duration.ts';
-import { humanBytes } from '../../base/human-bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import { isNoSpace } from '../../base/ports/backend.ts';
-import { MvccError, type PrefixShare, PrefixShares, prefixText } from '../../mvcc/index.ts';
+import { MvccError } from '../../mvcc/index.ts';
 import { AlarmType, CompactionRequest } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
-import { CONDITIONS } from '../member/health/conditions.ts';
 import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import { sizeFields } from '../member/state/state-size.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
 import { disarmAlarm, propose } from '../member/tasks/async-calls.ts';
+import { SpaceReport } from './space-report.ts';
 
 /** Fraction of the quota at which reclaiming starts. */
 const RECLAIM_FROM = 0.8;
@@ -24,11 +23,6 @@ const DISARM_BELOW = 0.9;
 const DEFRAGMENT_GAIN_MIN = 0.02;
 /** Revision samples per retention period, which also bounds the rate of compactions. */
 const SAMPLES = 10;
-/**
- * Interval between scans for the largest key prefixes, when the database is near its quota and when
- * it is not. Each scan walks all keys.
- */
-const COUNT_MS = { near: 30_000, far: 600_000 };
 
 /**
  * Runs on every member, since database size and defragmentation are local. Compactions and alarm
@@ -38,20 +32,17 @@ export class SpaceReclaim implements PeriodicTask {
   readonly purpose = 'reclaim space';
   readonly intervalMs = 500;
   readonly actions = { compact: 0, defragment: 0, disarm: 0 };
-  /** The key prefixes with the most live data at the last scan. */
-  prefixes: readonly PrefixShare[] = [];
-  #prefixesWithHistory: readonly PrefixShare[] = [];
+  readonly report: SpaceReport;
   readonly #autoReclaimRetentionMs: number;
   readonly #ports: TaskPorts;
   readonly #samples: { readonly atMs: number; readonly revision: Revision }[] = [];
   /** The newest sampled revision that is older than the retention; 0 until there is one. */
   #expired: Revision = 0;
-  #wasFull = false;
-  #countedMs = -Infinity;
 
   constructor(autoReclaimRetentionMs: number, ports: TaskPorts) {
     this.#autoReclaimRetentionMs = autoReclaimRetentionMs;
     this.#ports = ports;
+    this.report = new SpaceReport(() => this.#share >= RECLAIM_FROM, ports);
   }
 
   async run(): Promise<void> {
@@ -60,10 +51,10 @@ export class SpaceReclaim implements PeriodicTask {
     // compactions.
     if (member.health.doubts.isInDoubt) return void this.#samples.splice(0);
     this.#sample(member.clock.monotonicMs());
-    await this.#updateCondition();
+    this.report.updateCondition();
     if (this.#share >= RECLAIM_FROM) await this.#reclaim();
     if (this.#share < DISARM_BELOW) await this.#disarm();
-    await this.#updateCondition();
+    this.report.updateCondition();
   }
 
   /** The database size as a fraction of the quota. */
@@ -133,34 +124,5 @@ export class SpaceReclaim implements PeriodicTask {
         ...sizeFields(member.size),
       });
     }
-  }
-
-  /** Updates the health condition `space`. Recounts prefixes when due, or if the alarm changed. */
-  async #updateCondition(): Promise<void> {
-    const { alarms, conditions, clock, store, size, quota } = this.#ports.member;
-    const isFull = alarms.isActive(AlarmType.NOSPACE);
-    const isDue =
-      clock.monotonicMs() - this.#countedMs >=
-      COUNT_MS[this.#share >= RECLAIM_FROM ? 'near' : 'far'];
-    if (isDue || isFull !== this.#wasFull) {
-      const [live, all] = [new PrefixShares(), new PrefixShares()];
-      await store.walkUsage((key, usage) => {
-        live.addLive(key, usage);
-        if (isFull) all.add(key, usage);
-      });
-      this.prefixes = live.finish().shares;
-      this.#prefixesWithHistory = all.finish().shares;
-      this.#countedMs = clock.monotonicMs();
-    }
-    const largest = this.#prefixesWithHistory
-      .slice(0, 3)
-      .map((one) => `${prefixText(one)} ${humanBytes(one.bytes)}`);
-    const used = `${humanBytes(size.totalBytes)} of ${humanBytes(Math.max(0, quota.bytes))}`;
-    conditions.space = isFull
-      ? `NOSPACE: ${used} used; largest prefixes: ${largest.join(', ') || 'none'}`
-      : undefined;
-    if (isFull && !this.#wasFull)
-      this.#ports.logger.warn(CONDITIONS.space.log, { reason: conditions.space });
-    this.#wasFull = isFull;
   }
 }

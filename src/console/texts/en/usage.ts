@@ -16,7 +16,7 @@ export const usage = {
   },
   wouldFree: (history: number, free: number) =>
     `A compaction would free about ${size(history)} here. A defragmentation now would return about ${size(free)}.`,
-  compacting: 'A compaction is running. Rows that it has yet to remove may count as overhead.',
+  compacting: 'A compaction ran during the report. The rows that it removes may count as overhead.',
   byPrefix: 'By prefix',
   howToDescend: 'Select a prefix to descend into it, or a key to see its history.',
   block: (name: string, live: number, history: number) =>

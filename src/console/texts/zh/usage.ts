@@ -16,7 +16,7 @@ export const usage: typeof english = {
   },
   wouldFree: (history, free) =>
     `压缩可在此释放约 ${size(history)}。现在进行碎片整理可回收约 ${size(free)}。`,
-  compacting: '压缩正在进行，尚未删除的记录可能计入开销。',
+  compacting: '生成报告期间有压缩在运行，其删除的记录可能计入开销。',
   byPrefix: '按前缀',
   howToDescend: '选择前缀可查看下一级，选择键可查看其历史。',
   block: (name, live, history) => `${name}\n当前数据：${size(live)}\n历史：${size(history)}`,

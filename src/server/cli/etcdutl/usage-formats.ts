@@ -54,8 +54,13 @@ function summaryLines(report: UsageReport): string[] {
     what,
   ];
   const owner = member === '' ? '' : ` of member ${printableBytes(utf8Bytes(member))}`;
+  const { quotaBytes } = report;
+  const quota =
+    quotaBytes > 0
+      ? `: ${percent(dbBytes, quotaBytes)} of its quota of ${humanBytes(quotaBytes)}`
+      : '';
   return alignColumns([
-    part(dbBytes, `database${owner} at revision ${revision}`),
+    part(dbBytes, `database${owner} at revision ${revision}${quota}`),
     part(liveBytes, '  live data'),
     part(
       historyBytes,
@@ -89,7 +94,7 @@ function noteLines({ recentMs, isBeforeAlarm, isCompacting, rows }: UsageReport)
     recentMs > 0 &&
       `Write rates cover the last ${period}${isBeforeAlarm ? ' before the NOSPACE alarm' : ''}.`,
     isCompacting &&
-      'A compaction is running. Rows that it has yet to remove may count as overhead.',
+      'A compaction ran during the report. The rows that it removes may count as overhead.',
     'To descend into a prefix, pass it to --prefix, without the *.',
   ].filter((line) => line !== false);
 }

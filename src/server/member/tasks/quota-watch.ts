@@ -19,6 +19,8 @@ const FREE_SHARE = 0.2;
 /** When history takes more than this share of the rows, the warning advises to compact. */
 const HISTORY_SHARE = 0.2;
 
+type Sizes = Pick<MemberView['size'], 'totalBytes' | 'inUseBytes'>;
+
 type QuotaWatched = Pick<MemberView, 'size' | 'quota'> & {
   readonly store: Pick<MemberView['store'], 'walkUsage'>;
 };
@@ -95,7 +97,9 @@ export class QuotaWatch {
 
   async #warn(threshold: number): Promise<void> {
     const { member, logger } = this.#ports;
-    const { store, size, quota } = member;
+    const { store, quota } = member;
+    // A compaction and a defragmentation may finish before the walk does.
+    const size = { totalBytes: member.size.totalBytes, inUseBytes: member.size.inUseBytes };
     const prefixes = new PrefixShares();
     await store.walkUsage((key, usage) => prefixes.add(key, usage));
     const { shares, total } = prefixes.finish();
@@ -108,10 +112,7 @@ export class QuotaWatch {
   }
 }
 
-function sizeFields(
-  { totalBytes, inUseBytes }: MemberView['size'],
-  quotaBackendBytes: number,
-): LogFields {
+function sizeFields({ totalBytes, inUseBytes }: Sizes, quotaBackendBytes: number): LogFields {
   return {
     'current-db-size-bytes': totalBytes,
     'current-db-size': humanBytes(totalBytes),
@@ -133,10 +134,7 @@ function prefixFields(share: PrefixShare): LogFields {
   };
 }
 
-function hint(
-  { totalBytes, inUseBytes }: MemberView['size'],
-  { liveBytes, historyBytes }: Usage,
-): string {
+function hint({ totalBytes, inUseBytes }: Sizes, { liveBytes, historyBytes }: Usage): string {
   const freeBytes = totalBytes - inUseBytes;
   if (freeBytes > FREE_SHARE * totalBytes) {
     return `defragment this member: that frees about ${humanBytes(freeBytes)}`;

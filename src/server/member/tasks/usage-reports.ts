@@ -6,6 +6,7 @@ import {
   type OrMvccError,
   UsageReporter,
   usedBytes,
+  type VisitUsage,
 } from '../../../mvcc/index.ts';
 import { AlarmType, type UsageReport } from '../../../pb/index.ts';
 import type { MemberView } from '../member-view.ts';
@@ -25,7 +26,7 @@ export interface UsageScan {
   readonly report: Promise<OrMvccError<UsageReport>>;
 }
 
-type Measured = Pick<MemberView, 'store' | 'size' | 'alarms' | 'clock'>;
+type Measured = Pick<MemberView, 'store' | 'size' | 'quota' | 'alarms' | 'clock'>;
 
 export class UsageReports implements PeriodicTask {
   readonly purpose = 'sample the revision';
@@ -56,29 +57,28 @@ export class UsageReports implements PeriodicTask {
   }
 
   async #scan(prefix: Uint8Array, reporter: UsageReporter, caller: Caller): UsageScan['report'] {
-    const { store, size } = this.#member;
-    const revision = store.currentRevision;
+    const { store, size, quota } = this.#member;
+    const { currentRevision: revision, compactRevision, rowBytes } = store;
     const { totalBytes: dbBytes, inUseBytes } = size;
+    const wasCompacting = store.tasks.some(({ kind }) => kind === 'compaction');
     const end = this.#periodEnd();
+    const isBeforeAlarm = end === this.#atAlarm;
     // The index has lost the changes below the compact revision.
-    const start = this.#samples.find((sample) => sample.revision >= store.compactRevision) ?? end;
-    const facts = {
-      member: this.#name,
-      isCompacting: store.tasks.some(({ kind }) => kind === 'compaction'),
-      recentMs: Math.round(end.atMs - start.atMs),
-      isBeforeAlarm: end === this.#atAlarm,
-    };
+    const start = this.#samples.find((sample) => sample.revision >= compactRevision) ?? end;
     const recent = { after: start.revision, last: end.revision };
-    // During a compaction, `rowBytes` includes rows that have left the index, and so belong to no prefix.
-    const countsAll = facts.isCompacting && prefix.length > 0;
-    let rowBytes = countsAll ? 0 : store.rowBytes;
-    const walks = [store.walkUsage(reporter.add, { prefix, recent }, caller)];
-    if (countsAll)
-      walks.push(store.walkUsage((_, usage) => (rowBytes += usedBytes(usage)), {}, caller));
-    if ((await Promise.all(walks)).includes(false))
-      return new MvccError('MVCC_CLOSED', 'the usage scan was aborted');
+    if (!(await store.walkUsage(reporter.add, { prefix, recent }, caller))) return abortError();
+    const isCompacting = wasCompacting || store.compactRevision > compactRevision;
+    // The rates would be too low if a compaction has removed changes of their period meanwhile.
+    const recentMs = store.compactRevision > start.revision ? 0 : Math.round(end.atMs - start.atMs);
     const sizes = { revision, dbBytes, rowBytes, freeBytes: dbBytes - inUseBytes };
-    return { ...reporter.finish(sizes), ...facts };
+    if (isCompacting && prefix.length > 0) {
+      // `rowBytes` includes rows that have left the index, and so belong to no prefix.
+      const outsideBytes = await measureOutside(store, prefix, caller);
+      if (outsideBytes === undefined) return abortError();
+      sizes.rowBytes = reporter.scannedBytes + outsideBytes;
+    }
+    const facts = { member: this.#name, quotaBytes: Math.max(0, quota.bytes) };
+    return { ...reporter.finish(sizes), ...facts, isCompacting, recentMs, isBeforeAlarm };
   }
 
   #periodEnd(): Sample {
@@ -89,4 +89,23 @@ export class UsageReports implements PeriodicTask {
     this.#atAlarm = undefined;
     return now;
   }
+}
+
+/** The bytes of the keys that do not begin with `prefix`; undefined if the walk is aborted. */
+async function measureOutside(
+  store: Measured['store'],
+  prefix: Uint8Array,
+  caller: Caller,
+): Promise<number | undefined> {
+  let bytes = 0;
+  const visit: VisitUsage = (name, usage, isKey) => {
+    // A truncated name can be shorter than the prefix that its key begins with.
+    const start = isKey ? prefix : prefix.subarray(0, name.length);
+    if (start.some((byte, at) => name[at] !== byte)) bytes += usedBytes(usage);
+  };
+  return (await store.walkUsage(visit, {}, caller)) ? bytes : undefined;
+}
+
+function abortError(): MvccError {
+  return new MvccError('MVCC_CLOSED', 'the usage scan was aborted');
 }

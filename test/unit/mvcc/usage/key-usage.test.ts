@@ -12,7 +12,7 @@ import {
 } from '../../../../src/mvcc/usage/key-usage.ts';
 import { KeyValue } from '../../../../src/pb/index.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
-import { StoreHarness, VALUE_BYTES_TINY } from '../../../support/mvcc/store-harness.ts';
+import { StoreHarness, turn, VALUE_BYTES_TINY } from '../../../support/mvcc/store-harness.ts';
 
 async function walked({ store }: StoreHarness) {
   const found = new Map<string, Usage>();
@@ -73,16 +73,34 @@ describe('key usage', () => {
     await harness.close();
   });
 
-  it('USAGE-I1 writes and a compaction during the walk do not change its result', async () => {
+  it('USAGE-I1 writes during the walk do not change its result', async () => {
     const harness = await filled(5000);
     const expected = await scanned(harness);
     const walk = walked(harness);
     harness.delete('k', 'l');
     harness.put('z', 'new');
-    harness.compact(harness.store.currentRevision);
     assert.deepEqual(await walk, expected);
+    harness.compact(harness.store.currentRevision);
     await harness.store.compactionsSettled();
     assert.deepEqual([...(await walked(harness)).keys()], ['z']);
+    await harness.close();
+  });
+
+  it('USAGE-I3 compactions overtake the walk, which still counts each live key once', async () => {
+    const harness = await filled(20_000);
+    const { store } = harness;
+    const walk = { isRunning: true };
+    const result = walked(harness).finally(() => (walk.isRunning = false));
+    // The last key in byte order loses the rows that it had when the walk began.
+    while (walk.isRunning) {
+      harness.put('k9999', 'new');
+      harness.compact(store.currentRevision);
+      await turn();
+    }
+    const found = await result;
+    assert.equal([...found.values()].filter(({ keys }) => keys === 1).length, 20_000);
+    assert.equal(found.get('k0')?.historyRevisions, 1);
+    assert.equal(found.get('k9998')?.historyRevisions, 0);
     await harness.close();
   });
 

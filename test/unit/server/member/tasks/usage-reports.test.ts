@@ -10,6 +10,7 @@ it('write rates cover five minutes, but nothing compacted, and during NOSPACE th
   const reports = new UsageReports('m', {
     store: harness.store,
     size: { totalBytes: 1e6, inUseBytes: 1e6 },
+    quota: { bytes: -1 },
     alarms: { isActive: () => now.isFull },
     clock: { monotonicMs: () => now.ms },
   } as never);
@@ -36,4 +37,30 @@ it('write rates cover five minutes, but nothing compacted, and during NOSPACE th
   assert.deepEqual(await after(100), [5, 50_000, true]);
   now.isFull = false;
   assert.deepEqual(await after(2), [2, 20_000, false]);
+});
+
+it('a compaction during the report -> it is noted, adds nothing outside the prefix, and voids the rates', async (t) => {
+  const harness = await StoreHarness.open();
+  t.after(() => harness.close());
+  const { store } = harness;
+  let nowMs = 0;
+  const reports = new UsageReports('m', {
+    store,
+    size: { totalBytes: 1e7, inUseBytes: 1e7 },
+    quota: { bytes: 2e7 },
+    alarms: { isActive: () => false },
+    clock: { monotonicMs: () => nowMs++ },
+  } as never);
+  reports.run();
+  harness.put('other', 'v');
+  const outsideBytes = store.rowBytes;
+  for (let i = 0; i < 20_000; i++) harness.put(`k${i % 10_000}`, 'v');
+  const scan = reports.scan(Buffer.from('k'), { cancelled: false });
+  await turn();
+  harness.compact(store.currentRevision);
+  const report = await scan.report;
+  assert.ok(!(report instanceof Error));
+  assert.ok((report.rows[0]?.historyRevisions ?? Infinity) < 10_000);
+  const expected = { outsideBytes, isCompacting: true, recentMs: 0, quotaBytes: 2e7 };
+  assert.deepEqual(report, { ...report, ...expected });
 });

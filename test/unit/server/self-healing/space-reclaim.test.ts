@@ -1,0 +1,59 @@
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { noUsage, type VisitUsage } from '../../../../src/mvcc/usage/key-usage.ts';
+import { SpaceReclaim } from '../../../../src/server/self-healing/space-reclaim.ts';
+import { RecordingLogger } from '../../../support/recording-logger.ts';
+
+/** A member under NOSPACE, whose usage walks end only in `finishWalk`. */
+function fullMember() {
+  const walks: (() => void)[] = [];
+  const alarms = [{ memberID: 1n }];
+  const logger = new RecordingLogger();
+  const member = {
+    health: { doubts: { isInDoubt: false } },
+    conditions: { space: undefined },
+    clock: { monotonicMs: () => 0 },
+    raft: { id: 1n },
+    size: { totalBytes: 8e6, inUseBytes: 1e6 },
+    quota: { bytes: 8e6 },
+    alarms: { isActive: () => alarms.length > 0, list: () => [...alarms] },
+    defragment: async () => void (member.size.totalBytes = 1e6),
+    propose: (kind: string, _request: unknown, done: (result: object) => void) => {
+      if (kind === 'alarm') alarms.pop();
+      done({});
+    },
+    store: {
+      currentRevision: 9,
+      compactRevision: -1,
+      compactionsSettled: async () => undefined,
+      walkUsage: (visit: VisitUsage) => {
+        visit(Buffer.from('/a/b'), { ...noUsage(), historyBytes: 7e6 }, true);
+        return new Promise((resolve) => walks.push(() => resolve(true)));
+      },
+    },
+  };
+  const reclaim = new SpaceReclaim(0, { member, logger } as never);
+  const reasons = () => logger.lines.flatMap(({ fields }) => fields['reason'] ?? []);
+  return { member, reclaim, reasons, finishWalk: () => walks.shift()?.() };
+}
+
+const REASON = 'NOSPACE: 8.0 MB of 8.0 MB used; largest prefixes: /a/ 7.0 MB';
+
+it('space is reclaimed and the condition cleared during a count, which still logs the alarm', async () => {
+  const { member, reclaim, reasons, finishWalk } = fullMember();
+  const count = reclaim.report.run();
+  assert.equal(member.conditions.space, 'NOSPACE: 8.0 MB of 8.0 MB used');
+  await reclaim.run();
+  assert.deepEqual(reclaim.actions, { compact: 1, defragment: 1, disarm: 1 });
+  assert.equal(member.conditions.space, undefined);
+  finishWalk();
+  await count;
+  assert.deepEqual([member.conditions.space, reasons()], [undefined, [REASON]]);
+});
+
+it('an alarm that stays -> one count adds the prefixes to the condition, and logs them', async () => {
+  const { member, reclaim, reasons, finishWalk } = fullMember();
+  await Promise.all([reclaim.report.run(), finishWalk()]);
+  await reclaim.report.run();
+  assert.deepEqual([member.conditions.space, reasons()], [REASON, [REASON]]);
+});
