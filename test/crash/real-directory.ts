@@ -23,6 +23,7 @@ import {
   openStateDir,
   stageState,
 } from '../../src/server/backend/state-dir.ts';
+import { processPorts } from '../../src/server/cli/etcdutl/process-ports.ts';
 import { Member } from '../../src/server/member/member.ts';
 import { checkDataDir } from '../../src/server/offline/check/check-data-dir.ts';
 import { OfflineError } from '../../src/server/offline/errors.ts';
@@ -205,7 +206,7 @@ export async function passesCheck(dataDir: string): Promise<boolean> {
     ...START_PORTS,
     files,
     logger: new RecordingLogger(),
-    openBackend: openPacked,
+    openBackend: processPorts().openBackend,
     onProgress: () => undefined,
   };
   try {

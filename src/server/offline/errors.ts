@@ -16,3 +16,10 @@ export class OfflineError extends CodedError<OfflineErrorCode> {
     super(code, message, { cause });
   }
 }
+
+/** Thrown when another process has the files open. */
+export class InUseError extends OfflineError {
+  constructor(path: string, cause?: unknown) {
+    super('OFFLINE_REFUSED', `${path} is in use by another process`, cause);
+  }
+}

@@ -13,6 +13,7 @@ import { type DatabaseSource } from '../snapshot/backend-source.ts';
 import { fileSource } from './database-source.ts';
 import { dataDirPaths, openStoppedState, withDatabase } from './open-data-dir.ts';
 import type { StoppedPorts } from './ports.ts';
+import { readOnlyPorts } from './read-only.ts';
 
 const COMPACTIONS = [MetaKey.scheduledCompactRev, MetaKey.finishedCompactRev];
 
@@ -29,7 +30,7 @@ export async function hashKv(
   if (ports.files.stat(path)?.isDirectory !== true) {
     return withDatabase(path, ports, (file) => hashOf(fileSource(file), revision));
   }
-  const state = await openStoppedState(dataDirPaths(path), ports);
+  const state = await openStoppedState(dataDirPaths(path), readOnlyPorts(ports));
   try {
     // Rejects if the backend has lost a write batch.
     if (state.layout === 'etcd-ts') await loadMeta(state.backend);

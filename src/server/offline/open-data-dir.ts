@@ -2,7 +2,7 @@
  * Opens a stopped member's data directory. The backend is `member/kv` for etcd-ts and
  * `member/snap/db` for etcd; the WAL and the .snap files have the same format in both.
  *
- * LevelDB locks `member/kv` until `close` (docs/decisions/0004). A running etcd is detected by its
+ * `member/kv` is locked until `close` (docs/decisions/0004). A running etcd is detected by its
  * file locks, on systems that list them.
  */
 
@@ -15,7 +15,7 @@ import { readPointer } from '../backend/state-dir-pointer.ts';
 import { backendSource, type DatabaseSource } from '../snapshot/backend-source.ts';
 import { readAnyFacts } from '../snapshot/snapshot-facts.ts';
 import { fileSource } from './database-source.ts';
-import { OfflineError } from './errors.ts';
+import { InUseError, OfflineError } from './errors.ts';
 import type { StoppedPorts } from './ports.ts';
 
 /** The paths in a data directory. etcd-ts and etcd differ only in the backend. */
@@ -106,22 +106,17 @@ export async function openOwnState(
   { files, openBackend }: StoppedPorts,
 ): Promise<OwnState> {
   const number = readPointer(files, paths.kv);
-  const backend = await rejectIfLocked(() => openBackend(`${paths.kv}/${number}`, 'existing'));
+  const directory = `${paths.kv}/${number}`;
+  const backend = await openBackend(directory, 'existing').catch((error: unknown) => {
+    const isLocked = error instanceof BackendError && error.code === 'BACKEND_LOCKED';
+    throw isLocked ? new InUseError(directory, error) : error;
+  });
   if (readPointer(files, paths.kv) !== number) {
     await backend.close();
-    throw new OfflineError('OFFLINE_REFUSED', `${paths.kv} is in use by another process`);
+    throw new InUseError(paths.kv);
   }
   const source = backendSource(backend);
   return { layout: 'etcd-ts', paths, backend, source, close: () => backend.close() };
-}
-
-async function rejectIfLocked<T>(open: () => Promise<T>): Promise<T> {
-  try {
-    return await open();
-  } catch (error) {
-    if (!(error instanceof BackendError) || error.code !== 'BACKEND_LOCKED') throw error;
-    throw new OfflineError('OFFLINE_REFUSED', error.message, error);
-  }
 }
 
 async function openEtcdState(paths: DataDirPaths, ports: StoppedPorts): Promise<EtcdState> {
@@ -156,7 +151,7 @@ async function openDatabase(
   const handle = files.open(path, 'read');
   try {
     if (locks.lockedByOthers([path]).length > 0) {
-      throw new OfflineError('OFFLINE_REFUSED', `${path} is in use by another process`);
+      throw new InUseError(path);
     }
     return { file: BboltFile.open(handle), close: () => handle.close() };
   } catch (error) {

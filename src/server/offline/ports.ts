@@ -3,7 +3,7 @@ import type { Backend } from '../../base/ports/backend.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
-import type { OpenBackend } from '../backend/state-dir.ts';
+import type { ShadowOptions } from '../backend/shadow-backend.ts';
 import type { NameResolver } from '../config/name-resolver.ts';
 import type { FileLocks } from '../storage/file-locks.ts';
 
@@ -12,9 +12,13 @@ export interface StoppedPorts {
   readonly files: FileSystem;
   /**
    * Opens and locks an etcd-ts backend (`member/kv/<n>`). Rejects with BACKEND_LOCKED if a member
-   * is running on it.
+   * is running on it. With `shadow`, nothing is written to `directory`.
    */
-  readonly openBackend: OpenBackend<Backend>;
+  readonly openBackend: (
+    directory: string,
+    mode: 'create' | 'existing',
+    shadow?: ShadowOptions,
+  ) => Promise<Backend>;
   /** Detects a running etcd by its file locks. */
   readonly locks: FileLocks;
   /** Waits, with a timeout, for etcd to unlock a file. If absent, a locked file fails at once. */

@@ -15,6 +15,7 @@ import { fileSource } from './database-source.ts';
 import { OfflineError } from './errors.ts';
 import { dataDirPaths, openStoppedState, withDatabase } from './open-data-dir.ts';
 import type { StoppedPorts } from './ports.ts';
+import { readOnlyPorts } from './read-only.ts';
 
 const SLICE_ROWS = 256;
 /** The two meta pages, the freelist and the root bucket. */
@@ -37,7 +38,7 @@ export async function usageOfPath(
   const rows = new RowIndex(query);
   if (ports.files.stat(path)?.isDirectory !== true)
     return withDatabase(path, ports, (file) => usageOfFile(file, rows));
-  const state = await openStoppedState(dataDirPaths(path), ports);
+  const state = await openStoppedState(dataDirPaths(path), readOnlyPorts(ports));
   try {
     if (state.layout === 'etcd') return await usageOfFile(state.file, rows);
     return await usageOfBackend(state.backend, rows);

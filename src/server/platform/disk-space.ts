@@ -11,7 +11,7 @@ import { FileError } from '../../base/ports/file-system.ts';
 export const SPACE_MARGIN_BYTES: number = 8 * 1024 * 1024;
 
 /** Free bytes of the file system of `path`, as `df` reports them; Infinity if that is unknown. */
-function freeBytes(path: string): number {
+export function freeBytes(path: string): number {
   try {
     return freeBytesOf(statfsSync(path));
   } catch {

@@ -19,9 +19,9 @@ import { requirePackage } from './installed-files.ts';
 /** Two, so that an etcd that listed the directory just before the lock moved still hits a lock. */
 const SEGMENTS_LOCKED = 2;
 
-interface LockAddon {
+export interface LockAddon {
   /** Returns false if another open file holds a conflicting lock. */
-  readonly tryLock: (descriptor: number) => boolean;
+  readonly tryLock: (descriptor: number, options?: { shared: boolean }) => boolean;
 }
 
 export class WalLock {

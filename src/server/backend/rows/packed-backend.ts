@@ -45,6 +45,8 @@ export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceO
   readonly drainStepBytes?: number;
   /** Called when writing a key file fails. Only members set it; tools do not write key files. */
   readonly onKeyFileError?: (error: unknown) => void;
+  /** Called after the backend has closed its files. */
+  readonly onClosed?: () => void;
 }
 
 export interface PackedBackendPorts {
@@ -65,6 +67,7 @@ export class PackedBackend implements Backend, SharedStore {
   readonly #isShared: boolean;
   /** The threads that have the store open. Each counts as an open read until it is removed. */
   readonly #readers = new Map<StoreReader, OpenRead>();
+  readonly #onClosed: (() => void) | undefined;
   #quota: BackendQuota = { bytes: -1 };
   #isClosed = false;
 
@@ -105,6 +108,7 @@ export class PackedBackend implements Backend, SharedStore {
     });
     this.#space = space;
     this.#isShared = isShared;
+    this.#onClosed = options.onClosed;
   }
 
   /**
@@ -280,6 +284,7 @@ export class PackedBackend implements Backend, SharedStore {
     await this.#entries.close();
     await this.#rows.settled();
     await this.#files.close();
+    this.#onClosed?.();
   }
 
   checkInvariants(): void {

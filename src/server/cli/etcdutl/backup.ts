@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { backup } from '../../offline/export/backup.ts';
 import { type Command, type CommandCall, migratePorts } from './command.ts';
-import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
+import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
 
 export const backupCommand: Command = {
   name: 'backup',
@@ -33,7 +33,6 @@ export const backupCommand: Command = {
 };
 
 async function run({ flags, ports, logger }: CommandCall): Promise<void> {
-  warnOfOwner(flags.text('data-dir'), logger);
   const walDir = flags.text('backup-wal-dir');
   const options = {
     paths: pathsOf(flags),

@@ -3,7 +3,7 @@ import { checkV2Store } from '../../offline/check/check-v2-store.ts';
 import { reportJson, reportText } from '../../offline/check/print-report.ts';
 import { CommandError } from '../cobra/flag.ts';
 import type { Command, CommandCall } from './command.ts';
-import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
+import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
 import { unsupportedFormat } from './printer.ts';
 
 /** Number of key history rows checked between two progress messages. */
@@ -36,7 +36,6 @@ const FORMATS = new Map([
 ]);
 
 async function run({ flags, ports, logger, print }: CommandCall): Promise<void> {
-  warnOfOwner(flags.text('data-dir'), logger);
   const format = FORMATS.get(flags.text('write-out'));
   if (format === undefined) throw unsupportedFormat(flags.text('write-out'), [...FORMATS.keys()]);
   let reported = 0;

@@ -35,9 +35,9 @@ export function withLockTimeout(
         files.stat(path) !== undefined && locks.lockedByOthers([path]).length > 0;
       while (isLocked() && nextDelayMs() !== undefined) await pause(RETRY_MS);
     },
-    openBackend: (directory, mode) => {
+    openBackend: (directory, mode, shadow) => {
       const nextDelayMs = delaysFor(directory);
-      return retry(() => openBackend(directory, mode), {
+      return retry(() => openBackend(directory, mode, shadow), {
         pause,
         delayMs: (error) =>
           error instanceof BackendError && error.code === 'BACKEND_LOCKED'

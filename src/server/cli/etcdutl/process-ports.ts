@@ -17,8 +17,12 @@ export function processPorts(): OfflinePorts {
       lock.acquire();
       return () => lock.release();
     },
-    openBackend: async (directory, mode) => {
+    openBackend: async (directory, mode, shadow) => {
       // Imported lazily: most commands do not need LevelDB.
+      if (shadow !== undefined) {
+        const { openShadowBackend } = await import('../../backend/shadow-backend.ts');
+        return openShadowBackend(directory, mode, shadow);
+      }
       const { PackedBackend } = await import('../../backend/rows/packed-backend.ts');
       return PackedBackend.open(directory, mode);
     },

@@ -1,7 +1,7 @@
 import { resolve } from 'node:path';
 import { saveSnapshot } from '../../offline/export/save-snapshot.ts';
 import { type Command, type CommandCall, exactly, migratePorts } from './command.ts';
-import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
+import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
 
 /** Like `etcdctl snapshot save`, but for a stopped member. etcdutl has no such command. */
 export const snapshotSaveCommand: Command = {
@@ -15,7 +15,6 @@ export const snapshotSaveCommand: Command = {
 };
 
 async function run({ args, flags, ports, logger, print }: CommandCall): Promise<void> {
-  warnOfOwner(flags.text('data-dir'), logger);
   const [path = ''] = args;
   const options = { paths: pathsOf(flags), file: resolve(path) };
   const { index, unsure, sizeBytes } = await saveSnapshot(options, migratePorts(ports, logger));

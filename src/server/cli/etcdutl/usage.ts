@@ -1,20 +1,26 @@
-import { defined } from '../../../base/assert.ts';
 import { concatBytes, copyBytes } from '../../../base/bytes.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import { SpaceService, type UsageReport, UsageRequest, UsageResponse } from '../../../pb/index.ts';
 import { Session } from '../../client/session.ts';
+import { InUseError } from '../../offline/errors.ts';
 import { dataDirPaths } from '../../offline/open-data-dir.ts';
 import { type UsageQuery, usageOfPath } from '../../offline/usage.ts';
 import { CommandError, ExitCode } from '../cobra/flag.ts';
 import { CLIENT_FLAGS, clientOptions } from './client-flags.ts';
 import type { Command, CommandCall } from './command.ts';
-import { warnOfOwner } from './data-dir-flags.ts';
 import { checkExists } from './file-errors.ts';
 import { unsupportedFormat } from './printer.ts';
 import { usageJson, usageText } from './usage-formats.ts';
 
 const PROGRESS_MS = 2000;
+const RUNNING_HINT = 'for a running member, use --endpoints';
+/** Failures of one member. Others, such as a denied permission, would be the same at the next. */
+const MEMBER_FAILURES: readonly RpcError['code'][] = [
+  'Unavailable',
+  'DeadlineExceeded',
+  'Unimplemented',
+];
 const FORMATS = new Map([
   ['simple', usageText],
   ['table', usageText],
@@ -27,6 +33,11 @@ export const usageCommand: Command = {
   about: 'Show what fills the database of a running member, a stopped one, or a snapshot file',
   flags: [
     {
+      name: 'data-dir',
+      type: 'string',
+      about: 'Path to the data directory of a stopped member, instead of the argument',
+    },
+    {
       name: 'prefix',
       type: 'string',
       about: 'Descend into this prefix. As in the report, \\xNN stands for one byte',
@@ -36,7 +47,7 @@ export const usageCommand: Command = {
         ? {
             ...flag,
             about:
-              'Client endpoint of the member. Further ones, comma-separated, only serve the login',
+              'Client endpoints, comma-separated. The report is of the first member that gives one',
           }
         : flag,
     ),
@@ -48,7 +59,7 @@ export const usageCommand: Command = {
 };
 
 async function run(call: CommandCall): Promise<void> {
-  const { args, flags, ports, logger, print } = call;
+  const { flags, ports, logger, print } = call;
   const format = FORMATS.get(flags.text('write-out'));
   if (format === undefined) throw unsupportedFormat(flags.text('write-out'), [...FORMATS.keys()]);
   let loggedMs = ports.clock.monotonicMs();
@@ -60,25 +71,35 @@ async function run(call: CommandCall): Promise<void> {
       logger.info('measuring the usage', { [unit]: count });
     },
   };
-  const [path] = args;
+  const path = pathOf(call);
   if (path === undefined) return print(format(await usageOfMember(call, query)));
-  if (flags.isGiven('endpoints'))
-    throw new CommandError(
-      'a path and --endpoints exclude each other',
-      ExitCode.badArguments,
-      'to descend into a prefix, use --prefix',
-    );
   checkPath(path, call);
-  print(format(await usageOfPath(path, query, ports)));
+  const report = await usageOfPath(path, query, ports).catch((error: unknown) => {
+    if (!(error instanceof InUseError)) throw error;
+    throw new CommandError(error.message, ExitCode.error, RUNNING_HINT);
+  });
+  print(format(report));
 }
 
-function checkPath(path: string, { ports: { files }, logger }: CommandCall): void {
-  checkExists(path, files, 'for a running member, use --endpoints');
+/** Undefined if the report is of a running member. */
+function pathOf({ args: [path], flags }: CommandCall): string | undefined {
+  const sources = ['data-dir', 'endpoints']
+    .filter((one) => flags.isGiven(one))
+    .map((one) => `--${one}`);
+  if (path !== undefined) sources.unshift('a path');
+  if (sources.length > 1)
+    throw new CommandError(
+      `${sources.join(' and ')} exclude each other`,
+      ExitCode.badArguments,
+      path === undefined ? undefined : 'to descend into a prefix, use --prefix',
+    );
+  return flags.isGiven('data-dir') ? flags.text('data-dir') : path;
+}
+
+function checkPath(path: string, { ports: { files } }: CommandCall): void {
+  checkExists(path, files, RUNNING_HINT);
   if (files.stat(path)?.isDirectory !== true) return;
-  const { member, kv } = dataDirPaths(path);
-  checkExists(member, files, 'give the data directory, which contains "member"');
-  // Opening LevelDB creates files. etcd's directories are only read.
-  if (files.stat(kv) !== undefined) warnOfOwner(path, logger);
+  checkExists(dataDirPaths(path).member, files, 'give the data directory, which contains "member"');
 }
 
 /** The inverse of `printableBytes`. */
@@ -94,13 +115,40 @@ function unescapeBytes(text: string): Uint8Array {
 async function usageOfMember(call: CommandCall, query: UsageQuery): Promise<UsageReport> {
   const options = await clientOptions(call);
   const sessions = options.endpoints.map((one) => new Session({ ...options, endpoints: [one] }));
-  const member = defined(sessions[0], 'splitting a text gives at least one part');
   try {
-    await logIn(member, sessions);
-    return await requestUsage(member, query);
+    return await firstReport(sessions, query, call.logger);
+  } catch (error) {
+    if (!(error instanceof RpcError && error.code === 'Unimplemented')) throw error;
+    throw new CommandError(
+      'this member does not report its usage: it runs etcd, or etcd-ts before 0.8',
+      ExitCode.error,
+      'run "etcdctl snapshot save db", and then "etcdutl-ts usage db"',
+    );
   } finally {
     for (const session of sessions) session.close();
   }
+}
+
+/** Tries the members in order. If none gives a report, rejects with the failure of the last. */
+async function firstReport(
+  sessions: readonly Session[],
+  query: UsageQuery,
+  logger: CommandCall['logger'],
+): Promise<UsageReport> {
+  let failure: unknown;
+  for (const [at, member] of sessions.entries()) {
+    try {
+      await logIn(member, [...sessions.slice(at), ...sessions.slice(0, at)]);
+      return await requestUsage(member, query);
+    } catch (error) {
+      if (!(error instanceof RpcError && MEMBER_FAILURES.includes(error.code))) throw error;
+      failure = error;
+      const fields = { endpoint: member.options.endpoints[0], error: error.message };
+      if (member !== sessions.at(-1))
+        logger.warn('failed to get a report; trying the next endpoint', fields);
+    }
+  }
+  throw failure;
 }
 
 /** A learner serves no login, but accepts a token from a voter. */
@@ -111,7 +159,7 @@ async function logIn(member: Session, sessions: readonly Session[]): Promise<voi
       return await member.logInAt(session);
     } catch (error) {
       if (!(error instanceof RpcError)) throw error;
-      const isOtherDown = session !== member && error.code === 'Unavailable';
+      const isOtherDown = session !== member && MEMBER_FAILURES.includes(error.code);
       if (!isOtherDown && !error.message.includes('not supported for learner')) throw error;
       failure = error.message;
     }
@@ -133,16 +181,10 @@ function requestUsage(session: Session, { prefix, onProgress }: UsageQuery): Pro
       },
       onEnd: (failure) =>
         reject(
-          failure?.code === 'Unimplemented'
-            ? new CommandError(
-                'this member does not report its usage: it runs etcd, or etcd-ts before 0.8',
-                ExitCode.error,
-                'run "etcdctl snapshot save db", and then "etcdutl-ts usage db"',
-              )
-            : new RpcError(
-                failure?.code ?? 'Unavailable',
-                failure?.message ?? 'the member sent no report',
-              ),
+          new RpcError(
+            failure?.code ?? 'Unavailable',
+            failure?.message ?? 'the member sent no report',
+          ),
         ),
     });
     call.send(UsageRequest.encode({ prefix }));

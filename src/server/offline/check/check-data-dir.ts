@@ -12,6 +12,7 @@ import { loadMeta } from '../../../mvcc/index.ts';
 import { keptStates } from '../../backend/state-dir.ts';
 import { checkServerVersion, checkStorageVersion } from '../../cluster/check-version.ts';
 import { hexId } from '../../cluster/member.ts';
+import { ScratchError } from '../../platform/scratch-directory.ts';
 import { ReceivedSnapshots } from '../../snapshot/received-snapshots.ts';
 import { chooseDatabase } from '../../storage/database-choice.ts';
 import { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
@@ -20,6 +21,7 @@ import { checkWalCoversBackend } from '../../storage/wal-checks.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState, type StoppedState } from '../open-data-dir.ts';
 import type { StoppedPorts } from '../ports.ts';
+import { readOnlyPorts } from '../read-only.ts';
 import { checkPages } from '../snapshot-status.ts';
 import { checkHistory, type HistoryFacts } from './check-history.ts';
 import { checkLog, type LogFacts } from './check-log.ts';
@@ -49,10 +51,11 @@ export interface StateFacts {
 }
 
 /**
- * Read-only, except that opening LevelDB starts a new LevelDB log and manifest. Rejects with
- * OFFLINE_REFUSED if the directory is in use or has no backend. All other faults are in the report.
+ * Changes no file. Rejects with OFFLINE_REFUSED if the directory is in use or has no backend, or
+ * with ScratchError. All other faults are in the report.
  */
-export async function checkDataDir(paths: DataDirPaths, ports: CheckPorts): Promise<CheckReport> {
+export async function checkDataDir(paths: DataDirPaths, given: CheckPorts): Promise<CheckReport> {
+  const ports = readOnlyPorts(given);
   const findings = new Findings();
   const opened = await tryOpenState(paths, ports, findings);
   try {
@@ -84,7 +87,8 @@ async function tryOpenState(
   try {
     return await openStoppedState(paths, ports);
   } catch (error) {
-    if (error instanceof OfflineError || !(error instanceof CodedError)) throw error;
+    const isUnchecked = error instanceof OfflineError || error instanceof ScratchError;
+    if (isUnchecked || !(error instanceof CodedError)) throw error;
     const hasOwn = ports.files.stat(paths.kv) !== undefined;
     findings.add(hasOwn ? paths.kv : paths.database, error.message);
     return undefined;

@@ -5,6 +5,7 @@
  * source's backend has not applied yet.
  */
 
+import { dirname } from 'node:path';
 import { utf8Bytes, utf8Text } from '../../../base/utf8.ts';
 import { ConfState, type Entry, EntryType, SnapshotMetadata } from '../../../pb/index.ts';
 import { decodeRequest } from '../../apply/entry-data.ts';
@@ -16,6 +17,7 @@ import { walIdentity } from '../../storage/wal-checks.ts';
 import { appliedIndexRows, membershipEdits } from '../database-edits.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState } from '../open-data-dir.ts';
+import { readOnlyPorts } from '../read-only.ts';
 import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';
 import { checkDestinationEmpty, writeDataDir } from '../write-data-dir.ts';
 import { checkHasWal } from './check-migration.ts';
@@ -40,7 +42,7 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
   const { paths, withV3, backupDir: dataDir, backupWalDir: walDir, segmentBytes } = options;
   checkDestinationEmpty({ dataDir, walDir }, ports.files);
   checkHasWal(paths, ports.files);
-  const state = await openStoppedState(paths, ports);
+  const state = await openStoppedState(paths, readOnlyPorts(ports, dirname(dataDir)));
   try {
     const log = readStoppedLog(paths, ports.files);
     const { nodeID: member, clusterID: cluster } = walIdentity(log.metadata);

@@ -7,12 +7,14 @@ import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import type { Backend } from '../../../base/ports/backend.ts';
 import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts';
+import type { LogFields, Logger } from '../../../base/ports/logger.ts';
 import { loadMeta } from '../../../mvcc/index.ts';
 import { backendSource } from '../../snapshot/backend-source.ts';
 import { writeDatabase } from '../../snapshot/write-database.ts';
 import { StateAheadError } from '../../storage/wal-checks.ts';
 import { OfflineError } from '../errors.ts';
 import { layoutOf, openOwnState } from '../open-data-dir.ts';
+import { readOnlyPorts } from '../read-only.ts';
 import { catchUp } from './catch-up.ts';
 import { checkHasWal } from './check-migration.ts';
 import { type MigrateOptions, type MigratePorts, openOwn } from './migrate-own.ts';
@@ -43,11 +45,12 @@ export async function saveSnapshot(
   if (files.stat(dirname(file))?.isDirectory !== true || files.stat(file)?.isDirectory === true)
     throw new OfflineError('OFFLINE_REFUSED', `${file} is not a file in an existing directory`);
   checkHasWal(paths, files);
-  if ((await layoutOf(paths, ports)) === 'etcd') {
+  const readOnly = readOnlyPorts({ ...ports, logger: repairLogger(ports.logger) }, dirname(file));
+  if ((await layoutOf(paths, readOnly)) === 'etcd') {
     const text = `this is an etcd data directory: copy ${paths.database} instead, and restore the copy with --skip-hash-check`;
     throw new OfflineError('OFFLINE_REFUSED', text);
   }
-  const storage = await openOwn(options, ports).catch((error: unknown) => {
+  const storage = await openOwn(options, readOnly).catch((error: unknown) => {
     if (!(error instanceof StateAheadError)) throw error;
   });
   if (storage === undefined) return saveWithoutWal(options, ports);
@@ -60,6 +63,19 @@ export async function saveSnapshot(
   }
 }
 
+/** The code of a start logs its repairs as done, although this command does not store them. */
+function repairLogger(logger: Logger): Logger {
+  const at = (level: keyof Logger) => (message: string, fields?: LogFields) =>
+    logger[level](`${message} (only for this snapshot; the data directory is unchanged)`, fields);
+  return {
+    debug: at('debug'),
+    info: at('info'),
+    warn: at('warn'),
+    error: at('error'),
+    fatal: at('fatal'),
+  };
+}
+
 /** Saves a state that is ahead of its WAL, as in a copy that was made while the member ran. */
 async function saveWithoutWal(
   { paths, file }: SaveSnapshotOptions,
@@ -68,7 +84,7 @@ async function saveWithoutWal(
   ports.logger.warn(
     "the WAL ends before the backend's consistent index; saving the backend without the WAL",
   );
-  const { backend } = await openOwnState(paths, ports);
+  const { backend } = await openOwnState(paths, readOnlyPorts(ports, dirname(file)));
   try {
     const { consistentIndex: index } = await loadMeta(backend);
     return { index, unsure: 0, sizeBytes: await replaceSnapshotFile(backend, file, ports.files) };

@@ -10,7 +10,7 @@ import { SEGMENT_BYTES } from '../../../../sim/member-process.ts';
 import type { SimDisks } from '../../../../sim/sim-disks.ts';
 import { RecordingLogger } from '../../../../support/recording-logger.ts';
 import { written } from '../../../../support/server/requests.ts';
-import { rowsOf, startedKeys } from '../../../../support/server/state-rows.ts';
+import { startedKeys } from '../../../../support/server/state-rows.ts';
 import { busyMember, PATHS, stoppedPorts } from '../../../../support/server/stopped-members.ts';
 
 const FILE = '/data/saved.db';
@@ -46,7 +46,6 @@ describe('snapshot save of a stopped member', () => {
       keys,
     );
     assert.equal(saved.unsure, 0);
-    assert.deepEqual((await rowsOf(disks))['key'], keys);
     assert.deepEqual(await startedKeys(disks), keys);
   });
 
