@@ -18,6 +18,7 @@ import type { LogArchive } from './log-archive.ts';
 import { loadCatalog } from './manifest.ts';
 import { SNAPSHOTS_KEPT } from './retention.ts';
 import type { SeriesWriter } from './series-writer.ts';
+import { StallWatch } from './stall-watch.ts';
 import { type BackupStore, type Chunks, isLost, verify } from './store.ts';
 
 /**
@@ -62,11 +63,13 @@ export class SnapshotArchive {
   /** `witness.statesSent` when the last verified snapshot was taken. */
   #statesSent = 0;
   readonly #startMs: number;
+  readonly #stall: StallWatch;
   #isClosing = false;
 
   constructor(config: BackupConfig, ports: SnapshotArchivePorts) {
     this.#config = config;
     this.#ports = ports;
+    this.#stall = new StallWatch(ports);
     this.#startMs = ports.member.clock.monotonicMs();
   }
 
@@ -84,6 +87,7 @@ export class SnapshotArchive {
   /** Aborts an upload in progress at its next chunk. */
   close(): void {
     this.#isClosing = true;
+    this.#stall.close();
   }
 
   /**
@@ -133,7 +137,7 @@ export class SnapshotArchive {
       };
       // Upload the log first. A restarted cluster recognizes its series by the last segment, and
       // would take a series with a snapshot beyond that segment for another history.
-      await log.flush();
+      await this.#stall.watch(state, () => log.flush());
       await witness?.confirmState();
       // The hash was computed after the snapshot was pinned. A compaction or a state replacement in
       // between could have removed a diverged value from the hash, but not from the snapshot.
@@ -147,7 +151,7 @@ export class SnapshotArchive {
         name: snapshotName(series.name, stamp, this.#config.recipients.length > 0),
         verification: witness === undefined ? 'verified' : 'confirmed',
       };
-      await this.#upload(state, { file, series, statesSent });
+      await this.#stall.watch(state, () => this.#upload(state, { file, series, statesSent }));
     } finally {
       await state.close();
     }
@@ -187,6 +191,7 @@ export class SnapshotArchive {
    * `series`. The next leader takes its own snapshot if one is due.
    */
   async *#whileOpen(series: SeriesWriter, chunks: Chunks): AsyncIterable<Uint8Array> {
+    this.#stall.noteProgress();
     for await (const chunk of chunks) {
       if (this.#isClosing || this.#ports.log.series !== series)
         throw new BackupError(
@@ -194,6 +199,7 @@ export class SnapshotArchive {
           'snapshot upload aborted: this member no longer writes that backup series',
         );
       yield chunk;
+      this.#stall.noteProgress();
     }
   }
 
