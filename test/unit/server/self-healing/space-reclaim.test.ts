@@ -53,7 +53,9 @@ it('space is reclaimed and the condition cleared during a count, which still log
 
 it('an alarm that stays -> one count adds the prefixes to the condition, and logs them', async () => {
   const { member, reclaim, reasons, finishWalk } = fullMember();
-  await Promise.all([reclaim.report.run(), finishWalk()]);
+  const count = reclaim.report.run();
+  finishWalk();
+  await count;
   await reclaim.report.run();
   assert.deepEqual([member.conditions.space, reasons()], [REASON, [REASON]]);
 });
