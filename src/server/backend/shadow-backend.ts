@@ -56,10 +56,12 @@ export async function openShadowBackend(
   try {
     const fill = mode === 'existing' ? await readLevelFiles(directory, files) : undefined;
     const parents = temporaryDirectories().concat(outputDirectory ?? []);
-    scratch = ScratchDirectory.create(parents, (path) => {
+    const prepare = (path: string): void => {
       fill?.(path);
       if (lock === 'by LevelDB') linkOrCopy(resolve(directory, LOCK), join(path, LOCK));
-    });
+    };
+    // In a container, the data directory may be all that is writable.
+    scratch = ScratchDirectory.create(parents, prepare, resolve(directory, '../../..'));
     if (mode === 'create')
       return await PackedBackend.open(scratch.path, mode, { ...UNSYNCED, onClosed: release });
     return await loadShadow(directory, scratch.path, release);

@@ -29,11 +29,15 @@ export class ScratchDirectory {
 
   /**
    * Creates a directory in one of `parents`, and calls `fill` with its path. If either fails, the
-   * next parent is tried. Throws ScratchError if none is left.
+   * next parent is tried, and finally `lastResort`. Throws ScratchError if none is left.
    */
-  static create(parents: readonly string[], fill: (path: string) => void): ScratchDirectory {
+  static create(
+    parents: readonly string[],
+    fill: (path: string) => void,
+    lastResort?: string,
+  ): ScratchDirectory {
     const failures: string[] = [];
-    for (const parent of sortByFreeSpace(parents)) {
+    for (const parent of sortByFreeSpace(parents).concat(lastResort ?? [])) {
       let scratch: ScratchDirectory | undefined;
       try {
         scratch = new ScratchDirectory(parent);
