@@ -81,7 +81,7 @@ export class HistoryReader {
   async #scan(from: RevisionPair, end: Revision, collector: RowCollector): Promise<boolean> {
     // The backend verifies only scans of a whole bucket, and a watcher must not skip lost rows.
     const before = from.sub === 0 ? from.main - 1 : from.main;
-    const gaps = new RevisionGaps(Math.max(before, this.#oldest));
+    const gaps = new RevisionGaps(Math.max(before, this.#revisions.compact));
     const cursor = this.#ports.backend.scan({
       bucket: Bucket.key,
       from: revisionKey(from.main, from.sub),
@@ -127,11 +127,10 @@ export class HistoryReader {
     const found: (Uint8Array | undefined)[] = [];
     const misses: RevisionPair[] = [];
     const missIndexes: number[] = [];
-    const oldest = this.#oldest;
     let bytes = 0;
     for (const lookup of lookups) {
       if (bytes >= bytesMax) break;
-      const value = lookup.revision < oldest ? undefined : this.#valueInMemory(lookup);
+      const value = this.#valueInMemory(lookup);
       if (value === undefined || value instanceof Uint8Array) {
         found.push(value);
         bytes += value?.length ?? 0;
@@ -144,15 +143,6 @@ export class HistoryReader {
     }
     if (misses.length === 0) return found;
     return this.#track(this.#addMisses(found, misses, missIndexes));
-  }
-
-  hasReadBelow(compactRev: Revision): boolean {
-    return (this.#ports.sink.retainedRevision ?? Infinity) < compactRev;
-  }
-
-  /** The oldest revision whose rows are certain to exist. */
-  get #oldest(): Revision {
-    return Math.min(this.#revisions.compact, this.#ports.sink.retainedRevision ?? Infinity);
   }
 
   /** Resolves when nothing is being read. */
@@ -171,6 +161,7 @@ export class HistoryReader {
    * An owned copy of the value; its revision if it is not in memory; undefined if there is none.
    */
   #valueInMemory({ key, revision }: ValueLookup): Uint8Array | Miss | undefined {
+    if (revision < this.#revisions.compact) return undefined;
     const { index, buffer } = this.#ports;
     const slot = index.find(key);
     const at = slot === NO_SLOT ? undefined : index.at(slot, revision);

@@ -43,6 +43,7 @@ export {
   BacklogMemory,
   type DeliveryObserver,
   EVENT_ENVELOPE_BYTES,
+  type HistorySize,
   RESPONSE_BYTES_MAX,
   ResponseBacklog,
   type ResumptionLimits,

@@ -51,13 +51,6 @@ export interface ChangeSink {
    * empty.
    */
   committed(revision: Revision, changes: readonly Change[]): void;
-  /**
-   * Called in place of reading the previous value of `key`: its watchers with `prev_kv` must read the
-   * next revision from history. Returns whether others still need the change.
-   */
-  postpone?(key: Uint8Array): boolean;
-  /** The oldest revision that postponed watchers will read, which no compaction may remove yet. */
-  readonly retainedRevision?: Revision;
   /** The compact revision has advanced to `revision`. */
   compacted(revision: Revision): void;
 }

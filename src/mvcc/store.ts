@@ -119,7 +119,7 @@ export class Store implements History {
         sliceKeysMax: options.sliceKeysMax,
         rowBytes: () => this.rowBytes,
         hasReadBelow: (compactRev) =>
-          [this.ranges, this.#hashes, this.#history].some((one) => one.hasReadBelow(compactRev)),
+          [this.ranges, this.#hashes].some((one) => one.hasReadBelow(compactRev)),
       },
       ports,
       this.#hashes,

@@ -17,16 +17,11 @@ import {
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
 import type { StorePorts } from '../store-ports.ts';
-import { SLICE_KEYS_MAX } from '../store-ports.ts';
 import type { Miss } from '../stored-values.ts';
 import { readsRow } from './compare-evaluator.ts';
-import { POSTPONED_SHARE } from './sliced-txn.ts';
 
 /** The most values that one prediction lists, which bounds its time. */
 export const NEEDED_VALUES_MAX = 4096;
-
-/** The watchers of a larger delete are postponed, and read the previous values themselves. */
-const WATCHED_KEYS_MAX = POSTPONED_SHARE * SLICE_KEYS_MAX;
 
 export class NeededValues {
   /** Live slots, in the order in which apply will read them. */
@@ -50,8 +45,7 @@ export class NeededValues {
   }
 
   deleteRange({ key, rangeEnd, prevKv }: DeleteRangeRequest): void {
-    const limit = prevKv && this.isAwaited ? Infinity : WATCHED_KEYS_MAX;
-    for (const slot of this.#liveSlots(key, rangeEnd, limit)) {
+    for (const slot of this.#liveSlots(key, rangeEnd)) {
       if ((prevKv && this.isAwaited) || this.#isWatched(this.#ports.index.key(slot)))
         this.slots.add(slot);
     }
@@ -59,7 +53,7 @@ export class NeededValues {
 
   /** The keys of a lease that is being revoked. */
   deleteKeys(keys: Iterable<Uint8Array>): void {
-    let left = WATCHED_KEYS_MAX;
+    let left = this.#remaining;
     for (const key of keys) {
       if (left-- === 0) return;
       if (this.#isWatched(key)) this.addKey(key);

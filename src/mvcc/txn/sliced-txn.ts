@@ -24,7 +24,6 @@ import {
 import type { OrMvccError } from '../errors.ts';
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
-import { SLICE_BYTES_MAX } from '../range/range-scan.ts';
 import { SHORT_RESPONSE_BYTES } from '../range/row-pages.ts';
 import { PrevKvResponse, PrevKvsResponse } from './long-responses.ts';
 import type { DecidedTxn, ExecutorParts, TxnExecutor } from './txn-executor.ts';
@@ -34,9 +33,6 @@ import type { WriteTxn } from './write-txn.ts';
 /** An entry is always applied completely, even if its client cancels. */
 const WAITING_CLIENT = { cancelled: false };
 
-/** A delete of this share of a slice's keys, or of its bytes, reads no values for watchers. */
-export const POSTPONED_SHARE: number = 1 / 4;
-
 /** Applies one entry: one of the public methods is called, once, and commits the txn. */
 export class SlicedTxn {
   readonly #executor: TxnExecutor;
@@ -44,7 +40,6 @@ export class SlicedTxn {
   readonly #txn: WriteTxn;
   readonly #slice: TxnSlice;
   #spool: Spool | undefined;
-  #postpones = false;
 
   constructor(executor: TxnExecutor, txn: WriteTxn, sliceKeysMax: number) {
     this.#executor = executor;
@@ -165,24 +160,12 @@ export class SlicedTxn {
     const [txn, slice] = [this.#txn, this.#slice];
     for (const [at, slot] of slots.entries()) {
       if (slice.isFull) yield* slice.pause();
-      const isWanted = prevKvs !== undefined;
-      const loading =
-        this.#postpones && !isWanted
-          ? undefined
-          : this.#parts.previous.forSlots(slots, at, isWanted);
-      if (loading !== undefined) {
-        if (!isWanted && txn.canPostpone && this.#isLarge(slots)) this.#postpones = true;
-        else yield* slice.run(loading);
-      }
+      const loading = this.#parts.previous.forSlots(slots, at, prevKvs !== undefined);
+      if (loading !== undefined) yield* slice.run(loading);
       prevKvs?.add(txn.value(slot), following + slots.length - at - 1);
-      txn.delete(slot, this.#postpones);
+      txn.delete(slot);
       slice.add(1);
     }
-  }
-
-  #isLarge(slots: readonly Slot[]): boolean {
-    const bytes = slots.reduce((sum, slot) => sum + this.#parts.index.rowBytes(slot), 0);
-    return Math.max(slots.length / this.#slice.keysMax, bytes / SLICE_BYTES_MAX) >= POSTPONED_SHARE;
   }
 
   #spoolOfResponse(): Spool | undefined {

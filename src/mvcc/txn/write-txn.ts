@@ -97,18 +97,12 @@ export class WriteTxn {
     }
   }
 
-  get canPostpone(): boolean {
-    return this.#ports.sink.postpone !== undefined;
-  }
-
-  /** Deletes the key of a live slot. See `ChangeSink.postpone` for `postpones`. */
-  delete(slot: Slot, postpones = false): void {
+  /** Deletes the key of a live slot. */
+  delete(slot: Slot): void {
     const { index, sink, values, buffer, leases } = this.#ports;
     assert(index.isLive(slot), 'only a live key is deleted');
     const key = index.key(slot);
-    let interest = sink.interest(key);
-    if (postpones && interest === 'event-with-prev')
-      interest = sink.postpone?.(key) === true ? 'event' : 'none';
+    const interest = sink.interest(key);
     const prevKv = interest === 'event-with-prev' ? this.#before(slot) : undefined;
     this.bytesRead += prevKv?.length ?? 0;
     const sub = this.#nextSub++;

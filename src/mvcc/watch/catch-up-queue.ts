@@ -40,25 +40,13 @@ export interface PassPlan {
 export class CatchUpQueue {
   /** Kept from pass to pass, and while a stream applies backpressure. */
   readonly index: WatcherIndex = new WatcherIndex();
-  /**
-   * The watchers that etcd would have kept synced, each with the revision that was postponed. They
-   * are read for even while their streams are full, and no compaction cancels them.
-   */
-  readonly postponed: Map<Watcher, Revision> = new Map();
   /** Streams with unsynced watchers. A full stream is left out, so that it costs a pass nothing. */
   readonly #ready = new Set<StreamPort>();
   #tickets = 0;
   #passes = 0;
 
   get hasWork(): boolean {
-    return this.#ready.size + this.postponed.size > 0;
-  }
-
-  /** See `ChangeSink.retainedRevision`. */
-  get retainedRevision(): Revision {
-    let oldest = Infinity;
-    for (const { next } of this.postponed.keys()) oldest = Math.min(oldest, next - 1);
-    return oldest;
+    return this.#ready.size > 0;
   }
 
   add(watcher: Watcher): void {
@@ -72,7 +60,6 @@ export class CatchUpQueue {
   remove(watcher: Watcher): void {
     assert(watcher.stream.unsynced.delete(watcher), 'catch-up queue: removed watcher is not there');
     this.index.remove(watcher);
-    this.postponed.delete(watcher);
     this.update(watcher.stream);
   }
 
@@ -86,8 +73,6 @@ export class CatchUpQueue {
   plan(compactRevision: Revision): PassPlan {
     const watchers: Watcher[] = [];
     for (const { unsynced } of this.#ready) for (const watcher of unsynced) watchers.push(watcher);
-    for (const watcher of this.postponed.keys())
-      if (!this.#ready.has(watcher.stream)) watchers.push(watcher);
     const lead = LEADS[this.#passes++ % LEADS.length];
     let lowest = compactRevision;
     if (lead === 'oldest') lowest = watchers.reduce((a, b) => (a.ticket < b.ticket ? a : b)).next;

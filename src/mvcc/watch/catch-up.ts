@@ -29,6 +29,12 @@ const SKIPPING_READERS_MAX = 16;
 /** Fewer revisions than this are cheaper to scan than to skip with another read. */
 const SKIPPED_REVISIONS_MIN = 64;
 
+/** An amount of history. */
+export interface HistorySize {
+  readonly revisions: number;
+  readonly bytes: number;
+}
+
 /** The result of one read of history. */
 interface Page {
   readonly rows: readonly HistoryRow[];
@@ -76,6 +82,10 @@ export class CatchUpPass {
   readonly #readBytesMax: number;
   readonly #events: PassEvents;
   readonly #plan: PassPlan;
+  /** All pages so far, of which the last may reach beyond the end of the pass. */
+  readonly #scanned = { revisions: 0, bytes: 0 };
+  /** How far the pass has advanced its readers; undefined if it has synced them, or had none. */
+  covered: HistorySize | undefined;
 
   constructor(groups: WatcherGroups, history: () => History, room: ResponseRoom) {
     const bytesMax = room.hasRoomFor(Infinity) ? PASS_BYTES_MAX : SMALL_PASS_BYTES_MAX;
@@ -84,12 +94,7 @@ export class CatchUpPass {
     this.#room = room;
     this.#readBytesMax = Math.min(READ_BYTES_MAX, bytesMax);
     this.#events = new PassEvents(groups.queue.index, bytesMax);
-    this.#plan = groups.startReading(this.#oldest);
-  }
-
-  /** The oldest revision that any reader may read. */
-  get #oldest(): Revision {
-    return Math.min(this.#history().compactRevision, this.#groups.queue.retainedRevision);
+    this.#plan = groups.startReading(history().compactRevision);
   }
 
   /** Runs the pass. If a history read fails, requeues the watchers and rejects with that error. */
@@ -129,7 +134,7 @@ export class CatchUpPass {
     const last = Math.min(this.#plan.to, this.#groups.revision);
     const isInRevision = from.sub > 0;
     // After a compaction, the readers that have events are cancelled, and the others requeued.
-    const isCompacted = from.main < this.#oldest;
+    const isCompacted = from.main < history.compactRevision;
     if (isCompacted || (!isInRevision && (from.main > last || this.#events.isFull)))
       return { name: 'delivering', end: from.main };
     const first = isInRevision ? from.main : this.#firstNeeded(from.main);
@@ -138,11 +143,12 @@ export class CatchUpPass {
     // A watcher of all keys can take no more revisions than this, so a longer read could be wasted.
     const to = isSingle ? first : Math.min(last, first + RESPONSE_REVISIONS_MAX - 1);
     const bytesMax = this.#readBytesMax;
-    return whenReady(history.changes(first, to, bytesMax, from.sub), (rows) => ({
-      name: 'collecting',
-      page: pageOf(rows, { isInRevision, to, bytesMax }),
-      at: 0,
-    }));
+    return whenReady(history.changes(first, to, bytesMax, from.sub), (rows) => {
+      const page = pageOf(rows, { isInRevision, to, bytesMax });
+      this.#scanned.revisions = page.next.main - this.#plan.from;
+      for (const { kv } of page.rows) this.#scanned.bytes += kv.length;
+      return { name: 'collecting', page, at: 0 };
+    });
   }
 
   /** The first revision from `from` on in which a reader's keys may have changed. */
@@ -213,30 +219,22 @@ export class CatchUpPass {
   #deliver({ end, rest = this.#checkReaders() }: Delivering): State | Promise<State> {
     const { batches, areCopiesCostly } = this.#events;
     const mayOverfill = batches.storage?.freesMemory === true || !areCopiesCostly;
+    const revisions = end - this.#plan.from;
+    const bytes =
+      (this.#scanned.bytes * revisions) / Math.max(1, revisions, this.#scanned.revisions);
+    this.covered = end > this.#groups.revision ? undefined : { revisions, bytes };
     let at = 0;
     this.#groups.observeDelivery(() => {
       for (let served = 0; at < rest.length && served < TURN_WATCHERS_MAX; at++) {
         const reader = rest[at] as Watcher;
         if (reader.state !== 'reading') continue;
-        if (this.#mustWait(reader, mayOverfill)) {
-          this.#groups.queue.postponed.delete(reader);
-          this.#groups.stopReading(reader);
-        } else if (this.#serve(reader, end)) served++;
+        if (!mayOverfill && reader.stream.checkFull()) this.#groups.stopReading(reader);
+        else if (this.#serve(reader, end)) served++;
       }
     });
     if (at === rest.length) return { name: 'done' };
     const next: State = { name: 'delivering', end, rest: rest.slice(at) };
     return whenReady(this.#history().yieldTurn(), () => next);
-  }
-
-  /** Like a synced watcher, a postponed one lags only from the first later event that finds its stream full. */
-  #mustWait(reader: Watcher, mayOverfill: boolean): boolean {
-    const postponed = this.#groups.queue.postponed.get(reader);
-    if (mayOverfill && reader.next <= (postponed ?? Infinity)) return false;
-    return (
-      reader.stream.checkFull() &&
-      (postponed === undefined || this.#events.eventsFor(reader) !== undefined)
-    );
   }
 
   /** Returns whether the reader has received a response or become synced. */
@@ -254,7 +252,6 @@ export class CatchUpPass {
     const { compactRevision } = this.#history();
     return this.#plan.readers.filter((reader) => {
       if (reader.state !== 'reading') return false;
-      if (this.#groups.queue.postponed.has(reader)) return true;
       if (reader.stream.checkFull()) {
         this.#groups.stopReading(reader);
         return false;

@@ -1,3 +1,4 @@
+export type { HistorySize } from './catch-up.ts';
 export { EVENT_ENVELOPE_BYTES, RESPONSE_BYTES_MAX } from './pass-events.ts';
 export { BacklogMemory, ResponseBacklog, type ResponseSink } from './response-backlog.ts';
 export type { MemberHeader } from './response-encoder.ts';

@@ -11,7 +11,7 @@ import type { Revision } from '../../base/ids.ts';
 import { runSteps } from '../../base/steps.ts';
 import type { Change, ChangeSink, History, Interest } from '../ports.ts';
 import { type ResponseRoom, unlimitedRoom } from '../response-room.ts';
-import { CatchUpPass } from './catch-up.ts';
+import { CatchUpPass, type HistorySize } from './catch-up.ts';
 import { CommitDelivery } from './commit-delivery.ts';
 import { EventBatches } from './event-batches.ts';
 import type { ResponseSink } from './response-backlog.ts';
@@ -20,7 +20,6 @@ import { WatchEvent } from './watch-event.ts';
 import { WatchStream } from './watch-stream.ts';
 import type { Watcher } from './watcher.ts';
 import { type DeliveryObserver, WatcherGroups } from './watcher-groups.ts';
-import type { WatcherSet } from './watcher-index.ts';
 
 export interface WatchHubOptions extends ResponseEncoderOptions {
   readonly observer?: DeliveryObserver | undefined;
@@ -44,8 +43,6 @@ export class WatchHub implements ChangeSink {
   readonly #streams = new Set<WatchStream>();
   #history: History | undefined;
   #isReading = false;
-  /** The sets whose watchers with `prev_kv` must read the next revision from history. */
-  readonly #postponed = new Set<WatcherSet>();
   /** The events of the next revision, while its write is suspended. */
   #staged: EventBatches | undefined;
   /**
@@ -90,19 +87,6 @@ export class WatchHub implements ChangeSink {
     return this.#groups.synced.interest(this.#lastKeyText);
   }
 
-  postpone(key: Uint8Array): boolean {
-    let hasOthers = false;
-    this.#groups.synced.visit(key === this.#lastKey ? this.#lastKeyText : latin1(key), (set) => {
-      this.#postponed.add(set);
-      hasOthers ||= set.prevKvWanted < set.watchers.size;
-    });
-    return hasOthers;
-  }
-
-  get retainedRevision(): Revision {
-    return this.#groups.queue.retainedRevision;
-  }
-
   stage(revision: Revision, changes: readonly Change[]): void {
     assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
     this.#groups.trackJoins();
@@ -115,11 +99,6 @@ export class WatchHub implements ChangeSink {
     const staged = this.#staged;
     this.#staged = undefined;
     this.#groups.revision = revision;
-    if (this.#postponed.size > 0) {
-      this.#commits.release();
-      for (const { watchers } of this.#postponed) this.#groups.postpone(watchers);
-      this.#postponed.clear();
-    }
     if (staged !== undefined) {
       this.#encode(staged, revision, changes);
       this.#groups.requeueJoined();
@@ -191,6 +170,10 @@ export class WatchHub implements ChangeSink {
     return { streams: this.#streams.size, watchers, slowWatchers, pendingEvents };
   }
 
+  get hasUnsynced(): boolean {
+    return this.#groups.queue.index.size > 0;
+  }
+
   /** Whether unsynced watchers are queued and no pass is in flight. */
   get needsCatchUp(): boolean {
     return !this.#isReading && this.#groups.queue.hasWork;
@@ -199,14 +182,16 @@ export class WatchHub implements ChangeSink {
   /**
    * Runs one pass, if {@link needsCatchUp} is true. The pass completes synchronously if all its
    * rows are in memory, and otherwise when the promise resolves. Rejects if the store cannot be
-   * read, which is fatal to the member.
+   * read, which is fatal to the member. Resolves to {@link CatchUpPass.covered}.
    */
-  async catchUp(): Promise<void> {
-    if (!this.needsCatchUp) return;
+  async catchUp(): Promise<HistorySize | undefined> {
+    if (!this.needsCatchUp) return undefined;
     this.#commits.release();
     this.#isReading = true;
     try {
-      await new CatchUpPass(this.#groups, () => this.#store(), this.#room).run();
+      const pass = new CatchUpPass(this.#groups, () => this.#store(), this.#room);
+      await pass.run();
+      return pass.covered;
     } finally {
       this.#isReading = false;
     }

@@ -62,7 +62,6 @@ export class WatchStream implements StreamPort {
   #isFull = false;
   #pendingEvents = 0;
   #isClosed = false;
-  #owesProgress = false;
   /** Where the search for a free id starts. */
   #nextId: WatchId = 0n;
 
@@ -226,10 +225,6 @@ export class WatchStream implements StreamPort {
     this.#send(this.#encoder.control(0, canceled));
   }
 
-  resumeProgress(): void {
-    if (this.#owesProgress) this.#reportProgress();
-  }
-
   #countDelivery(watcher: Watcher, events: number, responses: number): void {
     watcher.isIdle = false;
     this.#groups.eventsSent += events;
@@ -285,13 +280,10 @@ export class WatchStream implements StreamPort {
     this.#groups.retire(watcher, 'closed');
     this.#watchers.delete(watchId);
     this.#sendControl({ watchId, canceled: true });
-    this.resumeProgress();
   }
 
   /** Sends one progress response for the whole stream, but only if every watcher is up to date. */
   #reportProgress(): void {
-    const [unsynced] = this.unsynced;
-    this.#owesProgress = unsynced !== undefined && this.#groups.queue.postponed.has(unsynced);
     if (this.#watchers.size === 0 || this.unsynced.size > 0) return;
     for (const watcher of this.#watchers.values()) if (!this.#isUpToDate(watcher)) return;
     this.#sendProgress(INVALID_WATCH_ID);

@@ -58,16 +58,6 @@ export class WatcherGroups {
     this.regroup(watcher);
   }
 
-  /** Has those of the synced `watchers` that want `prev_kv` read the latest revision from history. */
-  postpone(watchers: Iterable<Watcher>): void {
-    for (const watcher of watchers) {
-      const { withPrevKv, dropsDeletes } = watcher.options;
-      if (!withPrevKv || dropsDeletes || watcher.next > this.revision) continue;
-      this.markUnsynced(watcher, this.revision);
-      if (!watcher.stream.checkFull()) this.queue.postponed.set(watcher, this.revision);
-    }
-  }
-
   /** To be called when a write is suspended: watchers that join now lack its earlier events. */
   trackJoins(): void {
     this.#joined ??= new Set();
@@ -101,13 +91,11 @@ export class WatcherGroups {
     if (reader.next <= this.revision) return;
     this.queue.remove(reader);
     this.regroup(reader);
-    reader.stream.resumeProgress();
   }
 
   /** Advances to the `revision` of a new store. Synced watchers must catch up on the gap. */
   advanceTo(revision: Revision, watchers: Iterable<Watcher>): void {
     const previous = this.revision;
-    this.queue.postponed.clear();
     this.revision = revision;
     for (const watcher of watchers) {
       if (watcher.state !== 'synced') continue;

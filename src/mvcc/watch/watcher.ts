@@ -18,7 +18,7 @@ export type WatchId = bigint;
  *   compacted  none: cancelled by compaction; keeps its ID until the client cancels it
  *   closed     none: the client cancelled it, or its stream is closed
  *
- *   new     -> synced | queued                 synced -> queued (stream full, store replaced, postponed)
+ *   new     -> synced | queued                 synced -> queued (stream full, store replaced)
  *   reading -> synced | queued | compacted     queued -> reading              any -> closed
  */
 export type WatcherState = 'synced' | 'queued' | 'reading' | 'compacted' | 'closed';
@@ -59,8 +59,6 @@ export interface StreamPort {
   readonly readsEvents: boolean;
   /** Sends coalesced responses. `coalesced.appliesTo(watcher)` must be true. */
   deliverCoalesced(watcher: Watcher, coalesced: CoalescedEvents): void;
-  /** Responds to a progress request that has waited for postponed watchers, if there is one. */
-  resumeProgress(): void;
   /** Sends the response that cancels a compacted watcher. The stream must not be full. */
   deliverCompacted(watcher: Watcher, compactRevision: Revision): void;
 }

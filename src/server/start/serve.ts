@@ -2,7 +2,6 @@
 
 import { askPeersOver } from '../member/corruption/peer-hashes.ts';
 import { DataVolumes } from '../platform/data-volumes.ts';
-import { realScheduler } from '../platform/real-ports.ts';
 import { awaitPeers } from './await-peers.ts';
 import type { Joined } from './member.ts';
 import { Serving } from './serving.ts';
@@ -24,7 +23,6 @@ export async function serve(joined: Joined): Promise<Served> {
     listeners.stopAccepting();
     serving.endCalls();
   });
-  attempt.stack.push(() => member.catchUp.untilDelivered(realScheduler, SHUTDOWN_GRACE_MS));
   attempt.stack.push(() => member.handOver());
 
   const { handlers, selfHealing, backups } = serving;

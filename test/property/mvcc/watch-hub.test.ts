@@ -116,7 +116,7 @@ class Run {
   #nextId = 1;
   /** Whether the store was replaced, so that synced watchers had to catch up. */
   #wasReplaced = false;
-  readonly #passes: Promise<void>[] = [];
+  readonly #passes: Promise<unknown>[] = [];
 
   get #revision(): number {
     return this.#bench.store.currentRevision;

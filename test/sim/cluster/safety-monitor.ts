@@ -276,11 +276,6 @@ export class SafetyMonitor {
       const wanted = interest(key);
       return wanted === 'none' ? 'event' : wanted;
     };
-    const postpone = hub.postpone.bind(hub);
-    hub.postpone = (key) => {
-      postpone(key);
-      return true;
-    };
     const restored = hub.restored.bind(hub);
     hub.restored = (store) => {
       const watched = this.#watched.get(machine);

@@ -38,7 +38,7 @@ import type { RestoredParts } from './state-restorer.ts';
 import { WatchCatchUp } from './watch-catch-up.ts';
 
 export interface StateMachineHolderPorts
-  extends Omit<StateMachinePorts, 'state'>,
+  extends Omit<StateMachinePorts, 'state' | 'catchUp'>,
     Pick<SnapshotExchangePorts, 'beforeReceive'>,
     Pick<DatabaseCopiesPorts, 'databaseFile'> {
   readonly etcdDbFiles: EtcdDbFiles | undefined;
@@ -89,7 +89,16 @@ export class StateMachineHolder {
     this.#options = options;
     this.#ports = ports;
     this.#meters = meters;
-    this.catchUp = new WatchCatchUp(hub, ports.fatal);
+    this.catchUp = new WatchCatchUp({
+      hub,
+      scheduler: ports.scheduler,
+      resumeApply: ports.resumeApply,
+      fatal: ports.fatal,
+      written: () => {
+        const { store, buffer } = this.#machine.state;
+        return { revisions: store.currentRevision, bytes: buffer.rowBytesWritten };
+      },
+    });
     this.#machine = this.#newMachine(state, storage.snapshot.index);
     this.#copies = new DatabaseCopies({
       databaseFile: ports.databaseFile,
@@ -220,6 +229,7 @@ export class StateMachineHolder {
         takeSnapshot: this.#ports.takeSnapshot,
         onCorruption: this.#ports.onCorruption,
         fatal: this.#ports.fatal,
+        catchUp: this.catchUp,
         state,
         onApplied,
       },

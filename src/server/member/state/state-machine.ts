@@ -42,6 +42,7 @@ export interface StateMachinePorts {
   readonly quota: SpaceCheck & BackendQuota;
   readonly events: ApplyEvents;
   readonly responses: Pick<ResponseMemory, 'untilWritable'>;
+  readonly catchUp: { readonly pausesApply: boolean };
   /** Called when apply can resume, after {@link EntrySink.hasRoom} was false. */
   readonly resumeApply: () => void;
   /** Called after each applied entry, for example to let unsynced watchers catch up. */
@@ -102,7 +103,11 @@ export class StateMachine implements EntrySink {
   }
 
   get hasRoom(): boolean {
-    return !this.state.buffer.isBlocked && this.#suspended === undefined;
+    return (
+      !this.state.buffer.isBlocked &&
+      this.#suspended === undefined &&
+      !this.#ports.catchUp.pausesApply
+    );
   }
 
   /** Whether a commit is in flight, and more than half of the space for further entries is used. */
@@ -112,13 +117,13 @@ export class StateMachine implements EntrySink {
 
   /**
    * Changes whenever apply makes progress; undefined unless apply is waiting for the disk. That
-   * excludes the wait for `untilWritable`, which is bounded.
+   * excludes the waits for `untilWritable` and for watchers, which are bounded.
    */
   get applyPosition(): number | undefined {
     const { buffer, backend } = this.state;
     if (this.#fetches > 0) return backend.readPosition;
     const { appliedIndex, commitIndex, persistedIndex } = this.#ports.raft;
-    if (this.hasRoom || this.#suspended !== undefined || appliedIndex === commitIndex)
+    if (!buffer.isBlocked || this.#suspended !== undefined || appliedIndex === commitIndex)
       return undefined;
     const walProgress = buffer.isAwaitingWal ? persistedIndex : 0;
     return appliedIndex + buffer.bytesFlushed + walProgress;

@@ -34,7 +34,6 @@ function watcherOf(id: bigint, next: number, options: Partial<WatcherOptions> = 
     deliver() {},
     canCoalesce: false,
     readsEvents: false,
-    resumeProgress() {},
     deliverCoalesced() {},
     deliverCompacted() {},
   };

@@ -1,6 +1,6 @@
 /** A member whose values are on the disk, and not in its cache. */
 import assert from 'node:assert/strict';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
 import { fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
 import { joinUnspooled } from '../../../../src/base/spool.ts';
 import { SLICE_BYTES_MAX } from '../../../../src/mvcc/range/range-scan.ts';
@@ -42,15 +42,18 @@ function hangReads({ backend }: SimMember): () => void {
   return resume;
 }
 
-function watch(sim: SimMember, prevKv: boolean, reads = true) {
+function watch(sim: SimMember, startRevision = 0, reads = true) {
   const responses: pb.WatchResponse[] = [];
   const stream = sim.member.hub.openStream({
     send: (message) =>
       responses.push(pb.WatchResponse.decode(joinUnspooled([message].flat()))) === 1 || reads,
   });
   stream.handle(
-    pb.WatchRequest.create({ createRequest: pb.WatchCreateRequest.create({ ...ALL, prevKv }) }),
+    pb.WatchRequest.create({
+      createRequest: pb.WatchCreateRequest.create({ ...ALL, prevKv: true, startRevision }),
+    }),
   );
+  sim.member.catchUp.kick();
   return {
     stream,
     responses,
@@ -58,63 +61,74 @@ function watch(sim: SimMember, prevKv: boolean, reads = true) {
   };
 }
 
-describe('WATCH-I15: a large delete of watched keys', () => {
-  for (const kind of ['deleteRange', 'leaseRevoke'] as const) {
-    it(`${kind} -> no write waits for the values, and no compaction cancels the watcher`, async () => {
+describe('a large delete of watched keys', () => {
+  for (const kind of ['deleteRange', 'leaseRevoke'] as const)
+    it(`${kind} -> the watcher stays synced, and gets every previous value`, async () => {
       const { sim, write } = await start();
-      const [plain, full] = [watch(sim, false), watch(sim, true)];
-      const resume = hangReads(sim);
+      const { events } = watch(sim);
       await write(kind, kind === 'leaseRevoke' ? { ID: 1n } : pb.DeleteRangeRequest.create(ALL));
-      for (let times = 0; times < 3; times++)
-        await write('put', pb.PutRequest.create({ key: keyOf(0) }));
-      await write('compaction', { revision: 7, physical: false });
-      full.stream.handle(pb.WatchRequest.create({ progressRequest: {} }));
-      await sim.pass(300);
-      assert.deepEqual([plain.events().length, full.responses.length], [KEYS + 3, 1]);
-
-      sim.scheduler.after(500, resume);
-      await sim.settled(sim.member.catchUp.untilDelivered(sim.scheduler, 2000));
-      assert.equal(full.events().length, KEYS + 3, 'before a stop');
-      await sim.settled(sim.member.store.compactionsSettled());
-      assert.deepEqual(
-        full.events().map(({ kv }) => kv),
-        plain.events().map(({ kv }) => kv),
-      );
-      assert.equal(full.events().filter(({ prevKv }) => prevKv !== undefined).length, KEYS + 2);
-      const last = full.responses.at(-1);
-      assert.deepEqual([last?.watchId, last?.header?.revision], [-1n, 7], 'the progress response');
-      sim.checkInvariants();
+      assert.equal(sim.member.hub.counts().slowWatchers, 0);
+      assert.equal(events().filter(({ prevKv }) => prevKv !== undefined).length, KEYS);
     });
+});
+
+describe('WATCH-I15: writes beside an unsynced watcher', () => {
+  /** Sixteen writers that never pause, and have written the history of several passes. */
+  async function underLoad(t: TestContext) {
+    const { sim } = await start();
+    const value = new Uint8Array(50_000);
+    const load = { puts: 0, isOver: false };
+    t.after(() => (load.isOver = true));
+    const put = (at: number): void =>
+      sim.member.propose('put', pb.PutRequest.create({ key: keyOf(at), value }), ({ error }) => {
+        assert.equal(error, undefined);
+        load.puts++;
+        if (!load.isOver) put(at);
+      });
+    for (let at = 0; at < 16; at++) put(at);
+    const until = async (isDone: () => boolean) => {
+      const deadlineMs = sim.member.clock.monotonicMs() + 5000;
+      while (!isDone()) {
+        assert.ok(
+          load.puts < 3000 && sim.member.clock.monotonicMs() < deadlineMs,
+          `${load.puts} puts`,
+        );
+        await sim.step();
+      }
+    };
+    await until(() => load.puts >= 400);
+    return { sim, load, until };
   }
 
-  it('another watcher fills the stream meanwhile -> all events arrive, and the watcher stays', async () => {
-    const { sim, write } = await start();
-    const { stream, events } = watch(sim, true, false);
-    const resume = hangReads(sim);
-    await write('leaseRevoke', { ID: 1n });
-    const key = fromLatin1('x');
-    stream.handle(pb.WatchRequest.create({ createRequest: pb.WatchCreateRequest.create({ key }) }));
-    assert.ok(stream.isFull);
-    for (let times = 0; times < 3; times++) await write('put', pb.PutRequest.create({ key }));
-    await write('compaction', { revision: 7, physical: false });
-    resume();
-    await sim.settled(sim.member.store.compactionsSettled());
-    stream.drained();
-    assert.equal(events().filter(({ prevKv }) => prevKv !== undefined).length, KEYS);
-    assert.equal([...stream.watchers][0]?.state, 'synced');
+  it('history is read more slowly than it is written -> the watcher catches up', async (t) => {
+    const { sim, until } = await underLoad(t);
+    sim.backend.delayRead = () => new Promise((resolve) => sim.scheduler.after(20, resolve));
+    watch(sim, 4);
+    await until(() => sim.member.hub.counts().slowWatchers === 0);
   });
 
-  it('the client does not read -> the compaction completes', async () => {
-    const { sim, write } = await start();
-    watch(sim, true, false);
-    const resume = hangReads(sim);
-    await write('leaseRevoke', { ID: 1n });
-    for (let times = 0; times < 3; times++)
-      await write('put', pb.PutRequest.create({ key: keyOf(0), value: new Uint8Array(1_400_000) }));
-    await write('compaction', { revision: 7, physical: false });
-    resume();
+  it('a pass hangs -> writes continue', async (t) => {
+    const { sim, load, until } = await underLoad(t);
+    const { responses } = watch(sim, 4);
+    await until(() => responses.length > 1);
+    hangReads(sim);
+    await until(() => sim.member.catchUp.pausesApply);
+    const { puts } = load;
+    await until(() => load.puts > puts + 100);
+  });
+
+  it('the client does not read -> no write waits, and a compaction completes', async (t) => {
+    const { sim, load, until } = await underLoad(t);
+    const { stream } = watch(sim, 4, false);
+    await until(() => stream.isFull);
+    const { puts } = load;
+    await until(() => sim.member.catchUp.pausesApply || load.puts > puts + 100);
+    assert.equal(sim.member.catchUp.pausesApply, false);
+    load.isOver = true;
+    assert.ok(
+      await sim.settled(writeAsRoot(sim.member, 'compaction', { revision: puts, physical: true })),
+    );
     await sim.settled(sim.member.store.compactionsSettled());
-    assert.equal(sim.member.hub.counts().slowWatchers, 1);
   });
 });
 
