@@ -115,7 +115,8 @@ function checkLeadership(state: RaftState, leader: LeaderRole): boolean {
  * if this member is not {@link promotable}, or avoids leadership and is not needed.
  */
 export function campaign(state: RaftState): boolean {
-  if (!promotable(state) || (state.avoidsLeadership && !state.hasBlockedCandidate)) return false;
+  const isNeeded = state.hasBlockedCandidate || state.configuration.voters.size === 1;
+  if (!promotable(state) || (state.avoidsLeadership && !isNeeded)) return false;
   logTransition(state, 'is starting a new election');
   if (state.options.preVote) startPreVote(state);
   else startElection(state, undefined);

@@ -45,8 +45,8 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'serves-before-comparison',
     file: CHECK,
-    text: 'this.whenCompared(resolve);',
-    replacement: 'resolve();',
+    text: 'return this.firstComparison.settled;',
+    replacement: 'return Promise.resolve();',
     breaks: 'serves a diverged state until its first comparison',
   },
   {
@@ -59,7 +59,7 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'diverged-never-campaigns',
     file: 'src/raft/election.ts',
-    text: '(state.avoidsLeadership && !state.hasBlockedCandidate)',
+    text: '(state.avoidsLeadership && !isNeeded)',
     replacement: 'state.avoidsLeadership',
     breaks: 'leaves a quorum without a leader when only the diverged member can win',
   },

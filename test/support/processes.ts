@@ -213,14 +213,14 @@ export class MemberProcess {
   }
 
   /** Starts the process (again) on the same folder and ports. */
-  async restart(): Promise<void> {
-    this.spawn();
+  async restart(...flags: string[]): Promise<void> {
+    this.spawn(...flags);
     await this.untilServing();
   }
 
-  /** Starts the process without waiting for it to serve. */
-  spawn(): void {
-    const [command = '', ...args] = this.#line;
+  /** Starts the process without waiting for it to serve. `flags` apply to this start only. */
+  spawn(...flags: string[]): void {
+    const [command = '', ...args] = [...this.#line, ...flags];
     const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     this.log = '';
     const collect = (chunk: Buffer): void => {

@@ -2,7 +2,7 @@
 import { type Call, RpcError } from '../../grpc/index.ts';
 import { RangeRequest } from '../../pb/index.ts';
 import { spaceCost, spaceCostMax } from '../apply/space-cost.ts';
-import type { DivergenceCheck } from '../member/divergence/divergence-check.ts';
+import type { FirstComparison } from '../member/divergence/first-comparison.ts';
 import type { LeaderWait } from '../member/peers/leader-wait.ts';
 import type { Quota } from '../member/state/quota.ts';
 import type { MemberStatus } from '../member/state/thread-mirror.ts';
@@ -39,7 +39,10 @@ export interface AdmissionPorts {
   readonly limits: { enforce(pending: PendingCall): void };
   readonly leaderWait: Pick<LeaderWait, 'add' | 'isLeaderLost'>;
   readonly redirector: Pick<Redirector, 'reject' | 'isResumed'>;
-  readonly divergence: Pick<DivergenceCheck, 'isDiverged' | 'whenCompared'>;
+  readonly divergence: {
+    readonly isDiverged: boolean;
+    readonly firstComparison: Pick<FirstComparison, 'hold'>;
+  };
   readonly calls: OpenCalls;
   readonly requests: ClientRequests;
   /** Notified when a stream opens. For a stream rejected before that, only its end is logged. */
@@ -75,8 +78,19 @@ const clusterVersion: Check = {
 const firstComparison: Check = {
   appliesTo: (method) => method.duringRepair !== true,
   passes: (status, call) => status.awaitsComparison !== true || call.via === 'console',
-  enforce: ({ call, resume }, { divergence }) => call.onCancel(divergence.whenCompared(resume)),
+  enforce: ({ call, method, request, resume }, { divergence, leaderWait }) => {
+    if (requiresLeader(call) && leaderWait.isLeaderLost)
+      return call.fail(failureOf('SERVER_NO_LEADER'));
+    const needsQuorum = usesKeys(method) && !isLocalRead(method, request);
+    const timeOut = (): void => call.fail(failureOf('SERVER_TIMEOUT'));
+    call.onCancel(divergence.firstComparison.hold({ needsQuorum, resume, timeOut }));
+  },
 };
+
+/** Whether the method reads or writes keys through raft, unless its request is serializable. */
+function usesKeys({ operation, redirect, path }: Method): boolean {
+  return operation !== undefined || redirect === 'call' || /\.(Lock|Election)\//.test(path);
+}
 
 const repair: Check = {
   appliesTo: (method) => method.duringRepair !== true,

@@ -4,7 +4,7 @@
  */
 import type { MemberId } from '../../base/ids.ts';
 import type { Cluster } from './cluster.ts';
-import type { ClusterMember } from './member.ts';
+import { type ClusterMember, nameOf } from './member.ts';
 import type { PeerActivity } from './peer-activity.ts';
 import { ServerError } from './server-error.ts';
 
@@ -50,8 +50,11 @@ export function checkMayRemove(id: MemberId, view: QuorumView): void {
   if (countConnected(voters, view) - 1 < majority(voters.length - 1)) throw unhealthyError();
   // Without a member that does not keep up itself, the cluster is no worse off.
   const synced = others.filter((voter) => view.keepsUp(voter.id));
-  if (view.keepsUp(id) && countConnected(synced, view) < majority(others.length))
-    throw unhealthyError();
+  if (!view.keepsUp(id) || countConnected(synced, view) >= majority(others.length)) return;
+  const behind = others.filter((voter) => !synced.includes(voter)).map(nameOf);
+  if (behind.length === 0) throw unhealthyError();
+  const text = `fewer than a quorum of members would have synced recent writes; behind or stalled: ${behind.join(', ')}`;
+  throw new ServerError('SERVER_UNHEALTHY', text);
 }
 
 /** Throws SERVER_NOT_ENOUGH_STARTED when a learner must not be promoted; it counts as started. */

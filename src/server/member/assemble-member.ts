@@ -254,7 +254,9 @@ export function assembleMember(
     promotions: meters.promotions,
     linearizable: (read) => node.linearizable(read),
     propose: (change, done) => writes.proposeChange(change, done),
-    keepsUp: (id) => health.keepsUp(id),
+    // During a tie, a follower may lag only for a withheld snapshot. It gets that once it is needed.
+    keepsUp: (id) =>
+      health.keepsUp(id) || (divergence.trust === 'contested' && health.canCatchUp(id)),
   });
 
   const redirection = new Redirection(options, { health, state: data, events, conditions, logger });

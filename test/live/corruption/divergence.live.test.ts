@@ -4,53 +4,17 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { LiveCluster } from '../../support/live-cluster.ts';
-import { liveSkipReason, type MemberProcess, realTool, run } from '../../support/processes.ts';
+import { liveSkipReason } from '../../support/processes.ts';
 import { clusterWith, comes, ctl, page } from '../../support/self-healing.ts';
-
-type Three = [MemberProcess, MemberProcess, MemberProcess];
-
-const OUTVOTED = /^503 .*\[-\]state failed: this member's state differs from that of a quorum/s;
-
-async function saveSnapshot(from: MemberProcess): Promise<string> {
-  const file = join(from.folder, 'snapshot.db');
-  assert.match(await ctl(from, 'snapshot', 'save', file), /Snapshot saved/);
-  return file;
-}
-
-/** Restores a stopped member with the flags that it has always had. */
-async function restore({ members }: LiveCluster, member: MemberProcess, file: string) {
-  rmSync(member.dataDir, { recursive: true });
-  const { code, stderr } = await run(realTool('etcdutl') ?? 'etcdutl', [
-    'snapshot',
-    'restore',
-    file,
-    `--data-dir=${member.dataDir}`,
-    `--name=m${members.indexOf(member)}`,
-    `--initial-advertise-peer-urls=${member.peerUrl}`,
-    `--initial-cluster=${members.map(({ peerUrl }, at) => `m${at}=${peerUrl}`).join()}`,
-  ]);
-  assert.equal(code, 0, stderr);
-}
-
-async function restoreAll(cluster: LiveCluster, file: string): Promise<void> {
-  await Promise.all(cluster.members.map((member) => member.kill()));
-  for (const member of cluster.members) await restore(cluster, member, file);
-  await Promise.all(cluster.members.map((member) => member.restart()));
-}
-
-/** Restores m0 alone, and leaves it stopped. A new leader knows nothing of its previous log. */
-async function restoreAlone(cluster: LiveCluster): Promise<Three> {
-  const [restored, b, c] = cluster.members as Three;
-  await cluster.moveLeader(restored);
-  await ctl(b, 'put', 'k', 'v');
-  await restored.kill();
-  await restore(cluster, restored, await saveSnapshot(b));
-  return [restored, b, c];
-}
-
-async function modRevision(member: MemberProcess): Promise<string | undefined> {
-  return /"mod_revision":(\d+)/.exec(await ctl(member, 'get', 'k', '-w', 'json'))?.[1];
-}
+import {
+  modRevision,
+  OUTVOTED,
+  restore,
+  restoreAll,
+  restoreAlone,
+  saveSnapshot,
+  type Three,
+} from './restores.ts';
 
 async function clusterOf(t: TestContext, kind: ('etcd' | 'etcd-ts')[]): Promise<LiveCluster> {
   const cluster = await LiveCluster.start(kind.length, { kind });

@@ -18,7 +18,8 @@ export type StateTrust = 'trusted' | 'contested' | 'doubted';
 const REASONS = {
   contested:
     "this member's state differs from another voter's, and no quorum has decided which is right; remove the member with the wrong data",
-  doubted: "this member's state may have diverged; start a member that has the right data",
+  doubted:
+    "this member's state may have diverged; start a member that has the right data. If all such members are lost, force a new cluster from the member that waits for this snapshot",
 };
 
 export interface SnapshotHoldPorts {

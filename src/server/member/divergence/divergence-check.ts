@@ -19,12 +19,14 @@ import type { MemberEvents } from '../member-events.ts';
 import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
 import type { StateMachineHolder } from '../state/state-machine-holder.ts';
 import { afterHashes, afterSummaries, countOf, type Findings, NO_FINDINGS } from './findings.ts';
+import { FirstComparison, type FirstComparisonOptions } from './first-comparison.ts';
 import { HashReview, type HashReviewPorts } from './hash-review.ts';
 import { standingOf } from './judge.ts';
 import type { Provenance, ProvenanceRecord } from './provenance.ts';
 import { SummaryHistory } from './summary-history.ts';
 import { SummaryRound, type SummaryRoundPorts } from './summary-round.ts';
 import type { SummaryResponse } from './summary-rpc.ts';
+import { storedFindings, writeVerdictMark } from './verdict-mark.ts';
 
 /** The time between two comparisons. */
 export const COMPARE_INTERVAL_MS = 2000;
@@ -51,8 +53,7 @@ export class DivergenceCheck implements PeriodicTask {
   readonly intervalMs = 250;
   /** The comparisons in which a peer's state differed. */
   mismatches = 0;
-  /** Whether the first comparison is settled, or the check is off. */
-  isCompared: boolean;
+  readonly firstComparison: FirstComparison;
   /** Whether the check has kept the member from serving clients ever since its start. */
   hasNeverServed: boolean;
   /** The peers whose summary differed when it was last compared. */
@@ -63,20 +64,28 @@ export class DivergenceCheck implements PeriodicTask {
   readonly #ports: DivergenceCheckPorts;
   readonly #history = new SummaryHistory();
   #dueMs = -Infinity;
-  readonly #waiting = new Set<() => void>();
   #hasCaughtUp = false;
 
-  constructor(options: { readonly divergenceCheck: boolean }, ports: DivergenceCheckPorts) {
+  constructor(
+    options: FirstComparisonOptions & { readonly divergenceCheck: boolean },
+    ports: DivergenceCheckPorts,
+  ) {
     this.#isEnabled = options.divergenceCheck;
     this.hasNeverServed = this.#isEnabled;
     this.#ports = ports;
-    this.isCompared = !this.#isEnabled;
+    this.firstComparison = new FirstComparison(options, ports);
     this.#review = new HashReview(ports);
     ports.events.stateReplaced.on(() => this.#stateReplaced());
     if (!this.#isEnabled) return;
-    this.#enforce(ports.provenance.findings, { 'recorded-in': 'member/provenance.json' });
+    const stored = storedFindings(ports.provenance, ports.state.machine.state);
+    this.#record(stored, { 'recorded-in': 'member/provenance.json' });
     this.#remember(ports.state.machine.state.buffer.appliedIndex);
     ports.events.entryApplied.on(({ index }) => this.#remember(index));
+  }
+
+  /** Whether the first comparison is settled, or the check is off. */
+  get isCompared(): boolean {
+    return this.firstComparison.isSettled || !this.#isEnabled;
   }
 
   /** Empty unless this member has diverged. */
@@ -130,22 +139,18 @@ export class DivergenceCheck implements PeriodicTask {
    */
   start(periodic: PeriodicTasks): Promise<void> {
     if (!this.#isEnabled) return Promise.resolve();
-    return new Promise((resolve) => {
-      this.#hasCaughtUp = true;
-      this.whenCompared(resolve);
-      void periodic.withFixedDelay(this);
-      periodic.atFixedRate({
-        purpose: 'write member/provenance.json',
-        intervalMs: COMPARE_INTERVAL_MS,
-        run: () => this.#ports.provenance.save(),
-      });
+    const { state, raft, provenance } = this.#ports;
+    this.#hasCaughtUp = true;
+    // A new cluster has been forced from this state, perhaps by etcd or by an earlier version.
+    if (state.cluster.members.every(({ id, isLearner }) => id === raft.id || isLearner))
+      this.#record(NO_FINDINGS);
+    void periodic.withFixedDelay(this);
+    periodic.atFixedRate({
+      purpose: 'write member/provenance.json',
+      intervalMs: COMPARE_INTERVAL_MS,
+      run: () => provenance.save(),
     });
-  }
-
-  /** Calls `resume` when {@link isCompared} becomes true. Returns a function that cancels that. */
-  whenCompared(resume: () => void): () => void {
-    this.#waiting.add(resume);
-    return () => void this.#waiting.delete(resume);
+    return this.firstComparison.settled;
   }
 
   async run(): Promise<void> {
@@ -163,9 +168,7 @@ export class DivergenceCheck implements PeriodicTask {
       this.#judge(round);
       if (!isSettled) return;
       this.hasNeverServed &&= this.isDiverged;
-      this.isCompared = true;
-      for (const resume of this.#waiting) resume();
-      this.#waiting.clear();
+      this.firstComparison.settle();
     });
     if (state.machine !== machine) return;
     this.#dueMs = clock.monotonicMs() + COMPARE_INTERVAL_MS;
@@ -194,10 +197,6 @@ export class DivergenceCheck implements PeriodicTask {
     const { raft, doubts } = this.#ports;
     assert(!this.isDiverged || doubts.isInDoubt, 'DIVERGE-I4: an outvoted member rejects clients');
     assert(!this.outvotedBy.includes(raft.id), 'DIVERGE-I2: only peers outvote a member');
-    assert(
-      !this.isCompared || this.#waiting.size === 0,
-      'DIVERGE-I3: calls wait for the first comparison only',
-    );
   }
 
   #remember(index: LogIndex): void {
@@ -250,8 +249,18 @@ export class DivergenceCheck implements PeriodicTask {
       this.#save({
         outvotedBy: outvotedBy.map(hexId).sort(),
         undecided: undecided.map(hexId).sort(),
+        ...(outvotedBy.length === 0 && { hasVerdictMark: false }),
       });
+    // The next periodic commit reports a failure of the backend.
+    if (outvotedBy.length > 0 && !this.isDiverged) this.#markBackend().catch(() => undefined);
     this.#enforce(findings, evidence);
+  }
+
+  async #markBackend(): Promise<void> {
+    const { machine } = this.#ports.state;
+    await writeVerdictMark(machine.state);
+    if (this.isDiverged && this.#ports.state.machine === machine)
+      this.#save({ hasVerdictMark: true });
   }
 
   /** Nothing waits for the disk. The task that {@link start} adds logs a failure, and retries. */

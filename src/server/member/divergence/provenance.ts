@@ -41,6 +41,8 @@ export interface ProvenanceRecord {
   /** The {@link Findings} of the divergence check. Earlier versions keep them, and ignore them. */
   readonly outvotedBy?: readonly string[];
   readonly undecided?: readonly string[];
+  /** Whether the backend that `outvotedBy` is about has been given its mark (`verdict-mark.ts`). */
+  readonly hasVerdictMark?: boolean;
 }
 
 const INDEPENDENT: ProvenanceRecord = {
@@ -106,7 +108,7 @@ export class Provenance {
    */
   async acquit(): Promise<void> {
     if (countOf(this.findings) === 0) return;
-    this.update({ outvotedBy: [], undecided: [] });
+    this.update({ outvotedBy: [], undecided: [], hasVerdictMark: false });
     await this.save().catch(() => undefined);
   }
 

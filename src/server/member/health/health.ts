@@ -124,6 +124,12 @@ export class Health {
     return peer?.isSynced ?? (!isWaiting && (raft.progressOf(id)?.match ?? dueIndex) >= dueIndex);
   }
 
+  /** Whether a peer responds, and its disk is not known to hang. */
+  canCatchUp(id: MemberId): boolean {
+    const peer = this.peers.get(id);
+    return peer?.responds === true && (peer.diskWaitMs ?? 0) < this.#options.electionTimeoutMs;
+  }
+
   /** Whether a quorum had synced, an election timeout ago, what this member still has not. */
   get isOutpaced(): boolean {
     return this.#ports.raft.persistedIndex < (this.#commits[0] ?? 0);

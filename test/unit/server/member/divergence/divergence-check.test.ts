@@ -5,6 +5,7 @@ import { fromLatin1 } from '../../../../../src/base/bytes.ts';
 import { FileError } from '../../../../../src/base/ports/file-system.ts';
 import { Store } from '../../../../../src/mvcc/index.ts';
 import { CompactionRequest, RangeRequest } from '../../../../../src/pb/index.ts';
+import { Provenance } from '../../../../../src/server/member/divergence/provenance.ts';
 import { propose } from '../../../../../src/server/member/tasks/async-calls.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
@@ -77,6 +78,27 @@ describe('DIVERGE-I4 a verdict', () => {
     for (const machine of [wrong, third]) machine.crash('power');
     await boot(wrong);
     assert.equal(trustOf(wrong), 'doubted');
+  });
+
+  it('ends with its backend, even if provenance.json is left behind and a voter is down', async (t) => {
+    const { wrong, third, fill, boot } = await outvoted();
+    wrong.crash('kill');
+    await fill();
+    const unaware = t.mock.method(Provenance.prototype, 'save', async () => {});
+    await boot(wrong);
+    for (const machine of [wrong, third]) machine.crash('kill');
+    unaware.mock.restore();
+    await boot(wrong);
+    assert.equal(trustOf(wrong), 'trusted');
+  });
+
+  it('ends if an earlier version has forced a new cluster', async (t) => {
+    const { sim, wrong, boot } = await outvoted();
+    for (const machine of sim.machines) machine.crash('kill');
+    t.mock.method(Provenance.prototype, 'acquit', async () => {});
+    wrong.flags = { forceNewCluster: true };
+    await boot(wrong);
+    assert.equal(trustOf(wrong), 'trusted');
   });
 
   it('ends with a snapshot, which the others confirm', async () => {
@@ -159,4 +181,27 @@ it('DIVERGE-I3: a call that arrives before the first comparison waits for its re
     failures.push(call.failure?.code);
   }
   assert.deepEqual(failures, [undefined, 'Unavailable']);
+});
+
+it('DIVERGE-I3: without a quorum, a serializable read is served, and a linearizable one never precedes the comparison', async () => {
+  const { sim, wrong, right, third } = await tied();
+  for (const machine of [wrong, right]) machine.crash('kill');
+  wrong.boot();
+  await sim.run(() => wrong.member !== undefined, 5000, 'a start');
+  const read = async (serializable: boolean, limitMs: number) => {
+    const method = wrong.process.services.get('/etcdserverpb.KV/Range');
+    assert.ok(method?.kind === 'unary');
+    const call = new FakeUnaryCall();
+    method.handler(
+      call,
+      RangeRequest.encode(RangeRequest.create({ key: fromLatin1('k'), serializable })),
+    );
+    await sim.run(() => call.isOver, limitMs, 'a response');
+    return call.failure?.message ?? 'served';
+  };
+  assert.equal(await read(true, 3100), 'served');
+  assert.equal(await read(true, 10), 'served');
+  assert.equal(await read(false, 7100), 'etcdserver: request timed out');
+  for (const machine of [right, third]) machine.boot();
+  assert.match(await read(false, 7100), /has diverged/);
 });

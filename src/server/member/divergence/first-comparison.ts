@@ -1,0 +1,62 @@
+/**
+ * Holds the calls that reach a started member before its first comparison (DIVERGE-I3). That
+ * comparison needs a quorum, so each wait has a limit.
+ */
+import type { Clock } from '../../../base/ports/clock.ts';
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
+
+/** Election timeouts from the start. With a quorum, an election and the comparison fit into them. */
+const LOCAL_WAIT_TIMEOUTS = 3;
+
+export interface FirstComparisonOptions {
+  readonly electionTimeoutMs: number;
+  readonly requestTimeoutMs: number;
+}
+
+export interface HeldCall {
+  /** Such a call could not succeed any sooner, so it is never served before the comparison. */
+  readonly needsQuorum: boolean;
+  readonly resume: () => void;
+  readonly timeOut: () => void;
+}
+
+export class FirstComparison {
+  isSettled = false;
+  readonly settled: Promise<void>;
+  readonly #waiting = new Set<() => void>();
+  readonly #requestTimeoutMs: number;
+  readonly #localDeadlineMs: number;
+  readonly #ports: { readonly clock: Clock; readonly scheduler: Scheduler };
+
+  constructor(options: FirstComparisonOptions, ports: { clock: Clock; scheduler: Scheduler }) {
+    this.#ports = ports;
+    this.#requestTimeoutMs = options.requestTimeoutMs;
+    this.#localDeadlineMs =
+      ports.clock.monotonicMs() + LOCAL_WAIT_TIMEOUTS * options.electionTimeoutMs;
+    this.settled = new Promise((resolve) => this.#waiting.add(resolve));
+  }
+
+  /** Only before {@link settle}. Returns the function that cancels the wait. */
+  hold({ needsQuorum, resume, timeOut }: HeldCall): () => void {
+    const { clock, scheduler } = this.#ports;
+    const cancel = (): void => {
+      timer.cancel();
+      this.#waiting.delete(release);
+    };
+    const release = (next = resume): void => {
+      cancel();
+      next();
+    };
+    const timer = needsQuorum
+      ? scheduler.after(this.#requestTimeoutMs, () => release(timeOut))
+      : scheduler.after(Math.max(0, this.#localDeadlineMs - clock.monotonicMs()), release);
+    this.#waiting.add(release);
+    return cancel;
+  }
+
+  settle(): void {
+    this.isSettled = true;
+    for (const release of this.#waiting) release();
+    this.#waiting.clear();
+  }
+}

@@ -1,0 +1,30 @@
+/**
+ * Ties a stored verdict to the backend that it is about (DIVERGE-I4). The mark is a row of bucket
+ * `own`, which no snapshot or export contains. It therefore disappears with the state, even if etcd
+ * or an earlier version replaces that, and leaves `provenance.json` behind.
+ */
+import { Bucket } from '../../../base/ports/backend.ts';
+import { utf8Bytes } from '../../../base/utf8.ts';
+import type { StateData } from '../state/state-data.ts';
+import type { Findings } from './findings.ts';
+import type { Provenance } from './provenance.ts';
+
+const MARK_KEY = utf8Bytes('outvoted');
+
+/** Resolves when the mark is durable. */
+export function writeVerdictMark({ buffer }: StateData): Promise<void> {
+  buffer.put(Bucket.own, MARK_KEY, Uint8Array.of(1));
+  return buffer.flush();
+}
+
+/**
+ * The findings with which a member starts. A backend without its mark may still have the same
+ * content, so the verdict becomes an open mismatch, which KV hashes decide.
+ */
+export function storedFindings({ record, findings }: Provenance, { backend }: StateData): Findings {
+  const isReplaced =
+    findings.outvotedBy.length > 0 &&
+    record.hasVerdictMark === true &&
+    backend.getSync(Bucket.own, MARK_KEY) === undefined;
+  return isReplaced ? { outvotedBy: [], undecided: findings.outvotedBy } : findings;
+}
