@@ -80,7 +80,7 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'verdict-not-kept',
     file: CHECK,
-    text: 'this.#enforce(ports.provenance.findings,',
+    text: 'this.#record(stored,',
     replacement: 'this.#enforce(NO_FINDINGS,',
     breaks: 'serves an outvoted state after a restart',
   },

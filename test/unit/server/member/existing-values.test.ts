@@ -102,7 +102,7 @@ describe('WATCH-I15: writes beside an unsynced watcher', () => {
 
   it('history is read more slowly than it is written -> the watcher catches up', async (t) => {
     const { sim, until } = await underLoad(t);
-    sim.backend.delayRead = () => new Promise((resolve) => sim.scheduler.after(20, resolve));
+    sim.member.hub.yieldTurn = () => new Promise((resolve) => sim.scheduler.after(80, resolve));
     watch(sim, 4);
     await until(() => sim.member.hub.counts().slowWatchers === 0);
   });
