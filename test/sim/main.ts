@@ -2,11 +2,11 @@
 
 import { parseArgs } from 'node:util';
 import { Figures } from './cluster/figures.ts';
-import { watchErrorPaths } from './gaps/error-paths.ts';
+import { watchCoverage } from './gaps/unreached-code.ts';
 import type { Preset } from './run/presets.ts';
 import type { Choices } from './run/traits.ts';
 
-const errorPaths = process.argv.includes('--coverage') ? await watchErrorPaths() : undefined;
+const coverage = process.argv.includes('--coverage') ? await watchCoverage() : undefined;
 const { PRESETS } = await import('./run/presets.ts');
 const { commandOf, simulate } = await import('./run/simulate.ts');
 const { missingPairs } = await import('./gaps/mechanisms.ts');
@@ -67,9 +67,9 @@ seeds: for (let seed = first; seed < first + count; seed++) {
     }
   }
 }
-if (errorPaths !== undefined) {
+if (coverage !== undefined) {
   for (const line of missingPairs()) console.log(`never together: ${line}`);
-  for (const line of await errorPaths()) console.log(`never reached: ${line}`);
+  for (const line of await coverage()) console.log(line);
 }
 for (const line of figures.lines()) console.log(line);
 console.log(`seconds: ${((performance.now() - startMs) / 1000).toFixed(1)}`);
