@@ -11,6 +11,7 @@ import type { Random } from '../../src/base/ports/random.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
 import { OpenCalls } from '../../src/server/api/open-calls.ts';
 import type { Redirector } from '../../src/server/api/redirect/redirector.ts';
+import type { ServiceOptions } from '../../src/server/api/service-table.ts';
 import { writeBackend } from '../../src/server/backend/database-writer.ts';
 import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
 import { Member } from '../../src/server/member/member.ts';
@@ -37,6 +38,7 @@ import { SimThreads } from './sim-threads.ts';
 const DATA_DIR = '/data';
 const BACKEND_DIR = `${DATA_DIR}/member/kv`;
 const READ_POLL_MS = 20;
+const SLOW_READ_MS_MAX = 600;
 export const SEGMENT_BYTES = 8192;
 
 export interface MemberProcessPorts {
@@ -81,12 +83,16 @@ export type BeginLog = (opened: OpenedStorage, log: LogWriter) => Promise<Opened
 export interface ProcessOptions extends MemberOptions {
   /** The memory for watch backlogs; none unless given. */
   readonly backlogBytes?: number | undefined;
+  /** Replaces some options of the gRPC services. */
+  readonly services?: Partial<ServiceOptions>;
 }
 
 export class MemberProcess {
   threads: SimThreads | undefined;
   /** How long each read of the backend takes. With Infinity, reads hang until it is lowered. */
   readMs = 0;
+  /** The share of the other reads that are slow, so that writes and compactions overtake them. */
+  slowReadPermille = 0;
   readonly #options: ProcessOptions;
   readonly #ports: MemberProcessPorts;
   readonly #time: LifeTime;
@@ -215,7 +221,7 @@ export class MemberProcess {
     this.#member = member;
     const { table, redirector } = simServices(
       { member, scheduler: time, random, calls: this.#calls },
-      { maxRequestBytes: this.#options.maxRequestBytes },
+      { maxRequestBytes: this.#options.maxRequestBytes, ...this.#options.services },
     );
     this.#table = table;
     this.#redirector = redirector;
@@ -251,11 +257,19 @@ export class MemberProcess {
     const { files } = disks;
     const ports = { files, folder: BACKEND_DIR, scheduler, random, onPowerLoss };
     const commits = new HeldCommits(memoryPartOf(backend), ports);
-    commits.backend.delayRead = () => (this.readMs > 0 ? this.#delayRead() : undefined);
+    commits.backend.delayRead = () =>
+      this.readMs > 0 ? this.#delayRead() : this.#delaySomeReads();
     commits.isPaused = this.#holdsCommits;
     commits.drawSyncMs = this.#drawSyncMs;
     this.#commits.push(commits);
     return backend;
+  }
+
+  #delaySomeReads(): Promise<void> | undefined {
+    const { random } = this.#ports;
+    if (this.slowReadPermille === 0 || random.below(1000) >= this.slowReadPermille)
+      return undefined;
+    return new Promise((resolve) => this.#time.after(random.below(SLOW_READ_MS_MAX), resolve));
   }
 
   async #delayRead(): Promise<void> {

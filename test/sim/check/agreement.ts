@@ -1,5 +1,5 @@
 /** Compares what answers and events show with what they have to show. */
-import type { Change, KeyResult, KeyRow, Result, Row } from './history.ts';
+import type { Change, KeyResult, KeyRow, RangeResult, Result, Row } from './history.ts';
 
 export function isSameRow(a: Row | undefined, b: Row | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
@@ -46,7 +46,7 @@ export function isKeyResult(result: Result): result is KeyResult {
 function keyResultAgrees(shown: KeyResult, model: Result | undefined): boolean {
   switch (shown.kind) {
     case 'range':
-      return model?.kind === 'range' && areSameRows(shown.rows, model.rows);
+      return model?.kind === 'range' && rangesAgree(shown, model);
     case 'put':
       return model?.kind === 'put' && previousAgree(shown.previous, model.previous);
     case 'delete':
@@ -56,6 +56,14 @@ function keyResultAgrees(shown: KeyResult, model: Result | undefined): boolean {
         previousAgree(shown.previous, model.previous)
       );
   }
+}
+
+function rangesAgree(shown: RangeResult, model: RangeResult): boolean {
+  return (
+    areSameRows(shown.rows, model.rows) &&
+    (shown.count ?? shown.rows.length) === (model.count ?? model.rows.length) &&
+    (shown.hasMore ?? false) === (model.hasMore ?? false)
+  );
 }
 
 function previousAgree(

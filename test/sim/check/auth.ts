@@ -187,7 +187,11 @@ class AuthReplay {
     const who = `${kind} of '${user}' (revision ${foundBy} of ${this.#model.revision}) at ${index}`;
     if (!isAllowed && revision !== undefined) this.#violated('auth-widened', `${who} was done`);
     // Other writes may find that there is nothing to do.
-    const isSure = kind === 'put' && request.lease === 0n && this.#alarms.size === 0;
+    const isSure =
+      kind === 'put' &&
+      request.lease === 0n &&
+      this.#alarms.size === 0 &&
+      (this.#rows.has(latin1(request.key)) || !(request.ignoreValue || request.ignoreLease));
     if (isAllowed && isSure && revision === undefined) {
       this.#violated('auth-narrowed', `${who} was not done`);
     }

@@ -6,7 +6,7 @@ import { agrees, areSameChanges } from './agreement.ts';
 import { type Attribution, attribute, claimedRevision } from './attribution.ts';
 import type { Operation, Outcome, Sighting, Violation } from './history.ts';
 import { json, operationText } from './operation-text.ts';
-import { isSerializable } from './request-effect.ts';
+import { isSerializable, revisionsRead } from './request-effect.ts';
 import { RevisionFloor } from './revision-floor.ts';
 import { applied } from './store-model.ts';
 import type { Timeline } from './timeline.ts';
@@ -24,7 +24,12 @@ export function checkByRevision(
   sightings: readonly Sighting[] = [],
 ): Attribution {
   const floor = new RevisionFloor(operations, sightings);
-  const violations = checkTimeline(timeline);
+  const { causes, violations: unexplained } = attribute(operations, timeline, floor);
+  const violations = checkTimeline(timeline, (revision) => {
+    const cause = causes.get(revision);
+    const request = cause?.kind === 'operation' ? cause.operation.request : undefined;
+    return request?.kind === 'put' && request.keeps === 'value';
+  });
   for (const operation of operations) {
     const { outcome } = operation;
     if (outcome.kind !== 'answered') continue;
@@ -33,7 +38,6 @@ export function checkByRevision(
     else violations.push(...checkWrite(operation, outcome, timeline));
     violations.push(...checkOrder(operation, outcome, revision !== undefined, floor));
   }
-  const { causes, violations: unexplained } = attribute(operations, timeline, floor);
   return { causes, violations: [...violations, ...unexplained] };
 }
 
@@ -58,11 +62,14 @@ function checkRead(operation: Operation, outcome: Answered, timeline: Timeline):
   if (revision > timeline.last) {
     return [{ rule: 'result', text: `${operationText(operation)}: there is no such revision` }];
   }
-  const asked = request.kind === 'range' && request.revision > 0 ? request.revision : revision;
-  if (asked > revision) {
+  if (revisionsRead(request, result).some((asked) => asked > revision)) {
     return [{ rule: 'result', text: `${operationText(operation)}: answered from the future` }];
   }
-  const effect = applied(timeline.viewAt(asked), request, revision + 1);
+  const parts = result.kind === 'txn' ? result.results : [];
+  if (parts.some((part) => part.kind === 'range' && (part.revision ?? revision) !== revision)) {
+    return [{ rule: 'result', text: `${operationText(operation)}: its headers differ` }];
+  }
+  const effect = applied(timeline.viewAt(revision), request, revision + 1);
   // Of a revocation this says that its keys are gone.
   const isQuiet = effect.changes.length === 0;
   return isQuiet && agrees(result, effect.result) ? [] : [wrongResult(operation, effect.result)];

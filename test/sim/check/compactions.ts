@@ -1,14 +1,8 @@
 /** What compactions forget stays forgotten, and nothing else is refused as forgotten. */
-import type {
-  CompactRequest,
-  Operation,
-  RangeRequest,
-  Sequence,
-  Sighting,
-  Violation,
-} from './history.ts';
+import type { Operation, Request, Sequence, Sighting, Violation } from './history.ts';
 import { operationText } from './operation-text.ts';
 import { COMPACTED, FUTURE_REVISION } from './refusal.ts';
+import { isSerializable, revisionsRead } from './request-effect.ts';
 import { RevisionFloor } from './revision-floor.ts';
 
 export class Compactions {
@@ -28,6 +22,11 @@ export class Compactions {
   /** The highest revision that may have been compacted before an event; 0 = none. */
   possibleBefore(event: Sequence): number {
     return highestBefore(this.#asked, event);
+  }
+
+  /** Whether `revision` itself may have been the compact revision before an event. */
+  isPossibleAt(revision: number, event: Sequence): boolean {
+    return this.#asked.some((one) => one.revision === revision && one.at < event);
   }
 
   /** The highest revision that was surely compacted before an event. */
@@ -63,32 +62,36 @@ function problemOf(
   compactions: Compactions,
   floor: RevisionFloor,
 ): string | undefined {
-  if (request.kind !== 'range' && request.kind !== 'compact') return undefined;
-  if (outcome.kind === 'refused') {
-    const limits = {
-      possible: compactions.possibleBefore(outcome.returned),
-      seen: floor.before(called),
-    };
-    return refusalProblem(request, outcome.error, limits);
+  if (outcome.kind === 'unknown') return undefined;
+  // A serializable read knows only what its member has got to.
+  const isCurrent = !isSerializable(request);
+  if (outcome.kind === 'answered') {
+    const isGone = (revision: number): boolean => revision < compactions.certainBefore(called);
+    return isCurrent && revisionsRead(request, outcome.result).some(isGone)
+      ? 'was compacted'
+      : undefined;
   }
-  const showsOld = outcome.kind === 'answered' && request.kind === 'range' && request.revision > 0;
-  if (!showsOld || request.isSerializable) return undefined;
-  return request.revision < compactions.certainBefore(called) ? 'was compacted' : undefined;
+  const seen = isCurrent ? floor.before(called) : 0;
+  return rejectionProblem(request, outcome.error, {
+    possible: compactions.possibleBefore(outcome.returned),
+    seen,
+  });
 }
 
-function refusalProblem(
-  request: RangeRequest | CompactRequest,
+/** `seen` is a revision that the member must have reached. */
+function rejectionProblem(
+  request: Request,
   error: string,
   { possible, seen }: { readonly possible: number; readonly seen: number },
 ): string | undefined {
-  if (error === COMPACTED) {
-    // The compacted revision itself can be read, but not compacted again.
-    const isPossible =
-      request.kind === 'range' ? request.revision < possible : request.revision <= possible;
-    return isPossible ? undefined : 'nobody compacted that';
-  }
-  // A serializable range knows only what its member has got to.
-  const isCurrent = request.kind === 'compact' || !request.isSerializable;
-  const isWrong = isCurrent && request.revision <= seen;
-  return error === FUTURE_REVISION && isWrong ? 'was seen before' : undefined;
+  const named = request.kind === 'compact' ? [request.revision] : revisionsRead(request);
+  if (error === FUTURE_REVISION) return Math.max(...named) <= seen ? 'was seen before' : undefined;
+  if (error !== COMPACTED) return undefined;
+  // A compaction can overtake a stream of the current revision between two chunks.
+  if (request.kind === 'range' && request.isStream === true && request.revision === 0)
+    named.push(seen);
+  const oldest = Math.min(...named);
+  // The compacted revision itself can be read, but not compacted again.
+  const isPossible = request.kind === 'compact' ? oldest <= possible : oldest < possible;
+  return isPossible ? undefined : 'nobody compacted that';
 }

@@ -29,20 +29,43 @@ export interface PutRequest {
   readonly value: string;
   /** 0 = none. */
   readonly lease: bigint;
+  /** `ignore_value` or `ignore_lease`; the request's own is then empty. Not for a put in a txn. */
+  readonly keeps?: 'value' | 'lease';
+  /** Does not ask for `prev_kv`. */
+  readonly omitsPrevious?: boolean;
 }
 
 export interface DeleteRequest {
   readonly kind: 'delete';
   readonly span: Span;
+  readonly omitsPrevious?: boolean;
 }
 
-/** Without limit, filter or order: all keys of the span, ascending. */
+/** The names and meanings of etcd's fields. */
+export interface RangeOptions {
+  readonly limit?: number;
+  readonly keysOnly?: boolean;
+  readonly countOnly?: boolean;
+  readonly minModRevision?: number;
+  readonly maxModRevision?: number;
+  readonly minCreateRevision?: number;
+  readonly maxCreateRevision?: number;
+  readonly sort?: {
+    readonly target: Exclude<keyof KeyRow, 'lease'>;
+    readonly isDescending: boolean;
+  };
+}
+
+/** Without options: all keys of the span, ascending. */
 export interface RangeRequest {
   readonly kind: 'range';
   readonly span: Span;
   /** 0 = the current one. */
   readonly revision: number;
   readonly isSerializable: boolean;
+  readonly options?: RangeOptions;
+  /** Uses RangeStream. Not in a txn, nor with a sort or a filter. */
+  readonly isStream?: boolean;
 }
 
 export type KeyRequest = PutRequest | DeleteRequest | RangeRequest;
@@ -50,18 +73,22 @@ export type KeyRequest = PutRequest | DeleteRequest | RangeRequest;
 /** Compares one key; a missing key has zeroes, and no value at all. */
 export interface Compare {
   readonly key: string;
+  /** If set, the compare must hold for all keys of `[key, end)`. An empty range is a missing key. */
+  readonly end?: string;
   readonly target: 'value' | 'version' | 'createRevision' | 'modRevision' | 'lease';
   readonly relation: '=' | '!=' | '<' | '>';
   /** A string for the target `value`, a bigint for `lease`, else a number. */
   readonly operand: string | number | bigint;
 }
 
-/** Ranges inside have revision 0 and, if the txn writes, are as linearizable as it is. */
+/** It is linearizable unless it has only serializable ranges. */
 export interface TxnRequest {
   readonly kind: 'txn';
   readonly compares: readonly Compare[];
   readonly success: readonly KeyRequest[];
   readonly failure: readonly KeyRequest[];
+  /** It is sent as the only operation of another txn, which changes nothing in its result. */
+  readonly isNested?: boolean;
 }
 
 export interface GrantRequest {
@@ -79,6 +106,7 @@ export interface RevokeRequest {
 export interface CompactRequest {
   readonly kind: 'compact';
   readonly revision: number;
+  readonly isPhysical?: boolean;
 }
 
 export type Request = KeyRequest | TxnRequest | GrantRequest | RevokeRequest | CompactRequest;
@@ -102,6 +130,11 @@ export interface DeleteResult {
 export interface RangeResult {
   readonly kind: 'range';
   readonly rows: readonly KeyRow[];
+  /** The keys in the span, before filters and limit. By default, the number of rows. */
+  readonly count?: number;
+  readonly hasMore?: boolean;
+  /** Of its own header, which it has in a txn too. */
+  readonly revision?: number;
 }
 
 export type KeyResult = PutResult | DeleteResult | RangeResult;

@@ -2,6 +2,7 @@ import type { Cause } from './attribution.ts';
 import type { Operation, Violation } from './history.ts';
 import type { LeaseFact } from './leases.ts';
 import { operationText } from './operation-text.ts';
+import { removals } from './store-model.ts';
 import type { Timeline } from './timeline.ts';
 
 /**
@@ -18,6 +19,29 @@ export function checkLeaseKeys(operations: readonly Operation[], timeline: Timel
     return [
       { rule: 'lease-keys', text: `${operationText(operation)}, but it had keys at ${until}` },
     ];
+  });
+}
+
+/** LeaseTimeToLive has listed `keys`, while every member was within the revisions `from` to `to`. */
+export interface KeyListing {
+  readonly lease: bigint;
+  readonly keys: readonly string[];
+  readonly from: number;
+  readonly to: number;
+}
+
+/** Checks each key by itself, since a listing can show a part of a suspended write. */
+export function checkKeyListings(listings: readonly KeyListing[], timeline: Timeline): Violation[] {
+  return listings.flatMap(({ lease, keys, from, to }) => {
+    const states = Array.from({ length: to - from + 1 }, (_, at) =>
+      removals(timeline.viewAt(from + at), lease).map(({ key }) => key),
+    );
+    return [...new Set([...keys, ...states.flat()])]
+      .filter((key) => states.every((state) => state.includes(key) !== keys.includes(key)))
+      .map((key) => ({
+        rule: 'lease-keys',
+        text: `lease ${lease} lists [${keys.join()}] at ${from} to ${to}, which is wrong for ${key}`,
+      }));
   });
 }
 

@@ -23,7 +23,8 @@ export type Scope = string | undefined;
 
 /**
  * What `scope` sees of a request: nothing, one thing, or, if it is not known which branch a txn
- * took, two of which one happened. Ranges of other than the current state are not seen.
+ * took, two of which one happened. Ranges of other than the current state, or with options,
+ * are not seen.
  */
 export function projected(
   request: Request,
@@ -48,7 +49,10 @@ export function projected(
 }
 
 function keyRequestProjected(request: KeyRequest, scope: Scope): KeyRequest | undefined {
-  if (request.kind === 'range' && (request.revision > 0 || request.isSerializable)) {
+  if (
+    request.kind === 'range' &&
+    (request.revision > 0 || request.isSerializable || request.options !== undefined)
+  ) {
     return undefined;
   }
   if (scope === undefined) return request;
@@ -125,7 +129,7 @@ function resultsProjected(request: TxnRequest, result: TxnResult, scope: Scope):
   });
 }
 
-function isSeen({ key, target }: Compare, scope: Scope): boolean {
+function isSeen({ key, end, target }: Compare, scope: Scope): boolean {
   const isRevision = target === 'createRevision' || target === 'modRevision';
-  return !isRevision && (scope === undefined || key === scope);
+  return !isRevision && (scope === undefined || (key === scope && end === undefined));
 }

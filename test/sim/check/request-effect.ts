@@ -42,3 +42,12 @@ export function partsOf(request: Request): readonly KeyRequest[] {
       return [];
   }
 }
+
+/** The revisions that the ranges of a request name. With a `result`, only in the branch taken. */
+export function revisionsRead(request: Request, result?: Result): number[] {
+  const parts =
+    request.kind === 'txn' && result?.kind === 'txn'
+      ? request[result.isSuccess ? 'success' : 'failure']
+      : partsOf(request);
+  return parts.flatMap((part) => (part.kind === 'range' && part.revision > 0 ? part.revision : []));
+}

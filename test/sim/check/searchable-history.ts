@@ -3,7 +3,7 @@ import type { Cause } from './attribution.ts';
 import type { KeyRequest, KeyRow, Operation, Request, Result } from './history.ts';
 import { json } from './operation-text.ts';
 import { projected, type Scope } from './projection.ts';
-import { hasWritten, isSerializable, putsOf } from './request-effect.ts';
+import { hasWritten, isSerializable, partsOf, putsOf } from './request-effect.ts';
 import type { SearchOperation } from './search.ts';
 import type { ShownRequest } from './search-state.ts';
 
@@ -165,6 +165,8 @@ function itemOf(
     const hint = { revision: isWrite ? revision : revision + 0.5 };
     return { called, returned, hint, request, result };
   }
+  if (request.kind === 'txn' && partsOf(request).every(({ kind }) => kind === 'range'))
+    return undefined;
   // That a lease may end at any time says all that an unknown revocation does.
   if (request.kind === 'range' || request.kind === 'revoke') return undefined;
   const hint = hints.get(operation) ?? NEVER;

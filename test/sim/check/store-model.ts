@@ -10,6 +10,7 @@ import type {
   Row,
   TxnRequest,
 } from './history.ts';
+import { rangeResult } from './range-model.ts';
 import { ALL_KEYS } from './span.ts';
 import { ChangedView, type StoreView } from './store-view.ts';
 
@@ -20,7 +21,7 @@ export interface Effect<R extends Result = Result> {
   readonly result: R;
 }
 
-/** Applies `request` to `view`; what it writes gets `revision`. Ranges show `view` itself. */
+/** Applies `request` to `view`; what it writes gets `revision`. */
 export function applied(view: StoreView, request: Request, revision: number): Effect {
   switch (request.kind) {
     case 'txn':
@@ -51,8 +52,13 @@ function keyRequestApplied(
   revision: number,
 ): Effect<KeyResult> {
   if (request.kind === 'put') {
-    const { key, value, lease } = request;
+    const { key, keeps } = request;
     const before = view.row(key);
+    // Such a put is rejected, so it explains no revision.
+    if (keeps !== undefined && before === undefined)
+      return { changes: [], result: { kind: 'put', previous: [] } };
+    const { value } = keeps === 'value' ? (before as Row) : request;
+    const { lease } = keeps === 'lease' ? (before as Row) : request;
     const row: Row = {
       value,
       createRevision: before?.createRevision ?? revision,
@@ -63,8 +69,11 @@ function keyRequestApplied(
     const previous = before === undefined ? [] : [{ key, ...before }];
     return { changes: [{ key, row }], result: { kind: 'put', previous } };
   }
+  if (request.kind === 'range') {
+    const state = request.revision > 0 ? (view.at?.(request.revision) ?? view) : view;
+    return { changes: [], result: rangeResult(state.rows(request.span), request.options) };
+  }
   const rows = view.rows(request.span);
-  if (request.kind === 'range') return { changes: [], result: { kind: 'range', rows } };
   return {
     changes: rows.map(removal),
     result: { kind: 'delete', deleted: rows.length, previous: rows },
@@ -85,8 +94,14 @@ function txnApplied(view: StoreView, request: TxnRequest, revision: number): Eff
   return { changes, result: { kind: 'txn', isSuccess, results } };
 }
 
-function holds(view: StoreView, { key, target, relation, operand }: Compare): boolean {
-  const row = view.row(key);
+function holds(view: StoreView, compare: Compare): boolean {
+  const { key, end } = compare;
+  if (end === undefined) return holdsFor(view.row(key), compare);
+  const [first, ...others] = view.rows({ from: key, end });
+  return [first, ...others].every((row) => holdsFor(row, compare));
+}
+
+function holdsFor(row: Row | undefined, { target, relation, operand }: Compare): boolean {
   if (row === undefined && target === 'value') return false;
   const actual = row?.[target] ?? (target === 'lease' ? 0n : 0);
   switch (relation) {

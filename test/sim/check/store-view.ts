@@ -8,6 +8,8 @@ export interface StoreView {
   rows(span: Span): KeyRow[];
   /** A superset of the lease's live keys, ascending, if the view can find one without a scan. */
   leaseCandidates?(lease: bigint): KeyRow[];
+  /** The state at another revision, if the view has a history. */
+  at?(revision: number): StoreView;
 }
 
 /** A state that is a map of its live keys. */
@@ -34,6 +36,10 @@ export class ChangedView implements StoreView {
 
   constructor(base: StoreView) {
     this.#base = base;
+  }
+
+  at(revision: number): StoreView {
+    return this.#base.at?.(revision) ?? this;
   }
 
   change(changes: readonly Change[]): void {

@@ -15,6 +15,8 @@ export class Suspects {
   readonly #floor: RevisionFloor;
   /** Unknown operations that may put a value, by that value. */
   readonly #writers = new Map<string, Operation>();
+  /** Unknown puts with `ignore_value`, which no value identifies. */
+  readonly #valueKeepers: Operation[] = [];
   /** Operations that may have made a revision of deletes only, by {@link deletionTarget}. */
   readonly #deleters = new Map<string | bigint | undefined, Operation[]>();
   /** Every lease that had keys, with the last revision at which it had one. */
@@ -32,7 +34,8 @@ export class Suspects {
       }
       if (outcome.kind === 'answered' && request.kind === 'revoke') this.#addDeleter(operation);
       if (outcome.kind !== 'unknown') continue;
-      for (const { value } of putsOf(request)) this.#writers.set(value, operation);
+      if (request.kind === 'put' && request.keeps === 'value') this.#valueKeepers.push(operation);
+      else for (const { value } of putsOf(request)) this.#writers.set(value, operation);
       const deletes = partsOf(request).some(({ kind }) => kind === 'delete');
       if (deletes || request.kind === 'revoke') this.#addDeleter(operation);
     }
@@ -71,7 +74,7 @@ export class Suspects {
         .sort((a, b) => rank(a) - rank(b));
     }
     const writer = this.#writers.get(value);
-    return writer === undefined ? [] : [writer];
+    return writer === undefined ? this.#valueKeepers : [writer, ...this.#valueKeepers];
   }
 }
 

@@ -6,9 +6,12 @@ import type { Timeline } from './timeline.ts';
 
 /**
  * The true history in itself: revisions without gaps, each key changed once in each, every row
- * the successor of the row before it, and every value written once.
+ * the successor of the row before it, and every value written once, unless a put `keepsValue`.
  */
-export function checkTimeline(timeline: Timeline): Violation[] {
+export function checkTimeline(
+  timeline: Timeline,
+  keepsValue: (revision: number) => boolean = () => false,
+): Violation[] {
   const violations: Violation[] = [];
   const state = new Map<string, Row>();
   const writtenAt = new Map<string, number>();
@@ -30,7 +33,7 @@ export function checkTimeline(timeline: Timeline): Violation[] {
         continue;
       }
       state.set(key, row);
-      if (timeline.isUnrecorded(key)) continue;
+      if (timeline.isUnrecorded(key) || keepsValue(revision)) continue;
       const before = writtenAt.get(row.value);
       if (before !== undefined) found('once', `${row.value} was written at ${before} already`);
       writtenAt.set(row.value, revision);

@@ -68,6 +68,7 @@ export class Timeline {
     const row = (key: string): Row | undefined => this.rowAt(key, revision);
     return {
       row,
+      at: (other) => this.viewAt(other),
       rows: (span) => rowsOf(this.#keys, span, { row }),
       leaseCandidates: (lease) =>
         rowsOf([...(this.#leaseKeys.get(lease) ?? [])].sort(), ALL_KEYS, { row }),

@@ -14,6 +14,8 @@ import type { WatchEvent, WatchResponse, WatchSession } from './watch-history.ts
 export interface WatchTruth {
   readonly timeline: Timeline;
   readonly compactions: Compactions;
+  /** etcd reads a `prev_kv` as it sends the event, so any compaction until then can remove it. */
+  readonly readsPreviousLate?: boolean;
 }
 
 export interface SessionReport {
@@ -95,7 +97,8 @@ class SessionCheck {
   }: Extract<WatchResponse, { kind: 'events' }>): void {
     if (events.length === 0) this.#broken('atomic', 'a response without events');
     if (isFragment && !this.#session.mayFragment) this.#broken('atomic', 'an unwanted fragment');
-    for (const event of events) this.#takeEvent(event, at);
+    for (const event of events)
+      this.#takeEvent(event, () => this.#mayLackPrevious(event, events, at));
     const last = events.at(-1)?.revision ?? 0;
     if (revision < last) this.#broken('ordered', `header ${revision} with an event of ${last}`);
     const following = this.#expected?.[this.#sent];
@@ -107,14 +110,14 @@ class SessionCheck {
     this.#next = Math.max(this.#next ?? 0, isWhole ? last + 1 : last);
   }
 
-  #takeEvent(event: WatchEvent, at: number): void {
+  #takeEvent(event: WatchEvent, mayBeGone: () => boolean): void {
     const expected = this.#expected?.[this.#sent];
     this.#sent += 1;
     if (expected === undefined || !isSameEvent(event, expected)) {
       this.#broken(this.#ruleFor(event), `sent ${json(event)}, expected ${json(expected)}`);
       return;
     }
-    this.#checkPrevious(event, at);
+    this.#checkPrevious(event, mayBeGone);
   }
 
   /** Which promise an event breaks that is not the next one. */
@@ -124,11 +127,19 @@ class SessionCheck {
     return place < this.#sent - 1 ? 'unique' : 'reliable';
   }
 
-  #checkPrevious({ key, revision, previous }: WatchEvent, at: number): void {
-    const { timeline, compactions } = this.#truth;
+  /**
+   * Only a watcher that catches up from the compact revision itself finds its events without the
+   * values before them. A higher compaction must cancel it, and a synced watcher needs no history.
+   */
+  #mayLackPrevious({ revision }: WatchEvent, [first]: readonly WatchEvent[], at: number): boolean {
+    const { compactions, readsPreviousLate = false } = this.#truth;
+    if (readsPreviousLate) return compactions.possibleBefore(at) >= revision;
+    return revision === first?.revision && compactions.isPossibleAt(revision, at);
+  }
+
+  #checkPrevious({ key, revision, previous }: WatchEvent, mayBeGone: () => boolean): void {
+    const { timeline } = this.#truth;
     const before = this.#session.asksPrevious ? timeline.rowAt(key, revision - 1) : undefined;
-    // A previous key that was compacted is not to be had any more.
-    const mayBeGone = (): boolean => compactions.possibleBefore(at) > revision - 1;
     if (previous === undefined && (before === undefined || mayBeGone())) return;
     if (previous?.key === key && isSameRow(previous, before)) return;
     const text = `${key} of ${revision} has ${json(previous)} before it, not ${json(before)}`;

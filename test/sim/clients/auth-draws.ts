@@ -146,6 +146,7 @@ export class AuthDraws {
       case 4:
         return made('txn', 'KV/Txn', TxnRequest, this.#txn());
       case 5:
+        return made('txn', 'KV/Txn', TxnRequest, this.#readTxn());
       case 6:
       case 7:
         return made('range', 'KV/Range', RangeRequest, {
@@ -177,6 +178,13 @@ export class AuthDraws {
 
   #deletion(): DeleteRangeRequest {
     return DeleteRangeRequest.create({ ...this.#range(), prevKv: this.#random.chance(300) });
+  }
+
+  /** Its permissions are checked by the member that serves it, and not during apply. */
+  #readTxn(): TxnRequest {
+    const read = (): RequestOp =>
+      RequestOp.create({ requestRange: RangeRequest.create(this.#range()) });
+    return { ...this.#txn(), success: [read()], failure: this.#random.chance(500) ? [read()] : [] };
   }
 
   /** Of which one branch is taken, and both are looked at. */

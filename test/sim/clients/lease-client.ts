@@ -2,9 +2,13 @@
  * A client with a lease: grants it, lets others put keys under it, keeps it alive for a while, then
  * revokes it or lets it end.
  */
-import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from '../../../src/pb/index.ts';
+import {
+  LeaseKeepAliveRequest,
+  LeaseKeepAliveResponse,
+  LeaseLeasesResponse,
+} from '../../../src/pb/index.ts';
 import type { LeaseFact } from '../check/leases.ts';
-import type { ClientStream } from '../network/client-connection.ts';
+import type { ClientConnection, ClientStream } from '../network/client-connection.ts';
 import { probeRevoked } from './lease-probes.ts';
 import { SimClient } from './sim-client.ts';
 
@@ -39,12 +43,26 @@ export class LeaseClient extends SimClient {
     const ttlSeconds = TTL_S_MIN + random.below(TTL_S_BOUND);
     const held: Held = { lease, ttlMs: ttlSeconds * 1000 };
     const sentMs = this.#nowMs;
+    const connection = this.connection();
     this.perform({ kind: 'grant', lease, ttlSeconds }, (answer) => {
       this.#renewed(held, sentMs, answer !== undefined);
       if (answer === undefined) return this.next();
       state.leases.push(lease);
+      void this.#findInList(lease, connection);
       this.#keepAlive(held, sentMs + random.upTo(KEPT_MS));
     });
+  }
+
+  /** The list is local, so only the member that has acknowledged the grant must have the lease. */
+  async #findInList(lease: bigint, connection: ClientConnection): Promise<void> {
+    const response = await this.invoke(
+      '/etcdserverpb.Lease/LeaseLeases',
+      new Uint8Array(),
+      connection,
+    );
+    if (response === undefined) return;
+    if (!LeaseLeasesResponse.decode(response).leases.some(({ ID }) => ID === lease))
+      this.facts.push({ lease, kind: 'missing', atMs: this.#nowMs });
   }
 
   get #nowMs(): number {

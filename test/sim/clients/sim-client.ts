@@ -118,6 +118,22 @@ export abstract class SimClient {
     );
   }
 
+  /** For a call that is in no history. Resolves to undefined if it fails. */
+  protected invoke(
+    path: string,
+    bytes: Uint8Array,
+    connection = this.connection(),
+  ): Promise<Uint8Array | undefined> {
+    return new Promise((resolve) => {
+      const done = (outcome: CallOutcome): void => {
+        this.ports.network.trace.note(`c${this.number} ${path} ${outcome.kind}`);
+        if (outcome.kind !== 'answered') this.leave();
+        resolve(outcome.kind === 'answered' ? outcome.response : undefined);
+      };
+      this.call({ path, bytes }, done, connection);
+    });
+  }
+
   /** Calls a unary method, for as long as this client waits. */
   protected call(
     request: WireCall,

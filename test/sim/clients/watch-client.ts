@@ -1,25 +1,29 @@
 /** A client that watches a span of keys, and goes on at another member where one has left it. */
-import { fromLatin1 } from '../../../src/base/bytes.ts';
 import * as wire from '../../../src/pb/index.ts';
-import type { Span } from '../check/history.ts';
 import type { WatchEvent, WatchResponse, WatchSession } from '../check/watch-history.ts';
 import type { ClientStream } from '../network/client-connection.ts';
 import { type ClientOptions, type ClientPorts, SimClient } from './sim-client.ts';
-import { rowOf } from './wire-requests.ts';
+import { rowOf, spanOf } from './wire-requests.ts';
 
-const OPEN_END = Uint8Array.of(0);
+const FILTERS = { all: [], puts: [wire.FilterType.NODELETE], deletes: [wire.FilterType.NOPUT] };
+
+type Interest = Pick<WatchSession, 'span' | 'sees'>;
 
 export class WatchClient extends SimClient {
   /** Sessions so far, each but the first beginning where the one before it ended. */
   readonly sessions: WatchSession[] = [];
-  readonly #span: Span;
+  /** The revision of the last progress notification, which only a synced watcher receives. */
+  syncedRevision = 0;
+  /** While set, it ends no watch by itself, which would hide a watcher that is stuck. */
+  isPatient = false;
+  readonly #interest: Interest;
   #responses: WatchResponse[] = [];
   #stream: ClientStream | undefined;
   #next = 1;
 
-  constructor(options: ClientOptions & { span: Span }, ports: ClientPorts) {
+  constructor(options: ClientOptions & Interest, ports: ClientPorts) {
     super(options, ports);
-    this.#span = options.span;
+    this.#interest = { span: options.span, sees: options.sees };
   }
 
   /** Events seen. */
@@ -43,21 +47,23 @@ export class WatchClient extends SimClient {
   }
 
   protected act(): void {
-    if (this.#stream !== undefined && this.ports.random.chance(100)) this.#end();
-    this.#ask();
+    const { random } = this.ports;
+    if (this.#stream !== undefined && !this.isPatient && random.chance(130)) {
+      if (random.chance(750)) this.#end();
+      else this.#send({ cancelRequest: { watchId: BigInt(this.sessions.length) } });
+      // Until its next act it falls behind, so that it has to catch up, or meets a compaction.
+    } else this.#ask();
     this.next();
   }
 
   /** Asks how far the member is; of another member, if this one has gone. */
   #ask(): void {
     if (this.#stream === undefined) this.#open();
-    const progressRequest = {};
-    this.#stream?.send(wire.WatchRequest.encode(wire.WatchRequest.create({ progressRequest })));
+    this.#send({ progressRequest: {} });
     if (this.isStopped) this.ports.host.time.after(this.options.thinkMs, () => this.#ask());
   }
 
   #open(): void {
-    const { from, end } = this.#span;
     const stream: ClientStream = this.connection().stream('/etcdserverpb.Watch/Watch', {
       message: (bytes) => {
         if (this.#stream === stream) this.#told(wire.WatchResponse.decode(bytes));
@@ -69,27 +75,34 @@ export class WatchClient extends SimClient {
       },
     });
     this.#stream = stream;
+    this.#create();
+  }
+
+  #create(): void {
     const startRevision = this.#next;
-    // A large delete postpones only the watchers of previous values, so both kinds must meet.
     const asksPrevious = (this.number + this.sessions.length) % 3 !== 0;
     this.#responses = [];
     this.sessions.push({
       name: `watcher ${this.number}, session ${this.sessions.length + 1}`,
-      span: this.#span,
+      ...this.#interest,
       startRevision,
-      sees: 'all',
       asksPrevious,
       mayFragment: false,
       responses: this.#responses,
     });
     const createRequest = wire.WatchCreateRequest.create({
-      key: from === '' ? OPEN_END : fromLatin1(from),
-      rangeEnd: end === undefined ? OPEN_END : fromLatin1(end),
+      ...spanOf(this.#interest.span),
+      filters: FILTERS[this.#interest.sees],
+      watchId: BigInt(this.sessions.length),
       startRevision,
       progressNotify: true,
       prevKv: asksPrevious,
     });
-    stream.send(wire.WatchRequest.encode(wire.WatchRequest.create({ createRequest })));
+    this.#send({ createRequest });
+  }
+
+  #send(request: Partial<wire.WatchRequest>): void {
+    this.#stream?.send(wire.WatchRequest.encode(wire.WatchRequest.create(request)));
   }
 
   #end(): void {
@@ -107,9 +120,12 @@ export class WatchClient extends SimClient {
         return;
       case 'canceled':
         if (response.compactRevision > 0) this.#next = response.compactRevision;
-        this.#end();
+        // After its own cancel request, it resumes on the same stream.
+        if (response.compactRevision === 0 && !message.created) this.#create();
+        else this.#end();
         return;
       case 'bookmark':
+        this.syncedRevision = response.revision;
         this.#next = Math.max(this.#next, response.revision + 1);
         return;
       case 'events':

@@ -1,4 +1,5 @@
 /** Requests of a history as etcd's API has them, and what its answers say. */
+import { assert, defined } from '../../../src/base/assert.ts';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import {
   CompactionRequest,
@@ -17,9 +18,12 @@ import {
   PutResponse,
   RangeRequest,
   RangeResponse,
+  RangeStreamResponse,
   RequestOp,
   type ResponseHeader,
   type ResponseOp,
+  SortOrder,
+  SortTarget,
   TxnRequest,
   TxnResponse,
 } from '../../../src/pb/index.ts';
@@ -46,7 +50,10 @@ export function wireRequest(request: history.Request): WireCall {
         bytes: DeleteRangeRequest.encode(deleteOf(request)),
       };
     case 'range':
-      return { path: '/etcdserverpb.KV/Range', bytes: RangeRequest.encode(rangeOf(request)) };
+      return {
+        path: `/etcdserverpb.KV/${request.isStream === true ? 'RangeStream' : 'Range'}`,
+        bytes: RangeRequest.encode(rangeOf(request)),
+      };
     case 'txn':
       return { path: '/etcdserverpb.KV/Txn', bytes: TxnRequest.encode(txnOf(request)) };
     case 'grant':
@@ -62,7 +69,10 @@ export function wireRequest(request: history.Request): WireCall {
     case 'compact':
       return {
         path: '/etcdserverpb.KV/Compact',
-        bytes: CompactionRequest.encode({ revision: request.revision, physical: false }),
+        bytes: CompactionRequest.encode({
+          revision: request.revision,
+          physical: request.isPhysical === true,
+        }),
       };
   }
 }
@@ -71,19 +81,23 @@ export function wireResult(request: history.Request, bytes: Uint8Array): WireRes
   switch (request.kind) {
     case 'put': {
       const { header, prevKv } = PutResponse.decode(bytes);
-      return shown(header, putResult(prevKv));
+      return shown(header, putResult(request, prevKv));
     }
     case 'delete': {
       const { header, deleted, prevKvs } = DeleteRangeResponse.decode(bytes);
-      return shown(header, deleteResult(deleted, prevKvs));
+      return shown(header, deleteResult(request, deleted, prevKvs));
     }
     case 'range': {
-      const { header, kvs } = RangeResponse.decode(bytes);
-      return shown(header, { kind: 'range', rows: kvs.map(rowOf) });
+      const response = request.isStream === true ? mergeChunks(bytes) : RangeResponse.decode(bytes);
+      return shown(response.header, rangeResult(response));
     }
     case 'txn': {
-      const { header, succeeded: isSuccess, responses } = TxnResponse.decode(bytes);
-      return shown(header, { kind: 'txn', isSuccess, results: responses.map(operationResult) });
+      const outer = TxnResponse.decode(bytes);
+      const inner = request.isNested === true ? outer.responses[0]?.responseTxn : outer;
+      const { succeeded: isSuccess, responses } = defined(inner, 'a nested txn has a response');
+      const branch = isSuccess ? request.success : request.failure;
+      const results = responses.map((op, at) => operationResult(branch[at], op));
+      return shown(outer.header, { kind: 'txn', isSuccess, results });
     }
     case 'grant':
       return shown(LeaseGrantResponse.decode(bytes).header, { kind: 'grant' });
@@ -104,32 +118,63 @@ function shown(header: ResponseHeader | undefined, result: history.Result): Wire
   return { revision: header?.revision ?? 0, result };
 }
 
-/** Former keys are always asked for. */
-function putOf({ key, value, lease }: history.PutRequest): PutRequest {
-  const [keyBytes, valueBytes] = [fromLatin1(key), fromLatin1(value)];
-  return PutRequest.create({ key: keyBytes, value: valueBytes, lease, prevKv: true });
+/** Protobuf merges concatenated messages, which is how the chunks of a stream make one response. */
+function mergeChunks(bytes: Uint8Array): RangeResponse {
+  return defined(RangeStreamResponse.decode(bytes).rangeResponse, 'a stream has a chunk');
 }
 
-function deleteOf({ span }: history.DeleteRequest): DeleteRangeRequest {
-  return DeleteRangeRequest.create({ ...spanOf(span), prevKv: true });
+function putOf({ key, value, lease, keeps, omitsPrevious }: history.PutRequest): PutRequest {
+  return PutRequest.create({
+    key: fromLatin1(key),
+    value: fromLatin1(value),
+    lease,
+    prevKv: omitsPrevious !== true,
+    ignoreValue: keeps === 'value',
+    ignoreLease: keeps === 'lease',
+  });
 }
 
-function rangeOf({ span, revision, isSerializable }: history.RangeRequest): RangeRequest {
-  const keys = isOneKey(span) ? { key: fromLatin1(span.from) } : spanOf(span);
-  return RangeRequest.create({ ...keys, revision, serializable: isSerializable });
+function deleteOf({ span, omitsPrevious }: history.DeleteRequest): DeleteRangeRequest {
+  return DeleteRangeRequest.create({ ...spanOf(span), prevKv: omitsPrevious !== true });
 }
 
-function spanOf({ from, end }: history.Span): { key: Uint8Array; rangeEnd: Uint8Array } {
+const SORT_TARGETS = {
+  key: SortTarget.KEY,
+  value: SortTarget.VALUE,
+  version: SortTarget.VERSION,
+  createRevision: SortTarget.CREATE,
+  modRevision: SortTarget.MOD,
+};
+
+function rangeOf({ span, revision, isSerializable, options }: history.RangeRequest): RangeRequest {
+  const { sort, ...fields } = options ?? {};
+  const order = sort && {
+    sortTarget: SORT_TARGETS[sort.target],
+    sortOrder: sort.isDescending ? SortOrder.DESCEND : SortOrder.ASCEND,
+  };
+  return RangeRequest.create({
+    ...spanOf(span),
+    ...fields,
+    ...order,
+    revision,
+    serializable: isSerializable,
+  });
+}
+
+export function spanOf(span: history.Span): { key: Uint8Array; rangeEnd?: Uint8Array } {
+  const { from, end } = span;
   const key = from === '' ? OPEN_END : fromLatin1(from);
+  if (isOneKey(span)) return { key };
   return { key, rangeEnd: end === undefined ? OPEN_END : fromLatin1(end) };
 }
 
-function txnOf({ compares, success, failure }: history.TxnRequest): TxnRequest {
-  return TxnRequest.create({
+function txnOf({ compares, success, failure, isNested = false }: history.TxnRequest): TxnRequest {
+  const requestTxn = TxnRequest.create({
     compare: compares.map(compareOf),
     success: success.map(operationOf),
     failure: failure.map(operationOf),
   });
+  return isNested ? TxnRequest.create({ success: [RequestOp.create({ requestTxn })] }) : requestTxn;
 }
 
 function operationOf(request: history.KeyRequest): RequestOp {
@@ -150,8 +195,8 @@ const RELATIONS: Readonly<Record<history.Compare['relation'], CompareResult>> = 
   '>': CompareResult.GREATER,
 };
 
-function compareOf({ key, target, relation, operand }: history.Compare): Compare {
-  const common = { key: fromLatin1(key), result: RELATIONS[relation] };
+function compareOf({ key, end = '', target, relation, operand }: history.Compare): Compare {
+  const common = { key: fromLatin1(key), rangeEnd: fromLatin1(end), result: RELATIONS[relation] };
   switch (target) {
     case 'value':
       return Compare.create({
@@ -174,19 +219,42 @@ function compareOf({ key, target, relation, operand }: history.Compare): Compare
   }
 }
 
-function operationResult(op: ResponseOp): history.KeyResult {
+/** Undefined for a response beyond the operations of its txn, which the checker then reports. */
+type Asked = history.KeyRequest | undefined;
+
+function operationResult(request: Asked, op: ResponseOp): history.KeyResult {
   const { responsePut, responseDeleteRange, responseRange } = op;
-  if (responsePut !== undefined) return putResult(responsePut.prevKv);
+  if (responsePut !== undefined) return putResult(request, responsePut.prevKv);
   if (responseDeleteRange !== undefined) {
-    return deleteResult(responseDeleteRange.deleted, responseDeleteRange.prevKvs);
+    return deleteResult(request, responseDeleteRange.deleted, responseDeleteRange.prevKvs);
   }
-  return { kind: 'range', rows: (responseRange?.kvs ?? []).map(rowOf) };
+  return rangeResult(defined(responseRange, 'an operation has a response'));
 }
 
-function putResult(prevKv: Uint8Array | undefined): history.PutResult {
-  return { kind: 'put', previous: prevKv === undefined ? [] : [rowOf(prevKv)] };
+function rangeResult({ header, kvs, count, more }: RangeResponse): history.RangeResult {
+  return {
+    kind: 'range',
+    rows: kvs.map(rowOf),
+    count,
+    hasMore: more,
+    revision: header?.revision ?? 0,
+  };
 }
 
-function deleteResult(deleted: number, prevKvs: readonly Uint8Array[]): history.DeleteResult {
-  return { kind: 'delete', deleted, previous: prevKvs.map(rowOf) };
+function putResult(request: Asked, prevKv: Uint8Array | undefined): history.PutResult {
+  return { kind: 'put', previous: previousOf(request, prevKv === undefined ? [] : [prevKv]) };
+}
+
+function deleteResult(
+  request: Asked,
+  deleted: number,
+  prevKvs: readonly Uint8Array[],
+): history.DeleteResult {
+  return { kind: 'delete', deleted, previous: previousOf(request, prevKvs) };
+}
+
+function previousOf(request: Asked, rows: readonly Uint8Array[]): history.KeyRow[] | undefined {
+  if (request?.kind === 'range' || request?.omitsPrevious !== true) return rows.map(rowOf);
+  assert(rows.length === 0, 'a response has a prev_kv only if the request asks for it');
+  return undefined;
 }

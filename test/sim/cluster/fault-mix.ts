@@ -47,6 +47,8 @@ export interface FaultMix {
   readonly leaderPermille: number;
   /** The longest delay of a slow link. */
   readonly linkDelayMs: number;
+  /** The share of backend reads that are slow, on all members and throughout the faults. */
+  readonly slowReadPermille: number;
 }
 
 export function drawFaultMix(random: SeededRandom): FaultMix {
@@ -60,5 +62,6 @@ export function drawFaultMix(random: SeededRandom): FaultMix {
     lastsMs: random.pick(isDelaying ? [500, 3000] : [500, 5000, 5000, 5000, 10_000]),
     leaderPermille: random.pick([300, 500, 900]),
     linkDelayMs: random.pick([200, 2000, 2000, 4000]),
+    slowReadPermille: random.pick([0, 100, 300]),
   };
 }

@@ -125,6 +125,8 @@ export class Faults {
   }
 
   #next(): void {
+    // Repeated for the members that have started since the last fault.
+    this.#cluster.setSlowReads(this.#mix.slowReadPermille);
     if (this.#mix.kinds.length === 0) return;
     this.#cluster.control.after(this.#random.upTo(2 * this.#mix.everyMs), () => {
       if (this.#isOver) return;

@@ -181,12 +181,19 @@ export class SimCluster {
     }));
   }
 
+  /** Delays that share of the backend reads of each running member. */
+  setSlowReads(permille: number): void {
+    for (const machine of this.machines)
+      if (machine.member !== undefined) machine.process.slowReadPermille = permille;
+  }
+
   /** Heals the network and the machines, and boots those that are down. */
   endFaults(): void {
     this.trace.note('all faults are over');
     this.network.healAll();
     this.network.snapshotAbortPermille = 0;
     this.network.snapshotPartMs = 0;
+    this.setSlowReads(0);
     for (const machine of this.machines) {
       machine.calmDown();
       machine.host.time.resume();

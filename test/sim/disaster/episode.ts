@@ -11,8 +11,10 @@ import { checkAvailability } from './availability-rule.ts';
 import { type DisasterAct, DisasterContext } from './disaster-context.ts';
 import { FORCE_ACT } from './force-act.ts';
 import { improvise } from './improvise.ts';
+import { applyRemedy } from './remedy.ts';
 import type { Replica } from './replica.ts';
 import {
+  causeTie,
   RESTORE_MAJORITY,
   RESTORE_MINORITY,
   restoreCorrectly,
@@ -54,15 +56,33 @@ export const DISASTER: Episode = {
   run: (run) => play(new DisasterContext(run)),
 };
 
-async function play(context: DisasterContext): Promise<void> {
-  const { cluster, random, monitor, figures, members: machines } = context;
+/** Improvising seldom leaves a tie or a withheld snapshot for the remedy, so this episode aims at both. */
+export const TIE: Episode = {
+  ...DISASTER,
+  name: 'tie',
+  needs: { ...DISASTER.needs, founders: [3], log: ['purged'], healing: ['none'] },
+  async run(run) {
+    const context = new DisasterContext(run);
+    await begin(context);
+    await causeTie(context);
+    await context.disturb();
+    await applyRemedy(context);
+  },
+};
+
+async function begin({ cluster, monitor, workload, members }: DisasterContext): Promise<void> {
   // The rules follow each member from its start.
-  for (const machine of machines) machine.crash('kill');
-  for (const machine of machines) machine.boot();
+  for (const machine of members) machine.crash('kill');
+  for (const machine of members) machine.boot();
   await recovered(cluster);
-  const early = random.pick([RESTORE_MINORITY, RESTORE_MINORITY, FORCE_ACT, undefined]);
-  await cluster.settled(context.workload.fill(defined(machines[0]?.member, 'it serves')));
+  await cluster.settled(workload.fill(defined(members[0]?.member, 'it serves')));
   cluster.control.every(CHECK_MS, () => monitor.check());
+}
+
+async function play(context: DisasterContext): Promise<void> {
+  const { random, figures, members: machines } = context;
+  await begin(context);
+  const early = random.pick([RESTORE_MINORITY, RESTORE_MINORITY, FORCE_ACT, undefined]);
   // In a quiet cluster, a member can differ by so little that one write hides it.
   const isQuiet = early === RESTORE_MINORITY && random.chance(500);
   if (!isQuiet) startProbes(context);
@@ -79,6 +99,7 @@ async function play(context: DisasterContext): Promise<void> {
     await perform(context, act);
   }
   await settle(context);
+  await applyRemedy(context);
   for (const { statesKept } of machines) figures.add('outcome: repaired', statesKept);
 }
 

@@ -162,6 +162,12 @@ export class Replica {
     return own.isUnique || own.state === theirs?.state;
   }
 
+  /** Whether the two are known to have applied different entries at the lower applied index. */
+  contradictsLogOf(other: Replica): boolean {
+    const [own, theirs] = this.#inCommonWith(other).map((applied) => applied?.entry);
+    return own !== undefined && theirs !== undefined && own !== theirs;
+  }
+
   #inCommonWith(other: Replica): (Applied | undefined)[] {
     const index = Math.min(this.member.raft.appliedIndex, other.member.raft.appliedIndex);
     return [this.history.get(index), other.history.get(index)];

@@ -5,6 +5,8 @@ import { SimDisks } from '../sim-disks.ts';
 import type { DisasterAct, DisasterContext } from './disaster-context.ts';
 import { restoredDisks } from './snapshot-files.ts';
 
+/** Time for every member to purge its WAL once. */
+const WAL_PURGE_MS = 31_000;
 const USUAL_TOKEN = 'etcd-cluster';
 
 /** Most often leaves a member that a quorum contradicts. */
@@ -26,6 +28,31 @@ export async function restoreCorrectly(context: DisasterContext): Promise<void> 
     context.attach(machine, disks, flagsOf(machines, USUAL_TOKEN));
   }
   await context.start(machines);
+}
+
+/** One of three members is restored alone while another is down, so that no quorum can decide. */
+export async function causeTie(context: DisasterContext): Promise<void> {
+  const { random, members, cluster } = context;
+  const [restored, absent, sound] = random.shuffle(members) as [SimMachine, SimMachine, SimMachine];
+  await context.moveLeader(restored);
+  context.stop(restored);
+  await context.wait(() => cluster.leaders.length > 0);
+  await context.saveSnapshot();
+  const disks = await restoredDisks(random.pick(context.snapshots), restored, {
+    machines: members,
+    token: USUAL_TOKEN,
+  });
+  context.attach(restored, disks, flagsOf(members, USUAL_TOKEN));
+  context.stop(absent);
+  await context.start([restored]);
+  await context.moveLeader(random.pick([restored, sound]));
+  // The absent member can decide the tie only if the leader's WAL still has the entries that it lacks.
+  await context.work(1000);
+  if (random.chance(750)) {
+    await context.work(1000);
+    await cluster.pass(WAL_PURGE_MS);
+  }
+  if (random.chance(800)) await context.start([absent]);
 }
 
 /** The others keep running. A leader that knew the lost log would make the member exit. */

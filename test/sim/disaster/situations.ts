@@ -23,6 +23,7 @@ const ACTS = [
   'write beyond the window',
   'move the leader',
   'restart members',
+  'remedy: force a new cluster',
 ];
 const OUTCOMES = ['converged', 'stopped by the check', 'reported', 'repaired', 'exited'];
 export const DISASTER_SITUATIONS = [
@@ -31,4 +32,10 @@ export const DISASTER_SITUATIONS = [
   'entries applied beyond the window',
   'catch-ups from the WAL',
   'quorums that accepted a write',
+];
+
+export const TIE_SITUATIONS = [
+  'snapshots withheld',
+  'act: remedy: remove a lost member',
+  'act: remedy: remove a differing member',
 ];

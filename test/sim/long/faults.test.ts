@@ -7,7 +7,7 @@ const preset = 'plain';
 
 describe('simulated clusters under faults', () => {
   it('plain -> all rules hold, and all members recover', async () => {
-    await runSeeds({ preset }, [41, 200]);
+    await runSeeds({ preset }, [33, 200]);
   });
 
   it('AUTH-I4: users or roles change while writes are in flight -> no user exceeds its permissions', async () => {

@@ -76,21 +76,28 @@ export class ClientConnection {
     return this.#isBroken;
   }
 
-  /** Calls a unary method; `done` is called once. The return value gives the call up. */
+  /**
+   * Calls a unary method, or a server stream, whose messages are then concatenated. `done` is called
+   * once. The return value gives the call up.
+   */
   unary(
     { path, bytes, headers, deadlineMs }: WireCall,
     done: (outcome: CallOutcome) => void,
   ): () => void {
-    let call: RemoteUnaryCall | undefined;
+    let call: RemoteUnaryCall | RemoteBidiCall | undefined;
     const end = (outcome: CallOutcome): void => {
       if (this.#waiting.delete(end)) done(outcome);
     };
     this.#waiting.add(end);
     this.#toServer((serving) => {
+      const method = serving.table.get(path);
+      if (method?.kind === 'server-stream') {
+        const stream = (call = this.#streamCall({ headers, ...collect(end) }));
+        return this.#serve(stream, () => method.handler(stream, bytes));
+      }
       call = new RemoteUnaryCall((outcome) => this.#toClient(() => end(outcome)), headers);
       if (deadlineMs !== undefined) call.setDeadline(this.#server.time, deadlineMs);
       this.#serve(call, () => {
-        const method = serving.table.get(path);
         assert(method?.kind === 'unary', `${path} is a unary method`);
         method.handler(call as RemoteUnaryCall, bytes);
       });
@@ -101,28 +108,22 @@ export class ClientConnection {
     };
   }
 
-  /** Opens a stream. */
-  stream(path: string, listener: StreamListener): ClientStream {
+  /** Opens a stream. A server stream needs its `request`. */
+  stream(path: string, listener: StreamListener, request?: Uint8Array): ClientStream {
     let call: RemoteBidiCall | undefined;
     this.#streams.add(listener);
     const ended = (failure: RpcFailure | undefined): void => {
       if (this.#streams.delete(listener)) listener.ended(failure);
     };
     this.#toServer((serving) => {
-      const window = 1 + this.#network.random.below(STREAM_WINDOW_MAX);
-      call = new RemoteBidiCall(window, {
-        headers: listener.headers,
-        message: (bytes) => {
-          this.#toClient(() => {
-            if (!this.#streams.has(listener)) return;
-            listener.message(bytes);
-            this.#toServer(() => call?.take());
-          });
-        },
-        ended: (failure) => this.#toClient(() => ended(failure)),
-      });
+      call = this.#streamCall(
+        { headers: listener.headers, message: (bytes) => listener.message(bytes), ended },
+        () => this.#streams.has(listener),
+      );
       this.#serve(call, () => {
         const method = serving.table.get(path);
+        if (method?.kind === 'server-stream' && request !== undefined)
+          return method.handler(call as RemoteBidiCall, request);
         assert(method?.kind === 'bidi', `${path} is a stream`);
         method.handler(call as RemoteBidiCall);
       });
@@ -134,6 +135,23 @@ export class ClientConnection {
         this.#toServer(() => call?.cancel());
       },
     };
+  }
+
+  /** The server's side of a stream. The client acknowledges each message while it `isReading`. */
+  #streamCall(listener: StreamListener, isReading = (): boolean => true): RemoteBidiCall {
+    const window = 1 + this.#network.random.below(STREAM_WINDOW_MAX);
+    const call: RemoteBidiCall = new RemoteBidiCall(window, {
+      headers: listener.headers,
+      message: (bytes) => {
+        this.#toClient(() => {
+          if (!isReading()) return;
+          listener.message(bytes);
+          this.#toServer(() => call.take());
+        });
+      },
+      ended: (failure) => this.#toClient(() => listener.ended(failure)),
+    });
+    return call;
   }
 
   /** The member ends: called at the server's end of the connection. */
@@ -222,6 +240,19 @@ export class ClientConnection {
       this.#serving?.onHandlerError(error);
     }
   }
+}
+
+function collect(done: (outcome: CallOutcome) => void): StreamListener {
+  const messages: Uint8Array[] = [];
+  return {
+    message: (bytes) => void messages.push(bytes),
+    ended: (failure) =>
+      done(
+        failure === undefined
+          ? { kind: 'answered', response: joined(messages) }
+          : { kind: 'failed', failure },
+      ),
+  };
 }
 
 class RemoteUnaryCall extends FakeUnaryCall {

@@ -8,8 +8,9 @@ import { checkByRevision } from '../check/by-revision.ts';
 import { checkBySearch } from '../check/by-search.ts';
 import { Compactions, checkCompactions } from '../check/compactions.ts';
 import type { Violation } from '../check/history.ts';
-import { checkLeaseKeys } from '../check/lease-keys.ts';
+import { checkKeyListings, checkLeaseKeys } from '../check/lease-keys.ts';
 import { checkLeases } from '../check/leases.ts';
+import { checkHolders } from '../check/locks.ts';
 import { checkSubscription } from '../check/subscription-check.ts';
 import { Timeline } from '../check/timeline.ts';
 import { sightingsOf } from '../check/watch-check.ts';
@@ -39,13 +40,20 @@ export function assertNone(violations: readonly Violation[]): void {
   if (violations.length > 0) throw new SimulationError(textOf(violations));
 }
 
-function checkOperations({ recorder, cluster, figures }: Run, { watchers }: Clients): Violation[] {
+function checkOperations(
+  { recorder, cluster, figures }: Run,
+  { watchers, inspectors, contenders }: Clients,
+): Violation[] {
   const operations = recorder.history();
   const timeline = Object.assign(new Timeline(cluster.monitor.revisions), { isUnrecorded });
   const compactions = new Compactions(operations);
   const sightings = watchers.flatMap(({ sessions }) => sessions.flatMap(sightingsOf));
   const { violations, causes } = checkByRevision(operations, timeline, sightings);
   const searched = checkBySearch(operations, { stepsMax: SEARCH_STEPS_MAX, causes });
+  const listings = inspectors.flatMap((inspector) => inspector.listings);
+  const holders = contenders.flatMap(({ facts }) => facts);
+  figures.add('listed keys of leases', listings.flatMap(({ keys }) => keys).length);
+  figures.add('holders of locks', holders.length);
   figures.add('undecided searches', searched.undecided.length);
   return [
     ...violations,
@@ -54,6 +62,8 @@ function checkOperations({ recorder, cluster, figures }: Run, { watchers }: Clie
       checkSubscription(sessions, { timeline, compactions }, timeline.last),
     ),
     ...checkLeaseKeys(operations, timeline),
+    ...checkKeyListings(listings, timeline),
+    ...checkHolders(holders, timeline),
     ...searched.violations,
   ];
 }

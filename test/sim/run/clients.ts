@@ -2,11 +2,14 @@
 
 import { authTextOf } from '../../support/auth/auth-text.ts';
 import type { AppliedRequest, SeenAuth } from '../check/auth.ts';
+import { oneKey } from '../check/span.ts';
 import { AuthClient } from '../clients/auth-client.ts';
 import { AuthDraws, BEGINNING, USERS } from '../clients/auth-draws.ts';
 import type { OperationMix } from '../clients/kv-client.ts';
 import { KvClient } from '../clients/kv-client.ts';
 import { LeaseClient } from '../clients/lease-client.ts';
+import { LeaseInspector } from '../clients/lease-inspector.ts';
+import { LockClient } from '../clients/lock-client.ts';
 import type { ClientOptions, SimClient } from '../clients/sim-client.ts';
 import { V2Client } from '../clients/v2-client.ts';
 import { WatchClient } from '../clients/watch-client.ts';
@@ -19,19 +22,13 @@ import type { Run } from './run.ts';
 const LIGHT_LOAD = 10;
 const PUT_MS = 150;
 /** A client that only reads is not held up by writes. */
-const READS_ONLY: OperationMix = {
-  put: 0,
-  delete: 0,
-  read: 20,
-  serializableRead: 1,
-  oldRead: 1,
-  txn: 0,
-  compact: 0,
-};
+const READS_ONLY: OperationMix = { read: 16, readTxn: 4, serializableRead: 1, oldRead: 1 };
 
 export class Clients {
   readonly watchers: WatchClient[] = [];
   readonly lessees: LeaseClient[] = [];
+  readonly inspectors: LeaseInspector[] = [];
+  readonly contenders: LockClient[] = [];
   readonly users: AuthClient[] = [];
   /** Is never started. */
   readonly prober: KvClient;
@@ -50,7 +47,7 @@ export class Clients {
     if (traits.clients) this.#addKeyClients();
     if (traits.auth) this.#addUsers();
     if (traits.v2) this.#senders.push((this.v2 = new V2Client(cluster, run.clientPorts())));
-    this.#senders.push(...this.lessees, ...this.users);
+    this.#senders.push(...this.lessees, ...this.inspectors, ...this.contenders, ...this.users);
     cluster.control.every(
       PUT_MS,
       () => this.#load === 'light' && void run.put(`_k${cluster.steps}`, 'v'),
@@ -97,6 +94,7 @@ export class Clients {
       read: 1 + random.below(15),
       serializableRead: random.below(5),
       oldRead: random.below(3),
+      readTxn: random.below(8),
       txn: random.below(12),
       compact: random.below(3),
     };
@@ -115,10 +113,18 @@ export class Clients {
       const options = { thinkMs: 100, timeoutMs: 400 + random.below(1500) };
       this.lessees.push(new LeaseClient(options, run.clientPorts()));
     }
+    if (this.lessees.length > 0)
+      this.inspectors.push(new LeaseInspector(cluster, run.clientPorts()));
+    for (let left = random.pick([0, 0, 0, 3]); left > 0; left--)
+      this.contenders.push(new LockClient({ thinkMs: 600, timeoutMs: 2500 }, run.clientPorts()));
     for (let left = random.below(3); left > 0; left--) {
-      const span = random.pick([SHARED_KEYS, { from: 'b', end: 'e' }]);
+      const span = random.pick([SHARED_KEYS, SHARED_KEYS, { from: 'b', end: 'e' }, oneKey('a')]);
+      const sees = random.pick(['all', 'all', 'all', 'puts', 'deletes'] as const);
       this.watchers.push(
-        new WatchClient({ thinkMs: 400, timeoutMs: 3000, span }, run.clientPorts()),
+        new WatchClient(
+          { thinkMs: random.pick([100, 400]), timeoutMs: 3000, span, sees },
+          run.clientPorts(),
+        ),
       );
     }
   }

@@ -61,7 +61,12 @@ export function memberOptionsOf(traits: Traits, random: SeededRandom): ProcessOp
     ...(traits.cramped && { scrubIntervalMs: 500 }),
     ...(traits.sliced && { sliceKeysMax: 1 }),
     ...(traits.reclaims && { quotaBackendBytes: 400_000 }),
-    memory: { ...memory, shares: traits.cramped ? { ...shares, valueCache: 1024 } : shares },
+    memory: {
+      ...memory,
+      shares: traits.cramped ? { ...shares, valueCache: 1024, writeBuffer: 2048 } : shares,
+    },
+    // The services use `maxRequestBytes` only as the size of a RangeStream's chunks.
+    services: { maxRequestBytes: 200, watchProgressNotifyIntervalMs: 2000 },
     replication: replicationOf(traits, random),
     snapshots: snapshotsOf(traits, random),
   };
@@ -77,7 +82,7 @@ function snapshotsOf({ log, cramped, sendsOlderEntries }: Traits, random: Seeded
     short: [5 + random.below(60), 1 + random.below(15)],
     kept: [50 + random.below(40), 20 + random.below(20)],
   } as const;
-  const [snapshotCount, snapshotCatchupEntries] = windows[log];
+  const [snapshotCount, snapshotCatchupEntries] = windows[log === 'purged' ? 'kept' : log];
   // Segments are tiny here. A real member's five hold millions of entries.
   const maxWals = log === 'kept' ? 0 : 2;
   const logBytesMax = cramped ? 2048 : 1 << 24;

@@ -127,7 +127,7 @@ function explained(error: unknown, text: string | undefined): unknown {
 }
 
 /** The machines of the members, as the leader knows them. */
-function membersOf(cluster: SimCluster): readonly SimMachine[] {
+export function membersOf(cluster: SimCluster): readonly SimMachine[] {
   const urls = cluster.membership?.flatMap(({ peerURLs }) => peerURLs) ?? [];
   return cluster.machines.filter(({ peerUrl }) => urls.includes(peerUrl));
 }

@@ -5,13 +5,14 @@ import { DIVERGENCE_ACTS } from '../acts/divergence-acts.ts';
 import { HEALING_ACTS } from '../acts/healing-acts.ts';
 import { IDENTITY_ACTS } from '../acts/identity-acts.ts';
 import { UNDO_ACT } from '../acts/undo-act.ts';
-import { DISASTER } from '../disaster/episode.ts';
+import { DISASTER, TIE } from '../disaster/episode.ts';
 import { FAILOVERS } from '../failover/episode.ts';
 import { LIVENESS_EPISODES } from '../liveness/episodes.ts';
 import { PLANNED_CHANGES } from '../planned/episodes.ts';
 import { REDIRECT_EPISODES } from '../redirect/episodes.ts';
 import type { Episode } from './episode.ts';
 import { FAULT_EPISODES } from './fault-episodes.ts';
+import { SLOW_READS } from './slow-reads.ts';
 import type { Choices } from './traits.ts';
 
 export interface Weights {
@@ -25,6 +26,7 @@ const MEMBER_ACTS = [...DISK_ACTS, ...IDENTITY_ACTS, ...DIVERGENCE_ACTS, UNDO_AC
 const ANY = [
   FAULT_EPISODES,
   FAULT_EPISODES,
+  [SLOW_READS],
   MEMBER_ACTS,
   BACKUP_ACTS,
   HEALING_ACTS,
@@ -54,6 +56,10 @@ const BACKED_UP: Choices = { ...BARE, backup: [true], log: ['short'] };
 export const PRESETS = {
   mixed: { episodes: [ANY, ANY, ANY], traits: { invariantsMs: [300] } },
   plain: { episodes: [[FAULT_EPISODES.slice(1)]], traits: FEW_EXTRAS },
+  reads: {
+    episodes: [[[SLOW_READS]]],
+    traits: { ...FEW_EXTRAS, founders: [1, 1, 3], sliced: [false, true], invariantsMs: [300] },
+  },
   auth: { episodes: [[FAULT_EPISODES]], traits: { auth: [true], clients: [false] } },
   'self-healing': {
     episodes: [[DIVERGENCE_ACTS], [DISK_ACTS], ...HEALING_ACTS.map((act) => [[act]])],
@@ -80,6 +86,7 @@ export const PRESETS = {
     episodes: [[[DISASTER]]],
     traits: { ...BARE, healing: ['none', 'none', 'none', 'repair'] },
   },
+  tie: { episodes: [[[TIE]]], traits: BARE },
 } satisfies Record<string, Weights>;
 
 export type Preset = keyof typeof PRESETS;

@@ -7,8 +7,9 @@ import type { PrintLine } from '../sim-trace.ts';
 import { checkHistories } from './check-run.ts';
 import { Clients } from './clients.ts';
 import { skewOf } from './configuration.ts';
-import { converge, recover, settle } from './convergence.ts';
+import { converge, membersOf, recover, settle } from './convergence.ts';
 import type { Episode } from './episode.ts';
+import { awaitEndOfHolds, whileWriting } from './holds.ts';
 import type { Preset, Weights } from './presets.ts';
 import { PRESETS } from './presets.ts';
 import { Run } from './run.ts';
@@ -52,7 +53,12 @@ export async function simulate(options: SimulationOptions): Promise<SimulationRe
     run.restartsMachines = episode.load !== 'own';
     await episode.run(run);
     run.state.allowsCompactions = true;
-    if (episode.changes !== 'history') await recover(run);
+    // A disaster needs an operator's remedy, and checks the holds itself.
+    if (episode.changes === 'history') break;
+    await whileWriting(run, async () => {
+      await recover(run);
+      await awaitEndOfHolds(run, () => membersOf(cluster), clients.watchers);
+    });
   }
   if (episodes.at(-1)?.changes !== 'history') await finish(run, clients);
   addFigures(run);

@@ -22,10 +22,10 @@ const CHOICES = {
   compares: percent(10),
   /** The real backend, on a disk with this much space; otherwise a model in memory. */
   rowFiles: ['none', 'none', 'none', 'none', 'none', 'none', 'ample', 'little'] as const,
-  log: ['short'] as ('tiny' | 'short' | 'kept' | 'default')[],
+  log: ['short'] as ('tiny' | 'short' | 'kept' | 'purged' | 'default')[],
   sendsOlderEntries: percent(35),
   replication: ['default', 'tight'] as ('default' | 'tight' | 'small appends')[],
-  /** Values are not cached, the raft log is trimmed, and a scrub runs. */
+  /** Values and recent history are read from the disk, the raft log is trimmed, and a scrub runs. */
   cramped: percent(35),
   /** Deletes, txns, ranges and compactions yield after each key. */
   sliced: percent(20),

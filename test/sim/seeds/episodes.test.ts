@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { DISASTER_SITUATIONS } from '../disaster/situations.ts';
+import { DISASTER_SITUATIONS, TIE_SITUATIONS } from '../disaster/situations.ts';
 import { OBSERVERS } from '../liveness/lock.ts';
 import { REDIRECT_EPISODES } from '../redirect/episodes.ts';
 import { runSeeds } from './seed-suite.ts';
@@ -49,5 +49,9 @@ describe('simulated episodes', () => {
 
   it('restores, wrong volumes and forced clusters -> members that serve agree, or report that they differ', async () => {
     await runSeeds({ preset: 'disaster' }, [1, 20], DISASTER_SITUATIONS);
+  });
+
+  it("a tie, and then the manual's remedy -> every hold ends while clients write", async () => {
+    await runSeeds({ preset: 'tie' }, [1, 8], TIE_SITUATIONS);
   });
 });

@@ -4,9 +4,15 @@ import { describe, it } from 'node:test';
 import { simulate } from '../run/simulate.ts';
 import { runSeeds } from './seed-suite.ts';
 
+const SITUATIONS = ['catch-ups from the WAL', 'holders of locks', 'listed keys of leases'];
+
 describe('simulated clusters', () => {
   it('plain -> all rules hold, and all members recover', () =>
-    runSeeds({ preset: 'plain' }, [1, 40], ['catch-ups from the WAL']).then(() => undefined));
+    runSeeds({ preset: 'plain' }, [1, 32], SITUATIONS).then(() => undefined));
+
+  it('MVCC-I5: writes and compactions overtake slow reads -> each read sees one revision', async () => {
+    await runSeeds({ preset: 'reads' }, [1, 6]);
+  });
 
   it('mixed -> all rules hold, and all members recover', async () => {
     await runSeeds({ traits: { auth: [true], v2: [true] } }, [1, 6], ['v2 writes', 'calls denied']);

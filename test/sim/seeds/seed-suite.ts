@@ -18,6 +18,7 @@ export async function runSeeds(
   const print = (line: string): void => {
     if (/(?<!not) sending entries from the WAL$/.test(line))
       figures.add('catch-ups from the WAL', 1);
+    if (line.includes('withholding a snapshot')) figures.add('snapshots withheld', 1);
     options.print?.(line);
   };
   const missing = (): string[] => situations.filter((name) => figures.of(name) === 0);

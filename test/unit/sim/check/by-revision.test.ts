@@ -260,3 +260,41 @@ describe('compactions', () => {
     assert.equal(problems(compacted, refused(3, range(9, true), FUTURE_REVISION)), 0);
   });
 });
+
+describe('shapes of requests', () => {
+  const writes = [wrote(1, '1', 2), wrote(3, '2', 3)];
+  const broken = (operations: Operation[], truth = history(ONE, TWO)): string[] =>
+    [...checkByRevision(operations, truth).violations, ...checkCompactions(operations)].map(
+      ({ rule }) => rule,
+    );
+
+  it('a range in a txn -> shows the revision that it names, unless that is compacted', () => {
+    const readTxn = (shown: Row): Operation =>
+      op(7, { kind: 'txn', compares: [], success: [range(2)], failure: [] }, 3, {
+        kind: 'txn',
+        isSuccess: true,
+        results: [{ kind: 'range', rows: [{ key: 'a', ...shown }] }],
+      });
+    const compaction = op(5, { kind: 'compact', revision: 3 }, 3, { kind: 'compact' });
+    assert.deepEqual(broken([...writes, readTxn(ONE)]), []);
+    assert.deepEqual(broken([...writes, readTxn(TWO)]), ['result']);
+    assert.deepEqual(broken([...writes, compaction, readTxn(ONE)]), ['compaction']);
+  });
+
+  it('a wrong `count` or `more` -> reported', () => {
+    const request = { ...range(), options: { countOnly: true } };
+    const counted = (count: number, hasMore: boolean): string[] =>
+      broken([...writes, op(5, request, 3, { kind: 'range', rows: [], count, hasMore })]);
+    assert.deepEqual(counted(1, false), []);
+    assert.deepEqual(counted(0, false), ['result']);
+    assert.deepEqual(counted(1, true), ['result']);
+  });
+
+  it('a put with ignore_value -> explains one repetition of a value, and no more', () => {
+    const operations = [wrote(1, '1', 2), failed(3, { ...put(''), keeps: 'value' })];
+    const again = { ...TWO, value: '1' };
+    const third = { ...again, modRevision: 4, version: 3 };
+    assert.deepEqual(broken(operations, history(ONE, again)), []);
+    assert.deepEqual(broken(operations, history(ONE, again, third)), ['once', 'caused']);
+  });
+});

@@ -7,7 +7,7 @@ import { ALL_KEYS, oneKey } from '../../../sim/check/span.ts';
 import { applied } from '../../../sim/check/store-model.ts';
 import { checkSubscription } from '../../../sim/check/subscription-check.ts';
 import { Timeline } from '../../../sim/check/timeline.ts';
-import { checkSession, sightingsOf } from '../../../sim/check/watch-check.ts';
+import { checkSession, sightingsOf, type WatchTruth } from '../../../sim/check/watch-check.ts';
 import type { WatchEvent, WatchResponse, WatchSession } from '../../../sim/check/watch-history.ts';
 
 /** 2: a=1; 3: a=2 and b=3; 4: b deleted; 5: a=4; 6: c=5. */
@@ -151,12 +151,20 @@ describe('watch check: one session', () => {
     assert.deepEqual(rulesOf([events(2, 3)], { asksPrevious: false }), ['previous']);
   });
 
-  it('accepts a missing prev_kv if it may have been compacted', () => {
-    const bare = eventsAt(3).map((event) => ({ ...event, previous: undefined }));
-    const late = session([{ ...events(), events: bare }], { startRevision: 3 });
-    const compactions = new Compactions([COMPACTED_AT_4]);
-    assert.deepEqual(rules(checkSession(late, TRUTH).violations), ['previous']);
-    assert.deepEqual(rules(checkSession(late, { ...TRUTH, compactions }).violations), []);
+  it('accepts a missing prev_kv only at the compact revision, at the start of a response', () => {
+    const compacted = { ...TRUTH, compactions: new Compactions([COMPACTED_AT_4]) };
+    const rulesWithout = (revision: number, earlier: number[], truth: WatchTruth): string[] => {
+      const bare = eventsAt(revision).map((event) => ({ ...event, previous: undefined }));
+      const response = { ...events(), events: [...earlier.flatMap(eventsAt), ...bare] };
+      const startRevision = earlier[0] ?? revision;
+      return rules(checkSession(session([response], { startRevision }), truth).violations);
+    };
+    assert.deepEqual(rulesWithout(4, [], compacted), []);
+    assert.deepEqual(rulesWithout(4, [], TRUTH), ['previous']);
+    assert.deepEqual(rulesWithout(4, [3], compacted), ['previous']);
+    assert.deepEqual(rulesWithout(3, [], compacted), ['previous']);
+    assert.deepEqual(rulesWithout(5, [], compacted), ['previous']);
+    assert.deepEqual(rulesWithout(3, [], { ...compacted, readsPreviousLate: true }), []);
   });
 
   it('expects only the events that match the filter, key range and implicit start revision', () => {
