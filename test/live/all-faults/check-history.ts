@@ -27,6 +27,8 @@ export interface CheckOptions {
   /** Every subscription must have reached this revision. */
   readonly watchedRevision: number;
   readonly checksLeaseTimes: boolean;
+  /** Whether the watches ran at etcd; see `WatchTruth`. */
+  readonly readsPreviousLate: boolean;
 }
 
 export interface Verified {
@@ -47,7 +49,11 @@ export function checkHistory(recording: Recording, options: CheckOptions): Verif
   const timeline = timelineOf(options.witness);
   const sightings = subscriptions.flat().flatMap(sightingsOf);
   const { violations, causes } = checkByRevision(operations, timeline, sightings);
-  const truth = { timeline, compactions: new Compactions(operations) };
+  const truth = {
+    timeline,
+    compactions: new Compactions(operations),
+    readsPreviousLate: options.readsPreviousLate,
+  };
   const expiries = expiryFacts(causes, (revision) => recording.seenMs[revision] ?? Infinity);
   const leaseFacts = options.checksLeaseTimes ? [...recording.leaseFacts, ...expiries] : [];
   assertNone([

@@ -63,6 +63,8 @@ export class Clients {
     this.repeat('hot write', 240, (member) => load.writeHot(member, member));
     this.repeat('put', intervalsMs.put, (member) => load.writeData(member));
     this.repeat('get', 200, (member) => load.readData(member, 1));
+    this.repeat('hot read txn', 150, (member) => load.readHotInTxn(member));
+    this.repeat('read txn', 500, (member) => load.readDataInTxn(member));
     this.repeat('page', 1000, (member) => load.readData(member, dataKeys / 20));
     this.repeat('large value', intervalsMs.large, (member) => load.writeAndReadLarge(member));
     this.repeat('lease', intervalsMs.lease, (member) => load.useLease(member, any()));
@@ -110,6 +112,7 @@ export class Clients {
       witness: this.#witness.sessions,
       subscriptions: this.#watchers.map(({ sessions }) => sessions),
       watchedRevision: revision,
+      readsPreviousLate: testbed.options.kinds[0] === 'etcd',
       // A leader of etcd renews leases without confirming that it still leads.
       checksLeaseTimes: !testbed.options.kinds.includes('etcd'),
     });

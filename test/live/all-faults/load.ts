@@ -2,7 +2,7 @@
  * What the clients do. A few hot keys are contended, and the data keys exceed the value cache. The
  * size of the live data stays constant, while leases, locks and connections churn.
  */
-import type { KeyRequest, Request, Span } from '../../sim/check/history.ts';
+import type { Compare, KeyRequest, RangeRequest, Request, Span } from '../../sim/check/history.ts';
 import { oneKey } from '../../sim/check/span.ts';
 import type { SeededRandom } from '../../sim/seeded-random.ts';
 import type { Recording } from './recording.ts';
@@ -16,11 +16,12 @@ export const DATA: Span = { from: '/data/', end: '/data0' };
 const HOT_KEYS = 5;
 const LARGE_KEYS = 4;
 const FILL_KEYS_PER_TXN = 50;
+const COMPARED_KEYS = 1000;
 const TTL_SECONDS = 3;
 
 const dataKey = (number: number): string => `${DATA.from}${String(number).padStart(5, '0')}`;
 
-export function rangeOf(span: Span, revision = 0, isSerializable = false): KeyRequest {
+export function rangeOf(span: Span, revision = 0, isSerializable = false): RangeRequest {
   return { kind: 'range', span, revision, isSerializable };
 }
 
@@ -58,6 +59,36 @@ export class Load {
   async readHot(member: number): Promise<void> {
     const span = this.#random.chance(100) ? HOT : oneKey(this.#hotKey());
     await this.#recording.perform(member, rangeOf(span, 0, this.#random.chance(150)));
+  }
+
+  async readHotInTxn(member: number): Promise<void> {
+    const isSerializable = this.#random.chance(150);
+    const get = (): KeyRequest => rangeOf(oneKey(this.#hotKey()), 0, isSerializable);
+    const sort = { target: 'modRevision', isDescending: this.#random.chance(500) } as const;
+    await this.#recording.perform(member, {
+      kind: 'txn',
+      compares: [{ key: this.#hotKey(), target: 'version', relation: '>', operand: 4 }],
+      success: [get(), get(), get()],
+      failure: [get(), { ...rangeOf(HOT, 0, isSerializable), options: { sort, limit: 2 } }],
+    });
+  }
+
+  /** Its compare waits for values from the disk, while another request writes a key that it reads. */
+  async readDataInTxn(member: number): Promise<void> {
+    const first = this.#random.below(this.#dataKeys);
+    const span = { from: dataKey(first), end: dataKey(first + COMPARED_KEYS) };
+    const operand = valueName(0, VALUE_BYTES_MIN);
+    const compares: Compare[] = [
+      { key: span.from, end: span.end, target: 'value', relation: '!=', operand },
+    ];
+    const success = [rangeOf(oneKey(span.from)), { ...rangeOf(span), options: { limit: 3 } }];
+    // Both calls must be in the history before a failure of either ends the activity.
+    const calls = [
+      this.#dataPut(first),
+      { kind: 'txn', compares, success, failure: [] } as const,
+    ].map((request) => this.#recording.perform(member, request, SLOW_CALL_MS_MAX));
+    await Promise.allSettled(calls);
+    await Promise.all(calls);
   }
 
   /** Reads the key at `reader` as soon as the write is acknowledged, when a stale read is likeliest. */

@@ -26,6 +26,7 @@ export const METHODS: Readonly<Record<Request['kind'], string>> = {
 const TXN_FIELDS = { put: 'requestPut', delete: 'requestDeleteRange', range: 'requestRange' };
 const RELATIONS = { '=': 'EQUAL', '!=': 'NOT_EQUAL', '<': 'LESS', '>': 'GREATER' };
 const TARGETS = {
+  key: 'KEY',
   value: 'VALUE',
   version: 'VERSION',
   createRevision: 'CREATE',
@@ -42,6 +43,7 @@ export function spanFields(span: Span): Fields {
   return { key: span.from === '' ? '\0' : span.from, rangeEnd: span.end ?? '\0' };
 }
 
+/** Covers the shapes that `load.ts` sends; the simulator's clients have more. */
 export function requestFields(request: Request): Fields {
   switch (request.kind) {
     case 'put': {
@@ -51,8 +53,13 @@ export function requestFields(request: Request): Fields {
     case 'delete':
       return { ...spanFields(request.span), prevKv: true };
     case 'range': {
-      const { span, revision, isSerializable } = request;
-      return { ...spanFields(span), revision, serializable: isSerializable };
+      const { span, revision, isSerializable, options } = request;
+      const { sort, ...fields } = options ?? {};
+      const order = sort && {
+        sortTarget: TARGETS[sort.target],
+        sortOrder: sort.isDescending ? 'DESCEND' : 'ASCEND',
+      };
+      return { ...spanFields(span), ...fields, ...order, revision, serializable: isSerializable };
     }
     case 'txn': {
       const part = (one: KeyRequest): Fields => ({ [TXN_FIELDS[one.kind]]: requestFields(one) });
@@ -73,9 +80,15 @@ export function requestFields(request: Request): Fields {
 }
 
 /** Values can be compared only for equality: their names are not ordered as their bytes are. */
-function compareFields({ key, target, relation, operand }: Compare): Fields {
+function compareFields({ key, end = '', target, relation, operand }: Compare): Fields {
   const encoded = target === 'value' ? encodeValue(String(operand)) : String(operand);
-  return { key, target: TARGETS[target], result: RELATIONS[relation], [target]: encoded };
+  return {
+    key,
+    rangeEnd: end,
+    target: TARGETS[target],
+    result: RELATIONS[relation],
+    [target]: encoded,
+  };
 }
 
 export class ResponseDecoder {
@@ -105,9 +118,19 @@ export class ResponseDecoder {
     return { at, revision, kind: 'events', events, isFragment: response['fragment'] === true };
   }
 
-  #keyResult(kind: KeyResult['kind'], { kvs, prevKv, prevKvs, deleted }: Fields): KeyResult {
+  #keyResult(
+    kind: KeyResult['kind'],
+    { kvs, prevKv, prevKvs, deleted, count, more, header }: Fields,
+  ): KeyResult {
     const rows = (list: unknown): KeyRow[] => (list as Fields[]).map((kv) => this.#row(kv));
-    if (kind === 'range') return { kind, rows: rows(kvs) };
+    if (kind === 'range')
+      return {
+        kind,
+        rows: rows(kvs),
+        count: Number(count),
+        hasMore: more === true,
+        revision: revisionOf({ header }),
+      };
     if (kind === 'put') return { kind, previous: rows(prevKv === null ? [] : [prevKv]) };
     return { kind, deleted: Number(deleted), previous: rows(prevKvs) };
   }
