@@ -1,5 +1,6 @@
 /** Bugs that the history of real clients and processes must reveal. They need root and `bindfs`. */
 import type { Mutant, MutantTest } from './mutant.ts';
+import { READ_TXN_MOVES_ON } from './request-mutants.ts';
 
 const test: MutantTest = { file: 'live/all-faults/all-faults.live', pattern: '^three members' };
 
@@ -37,4 +38,5 @@ export const LIVE_MUTANTS: readonly Mutant[] = [
     breaks: "a follower serves a linearizable read before it has applied the leader's commit index",
     test,
   },
+  { ...READ_TXN_MOVES_ON, name: 'live-read-txn-moves-on', test },
 ];

@@ -4,6 +4,7 @@ import { CATCH_UP_MUTANTS } from './catch-up-mutants.ts';
 import { DISASTER_MUTANTS } from './disaster-mutants.ts';
 import { DISK_MUTANTS } from './disk-mutants.ts';
 import { FAILOVER_MUTANTS } from './failover-mutants.ts';
+import { HOLD_MUTANTS } from './hold-mutants.ts';
 import { LIVE_MUTANTS } from './live-mutants.ts';
 import { LIVENESS_MUTANTS } from './liveness-mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -12,6 +13,7 @@ import { PRIORITY_MUTANTS } from './priority-mutants.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
 import { REDIRECT_MUTANTS } from './redirect-mutants.ts';
 import { REPAIR_MUTANTS } from './repair-mutants.ts';
+import { REQUEST_MUTANTS } from './request-mutants.ts';
 import { STATE_MUTANTS } from './state-mutants.ts';
 import { SYNC_MUTANTS } from './sync-mutants.ts';
 import { TERM_PROOF_MUTANTS } from './term-proof-mutants.ts';
@@ -26,6 +28,8 @@ export const MUTANTS: readonly Mutant[] = [
   ...AHEAD_MUTANTS,
   ...CATCH_UP_MUTANTS,
   ...STATE_MUTANTS,
+  ...REQUEST_MUTANTS,
+  ...HOLD_MUTANTS,
   ...LIVE_MUTANTS,
   ...REPAIR_MUTANTS,
   ...UNDO_MUTANTS,

@@ -1,0 +1,37 @@
+/** Holds that never end, although every response is correct. */
+import type { Mutant } from './mutant.ts';
+
+export const HOLD_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'cancelled-read-stays-pinned',
+    file: 'src/mvcc/range/range-reader.ts',
+    text: '() => this.#forget(query)',
+    replacement: '() => isCancelled(query) || this.#forget(query)',
+    breaks: 'compactions wait for ever for a read that its client has cancelled',
+    preset: 'reads',
+  },
+  {
+    name: 'compaction-waits-for-quiet',
+    file: 'src/mvcc/compactor.ts',
+    text: '    compactionObserver.began();\n',
+    replacement:
+      'for (let seen; seen !== (seen = buffer.appliedIndex); ) for (let at = 0; at < 50; at++) await this.#ports.compactionPause(); compactionObserver.began();',
+    breaks: 'a compaction begins only after half a second without writes',
+  },
+  {
+    name: 'watch-catch-up-stops',
+    file: 'src/server/member/state/watch-catch-up.ts',
+    text: "    this.#state = 'idle';\n",
+    replacement: "if ((this.rounds = (this.rounds ?? 0) + 1) < 3) this.#state = 'idle';",
+    breaks: 'after a few catch-up passes, a member schedules no further one',
+    preset: 'reads',
+  },
+  {
+    name: 'mismatch-outlives-removal',
+    file: 'src/server/member/divergence/divergence-check.ts',
+    text: 'own.voters.includes(id) && ',
+    replacement: '',
+    breaks: 'a mismatch stays open after the differing member has been removed',
+    preset: 'tie',
+  },
+];
