@@ -4,9 +4,10 @@ import { existsSync } from 'node:fs';
 import { exitProcess, processHost } from '../src/server/cli/command-host.ts';
 import type { StartServer } from '../src/server/cli/member-or-proxy.ts';
 import { DRY_RUN, runEtcd } from '../src/server/cli/run-etcd.ts';
+import type { MemoryPlan } from '../src/server/config/memory-plan.ts';
 import { dryRun } from '../src/server/dry-run/dry-run.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
-import { letHeapGrow } from '../src/server/platform/heap-growth.ts';
+import { letHeapGrow, setHeapGrowth } from '../src/server/platform/heap-growth.ts';
 import { collectNearLimit, setMemoryLimit } from '../src/server/platform/limit-collector.ts';
 import {
   collectGarbagePeriodically,
@@ -18,8 +19,18 @@ import { nameProcess } from '../src/server/platform/process-name.ts';
 import { limitYoungGeneration } from '../src/server/platform/young-generation.ts';
 import { Server } from '../src/server/server.ts';
 
-/** When a proxy or a gateway has loaded its modules. A member sets V8's flags itself. */
+/** When the v2 proxy or a gateway has loaded its modules. A member sets V8's flags itself. */
 const PROXY_FLAGS_DELAY_MS = 1000;
+
+/**
+ * The gRPC proxy is often a sidecar, and most of its memory would be garbage: closed HTTP/2 streams,
+ * and up to 20 MiB that V8's optimizer frees in the first seconds of a load.
+ */
+const GRPC_PROXY = {
+  heapGrowthPercent: 50,
+  youngGenerationBytes: 8 * 1024 * 1024,
+  trimIntervalMs: 1000,
+} as const;
 
 nameProcess('etcd');
 const proxyFlagsTimer = setTimeout(letHeapGrow, PROXY_FLAGS_DELAY_MS).unref();
@@ -42,7 +53,18 @@ const startMember: StartServer = async (config, logger) => {
   return server;
 };
 
-const host = processHost();
+function limitProxyMemory({ source, budgetBytes }: MemoryPlan): void {
+  clearTimeout(proxyFlagsTimer);
+  setHeapGrowth(GRPC_PROXY.heapGrowthPercent);
+  limitYoungGeneration(GRPC_PROXY.youngGenerationBytes);
+  collectGarbagePeriodically();
+  if (source !== 'default') setMemoryLimit(budgetBytes);
+  collectNearLimit();
+  releaseStartMemory();
+  trimMallocPeriodically(GRPC_PROXY.trimIntervalMs);
+}
+
+const host = { ...processHost(), limitProxyMemory };
 const [command, ...argv] = host.argv;
 void (command === DRY_RUN.name ? dryRun({ ...host, argv }) : runEtcd(host, startMember)).then(
   exitProcess,

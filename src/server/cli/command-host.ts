@@ -1,6 +1,8 @@
 /** A command's interface to its process: arguments, output and signals. Tests inject a fake. */
+
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import type { MemoryPlan } from '../config/memory-plan.ts';
 import { findDefaultHost } from '../platform/default-host.ts';
 import { flushLogs } from '../platform/logging/last-lines.ts';
 import {
@@ -36,6 +38,8 @@ export interface CommandHost {
   readonly sleep: (ms: number) => Promise<void>;
   /** Notifies systemd (sd_notify) and never rejects. Undefined without `NOTIFY_SOCKET`. */
   readonly notify: ((state: ServiceState) => Promise<Notified>) | undefined;
+  /** Sets up garbage collection for the gRPC proxy. Only a program that owns its process has it. */
+  readonly limitProxyMemory?: (plan: MemoryPlan) => void;
   /** Calls `report` on an uncaught exception, then exits the process. */
   readonly onCrash: (report: (error: unknown) => void) => void;
 }

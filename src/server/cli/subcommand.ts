@@ -13,7 +13,7 @@ import { hintLine } from './hints.ts';
 export interface Subcommand extends CommandOutline {
   readonly commands: readonly Subcommand[];
   /** Builds the server from the flags; throws ConfigError. Without it, the usage is printed. */
-  readonly run?: (flags: CommandFlagValues) => Daemon;
+  readonly run?: (flags: CommandFlagValues, host: CommandHost) => Daemon;
   /** For a command that starts no server: returns its output. Throws CommandError. */
   readonly print?: (args: readonly string[]) => string;
 }
@@ -69,7 +69,7 @@ async function runFound(
   }
   let daemon: Daemon;
   try {
-    daemon = run(flags.values);
+    daemon = run(flags.values, host);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
     host.printError(`${error.message}\n${hintLine(error)}`);

@@ -3,48 +3,53 @@
  */
 import type { ClientHttp2Session } from 'node:http2';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import { ClientError } from './errors.ts';
 
 export interface KeepAliveRules {
   /** How long the server may be silent, while calls are open, before it is pinged. */
   readonly timeMs: number;
-  /** How long to wait for the PING ACK. */
+  /** How long it may stay silent after the ping. 0 means gRPC's default. */
   readonly timeoutMs: number;
   /** Whether to ping while no call is open, too. */
   readonly withoutCalls?: boolean;
 }
 
+export interface KeepAlivePorts {
+  readonly scheduler: Pick<Scheduler, 'every'>;
+  readonly hasCalls: () => boolean;
+  readonly onTimeout: () => void;
+}
+
 /** The minimum ping interval, as in grpc-go. Servers disconnect clients that ping too often. */
 const TIME_MS_MIN = 10_000;
+const TIMEOUT_MS_DEFAULT = 20_000;
+/** Time is counted in ticks, so that a pause of this process is not taken for the server's. */
+const TICK_MS = 500;
 
-/** Monitors the session until the returned timer is cancelled. Destroys it if a ping times out. */
+/** The rules for the next connection to a server that has reported too many pings. */
+export function withFewerPings(rules: KeepAliveRules): KeepAliveRules {
+  return { ...rules, timeMs: 2 * Math.max(rules.timeMs, TIME_MS_MIN) };
+}
+
+/** Monitors the session until the returned timer is cancelled. Any byte counts as a response. */
 export function keepAlive(
   session: ClientHttp2Session,
-  rules: KeepAliveRules,
-  {
-    scheduler,
-    hasCalls,
-  }: { scheduler: Pick<Scheduler, 'after' | 'every'>; hasCalls: () => boolean },
+  { timeMs, timeoutMs, withoutCalls = false }: KeepAliveRules,
+  { scheduler, hasCalls, onTimeout }: KeepAlivePorts,
 ): Timer {
-  let lastBytesRead = 0;
-  let ackTimer: Timer | undefined;
-  const interval = scheduler.every(Math.max(rules.timeMs, TIME_MS_MIN), () => {
-    const wasSilent = session.socket.bytesRead === lastBytesRead;
-    lastBytesRead = session.socket.bytesRead;
-    const mayPing = rules.withoutCalls === true || hasCalls();
-    if (!wasSilent || !mayPing || ackTimer !== undefined) return;
-    ackTimer = scheduler.after(rules.timeoutMs, () => {
-      session.destroy(new ClientError('CLIENT_TIMEOUT', 'keepalive ping failed to receive ACK'));
-    });
-    session.ping(() => {
-      ackTimer?.cancel();
-      ackTimer = undefined;
-    });
+  let lastBytesRead = session.socket.bytesRead;
+  let silentMs = 0;
+  let limitMs = Infinity;
+  return scheduler.every(TICK_MS, () => {
+    if (session.destroyed) return;
+    const { bytesRead } = session.socket;
+    silentMs += TICK_MS;
+    if (bytesRead !== lastBytesRead) [lastBytesRead, silentMs, limitMs] = [bytesRead, 0, Infinity];
+    if (silentMs > limitMs) return onTimeout();
+    const isDue = limitMs === Infinity && silentMs >= Math.max(timeMs, TIME_MS_MIN);
+    if (!isDue || !(withoutCalls || hasCalls())) return;
+    limitMs = silentMs + Math.max(TICK_MS, timeoutMs || TIMEOUT_MS_DEFAULT);
+    // After a GOAWAY, Node sends no PING. A SETTINGS frame is acknowledged too.
+    if (session.closed) session.settings({});
+    else session.ping(() => undefined);
   });
-  return {
-    cancel: () => {
-      interval.cancel();
-      ackTimer?.cancel();
-    },
-  };
 }

@@ -1,74 +1,68 @@
-/** The client side of one gRPC call, unary or streaming. */
-import { type ClientHttp2Session, type ClientHttp2Stream, constants } from 'node:http2';
+/**
+ * The client side of one gRPC call, unary or streaming. It keeps the messages that it has sent until
+ * the first one arrives, so that another attempt can send them again.
+ */
 import { assert } from '../../base/assert.ts';
-import {
-  type Deadlines,
-  type Expiring,
-  framedMessage,
-  MessageReader,
-  type RpcFailure,
-  timeoutText,
-} from '../../grpc/index.ts';
-import { ResponseStatus } from './response-status.ts';
+import { messageOf } from '../../base/error-text.ts';
+import type { Clock } from '../../base/ports/clock.ts';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { type Deadlines, type Expiring, framedMessage, timeoutText } from '../../grpc/index.ts';
+import { Attempt, type CallEvents, type Route } from './attempt.ts';
+import type { Balancer, RoutedCall } from './balancer.ts';
+import { type CallFailure, retryPauseMs } from './retry-rules.ts';
+import type { Subchannel } from './subchannel.ts';
 
 export interface CallOptions {
   /** Additional request metadata, with lower-case keys. */
   readonly metadata?: Readonly<Record<string, string>>;
-  /** Includes the wait for a connection. By default there is no timeout. */
+  /** Includes the wait for a connection, and all attempts. By default there is no timeout. */
   readonly timeoutMs?: number;
-}
-
-export interface CallFailure extends RpcFailure {
-  /**
-   * How far the call got:
-   *
-   * - `unreached`: no server was reachable
-   * - `untaken`: the server sent REFUSED_STREAM, so a retry is safe
-   * - `taken`: the call may have taken effect
-   */
-  readonly progress: 'unreached' | 'untaken' | 'taken';
-}
-
-/** The events of a call. None is emitted after `onEnd` or after `cancel()`. */
-export interface CallEvents {
-  /** `message` is a view into the receive buffer: copy it to keep it. */
-  onMessage(message: Uint8Array): void;
-  /** Sending may resume after `send` returned false. */
-  onDrain?(): void;
-  /** The call has completed. `failure` is undefined for status OK. */
-  onEnd(failure: CallFailure | undefined): void;
+  /** The call is idempotent, so an attempt that may have taken effect can be repeated too. */
+  readonly isRepeatable?: boolean;
+  /** The call goes to this endpoint if it is connected, however unhealthy, and is not redirected. */
+  readonly stayAt?: string | undefined;
 }
 
 /** The parts that all calls of a client share. */
 export interface CallScope {
+  readonly balancer: Balancer;
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly scheduler: Pick<Scheduler, 'after'>;
   readonly deadlines: Deadlines;
   /** The largest message that servers may send, in bytes. */
   readonly messageBytesMax: number;
 }
 
-const { NGHTTP2_CANCEL, NGHTTP2_NO_ERROR, NGHTTP2_REFUSED_STREAM } = constants;
+/** A stream that sends more than this before its first response is not repeated. */
+const REPLAY_BYTES_MAX = 1024 * 1024;
+/** Members redirect only calls with this metadata, which etcd's Go client sends. */
+const API_VERSION = '3.7';
 
-export class RemoteCall implements Expiring {
+const CANCELLED: CallFailure = { code: 'Canceled', message: 'context canceled', progress: 'taken' };
+
+export class RemoteCall implements Expiring, RoutedCall, CallEvents {
   deadlineMs = 0;
   deadlineSlot = -1;
   deadlineNext: Expiring | undefined = undefined;
   deadlinePrevious: Expiring | undefined = undefined;
-  /** Called before `onEnd` if the stream closes as Unavailable. */
-  onUnavailable: (() => void) | undefined = undefined;
+  subchannel: Subchannel | undefined = undefined;
+  bytes = 0;
 
   readonly #path: string;
   readonly #options: CallOptions;
   readonly #events: CallEvents;
   readonly #scope: CallScope;
-  readonly #reader: MessageReader;
-  readonly #status = new ResponseStatus();
-  #stream: ClientHttp2Stream | undefined = undefined;
-  /** Messages that were sent before there was a connection. */
-  #waiting: Uint8Array[] = [];
+  /** Undefined while the call waits for a connection, or for its next attempt. */
+  #attempt: Attempt | undefined = undefined;
+  #attempts = 0;
+  #moves = 0;
+  #retry: Timer | undefined = undefined;
+  /** All messages so far. Undefined once the call is committed to its current attempt. */
+  #frames: Uint8Array[] | undefined = [];
+  #isUnary = false;
+  #needsDrain = false;
   #isHalfClosed = false;
   #isPaused = false;
-  /** Set if the stream closed while paused: delivers `onEnd` on {@link resume}. */
-  #onResumed: (() => void) | undefined = undefined;
   #isEnded = false;
 
   constructor(path: string, options: CallOptions, events: CallEvents, scope: CallScope) {
@@ -76,7 +70,6 @@ export class RemoteCall implements Expiring {
     this.#options = options;
     this.#events = events;
     this.#scope = scope;
-    this.#reader = new MessageReader(scope.messageBytesMax);
     if (options.timeoutMs !== undefined) scope.deadlines.add(this, options.timeoutMs);
   }
 
@@ -84,8 +77,13 @@ export class RemoteCall implements Expiring {
     return this.#isEnded;
   }
 
-  get requiresLeader(): boolean {
-    return this.#options.metadata?.['hasleader'] === 'true';
+  /** The endpoint of the latest attempt. */
+  get endpoint(): string | undefined {
+    return this.subchannel?.endpoint.text;
+  }
+
+  get stayAt(): string | undefined {
+    return this.#options.stayAt;
   }
 
   /**
@@ -96,131 +94,138 @@ export class RemoteCall implements Expiring {
     assert(!this.#isHalfClosed, 'no message is sent after halfClose');
     if (this.#isEnded) return true;
     const frame = framedMessage(0, message);
-    if (this.#stream !== undefined) return this.#stream.write(frame);
-    this.#waiting.push(frame);
-    return false;
+    if (this.#attempt !== undefined && this.bytes > REPLAY_BYTES_MAX) this.#frames = undefined;
+    this.#frames?.push(frame);
+    this.bytes += frame.length;
+    const isWritable = this.#attempt?.write(frame) ?? false;
+    this.#needsDrain ||= !isWritable;
+    return isWritable;
+  }
+
+  /** Sends the request of a unary call. If that is repeatable, it stays so until its status arrives. */
+  sendOnly(request: Uint8Array): void {
+    this.#isUnary = true;
+    this.send(request);
+    this.halfClose();
   }
 
   /** Tells the server that no more messages will come. */
   halfClose(): void {
     if (this.#isHalfClosed) return;
     this.#isHalfClosed = true;
-    this.#stream?.end();
+    this.#attempt?.halfClose();
   }
 
   /** Suspends `onMessage`. Once the buffers are full, flow control blocks the server. */
   pause(): void {
     this.#isPaused = true;
-    this.#stream?.pause();
+    this.#attempt?.pause();
   }
 
   resume(): void {
-    if (!this.#isPaused) return;
     this.#isPaused = false;
-    this.#deliver();
-    if (this.#isPaused) return;
-    this.#stream?.resume();
-    this.#onResumed?.();
+    this.#attempt?.resume();
   }
 
   /** Resets the stream with CANCEL. No further events are emitted, not even `onEnd`. */
   cancel(): void {
     if (this.#isEnded) return;
-    this.#end();
-    this.#stream?.close(NGHTTP2_CANCEL);
+    this.#isEnded = true;
+    this.#frames = undefined;
+    this.#retry?.cancel();
+    this.#scope.deadlines.remove(this);
+    this.#scope.balancer.forget(this);
+    this.#attempt?.cancel();
+    this.#attempt = undefined;
   }
 
-  /** Cancels the call for a client-side failure, and reports that through `onEnd`. */
+  /** Fails the call as cancelled, except that a write in flight still gets its attempt's outcome. */
+  withdraw(): void {
+    if (this.#attempt === undefined || this.#options.isRepeatable === true) this.fail(CANCELLED);
+    else this.#frames = undefined;
+  }
+
   fail(failure: CallFailure): void {
-    if (this.#isEnded) return;
-    this.cancel();
-    this.#events.onEnd(failure);
+    this.#finish(failure);
   }
 
   onDeadline(): void {
-    const progress = this.#stream === undefined ? 'unreached' : 'taken';
-    this.fail({ code: 'DeadlineExceeded', message: 'context deadline exceeded', progress });
+    const isWaiting = this.#attempt === undefined;
+    const cause = isWaiting ? this.#scope.balancer.outage : undefined;
+    this.fail({
+      code: 'DeadlineExceeded',
+      message: `context deadline exceeded${cause === undefined ? '' : `: ${cause}`}`,
+      progress: isWaiting ? 'unreached' : 'taken',
+    });
   }
 
-  /** Opens the HTTP/2 stream and sends the queued messages. Call only once. */
-  begin(session: ClientHttp2Session, authority: string): ClientHttp2Stream {
-    assert(this.#stream === undefined, 'a call is started only once');
-    const { metadata, timeoutMs } = this.#options;
-    const stream = session.request({
-      ':method': 'POST',
-      ':path': this.#path,
-      ':authority': authority,
-      ':scheme': session.encrypted === true ? 'https' : 'http',
-      'content-type': 'application/grpc',
-      te: 'trailers',
-      ...(timeoutMs === undefined ? {} : { 'grpc-timeout': timeoutText(timeoutMs) }),
-      ...metadata,
-    });
-    this.#stream = stream;
-    this.#listen(stream, session);
-    const queued = this.#waiting;
-    this.#waiting = [];
-    for (const frame of queued) stream.write(frame);
-    if (this.#isHalfClosed) stream.end();
-    else if (queued.length > 0 && !stream.writableNeedDrain) this.#events.onDrain?.();
-    return stream;
-  }
-
-  #listen(stream: ClientHttp2Stream, session: ClientHttp2Session): void {
-    stream.on('response', (header) => this.#status.takeHeader(header));
-    stream.on('trailers', (trailer) => this.#status.takeTrailer(trailer));
-    stream.on('data', (bytes: Uint8Array) => {
-      if (this.#isEnded) return;
-      this.#reader.push(bytes);
-      this.#deliver();
-    });
-    stream.on('drain', () => {
-      if (!this.#isEnded) this.#events.onDrain?.();
-    });
-    // The error is reported on the 'close' event that follows.
-    stream.on('error', (error) => this.#status.takeError(error));
-    stream.on('close', () => {
-      // Node also sets a reset code when the connection is lost, so `rstCode` is ambiguous.
-      const isLost = session.destroyed;
-      if (this.#isPaused) this.#onResumed = () => this.#complete(stream, isLost);
-      else this.#complete(stream, isLost);
-    });
-    // Once its response is complete, the server accepts no more messages.
-    stream.on('end', () => stream.close(this.#isHalfClosed ? NGHTTP2_NO_ERROR : NGHTTP2_CANCEL));
-    if (this.#isPaused) stream.pause();
-  }
-
-  /** Passes buffered messages to `onMessage` until the call is paused. */
-  #deliver(): void {
-    while (!this.#isPaused && !this.#isEnded && this.#reader.read()) {
-      if (this.#reader.flag === 0) this.#events.onMessage(this.#reader.message);
-      else this.#failInternal('grpc: compressed flag set with identity or empty encoding');
+  begin(route: Route): void {
+    const { balancer, clock, messageBytesMax } = this.#scope;
+    const metadata: Record<string, string> = { ...this.#options.metadata };
+    if (balancer.followsRedirects && this.stayAt === undefined)
+      metadata['client-api-version'] = API_VERSION;
+    if (this.#options.timeoutMs !== undefined) {
+      const leftMs = this.deadlineMs - clock.monotonicMs();
+      // `onDeadline` is about to be called.
+      if (leftMs <= 0) return;
+      metadata['grpc-timeout'] = timeoutText(leftMs);
     }
-    const { failure } = this.#reader;
-    if (failure !== undefined) this.fail({ ...failure, progress: 'taken' });
-    this.#reader.releaseInput();
+    this.subchannel = route.subchannel;
+    this.#attempts++;
+    try {
+      this.#attempt = new Attempt(route, { path: this.#path, metadata, messageBytesMax }, this);
+    } catch (error) {
+      const message = `failed to send the request headers: ${messageOf(error)}`;
+      return queueMicrotask(() => this.fail({ code: 'Internal', message, progress: 'untaken' }));
+    }
+    this.#replay(this.#attempt);
   }
 
-  #complete({ rstCode }: ClientHttp2Stream, isLost: boolean): void {
+  onMessage(message: Uint8Array): void {
+    if (!this.#isUnary || this.#options.isRepeatable !== true) this.#frames = undefined;
+    this.#events.onMessage(message);
+  }
+
+  onDrain(): void {
+    this.#needsDrain = false;
+    this.#events.onDrain?.();
+  }
+
+  onAvoided(): void {
+    const { balancer } = this.#scope;
+    // The limit is for a read so heavy that it silences each member that it reaches.
+    const mayMove = this.#options.isRepeatable === true && this.#moves < balancer.size;
+    if (!mayMove || this.#frames === undefined) return this.#events.onAvoided?.();
+    this.#moves++;
+    this.#attempt?.cancel();
+    this.#attempt = undefined;
+    balancer.route(this);
+  }
+
+  onEnd(failure: CallFailure | undefined): void {
+    this.#attempt = undefined;
+    if (failure === undefined) return this.#finish(undefined);
+    const { balancer, scheduler } = this.#scope;
+    const { isRepeatable = false } = this.#options;
+    const state = { isRepeatable, attempts: this.#attempts, endpoints: balancer.size };
+    const pauseMs = this.#frames && retryPauseMs(failure, state);
+    balancer.noteFailure(this, failure);
+    if (pauseMs === undefined) this.#finish(failure);
+    else if (pauseMs === 0) balancer.route(this);
+    else this.#retry = scheduler.after(pauseMs, () => balancer.route(this));
+  }
+
+  #replay(attempt: Attempt): void {
+    let isWritable = true;
+    for (const frame of this.#frames ?? []) isWritable = attempt.write(frame);
+    if (this.#isPaused) attempt.pause();
+    if (this.#isHalfClosed) attempt.halfClose();
+    else if (this.#needsDrain && isWritable) this.onDrain();
+  }
+
+  #finish(failure: CallFailure | undefined): void {
     if (this.#isEnded) return;
-    const failure = this.#status.failure(rstCode, isLost);
-    if (failure === undefined && this.#reader.isInMessage) {
-      this.#failInternal('unexpected EOF');
-      return;
-    }
-    this.#end();
-    if (failure?.code === 'Unavailable') this.onUnavailable?.();
-    const progress = rstCode === NGHTTP2_REFUSED_STREAM ? 'untaken' : 'taken';
-    this.#events.onEnd(failure && { ...failure, progress });
-  }
-
-  #failInternal(message: string): void {
-    this.fail({ code: 'Internal', message, progress: 'taken' });
-  }
-
-  #end(): void {
-    this.#isEnded = true;
-    this.#waiting = [];
-    this.#scope.deadlines.remove(this);
+    this.cancel();
+    this.#events.onEnd(failure);
   }
 }

@@ -35,6 +35,7 @@ const RESET_CODES: ReadonlyMap<number, FailureCode> = new Map([
 ]);
 
 export class ResponseStatus {
+  isHttpError = false;
   /** The status that the server sent, if any. */
   #received: RpcFailure | 'OK' | undefined = undefined;
   /** Why the stream closed, in case the server sent no status. */
@@ -45,6 +46,7 @@ export class ResponseStatus {
     if (header['grpc-status'] !== undefined) {
       this.takeTrailer(header);
     } else if (httpStatus !== 200) {
+      this.isHttpError = true;
       const message = `unexpected HTTP status code received from server: ${httpStatus}`;
       this.#received = { code: HTTP_CODES.get(httpStatus) ?? 'Unknown', message };
     }

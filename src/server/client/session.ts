@@ -1,9 +1,10 @@
 /** A typed client for CLI commands that authenticates as one user. */
 import { RpcError } from '../../grpc/index.ts';
-import { AuthService, type MethodDescriptor } from '../../pb/index.ts';
+import { AuthService, KVService, type MethodDescriptor } from '../../pb/index.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
+import type { CallEvents } from './attempt.ts';
 import { ClusterClient, type ClusterClientOptions } from './cluster-client.ts';
-import type { CallEvents, RemoteCall } from './remote-call.ts';
+import type { RemoteCall } from './remote-call.ts';
 
 export interface SessionOptions extends ClusterClientOptions {
   readonly user: { readonly name: string; readonly password: string } | undefined;
@@ -66,6 +67,7 @@ export class Session {
       await this.#client.call(path, request.encode(request.create(fields)), {
         metadata,
         timeoutMs,
+        isRepeatable: path === KVService.methods.Range.path,
       }),
     );
   }

@@ -56,11 +56,7 @@ export async function loadConfig(sources: ConfigSources): Promise<Invocation> {
   const settings = settle(translated.assignments);
   checkSettings(settings, origin);
   const unbuilt = checkUnimplemented(settings.values);
-  const memory = planMemory({
-    flagBytes: settings.values['memory-budget'],
-    cgroup: cgroupMemory((path) => textOrEmpty(sources, path)),
-    goMemLimit: sources.environment['GOMEMLIMIT'],
-  });
+  const memory = loadMemoryPlan(sources, settings.values['memory-budget']);
   const built = buildConfig(settings, sources.defaultHost(), memory.plan);
   return {
     asks: 'run',
@@ -130,6 +126,18 @@ async function contentOf(sources: ConfigSources, path: string): Promise<Uint8Arr
   } catch (error) {
     throw new ConfigError('CONFIG_FILE', messageOf(error), error);
   }
+}
+
+/** The plan for the limits of this process. `flagBytes` is `--memory-budget`, or 0. */
+export function loadMemoryPlan(
+  sources: ConfigSources,
+  flagBytes: number,
+): ReturnType<typeof planMemory> {
+  return planMemory({
+    flagBytes,
+    cgroup: cgroupMemory((path) => textOrEmpty(sources, path)),
+    goMemLimit: sources.environment['GOMEMLIMIT'],
+  });
 }
 
 function textOrEmpty(sources: ConfigSources, path: string): string {

@@ -58,6 +58,7 @@ async function etcdRegistry(config: V3DiscoveryConfig, logger: Logger): Promise<
     {
       endpoints,
       dialTimeoutMs,
+      waitForReady: 'once-connected',
       tls: config.tls && (await clientDialTls(config.tls, logger)),
       keepAlive: timeMs === 0 ? undefined : { timeMs, timeoutMs: keepAliveTimeoutMs },
     },

@@ -7,7 +7,7 @@ import { availableParallelism } from 'node:os';
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { buildFacts } from '../platform/build-facts.ts';
-import { HEAP_GROWTH_PERCENT } from '../platform/heap-growth.ts';
+import { heapGrowthPercent } from '../platform/heap-growth.ts';
 import type { ProcessFacts } from '../platform/process-facts.ts';
 import { gauge, infoGauge, type Series, type SeriesGroup, type SummarySeries } from './series.ts';
 
@@ -128,7 +128,7 @@ function heapSeries(heap: () => HeapInfo): Series[] {
     gauge(
       'go_gc_gogc_percent',
       'Heap size target percentage configured by the user, otherwise 100. This value is set by the GOGC environment variable, and the runtime/debug.SetGCPercent function. Sourced from /gc/gogc:percent.',
-      () => HEAP_GROWTH_PERCENT,
+      heapGrowthPercent,
     ),
     gauge(
       'go_gc_gomemlimit_bytes',

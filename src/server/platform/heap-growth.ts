@@ -9,9 +9,20 @@
 import { setFlagsFromString } from 'node:v8';
 
 /** How far the heap may grow beyond its live size before a full GC. V8's default is lower. */
-export const HEAP_GROWTH_PERCENT = 200;
+const HEAP_GROWTH_PERCENT = 200;
+
+let growthPercent = HEAP_GROWTH_PERCENT;
 
 /** Applies to all threads. Call it early, while the heap is small. */
 export function letHeapGrow(): void {
-  setFlagsFromString(`--heap-growing-percent=${HEAP_GROWTH_PERCENT}`);
+  setHeapGrowth(HEAP_GROWTH_PERCENT);
+}
+
+export function setHeapGrowth(percent: number): void {
+  growthPercent = percent;
+  setFlagsFromString(`--heap-growing-percent=${percent}`);
+}
+
+export function heapGrowthPercent(): number {
+  return growthPercent;
 }

@@ -78,14 +78,14 @@ async function collect(): Promise<void> {
 }
 
 /** To be called once in the process. Returns false where glibc or the addon is missing. */
-export function trimMallocPeriodically(): boolean {
+export function trimMallocPeriodically(intervalMs: number = TRIM_INTERVAL_MS): boolean {
   const trim = libcFunction('int malloc_trim(size_t)');
   const setOption = libcFunction('int mallopt(int, int)');
   if (trim === undefined || setOption === undefined) return false;
   for (const option of [M_TRIM_THRESHOLD, M_MMAP_THRESHOLD])
     setOption(option, MALLOC_THRESHOLD_BYTES);
   // In the thread pool, since freeing hundreds of megabytes takes tens of milliseconds.
-  const plan = (): void => void setTimeout(() => trim.async(0, plan), TRIM_INTERVAL_MS).unref();
+  const plan = (): void => void setTimeout(() => trim.async(0, plan), intervalMs).unref();
   plan();
   return true;
 }

@@ -15,7 +15,12 @@ const WATCH_MS_MAX = 3000;
 /** Reads a key; resolves to the failure reason, or undefined. PermissionDenied is healthy. */
 export async function readProblem(upstream: Upstream): Promise<string | undefined> {
   try {
-    await ask(upstream, KVService.methods.Range, { key: KEY }, { timeoutMs: READ_MS_MAX });
+    await ask(
+      upstream,
+      KVService.methods.Range,
+      { key: KEY },
+      { timeoutMs: READ_MS_MAX, isRepeatable: true },
+    );
     return undefined;
   } catch (error) {
     if (!(error instanceof RpcError)) throw error;
@@ -37,7 +42,7 @@ export function watchProblem(
     const timer = scheduler.after(WATCH_MS_MAX, () => done('WATCH TIMEOUT'));
     const call = upstream.open(
       WatchService.methods.Watch.path,
-      {},
+      { isRepeatable: true },
       {
         onMessage: () => done(),
         onEnd: (failure) => done(`WATCH ERROR:${failure?.message ?? ''}`),

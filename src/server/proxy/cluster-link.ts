@@ -21,7 +21,9 @@ import { realClock, realScheduler } from '../platform/real-ports.ts';
 import type { ClusterConfig } from './proxy-config.ts';
 import { ask, type Upstream } from './upstream.ts';
 
-const DIAL_TIMEOUT_MS = 5000;
+/** gRPC's minimum connect timeout. */
+const DIAL_TIMEOUT_MS = 20_000;
+const SYNC_TIMEOUT_MS = 5000;
 const METRICS_TIMEOUT_MS = 5000;
 
 /**
@@ -44,9 +46,7 @@ export class ClusterLink {
   readonly metrics: MemberMetricsSource;
   readonly #sync: Timer | undefined;
 
-  /**
-   * The connection is made lazily, on the first call. Throws TlsError, ClientError or ProxyError.
-   */
+  /** Does not wait for a connection. Throws TlsError, ClientError or ProxyError. */
   static async open(config: ClusterConfig, logger: NamedLogger): Promise<ClusterLink> {
     const tls = config.tls && (await dialTls(config.tls, logger));
     const endpoints = await findEndpoints(config, { names: dnsResolver, logger });
@@ -66,13 +66,17 @@ export class ClusterLink {
         keepAlive,
         dialTimeoutMs: DIAL_TIMEOUT_MS,
         messageBytesMax: responseBytesMax,
+        waitForReady: 'always',
+        waitingBytesMax: config.waitingBytesMax,
+        checksHealth: true,
       },
-      { clock: realClock, scheduler: realScheduler },
+      { clock: realClock, scheduler: realScheduler, logger },
     );
     this.metrics = new MemberMetricsSource(endpoints[0] ?? '', tls);
     if (syncIntervalMs === 0) return;
     let known = endpoints.join();
     const use = (found: readonly string[]): void => {
+      if (found.length === 0) return;
       this.client.useEndpoints(found);
       if (found.join() === known) return;
       known = found.join();
@@ -128,7 +132,8 @@ export async function findEndpoints(
 
 /** The client URLs of all voting members that have started. */
 async function membersEndpoints(upstream: Upstream): Promise<readonly string[]> {
-  const { members } = await ask(upstream, ClusterService.methods.MemberList, {});
+  const options = { timeoutMs: SYNC_TIMEOUT_MS, isRepeatable: true };
+  const { members } = await ask(upstream, ClusterService.methods.MemberList, {}, options);
   return members
     .filter(({ name, isLearner }) => name !== '' && !isLearner)
     .flatMap(({ clientURLs }) => clientURLs);

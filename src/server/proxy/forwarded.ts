@@ -11,6 +11,8 @@ interface Route {
   readonly upstream: Upstream;
   /** Called on both success and failure, before the response is sent to the client. */
   readonly onResponse?: () => void;
+  /** The request changes nothing, although others of its method may. */
+  readonly isRead?: boolean;
 }
 
 /**
@@ -44,10 +46,10 @@ function streamed(route: Route): ServiceMethod {
 export function forwardUnary(
   call: UnaryCall,
   request: Uint8Array,
-  { path, upstream, onResponse }: Route,
+  { path, upstream, onResponse, isRead = false }: Route,
 ): void {
-  const isRepeatable = methodAt(path).proxy === 'retry';
-  upstream.call(path, request, { ...optionsFor(call), isRepeatable }).then(
+  const isRepeatable = isRead || methodAt(path).proxy === 'retry';
+  upstream.call(path, request, optionsFor(call, isRepeatable)).then(
     (response) => {
       onResponse?.();
       call.reply(response);
@@ -61,7 +63,7 @@ export function forwardUnary(
 
 function forwardCancellable(call: UnaryCall, request: Uint8Array, { path, upstream }: Route): void {
   let response: Uint8Array | undefined;
-  const remote = upstream.open(path, optionsFor(call), {
+  const remote = upstream.open(path, optionsFor(call, false), {
     onMessage: (message) => {
       response = copyBytes(message);
     },
@@ -77,13 +79,13 @@ function forwardCancellable(call: UnaryCall, request: Uint8Array, { path, upstre
   call.onCancel(() => remote.cancel());
 }
 
-/** Forwards a response stream, propagating the client's backpressure to the member. */
+/** Forwards a response stream, which is always a read, and propagates the client's backpressure to the member. */
 function forwardStream(
   call: ServerStreamCall,
   request: Uint8Array,
   { path, upstream }: Route,
 ): void {
-  const remote = upstream.open(path, optionsFor(call), {
+  const remote = upstream.open(path, optionsFor(call, true), {
     onMessage: (message) => {
       if (!call.send(copyBytes(message))) remote.pause();
     },

@@ -130,12 +130,20 @@ class SharedStream {
     this.#hasResponded = false;
     return upstream.open(
       LeaseService.methods.LeaseKeepAlive.path,
-      { metadata },
+      { metadata, isRepeatable: true },
       {
         onMessage: (message) => this.#onResponse(copyBytes(message)),
+        onAvoided: () => this.#reopen(),
         onEnd: (failure) => this.#onStreamEnd(failure ?? ENDED),
       },
     );
+  }
+
+  /** Sends the pending keep-alives again, on a new stream. */
+  #reopen(): void {
+    this.#remote?.cancel();
+    this.#remote = this.#pending.size === 0 ? undefined : this.#open();
+    for (const ID of this.#pending.keys()) this.#remote?.send(LeaseKeepAliveRequest.encode({ ID }));
   }
 
   #onResponse(bytes: Uint8Array): void {
@@ -158,12 +166,7 @@ class SharedStream {
   #onStreamEnd(failure: RpcFailure): void {
     this.#remote = undefined;
     if (this.#pending.size === 0) return;
-    if (this.#hasResponded && failure.code === 'Unavailable') {
-      this.#remote = this.#open();
-      for (const ID of this.#pending.keys())
-        this.#remote.send(LeaseKeepAliveRequest.encode({ ID }));
-      return;
-    }
+    if (this.#hasResponded && failure.code === 'Unavailable') return this.#reopen();
     const calls = new Set([...this.#pending.values()].flat());
     this.#pending.clear();
     for (const call of calls) call.fail(failure);

@@ -1,6 +1,7 @@
 /** The proxy's KV service: serves serializable ranges from a cache that writes invalidate. */
 import { latin1 } from '../../base/bytes.ts';
 import { type Call, RpcError, type UnaryCall } from '../../grpc/index.ts';
+import { isReadTxn } from '../../mvcc/index.ts';
 import {
   KVService,
   type MethodDescriptor,
@@ -35,7 +36,7 @@ export function kvService(ports: KvPorts): ServiceEntry[] {
     invalidatingMethod(DeleteRange, ports, ({ key, rangeEnd }) =>
       cache.invalidate(keysOf(key, rangeEnd)),
     ),
-    invalidatingMethod(Txn, ports, (txn) => invalidateTxn(txn, cache)),
+    invalidatingMethod(Txn, ports, (txn) => invalidateTxn(txn, cache), isReadTxn),
     invalidatingMethod(Compact, ports, ({ revision }) => cache.compact(revision)),
   ];
 }
@@ -58,7 +59,7 @@ function serveRange(
     counters.misses++;
   }
   const pending = cache.expect(id, keysOf(key, rangeEnd), revision);
-  const options = { ...optionsFor(call), isRepeatable: true };
+  const options = optionsFor(call, true);
   upstream.call(KVService.methods.Range.path, bytes, options).then(
     (response) => {
       cache.keep(pending, response);
@@ -88,11 +89,13 @@ function invalidatingMethod<Request, Response>(
   { path, request: codec }: MethodDescriptor<Request, Response>,
   { upstream }: KvPorts,
   invalidate: (request: Request) => void,
+  isRead: (request: Request) => boolean = () => false,
 ): ServiceEntry {
   const handler = (call: UnaryCall, bytes: Uint8Array): void => {
     const request = decoded(codec, bytes, 'unary');
-    if (request instanceof RpcError) call.fail(request);
-    else forwardUnary(call, bytes, { path, upstream, onResponse: () => invalidate(request) });
+    if (request instanceof RpcError) return call.fail(request);
+    const onResponse = (): void => invalidate(request);
+    forwardUnary(call, bytes, { path, upstream, onResponse, isRead: isRead(request) });
   };
   return [path, { kind: 'unary', handler }];
 }

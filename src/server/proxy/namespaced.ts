@@ -26,11 +26,7 @@ class Namespaced implements Upstream {
     this.#rules = methodRules(new KeySpace(prefix));
   }
 
-  async call(
-    path: string,
-    request: Uint8Array,
-    options: Parameters<Upstream['call']>[2],
-  ): Promise<Uint8Array> {
+  async call(path: string, request: Uint8Array, options: UpstreamOptions): Promise<Uint8Array> {
     const rule = this.#rules.get(path);
     if (rule === undefined) return this.#upstream.call(path, request, options);
     return rule.leave(await this.#upstream.call(path, rule.enter(request), options));
@@ -62,9 +58,13 @@ class Namespaced implements Upstream {
         );
       },
       onDrain: () => events.onDrain?.(),
+      onAvoided: () => events.onAvoided?.(),
       onEnd: (failure) => events.onEnd(failure),
     });
     return {
+      get endpoint() {
+        return call.endpoint;
+      },
       send: (message) =>
         forward(
           () => rule.enter(message),

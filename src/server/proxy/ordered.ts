@@ -20,11 +20,7 @@ export class Ordered implements Upstream {
     this.#upstream = upstream;
   }
 
-  async call(
-    path: string,
-    request: Uint8Array,
-    options: Parameters<Upstream['call']>[2],
-  ): Promise<Uint8Array> {
+  async call(path: string, request: Uint8Array, options: UpstreamOptions): Promise<Uint8Array> {
     if (path !== RANGE) return this.#upstream.call(path, request, options);
     // The first range is linearizable: what clients saw before the proxy started is unknown.
     if (this.#newest > 0) {

@@ -60,10 +60,12 @@ export class PrefixFollower implements Follower {
   onUpdate({ events, last }: WatchUpdate): void {
     for (const event of events) {
       const { type, kv = new Uint8Array(0) } = Event.decode(event);
-      if (type === EventType.DELETE) this.#listener.onDelete(KeyValue.decode(kv).key);
-      else this.#listener.onPut(KeyValue.decode(kv));
+      const changed = KeyValue.decode(kv);
+      if (changed.modRevision < this.next) continue;
+      if (type === EventType.DELETE) this.#listener.onDelete(changed.key);
+      else this.#listener.onPut(changed);
     }
-    this.next = last + 1;
+    this.next = Math.max(this.next, last + 1);
   }
 
   cancelled(): void {
@@ -79,7 +81,9 @@ export class PrefixFollower implements Follower {
   async #read(): Promise<void> {
     const { upstream, watches } = this.#ports;
     const request = { ...this.#range, serializable: true };
-    const { header, kvs } = await ask(upstream, KVService.methods.Range, request);
+    const { header, kvs } = await ask(upstream, KVService.methods.Range, request, {
+      isRepeatable: true,
+    });
     if (this.#isStopped) return;
     this.#listener.onReset();
     for (const kv of kvs) this.#listener.onPut(KeyValue.decode(kv));

@@ -33,6 +33,8 @@ export interface ClusterConfig {
   readonly syncIntervalMs: number;
   readonly tls: DialTlsConfig | undefined;
   readonly keepAlive: KeepAliveRules | undefined;
+  /** The memory for calls that wait for a connection. */
+  readonly waitingBytesMax: number;
   /** Largest message to a member. */
   readonly maxRequestBytes: number;
   /** Largest message from a member. */

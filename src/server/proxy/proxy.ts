@@ -20,12 +20,11 @@ import { SharedWatches } from './shared-watches.ts';
 import type { Upstream } from './upstream.ts';
 import { watchService } from './watch-service.ts';
 
-/** Enough for a full backlog of values of 1 MB. */
-const BACKLOG_BYTES_MAX = 128 * 1024 * 1024;
-
 export interface ProxyOptions {
   /** The memory for responses that wait for slow watch clients. */
-  readonly backlogBytesMax?: number;
+  readonly backlogBytesMax: number;
+  /** The memory for cached range responses. */
+  readonly cacheBytesMax: number;
   /** Prefix that all keys of clients have in the cluster; may be empty. */
   readonly namespace: string;
   /** Whether ranges never return an older revision than clients have already seen. */
@@ -65,9 +64,10 @@ export class Proxy {
     const { clock, scheduler, logger } = ports;
     const inside = namespaced(ports.upstream, namespace);
     const direct = isOrdered ? new Ordered(inside) : inside;
-    this.cache = new RangeCache(clock);
+    this.cache = new RangeCache(clock, { bytesMax: options.cacheBytesMax });
     this.watches = new SharedWatches({
       upstream: direct,
+      clock,
       scheduler,
       onEvent: (event) => this.#invalidateForEvent(event),
     });
@@ -92,7 +92,7 @@ export class Proxy {
         upstream: direct,
         watches,
         calls: this.#calls,
-        backlogs: new BacklogMemory(() => options.backlogBytesMax ?? BACKLOG_BYTES_MAX),
+        backlogs: new BacklogMemory(() => options.backlogBytesMax),
       }),
       keepAliveService(upstream, this.#calls),
       ...(address === '' ? [] : [memberListService(proxies)]),

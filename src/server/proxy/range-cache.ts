@@ -24,10 +24,11 @@ export function keysOf(key: Uint8Array, rangeEnd?: Uint8Array): CachedKeys {
   return { key: latin1(key), end: rangeEnd === undefined ? '' : latin1(rangeEnd) };
 }
 
-/** A cache's maximum entry count and entry age. */
+/** A cache's maximum entry count, entry age and total size. */
 export interface CacheBounds {
   readonly rangesMax: number;
   readonly msMax: number;
+  readonly bytesMax: number;
 }
 
 /** A cache entry, whose response may still be pending. */
@@ -60,11 +61,13 @@ export class RangeCache {
   readonly #bounds: CacheBounds;
   #bytes = 0;
 
-  constructor(
-    clock: Pick<Clock, 'monotonicMs'>,
-    bounds: CacheBounds = { rangesMax: CACHED_RANGES_MAX, msMax: CACHED_MS_MAX },
-  ) {
-    this.#bounds = bounds;
+  constructor(clock: Pick<Clock, 'monotonicMs'>, bounds: Partial<CacheBounds> = {}) {
+    this.#bounds = {
+      rangesMax: CACHED_RANGES_MAX,
+      msMax: CACHED_MS_MAX,
+      bytesMax: CACHED_BYTES_MAX,
+      ...bounds,
+    };
     this.#clock = clock;
   }
 
@@ -108,7 +111,8 @@ export class RangeCache {
     this.#entries.set(range.id, range);
     this.#bytes += response.length;
     for (const oldest of this.#entries.values()) {
-      if (this.#entries.size <= this.#bounds.rangesMax && this.#bytes <= CACHED_BYTES_MAX) break;
+      if (this.#entries.size <= this.#bounds.rangesMax && this.#bytes <= this.#bounds.bytesMax)
+        break;
       this.#remove(oldest);
     }
   }

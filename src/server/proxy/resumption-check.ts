@@ -1,34 +1,55 @@
-/** Whether a feed can give up its upstream watcher, and open another without losing events. */
-import type { Revision } from '../../base/ids.ts';
+/** Whether upstream watchers can be closed, and opened at another member without losing events. */
 import type { RpcFailure } from '../../grpc/index.ts';
 import { KVService } from '../../pb/index.ts';
 import { failureOf } from '../api/rpc-errors.ts';
-import { ask, asRpcFailure, type Upstream, type UpstreamOptions } from './upstream.ts';
-
-const TIMEOUT_MS = 5000;
-const COMPACTED = failureOf('MVCC_COMPACTED').message;
-/** A learner cannot tell, and says so even if it has no leader. */
-const LEARNER = failureOf('API_NOT_FOR_LEARNER').message;
+import { rejectionOf } from '../client/retry-rules.ts';
+import { ask, asRpcFailure, type Metadata, type Upstream } from './upstream.ts';
+import type { UpstreamWatcher } from './upstream-watcher.ts';
 
 /**
- * Resolves to the reason why a watcher of `key` cannot start at `next` now, if there is one. The read
- * is linearizable, since a member that has just found its leader may still have a compaction to apply.
+ * - `compacted`: the cluster would cancel a watcher.
+ * - `denied`: it would deny one. Members check a token only when they create a watcher.
+ * - `no-leader`: no member that responds has a leader.
+ * - `unknown`: the check has failed.
+ */
+export type Obstacle = 'compacted' | 'denied' | 'no-leader' | 'unknown';
+
+const TIMEOUT_MS = 4000;
+const COMPACTED = failureOf('MVCC_COMPACTED').message;
+
+export function isDenial({ code }: RpcFailure): boolean {
+  return code === 'Unauthenticated' || code === 'PermissionDenied' || code === 'InvalidArgument';
+}
+
+/**
+ * Reads at the revision of the watcher that is furthest behind. The read is linearizable, since a
+ * member that has just found its leader may still have a compaction to apply.
  */
 export async function findObstacle(
   upstream: Upstream,
-  { key, next }: { readonly key: Uint8Array; readonly next: Revision },
-  { metadata }: UpstreamOptions,
-): Promise<RpcFailure | undefined> {
-  const range = { key, revision: next - 1, countOnly: true };
-  const options = { metadata: { ...metadata, hasleader: 'true' }, timeoutMs: TIMEOUT_MS };
+  watchers: Iterable<UpstreamWatcher>,
+  credentials: Metadata,
+): Promise<Obstacle | undefined> {
+  // A watcher that no member has created has nothing to lose, and must not hold the others back.
+  const needOf = ({ isEstablished, next }: UpstreamWatcher): number =>
+    isEstablished ? next : Infinity;
+  const last = [...watchers].reduce((a, b) => (needOf(b) < needOf(a) ? b : a));
+  const revision = last.isEstablished ? Math.max(1, last.next - 1) : 0;
+  const range = { key: last.owner.request.key, revision, countOnly: true };
+  const metadata = { ...credentials, hasleader: 'true' };
   try {
-    await ask(upstream, KVService.methods.Range, range, options);
+    await ask(upstream, KVService.methods.Range, range, {
+      metadata,
+      timeoutMs: TIMEOUT_MS,
+      isRepeatable: true,
+    });
     return undefined;
   } catch (error) {
     const failure = asRpcFailure(error);
-    const { code, message } = failure;
-    // A future revision is no obstacle, and the new watcher reports a denial itself.
-    const isTransient = ['Unavailable', 'DeadlineExceeded', 'ResourceExhausted'].includes(code);
-    return isTransient || message === COMPACTED || message === LEARNER ? failure : undefined;
+    if (failure.message === COMPACTED) return 'compacted';
+    // The revision is in the future.
+    if (failure.code === 'OutOfRange') return undefined;
+    if (isDenial(failure)) return 'denied';
+    return rejectionOf(failure) === 'no-leader' ? 'no-leader' : 'unknown';
   }
 }

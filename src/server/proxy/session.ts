@@ -65,7 +65,13 @@ export class ProxySession {
 
   async #grant(): Promise<void> {
     const sentMs = this.#ports.clock.monotonicMs();
-    const { ID } = await ask(this.#ports.upstream, LeaseGrant, { TTL: this.#ttlMs / 1000 });
+    // A second grant does no harm: the lease of the first has no keys, and expires.
+    const { ID } = await ask(
+      this.#ports.upstream,
+      LeaseGrant,
+      { TTL: this.#ttlMs / 1000 },
+      { isRepeatable: true },
+    );
     await this.#prepare(ID);
     if (this.#isStopped) return;
     this.#lease = ID;
@@ -81,7 +87,7 @@ export class ProxySession {
     const sentMs = this.#ports.clock.monotonicMs();
     this.#renewal = this.#ports.upstream.open(
       LeaseKeepAlive.path,
-      { timeoutMs: Math.ceil(this.#ttlMs / 3) },
+      { timeoutMs: Math.ceil(this.#ttlMs / 3), isRepeatable: true },
       {
         onMessage: (message) => {
           this.#renewal?.cancel();

@@ -1,28 +1,28 @@
 /** Coalesces identical client watches into one upstream watcher. */
 import { latin1 } from '../../base/bytes.ts';
-import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import type { Timer } from '../../base/ports/scheduler.ts';
 import { WatchCreateRequest } from '../../pb/index.ts';
-import type { Upstream } from './upstream.ts';
 import { type FeedPorts, type Follower, WatchFeed } from './watch-feed.ts';
+import { WatchStreams, type WatchStreamsPorts } from './watch-streams.ts';
 
 /** How often lagging feeds request progress, so that they can merge into the main feed. */
 const MERGE_INTERVAL_MS = 250;
 
-export interface SharedWatchesPorts {
-  readonly upstream: Upstream;
-  readonly scheduler: Pick<Scheduler, 'after' | 'every'>;
+export interface SharedWatchesPorts extends WatchStreamsPorts {
   /** Called with each event, encoded, before any client gets it. */
   readonly onEvent: (event: Uint8Array) => void;
 }
 
 export class SharedWatches {
   readonly #ports: SharedWatchesPorts;
+  readonly #streams: WatchStreams;
   readonly #groups = new Map<string, WatchGroup>();
   /** The number of upstream events saved by coalescing. */
   sharedEvents = 0;
 
   constructor(ports: SharedWatchesPorts) {
     this.#ports = ports;
+    this.#streams = new WatchStreams(ports);
   }
 
   /** The number of upstream watchers saved by coalescing. */
@@ -40,9 +40,9 @@ export class SharedWatches {
     const id = latin1(WatchCreateRequest.encode(normalized));
     let group = this.#groups.get(id);
     if (group === undefined) {
-      const { upstream, scheduler, onEvent } = this.#ports;
+      const { scheduler, onEvent } = this.#ports;
       group = new WatchGroup(normalized, {
-        upstream,
+        streams: this.#streams,
         scheduler,
         onUpdate: ({ events }, { followers }) => {
           this.sharedEvents += events.length * (followers.size - 1);
@@ -56,7 +56,7 @@ export class SharedWatches {
   }
 }
 
-interface GroupPorts extends Pick<FeedPorts, 'upstream' | 'onUpdate'> {
+interface GroupPorts extends Pick<FeedPorts, 'streams' | 'onUpdate'> {
   readonly scheduler: SharedWatchesPorts['scheduler'];
   readonly onEmpty: () => void;
 }
@@ -76,7 +76,7 @@ class WatchGroup {
     this.#request = request;
     this.#ports = ports;
     this.#feedPorts = {
-      upstream: ports.upstream,
+      streams: ports.streams,
       scheduler: ports.scheduler,
       onUpdate: ports.onUpdate,
       onDrained: (feed) => this.#tryMerge(feed),

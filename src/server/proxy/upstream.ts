@@ -5,13 +5,12 @@
 import { type Call, RpcError, type RpcFailure } from '../../grpc/index.ts';
 import type { MethodDescriptor } from '../../pb/index.ts';
 import { decoded } from '../api/decoded-request.ts';
+import type { UnaryOptions } from '../client/cluster-client.ts';
 
-/** Options of an upstream call. */
-export interface UpstreamOptions {
-  /** Header fields of the request, with names in lower case. */
-  readonly metadata?: Readonly<Record<string, string>>;
-  readonly timeoutMs?: number;
-}
+/** Header fields of a request, with names in lower case. */
+export type Metadata = Readonly<Record<string, string>>;
+
+export type UpstreamOptions = UnaryOptions;
 
 /** Callbacks of an upstream call. None is invoked after `onEnd` or `cancel`. */
 export interface UpstreamEvents {
@@ -19,12 +18,16 @@ export interface UpstreamEvents {
   onMessage(message: Uint8Array): void;
   /** Sending can resume after `send` returned false. */
   onDrain?(): void;
+  /** Another member would serve this stream better. Repeated about every second while that holds. */
+  onAvoided?(): void;
   /** The call has ended, with status OK when `failure` is undefined. */
   onEnd(failure: RpcFailure | undefined): void;
 }
 
 /** A bidirectional streaming call. */
 export interface UpstreamCall {
+  /** The endpoint that serves the call, or has served it last. */
+  readonly endpoint?: string | undefined;
   /** Returns false on backpressure. Wait for `onDrain` then: the send buffer has no limit. */
   send(message: Uint8Array): boolean;
   halfClose(): void;
@@ -34,15 +37,8 @@ export interface UpstreamCall {
 }
 
 export interface Upstream {
-  /**
-   * Makes a unary call. The caller owns the response bytes. Rejects with `RpcError`. `isRepeatable`
-   * marks an idempotent request, which is retried on another member if the first is lost.
-   */
-  call(
-    path: string,
-    request: Uint8Array,
-    options: UpstreamOptions & { readonly isRepeatable?: boolean },
-  ): Promise<Uint8Array>;
+  /** Makes a unary call. The caller owns the response bytes. Rejects with `RpcError`. */
+  call(path: string, request: Uint8Array, options: UpstreamOptions): Promise<Uint8Array>;
   /** Opens a streaming call. No callback is invoked before this returns. */
   open(path: string, options: UpstreamOptions, events: UpstreamEvents): UpstreamCall;
 }
@@ -51,7 +47,7 @@ export interface Upstream {
 const FORWARDED_METADATA: readonly string[] = ['token', 'authorization', 'hasleader'];
 
 /** Extracts the metadata to forward upstream from a client's call. */
-export function metadataOf(call: Call): Readonly<Record<string, string>> {
+export function metadataOf(call: Call): Metadata {
   const metadata: Record<string, string> = {};
   for (const name of FORWARDED_METADATA) {
     const value = call.metadata(name);
@@ -60,11 +56,13 @@ export function metadataOf(call: Call): Readonly<Record<string, string>> {
   return metadata;
 }
 
-/** Options for an upstream call on behalf of a client's `call`: its metadata and timeout. */
-export function optionsFor(call: Call): UpstreamOptions {
+/** Options for an upstream call on behalf of a client's `call`: its metadata, timeout and cancellation. */
+export function optionsFor(call: Call, isRepeatable: boolean): UpstreamOptions {
   const { timeoutMs } = call;
   const metadata = metadataOf(call);
-  return timeoutMs === undefined ? { metadata } : { metadata, timeoutMs };
+  return timeoutMs === undefined
+    ? { metadata, isRepeatable, caller: call }
+    : { metadata, isRepeatable, caller: call, timeoutMs };
 }
 
 /** The failure that the client gets when a call to the cluster fails. Other errors are bugs. */
@@ -78,7 +76,7 @@ export async function ask<Request, Response>(
   upstream: Upstream,
   { path, request: requests, response: responses }: MethodDescriptor<Request, Response>,
   request: Partial<Request>,
-  options: Parameters<Upstream['call']>[2] = {},
+  options: UpstreamOptions = {},
 ): Promise<Response> {
   const bytes = await upstream.call(path, requests.encode(requests.create(request)), options);
   const response = decoded(responses, bytes, 'stream');

@@ -2,46 +2,23 @@
  * A feed is one upstream watcher shared by many client watchers, its followers.
  *
  * Updates are buffered until every follower has received them. When the buffer is full and all
- * followers are slow, the upstream stream is paused. As soon as one has caught up, the slowest are
- * evicted and continue on a separate feed.
+ * followers are slow, the feed gets a stream of its own, and pauses it. As soon as one has caught
+ * up, the slowest are evicted and continue on a separate feed.
  */
 import { defined } from '../../base/assert.ts';
-import { copyBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import { RpcError, type RpcFailure } from '../../grpc/index.ts';
-import {
-  type WatchCreateRequest,
-  WatchProgressRequest,
-  WatchRequest,
-  WatchResponse,
-  WatchService,
-} from '../../pb/index.ts';
-import { decoded } from '../api/decoded-request.ts';
-import { failureOf } from '../api/rpc-errors.ts';
-import { findObstacle } from './resumption-check.ts';
-import type { Upstream, UpstreamCall } from './upstream.ts';
-import { boundedResponses, WatchUpdate, wholeRevisions } from './watch-update.ts';
+import type { RpcFailure } from '../../grpc/index.ts';
+import type { WatchCreateRequest, WatchResponse } from '../../pb/index.ts';
+import { UpstreamWatcher, type WatcherOwner } from './upstream-watcher.ts';
+import type { WatchStream } from './watch-stream.ts';
+import type { WatchStreams } from './watch-streams.ts';
+import { boundedResponses, WatchUpdate } from './watch-update.ts';
 
 /** High-water mark of a feed's buffer. An update that crosses it is kept, and pauses the stream. */
 export const FEED_BYTES_MAX = 256 * 1024;
-/** Wait between two attempts to open the watcher. */
-const RETRY_MS = 250;
 /** How long the watcher stays open while its stream is paused. */
 const PAUSE_MS_MAX = 1000;
-/** Minimum interval between progress requests. More frequent ones are dropped. */
-const PROGRESS_MS = 100;
-/** After this many members in a row have had no leader, the feed waits at one for its return. */
-const LEADER_LOSSES_MAX = 2;
-/** After a loss, a member that has not accepted the watcher by then counts as having no leader either. */
-const ACCEPT_MS_MAX = 1000;
-
-const NO_LEADER = failureOf('SERVER_NO_LEADER').message;
-const DENIAL_CODES: ReadonlySet<RpcFailure['code']> = new Set([
-  'Unauthenticated',
-  'PermissionDenied',
-  'InvalidArgument',
-]);
 
 /** A watcher of a client, or of the proxy itself. */
 export interface Follower {
@@ -61,18 +38,18 @@ export interface Follower {
   cancelled(by: WatchResponse): void;
   /** The cluster denied the watch to this follower's user. */
   onDenied(reason: string): void;
-  /** Two attempts in a row have found no leader. No updates arrive until one does. */
+  /** No member has a leader. No updates arrive until one has. */
   leaderLost(failure: RpcFailure): void;
 }
 
 export interface FeedPorts {
-  readonly upstream: Upstream;
+  readonly streams: WatchStreams;
   readonly scheduler: Pick<Scheduler, 'after'>;
   /** Called with each update before it is delivered. */
   readonly onUpdate: (update: WatchUpdate, feed: WatchFeed) => void;
   /** Called when all buffered updates have been delivered to all followers. */
   readonly onDrained: (feed: WatchFeed) => void;
-  /** Called when a follower was evicted for being too slow. */
+  /** Called when a follower needs another feed, as when it is too slow for this one. */
   readonly onEvicted: (follower: Follower) => void;
   /** Called when the last follower has left, and the feed is closed. */
   readonly onEmpty: (feed: WatchFeed) => void;
@@ -84,9 +61,9 @@ interface Entry {
   waiting: number;
 }
 
-export class WatchFeed {
+export class WatchFeed implements WatcherOwner {
   readonly followers: Set<Follower> = new Set();
-  readonly #request: WatchCreateRequest;
+  readonly request: WatchCreateRequest;
   readonly #ports: FeedPorts;
   /** The revision after the last received update. */
   #next: Revision;
@@ -94,23 +71,20 @@ export class WatchFeed {
   readonly #buffer: Entry[] = [];
   #end = 0;
   #bytes = 0;
-  #call: UpstreamCall | undefined = undefined;
+  readonly #watcher = new UpstreamWatcher(this);
+  /** Undefined after a long pause. */
+  #stream: WatchStream | undefined = undefined;
+  /** Whether the feed has ever been paused. It then shares its stream with no other. */
+  #isSlow = false;
   /** The follower whose credentials opened the upstream watcher. */
   #opener: Follower | undefined = undefined;
   #isPaused = false;
   /** Closes the watcher when the stream has been paused for too long. */
   #pauseTimer: Timer | undefined = undefined;
-  /** The fragments received so far of an incomplete revision. */
-  #fragments: readonly WatchResponse[] = [];
-  #retry: Timer | undefined = undefined;
-  #progress: Timer | undefined = undefined;
-  /** Streams that ended for lack of a leader, since a member with one last accepted the watcher. */
-  #leaderLosses = 0;
-  #leaderCheck: Timer | undefined = undefined;
 
   /** Opens an upstream watcher for `request`, starting at revision `first.next`. */
   constructor(request: WatchCreateRequest, first: Follower, ports: FeedPorts) {
-    this.#request = request;
+    this.request = request;
     this.#next = first.next;
     this.#ports = ports;
     this.#attach(first);
@@ -123,7 +97,8 @@ export class WatchFeed {
 
   /** Whether a follower that needs `next` as its next revision can join without missing events. */
   canServeFrom(next: Revision): boolean {
-    return next >= this.#next;
+    // A new follower has no reason to wait for a sick member.
+    return next >= this.#next && this.#stream?.isHeld !== true;
   }
 
   add(follower: Follower): void {
@@ -147,12 +122,44 @@ export class WatchFeed {
 
   /** Asks the member which revision the watcher has reached. */
   requestProgress(): void {
-    if (this.#progress !== undefined) return;
-    this.#progress = this.#ports.scheduler.after(PROGRESS_MS, () => {
-      this.#progress = undefined;
-    });
-    const progressRequest = WatchProgressRequest.create();
-    this.#call?.send(WatchRequest.encode(WatchRequest.create({ progressRequest })));
+    this.#watcher.wantsProgress = true;
+    this.#stream?.requestProgress();
+  }
+
+  onResponses(responses: readonly WatchResponse[]): void {
+    const isFragmented = this.request.fragment;
+    for (const part of isFragmented ? [responses] : boundedResponses(responses))
+      this.#publish(new WatchUpdate(part, isFragmented));
+  }
+
+  onCancelled(response: WatchResponse): void {
+    const followers = [...this.followers];
+    for (const follower of followers) this.#detach(follower);
+    this.#close();
+    for (const follower of followers) {
+      // A follower that has joined late may need none of the compacted revisions.
+      const isUnaffected =
+        response.compactRevision > this.#next && follower.next > response.compactRevision;
+      if (isUnaffected) this.#ports.onEvicted(follower);
+      else follower.cancelled(response);
+    }
+  }
+
+  /**
+   * The cluster denied the watch to the user who opened it. Other users may still have permission,
+   * so it is reopened with the next follower's credentials.
+   */
+  onDenied(reason: string): void {
+    const opener = defined(this.#opener, 'somebody has asked');
+    const isAttached = this.followers.has(opener);
+    if (isAttached) this.#detach(opener);
+    if (this.followers.size === 0) this.#close();
+    else this.#open();
+    if (isAttached) opener.onDenied(reason);
+  }
+
+  onLeaderLost(failure: RpcFailure): void {
+    for (const follower of this.followers) follower.leaderLost(failure);
   }
 
   get #start(): number {
@@ -171,96 +178,26 @@ export class WatchFeed {
     this.followers.delete(follower);
   }
 
-  /**
-   * A member that finds its leader again applies the missed writes and compactions at once. Only a
-   * watcher that is open by then gets those events, so it must not require a leader.
-   */
-  get #awaitsLeader(): boolean {
-    return this.#leaderLosses >= LEADER_LOSSES_MAX;
-  }
-
   #open(): void {
+    this.#leaveStream();
     const [opener] = this.followers;
     this.#opener = defined(opener, 'a feed without followers is closed');
-    // Require a leader: a member without one would accept the watch but deliver no events.
-    const metadata: Record<string, string> = { ...this.#opener.metadata, hasleader: 'true' };
-    if (this.#awaitsLeader) delete metadata['hasleader'];
-    this.#fragments = [];
-    const call = this.#ports.upstream.open(
-      WatchService.methods.Watch.path,
-      { metadata },
-      {
-        onMessage: (bytes) => this.#receive(bytes),
-        onEnd: (failure) => this.#onStreamEnd(failure),
-      },
-    );
-    this.#call = call;
-    // Without fragments a member may put a thousand revisions into one message.
-    const flags = { progressNotify: true, fragment: true };
-    const createRequest = { ...this.#request, ...flags, startRevision: this.#next };
-    call.send(WatchRequest.encode(WatchRequest.create({ createRequest })));
-    if (this.#isPaused) call.pause();
-    if (this.#awaitsLeader) this.#checkLeaderLater(call, metadata);
-    else if (this.#leaderLosses > 0) this.#abandonIfSilent(call);
-  }
-
-  /** The first member may have lost its leader because this one is frozen. */
-  #abandonIfSilent(call: UpstreamCall): void {
-    this.#leaderCheck?.cancel();
-    this.#leaderCheck = this.#ports.scheduler.after(ACCEPT_MS_MAX, () => {
-      if (this.#call !== call || this.#leaderLosses === 0) return;
-      call.cancel();
-      this.#onStreamEnd(failureOf('SERVER_NO_LEADER'));
+    this.#stream = this.#ports.streams.streamFor(this.#opener.metadata, {
+      isExclusive: this.#isSlow,
     });
+    this.#stream.add(this.#watcher);
+    if (this.#isPaused) this.#stream.pause();
   }
 
-  /** Replaces `call` by one that requires a leader, as soon as that loses no event. */
-  #checkLeaderLater(call: UpstreamCall, metadata: Follower['metadata']): void {
-    const check = async (): Promise<void> => {
-      const position = { key: this.#request.key, next: this.#next };
-      const obstacle = await findObstacle(this.#ports.upstream, position, { metadata });
-      if (this.#call !== call) return;
-      if (obstacle === undefined) {
-        this.#leaderLosses = 0;
-        call.cancel();
-        return this.#open();
-      }
-      this.#checkLeaderLater(call, metadata);
-      // A quiet watcher gets past a compaction only by a progress notification.
-      if (obstacle.message !== NO_LEADER) return this.requestProgress();
-      for (const follower of this.followers) follower.leaderLost(obstacle);
-    };
-    this.#leaderCheck?.cancel();
-    this.#leaderCheck = this.#ports.scheduler.after(RETRY_MS, () => void check());
+  #leaveStream(): void {
+    this.#stream?.remove(this.#watcher);
+    this.#stream = undefined;
   }
 
   #close(): void {
-    this.#call?.cancel();
-    this.#call = undefined;
-    this.#retry?.cancel();
+    this.#leaveStream();
     this.#pauseTimer?.cancel();
-    this.#progress?.cancel();
-    this.#leaderCheck?.cancel();
     this.#ports.onEmpty(this);
-  }
-
-  #receive(bytes: Uint8Array): void {
-    const response = decoded(WatchResponse, copyBytes(bytes), 'stream');
-    if (response instanceof RpcError) {
-      this.#call?.cancel();
-      this.#onStreamEnd(response);
-    } else if (response.canceled) {
-      this.#onCancelled(response);
-    } else if (response.created) {
-      if (!this.#awaitsLeader) this.#leaderLosses = 0;
-    } else {
-      const [whole, rest] = wholeRevisions([...this.#fragments, response]);
-      this.#fragments = rest;
-      if (whole.length === 0) return;
-      const isFragmented = this.#request.fragment;
-      for (const part of isFragmented ? [whole] : boundedResponses(whole))
-        this.#publish(new WatchUpdate(part, isFragmented));
-    }
   }
 
   #publish(update: WatchUpdate): void {
@@ -286,6 +223,7 @@ export class WatchFeed {
 
   /** Drops delivered updates, evicts slow followers, and pauses or resumes the upstream stream. */
   #updateBackpressure(): void {
+    if (this.followers.size === 0) return;
     this.#trim();
     if (this.#bytes >= FEED_BYTES_MAX && this.#hasCaughtUpFollower) this.#evictSlowest();
     const isFull = this.#bytes >= FEED_BYTES_MAX;
@@ -300,19 +238,20 @@ export class WatchFeed {
    * the upstream watcher is closed. `#resume` reopens it.
    */
   #pause(): void {
-    this.#call?.pause();
-    this.#pauseTimer = this.#ports.scheduler.after(PAUSE_MS_MAX, () => {
-      this.#call?.cancel();
-      this.#call = undefined;
-      this.#retry?.cancel();
-      this.#retry = undefined;
-    });
+    this.#isSlow = true;
+    if (this.#stream?.watchers.size === 1) {
+      this.#stream.isExclusive = true;
+      this.#stream.pause();
+    } else {
+      this.#open();
+    }
+    this.#pauseTimer = this.#ports.scheduler.after(PAUSE_MS_MAX, () => this.#leaveStream());
   }
 
   #resume(): void {
     this.#pauseTimer?.cancel();
-    if (this.#call !== undefined) this.#call.resume();
-    else if (this.#retry === undefined) this.#open();
+    if (this.#stream === undefined) this.#open();
+    else this.#stream.resume();
   }
 
   #notifyIfDrained(): void {
@@ -341,42 +280,5 @@ export class WatchFeed {
       this.#trim();
       for (const follower of slow) this.#ports.onEvicted(follower);
     }
-  }
-
-  #onCancelled(response: WatchResponse): void {
-    const { compactRevision, created, cancelReason } = response;
-    if (compactRevision === 0 && created) return this.#onDenied(cancelReason);
-    for (const follower of this.followers) {
-      this.remove(follower);
-      follower.cancelled(response);
-    }
-  }
-
-  /**
-   * The cluster denied the watch to the user who opened it. Other users may still have permission,
-   * so it is reopened with the next follower's credentials.
-   */
-  #onDenied(reason: string): void {
-    const opener = defined(this.#opener, 'somebody has asked');
-    const isAttached = this.followers.has(opener);
-    if (isAttached) this.#detach(opener);
-    this.#call?.cancel();
-    if (this.followers.size === 0) this.#close();
-    else this.#open();
-    if (isAttached) opener.onDenied(reason);
-  }
-
-  #onStreamEnd(failure: RpcFailure | undefined): void {
-    this.#call = undefined;
-    if (failure !== undefined && DENIAL_CODES.has(failure.code))
-      return this.#onDenied(failure.message);
-    this.#retry = this.#ports.scheduler.after(RETRY_MS, () => {
-      this.#retry = undefined;
-      this.#open();
-    });
-    if (failure?.message !== NO_LEADER) return;
-    this.#leaderLosses++;
-    if (!this.#awaitsLeader) return;
-    for (const follower of this.followers) follower.leaderLost(failure);
   }
 }

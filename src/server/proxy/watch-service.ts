@@ -17,9 +17,11 @@ import {
 import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
 import type { OpenCalls } from '../api/open-calls.ts';
 import { failureOf } from '../api/rpc-errors.ts';
+import { rejectionOf } from '../client/retry-rules.ts';
 import type { SharedWatches } from './shared-watches.ts';
-import { ask, asRpcFailure, metadataOf, type Upstream, type UpstreamOptions } from './upstream.ts';
+import { ask, asRpcFailure, type Metadata, metadataOf, type Upstream } from './upstream.ts';
 import type { Follower, WatchFeed } from './watch-feed.ts';
+import { NO_WATCHER } from './watch-multiplexer.ts';
 import type { WatchUpdate } from './watch-update.ts';
 
 export interface WatchPorts {
@@ -38,14 +40,9 @@ export function watchService(ports: WatchPorts): ServiceEntry {
   return [WatchService.methods.Watch.path, { kind: 'bidi', handler }];
 }
 
-/** The watch ID of a failed create, or of a progress notification for the whole stream. */
-const NO_WATCHER = -1n;
 /** Cancel reasons for a failed create, identical to a member's. */
 const EMPTY_RANGE = 'mvcc: watcher range is empty';
 const DUPLICATE_ID = 'mvcc: duplicate watch ID provided on the WatchStream';
-
-/** How long a new watch looks for a member with a leader, before it takes any member's revision. */
-const LEADER_SEARCH_MS = 1000;
 
 /** Codes that reject only the new watcher. Other codes are cluster faults, and fail the stream. */
 const REJECTION_CODES: ReadonlySet<RpcFailure['code']> = new Set([
@@ -67,6 +64,7 @@ class WatchCall {
   #isFull = false;
   /** A permission check is in flight. The client's next request waits for its result. */
   #isCheckingAccess = false;
+  #cancelCheck: (() => void) | undefined = undefined;
   /** Watchers whose updates are blocked by backpressure, in round-robin order. */
   readonly #waiting = new Set<ClientWatcher>();
   /** Watchers that have had no progress notification since the client's progress request. */
@@ -172,21 +170,30 @@ class WatchCall {
       )
       .finally(() => {
         this.#isCheckingAccess = false;
+        this.#cancelCheck = undefined;
         this.#resumeReading();
       });
   }
 
   /** The revision of a member that is cut off may be one that the others have compacted. */
   #askPreferringLeader(range: Partial<RangeRequest>): Promise<RangeResponse> {
-    const { metadata } = this;
-    const attempt = (options: UpstreamOptions): Promise<RangeResponse> =>
-      ask(this.#ports.upstream, KVService.methods.Range, range, { ...options, isRepeatable: true });
-    if (metadata['hasleader'] === 'true') return attempt({ metadata });
-    const withLeader = {
-      metadata: { ...metadata, hasleader: 'true' },
-      timeoutMs: LEADER_SEARCH_MS,
+    const caller = {
+      onCancel: (listener: () => void): void => {
+        if (this.#isClosed) listener();
+        else this.#cancelCheck = listener;
+      },
     };
-    return attempt(withLeader).catch(() => attempt({ metadata }));
+    const attempt = (metadata: Metadata): Promise<RangeResponse> =>
+      ask(this.#ports.upstream, KVService.methods.Range, range, {
+        metadata,
+        caller,
+        isRepeatable: true,
+      });
+    return attempt({ ...this.metadata, hasleader: 'true' }).catch((error: unknown) => {
+      const isLeaderless = rejectionOf(asRpcFailure(error)) === 'no-leader';
+      if (!isLeaderless || this.metadata['hasleader'] === 'true') throw error;
+      return attempt(this.metadata);
+    });
   }
 
   #onCheckFailed(failure: RpcFailure): void {
@@ -195,7 +202,7 @@ class WatchCall {
   }
 
   #addWatcher(watch: WatchCreateRequest, header: ResponseHeader | undefined): void {
-    if (this.#call.cancelled) return;
+    if (this.#isClosed) return;
     this.#header = header;
     const id = watch.watchId === 0n ? this.#freeId() : watch.watchId;
     const next = watch.startRevision === 0 ? this.#lastHeader.revision + 1 : watch.startRevision;
@@ -252,6 +259,7 @@ class WatchCall {
 
   #close(): void {
     this.#isClosed = true;
+    this.#cancelCheck?.();
     this.#backlog.close();
     for (const watcher of this.#watchers.values()) watcher.feed?.remove(watcher);
     this.#watchers.clear();

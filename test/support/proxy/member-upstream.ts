@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import type { MaybeChunked } from '../../../src/base/chunks.ts';
 import { RpcError, type RpcFailure } from '../../../src/grpc/index.ts';
+import { WatchRequest, WatchService } from '../../../src/pb/index.ts';
 import type {
   Upstream,
   UpstreamCall,
@@ -75,6 +76,8 @@ export class RemoteStream implements UpstreamCall {
   #isOver = false;
   /** Messages of the proxy. */
   messages = 0;
+  /** On a Watch stream: the watchers that the proxy has requested, and has not cancelled. */
+  watchers = 0;
 
   constructor(
     member: MemberUpstream,
@@ -96,6 +99,10 @@ export class RemoteStream implements UpstreamCall {
 
   send(message: Uint8Array): boolean {
     this.messages++;
+    if (this.path === WatchService.methods.Watch.path) {
+      const { createRequest, cancelRequest } = WatchRequest.decode(message);
+      this.watchers += Number(createRequest !== undefined) - Number(cancelRequest !== undefined);
+    }
     const bytes = message.slice();
     this.#soon(() => this.#receive(bytes));
     return true;

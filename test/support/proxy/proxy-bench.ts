@@ -20,6 +20,7 @@ import { MemberUpstream } from './member-upstream.ts';
 export const WATCH: string = WatchService.methods.Watch.path;
 
 const OPTIONS: ProxyOptions = {
+  cacheBytesMax: Infinity,
   backlogBytesMax: 0,
   namespace: '',
   isOrdered: false,
@@ -87,7 +88,7 @@ export class ProxyBench {
 
   /** Watchers that the member has for the proxy. */
   get upstreamWatchers(): number {
-    return this.upstream.streamsOf(WATCH).length;
+    return this.upstream.streamsOf(WATCH).reduce((sum, { watchers }) => sum + watchers, 0);
   }
 }
 

@@ -65,7 +65,7 @@ export async function withSession(
   call: CommandCall,
   use: (session: Session) => Promise<void>,
 ): Promise<void> {
-  const session = new Session(await clientOptions(call));
+  const session = new Session({ ...(await clientOptions(call)), waitForReady: 'once-connected' });
   await use(session).finally(() => session.close());
 }
 

@@ -1,5 +1,8 @@
 /** `etcd-ts grpc-proxy start`: a gRPC proxy in front of a cluster. */
+
+import { loadMemoryPlan } from '../../config/load-config.ts';
 import type { CommandFlagValues } from '../cobra/flag.ts';
+import type { CommandHost } from '../command-host.ts';
 import type { Daemon, Subcommand } from '../subcommand.ts';
 import { START_FLAGS } from './flags.ts';
 import { proxyNotices, readProxyConfig } from './read-config.ts';
@@ -21,14 +24,17 @@ export const grpcProxyCommand: Subcommand = {
   ],
 };
 
-function proxyDaemon(flags: CommandFlagValues): Daemon {
-  const config = readProxyConfig(flags);
+function proxyDaemon(flags: CommandFlagValues, host: CommandHost): Daemon {
+  const { plan, notices } = loadMemoryPlan(host, 0);
+  const config = readProxyConfig(flags, plan);
   return {
     logLevel: flags.isSet('debug') ? 'debug' : 'info',
     start: async (logger) => {
-      for (const { level, message, fields } of proxyNotices(flags)) logger[level](message, fields);
+      for (const { level, message, fields } of [...notices, ...proxyNotices(flags)])
+        logger[level](message, fields);
       // Imported lazily: a member does not need the proxy's code.
       const { ProxyServer } = await import('../../proxy/proxy-server.ts');
+      host.limitProxyMemory?.(plan);
       return ProxyServer.start(config, logger);
     },
   };

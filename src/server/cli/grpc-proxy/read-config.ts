@@ -6,6 +6,7 @@ import { ConfigError, hintOnError } from '../../config/errors.ts';
 import { quoted } from '../../config/go-values.ts';
 import { isSecure, type ListenPoint } from '../../config/listen-points.ts';
 import { parseMemberUrl } from '../../config/member-url.ts';
+import type { MemoryPlan } from '../../config/memory-plan.ts';
 import { type Notice, warning } from '../../config/notice.ts';
 import type { DialTlsConfig } from '../../config/peer-tls-config.ts';
 import {
@@ -19,8 +20,15 @@ import type { ClusterConfig, ProxyConfig } from '../../proxy/proxy-config.ts';
 import { clientDiscovery } from '../client-discovery.ts';
 import type { CommandFlagValues } from '../cobra/flag.ts';
 
+const CACHE_BYTES_MAX = 64 * 1024 * 1024;
+/** Enough for a full backlog of values of 1 MB. */
+const BACKLOG_BYTES_MAX = 128 * 1024 * 1024;
+
 /** Throws ConfigError for invalid or conflicting values. */
-export function readProxyConfig(flags: CommandFlagValues): ProxyConfig {
+export function readProxyConfig(
+  flags: CommandFlagValues,
+  { budgetBytes, shares }: MemoryPlan,
+): ProxyConfig {
   checkResolver(flags);
   const tls = clientTls(flags);
   const resolver = {
@@ -30,12 +38,14 @@ export function readProxyConfig(flags: CommandFlagValues): ProxyConfig {
   return {
     points: pointsOf(flags, tls !== undefined),
     tls,
-    cluster: clusterConfig(flags),
+    cluster: { ...clusterConfig(flags), waitingBytesMax: shares.requestQueue },
     maxConcurrentStreams: flags.number('max-concurrent-streams'),
     grpcKeepaliveMinTimeMs: flags.ms('grpc-keepalive-min-time'),
     grpcKeepaliveIntervalMs: flags.ms('grpc-keepalive-interval'),
     grpcKeepaliveTimeoutMs: flags.ms('grpc-keepalive-timeout'),
     proxy: {
+      cacheBytesMax: Math.min(CACHE_BYTES_MAX, budgetBytes / 16),
+      backlogBytesMax: Math.min(BACKLOG_BYTES_MAX, budgetBytes / 8),
       namespace: flags.text('namespace'),
       isOrdered: flags.isSet('experimental-serializable-ordering'),
       leasingPrefix: flags.text('experimental-leasing-prefix'),
@@ -142,7 +152,7 @@ const NO_RESTRICTIONS = {
   allowedHostnames: [],
 } as const;
 
-function clusterConfig(flags: CommandFlagValues): ClusterConfig {
+function clusterConfig(flags: CommandFlagValues): Omit<ClusterConfig, 'waitingBytesMax'> {
   const timeMs = flags.ms('dial-keepalive-time');
   return {
     endpoints: flags.texts('endpoints'),

@@ -23,11 +23,7 @@ export class Leased implements Upstream {
     this.#upstream = ports.upstream;
   }
 
-  async call(
-    path: string,
-    request: Uint8Array,
-    options: Parameters<Upstream['call']>[2],
-  ): Promise<Uint8Array> {
+  async call(path: string, request: Uint8Array, options: UpstreamOptions): Promise<Uint8Array> {
     const write = async <Response>(
       operation: Partial<RequestOp>,
       codec: MessageCodec<Response>,

@@ -3,11 +3,12 @@ import { describe, it } from 'node:test';
 import { parseFlags } from '../../../../src/server/cli/cobra/flag-values.ts';
 import { START_FLAGS } from '../../../../src/server/cli/grpc-proxy/flags.ts';
 import { readProxyConfig } from '../../../../src/server/cli/grpc-proxy/read-config.ts';
+import { MEMORY_PLAN_DEFAULT, planMemory } from '../../../../src/server/config/memory-plan.ts';
 import type { ProxyConfig } from '../../../../src/server/proxy/proxy-config.ts';
 import { runCommand } from '../../../support/run-command.ts';
 
 function configOf(...flags: readonly string[]): ProxyConfig {
-  return readProxyConfig(parseFlags(flags, START_FLAGS).values);
+  return readProxyConfig(parseFlags(flags, START_FLAGS).values, MEMORY_PLAN_DEFAULT);
 }
 
 /** Flags of etcd 3.6.14, from its `--help`. */
@@ -37,6 +38,15 @@ describe('etcd-ts grpc-proxy', () => {
     assert.match(out, /--endpoints strings .*\(default \[127\.0\.0\.1:2379\]\)\n/);
   });
 
+  it('GOMEMLIMIT sizes the cache and the backlogs', () => {
+    const cgroup = { maxBytes: Infinity, highBytes: Infinity };
+    const { plan } = planMemory({ flagBytes: 0, cgroup, goMemLimit: '128MiB' });
+    const mibs = [configOf(), readProxyConfig(parseFlags([], START_FLAGS).values, plan)].flatMap(
+      ({ proxy }) => [proxy.cacheBytesMax / 2 ** 20, proxy.backlogBytesMax / 2 ** 20],
+    );
+    assert.deepEqual(mibs, [64, 128, 8, 16]);
+  });
+
   it("no flags -> etcd's defaults", () => {
     const { points, tls, cluster, proxy, maxConcurrentStreams } = configOf();
     assert.deepEqual(
@@ -49,6 +59,8 @@ describe('etcd-ts grpc-proxy', () => {
     assert.deepEqual([cluster.maxRequestBytes, cluster.responseBytesMax], [1_572_864, 2 ** 31 - 1]);
     assert.equal(maxConcurrentStreams, 2 ** 32 - 1);
     assert.deepEqual(proxy, {
+      cacheBytesMax: 64 * 2 ** 20,
+      backlogBytesMax: 128 * 2 ** 20,
       namespace: '',
       isOrdered: false,
       leasingPrefix: '',

@@ -9,7 +9,8 @@ import {
   type ClusterClientOptions,
 } from '../../../../src/server/client/cluster-client.ts';
 import type { DialTls } from '../../../../src/server/client/peer-agents.ts';
-import type { CallFailure, RemoteCall } from '../../../../src/server/client/remote-call.ts';
+import type { RemoteCall } from '../../../../src/server/client/remote-call.ts';
+import type { CallFailure } from '../../../../src/server/client/retry-rules.ts';
 import { dialTls } from '../../../../src/server/net/tls/dialled-tls.ts';
 import { realClock, realScheduler } from '../../../../src/server/platform/real-ports.ts';
 import { RpcServer } from '../../../support/grpc/rpc-servers.ts';
@@ -283,49 +284,6 @@ describe('several servers', () => {
         await new Promise((resolve) => setTimeout(resolve, 50));
       }
       await again.kill();
-    });
-  });
-
-  it('a member without a leader -> only calls that require one avoid it, while another is ready', async () => {
-    const methods: Methods = (at) => ({
-      '/t.T/Who': {
-        kind: 'unary',
-        handler: (call) => {
-          if (at > 0 || call.metadata('hasleader') === undefined) call.reply(bytes(`server ${at}`));
-          else call.fail({ code: 'Unavailable', message: 'etcdserver: no leader' });
-        },
-      },
-    });
-    await withCluster({ methods, count: 2 }, async ({ servers }) => {
-      const endpoints = servers.map(({ endpoint }) => endpoint);
-      let nowMs = 0;
-      const ports = { clock: { monotonicMs: () => nowMs }, scheduler: realScheduler };
-      const client = new ClusterClient({ endpoints, dialTimeoutMs: 5000 }, ports);
-      const four = async (metadata: Record<string, string>): Promise<string[]> => {
-        const results: string[] = [];
-        while (results.length < 4) {
-          const response = client.call('/t.T/Who', bytes(''), { metadata });
-          results.push(await response.then(text, () => 'failed'));
-        }
-        return results.sort();
-      };
-      const failsOnce = ['failed', 'server 1', 'server 1', 'server 1'];
-      try {
-        await until('both are connected', async () => new Set(await four({})).size === 2);
-        assert.deepEqual(await four({ hasleader: 'true' }), failsOnce);
-        assert.deepEqual(await four({}), ['server 0', 'server 0', 'server 1', 'server 1']);
-        nowMs += 1000;
-        assert.deepEqual(await four({ hasleader: 'true' }), failsOnce);
-        client.useEndpoints(endpoints.slice(0, 1));
-        await assert.rejects(
-          client.call('/t.T/Who', bytes(''), { metadata: { hasleader: 'true' } }),
-          {
-            message: 'etcdserver: no leader',
-          },
-        );
-      } finally {
-        client.close();
-      }
     });
   });
 

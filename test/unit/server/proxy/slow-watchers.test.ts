@@ -45,6 +45,20 @@ describe('proxy: slow watchers', () => {
     assert.equal(bench.upstreamWatchers, 1, 'the slow watcher has rejoined the main feed');
   });
 
+  it('PROXY-I2 a slow watcher leaves the stream that it shares with watchers of other keys', async () => {
+    const bench = await ProxyBench.start();
+    const [slow, other] = [await watcher(bench, true), bench.watcher()];
+    await other.watch('b');
+    const [shared, ...more] = bench.upstream.streams;
+    const events = await flood(bench, () => assert.equal(shared?.isPaused, false));
+    assert.deepEqual([more.length, bench.upstream.streams.size], [0, 2]);
+    await bench.sim.until(() => {
+      slow.read();
+      return slow.events().length === events.length;
+    });
+    assert.deepEqual(slow.events(), events);
+  });
+
   it('a backlog keeps a slow watcher on the shared feed', async () => {
     const bench = await ProxyBench.start({ backlogBytesMax: Infinity });
     const slow = await watcher(bench, true);

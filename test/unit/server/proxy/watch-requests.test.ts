@@ -33,12 +33,11 @@ describe('proxy: watch requests', () => {
           return RangeResponse.encode(RangeResponse.create({ header }));
         }
         if (hasLeader) return call(path, request, options);
-        throw new RpcError('DeadlineExceeded', 'context deadline exceeded');
+        throw new RpcError('Unavailable', 'etcdserver: no leader');
       };
-      const { mock } = t.mock.method(bench.upstream, 'call', withCutOffMember);
+      t.mock.method(bench.upstream, 'call', withCutOffMember);
       const { header } = await bench.watcher().watch('a');
       assert.equal(header?.revision, hasLeader ? current : stale);
-      assert.equal(mock.calls[0]?.arguments[2].timeoutMs, 1000, 'the others may be frozen');
     });
   }
 
@@ -53,6 +52,18 @@ describe('proxy: watch requests', () => {
     const response = await client.until(({ watchId }) => watchId === -1n);
     assert.ok((response.header?.revision ?? 0) >= revision);
     assert.deepEqual(client.events(), [`a@${revision}`]);
+  });
+
+  it('progress is reported without any write, although another client watches a future revision', async () => {
+    const bench = await ProxyBench.start();
+    const [client, early] = [bench.watcher(), bench.watcher()];
+    await early.watch('b', { startRevision: 3 });
+    await client.watch('a');
+    client.request(PROGRESS);
+    assert.equal((await client.until(({ watchId }) => watchId === -1n)).header?.revision, 1);
+    for (const value of ['1', '2']) await written(bench.sim, 'b', value);
+    await early.until(({ events }) => events.length > 0);
+    assert.deepEqual(early.events(), ['b@3']);
   });
 
   it('a progress request without watchers -> no response, as on a member', async () => {

@@ -1,0 +1,188 @@
+/** One HTTP/2 connection, and the streams on it. */
+import {
+  type ClientHttp2Session,
+  type ClientHttp2Stream,
+  connect,
+  constants,
+  type OutgoingHttpHeaders,
+} from 'node:http2';
+import type { Socket } from 'node:net';
+import { messageOf } from '../../base/error-text.ts';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { ClientError } from './errors.ts';
+import { type KeepAliveRules, keepAlive } from './keep-alive.ts';
+
+/** A transport passes through these in order, and may skip some. Only `ready` takes new streams. */
+export type TransportState = 'connecting' | 'ready' | 'draining' | 'closed';
+
+export interface TransportRules {
+  /** Covers the TCP and TLS handshakes and the wait for the server's SETTINGS frame. */
+  readonly dialTimeoutMs: number;
+  readonly keepAlive?: KeepAliveRules | undefined;
+}
+
+export interface TransportPorts {
+  readonly scheduler: Pick<Scheduler, 'after' | 'defer' | 'every'>;
+  readonly onState: (transport: Transport, previous: TransportState) => void;
+  /** A stream has closed, or the server's limit has changed. */
+  readonly onCapacity: () => void;
+  readonly onTooManyPings: () => void;
+}
+
+export interface StreamOwner {
+  /** Its index in the transport's list. Only the transport writes it. */
+  slot: number;
+  /** Another endpoint would serve this stream better. */
+  avoid(): void;
+}
+
+/** The HTTP/2 flow-control windows for responses. */
+const STREAM_WINDOW_BYTES = 1024 * 1024;
+const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024;
+/** Node's `maxSessionMemory`, set far above the flow-control windows. */
+const SESSION_MEMORY_MB = 1024;
+/** Three quarters of all stream IDs, as in grpc-go. */
+const STREAM_ID_MAX = 3 * 2 ** 29;
+/** How long a drained connection waits for the server to close its side. */
+const CLOSE_MS_MAX = 1000;
+
+const { NGHTTP2_ENHANCE_YOUR_CALM, NGHTTP2_REFUSED_STREAM } = constants;
+
+export class Transport {
+  state: TransportState = 'connecting';
+  /** Why it closed or failed to connect. */
+  problem = 'the connection was closed';
+  /** It was drained for its silence, and no stream has received anything since. */
+  isAbandoned = false;
+  /** Not a Set, whose discarded tables would carry completed calls into V8's old generation. */
+  readonly owners: StreamOwner[] = [];
+  readonly #socket: Socket;
+  readonly #session: ClientHttp2Session;
+  readonly #ports: TransportPorts;
+  #streamsMax = 0;
+  #goaway: { readonly code: number; readonly lastStreamId: number } | undefined;
+  /** The dial timeout, then the keepalive, then the timeout for closing. */
+  #timer: Timer;
+
+  constructor(socket: Socket, rules: TransportRules, ports: TransportPorts) {
+    const { scheduler } = ports;
+    const session = connect('http://server', {
+      createConnection: () => socket,
+      maxSessionMemory: SESSION_MEMORY_MB,
+      settings: { enablePush: false, initialWindowSize: STREAM_WINDOW_BYTES },
+    });
+    this.#socket = socket;
+    this.#session = session;
+    this.#ports = ports;
+    this.#timer = scheduler.after(rules.dialTimeoutMs, () =>
+      this.#timeOut(`no response within ${rules.dialTimeoutMs} ms`),
+    );
+    // The first SETTINGS frame is the server's connection preface, and proves that it speaks HTTP/2.
+    session.on('remoteSettings', ({ maxConcurrentStreams = Infinity }) => {
+      this.#streamsMax = maxConcurrentStreams;
+      if (this.state === 'connecting' && !session.destroyed) this.#becomeReady(rules);
+      else ports.onCapacity();
+    });
+    session.on('goaway', (code: number, lastStreamId: number, data?: Buffer) => {
+      this.#goaway = { code, lastStreamId };
+      if (code === NGHTTP2_ENHANCE_YOUR_CALM && data?.toString() === 'too_many_pings')
+        ports.onTooManyPings();
+      this.drain();
+    });
+    session.on('error', (error) => {
+      this.problem = messageOf(error);
+    });
+    session.once('close', () => this.destroy());
+  }
+
+  /** Node destroys a session some time before it emits `close`. */
+  get isLost(): boolean {
+    return this.#session.destroyed;
+  }
+
+  get isReady(): boolean {
+    return this.state === 'ready' && !this.isLost && !this.#session.closed;
+  }
+
+  get hasCapacity(): boolean {
+    return this.isReady && this.owners.length < this.#streamsMax;
+  }
+
+  get scheme(): string {
+    return this.#session.encrypted === true ? 'https' : 'http';
+  }
+
+  /** Opens a stream, which `owner` must {@link release} when it closes. Throws for invalid headers. */
+  request(headers: OutgoingHttpHeaders, owner: StreamOwner): ClientHttp2Stream {
+    const stream = this.#session.request(headers);
+    owner.slot = this.owners.push(owner) - 1;
+    if ((stream.id ?? Infinity) >= STREAM_ID_MAX) this.drain();
+    return stream;
+  }
+
+  release(owner: StreamOwner): void {
+    const last = this.owners.pop();
+    if (last !== undefined && last !== owner) {
+      last.slot = owner.slot;
+      this.owners[owner.slot] = last;
+    }
+    this.#closeIfDrained();
+    this.#ports.onCapacity();
+  }
+
+  /** Whether the server has certainly not started a closed stream (RFC 9113, section 8.7). */
+  isUntaken({ id, rstCode }: ClientHttp2Stream): boolean {
+    if (id === undefined || id > (this.#goaway?.lastStreamId ?? Infinity)) return true;
+    // Node gives the code of a GOAWAY to all open streams.
+    return rstCode === NGHTTP2_REFUSED_STREAM && this.#goaway?.code !== rstCode;
+  }
+
+  /** Accepts no new streams, and closes after the last one. */
+  drain(): void {
+    if (this.state === 'connecting') return this.destroy();
+    if (this.state !== 'ready') return;
+    this.#enter('draining');
+    this.#closeIfDrained();
+  }
+
+  /** Closes immediately, failing all streams. */
+  destroy(error?: Error): void {
+    if (this.state === 'closed') return;
+    this.#timer.cancel();
+    this.#session.destroy(error);
+    // A session closes only after its socket, which can wait for ever for a server that is gone.
+    this.#socket.destroy();
+    this.#enter('closed');
+  }
+
+  #timeOut(problem: string): void {
+    this.problem = problem;
+    this.destroy(new ClientError('CLIENT_TIMEOUT', problem));
+  }
+
+  #becomeReady(rules: TransportRules): void {
+    this.#timer.cancel();
+    this.#session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
+    if (rules.keepAlive !== undefined) {
+      this.#timer = keepAlive(this.#session, rules.keepAlive, {
+        scheduler: this.#ports.scheduler,
+        hasCalls: () => this.owners.length > 0,
+        onTimeout: () => this.#timeOut('keepalive ping failed to receive ACK'),
+      });
+    }
+    this.#enter('ready');
+  }
+
+  #closeIfDrained(): void {
+    if (this.state !== 'draining' || this.owners.length > 0) return;
+    this.#timer.cancel();
+    this.#timer = this.#ports.scheduler.after(CLOSE_MS_MAX, () => this.destroy());
+    this.#session.close();
+  }
+
+  #enter(state: TransportState): void {
+    const previous = this.state;
+    this.state = state;
+    this.#ports.onState(this, previous);
+  }
+}

@@ -1,0 +1,202 @@
+import assert from 'node:assert/strict';
+import { type ClientHttp2Session, constants, type ServerHttp2Stream } from 'node:http2';
+import { createRequire, syncBuiltinESMExports } from 'node:module';
+import { describe, it } from 'node:test';
+import { DIALLING } from '../../../../src/server/platform/dialling.ts';
+import { ignore, PATH, ScriptedChannel, send } from '../../../support/grpc/scripted-members.ts';
+import { until } from '../../../support/until.ts';
+
+const WAITS = { waitForReady: 'always' } as const;
+
+describe('CLIENT-I2: waiting for a connection', () => {
+  it('the only endpoint returns -> the call is sent once, with the time that is left', async (t) => {
+    const channel = await ScriptedChannel.start(t, WAITS);
+    channel.a.isDown = true;
+    const call = channel.call({ timeoutMs: 1e7 });
+    await channel.pass(10_000);
+    assert.ok(channel.a.dials <= 17, `${channel.a.dials} dials in 10 s`);
+    channel.a.isDown = false;
+    assert.equal(await channel.settled(call), 'a');
+    assert.match(channel.a.calls.map((each) => each['grpc-timeout']).join(), /^9\d{6}m$/);
+  });
+
+  it('more calls cause no more dials, and time out with the cause', async (t) => {
+    const channel = await ScriptedChannel.start(t, WAITS);
+    channel.a.isDown = true;
+    const calls = [channel.call({ timeoutMs: 10 })];
+    await until('the failed dial', () => channel.logger.lines.length > 0);
+    while (calls.length < 10) {
+      calls.push(channel.call({ timeoutMs: 10 }));
+      await channel.pass(5, 5);
+    }
+    channel.time.advance(25);
+    for (const call of calls) assert.match(await call, /^DeadlineExceeded: .*Error while dialing/);
+    assert.equal(channel.a.dials, 1);
+  });
+
+  it('a cancelled or expired call is never sent, and frees its share of the queue', async (t) => {
+    const channel = await ScriptedChannel.start(t, { ...WAITS, waitingBytesMax: 8000 });
+    channel.a.isDown = true;
+    let cancel = ignore;
+    const cancelled = channel.call({ caller: { onCancel: (listener) => (cancel = listener) } });
+    const expired = channel.call({ timeoutMs: 50 });
+    assert.match(await channel.call(), /^Unavailable: too many calls are waiting/);
+    cancel();
+    assert.match(await cancelled, /^Canceled/);
+    assert.match(await channel.settled(expired), /^DeadlineExceeded/);
+    channel.a.isDown = false;
+    assert.deepEqual(await channel.settled(Promise.all([channel.call(), channel.call()])), [
+      'a',
+      'a',
+    ]);
+    assert.equal(channel.a.calls.length, 2);
+  });
+
+  it('a tool fails at once for a wrong address, but waits for a restart', async (t) => {
+    const channel = await ScriptedChannel.start(t, { waitForReady: 'once-connected' });
+    const { a } = channel;
+    a.isDown = true;
+    assert.match(await channel.call(), /^Unavailable: .*Error while dialing/);
+    a.isDown = false;
+    assert.equal(await channel.call(), 'a');
+    a.isDown = true;
+    a.disconnect();
+    const call = channel.call({ isRepeatable: true });
+    await channel.settled(until('more dials', () => a.dials > 4));
+    a.isDown = false;
+    assert.equal(await channel.settled(call), 'a');
+  });
+
+  it('close() fails the waiting calls, and leaves no timer', async (t) => {
+    const channel = await ScriptedChannel.start(t, { ...WAITS, checksHealth: true });
+    channel.a.isDown = true;
+    const call = channel.call();
+    await channel.pass(300);
+    channel.client.close();
+    assert.deepEqual([await call, channel.time.timers], ['Unavailable: no endpoints', 0]);
+  });
+
+  it('a name that does not resolve yet is looked up again', async (t) => {
+    const channel = await ScriptedChannel.start(t, WAITS);
+    const { lookup } = DIALLING;
+    let lookups = 0;
+    const lateLookup: typeof lookup = (_name, options, done) => {
+      if (++lookups < 3) done(new Error('no such host'), []);
+      else lookup('127.0.0.1', options, done);
+    };
+    t.mock.method(DIALLING, 'lookup', lateLookup);
+    channel.client.useEndpoints([channel.a.endpoint.replace('127.0.0.1', 'localhost')]);
+    assert.deepEqual([await channel.settled(channel.call()), lookups], ['a', 3]);
+  });
+});
+
+describe('CLIENT-I3: the limits of a connection', () => {
+  it('long calls take all streams -> further connections, which close when they are idle', async (t) => {
+    const channel = await ScriptedChannel.start(t, { streamsMax: 4 });
+    const { a, client } = channel;
+    a.onCall = (stream) => send(stream, new Uint8Array(1_500_000));
+    const calls = Array.from({ length: 8 }, () =>
+      client.open(PATH, {}, { onMessage: ignore, onEnd: ignore }),
+    );
+    for (const call of calls) call.pause();
+    await until('all calls', () => a.calls.length === 8);
+    a.onCall = a.serve;
+    assert.deepEqual([await channel.call(), a.dials], ['a', 3]);
+    for (const call of calls) call.cancel();
+    await channel.settled(
+      until('one connection', () => a.sessions.size === 1),
+      30_000,
+    );
+  });
+
+  it('paused calls do not use up the flow-control window of their connection', async (t) => {
+    const channel = await ScriptedChannel.start(t);
+    const { a, client } = channel;
+    let written = 0;
+    a.onCall = (stream) => send(stream, '').write(new Uint8Array(1_000_000), () => written++);
+    for (let count = 1; count <= 20; count++) {
+      client.open(PATH, {}, { onMessage: ignore, onEnd: ignore }).pause();
+      await until('the response is sent', () => written === count);
+    }
+  });
+
+  it('the stream IDs run out -> another connection, and no call fails', async (t) => {
+    const http2 = createRequire(import.meta.url)('node:http2') as { connect(): ClientHttp2Session };
+    const { mock } = t.mock.method(http2, 'connect');
+    syncBuiltinESMExports();
+    const channel = await ScriptedChannel.start(t);
+    await channel.call();
+    const session = mock.calls[0]?.result as unknown as { setNextStreamID(id: number): void };
+    mock.restore();
+    syncBuiltinESMExports();
+    session.setNextStreamID(2 ** 31 - 5);
+    const results = await Promise.all(Array.from({ length: 10 }, () => channel.call()));
+    assert.deepEqual([results.join(''), channel.a.dials], ['a'.repeat(10), 2]);
+  });
+
+  it('GOAWAY -> the open call completes, and later ones use a new connection', async (t) => {
+    const channel = await ScriptedChannel.start(t);
+    const { a } = channel;
+    const open = channel.call();
+    const stream = await new Promise<ServerHttp2Stream>((resolve) => (a.onCall = resolve));
+    a.onCall = a.serve;
+    stream.session?.goaway();
+    await until('a new connection', async () => {
+      assert.equal(await channel.settled(channel.call()), 'a');
+      return a.dials === 2;
+    });
+    send(stream, 'late').end();
+    assert.equal(await open, 'late');
+  });
+});
+
+describe('keepalive', () => {
+  const keepAlive = { timeMs: 1, timeoutMs: 2000 };
+
+  for (const withoutCalls of [false, true]) {
+    it(`an idle connection is ${withoutCalls ? 'pinged after 10 s if permitted' : 'not pinged'}`, async (t) => {
+      const channel = await ScriptedChannel.start(t, { keepAlive: { ...keepAlive, withoutCalls } });
+      const pings: number[] = [];
+      for (const ms of [0, 9000, 11_000]) {
+        channel.time.advance(ms);
+        await channel.call();
+        pings.push(channel.a.pings);
+      }
+      assert.deepEqual(pings, [0, 0, Number(withoutCalls)]);
+    });
+  }
+
+  for (const isDraining of [false, true]) {
+    it(`a long call${isDraining ? ' after a GOAWAY' : ''} fails only once the server is silent`, async (t) => {
+      const channel = await ScriptedChannel.start(t, {
+        keepAlive: { timeMs: 1, timeoutMs: 100_000 },
+      });
+      const call = channel.call();
+      const stream = await new Promise<ServerHttp2Stream>(
+        (resolve) => (channel.a.onCall = resolve),
+      );
+      if (isDraining) stream.session?.goaway();
+      assert.equal(await Promise.race([call, channel.pass(200_000, 2000)]), undefined);
+      channel.a.freeze();
+      assert.match(await channel.settled(call, 5000), /^Unavailable: .*keepalive ping failed/);
+    });
+  }
+
+  it('too_many_pings doubles the interval', async (t) => {
+    const channel = await ScriptedChannel.start(t, {
+      keepAlive: { ...keepAlive, withoutCalls: true },
+    });
+    const { a } = channel;
+    await channel.call();
+    for (const session of a.sessions)
+      session.goaway(constants.NGHTTP2_ENHANCE_YOUR_CALM, 0, Buffer.from('too_many_pings'));
+    await until('the warning', () => channel.logger.lines.length > 0);
+    const pings: number[] = [];
+    for (const ms of [0, 19_000, 21_000]) {
+      channel.time.advance(ms);
+      await channel.call();
+      pings.push(a.pings);
+    }
+    assert.deepEqual(pings, [0, 0, 1]);
+  });
+});

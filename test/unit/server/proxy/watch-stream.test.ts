@@ -1,0 +1,300 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
+import { RpcError, type RpcFailure } from '../../../../src/grpc/index.ts';
+import {
+  RangeRequest,
+  ResponseHeader,
+  WatchCreateRequest,
+  WatchRequest,
+  WatchResponse,
+} from '../../../../src/pb/index.ts';
+import { failureOf } from '../../../../src/server/api/rpc-errors.ts';
+import { SharedWatches } from '../../../../src/server/proxy/shared-watches.ts';
+import type {
+  Metadata,
+  Upstream,
+  UpstreamCall,
+  UpstreamEvents,
+  UpstreamOptions,
+} from '../../../../src/server/proxy/upstream.ts';
+import type { Follower } from '../../../../src/server/proxy/watch-feed.ts';
+import { HOLD_MS_MAX } from '../../../../src/server/proxy/watch-stream.ts';
+import { ManualTime } from '../../../support/peer/manual-time.ts';
+
+const NO_LEADER = failureOf('SERVER_NO_LEADER');
+const REDIRECTED = failureOf('SERVER_REDIRECTED');
+const ignore = (): void => undefined;
+
+class PlayedCall implements UpstreamCall {
+  readonly endpoint = 'sick:2379';
+  readonly options: UpstreamOptions;
+  readonly events: UpstreamEvents;
+  readonly requests: WatchRequest[] = [];
+  isOpen = true;
+  halfClose = ignore;
+  pause = ignore;
+  resume = ignore;
+  #accepted = 0;
+
+  constructor(options: UpstreamOptions, events: UpstreamEvents) {
+    this.options = options;
+    this.events = events;
+  }
+
+  /** The start revisions of all create requests. */
+  get starts(): number[] {
+    return this.requests.flatMap(({ createRequest }) => createRequest?.startRevision ?? []);
+  }
+
+  get isParked(): boolean {
+    return (
+      this.options.stayAt === this.endpoint && this.options.metadata?.['hasleader'] === undefined
+    );
+  }
+
+  send(bytes: Uint8Array): boolean {
+    return this.requests.push(WatchRequest.decode(bytes)) > 0;
+  }
+
+  cancel(): void {
+    this.isOpen = false;
+  }
+
+  /** By default, a progress notification for the whole stream. */
+  respond(revision: number, fields: Partial<WatchResponse> = {}): void {
+    const header = ResponseHeader.create({ revision });
+    this.events.onMessage(
+      WatchResponse.encode(WatchResponse.create({ header, watchId: -1n, ...fields })),
+    );
+  }
+
+  /** Creates all requested watchers. */
+  accept(revision: number): void {
+    while (this.#accepted < this.starts.length)
+      this.respond(revision, { created: true, watchId: BigInt(this.#accepted++) });
+  }
+}
+
+/** A cluster at revision 4 that the test plays, with one watcher from revision 5 on. */
+class PlayedCluster implements Upstream {
+  readonly time = new ManualTime();
+  readonly calls: PlayedCall[] = [];
+  /** What the followers were told. */
+  readonly told = new Set<string>();
+  readonly watches: SharedWatches = new SharedWatches({
+    upstream: this,
+    clock: this.time,
+    scheduler: this.time,
+    onEvent: ignore,
+  });
+  readonly first = this.follow('a', 5);
+  compactRevision = 0;
+  readFailure: RpcFailure | undefined;
+
+  constructor() {
+    this.last.accept(4);
+  }
+
+  get last(): PlayedCall {
+    return this.calls.at(-1) as PlayedCall;
+  }
+
+  async call(_path: string, bytes: Uint8Array): Promise<Uint8Array> {
+    const { revision, serializable } = RangeRequest.decode(bytes);
+    const isCompacted = !serializable && revision < this.compactRevision;
+    const failure = this.readFailure ?? (isCompacted ? failureOf('MVCC_COMPACTED') : undefined);
+    if (failure !== undefined) throw new RpcError(failure.code, failure.message);
+    return new Uint8Array(0);
+  }
+
+  open(_path: string, options: UpstreamOptions, events: UpstreamEvents): UpstreamCall {
+    this.calls.push(new PlayedCall(options, events));
+    return this.last;
+  }
+
+  follow(key: string, next: number, metadata: Metadata = {}): Follower {
+    const tell = (what: string): void => void this.told.add(`${key} ${what}`);
+    const follower: Follower = {
+      feed: undefined,
+      at: 0,
+      next,
+      metadata,
+      isWritable: () => true,
+      onUpdate: ({ last }) => tell(`at ${last}`),
+      cancelled: () => tell(`from ${next} cancelled`),
+      onDenied: () => tell('denied'),
+      leaderLost: () => tell('no leader'),
+    };
+    this.watches.follow(WatchCreateRequest.create({ key: Buffer.from(key) }), follower);
+    return follower;
+  }
+
+  async pass(ms = 250): Promise<void> {
+    for (let passed = 0; passed < ms; passed += 250) {
+      this.time.advance(250);
+      await turn();
+    }
+  }
+
+  async end(failure: RpcFailure | undefined): Promise<void> {
+    this.last.events.onEnd(failure);
+    await this.pass();
+  }
+
+  async advise(): Promise<void> {
+    this.last.events.onAvoided?.();
+    await turn();
+  }
+}
+
+describe('PROXY-I11: a watch stream whose member is sick', () => {
+  const signs: Readonly<Record<string, (cluster: PlayedCluster) => Promise<void>>> = {
+    redirects: (cluster) => cluster.end(REDIRECTED),
+    'has no leader': (cluster) => cluster.end(NO_LEADER),
+    'is silent': (cluster) => cluster.advise(),
+  };
+  for (const [name, fallSick] of Object.entries(signs)) {
+    it(`it ${name} -> a quiet watcher moves past a compaction, and nobody notices`, async () => {
+      const cluster = new PlayedCluster();
+      const { requests } = cluster.last;
+      const before = requests.length;
+      await cluster.pass(1000);
+      assert.notEqual(requests[before]?.progressRequest, undefined);
+      cluster.last.respond(9);
+      cluster.compactRevision = 9;
+      await fallSick(cluster);
+      assert.deepEqual(
+        [cluster.last.starts, cluster.last.isParked, cluster.told.size],
+        [[10], false, 0],
+      );
+      assert.equal(cluster.calls.filter(({ isOpen }) => isOpen).length, 1);
+    });
+
+    for (const recovers of [true, false]) {
+      it(`it ${name}, and the others compact -> stays ${recovers ? 'until it has caught up' : 'for 30 s'}, without new watchers`, async () => {
+        const cluster = new PlayedCluster();
+        cluster.compactRevision = 9;
+        await fallSick(cluster);
+        const held = cluster.last;
+        held.accept(4);
+        assert.equal(held.isParked, name !== 'is silent');
+        cluster.follow('a', 10);
+        assert.notEqual(cluster.last, held);
+        let heldMs = 0;
+        for (; held.isOpen && heldMs <= HOLD_MS_MAX; heldMs += 1000) {
+          if (recovers && heldMs === 5000) held.respond(9);
+          await cluster.pass(1000);
+          if (held.isOpen) held.events.onAvoided?.();
+          await turn();
+        }
+        assert.deepEqual(
+          [heldMs, cluster.last.starts],
+          recovers ? [6000, [10]] : [HOLD_MS_MAX, [5]],
+        );
+      });
+    }
+
+    it(`it ${name}, and no other has a leader -> tells the clients when a member would, and stays open`, async () => {
+      const cluster = new PlayedCluster();
+      cluster.readFailure = NO_LEADER;
+      await fallSick(cluster);
+      await cluster.pass(3000);
+      assert.equal(cluster.told.has('a no leader'), name === 'has no leader');
+      await cluster.pass(1500);
+      assert.deepEqual([...cluster.told, cluster.last.isParked], ['a no leader', true]);
+      cluster.readFailure = undefined;
+      await cluster.pass();
+      assert.equal(cluster.last.isParked, false);
+    });
+  }
+
+  for (const failure of [
+    failureOf('API_NOT_FOR_LEARNER'),
+    { code: 'Unauthenticated', message: 'etcdserver: invalid auth token' } as const,
+  ]) {
+    it(`the check fails with "${failure.message}" -> keeps its watchers`, async () => {
+      const cluster = new PlayedCluster();
+      cluster.readFailure = failure;
+      await cluster.advise();
+      assert.equal(cluster.calls.length, 1);
+    });
+  }
+
+  it('closed while it waits -> leaves no call and no timer', async () => {
+    const cluster = new PlayedCluster();
+    cluster.readFailure = NO_LEADER;
+    await cluster.end(NO_LEADER);
+    cluster.time.advance(250);
+    cluster.first.feed?.remove(cluster.first);
+    await turn();
+    assert.deepEqual([cluster.calls.some(({ isOpen }) => isOpen), cluster.time.timers], [false, 0]);
+  });
+});
+
+describe('PROXY-I12: watchers that share a stream', () => {
+  it('there is one stream for each token', () => {
+    const cluster = new PlayedCluster();
+    cluster.follow('b', 5, { hasleader: 'true' });
+    for (const key of 'cde') cluster.follow(key, 5, { token: 't' });
+    const streams = cluster.calls.map(({ options, starts }) => [
+      options.metadata?.['token'],
+      starts.length,
+    ]);
+    assert.deepEqual(streams, [
+      [undefined, 2],
+      ['t', 3],
+    ]);
+  });
+
+  it('a write precedes the creation of a watcher -> it is created again, from its revision', () => {
+    const cluster = new PlayedCluster();
+    cluster.follow('b', 5);
+    cluster.last.accept(5);
+    assert.deepEqual(cluster.last.starts, [0, 0, 5]);
+  });
+
+  it('a denial or a compaction ends only the watchers concerned', () => {
+    const cluster = new PlayedCluster();
+    const { last } = cluster;
+    cluster.follow('b', 5);
+    for (const next of [1, 5]) cluster.follow('c', next);
+    last.respond(4, { created: true, canceled: true });
+    last.respond(4, { created: true, watchId: 2n });
+    last.respond(4, { canceled: true, watchId: 2n, compactRevision: 3 });
+    assert.deepEqual([...cluster.told], ['b denied', 'c from 1 cancelled']);
+    assert.deepEqual(
+      [last.requests.at(-2)?.cancelRequest?.watchId, last.starts],
+      [2n, [0, 0, 1, 0]],
+    );
+  });
+
+  it('a watcher that is closed before its creation is cancelled afterwards', () => {
+    const cluster = new PlayedCluster();
+    const follower = cluster.follow('b', 5);
+    follower.feed?.remove(follower);
+    cluster.last.accept(4);
+    assert.equal(cluster.last.requests.at(-1)?.cancelRequest?.watchId, 1n);
+  });
+
+  it('progress that was requested before a watcher existed does not skip its history', async () => {
+    const cluster = new PlayedCluster();
+    cluster.follow('b', 2);
+    cluster.last.accept(4);
+    cluster.last.respond(4);
+    await cluster.end(undefined);
+    assert.deepEqual(cluster.last.starts, [5, 2]);
+  });
+
+  it('new watchers keep the member from reporting progress -> further ones get another stream', () => {
+    const cluster = new PlayedCluster();
+    cluster.last.respond(4);
+    cluster.first.feed?.requestProgress();
+    for (const key of 'bcdefg') {
+      cluster.follow(key, 2);
+      cluster.last.accept(4);
+      cluster.time.advance(100);
+    }
+    assert.equal(cluster.calls.length, 2);
+  });
+});
