@@ -4,6 +4,7 @@
  */
 import { copyBytes } from '../../base/bytes.ts';
 import type { LeaseId } from '../../base/ids.ts';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, LeaseService } from '../../pb/index.ts';
 import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
@@ -11,13 +12,24 @@ import { KEEP_ALIVES_WAITING_MAX } from '../api/lease.ts';
 import type { OpenCalls } from '../api/open-calls.ts';
 import { metadataOf, type Upstream, type UpstreamCall } from './upstream.ts';
 
-export function keepAliveService(upstream: Upstream, calls: OpenCalls): ServiceEntry {
+/**
+ * After this long without any response, pending keep-alives are also sent on a second stream. A
+ * follower of etcd waits 7 s for a frozen leader, even after another has been elected.
+ */
+const HEDGE_MS = 1000;
+
+export function keepAliveService(
+  upstream: Upstream,
+  calls: OpenCalls,
+  scheduler: Pick<Scheduler, 'after'>,
+): ServiceEntry {
   const streams = new Map<string, SharedStream>();
   const handler = (call: BidiCall): void => {
     const metadata = metadataOf(call);
     const id = JSON.stringify(metadata);
     const stream =
-      streams.get(id) ?? new SharedStream({ upstream, metadata, onIdle: () => streams.delete(id) });
+      streams.get(id) ??
+      new SharedStream({ upstream, scheduler, metadata, onIdle: () => streams.delete(id) });
     streams.set(id, stream);
     calls.add(call, { leader: false });
     new KeepAliveCall(call, stream).serve();
@@ -86,6 +98,7 @@ class KeepAliveCall {
 
 interface SharedStreamPorts {
   readonly upstream: Upstream;
+  readonly scheduler: Pick<Scheduler, 'after'>;
   readonly metadata: Readonly<Record<string, string>>;
   /** Called when the last client leaves the stream. */
   readonly onIdle: () => void;
@@ -98,6 +111,9 @@ class SharedStream {
   /** Calls waiting for a response, by lease. A call appears once per request. */
   readonly #pending = new Map<LeaseId, KeepAliveCall[]>();
   #remote: UpstreamCall | undefined = undefined;
+  /** Replaces `#remote` if it responds first. Its failure is ignored. */
+  #hedge: UpstreamCall | undefined = undefined;
+  #hedgeTimer: Timer | undefined = undefined;
   #hasResponded = false;
 
   constructor(ports: SharedStreamPorts) {
@@ -110,7 +126,7 @@ class SharedStream {
 
   leave(call: KeepAliveCall): void {
     if (!this.#calls.delete(call) || this.#calls.size > 0) return;
-    this.#remote?.cancel();
+    this.#keepOnly(undefined);
     this.#ports.onIdle();
   }
 
@@ -121,38 +137,63 @@ class SharedStream {
       return;
     }
     this.#pending.set(ID, [call]);
-    this.#remote ??= this.#open();
-    this.#remote.send(LeaseKeepAliveRequest.encode({ ID }));
+    if (this.#remote === undefined) return this.#reopen();
+    for (const remote of [this.#remote, this.#hedge])
+      remote?.send(LeaseKeepAliveRequest.encode({ ID }));
+    this.#planHedge();
   }
 
+  /** Opens a stream, and sends the pending keep-alives on it. */
   #open(): UpstreamCall {
     const { upstream, metadata } = this.#ports;
-    this.#hasResponded = false;
-    return upstream.open(
+    const remote = upstream.open(
       LeaseService.methods.LeaseKeepAlive.path,
       { metadata, isRepeatable: true },
       {
-        onMessage: (message) => this.#onResponse(copyBytes(message)),
-        onAvoided: () => this.#reopen(),
-        onEnd: (failure) => this.#onStreamEnd(failure ?? ENDED),
+        onMessage: (message) => {
+          this.#keepOnly(remote);
+          this.#onResponse(copyBytes(message));
+          this.#planHedge();
+        },
+        onAvoided: () => {
+          if (remote === this.#remote) this.#reopen();
+        },
+        onEnd: (failure) => {
+          if (remote === this.#remote) this.#onStreamEnd(failure ?? ENDED);
+        },
       },
     );
+    for (const ID of this.#pending.keys()) remote.send(LeaseKeepAliveRequest.encode({ ID }));
+    return remote;
   }
 
-  /** Sends the pending keep-alives again, on a new stream. */
   #reopen(): void {
-    this.#remote?.cancel();
-    this.#remote = this.#pending.size === 0 ? undefined : this.#open();
-    for (const ID of this.#pending.keys()) this.#remote?.send(LeaseKeepAliveRequest.encode({ ID }));
+    this.#hasResponded = false;
+    this.#keepOnly(this.#pending.size === 0 ? undefined : this.#open());
+    this.#planHedge();
+  }
+
+  #keepOnly(kept: UpstreamCall | undefined): void {
+    for (const remote of [this.#remote, this.#hedge]) if (remote !== kept) remote?.cancel();
+    this.#remote = kept;
+    this.#hedge = undefined;
+    this.#hedgeTimer?.cancel();
+    this.#hedgeTimer = undefined;
+  }
+
+  #planHedge(): void {
+    if (this.#remote === undefined || this.#pending.size === 0) return;
+    this.#hedgeTimer ??= this.#ports.scheduler.after(HEDGE_MS, () => {
+      this.#hedgeTimer = undefined;
+      this.#hedge?.cancel();
+      this.#hedge = this.#open();
+      this.#planHedge();
+    });
   }
 
   #onResponse(bytes: Uint8Array): void {
     const response = decoded(LeaseKeepAliveResponse, bytes, 'stream');
-    if (response instanceof RpcError) {
-      this.#remote?.cancel();
-      this.#onStreamEnd(response);
-      return;
-    }
+    if (response instanceof RpcError) return this.#onStreamEnd(response);
     this.#hasResponded = true;
     const calls = this.#pending.get(response.ID) ?? [];
     this.#pending.delete(response.ID);
@@ -164,7 +205,7 @@ class SharedStream {
    * stream. Otherwise fails the waiting calls.
    */
   #onStreamEnd(failure: RpcFailure): void {
-    this.#remote = undefined;
+    this.#keepOnly(undefined);
     if (this.#pending.size === 0) return;
     if (this.#hasResponded && failure.code === 'Unavailable') return this.#reopen();
     const calls = new Set([...this.#pending.values()].flat());

@@ -94,7 +94,7 @@ export class Proxy {
         calls: this.#calls,
         backlogs: new BacklogMemory(() => options.backlogBytesMax),
       }),
-      keepAliveService(upstream, this.#calls),
+      keepAliveService(upstream, this.#calls, scheduler),
       ...(address === '' ? [] : [memberListService(proxies)]),
     ]);
   }
