@@ -13,6 +13,7 @@ export type Prerequisite =
   | 'nginx'
   | 'weed'
   | 'h2spec'
+  | 'etcd3'
   | 'grpcio'
   | 'curl'
   | 'promtool'

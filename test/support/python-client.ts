@@ -71,12 +71,14 @@ print(json.dumps(results))
 `;
 
 /** Why it cannot be run here, or false. */
-export function pythonSkipReason(): string | false {
+export function pythonSkipReason(name: 'grpcio' | 'etcd3' = 'grpcio'): string | false {
   try {
-    execFileSync(PYTHON, ['-c', 'import grpc'], { stdio: 'ignore' });
+    execFileSync(PYTHON, ['-c', `import ${name === 'grpcio' ? 'grpc' : name}`], {
+      stdio: 'ignore',
+    });
     return false;
   } catch {
-    return skipWithout('grpcio', `needs grpcio in ${PYTHON}`);
+    return skipWithout(name, `needs ${name} in ${PYTHON}`);
   }
 }
 

@@ -21,6 +21,11 @@ const CLUSTERS = [
   { name: 'three members', kinds: ['etcd-ts', 'etcd-ts', 'etcd-ts'] },
   { name: 'five members', kinds: ['etcd-ts', 'etcd-ts', 'etcd-ts', 'etcd-ts', 'etcd-ts'] },
   { name: 'two members and one of etcd', kinds: ['etcd-ts', 'etcd-ts', 'etcd'] },
+  {
+    name: 'a gRPC proxy before three members',
+    kinds: ['etcd-ts', 'etcd-ts', 'etcd-ts'],
+    hasProxy: true,
+  },
 ] as const;
 /** 7 MB, where the value cache has 4 MiB. */
 const DATA_KEYS = 2000;
@@ -48,15 +53,15 @@ const WATCH_EVENTS_MIN = DATA_KEYS + 200;
 
 const withoutTestbed = testbedSkipReason();
 
-for (const [at, { name, kinds }] of CLUSTERS.entries()) {
+for (const [at, { name, kinds, ...options }] of CLUSTERS.entries()) {
   const needsEtcd = kinds.some((kind) => kind === 'etcd');
   const skip = withoutTestbed === false ? needsEtcd && liveSkipReason('etcd') : withoutTestbed;
   it(`${name}, every fault -> operations, watches and leases keep their guarantees`, {
     skip,
   }, async (t) => {
-    const random = new SeededRandom(SEED * CLUSTERS.length + at);
+    const random = new SeededRandom(SEED * 3 + at);
     const flags = ['--snapshot-count=200'];
-    const testbed = new Testbed({ kinds, flags, ownFlags: OWN_FLAGS, hasAuth: false });
+    const testbed = new Testbed({ kinds, flags, ownFlags: OWN_FLAGS, hasAuth: false, ...options });
     const clients = new Clients(testbed, {
       random: random.fork(),
       dataKeys: DATA_KEYS,

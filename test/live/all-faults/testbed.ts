@@ -5,6 +5,7 @@ import type { Fields } from '../../support/grpc-client.ts';
 import { HangingDevice, hangingDeviceSkipReason } from '../../support/hanging-device.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { type MemberOptions, MemberProcess, type Place } from '../../support/processes.ts';
+import { ProxyProcess } from '../../support/proxy/proxy-process.ts';
 import { networkSkipReason, SwitchedNetwork } from '../../support/switched-network.ts';
 import { until } from '../../support/until.ts';
 import { ignoreCallError, ROOT, Session, SLOW_CALL_MS_MAX } from './session.ts';
@@ -18,6 +19,8 @@ export interface TestbedOptions {
   /** Further flags for the members of etcd-ts. */
   readonly ownFlags: readonly string[];
   readonly hasAuth: boolean;
+  /** Whether all clients use one gRPC proxy. Only `call` and the faults still reach a chosen member. */
+  readonly hasProxy?: boolean;
   /** Variables of the members, as `NAME=value`. */
   readonly environment?: readonly string[];
 }
@@ -50,6 +53,8 @@ export class Testbed {
   readonly network: SwitchedNetwork;
   readonly members: readonly number[];
   readonly sessions: Session[] = [];
+  #direct: readonly Session[] = this.sessions;
+  #proxy: ProxyProcess | undefined;
   #cluster = new LiveCluster();
 
   constructor(options: TestbedOptions) {
@@ -67,6 +72,11 @@ export class Testbed {
       folders: [this.device.folder],
     });
     if (this.options.hasAuth) await this.#enableAuth();
+    if (this.options.hasProxy === true) {
+      this.#direct = this.members.map((member) => this.connect(member));
+      const endpoints = this.#cluster.members.map(({ endpoint }) => endpoint);
+      this.#proxy = await ProxyProcess.start({ kind: 'etcd-ts', endpoints });
+    }
     this.sessions.push(...this.members.map((member) => this.connect(member)));
   }
 
@@ -80,18 +90,23 @@ export class Testbed {
 
   /** A further connection, which the caller must close. */
   connect(member: number): Session {
-    return new Session(this.process(member).endpoint, this.options.hasAuth);
+    return new Session((this.#proxy ?? this.process(member)).endpoint, this.options.hasAuth);
   }
 
   /** A call that may be slow. `method` is relative to `etcdserverpb`. */
   call(member: number, method: string, request: Fields = {}): Promise<Fields> {
-    return this.session(member).call(`etcdserverpb.${method}`, request, SLOW_CALL_MS_MAX);
+    return (this.#direct[member] as Session).call(
+      `etcdserverpb.${method}`,
+      request,
+      SLOW_CALL_MS_MAX,
+    );
   }
 
   /** To be called between faults: fails if a member has exited or has diverged. */
   checkMembers(): void {
     for (const [at, { isRunning, log }] of this.#cluster.members.entries())
       assert.ok(isRunning, `m${at} has exited:\n${log.slice(-3000)}`);
+    assert.doesNotMatch(this.#proxy?.log ?? '', /"level":"(error|fatal)"/);
     this.#cluster.checkNoDivergence();
   }
 
@@ -104,7 +119,7 @@ export class Testbed {
       const ids = statuses.map(({ header }) => (header as Fields)['memberId']);
       const leader = ids.indexOf(statuses[to]?.['leader']);
       if (leader >= 0 && leader !== to)
-        await this.session(leader).call('etcdserverpb.Maintenance/MoveLeader', {
+        await this.#direct[leader]?.call('etcdserverpb.Maintenance/MoveLeader', {
           targetID: ids[to],
         });
       return leader === to;
@@ -144,7 +159,8 @@ export class Testbed {
   }
 
   async dispose(): Promise<void> {
-    for (const session of this.sessions) session.close();
+    for (const session of new Set([...this.sessions, ...this.#direct])) session.close();
+    await this.#proxy?.dispose();
     this.device.resume();
     try {
       await this.#cluster.dispose();

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { followGuide, type GuideOptions, looksLike, stepsOf } from '../../support/guide.ts';
 import { liveSkipReason, ROOT } from '../../support/processes.ts';
+import { pythonSkipReason } from '../../support/python-client.ts';
 import { networkSkipReason } from '../../support/switched-network.ts';
 import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../../support/v2/etcdctl.ts';
 
@@ -34,14 +35,16 @@ const skip = lacking === false ? networkSkipReason() : lacking;
 const OPTIONS: Readonly<Record<string, GuideOptions>> = {
   'v2.md': { etcdctl: V2_ETCDCTL },
 };
+const SKIPS: Readonly<Record<string, string | false>> = {
+  'v2.md': V2_ETCDCTL_SKIP,
+  'grpc-proxy.md': pythonSkipReason('etcd3'),
+};
 
 // A guide spends most of its time waiting for elections, lease expiry and timeouts.
 describe('guides', { skip, concurrency: 3 }, () => {
   for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.md'))) {
     // It needs three machines: see `procedures.live.test.ts`.
     if (name === 'migrate.md') continue;
-    it(name, { skip: name === 'v2.md' && V2_ETCDCTL_SKIP }, () =>
-      followGuide(join(FOLDER, name), OPTIONS[name]),
-    );
+    it(name, { skip: SKIPS[name] ?? false }, () => followGuide(join(FOLDER, name), OPTIONS[name]));
   }
 });

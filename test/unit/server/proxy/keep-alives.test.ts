@@ -71,6 +71,27 @@ describe('proxy: keep-alives', () => {
     assert.equal(call.failure?.code, 'Unavailable');
   });
 
+  it('PROXY-I8 no response for a second -> a second stream, of which only one is kept', async () => {
+    const bench = await ProxyBench.start();
+    const lease = await grant(bench);
+    const call = bench.open(LeaseKeepAlive.path);
+    call.receive(keepAlive(lease));
+    const [stuck] = streamsOf(bench);
+    stuck?.pause();
+    bench.upstream.isDown = true;
+    await bench.sim.pass(3000);
+    assert.deepEqual([call.isOver, call.sent.length], [false, 0]);
+    bench.upstream.isDown = false;
+    await bench.sim.until(() => call.sent.length > 0);
+    stuck?.resume();
+    await bench.sim.pass(3000);
+    assert.deepEqual(takeResponses(call), [`${lease}: 60`]);
+    assert.deepEqual(
+      streamsOf(bench).map((one) => one === stuck),
+      [false],
+    );
+  });
+
   it('KEEP_ALIVES_WAITING_MAX pending keep-alives -> the client stream is paused', async () => {
     const bench = await ProxyBench.start();
     const call = bench.open(LeaseKeepAlive.path);
