@@ -7,7 +7,7 @@ import { DRY_RUN, runEtcd } from '../src/server/cli/run-etcd.ts';
 import type { MemoryPlan } from '../src/server/config/memory-plan.ts';
 import { dryRun } from '../src/server/dry-run/dry-run.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
-import { letHeapGrow, setHeapGrowth } from '../src/server/platform/heap-growth.ts';
+import { keepHeapSmall, letHeapGrow } from '../src/server/platform/heap-growth.ts';
 import { collectNearLimit, setMemoryLimit } from '../src/server/platform/limit-collector.ts';
 import {
   collectGarbagePeriodically,
@@ -27,7 +27,6 @@ const PROXY_FLAGS_DELAY_MS = 1000;
  * and up to 20 MiB that V8's optimizer frees in the first seconds of a load.
  */
 const GRPC_PROXY = {
-  heapGrowthPercent: 50,
   youngGenerationBytes: 8 * 1024 * 1024,
   trimIntervalMs: 1000,
 } as const;
@@ -55,7 +54,7 @@ const startMember: StartServer = async (config, logger) => {
 
 function limitProxyMemory({ source, budgetBytes }: MemoryPlan): void {
   clearTimeout(proxyFlagsTimer);
-  setHeapGrowth(GRPC_PROXY.heapGrowthPercent);
+  keepHeapSmall();
   limitYoungGeneration(GRPC_PROXY.youngGenerationBytes);
   collectGarbagePeriodically();
   if (source !== 'default') setMemoryLimit(budgetBytes);

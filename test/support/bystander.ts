@@ -19,7 +19,7 @@ export interface Observed {
 }
 
 /** The member's own memory: what it has mapped of files is the kernel's cache. */
-export function memoryMib(member: MemberProcess): number {
+export function memoryMib(member: Pick<MemberProcess, 'pid'>): number {
   const status = readFileSync(`/proc/${member.pid}/status`, 'utf8');
   return Math.round((Number(/RssAnon:\s+(\d+)/.exec(status)?.[1]) * 1024) / MIB);
 }

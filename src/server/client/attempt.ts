@@ -1,5 +1,6 @@
 /** One attempt of a gRPC call: an HTTP/2 stream, and the messages and status that arrive on it. */
 import { type ClientHttp2Stream, constants } from 'node:http2';
+import { copyBytes } from '../../base/bytes.ts';
 import { MessageReader } from '../../grpc/index.ts';
 import { ResponseStatus } from './response-status.ts';
 import type { CallFailure } from './retry-rules.ts';
@@ -20,7 +21,7 @@ export interface AttemptRequest {
 
 /** None is emitted after `onEnd` or after `cancel()`. */
 export interface CallEvents {
-  /** `message` is a view into the receive buffer: copy it to keep it. */
+  /** `message` is a view into the receive buffer: use {@link retain} to keep it. */
   onMessage(message: Uint8Array): void;
   /** Sending may resume after `send` returned false. */
   onDrain?(): void;
@@ -28,6 +29,14 @@ export interface CallEvents {
   onAvoided?(): void;
   /** The call has completed. `failure` is undefined for status OK. */
   onEnd(failure: CallFailure | undefined): void;
+}
+
+/** Copies a message, unless it fills most of its buffer. Receive buffers are never overwritten. */
+export function retain(message: Uint8Array): Uint8Array {
+  const { buffer, byteOffset, length } = message;
+  return length >= 0.9 * buffer.byteLength
+    ? new Uint8Array(buffer, byteOffset, length)
+    : copyBytes(message);
 }
 
 const { NGHTTP2_CANCEL, NGHTTP2_NO_ERROR } = constants;

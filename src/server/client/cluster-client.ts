@@ -1,10 +1,9 @@
 /** A gRPC channel to another etcd cluster. */
-import { copyBytes } from '../../base/bytes.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { type Call, Deadlines, RpcError } from '../../grpc/index.ts';
-import type { CallEvents } from './attempt.ts';
+import { type CallEvents, retain } from './attempt.ts';
 import { Balancer, type BalancerRules } from './balancer.ts';
 import { HealthMonitor } from './health-monitor.ts';
 import { type CallOptions, type CallScope, RemoteCall } from './remote-call.ts';
@@ -61,7 +60,7 @@ export class ClusterClient {
       let response: Uint8Array | undefined;
       const events: CallEvents = {
         onMessage: (message) => {
-          response = copyBytes(message);
+          response = retain(message);
         },
         onEnd: (failure) => {
           if (failure !== undefined) reject(new RpcError(failure.code, failure.message));

@@ -1,11 +1,12 @@
 /** Keeps the upstream watchers of one user open at a member that can serve them. */
-import { copyBytes } from '../../base/bytes.ts';
+
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { WatchResponse, WatchService } from '../../pb/index.ts';
 import { decoded } from '../api/decoded-request.ts';
 import { failureOf } from '../api/rpc-errors.ts';
+import { retain } from '../client/attempt.ts';
 import { rejectionOf } from '../client/retry-rules.ts';
 import { findObstacle, isDenial, type Obstacle } from './resumption-check.ts';
 import type { Metadata, Upstream } from './upstream.ts';
@@ -139,7 +140,7 @@ export class WatchStream {
   }
 
   #receive(multiplexer: WatchMultiplexer, bytes: Uint8Array): void {
-    const response = decoded(WatchResponse, copyBytes(bytes), 'stream');
+    const response = decoded(WatchResponse, retain(bytes), 'stream');
     if (response instanceof RpcError || !multiplexer.receive(response))
       this.#onEnd(multiplexer, undefined);
   }

@@ -16,6 +16,8 @@ import { Testbed, testbedSkipReason } from './testbed.ts';
 
 const SEED = Number(process.env['LIVE_SEED'] ?? 1);
 assert.ok(Number.isSafeInteger(SEED), 'LIVE_SEED must be an integer');
+/** Fixed, so that a new cluster does not change the faults of the others. */
+const SEED_STRIDE = 3;
 
 const CLUSTERS = [
   { name: 'three members', kinds: ['etcd-ts', 'etcd-ts', 'etcd-ts'] },
@@ -59,7 +61,7 @@ for (const [at, { name, kinds, ...options }] of CLUSTERS.entries()) {
   it(`${name}, every fault -> operations, watches and leases keep their guarantees`, {
     skip,
   }, async (t) => {
-    const random = new SeededRandom(SEED * 3 + at);
+    const random = new SeededRandom(SEED * SEED_STRIDE + at);
     const flags = ['--snapshot-count=200'];
     const testbed = new Testbed({ kinds, flags, ownFlags: OWN_FLAGS, hasAuth: false, ...options });
     const clients = new Clients(testbed, {

@@ -4,6 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { memoryMib } from '../../support/bystander.ts';
 import { call, decode, encode, grpcClient, openStream } from '../../support/grpc-client.ts';
 import { liveSkipReason, MemberProcess, realTool, run } from '../../support/processes.ts';
 import { ProxyProcess } from '../../support/proxy/proxy-process.ts';
@@ -170,7 +171,19 @@ describe('etcd-ts grpc-proxy', { skip: liveSkipReason('etcd') }, () => {
     return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]);
   };
 
-  it('1,000 watchers of a key share one upstream watch, and survive a restart', async () => {
+  it('100 readers leave the proxy below 80 MiB', async (t) => {
+    const client = grpcClient(proxy.endpoint);
+    t.after(() => client.close());
+    const read = async (): Promise<void> => {
+      for (let count = 0; count < 150; count++)
+        await call(client, '/etcdserverpb.KV/Range', { key: 'k' });
+    };
+    await Promise.all(Array.from({ length: 100 }, read));
+    const mib = memoryMib(proxy);
+    assert.ok(mib < 80, `${mib} MiB`);
+  });
+
+  it('1,000 watchers of a key share one upstream watch, and a put waits for a restart', async () => {
     const clients = Array.from({ length: 10 }, () => grpcClient(proxy.endpoint));
     let heard = 0;
     const note = (count: number): void => void (heard += count);
@@ -183,13 +196,8 @@ describe('etcd-ts grpc-proxy', { skip: liveSkipReason('etcd') }, () => {
     await put();
     await until('all watchers get the event', () => heard === 1000);
     await member.kill();
-    await assert.rejects(put(), /UNAVAILABLE/);
-    await member.restart();
-    await until(
-      'the proxy watches again',
-      async () => (await metric(member.endpoint, '/metrics', watchers)) === 1,
-    );
-    await put();
+    await until('the proxy notices', () => proxy.log.includes('failed to connect to an endpoint'));
+    await Promise.all([put(), member.restart()]);
     await until('all watchers get the second event', () => heard === 2000);
     for (const client of clients) client.close();
   });
