@@ -167,13 +167,28 @@ export class ScriptedChannel {
     }
   }
 
-  /** Lets time pass until two calls in a row go to these members. */
-  async untilServedBy(names: 'aa' | 'ab' | 'bb'): Promise<void> {
+  /** Lets time pass, tick by tick, until `condition` holds. */
+  async passUntil(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
     const deadlineMs = performance.now() + TIMEOUT_MS;
-    const read = (): Promise<string> => this.call({ isRepeatable: true });
     do {
-      assert.ok(performance.now() < deadlineMs, `calls do not go to ${names}`);
+      assert.ok(performance.now() < deadlineMs, `timed out waiting for: ${what}`);
       await this.pass(100);
-    } while ([await read(), await read()].sort().join('') !== names);
+    } while (!(await condition()));
+  }
+
+  /** Lets time pass until two calls in a row go to these members. */
+  untilServedBy(names: 'aa' | 'ab' | 'bb'): Promise<void> {
+    const read = (): Promise<string> => this.call({ isRepeatable: true });
+    return this.passUntil(
+      `calls go to ${names}`,
+      async () => [await read(), await read()].sort().join('') === names,
+    );
+  }
+
+  /** Why the member cannot serve, according to the log. */
+  troubleOf({ endpoint }: ScriptedMember): unknown {
+    return this.logger.lines.findLast(({ fields }) => fields['endpoint'] === endpoint)?.fields[
+      'reason'
+    ];
   }
 }

@@ -6,7 +6,7 @@ import { decoded, operationOf } from '../decoded-request.ts';
 import type { Method } from '../methods.ts';
 
 /**
- * Whether the client is etcd's Go client, the only one that sends this metadata. It retries a
+ * Whether the client is etcd's Go client or ours, which alone send this metadata. Each retries a
  * redirected call on its next endpoint, and often enough to be recognized if it has none.
  */
 export function followsRedirects(call: Call): boolean {

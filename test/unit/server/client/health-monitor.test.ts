@@ -34,6 +34,7 @@ describe('CLIENT-I4: the health of endpoints', () => {
       const channel = await ScriptedChannel.start(t, PROXY);
       const { a, b } = channel;
       a.onProbe = onProbe;
+      await channel.passUntil('a verdict', () => (channel.troubleOf(a) ?? 'silent') !== 'silent');
       await channel.untilServedBy('bb');
       assert.equal(await channel.call({ stayAt: a.endpoint }), 'a');
       const versions = [a, b].map(({ calls }) => calls.at(-1)?.['client-api-version']);
@@ -76,7 +77,8 @@ describe('CLIENT-I4: the health of endpoints', () => {
     a.freeze();
     const write = channel.call({ stayAt: a.endpoint });
     const reads = Promise.all([1, 2].map(() => channel.call({ isRepeatable: true })));
-    assert.deepEqual(await channel.settled(reads), ['b', 'b']);
+    await channel.passUntil('the advice', () => seen.has('advice'));
+    assert.deepEqual(await reads, ['b', 'b']);
     assert.deepEqual([await channel.call(), await channel.call()], ['b', 'b']);
     a.thaw();
     assert.deepEqual([await write, ...seen], ['a', 'message', 'advice']);
@@ -95,10 +97,21 @@ describe('CLIENT-I4: the health of endpoints', () => {
 
   it('a member that holds probes during an election is preferred to a frozen one', async (t) => {
     const channel = await ScriptedChannel.start(t, PROXY);
-    channel.b.onProbe = (stream, headers) => headers['hasleader'] ?? SERVING(stream, headers);
-    await channel.pass(3000);
-    channel.a.freeze();
-    await channel.pass(3000);
+    const { a, b } = channel;
+    let livenessProbes = 0;
+    b.onProbe = (stream, headers) => {
+      if (headers['hasleader'] !== undefined) return;
+      livenessProbes++;
+      SERVING(stream, headers);
+    };
+    await channel.passUntil('probes that need no leader', () => livenessProbes > 2);
+    a.freeze();
+    // Responses that are already on their way must not end the silence.
+    await channel.pass(1000);
+    await channel.passUntil(
+      'only a is silent',
+      () => channel.troubleOf(a) === 'silent' && channel.troubleOf(b) !== 'silent',
+    );
     assert.deepEqual([await channel.call(), await channel.call()], ['b', 'b']);
   });
 
