@@ -39,7 +39,7 @@ export function retain(message: Uint8Array): Uint8Array {
     : copyBytes(message);
 }
 
-const { NGHTTP2_CANCEL, NGHTTP2_NO_ERROR } = constants;
+const { NGHTTP2_CANCEL } = constants;
 
 export class Attempt implements StreamOwner {
   slot = -1;
@@ -104,7 +104,7 @@ export class Attempt implements StreamOwner {
 
   cancel(): void {
     this.#events = undefined;
-    this.#stream.close(NGHTTP2_CANCEL);
+    this.#reset();
     // A stream with unread data would never close.
     this.#stream.resume();
   }
@@ -130,9 +130,9 @@ export class Attempt implements StreamOwner {
     // The error is reported on the 'close' event that follows.
     stream.on('error', (error) => this.#status.takeError(error));
     // Once its response is complete, the server accepts no more messages.
-    stream.on('end', () =>
-      stream.close(stream.writableFinished ? NGHTTP2_NO_ERROR : NGHTTP2_CANCEL),
-    );
+    stream.on('end', () => {
+      if (!stream.writableFinished) this.#reset();
+    });
     stream.on('close', () => {
       const { transport } = this.#route;
       // Node also sets a reset code when the connection is lost, so `rstCode` is ambiguous.
@@ -142,6 +142,14 @@ export class Attempt implements StreamOwner {
       for (const event of EVENTS) stream.removeAllListeners(event);
       if (!this.#isPaused) this.#complete();
     });
+  }
+
+  /**
+   * Stream events are emitted while nghttp2 parses its input. A reset at that time can make Node up
+   * to 24 free the stream twice, which aborts the process.
+   */
+  #reset(): void {
+    setImmediate(() => this.#stream.close(NGHTTP2_CANCEL));
   }
 
   #noteResponse(): void {

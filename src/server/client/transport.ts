@@ -145,13 +145,16 @@ export class Transport {
     this.#closeIfDrained();
   }
 
-  /** Closes immediately, failing all streams. */
+  /** Closes in this turn, failing all streams. */
   destroy(error?: Error): void {
     if (this.state === 'closed') return;
     this.#timer.cancel();
-    this.#session.destroy(error);
-    // A session closes only after its socket, which can wait for ever for a server that is gone.
-    this.#socket.destroy();
+    // As with the reset of a stream, the caller may be running inside nghttp2's parser.
+    this.#ports.scheduler.defer(() => {
+      this.#session.destroy(error);
+      // A session closes only after its socket, which can wait for ever for a server that is gone.
+      this.#socket.destroy();
+    });
     this.#enter('closed');
   }
 
@@ -177,7 +180,7 @@ export class Transport {
     if (this.state !== 'draining' || this.owners.length > 0) return;
     this.#timer.cancel();
     this.#timer = this.#ports.scheduler.after(CLOSE_MS_MAX, () => this.destroy());
-    this.#session.close();
+    this.#ports.scheduler.defer(() => this.#session.close());
   }
 
   #enter(state: TransportState): void {
