@@ -27,8 +27,15 @@ export function handleAppend(state: RaftState, message: Message): void {
     return;
   }
   // Entries after `lastNewIndex` were not compared, and may be a previous leader's.
-  log.commitTo(Math.min(message.commit, lastNewIndex));
-  acknowledge(state, to, lastNewIndex);
+  const commit = Math.min(message.commit, lastNewIndex);
+  // A leader that lacks an acknowledgement repeats its append after the next heartbeat (RAFT-I17).
+  const isCommitUpdate =
+    entries.length === 0 &&
+    commit > log.commit &&
+    state.acknowledged.term === state.term &&
+    state.acknowledged.index >= lastNewIndex;
+  log.commitTo(commit);
+  if (!isCommitUpdate) acknowledge(state, to, lastNewIndex);
   if (state.isWalLate && log.mayRunAhead && !log.isInstalling) sendReceipt(state, to, lastNewIndex);
 }
 
@@ -92,6 +99,7 @@ function acknowledge(state: RaftState, to: MemberId, index: LogIndex): void {
     previous.to === to &&
     previous.term === state.term &&
     previous.index <= index;
+  state.acknowledged = { term: state.term, index };
   if (isCovered) state.messagesAfterPersist.pop();
   state.send({ type: MessageType.MsgAppResp, to, index });
 }

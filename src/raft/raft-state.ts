@@ -40,6 +40,8 @@ export class RaftState {
   /** Whether this member has forgotten the leader of `term`, even if it has followed it since. */
   hasForgottenLeader = false;
   hasWithdrawn = false;
+  /** The latest MsgAppResp that accepted entries. It may still wait for the WAL. */
+  acknowledged: { readonly term: number; readonly index: number } = { term: 0, index: 0 };
   /** See {@link Raft.avoidLeadership}. */
   avoidsLeadership = false;
   /** Whether it has rejected a candidate for a shorter log since it last knew a leader. */
