@@ -1,7 +1,9 @@
 import type { FileHandle, FileSystem } from '../base/ports/file-system.ts';
 
-/** Bytes preallocated and synced per step; small, so that a step delays an append only briefly. */
-const STEP_BYTES = 256 * 1024;
+/** Bytes written and synced per step; small, so that a step delays an append only briefly. */
+const FILL_STEP_BYTES = 256 * 1024;
+/** Reserving writes nothing, except on a file system without `fallocate`. */
+const RESERVE_STEP_BYTES = 1024 * 1024;
 
 /**
  * Preallocates the next segment under a temporary name, like etcd's `filePipeline`. The name
@@ -13,6 +15,8 @@ export class NextSegment {
   readonly #directory: string;
   readonly #segmentBytes: number;
   #count = 0;
+  #reservedBytes = 0;
+  #filledBytes = 0;
   #file: FileHandle | undefined;
 
   constructor(options: { files: FileSystem; directory: string; segmentBytes: number }) {
@@ -22,32 +26,38 @@ export class NextSegment {
     for (const name of ['0.tmp', '1.tmp']) this.#removeIfExists(`${this.#directory}/${name}`);
   }
 
-  get isReady(): boolean {
-    return this.#file?.sizeBytes() === this.#segmentBytes;
-  }
-
-  /** Bytes that are left to preallocate. */
+  /** Bytes that are left to reserve. */
   get missingBytes(): number {
-    return this.#segmentBytes - (this.#file?.sizeBytes() ?? 0);
+    return this.#segmentBytes - this.#reservedBytes;
   }
 
-  /** Preallocates one more step, unless the file is ready. */
+  /** Whether {@link prepare} has work to do, if `zeroBytes` should be filled by now. */
+  isDue(zeroBytes: number): boolean {
+    return this.missingBytes > 0 || this.#filledBytes < Math.min(zeroBytes, this.#segmentBytes);
+  }
+
+  /** Reserves one more step. Once all is reserved, fills one more step with zeros. */
   prepare(): void {
-    if (this.isReady) return;
     const file = this.#ensureOpen();
-    const start = file.sizeBytes();
-    file.writeZeros(start, Math.min(start + STEP_BYTES, this.#segmentBytes));
+    if (this.missingBytes > 0) {
+      this.#reservedBytes += Math.min(RESERVE_STEP_BYTES, this.missingBytes);
+      file.preallocate(this.#reservedBytes);
+    } else {
+      const start = this.#filledBytes;
+      this.#filledBytes = Math.min(start + FILL_STEP_BYTES, this.#segmentBytes);
+      file.writeZeros(start, this.#filledBytes);
+    }
     file.dataSync();
   }
 
   /**
-   * Returns the file, which the caller must rename and close. The part that is not zero-filled yet
-   * becomes a hole: appends are waiting, and filling it could take seconds.
+   * Returns the file, which the caller must rename and close. The part that is not reserved yet
+   * becomes a hole: appends are waiting, and reserving it could take seconds.
    */
   take(): FileHandle {
     const file = this.#ensureOpen();
-    if (!this.isReady) file.truncate(this.#segmentBytes);
-    this.#file = undefined;
+    if (this.missingBytes > 0) file.truncate(this.#segmentBytes);
+    this.#forget();
     this.#count++;
     return file;
   }
@@ -57,7 +67,13 @@ export class NextSegment {
     if (this.#file === undefined) return;
     this.#file.close();
     this.#removeIfExists(this.#file.path);
+    this.#forget();
+  }
+
+  #forget(): void {
     this.#file = undefined;
+    this.#reservedBytes = 0;
+    this.#filledBytes = 0;
   }
 
   #ensureOpen(): FileHandle {

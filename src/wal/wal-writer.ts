@@ -24,6 +24,13 @@ import { tailOf, type WalTail } from './wal-tail.ts';
  */
 const SPARSE_APPEND_FRACTION = 1 / 32;
 
+/**
+ * The next segment gets this many zeros for each byte that is appended to the last part of the current
+ * one. It is thus ready shortly before the cut, and an idle member writes nothing, even after a restart.
+ */
+const FILL_RATIO = 3;
+const FILL_FROM_FRACTION = 1 / 2;
+
 export interface WalWriterOptions {
   /** Throws FileError if there is too little disk space to preallocate `bytes`. */
   readonly checkSpace?: ((directory: string, bytes: number) => void) | undefined;
@@ -55,6 +62,8 @@ export class WalWriter {
   #file: FileHandle;
   /** False after preallocation failed. The next segment is then created only at the cut. */
   #canPreallocate = true;
+  /** The offset from which appends count for {@link FILL_RATIO}. */
+  #fillFrom: number;
   #state: 'open' | 'failed' | 'closed' = 'open';
 
   /** `position` comes from `createWal` or `openWal`. The writer takes ownership of the WAL. */
@@ -67,6 +76,7 @@ export class WalWriter {
     this.#directory = position.directory;
     this.#metadata = position.metadata;
     this.#tail = tailOf(position);
+    this.#fillFrom = Math.max(this.#tail.offset, FILL_FROM_FRACTION * this.#segmentBytes);
     this.#appender = new Appender(this.#tail, this.#segmentBytes);
     const { files } = options;
     const segmentBytes = this.#segmentBytes;
@@ -106,10 +116,11 @@ export class WalWriter {
 
   /** Does one step of preallocating the next segment. Returns false if there is nothing to do. */
   prepareNext(): boolean {
-    if (this.#state !== 'open' || !this.#canPreallocate || this.#next.isReady) return false;
+    if (this.#state !== 'open' || !this.#canPreallocate) return false;
+    if (!this.#next.isDue(FILL_RATIO * (this.#tail.offset - this.#fillFrom))) return false;
     if (this.#prefersSparse || isWalBarelyUsed(this.#tail, this.#segmentBytes)) return false;
     try {
-      this.#checkSpace?.(this.#directory, this.#next.missingBytes);
+      if (this.#next.missingBytes > 0) this.#checkSpace?.(this.#directory, this.#next.missingBytes);
       this.#next.prepare();
     } catch (error) {
       if (!(error instanceof FileError)) throw error;
@@ -201,6 +212,7 @@ export class WalWriter {
     tail.offset = header.length;
     tail.crc = header.crc;
     this.#canPreallocate = true;
+    this.#fillFrom = FILL_FROM_FRACTION * this.#segmentBytes;
     this.#logger.info('created a new WAL segment', { path });
     this.#onCut?.();
   }

@@ -19,16 +19,19 @@ const make = (files: MemoryFileSystem, segmentBytes: number): NextSegment =>
 
 test('next segment: preallocated in small steps, each synced', () => {
   const files = folder();
-  const next = make(files, 2.5 * STEP);
+  const next = make(files, 2.5 * MIB);
   const sizes: number[] = [];
-  while (!next.isReady) {
+  while (next.isDue(0)) {
     next.prepare();
     sizes.push(files.stat('/wal/0.tmp')?.sizeBytes ?? 0);
   }
-  assert.deepEqual(sizes, [STEP, 2 * STEP, 2.5 * STEP]);
+  assert.deepEqual(sizes, [MIB, 2 * MIB, 2.5 * MIB]);
   files.syncDirectory('/wal');
   const found = files.afterPowerLoss(new SeededRandom(1));
-  assert.equal(found.stat('/wal/0.tmp')?.sizeBytes, 2.5 * STEP);
+  assert.equal(found.stat('/wal/0.tmp')?.sizeBytes, 2.5 * MIB);
+  let fills = 0;
+  for (; next.isDue(3 * STEP); fills++) next.prepare();
+  assert.equal(fills, 3);
 });
 
 test('next segment: taken before it is ready -> extended to full size in one call', () => {
@@ -45,7 +48,7 @@ test('next segment: taken twice -> temporary names alternate', () => {
   const first = next.take();
   assert.equal(first.path, '/wal/0.tmp');
   assert.equal(first.sizeBytes(), 2 * MIB);
-  assert.equal(next.isReady, false);
+  assert.equal(next.missingBytes, 2 * MIB);
   assert.equal(next.take().path, '/wal/1.tmp');
 });
 

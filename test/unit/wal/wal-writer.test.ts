@@ -117,7 +117,7 @@ test('wal writer: next segment preallocated -> the cut allocates no space', () =
 
 test('wal writer: WAL-I3 next segment partly preallocated -> the cut writes no zeros, and is durable', () => {
   const files = memoryFiles();
-  const segmentBytes = 1024 * 1024;
+  const segmentBytes = 2 * 1024 * 1024;
   const writer = new WalWriter(
     { files, logger: new RecordingLogger(), segmentBytes },
     create(files),
@@ -136,6 +136,24 @@ test('wal writer: WAL-I3 next segment partly preallocated -> the cut writes no z
   );
   for (let more = 0; more < 30; more++) append();
   assert.equal(open(files.afterPowerLoss(new SeededRandom(1))).entries.length, index);
+});
+
+test('wal writer: the next segment is reserved early, and filled only by appends near the cut', () => {
+  const files = memoryFiles();
+  const options = { files, logger: new RecordingLogger(), segmentBytes: 2 * 1024 * 1024 };
+  let writer = new WalWriter(options, create(files));
+  let index = 0;
+  const stepsAfter = (appends: number): number => {
+    for (let count = 0; count < appends; count++)
+      writer.append([encodeBatch([entry(++index, 1, 'x'.repeat(16_000))])]);
+    let steps = 0;
+    while (writer.prepareNext()) steps++;
+    return steps;
+  };
+  assert.deepEqual([stepsAfter(10), stepsAfter(50), stepsAfter(60)], [2, 0, 8]);
+  writer.close();
+  writer = new WalWriter(options, open(files).position);
+  assert.equal(stepsAfter(0), 2, 'a restart only reserves');
 });
 
 test('wal writer: WAL-I3 an unsynced commit index fills the segment -> synced before the cut', () => {
