@@ -9,7 +9,7 @@ import { isEmptyHardState } from './segment-header.ts';
  * thread.
  */
 export interface WalBatch {
-  /** Per record: type and data length as varints, then the data. Owns its ArrayBuffer. */
+  /** Per record: type and data length as varints, then the data. Only a long batch owns its ArrayBuffer. */
   readonly bytes: Uint8Array;
   /** Index of the last entry; 0 when there is none. */
   readonly lastIndex: LogIndex;
@@ -47,7 +47,7 @@ export function encodeBatch(entries: readonly Entry[], hardState?: HardState): W
     writer.delimit(mark);
     writer.uint32(RecordType.entry);
   }
-  return { bytes: writer.finish(), lastIndex: entries.at(-1)?.index ?? 0 };
+  return { bytes: writer.finishBrief(), lastIndex: entries.at(-1)?.index ?? 0 };
 }
 
 /** Calls `visit` for each record; `data` is a view of the batch. */

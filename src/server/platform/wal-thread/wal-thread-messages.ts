@@ -19,22 +19,16 @@ export interface WalOpening extends WalFiles, WalSettings {
   readonly meters: SharedArrayBuffer;
 }
 
-/** The thread's `workerData`. */
-export interface WalWorkerData {
-  /** One Int32: a counter that grows whenever there is work. The thread sleeps until it changes. */
-  readonly sent: SharedArrayBuffer;
-}
-
 /**
  * Sent by the thread:
  *
- * - `completed`: the next `count` commands are done, and their writes are synced
+ * - a number: that many further commands are done, and their writes are synced
  * - `cut`: a new segment was started
  * - `failed`: a fatal WAL error; no message follows
  * - `log`: a line for the server log
  */
 export type WalThreadMessage =
-  | { readonly kind: 'completed'; readonly count: number }
+  | number
   | { readonly kind: 'cut' }
   | { readonly kind: 'failed'; readonly code: WalErrorCode; readonly text: string }
   | {

@@ -1,7 +1,7 @@
 /** The script of the WAL thread, which writes and syncs the WAL off the main thread. */
 
 import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
-import { assert } from '../../../base/assert.ts';
+import { assert, defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { type LogCommand, LogSession, WalError } from '../../../wal/index.ts';
 import { WalMeters } from '../../meters/disk-meters.ts';
@@ -9,8 +9,9 @@ import { checkSpace } from '../disk-space.ts';
 import { useHardwareCrc } from '../hardware-crc.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
 import { freeBuffer } from '../transfer-list.ts';
+import { CommandQueue } from './command-queue.ts';
 import { instrumentedFileSystem } from './instrumented-file-system.ts';
-import type { WalOpening, WalThreadMessage, WalWorkerData } from './wal-thread-messages.ts';
+import type { WalOpening, WalThreadMessage } from './wal-thread-messages.ts';
 
 /** How many groups of commands run before the thread yields to its event loop. */
 const GROUPS_PER_TURN = 64;
@@ -23,15 +24,15 @@ const IDLE_STEP_PAUSE_MS = 10;
 assert(parentPort !== null, 'runs as a worker thread');
 useHardwareCrc();
 const port = parentPort;
-const sentCount = new Int32Array((workerData as WalWorkerData).sent);
+const queue = new CommandQueue(workerData as SharedArrayBuffer);
 let hasFailed = false;
 let session: LogSession | undefined;
 serve();
 
 /** Undefined if no WAL is to be opened yet. */
 function openSession(): LogSession | undefined {
-  const opening = receiveMessageOnPort(port)?.message as WalOpening | undefined;
-  if (opening === undefined) return undefined;
+  if (queue.take() === undefined) return undefined;
+  const opening = receivePosted() as WalOpening;
   const logger = forwardingLogger();
   const ports = { meters: new WalMeters(opening.meters), logger };
   const files = instrumentedFileSystem(
@@ -52,23 +53,18 @@ function openSession(): LogSession | undefined {
  */
 function serve(): void {
   for (let groups = 0; groups < GROUPS_PER_TURN && !hasFailed; ) {
-    const count = Atomics.load(sentCount, 0);
     session ??= guard(openSession);
     const commands = session === undefined ? [] : receiveCommands();
     if (commands.length > 0) {
       groups++;
-      guard(() => {
-        session?.execute(commands, (completed) => {
-          post({ kind: 'completed', count: completed });
-        });
-      });
+      guard(() => session?.execute(commands, post));
       for (const command of commands)
-        if (command.kind === 'append') freeBuffer(command.batch.bytes);
+        if (command.kind === 'append' && command.batch.bytes.buffer !== queue.memory)
+          freeBuffer(command.batch.bytes);
       if (commands.at(-1)?.kind === 'close') session = undefined;
     } else {
       const pauseMs = guard(() => session?.idle()) === true ? IDLE_STEP_PAUSE_MS : Infinity;
-      // Returns immediately if a command has arrived since `count` was read.
-      if (!hasFailed) Atomics.wait(sentCount, 0, count, pauseMs);
+      if (!hasFailed) queue.wait(pauseMs);
     }
   }
   if (!hasFailed) setImmediate(serve);
@@ -77,11 +73,13 @@ function serve(): void {
 /** Takes all commands that arrived while the previous group ran (group commit). */
 function receiveCommands(): LogCommand[] {
   const commands: LogCommand[] = [];
-  for (;;) {
-    const received = receiveMessageOnPort(port) as { message: LogCommand } | undefined;
-    if (received === undefined) return commands;
-    commands.push(received.message);
-  }
+  for (let batch = queue.take(); batch !== undefined; batch = queue.take())
+    commands.push(batch === 'posted' ? (receivePosted() as LogCommand) : { kind: 'append', batch });
+  return commands;
+}
+
+function receivePosted(): unknown {
+  return defined(receiveMessageOnPort(port), 'a message is posted before it gets its slot').message;
 }
 
 /** Runs `operation`. On a WalError, notifies the main thread and lets this thread exit. */

@@ -14,6 +14,7 @@ import {
 import { WalMeters } from '../../meters/disk-meters.ts';
 import { transferList } from '../transfer-list.ts';
 import type { WalLock } from '../wal-lock.ts';
+import { RING_BATCH_BYTES_MAX } from './command-queue.ts';
 import type { WalFiles, WalOpening, WalSettings, WalThreadMessage } from './wal-thread-messages.ts';
 import { releaseWalWorker, takeWalWorker, type WalWorker } from './wal-workers.ts';
 
@@ -60,8 +61,7 @@ export class WalThread implements LogWriter {
     this.#isOpen = true;
     this.#lock = lock;
     const opening = { ...this.#settings, position, snapshotDirectory, meters: this.meters.memory };
-    this.#worker.thread.postMessage(opening satisfies WalOpening);
-    this.#wake();
+    this.#post(opening);
   }
 
   /** Releases the thread if {@link open} was never called. Otherwise use {@link close}. */
@@ -76,9 +76,7 @@ export class WalThread implements LogWriter {
   }
 
   append(batch: WalBatch, done: LogDone): void {
-    const entries = batch.lastIndex - this.#lastIndex;
-    if (batch.lastIndex > 0) this.#lastIndex = batch.lastIndex;
-    this.#send({ kind: 'append', batch }, done, transferList(batch.bytes, entries));
+    this.#send({ kind: 'append', batch }, done);
   }
 
   saveSnapshot(snapshot: Snapshot, done: LogDone): void {
@@ -105,7 +103,7 @@ export class WalThread implements LogWriter {
     this.#isClosing = true;
   }
 
-  #send(command: LogCommand, done: LogDone, transfer?: TransferListItem[]): void {
+  #send(command: LogCommand, done: LogDone): void {
     assert(this.#isOpen && !this.#isClosing, 'commands come between open and close');
     assert(this.#pending.length < LOG_COMMANDS_MAX, 'the caller bounds its pending commands');
     if (this.#failure !== undefined) {
@@ -115,23 +113,34 @@ export class WalThread implements LogWriter {
       });
       return;
     }
+    if (command.kind === 'append') this.#sendBatch(command.batch);
+    else this.#post(command);
     this.#pending.push(done);
-    this.#worker.thread.postMessage(command, transfer);
-    this.#wake();
   }
 
-  #wake(): void {
-    Atomics.add(this.#worker.sent, 0, 1);
-    Atomics.notify(this.#worker.sent, 0);
+  #sendBatch(batch: WalBatch): void {
+    const entries = batch.lastIndex - this.#lastIndex;
+    if (batch.lastIndex > 0) this.#lastIndex = batch.lastIndex;
+    if (this.#worker.queue.pushBatch(batch, this.#pending.length)) return;
+    // A short batch shares its buffer with other data.
+    const bytes = batch.bytes.length > RING_BATCH_BYTES_MAX ? batch.bytes : batch.bytes.slice();
+    this.#post({ kind: 'append', batch: { ...batch, bytes } }, transferList(bytes, entries));
+  }
+
+  #post(message: WalOpening | LogCommand, transfer?: TransferListItem[]): void {
+    this.#worker.thread.postMessage(message, transfer);
+    this.#worker.queue.pushPosted();
+  }
+
+  #complete(count: number): void {
+    if (this.#failure !== undefined) return;
+    for (const done of this.#pending.splice(0, count)) done();
+    if (this.#isClosing && this.#pending.length === 0) void this.#release();
   }
 
   readonly #receive = (message: WalThreadMessage): void => {
+    if (typeof message === 'number') return this.#complete(message);
     switch (message.kind) {
-      case 'completed':
-        if (this.#failure !== undefined) return;
-        for (const done of this.#pending.splice(0, message.count)) done();
-        if (this.#isClosing && this.#pending.length === 0) void this.#release();
-        return;
       case 'cut':
         void this.#lock?.follow();
         return;

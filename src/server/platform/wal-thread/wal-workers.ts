@@ -4,7 +4,7 @@
  */
 import type { Worker } from 'node:worker_threads';
 import { WorkerScript } from '../worker-script.ts';
-import type { WalWorkerData } from './wal-thread-messages.ts';
+import { CommandQueue } from './command-queue.ts';
 
 const SCRIPT = new WorkerScript(new URL('./wal-thread-worker.js', import.meta.url));
 /** Captured when the module loads, since the host of a library may install fake timers later. */
@@ -15,8 +15,7 @@ const IDLE_MS = 30_000;
 
 export interface WalWorker {
   readonly thread: Worker;
-  /** Shared with the thread, which sleeps until this counter changes. */
-  readonly sent: Int32Array;
+  readonly queue: CommandQueue;
 }
 
 /** The idle workers, oldest first, with the timers that stop them. */
@@ -51,14 +50,14 @@ export async function releaseWalWorker(worker: WalWorker): Promise<void> {
 }
 
 function startWorker(): WalWorker {
-  const data: WalWorkerData = { sent: new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT) };
+  const queue = new CommandQueue();
   const thread = SCRIPT.startSync({
-    workerData: data,
+    workerData: queue.memory,
     name: 'wal',
     // Nothing in this thread outlives a batch, so a small young generation costs no time.
     resourceLimits: { maxYoungGenerationSizeMb: 3 },
   });
-  const worker = { thread, sent: new Int32Array(data.sent) };
+  const worker = { thread, queue };
   thread.on('error', () => forget(worker)).on('exit', () => forget(worker));
   return worker;
 }
