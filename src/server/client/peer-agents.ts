@@ -1,7 +1,7 @@
 /** Keeps Node's agents for HTTP requests to peers, one for `http` URLs and one for `https` ones. */
 import { Agent, type AgentOptions, type ClientRequest, type RequestOptions } from 'node:http';
 import { Agent as HttpsAgent, type RequestOptions as HttpsRequestOptions } from 'node:https';
-import { connect, Socket } from 'node:net';
+import { connect, type OnReadOpts, Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { ConnectionOptions } from 'node:tls';
 import { CodedError } from '../../base/coded-error.ts';
@@ -43,10 +43,17 @@ export class PeerAgents {
     };
   }
 
+  /** Reloads the TLS files that have changed, if `url` needs them. Never rejects. */
+  async refreshFor(url: MemberUrl): Promise<void> {
+    if (isSecure(url)) await this.#tls.refresh?.();
+  }
+
   /** Opens an unpooled connection to `url`, with the TLS files as last read. Throws TlsError. */
-  connect(url: MemberUrl): Socket {
+  connect(url: MemberUrl, onread?: OnReadOpts): Socket {
     const to = 'path' in url ? { path: url.path } : { host: url.host, port: url.port };
-    return prepared((isSecure(url) ? this.#tls : connect)({ ...to, ...DIALLING }));
+    return prepared(
+      (isSecure(url) ? this.#tls : connect)({ ...to, ...DIALLING, ...(onread && { onread }) }),
+    );
   }
 
   destroy(): void {

@@ -5,7 +5,8 @@ import {
   type IncomingMessage,
   request as startRequest,
 } from 'node:http';
-import type { Scheduler } from '../../base/ports/scheduler.ts';
+import type { Socket } from 'node:net';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { parseMemberUrl } from '../config/member-url.ts';
 import { realScheduler } from '../platform/real-ports.ts';
 import { ClientError } from './errors.ts';
@@ -70,12 +71,23 @@ function openRequest(options: PeerRequest, agents: PeerAgents): ClientRequest {
 export function limitDial(request: ClientRequest, timeoutMs: number, scheduler: Scheduler): void {
   request.once('socket', (socket) => {
     if (request.reusedSocket) return;
-    const timer = scheduler.after(timeoutMs, () => {
-      request.destroy(new ClientError('CLIENT_TIMEOUT', `dial timed out after ${timeoutMs} ms`));
-    });
+    const timer = limitConnect(socket, timeoutMs, scheduler, (error) => request.destroy(error));
     request.once('close', () => timer.cancel());
-    socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => timer.cancel());
   });
+}
+
+/** Calls `fail` unless a new socket connects in time, including its TLS handshake. Cancel the timer if it closes. */
+export function limitConnect(
+  socket: Socket,
+  timeoutMs: number,
+  scheduler: Scheduler,
+  fail: (error: ClientError) => void,
+): Timer {
+  const timer = scheduler.after(timeoutMs, () => {
+    fail(new ClientError('CLIENT_TIMEOUT', `dial timed out after ${timeoutMs} ms`));
+  });
+  socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => timer.cancel());
+  return timer;
 }
 
 /** The whole body. Rejects when the connection breaks, and with CLIENT_TOO_LARGE beyond `bytesMax`. */

@@ -22,6 +22,7 @@ import { messageTypeName, Peer, Remote } from './peer.ts';
 import type { PeerContext, PeerIdentity, PeerView } from './peer-context.ts';
 import { type PeerCounters, PeerMeters } from './peer-meters.ts';
 import { PeerStatus } from './peer-status.ts';
+import type { StreamRpc } from './stream-requests.ts';
 import type { StreamSink } from './stream-writer.ts';
 import type { StreamKind } from './wire/stream-codec.ts';
 
@@ -48,6 +49,8 @@ export class HttpPeerTransport implements PeerTransport<Message> {
   readonly inbox: Inbox;
   /** Rate-limits the log lines that unauthenticated requests can trigger. */
   readonly boundedLog: BoundedLog;
+  /** Set once the peer port serves. */
+  respond: PeerContext['respond'] = () => undefined;
   readonly #ports: PeerTransportPorts;
   readonly #client: PeerClient;
   readonly #events: DeferredEvents;
@@ -84,6 +87,7 @@ export class HttpPeerTransport implements PeerTransport<Message> {
       client: this.#client,
       events: this.#events,
       snapshots: ports.snapshots,
+      respond: (rpc, text) => this.respond(rpc, text),
       receive: (messages) => this.inbox.receive(messages),
     };
   }
@@ -111,16 +115,27 @@ export class HttpPeerTransport implements PeerTransport<Message> {
   }
 
   send(messages: readonly Message[]): void {
-    const lastResponses = lastAppendResponses(messages);
+    const lastResponses = messages.length > 1 ? lastAppendResponses(messages) : undefined;
     for (const message of messages) {
       const { to, type } = message;
-      if (type === MessageType.MsgAppResp && lastResponses.get(to) !== message) continue;
+      if (type === MessageType.MsgAppResp && (lastResponses?.get(to) ?? message) !== message)
+        continue;
       if (type === MessageType.MsgApp) this.meters.appendsSent++;
       const peer = this.#peers.get(to);
       if (peer === undefined) this.#sendToRemote(message);
       else peer.send(message);
     }
     for (const peer of this.#peers.values()) peer.flush();
+  }
+
+  /** See `StreamRequests.call`. */
+  request(
+    id: MemberId,
+    rpc: StreamRpc,
+    text: string,
+    byHttp: () => Promise<string>,
+  ): Promise<string> {
+    return this.#peers.get(id)?.requests.call(rpc, text, byHttp) ?? byHttp();
   }
 
   addPeer(id: MemberId, urls: readonly string[]): void {

@@ -31,6 +31,8 @@ export interface PeerContext {
   readonly client: PeerClient;
   readonly events: DeferredEvents;
   readonly snapshots: SnapshotExchange<Message>;
+  /** Serves a request from a stream. Undefined if it must come by HTTP. */
+  readonly respond: (rpc: string, text: string) => string | undefined;
   /** Delivers the messages that a peer has sent on a stream. */
   readonly receive: (messages: readonly Message[]) => void;
 }

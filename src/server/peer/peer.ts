@@ -10,6 +10,7 @@ import { StreamReader } from './dial/stream-reader.ts';
 import { UrlPicker } from './dial/url-picker.ts';
 import type { PeerContext, PeerView } from './peer-context.ts';
 import type { PeerStatus } from './peer-status.ts';
+import { StreamRequests } from './stream-requests.ts';
 import { type StreamSink, StreamWriter } from './stream-writer.ts';
 import { isBoundProposal } from './wire/bound-proposals.ts';
 import { STREAM_KINDS, type StreamKind } from './wire/stream-codec.ts';
@@ -22,6 +23,7 @@ export const HEARTBEATS_PER_POST = 4;
 
 /** A cluster member, with streams in both directions and the pipeline as a fallback. */
 export class Peer {
+  readonly requests: StreamRequests;
   readonly #view: PeerView;
   readonly #context: PeerContext;
   readonly #picker: UrlPicker;
@@ -45,8 +47,10 @@ export class Peer {
     };
     this.#pipeline = new Pipeline(view, this.#picker, context);
     this.#snapshots = new SnapshotSender(view, this.#picker, context);
-    this.#prober = new Prober(view, urls, context);
-    this.#readers = STREAM_KINDS.map((kind) => new StreamReader(kind, view, this.#picker, context));
+    this.requests = new StreamRequests(this.#writers.message, context);
+    this.#prober = new Prober(view, urls, this.requests, context);
+    const shared = { picker: this.#picker, requests: this.requests };
+    this.#readers = STREAM_KINDS.map((kind) => new StreamReader(kind, view, shared, context));
     for (const reader of this.#readers) reader.start();
     view.status.onContact = () => this.#endBackoff();
   }
@@ -106,6 +110,7 @@ export class Peer {
   async stop(): Promise<void> {
     // First, so that closing the streams does not report the peer gone.
     this.#view.status.forget();
+    this.requests.stop();
     for (const reader of this.#readers) reader.stop();
     for (const writer of Object.values(this.#writers)) writer.stop();
     this.#prober.stop();

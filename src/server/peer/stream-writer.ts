@@ -22,8 +22,8 @@ export const STREAM_QUEUE_MAX = 4096;
 export const STREAM_QUEUE_BYTES_MAX: number = 64 * 1024 * 1024;
 /** Encoding pauses once the sink buffers this many bytes. The remaining messages stay queued. */
 const WRITE_AHEAD_BYTES = 1024 * 1024;
-/** The link heartbeat interval: a third of the reader's 5 s read timeout. */
-export const HEARTBEAT_PERIOD_MS = 5000 / 3;
+/** The link heartbeat interval: under a third of the reader's 5 s read timeout. */
+export const HEARTBEAT_PERIOD_MS = 1600;
 /** A connection that stays blocked for this long is considered broken. */
 export const STREAM_WRITE_TIMEOUT_MS = 5000;
 
@@ -49,6 +49,8 @@ interface OutgoingConnection {
   readonly heartbeat: Timer;
   /** The monotonic time at which backpressure began; undefined while the sink accepts writes. */
   blockedSinceMs: number | undefined;
+  /** Whether a message has kept the stream alive since the last heartbeat period began. */
+  hasSent: boolean;
 }
 
 export class StreamWriter {
@@ -90,6 +92,7 @@ export class StreamWriter {
       encoder: this.#kind === 'msgapp' ? new AppendEncoder() : messageEncoder,
       heartbeat: scheduler.every(HEARTBEAT_PERIOD_MS, () => this.#sendHeartbeat(connection)),
       blockedSinceMs: undefined,
+      hasSent: false,
     };
     this.#connection = connection;
     sink.on('drain', () => {
@@ -126,6 +129,8 @@ export class StreamWriter {
     }
     if (taken === this.#queue.length) this.#queue = [];
     else this.#queue.splice(0, taken);
+    // Appends can stop at any time, and the next heartbeat must not be a whole period late then.
+    connection.hasSent = this.#kind === 'message';
     this.#write(connection);
   }
 
@@ -153,7 +158,8 @@ export class StreamWriter {
   #sendHeartbeat(connection: OutgoingConnection): void {
     const { blockedSinceMs } = connection;
     if (blockedSinceMs === undefined) {
-      connection.encoder.heartbeat(frames);
+      if (!connection.hasSent) connection.encoder.heartbeat(frames);
+      connection.hasSent = false;
       this.#write(connection);
     } else if (this.#context.clock.monotonicMs() - blockedSinceMs >= STREAM_WRITE_TIMEOUT_MS) {
       this.#onConnectionLost(connection, 'write timed out');

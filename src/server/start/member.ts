@@ -41,6 +41,8 @@ export async function startMember(stored: Stored): Promise<Joined> {
   attempt.stack.push(() => peerClients.close());
   const { atLeader, remoteCluster, remoteHashes, extensionRpc, pollingRpc } = peerClients;
   let connected: HttpPeerTransport | undefined;
+  const request: HttpPeerTransport['request'] = (id, rpc, text, byHttp) =>
+    connected?.request(id, rpc, text, byHttp) ?? byHttp();
   const disk = diskPorts(stored);
   stored.takeOwnership();
   const member = await Member.start(memberOptions(config), storage, {
@@ -60,9 +62,14 @@ export async function startMember(stored: Stored): Promise<Joined> {
     others: stored.others,
     atLeader,
     remoteHashes,
-    callPeer: pollingRpc.callText,
+    callPeer: (peer, rpc, text) => {
+      const byHttp = (): Promise<string> => pollingRpc.callText(peer, rpc, text);
+      return rpc === 'health' || rpc === 'summary' ? request(peer.id, rpc, text, byHttp) : byHttp();
+    },
     readAtPeer: ({ peerURLs }) => remoteCluster.servesRead(peerURLs, peerReadTimeoutMs(config)),
-    fetchPeerVersions: peerVersionFetcher(remoteCluster, requestTimeoutMs(config)),
+    fetchPeerVersions: peerVersionFetcher(remoteCluster, requestTimeoutMs(config), (id, byHttp) =>
+      request(id, 'version', '', byHttp),
+    ),
     fatal: attempt.fail,
     inspect: async (state) => {
       await checkState(stored, state, { remoteHashes, extensionRpc, provenance });

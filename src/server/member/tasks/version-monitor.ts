@@ -3,6 +3,7 @@
  * three members is not upgraded to 3.6. As in etcd, the leader checks the versions of all servers
  * when its term begins, and every 4 s.
  */
+import type { MemberId } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { minorText, nextClusterVersion, peerServerVersion } from '../../cluster/versions.ts';
@@ -15,16 +16,24 @@ const CHECK_INTERVAL_MS = 4000;
 /** The shorter interval while the cluster has no version, and clients are rejected. */
 const RETRY_MS = 500;
 
-/** Queries all members concurrently over the peer port, and the URLs of each in order. */
-export function peerVersionFetcher(remote: RemoteCluster, timeoutMs: number): FetchPeerVersions {
+/**
+ * Queries all members concurrently over the peer port, and the URLs of each in order. `ask` may know
+ * a cheaper way.
+ */
+export function peerVersionFetcher(
+  remote: RemoteCluster,
+  timeoutMs: number,
+  ask = (_id: MemberId, byHttp: () => Promise<string>) => byHttp(),
+): FetchPeerVersions {
   return (members, done) => {
     if (members.length === 0) {
       done([]);
       return;
     }
-    const requests = members.map(async ({ peerURLs }) => {
-      const versions = await firstResponse(peerURLs, (url) => remote.versions(url, timeoutMs));
-      return versions?.server;
+    const requests = members.map(async ({ id, peerURLs }) => {
+      const byHttp = async (): Promise<string> =>
+        (await firstResponse(peerURLs, (url) => remote.versions(url, timeoutMs)))?.server ?? '';
+      return (await ask(id, byHttp).catch(() => '')) || undefined;
     });
     // None of these promises rejects.
     void Promise.all(requests).then(done);

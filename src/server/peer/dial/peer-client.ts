@@ -4,6 +4,7 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { limitDial } from '../../client/peer-request.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
+import { StreamConnection, type StreamListener, type StreamRequest } from './stream-connection.ts';
 
 export interface PeerClientOptions {
   /** The timeout for connecting, including the TLS handshake. */
@@ -51,6 +52,13 @@ export class PeerClient {
     request.once('close', () => this.#open.delete(request));
     limitDial(request, this.#options.dialTimeoutMs, this.#scheduler);
     return request;
+  }
+
+  /** Requests a message stream. The caller must close it. */
+  openStream(request: StreamRequest, listener: StreamListener): StreamConnection {
+    const { dialTimeoutMs } = this.#options;
+    const ports = { agents: this.#agents.stream, dialTimeoutMs, scheduler: this.#scheduler };
+    return new StreamConnection(request, listener, ports);
   }
 
   /** Closes all connections, and resolves when all requests have closed. */

@@ -1,7 +1,4 @@
-/**
- * Probes a peer every few seconds. This measures the round-trip time and the clock drift, and keeps
- * a pooled connection open for the pipeline.
- */
+/** Probes a peer every few seconds, to measure the round-trip time and the clock drift. */
 import type { ClientRequest } from 'node:http';
 import { reasonOf } from '../../../base/error-text.ts';
 import type { Timer } from '../../../base/ports/scheduler.ts';
@@ -9,6 +6,7 @@ import { hexId } from '../../cluster/member.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
 import type { PeerContext, PeerView } from '../peer-context.ts';
 import { PeerError } from '../peer-error.ts';
+import type { StreamRequests } from '../stream-requests.ts';
 import { readResponseText, responseTo } from './response.ts';
 import { UrlPicker } from './url-picker.ts';
 
@@ -25,6 +23,7 @@ export class Prober {
   readonly #context: PeerContext;
   /** A separate picker, so that a failed probe does not move the streams to another URL. */
   readonly #picker: UrlPicker;
+  readonly #requests: StreamRequests;
   readonly #timer: Timer;
   #reportTimer: Timer;
   #probe: ClientRequest | undefined;
@@ -35,7 +34,13 @@ export class Prober {
   /** The error of the last probe; undefined if it succeeded. */
   #error: string | undefined = 'not probed yet';
 
-  constructor(peer: PeerView, urls: readonly MemberUrl[], context: PeerContext) {
+  constructor(
+    peer: PeerView,
+    urls: readonly MemberUrl[],
+    requests: StreamRequests,
+    context: PeerContext,
+  ) {
+    this.#requests = requests;
     this.#peer = peer;
     this.#context = context;
     this.#picker = new UrlPicker(urls);
@@ -60,25 +65,28 @@ export class Prober {
       return;
     }
     const startMs = this.#context.clock.monotonicMs();
-    const url = this.#picker.pick();
+    this.#requests
+      .call('probe', '', () => this.#probeByHttp())
+      .then((text) => this.#recordProbe(startMs, timeOf(text)))
+      .catch((error: unknown) => {
+        this.#error = reasonOf(error);
+        this.#picker.unreachable(this.#picker.pick());
+      });
+  }
+
+  #probeByHttp(): Promise<string> {
     const probe = this.#context.client.open({
-      url,
+      url: this.#picker.pick(),
       method: 'GET',
       path: '/raft/probing',
       headers: {},
       connection: 'pooled',
     });
     this.#probe = probe;
-    readPeerTime(probe)
-      .then((peerNowMs) => this.#recordProbe(startMs, peerNowMs))
-      .catch((error: unknown) => {
-        this.#error = reasonOf(error);
-        this.#picker.unreachable(url);
-      })
-      .finally(() => {
-        this.#probe = undefined;
-      });
     probe.end();
+    return readProbe(probe).finally(() => {
+      this.#probe = undefined;
+    });
   }
 
   #recordProbe(startMs: number, peerNowMs: number): void {
@@ -121,17 +129,17 @@ export class Prober {
   }
 }
 
-/** Waits for the probe's response, and returns the peer's time in Unix milliseconds. */
-async function readPeerTime(probe: ClientRequest): Promise<number> {
+async function readProbe(probe: ClientRequest): Promise<string> {
   const response = await responseTo(probe);
   const text = await readResponseText(response);
   if (response.statusCode !== 200) {
     const status = `${response.statusCode ?? 0} ${response.statusMessage ?? ''}`;
     throw new PeerError('PEER_REFUSED', `got unexpected HTTP status code ${status}`);
   }
-  return timeOf(text);
+  return text;
 }
 
+/** The peer's time in Unix milliseconds. */
 function timeOf(text: string): number {
   const health = parseJson(text);
   if (typeof health === 'object' && health !== null && 'OK' in health && 'Now' in health) {

@@ -2,8 +2,9 @@
  * Reads one message stream from one peer. The receiver dials: it sends a GET, and the peer writes
  * its messages into the long-lived response. A lost stream is redialled.
  */
-import type { ClientRequest, IncomingMessage } from 'node:http';
+
 import { BoundedLog } from '../../../base/bounded-log.ts';
+import { latin1 } from '../../../base/bytes.ts';
 import { reasonOf } from '../../../base/error-text.ts';
 import type { Timer } from '../../../base/ports/scheduler.ts';
 import type { Message } from '../../../pb/index.ts';
@@ -13,12 +14,16 @@ import type { MemberUrl } from '../../config/member-url.ts';
 import { IdleTimer } from '../idle-timer.ts';
 import { type PeerContext, type PeerView, requestHeaders } from '../peer-context.ts';
 import { PeerError } from '../peer-error.ts';
+import { REQUESTS_HEADER, type StreamRequests } from '../stream-requests.ts';
 import { hasStreams, headerVersion } from '../versions.ts';
 import { AppendDecoder } from '../wire/append-stream.ts';
 import { announcesFailover, FAILOVER_HEADER } from '../wire/bound-proposals.ts';
+import { isLinkHeartbeat } from '../wire/message-bytes.ts';
 import { MessageDecoder } from '../wire/message-stream.ts';
 import { STREAM_NAME, type StreamDecoder, type StreamKind } from '../wire/stream-codec.ts';
-import { preconditionError, readResponseText } from './response.ts';
+import type { ResponseHead } from '../wire/stream-response.ts';
+import { preconditionError, RESPONSE_BYTES_MAX } from './response.ts';
+import type { StreamConnection, StreamListener } from './stream-connection.ts';
 import type { UrlPicker } from './url-picker.ts';
 
 /** Minimum time between the starts of two dials. */
@@ -32,20 +37,29 @@ export const DIAL_BACKOFF_MS = 1000;
 /** A stream that receives nothing for this long, not even a heartbeat, is considered broken. */
 export const STREAM_READ_TIMEOUT_MS = 5000;
 
+type BodyReader = Omit<StreamListener, 'onHead'>;
+
 export class StreamReader {
+  readonly #requests: StreamRequests;
   readonly #kind: StreamKind;
   readonly #peer: PeerView;
   readonly #picker: UrlPicker;
   readonly #context: PeerContext;
   /** Rate-limited per stream, since the peer's other streams log the same messages. */
   readonly #log: BoundedLog;
-  #request: ClientRequest | undefined;
+  #connection: StreamConnection | undefined;
   #retry: Timer | undefined;
   #dialledMs = -Infinity;
   #failedDials = 0;
   #isStopped = false;
 
-  constructor(kind: StreamKind, peer: PeerView, picker: UrlPicker, context: PeerContext) {
+  constructor(
+    kind: StreamKind,
+    peer: PeerView,
+    { picker, requests }: { picker: UrlPicker; requests: StreamRequests },
+    context: PeerContext,
+  ) {
+    this.#requests = requests;
     this.#kind = kind;
     this.#peer = peer;
     this.#picker = picker;
@@ -61,7 +75,7 @@ export class StreamReader {
   stop(): void {
     this.#isStopped = true;
     this.#retry?.cancel();
-    this.#request?.destroy();
+    this.#connection?.close();
     this.#log.flush();
     this.#context.logger.info('stopped stream reader with remote peer', this.#fields());
   }
@@ -83,53 +97,55 @@ export class StreamReader {
     const { identity, client, clock } = this.#context;
     const url = this.#picker.pick();
     this.#dialledMs = clock.monotonicMs();
-    const request = client.open({
-      url,
-      method: 'GET',
-      path: `/raft/stream/${this.#kind}/${hexId(identity.memberId)}`,
-      headers: {
-        ...requestHeaders(identity),
-        'X-Raft-To': hexId(this.#peer.id),
-        [FAILOVER_HEADER]: '1',
-      },
-      connection: 'stream',
-    });
+    const path = `/raft/stream/${this.#kind}/${hexId(identity.memberId)}`;
+    const headers = {
+      ...requestHeaders(identity),
+      'X-Raft-To': hexId(this.#peer.id),
+      [FAILOVER_HEADER]: '1',
+    };
     const idle = new IdleTimer(this.#context, STREAM_READ_TIMEOUT_MS, () => {
-      request.destroy(new PeerError('PEER_UNREACHABLE', 'read timed out'));
+      this.#connection?.close(new PeerError('PEER_UNREACHABLE', 'read timed out'));
     });
-    this.#request = request;
-    request.once('socket', () => idle.touch());
-    request.once('close', () => idle.cancel());
-    let hasResponse = false;
-    request.once('response', (response) => {
-      hasResponse = true;
-      this.#onResponse(response, url, idle);
-    });
-    // Once the response has arrived, it emits the error too, and its reader handles it.
-    request.on('error', (error) => {
-      if (!hasResponse) this.#onDialFailed(url, error);
-    });
-    request.end();
+    let body: BodyReader | undefined;
+    this.#connection = client.openStream(
+      { url, path, headers },
+      {
+        onHead: (head) => {
+          const version = headerVersion(head.headers['x-server-version']);
+          if (version === undefined || !hasStreams(version)) this.#connection?.close();
+          else
+            body =
+              head.status === 200 ? this.#readMessages(head, idle) : this.#readError(head, url);
+        },
+        onBody: (bytes) => body?.onBody(bytes),
+        onRead: () => body?.onRead(),
+        onClose: (error) => {
+          idle.cancel();
+          if (body === undefined) this.#onDialFailed(url, error);
+          else body.onClose(error);
+        },
+      },
+    );
   }
 
-  #onResponse(response: IncomingMessage, url: MemberUrl, idle: IdleTimer): void {
-    const version = headerVersion(header(response, 'x-server-version'));
-    if (version === undefined || !hasStreams(version)) {
-      response.destroy();
-      response.on('error', () => undefined);
-      this.#onDialFailed(url, undefined);
-    } else if (response.statusCode === 200) {
-      this.#read(response, idle);
-    } else {
-      readResponseText(response)
-        .then((text) => this.#onDialFailed(url, this.#handleErrorStatus(response, text)))
-        .catch((error: unknown) => this.#onDialFailed(url, error));
-    }
+  #readError(head: ResponseHead, url: MemberUrl): BodyReader {
+    let text = '';
+    return {
+      onBody: (bytes) => {
+        text += latin1(bytes);
+        if (text.length > RESPONSE_BYTES_MAX)
+          throw new PeerError('PEER_TOO_LARGE', "the peer's response is too large");
+      },
+      onRead: () => undefined,
+      onClose: (error) => {
+        if (!this.#isStopped) this.#onDialFailed(url, error ?? this.#handleErrorStatus(head, text));
+      },
+    };
   }
 
-  #handleErrorStatus(response: IncomingMessage, text: string): PeerError {
+  #handleErrorStatus(response: ResponseHead, text: string): PeerError {
     const { identity, events } = this.#context;
-    switch (response.statusCode) {
+    switch (response.status) {
       case 410:
         events.removed();
         return new PeerError(
@@ -147,11 +163,11 @@ export class StreamReader {
         return error;
       }
       default:
-        return new PeerError('PEER_REFUSED', `unhandled http status ${response.statusCode ?? 0}`);
+        return new PeerError('PEER_REFUSED', `unhandled http status ${response.status}`);
     }
   }
 
-  #warnRejected(error: PeerError, response: IncomingMessage): void {
+  #warnRejected(error: PeerError, response: ResponseHead): void {
     const { clusterId } = this.#context.identity;
     const fields = { ...this.#fields(), error: error.message };
     if (error.message === 'incompatible version') {
@@ -164,7 +180,7 @@ export class StreamReader {
         'request sent was ignored by remote peer due to cluster ID mismatch',
         {
           ...fields,
-          'remote-peer-cluster-id': header(response, 'x-etcd-cluster-id') ?? '',
+          'remote-peer-cluster-id': response.headers['x-etcd-cluster-id'] ?? '',
           'local-member-cluster-id': hexId(clusterId),
         },
       );
@@ -185,37 +201,50 @@ export class StreamReader {
     this.#dialLater();
   }
 
-  #read(response: IncomingMessage, idle: IdleTimer): void {
+  #readMessages(head: ResponseHead, idle: IdleTimer): BodyReader {
     const { status, counters } = this.#peer;
     const decoder = this.#newDecoder();
-    status.supportsFailover = announcesFailover(response);
+    const requests = this.#kind === 'message' ? this.#requests : undefined;
+    status.supportsFailover = announcesFailover(head);
     status.streamOpened();
-    response.once('close', () => status.streamClosed());
     status.activate();
+    requests?.setServed(head.headers[REQUESTS_HEADER] === '1');
     this.#log.info('established TCP streaming connection with remote peer', this.#fields());
-    response.on('data', (chunk: Buffer) => {
-      if (this.#isStopped) return;
-      idle.touch();
-      // A POST sent during a partition can fail after the streams have reconnected. No further
-      // stream is dialled then, so nothing else would reactivate the peer.
-      status.activate();
-      counters.receivedBytes += chunk.length;
-      const messages = tryDecode(decoder, chunk);
-      if (messages instanceof PeerError) response.destroy(messages);
-      else if (messages.length > 0) this.#context.receive(messages);
-    });
-    response.once('error', (error) => this.#onStreamLost(error));
-    response.once('end', () => this.#onStreamLost(undefined));
+    let messages: Message[] = [];
+    return {
+      onBody: (bytes) => {
+        counters.receivedBytes += bytes.length;
+        for (const message of decoder.decode(bytes)) {
+          if (isLinkHeartbeat(message)) requests?.receive(message);
+          else messages.push(message);
+        }
+      },
+      onRead: () => {
+        idle.touch();
+        // A POST sent during a partition can fail after the streams have reconnected. No further
+        // stream is dialled then, so nothing else would reactivate the peer.
+        status.activate();
+        const received = messages;
+        messages = [];
+        if (received.length > 0) this.#context.receive(received);
+        requests?.flush();
+      },
+      onClose: (error) => {
+        this.#onStreamLost(error === undefined ? undefined : reasonOf(error));
+        status.streamClosed();
+        requests?.setServed(false);
+      },
+    };
   }
 
   /** Redials. `error` is undefined if the peer closed the stream cleanly. */
-  #onStreamLost(error: Error | undefined): void {
+  #onStreamLost(error: string | undefined): void {
     if (this.#isStopped) return;
-    const fields = { ...this.#fields(), error: error?.message ?? 'EOF' };
+    const fields = { ...this.#fields(), error: error ?? 'EOF' };
     this.#log.warn('lost TCP streaming connection with remote peer', fields);
     if (error !== undefined) {
       const source = STREAM_NAME[this.#kind];
-      this.#peer.status.deactivate({ action: 'read', source, reason: error.message });
+      this.#peer.status.deactivate({ action: 'read', source, reason: error });
     }
     this.#dialLater();
   }
@@ -241,23 +270,8 @@ export class StreamReader {
   }
 }
 
-/** Returns the messages that `chunk` completes, or the error that must close the stream. */
-function tryDecode(decoder: StreamDecoder, chunk: Uint8Array): Message[] | PeerError {
-  try {
-    return decoder.decode(chunk);
-  } catch (error) {
-    if (error instanceof PeerError) return error;
-    throw error;
-  }
-}
-
 /** Silence says nothing about the peer's process: it may be paused, or cut off. */
 function isTimeout(error: unknown): boolean {
   if (error instanceof ClientError) return error.code === 'CLIENT_TIMEOUT';
   return error instanceof PeerError && error.code === 'PEER_UNREACHABLE';
-}
-
-function header(response: IncomingMessage, name: string): string | undefined {
-  const value = response.headers[name];
-  return Array.isArray(value) ? value.join() : value;
 }

@@ -7,7 +7,7 @@ import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import type { StreamSink } from '../stream-writer.ts';
 
-const LINE_END = '\r\n';
+const HEX_DIGITS = '0123456789abcdef';
 const INITIAL_BYTES = 16_384;
 /** A longer chunk gets a buffer that is not reused. */
 const RETAINED_BYTES_MAX = 1024 * 1024;
@@ -43,11 +43,13 @@ class ChunkedBody implements StreamSink {
     const isOpen = !response.writableEnded && !response.destroyed;
     if (socket === null || !isOpen) return response.write(Buffer.from(bytes));
     if (socket.writableLength === 0) this.#lentBytes = 0;
-    const head = bytes.length.toString(16) + LINE_END;
-    const chunk = this.#lend(head.length + bytes.length + LINE_END.length);
-    chunk.write(head, 0, 'latin1');
-    chunk.set(bytes, head.length);
-    chunk.write(LINE_END, head.length + bytes.length, 'latin1');
+    const digits = Math.max(1, (35 - Math.clz32(bytes.length)) >> 2);
+    const chunk = this.#lend(digits + bytes.length + 4);
+    for (let at = 0; at < digits; at++)
+      chunk[digits - 1 - at] = HEX_DIGITS.charCodeAt((bytes.length >>> (4 * at)) & 15);
+    endLine(chunk, digits);
+    chunk.set(bytes, digits + 2);
+    endLine(chunk, chunk.length - 2);
     return socket.write(chunk);
   }
 
@@ -82,4 +84,9 @@ class ChunkedBody implements StreamSink {
     // The socket may outlive the response.
     this.#response.once('close', () => socket.off('drain', drained));
   }
+}
+
+function endLine(chunk: Uint8Array, at: number): void {
+  chunk[at] = 0x0d;
+  chunk[at + 1] = 0x0a;
 }

@@ -14,6 +14,7 @@ import { PROMOTE_PREFIX, serveDowngradeEnabled, serveMembers, servePromote } fro
 import type { PeerCall, PeerHandlerPorts } from './peer-call.ts';
 import { STREAM_PREFIX, serveMessage, serveStream } from './raft-messages.ts';
 import { serveSnapshot } from './raft-snapshot.ts';
+import { probeResponse, respondOnStream } from './stream-rpc.ts';
 
 type PeerCallHandler = (call: PeerCall) => Promise<void> | void;
 
@@ -36,8 +37,9 @@ const HANDLERS: ReadonlyMap<string, PeerCallHandler> = new Map<string, PeerCallH
   ],
 ]);
 
-/** Returns the listener for the `request` event of the peer port's HTTP server. */
+/** Returns the listener for the `request` event of the peer port's HTTP server. From now on, requests on streams are served too. */
 export function peerHttpHandler(ports: PeerHandlerPorts): RequestListener {
+  ports.transport.respond = (rpc, text) => respondOnStream(ports, rpc, text);
   return (request, response) => {
     const url = requestUrl(request);
     if (url === undefined) {
@@ -79,8 +81,7 @@ function handlerOf(path: string): PeerCallHandler {
 
 /** `GET /raft/probing`: reports that this member is alive, and its wall clock time. */
 function serveProbe({ response, clock }: PeerCall): void {
-  const now = new Date(clock.wallMs()).toISOString();
-  const body = `{"OK":true,"Now":"${now}"}\n`;
+  const body = probeResponse(clock);
   response.setHeader('Content-Type', 'text/plain; charset=utf-8');
   response.setHeader('Content-Length', Buffer.byteLength(body));
   response.end(body);

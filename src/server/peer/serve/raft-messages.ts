@@ -5,6 +5,7 @@ import { hexId } from '../../cluster/member.ts';
 import { ETCD_VERSION } from '../../cluster/release.ts';
 import { allowMethod, sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
+import { REQUESTS_HEADER } from '../stream-requests.ts';
 import { announcesFailover, FAILOVER_HEADER } from '../wire/bound-proposals.ts';
 import { decodeAs } from '../wire/message-bytes.ts';
 import type { StreamKind } from '../wire/stream-codec.ts';
@@ -87,7 +88,7 @@ export function serveStream(call: PeerCall): void {
     sendText(response, 412, 'to field mismatch\n');
   } else {
     const supportsFailover = announcesFailover(request);
-    if (supportsFailover) response.setHeader(FAILOVER_HEADER, '1');
+    if (supportsFailover) response.setHeader(FAILOVER_HEADER, '1').setHeader(REQUESTS_HEADER, '1');
     response.writeHead(200);
     response.flushHeaders();
     transport.attach(reader, parts[1] as StreamKind, bodyOf(response), supportsFailover);

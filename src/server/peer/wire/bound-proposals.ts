@@ -11,7 +11,7 @@ export const FAILOVER_HEADER = 'X-Etcd-Ts-Failover';
 /** Replaces `/raft` for bound proposals, since a POST may reach a later process than any stream. */
 export const BOUND_PROPOSAL_PATH = '/etcd-ts/proposal';
 
-export function announcesFailover({ headers }: IncomingMessage): boolean {
+export function announcesFailover({ headers }: Pick<IncomingMessage, 'headers'>): boolean {
   return headers[FAILOVER_HEADER.toLowerCase()] === '1';
 }
 

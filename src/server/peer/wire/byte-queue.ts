@@ -3,11 +3,15 @@
  * the sender claims, and there is no per-chunk overhead.
  */
 import { assert } from '../../../base/assert.ts';
+import { ByteArena } from '../../../base/byte-arena.ts';
 import { readU64Be } from '../../../base/bytes.ts';
 
 const INITIAL_BYTES = 4096;
 /** A larger buffer is replaced by a small one as soon as it is empty. */
 const KEPT_BYTES_MAX = 1 << 20;
+
+/** For received entries, which stay in the raft log, and leave it in this order. */
+const entryBytes = new ByteArena();
 
 export class ByteQueue {
   #buffer: Uint8Array = new Uint8Array(INITIAL_BYTES);
@@ -48,8 +52,8 @@ export class ByteQueue {
   }
 
   /** Removes the next `count` bytes, and returns a copy of them. */
-  take(count: number): Uint8Array {
-    const bytes = this.#buffer.slice(this.#start, this.#start + count);
+  take(count: number, arena: ByteArena = entryBytes): Uint8Array {
+    const bytes = arena.copy(this.#buffer.subarray(this.#start, this.#start + count));
     this.skip(count);
     return bytes;
   }

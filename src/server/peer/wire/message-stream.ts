@@ -1,5 +1,6 @@
 /** The codec of the stream for all message types. Each message has a 64-bit length prefix. */
-import { Message, Writer } from '../../../pb/index.ts';
+import { briefBytes } from '../../../base/byte-arena.ts';
+import { Message, MessageType, Writer } from '../../../pb/index.ts';
 import { ByteQueue } from './byte-queue.ts';
 import type { FrameBuffer } from './frame-buffer.ts';
 import { checkLength, decodeAs, isLinkHeartbeat, LINK_HEARTBEAT } from './message-bytes.ts';
@@ -27,7 +28,7 @@ export class MessageDecoder implements StreamDecoder {
     this.#queue.push(chunk);
     const messages: Message[] = [];
     for (let m = takeMessage(this.#queue); m !== undefined; m = takeMessage(this.#queue)) {
-      if (!isLinkHeartbeat(m)) messages.push(m);
+      if (!isLinkHeartbeat(m) || m.term !== 0) messages.push(m);
     }
     return messages;
   }
@@ -43,5 +44,8 @@ export function takeMessage(queue: ByteQueue, bytesMax?: number): Message | unde
   checkLength(length, bytesMax);
   if (queue.length < LENGTH_BYTES + length) return undefined;
   queue.skip(LENGTH_BYTES);
-  return decodeAs(Message, queue.take(length));
+  // Every encoder begins with the type. Heartbeats between rare entries would stay in memory with them.
+  const type = length < 2 ? undefined : queue.byteAt(1);
+  const isLasting = type === MessageType.MsgProp || type === MessageType.MsgApp;
+  return decodeAs(Message, queue.take(length, isLasting ? undefined : briefBytes));
 }

@@ -22,7 +22,7 @@ export interface StreamEncoder {
 /** Decodes one stream from its start. */
 export interface StreamDecoder {
   /**
-   * Returns the messages that `chunk` completes, without link heartbeats. They do not share memory
+   * Returns the messages that `chunk` completes, without empty link heartbeats. They do not share memory
    * with `chunk`. Throws {@link PeerError}, after which the stream must be closed.
    */
   decode(chunk: Uint8Array): Message[];

@@ -14,6 +14,7 @@ import {
   STREAM_READ_TIMEOUT_MS,
 } from '../../../../src/server/peer/dial/stream-reader.ts';
 import { REMOTES_MAX } from '../../../../src/server/peer/http-peer-transport.ts';
+import { STREAM_RESPONSE_MS, StreamRequests } from '../../../../src/server/peer/stream-requests.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { recording } from '../../../support/peer/recording.ts';
 import { TestMember, type TestMemberOptions } from '../../../support/peer/test-member.ts';
@@ -103,6 +104,27 @@ describe('http peer transport', () => {
     });
     return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   }
+
+  it('PEER-I13: a request travels on the streams, and by HTTP if they fail to serve it', async (t) => {
+    const [a, b] = await pair();
+    const ask = () => a.transport.request(B, 'summary', '7', async () => 'by HTTP');
+    b.transport.respond = (rpc, text) => `${rpc} at ${text}`;
+    await until('a response on the stream', async () => {
+      time.advance(10);
+      return (await ask()) === 'summary at 7';
+    });
+    assert.ok([...a.events.messages, ...b.events.messages].every(({ from }) => from !== 0n));
+
+    b.transport.respond = () => undefined;
+    assert.equal(await ask(), 'by HTTP', 'the peer does not serve it');
+    t.mock.method(StreamRequests.prototype, 'receive', () => undefined);
+    const late = ask();
+    time.advance(STREAM_RESPONSE_MS);
+    assert.equal(await late, 'by HTTP', 'no response in time');
+    const lost = ask();
+    await b.stop();
+    assert.equal(await lost, 'by HTTP', 'the stream closes');
+  });
 
   it('two members -> messages arrive in both directions, intact and in order', async () => {
     const [a, b] = await pair();

@@ -82,6 +82,7 @@ describe('stream writer', () => {
       events: new DeferredEvents(recorded, time),
       snapshots: new MemorySnapshots(),
       receive: () => undefined,
+      respond: () => undefined,
     };
     writer = new StreamWriter('message', view, context);
     sink = new SlowSink();
