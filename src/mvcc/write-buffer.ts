@@ -275,9 +275,13 @@ export class WriteBuffer implements BucketWriter {
 
   /** Whether more than half of the way to {@link isBlocked} is used. */
   get isHalfBlocked(): boolean {
+    return this.isCommitting && this.fill > 1 / 2;
+  }
+
+  /** The share of its bound that the generation being filled has reached. */
+  get fill(): number {
     const { backendBatchLimit, batchBytesMax } = this.#bounds;
-    const isHalfFull = 2 * this.operations > backendBatchLimit || 2 * this.bytes > batchBytesMax;
-    return this.isCommitting && isHalfFull;
+    return Math.max(this.operations / backendBatchLimit, this.bytes / batchBytesMax);
   }
 
   /** Both generations are at their bound: apply no entry until the commit in flight has ended. */

@@ -60,7 +60,7 @@ export const OPTIONS_DEFAULT: MemberOptions = {
   redirectClients: true,
   divergenceCheck: true,
   quotaBackendBytes: 2 * 1024 ** 3,
-  backendBatchIntervalMs: 100,
+  backendBatchIntervalMs: 1000,
   backendBatchLimit: 50,
   compactionBatchLimit: 10,
   compactionSleepIntervalMs: 10,

@@ -113,6 +113,8 @@ export interface Place {
 
 export interface MemberOptions {
   readonly kind: 'etcd-ts' | 'etcd';
+  /** The program, if it is not the usual one of its kind. */
+  readonly command?: readonly string[];
   readonly place?: Place;
   readonly name?: string;
   readonly folder?: string;
@@ -196,7 +198,7 @@ export class MemberProcess {
     const line = [
       ...(options.place?.command ?? []),
       ...syncDelayPrefix(options.syncDelayMs ?? SYNC_DELAY_MS),
-      ...serverCommand(options.kind),
+      ...(options.command ?? serverCommand(options.kind)),
       ...flags,
     ];
     const member = new MemberProcess(line, folder, { client, secure: secure[0], peer });

@@ -43,6 +43,7 @@ export class Cluster {
   readonly #maxLearners: number;
   readonly #writer: BucketWriter;
   readonly #members = new Map<MemberId, ClusterMember>();
+  #sorted: readonly ClusterMember[] | undefined;
   readonly #removed = new Set<MemberId>();
   #version: string | undefined;
   #downgradeTarget: string | undefined;
@@ -56,8 +57,9 @@ export class Cluster {
   }
 
   /** Members in the order of their ids. */
-  get members(): ClusterMember[] {
-    return [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+  get members(): readonly ClusterMember[] {
+    this.#sorted ??= [...this.#members.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
+    return this.#sorted;
   }
 
   /** Ids of removed members, in order; they are never used again. */
@@ -145,6 +147,7 @@ export class Cluster {
   remove(id: MemberId): void {
     this.#requireMember(id);
     this.#members.delete(id);
+    this.#sorted = undefined;
     this.#removed.add(id);
     this.#writer.remove(Bucket.members, utf8Bytes(hexId(id)));
     this.#writer.put(Bucket.membersRemoved, utf8Bytes(hexId(id)), REMOVED_VALUE);
@@ -203,6 +206,7 @@ export class Cluster {
   /** Sets the membership in memory, without writing to the backend. */
   assume({ members, removed, version, downgradeTarget }: Membership): void {
     for (const member of members) this.#members.set(member.id, member);
+    this.#sorted = undefined;
     for (const id of removed) this.#removed.add(id);
     this.#version = version;
     this.#downgradeTarget = downgradeTarget;
@@ -243,6 +247,7 @@ export class Cluster {
 
   #save(member: ClusterMember): void {
     this.#members.set(member.id, member);
+    this.#sorted = undefined;
     this.#writer.put(Bucket.members, utf8Bytes(hexId(member.id)), utf8Bytes(memberJson(member)));
   }
 }

@@ -343,7 +343,7 @@ function storage({ values, given }: Settings) {
       !given.has('snapshot-catchup-entries') || values['snapshot-catchup-entries'] === 0,
     maxWals: values['max-wals'],
     maxSnapshots: values['max-snapshots'],
-    backendBatchIntervalMs: values['backend-batch-interval'] || 100,
+    backendBatchIntervalMs: values['backend-batch-interval'] || 1000,
     backendBatchLimit: values['backend-batch-limit'] || 10_000,
     quotaBackendBytes: values['quota-backend-bytes'] || QUOTA_BYTES_DEFAULT,
     unsafeNoFsync: values['unsafe-no-fsync'],

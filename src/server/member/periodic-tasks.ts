@@ -81,17 +81,26 @@ export class PeriodicTasks {
   }
 
   /** Never rejects. A synchronous task completes, or fails, before this returns. */
-  async #run(task: PeriodicTask): Promise<void> {
-    if (this.#isStopped || this.#running.has(task)) return;
-    const { currentStore } = this.#ports;
-    const store = currentStore?.();
-    this.#running.add(task);
+  #run(task: PeriodicTask): Promise<void> | undefined {
+    if (this.#isStopped || this.#running.has(task)) return undefined;
+    const store = this.#ports.currentStore?.();
     try {
       const pending = task.run();
-      if (pending !== undefined) await pending;
+      if (pending !== undefined) return this.#finish(task, pending, store);
+      if (this.#failures.size > 0) this.#failures.delete(task);
+    } catch (error) {
+      this.#reportFailure(task, error);
+    }
+    return undefined;
+  }
+
+  async #finish(task: PeriodicTask, pending: Promise<void>, store: unknown): Promise<void> {
+    this.#running.add(task);
+    try {
+      await pending;
       this.#failures.delete(task);
     } catch (error) {
-      if (store === currentStore?.()) this.#reportFailure(task, error);
+      if (store === this.#ports.currentStore?.()) this.#reportFailure(task, error);
     } finally {
       this.#running.delete(task);
     }

@@ -4,12 +4,15 @@ import type { PeerActivity } from '../cluster/peer-activity.ts';
 import type { MemberParts } from './assemble-member.ts';
 import { EXPIRY_LOOP_MS } from './leases/lease-expiry.ts';
 import type { MemberOptions } from './member-options.ts';
+import { COMMIT_CHECK_MS } from './node/node-wal.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
 
 /** Interval between searches for requests and reads that have timed out. */
-const SWEEP_MS = 250;
+const SWEEP_MS = 200;
 /** Interval between measurements of the backend's size on disk. */
 const MEASURE_MS = 5000;
+/** The age from which applied entries may leave memory. */
+const TRIM_MS = 5000;
 /** Interval between removals of obsolete WAL and snapshot files. */
 const PURGE_MS = 30_000;
 
@@ -45,8 +48,10 @@ export function startTimers(
     node.sweep();
     writes.sweep((startMs) => peers.timeoutError(startMs));
   });
+  every(COMMIT_CHECK_MS, 'save the commit index', () => node.wal.saveCommit());
   every(EXPIRY_LOOP_MS, 'expire leases', () => leases.expire());
   every(PURGE_MS, 'purge files', () => state.machine.purge());
+  every(TRIM_MS, 'trim the raft log in memory', () => state.machine.trimLog());
   every(MEASURE_MS, 'measure the database size', () => state.machine.measure());
 
   if (!options.initialElectionTickAdvance) return undefined;

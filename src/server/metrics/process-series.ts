@@ -1,7 +1,8 @@
 /** Process metrics from the operating system and from Node. */
-import { type IntervalHistogram, monitorEventLoopDelay } from 'node:perf_hooks';
+import { createHistogram, type Histogram } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { type ProcessFacts, readProcessFacts, residentBytes } from '../platform/process-facts.ts';
+import { shareInterval } from '../platform/shared-intervals.ts';
 import { goProcessSeries } from './go-series.ts';
 import { counter, gauge, type Series, type SeriesGroup } from './series.ts';
 
@@ -65,7 +66,23 @@ function cpuSeconds(): number {
 const NANOSECONDS = 1e-9;
 
 /** Shared by the members of a process, since its timer runs until the process exits. */
-let monitor: IntervalHistogram | undefined;
+let monitor: Histogram | undefined;
+const SAMPLE_MS = 100;
+/** prom-client's delays include its sampling interval, and dashboards expect that. */
+const BASE_DELAY_MS = 10;
+
+/** Node's own monitor would wake an idle member five times as often as all its work does. */
+function monitorLoopDelay(): Histogram {
+  const histogram = createHistogram();
+  let dueMs = Infinity;
+  const sample = (): void => {
+    const nowMs = performance.now();
+    histogram.record(Math.round(1e6 * (BASE_DELAY_MS + Math.max(0, nowMs - dueMs))));
+    dueMs = nowMs + SAMPLE_MS;
+  };
+  shareInterval(SAMPLE_MS, sample, { ref: false });
+  return histogram;
+}
 
 /**
  * `nodejs_*`: event loop and heap, with the names of Node's usual client, prom-client. Each scrape
@@ -77,10 +94,7 @@ export function runtimeSeries(): SeriesGroup {
     gauge(`nodejs_eventloop_lag_${name}_seconds`, help, () => delays && read(delays));
   return {
     refresh() {
-      if (monitor === undefined) {
-        monitor = monitorEventLoopDelay();
-        monitor.enable();
-      }
+      monitor ??= monitorLoopDelay();
       delays = takeDelays(monitor);
       return Promise.resolve();
     },
@@ -121,7 +135,7 @@ interface LoopDelays {
 }
 
 /** The delays since the last call; undefined when none was recorded. */
-function takeDelays(monitor: IntervalHistogram): LoopDelays | undefined {
+function takeDelays(monitor: Histogram): LoopDelays | undefined {
   if (monitor.count === 0) return undefined;
   const delays = {
     min: monitor.min * NANOSECONDS,

@@ -10,16 +10,16 @@ import {
   readRevisionKey,
 } from '../../mvcc/index.ts';
 import { type DatabaseSource } from '../snapshot/backend-source.ts';
+import { openCurrentState } from './current-state.ts';
 import { fileSource } from './database-source.ts';
-import { dataDirPaths, openStoppedState, withDatabase } from './open-data-dir.ts';
+import { dataDirPaths, withDatabase } from './open-data-dir.ts';
 import type { StoppedPorts } from './ports.ts';
-import { readOnlyPorts } from './read-only.ts';
 
 const COMPACTIONS = [MetaKey.scheduledCompactRev, MetaKey.finishedCompactRev];
 
 /**
  * Hashes all revisions up to `revision`; 0 means the latest. `path` is a database file, a snapshot
- * file or a data directory, whose WAL is ignored. Rejects with OFFLINE_REFUSED if it is in use,
+ * file or a data directory. Rejects with OFFLINE_REFUSED if it is in use,
  * with BboltError, BackendError or FileError, and on malformed rows.
  */
 export async function hashKv(
@@ -30,7 +30,7 @@ export async function hashKv(
   if (ports.files.stat(path)?.isDirectory !== true) {
     return withDatabase(path, ports, (file) => hashOf(fileSource(file), revision));
   }
-  const state = await openStoppedState(dataDirPaths(path), readOnlyPorts(ports));
+  const state = await openCurrentState(dataDirPaths(path), ports);
   try {
     // Rejects if the backend has lost a write batch.
     if (state.layout === 'etcd-ts') await loadMeta(state.backend);

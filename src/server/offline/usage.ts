@@ -11,11 +11,11 @@ import {
   walkUsage,
 } from '../../mvcc/index.ts';
 import type { UsageReport } from '../../pb/index.ts';
+import { openCurrentState } from './current-state.ts';
 import { fileSource } from './database-source.ts';
 import { OfflineError } from './errors.ts';
-import { dataDirPaths, openStoppedState, withDatabase } from './open-data-dir.ts';
+import { dataDirPaths, withDatabase } from './open-data-dir.ts';
 import type { StoppedPorts } from './ports.ts';
-import { readOnlyPorts } from './read-only.ts';
 
 const SLICE_ROWS = 256;
 /** The two meta pages, the freelist and the root bucket. */
@@ -27,7 +27,7 @@ export interface UsageQuery {
 }
 
 /**
- * `path` is a database file, a snapshot file or a data directory, whose WAL is ignored. Rejects with
+ * `path` is a database file, a snapshot file or a data directory. Rejects with
  * OFFLINE_REFUSED if it is in use, or with BboltError, BackendError or FileError.
  */
 export async function usageOfPath(
@@ -38,7 +38,7 @@ export async function usageOfPath(
   const rows = new RowIndex(query);
   if (ports.files.stat(path)?.isDirectory !== true)
     return withDatabase(path, ports, (file) => usageOfFile(file, rows));
-  const state = await openStoppedState(dataDirPaths(path), readOnlyPorts(ports));
+  const state = await openCurrentState(dataDirPaths(path), ports);
   try {
     if (state.layout === 'etcd') return await usageOfFile(state.file, rows);
     return await usageOfBackend(state.backend, rows);

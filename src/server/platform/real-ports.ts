@@ -6,6 +6,7 @@ import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { isSharedPeriod, shareInterval } from './shared-intervals.ts';
 
 /** The longest delay of a Node timer, 24 days; a longer one would fire at once. */
 export const TIMER_DELAY_MS_MAX = 2 ** 31 - 1;
@@ -25,6 +26,7 @@ export const realScheduler: Scheduler = {
     return { cancel: () => clearTimeout(timer) };
   },
   every(periodMs: number, task: () => void): Timer {
+    if (isSharedPeriod(periodMs)) return shareInterval(periodMs, task);
     const timer = setInterval(task, checkedDelayMs(Math.min(periodMs, TIMER_DELAY_MS_MAX)));
     return { cancel: () => clearInterval(timer) };
   },

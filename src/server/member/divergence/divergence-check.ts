@@ -50,7 +50,7 @@ export interface DivergenceCheckPorts extends SummaryRoundPorts, HashReviewPorts
 export class DivergenceCheck implements PeriodicTask {
   readonly purpose = 'compare the state with the other members';
   /** How often {@link run} polls for work. Comparisons have their own schedule, `#dueMs`. */
-  readonly intervalMs = 250;
+  readonly intervalMs = 200;
   /** The comparisons in which a peer's state differed. */
   mismatches = 0;
   readonly firstComparison: FirstComparison;
@@ -144,20 +144,28 @@ export class DivergenceCheck implements PeriodicTask {
     // A new cluster has been forced from this state, perhaps by etcd or by an earlier version.
     if (state.cluster.members.every(({ id, isLearner }) => id === raft.id || isLearner))
       this.#record(NO_FINDINGS);
-    void periodic.withFixedDelay(this);
+    periodic.atFixedRate(this, { runsNow: true });
     periodic.atFixedRate({
       purpose: 'write member/provenance.json',
       intervalMs: COMPARE_INTERVAL_MS,
-      run: () => provenance.save(),
+      run: () => (provenance.isSaved ? undefined : provenance.save()),
     });
     return this.firstComparison.settled;
   }
 
-  async run(): Promise<void> {
+  run(): Promise<void> | undefined {
+    const nowMs = this.#ports.clock.monotonicMs();
+    if (nowMs < this.#dueMs) return undefined;
+    if (!this.#isUnanimous) return this.#compare();
+    this.#dueMs = nowMs + COMPARE_INTERVAL_MS / 2;
+    return undefined;
+  }
+
+  async #compare(): Promise<void> {
     const { clock, state, raft } = this.#ports;
     const index = this.#history.lastIndex;
     const summary = this.#history.at(index);
-    if (clock.monotonicMs() < this.#dueMs || summary === undefined || this.#isUnanimous) return;
+    if (summary === undefined) return;
     const { machine, cluster } = state;
     const voters = cluster.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
     const standing = standingOf(this.isDiverged, this.#isCopy);

@@ -75,6 +75,7 @@ export class Provenance {
   readonly #directory: string;
   readonly #writes = new SerialQueue();
   #record: ProvenanceRecord;
+  #text: string;
   /** The record as last loaded or written, to skip needless writes. */
   #saved: string;
 
@@ -83,11 +84,16 @@ export class Provenance {
     this.#files = files;
     this.#directory = memberDirectory;
     this.#record = this.#load();
-    this.#saved = JSON.stringify(this.#record);
+    this.#text = JSON.stringify(this.#record);
+    this.#saved = this.#text;
   }
 
   get record(): ProvenanceRecord {
     return this.#record;
+  }
+
+  get isSaved(): boolean {
+    return this.#text === this.#saved;
   }
 
   get findings(): Findings {
@@ -97,9 +103,10 @@ export class Provenance {
 
   /** Changes the record in memory; {@link save} writes it. Returns whether it differs now. */
   update(change: Partial<ProvenanceRecord>): boolean {
-    const previous = JSON.stringify(this.#record);
+    const previous = this.#text;
     this.#record = { ...this.#record, ...change };
-    return JSON.stringify(this.#record) !== previous;
+    this.#text = JSON.stringify(this.#record);
+    return this.#text !== previous;
   }
 
   /**
@@ -141,7 +148,7 @@ export class Provenance {
   }
 
   async #write(): Promise<void> {
-    const text = JSON.stringify(this.#record);
+    const text = this.#text;
     if (text === this.#saved) return;
     const temporary = `${this.#path}.tmp`;
     // A write that fails may still have replaced the file.

@@ -34,8 +34,13 @@ export interface PeerReport {
   readonly leadership?: LeadershipReport | undefined;
 }
 
+/** A reviver makes parsing several times slower, and a healthy member's report needs none. */
+const nullToInfinity = (_: string, value: unknown): unknown => value ?? Infinity;
+
 function parseReport(text: string): PeerReport {
-  const report = { ...JSON.parse(text, (_, value: unknown) => value ?? Infinity) } as PeerReport;
+  const report = {
+    ...JSON.parse(text, text.includes('null') ? nullToInfinity : undefined),
+  } as PeerReport;
   if (report.leadership === undefined) return report;
   const { priority, reaches, delays } = report.leadership;
   const isValid = Number.isInteger(priority) && Array.isArray(reaches) && Array.isArray(delays);

@@ -121,6 +121,7 @@ export class SelfCheck {
     const { wake, ticks } = this.#ports;
     if (this.isCutOff) wake();
     this.#unanswered = undefined;
+    this.#lastPingTick = ticks.now.tick;
     const newest = this.#unapplied.at(-1);
     if (
       newest?.at === ticks.now ||

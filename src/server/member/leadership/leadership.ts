@@ -191,12 +191,16 @@ export class Leadership {
   #situation(request: TransferRequest | undefined): Situation {
     const { node, state, health, divergence } = this.#ports;
     const [{ stall }, stalled] = [health.disk, this.#stalled];
-    const others = state.cluster.members.filter(
-      ({ id, isLearner }) => !isLearner && id !== node.id,
-    );
+    const describeVoters = (): Voter[] =>
+      state.cluster.members
+        .filter(({ id, isLearner }) => !isLearner && id !== node.id)
+        .map(({ id }) => this.#voter(id));
     return {
       electionTimeoutMs: this.#options.electionTimeoutMs,
-      voters: others.map(({ id }) => this.#voter(id)),
+      get voters() {
+        return describeVoters();
+      },
+      hasPriorities: this.priority.isInUse,
       request,
       stall: stall && stalled && { ...stall, knownMs: this.nowMs - stalled.sinceMs },
       // An idle WAL may be on the hung disk, so require recent progress.

@@ -42,7 +42,9 @@ export type TransferRequest =
 
 export interface Situation {
   readonly electionTimeoutMs: number;
+  /** Costly to describe, and not needed at the ticks at which no row applies. */
   readonly voters: readonly Voter[];
+  readonly hasPriorities?: boolean;
   readonly request?: TransferRequest | undefined;
   /** `knownMs` is the time since this leader noticed the stall. */
   readonly stall?: { readonly durationMs: number; readonly knownMs: number } | undefined;
@@ -145,7 +147,7 @@ const ROWS: readonly Row[] = [
   {
     reason: 'priority',
     urgency: 'optional',
-    applies: ({ voters }) => voters.some(({ fitMs }) => fitMs > 0),
+    applies: (now) => now.hasPriorities !== false && now.voters.some(({ fitMs }) => fitMs > 0),
     // Waiting for a better voter that is halfway there saves a second transfer.
     accepts: ({ fitMs }, now) => fitMs >= (FIT_TIMEOUTS * now.electionTimeoutMs) / 2,
     needsQuorum: true,

@@ -180,7 +180,7 @@ export class MemberNode {
     return this.#reads;
   }
 
-  /** Queues peer messages for the next turn, and takes ownership of them. */
+  /** Takes ownership of peer messages. Steps them at once, unless they can join a scheduled turn. */
   received(messages: readonly Message[]): void {
     if (this.#isStopped) return;
     for (const message of messages) {
@@ -190,7 +190,7 @@ export class MemberNode {
       }
       this.#received.push(message);
     }
-    this.wake();
+    if (!this.#isTurnScheduled) this.#turn();
   }
 
   /** A MsgSnap without its database is dropped: raft would discard its log for a missing state. */
@@ -273,15 +273,15 @@ export class MemberNode {
   /** Advances raft's logical clock; called once per heartbeat interval. */
   tick(): void {
     this.#ports.raft.tick();
-    this.wal.writeCommit();
-    this.wake();
+    if (!this.#isTurnScheduled) this.#turn();
   }
 
   /** Times out reads, and retries an overdue ReadIndex. To be called periodically. */
   sweep(): void {
     const nowMs = this.#ports.clock.monotonicMs();
-    this.#reads.expire(nowMs);
     this.#appliedReads.expire(nowMs);
+    if (!this.#reads.hasReads) return;
+    this.#reads.expire(nowMs);
     this.#reads.retryIfOverdue(nowMs);
     this.wake();
   }

@@ -10,7 +10,12 @@ import type { Ready } from '../../../raft/index.ts';
 import { encodeBatch, LOG_COMMANDS_MAX, type LogDone, type WalBatch } from '../../../wal/index.ts';
 import type { MemberNodePorts } from './ports.ts';
 
-type NodeWalPorts = Pick<MemberNodePorts, 'raft' | 'log' | 'fatal'>;
+type NodeWalPorts = Pick<MemberNodePorts, 'raft' | 'log' | 'clock' | 'fatal'>;
+
+/** The interval between calls of {@link NodeWal.saveCommit}: that of etcd's backend commits. */
+export const COMMIT_CHECK_MS = 100;
+/** How long a new commit index waits for entries, whose write and sync it can share. */
+const COMMIT_WAIT_MS = 70;
 
 interface Waiter {
   readonly index: LogIndex;
@@ -23,10 +28,13 @@ export class NodeWal {
   /** At most one for each write buffer. */
   readonly #waiters: Waiter[] = [];
   /**
-   * A HardState in which only the commit index changed, held for the next entries or tick. Writing
+   * A HardState in which only the commit index changed, held for the next entries. Writing
    * each one at once would double the WAL writes and the wake-ups of both threads.
    */
   #unwrittenHardState: HardState | undefined;
+  #unwrittenSinceMs = 0;
+  /** The last entry of the newest backend commit, which may still be in flight. */
+  #backendIndex: LogIndex = 0;
   /** The index that {@link drain} has synced. Raft learns of no write after the node has stopped. */
   #drainedIndex: LogIndex = 0;
   #failure: Error | undefined;
@@ -57,6 +65,8 @@ export class NodeWal {
         if (error !== undefined) fatal(error);
       });
     }
+    if (this.#unwrittenHardState === undefined && ready.hardState !== undefined)
+      this.#unwrittenSinceMs = this.#ports.clock.monotonicMs();
     this.#unwrittenHardState = ready.hardState ?? this.#unwrittenHardState;
     if (!ready.mustSync && !isForced) return;
     const batch = this.#takeBatch(ready.entries);
@@ -64,19 +74,30 @@ export class NodeWal {
   }
 
   /**
-   * Writes a commit index that no entries have carried to the WAL. Called on every tick and before
-   * a stop, so that the WAL of an idle or stopped member has the current commit index.
+   * Makes the commit index durable when writes pause (NODE-I21). A member that restarts without a
+   * quorum, or is forced into a new cluster, keeps only the entries that it knows to be committed.
    */
-  writeCommit(): void {
+  saveCommit(): void {
+    const { raft, clock } = this.#ports;
+    const state = this.#unwrittenHardState;
+    if (state === undefined || clock.monotonicMs() < this.#unwrittenSinceMs + COMMIT_WAIT_MS)
+      return;
+    // A sole voter commits its whole WAL at a start, and the backend's index proves a commit too.
+    this.writeCommit(!raft.isSoleVoter && state.commit > this.#backendIndex);
+  }
+
+  /** Writes a commit index that no entries have carried to the WAL. */
+  writeCommit(mustSync = false): void {
     const { log, fatal } = this.#ports;
     if (this.#unwrittenHardState === undefined || !this.hasRoom) return;
-    log.append(this.#takeBatch([]), (error) => {
+    log.append({ ...this.#takeBatch([]), mustSync }, (error) => {
       if (error !== undefined) fatal(error);
     });
   }
 
   /** Resolves when the committed entry `index` is synced; undefined if it already is. */
   untilSynced(index: LogIndex): Promise<void> | undefined {
+    this.#backendIndex = index;
     if (index <= this.#syncedIndex) return undefined;
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => this.#waiters.push({ index, resolve, reject }));

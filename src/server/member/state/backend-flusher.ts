@@ -1,6 +1,16 @@
-/** Decides when applied entries go to the backend: at every interval, and when a batch is full. */
+/**
+ * Decides when applied entries go to the backend. The WAL has them already, so a trickle of writes is
+ * committed only once per interval. `README.md` lists what relies on a recent commit.
+ */
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import type { WriteBuffer } from '../../../mvcc/index.ts';
+
+/** etcd's interval. The first write after a pause waits no longer, and nor does a large batch. */
+const CHECK_MS = 100;
+/** A longer interval is an operator's choice, and only a full batch is committed before it ends. */
+const CHECKED_INTERVAL_MS_MAX = 1000;
+/** A commit of this share of a full batch is worth its syncs. */
+const LARGE_BATCH_SHARE = 1 / 16;
 
 export interface BackendFlusherPorts {
   readonly buffer: WriteBuffer;
@@ -16,10 +26,15 @@ export class BackendFlusher {
   /** Only one flush runs at a time. A batch that fills up meanwhile is flushed next. */
   #isFlushing = false;
   #isStopped = false;
+  readonly #checksPerInterval: number;
+  #checksSinceFlush = Infinity;
 
   constructor(intervalMs: number, ports: BackendFlusherPorts) {
     this.#ports = ports;
-    this.#timer = ports.scheduler.every(intervalMs, () => this.#atInterval());
+    const checkMs =
+      intervalMs > CHECKED_INTERVAL_MS_MAX ? intervalMs : Math.min(intervalMs, CHECK_MS);
+    this.#checksPerInterval = Math.floor(intervalMs / checkMs);
+    this.#timer = ports.scheduler.every(checkMs, () => this.#check());
   }
 
   /** To be called after each applied entry: flushes when the batch is full. */
@@ -33,14 +48,17 @@ export class BackendFlusher {
     this.#timer.cancel();
   }
 
-  #atInterval(): void {
+  #check(): void {
     const { buffer } = this.#ports;
+    const isDue = ++this.#checksSinceFlush >= this.#checksPerInterval;
+    if (!isDue && buffer.fill < LARGE_BATCH_SHARE) return;
     if (buffer.operations > 0 || buffer.appliedIndex > buffer.durableIndex) this.#flush();
   }
 
   #flush(): void {
     if (this.#isFlushing || this.#isStopped) return;
     this.#isFlushing = true;
+    this.#checksSinceFlush = 0;
     this.#ports.buffer.flush().then(
       () => {
         this.#isFlushing = false;

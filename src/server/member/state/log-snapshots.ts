@@ -20,6 +20,8 @@ import { v2StoreJson } from '../../cluster/v2-store-json.ts';
  * slightly lagging follower at hand. The log is trimmed each time it has grown by as much.
  */
 const TAIL_SHARE = 1 / 16;
+/** What stays of entries that are seconds old. A follower that still lacks them can wait for the WAL. */
+const OLD_TAIL_SHARE = 1 / 64;
 
 export interface LogSnapshotOptions {
   /** Applied entries between two snapshots. */
@@ -67,6 +69,8 @@ export class LogSnapshots {
   #lastLogBytes = 0;
   /** Size of the log in memory after the last attempt to trim it. */
   #trimmedLogBytes = 0;
+  /** The applied index at the last {@link trimOld}. */
+  #oldIndex: LogIndex = 0;
   #isRunning = false;
   #isPurging = false;
   #isForced = false;
@@ -126,11 +130,25 @@ export class LogSnapshots {
    */
   trim(applied: LogIndex): void {
     const { raft } = this.#ports;
-    const before = raft.logBytes;
-    const isDue = before > this.#trimmedLogBytes + TAIL_SHARE * this.#options.logBytesMax;
+    if (raft.logBytes > this.#trimmedLogBytes + TAIL_SHARE * this.#options.logBytesMax)
+      this.#trimTo(Math.min(applied, this.#baseByBytes()));
+  }
+
+  /** To be called every few seconds. Under a light load, the tail would otherwise cover minutes. */
+  trimOld(): void {
+    const { raft } = this.#ports;
+    const fitting = raft.compactIndexToFit(OLD_TAIL_SHARE * this.#options.logBytesMax);
+    const index = Math.min(this.#oldIndex, fitting, raft.replicatedIndex);
+    if (index >= raft.firstIndex) this.#trimTo(index);
+    this.#oldIndex = raft.appliedIndex;
+  }
+
+  #trimTo(index: LogIndex): void {
     // Not during a snapshot: `#make` would mistake the trimmed log for an installed snapshot.
-    if (!isDue || this.#isRunning) return;
-    raft.compact(Math.min(applied, this.#baseByBytes()));
+    if (this.#isRunning) return;
+    const { raft } = this.#ports;
+    const before = raft.logBytes;
+    raft.compact(index);
     this.#lastLogBytes -= before - raft.logBytes;
     this.#trimmedLogBytes = raft.logBytes;
   }

@@ -248,6 +248,11 @@ export class StateMachine implements EntrySink {
     this.state.size.refresh().catch((error: unknown) => this.#fail(error));
   }
 
+  /** See {@link LogSnapshots.trimOld}. */
+  trimLog(): void {
+    this.#snapshots.trimOld();
+  }
+
   /** Removes obsolete WAL and .snap files. */
   purge(): void {
     this.#snapshots.purge();

@@ -97,7 +97,7 @@ describe('config', () => {
       sendsOlderEntries: true,
       maxWals: 5,
       maxSnapshots: 5,
-      backendBatchIntervalMs: 100,
+      backendBatchIntervalMs: 1000,
       backendBatchLimit: 10_000,
       unsafeNoFsync: false,
       quotaBackendBytes: 2_147_483_648,

@@ -87,6 +87,7 @@ describe('member: an entry that deletes many keys', () => {
         assert.equal(follower.fatals.splice(0).length, 1);
       } else follower.losePower(new SeededRandom(1));
       await follower.start();
+      await pair.until(() => pair.leader.member.store.keyCount === 0);
       await assertEqual(pair);
     }
   });

@@ -27,7 +27,7 @@ function pairOf(): Promise<MemberPair> {
 }
 
 describe('NODE-I24 the raft log in memory', () => {
-  it('no follower lags -> both members keep a sixteenth to an eighth of logBytesMax', async () => {
+  it('no follower lags -> both members keep a sixteenth to an eighth of logBytesMax, and less after a pause', async () => {
     const pair = await pairOf();
     for (let round = 0; round < 30; round++) {
       await writeMany(pair, 5, { value });
@@ -39,11 +39,16 @@ describe('NODE-I24 the raft log in memory', () => {
     assert.ok(pair.follower.member.raft.logBytes > 0.04 * LOG_BYTES);
     const saved = pair.leader.logger.lines.filter(({ message }) => message === 'saved snapshot');
     assert.equal(saved.length, 2, 'trimming does not delay snapshots');
+    await pair.until(() =>
+      [pair.leader, pair.follower].every(({ member }) => member.raft.logBytes <= LOG_BYTES / 64),
+    );
   });
 
   it('a follower is away -> the leader keeps at most logBytesMax for it, and only while it may respond', async () => {
     const pair = await pairOf();
     const logBytes = (): number => pair.leader.member.raft.logBytes;
+    // A follower that has acknowledged nothing would get a snapshot.
+    await pair.until(() => pair.leader.member.raft.matchOf(pair.follower.identity.id) !== 0);
     pair.isCut = true;
     await writeMany(pair, 50, { value });
     assert.ok(logBytes() > 0.7 * LOG_BYTES, `${logBytes()} bytes`);

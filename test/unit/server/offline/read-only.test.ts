@@ -62,7 +62,11 @@ describe('commands that only read', () => {
     process.env['TMPDIR'] = temporary;
     [older = '', newest = ''] = (await writeCopies(root)).killed.slice(-2);
   });
-  after(() => fs.rmSync(root, { recursive: true }));
+  const previous = tmpdir();
+  after(() => {
+    process.env['TMPDIR'] = previous;
+    fs.rmSync(root, { recursive: true });
+  });
 
   it('OFFLINE-I5: unlisted tables, whose numbers LevelDB reuses, and other leftovers stay', async () => {
     copy(newest, data);
@@ -77,7 +81,7 @@ describe('commands that only read', () => {
     await assertOnlyReads(newest, /^0 .*the data directory is unchanged/s);
   });
 
-  it('OFFLINE-I5: a torn WAL that is ahead of the backend is applied only to the snapshot', async () => {
+  it('OFFLINE-I5: a torn WAL that is ahead of the backend is applied only to the snapshot and the hash', async () => {
     copy(older, data);
     fs.cpSync(`${newest}/member/wal`, wal, { recursive: true });
     const segment = fs.readFileSync(lastIn(wal, '.wal'));
@@ -85,6 +89,7 @@ describe('commands that only read', () => {
     segment.writeUInt16LE(1024, (segment.findLastIndex((byte) => byte !== 0) + 8) & ~7);
     fs.writeFileSync(lastIn(wal, '.wal'), segment);
     await assertOnlyReads(newest, /^0 .*repairing WAL.*applying WAL entries/s);
+    assert.equal(await utl('hashkv', data), await utl('hashkv', newest));
   });
 
   it('OFFLINE-I5: logs that are newer than a restored copy are ignored, but not moved', async () => {

@@ -1,0 +1,49 @@
+/** Opens a stopped member's state for reading, with the writes that only its WAL has. */
+import { CodedError } from '../../base/coded-error.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import { backendSource } from '../snapshot/backend-source.ts';
+import { catchUp } from './export/catch-up.ts';
+import { openOwn } from './export/migrate-own.ts';
+import {
+  type DataDirPaths,
+  layoutOf,
+  type OwnState,
+  openStoppedState,
+  type StoppedState,
+} from './open-data-dir.ts';
+import type { StoppedPorts } from './ports.ts';
+import { readOnlyPorts } from './read-only.ts';
+
+const ignore = (): void => undefined;
+const SILENT: Logger = { debug: ignore, info: ignore, warn: ignore, error: ignore, fatal: ignore };
+
+/**
+ * The backend of a killed member can lack its last second of writes. If the WAL is stored elsewhere or
+ * cannot be replayed, the backend is read alone, as etcd's tools do. Rejects as `layoutOf` does.
+ */
+export async function openCurrentState(
+  paths: DataDirPaths,
+  ports: StoppedPorts,
+): Promise<StoppedState> {
+  const isOwn = (await layoutOf(paths, readOnlyPorts(ports))) === 'etcd-ts';
+  try {
+    if (isOwn && ports.files.stat(paths.wal) !== undefined) return await replayWal(paths, ports);
+  } catch (error) {
+    if (!(error instanceof CodedError)) throw error;
+  }
+  return openStoppedState(paths, readOnlyPorts(ports));
+}
+
+async function replayWal(paths: DataDirPaths, stopped: StoppedPorts): Promise<OwnState> {
+  const ports = readOnlyPorts({ ...stopped, logger: SILENT, yieldTurn: () => Promise.resolve() });
+  const storage = await openOwn({ paths }, ports);
+  const { backend } = storage;
+  const close = (): Promise<void> => backend.close();
+  try {
+    await catchUp(storage, ports);
+    return { layout: 'etcd-ts', paths, backend, source: backendSource(backend), close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}

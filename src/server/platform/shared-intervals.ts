@@ -1,0 +1,65 @@
+/**
+ * Runs the frequent periodic tasks of a thread from one timer. Waking a sleeping thread costs more
+ * than most of these tasks do.
+ */
+import { performance } from 'node:perf_hooks';
+import type { Timer } from '../../base/ports/scheduler.ts';
+
+/** The default heartbeat interval, at which a member wakes anyway. */
+const STEP_MS = 100;
+/** Longer periods cause few wake-ups, and each watch stream has one. */
+const PERIOD_MS_MAX = 10_000;
+
+interface Interval {
+  readonly task: () => void;
+  readonly periodMs: number;
+  dueMs: number;
+}
+
+const intervals = new Set<Interval>();
+let referenced = 0;
+let timer: NodeJS.Timeout | undefined;
+/** Divides every period. It never grows while tasks remain, since each change restarts the timer. */
+let timerPeriodMs = 0;
+
+export function isSharedPeriod(periodMs: number): boolean {
+  return periodMs > 0 && periodMs <= PERIOD_MS_MAX && periodMs % STEP_MS === 0;
+}
+
+/** The first run joins the phase of the others, so it can be up to 50 ms early, or a period late. */
+export function shareInterval(periodMs: number, task: () => void, { ref = true } = {}): Timer {
+  const interval = { task, periodMs, dueMs: performance.now() + periodMs };
+  intervals.add(interval);
+  referenced += Number(ref);
+  setTimer(greatestCommonDivisor(periodMs, timerPeriodMs));
+  return {
+    cancel: () => {
+      if (!intervals.delete(interval)) return;
+      referenced -= Number(ref);
+      setTimer(intervals.size === 0 ? 0 : timerPeriodMs);
+    },
+  };
+}
+
+function setTimer(periodMs: number): void {
+  if (periodMs !== timerPeriodMs) {
+    clearInterval(timer);
+    timer = periodMs === 0 ? undefined : setInterval(runDueTasks, periodMs);
+    timerPeriodMs = periodMs;
+  }
+  if (referenced > 0) timer?.ref();
+  else timer?.unref();
+}
+
+function runDueTasks(): void {
+  const nowMs = performance.now();
+  for (const interval of intervals) {
+    if (nowMs < interval.dueMs - STEP_MS / 2) continue;
+    interval.dueMs = nowMs + interval.periodMs;
+    interval.task();
+  }
+}
+
+function greatestCommonDivisor(a: number, b: number): number {
+  return b === 0 ? a : greatestCommonDivisor(b, a % b);
+}

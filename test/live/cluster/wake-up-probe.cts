@@ -1,0 +1,21 @@
+/** Preloaded into a member. Prints what its main thread has done in each period of 5 s. */
+const { createHook } = require('node:async_hooks') as typeof import('node:async_hooks');
+const { subscribe } =
+  require('node:diagnostics_channel') as typeof import('node:diagnostics_channel');
+const { isMainThread } = require('node:worker_threads') as typeof import('node:worker_threads');
+
+if (isMainThread) {
+  const types = new Map<number, string>();
+  let counts: Record<string, number> = {};
+  const count = (name = 'other'): void => void (counts[name] = (counts[name] ?? 0) + 1);
+  const report = (): void => {
+    process.stdout.write(`wake-ups ${JSON.stringify(counts)}\n`);
+    counts = {};
+  };
+  setInterval(report, 5000).unref();
+  subscribe('http.client.request.start', () => count('http'));
+  createHook({
+    init: (id, type) => void types.set(id, type),
+    before: (id) => count(types.get(id)),
+  }).enable();
+}
