@@ -15,7 +15,6 @@ import { runAbsentMember } from './run/run-absent-member.ts';
 import { runAllEndpoints } from './run/run-all-endpoints.ts';
 import { runCatchUp } from './run/run-catch-up.ts';
 import { runClusterRecovery } from './run/run-cluster-recovery.ts';
-import { runClusterSteady } from './run/run-cluster-steady.ts';
 import { runCompaction } from './run/run-compaction.ts';
 import { runFailover } from './run/run-failover.ts';
 import { runFaults } from './run/run-faults.ts';
@@ -45,7 +44,6 @@ const RUNS = {
   faults: runFaults,
   'all-endpoints': runAllEndpoints,
   pauses: runPauses,
-  'cluster-steady': runClusterSteady,
   'cluster-recovery': runClusterRecovery,
   'absent-member': runAbsentMember,
   'large-member': runLargeMember,

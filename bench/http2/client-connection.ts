@@ -36,6 +36,8 @@ export interface ConnectionOptions {
   readonly port: number;
   /** Who signed the server's certificate, as PEM: it is spoken to over TLS. Undefined: plain text. */
   readonly ca?: string;
+  /** A client certificate and its key, as PEM. */
+  readonly identity?: { readonly cert: string; readonly key: string };
   /** Told once, when the connection is lost or what it carries is wrong. */
   readonly onFailure: (error: unknown) => void;
   /** Told when there is something to {@link ClientConnection.flush}, once until then. */
@@ -118,7 +120,7 @@ export class ClientConnection {
     this.#socket.destroy();
   }
 
-  #connect({ host, port, ca }: ConnectionOptions): Socket {
+  #connect({ host, port, ca, identity }: ConnectionOptions): Socket {
     const onread = {
       buffer: INPUT_BUFFER,
       callback: (length: number, buffer: Uint8Array): boolean => {
@@ -128,7 +130,7 @@ export class ClientConnection {
     };
     if (ca === undefined) return connect({ host, port, noDelay: true, onread });
     // `onread` is Node's, if not in the type.
-    const options = { host, port, ca, ALPNProtocols: ['h2'], onread };
+    const options = { host, port, ca, ...identity, ALPNProtocols: ['h2'], onread };
     const socket = connectTls(options);
     socket.setNoDelay(true);
     socket.once('secureConnect', () => {

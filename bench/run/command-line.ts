@@ -119,7 +119,7 @@ export function parseCommandLine(argv: readonly string[]) {
       'rate-scale': {
         type: 'number',
         default: 1,
-        describe: 'multiplies the rates of pauses, cluster-steady and kubernetes-model',
+        describe: 'multiplies the rates of pauses and kubernetes-model',
       },
       'object-size': {
         type: 'number',
@@ -128,19 +128,13 @@ export function parseCommandLine(argv: readonly string[]) {
       },
       'compaction-interval-ms': {
         type: 'number',
-        defaultDescription: '30000 in pauses and cluster-steady, 300000 in kubernetes-model',
+        defaultDescription: '30000 in pauses, 300000 in kubernetes-model',
         describe: 'time between two compactions',
       },
       'duration-ms': {
         type: 'number',
-        defaultDescription:
-          '600000 in pauses; 4 compaction intervals in cluster-steady, 2.2 in kubernetes-model',
+        defaultDescription: '600000 in pauses; 2.2 compaction intervals in kubernetes-model',
         describe: 'length of a measured steady load',
-      },
-      'rest-ms': {
-        type: 'number',
-        default: 35_000,
-        describe: 'pause of cluster-steady before it measures the idle cluster for --idle-ms',
       },
       'missed-puts': {
         type: 'number',

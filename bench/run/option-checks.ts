@@ -79,7 +79,6 @@ const LEAST: readonly (readonly [NumberOption, number])[] = [
   ['watchStreams', 1],
   ['idleMs', 0],
   ['nodes', 1],
-  ['restMs', 0],
   ['syncDelayMs', 0],
   ['missedPuts', 1],
   ['keyBytes', KEY_BYTES_MIN],

@@ -115,7 +115,6 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     objectBytes: given['object-size'],
     compactionIntervalMs: given['compaction-interval-ms'],
     durationMs: given['duration-ms'],
-    restMs: given['rest-ms'],
     missedPuts: given['missed-puts'],
     members: given.members,
     to: list(given.to, ['all', ...ROLES], 'choice of members'),

@@ -47,7 +47,6 @@ const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
   faults: [...REAL_SIZE, 'tls'],
   'all-endpoints': [...REAL_SIZE, 'tls'],
   pauses: REAL_SIZE,
-  'cluster-steady': REAL_SIZE,
   'cluster-recovery': REAL_SIZE,
   'absent-member': REAL_SIZE,
   'large-member': [...REAL_SIZE, 'cluster'],

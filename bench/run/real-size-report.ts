@@ -4,16 +4,9 @@ import type { RealSizeWorkload } from '../workloads/workload.ts';
 import type { CpuUsed } from './cpu-meter.ts';
 import type { MemberMemory } from './memory-sampler.ts';
 import type { PhaseFigures } from './model-load.ts';
-import {
-  modelLoadOf,
-  objectsOf,
-  type RealSizeOptions,
-  type Schedule,
-  steadyLoadOf,
-} from './real-size.ts';
+import { modelLoadOf, objectsOf, type RealSizeOptions, type Schedule } from './real-size.ts';
 import type { AbsentMemberFigures, AbsentMemberResult } from './run-absent-member.ts';
 import type { ClusterRecoveryFigures, ClusterRecoveryResult } from './run-cluster-recovery.ts';
-import type { ClusterSteadyFigures, ClusterSteadyResult, Usage } from './run-cluster-steady.ts';
 import {
   type KubernetesModelFigures,
   type KubernetesModelResult,
@@ -30,29 +23,11 @@ import { type Figure, mebibytes, tableText } from './table.ts';
 import type { WindowFigures } from './window.ts';
 
 export type RealSizeResult =
-  | ClusterSteadyResult
   | ClusterRecoveryResult
   | AbsentMemberResult
   | LargeMemberResult
   | MemberMaintenanceResult
   | KubernetesModelResult;
-
-const USAGE_ROWS: readonly Figure<Usage>[] = [
-  row('RssAnon MiB', 0, ({ memory }) => largestMebibytes(memory, 'steadyBytes')),
-  row('peak RssAnon MiB', 0, ({ memory }) => largestMebibytes(memory, 'peakBytes')),
-  row('CPU % of all members', 1, ({ cpu }) => percent(sum(cpu.memberUs), cpu)),
-];
-
-const STEADY_ROWS: readonly Figure<ClusterSteadyFigures>[] = [
-  ...rowsOf('', USAGE_ROWS, (all: ClusterSteadyFigures) => all.withCompaction),
-  row('p50 ms', 2, (all) => all.withCompaction.p50Ms),
-  row('p99 ms', 2, (all) => all.withCompaction.p99Ms),
-  row('max ms', 1, (all) => all.withCompaction.maxMs),
-  row('no compaction: p50 ms', 2, (all) => all.withoutCompaction.p50Ms),
-  row('no compaction: p99 ms', 2, (all) => all.withoutCompaction.p99Ms),
-  row('p99 with / without', 2, (all) => all.withCompaction.p99Ms / all.withoutCompaction.p99Ms),
-  ...rowsOf('idle: ', USAGE_ROWS, (all: ClusterSteadyFigures) => all.idle),
-];
 
 const PUT_ROWS: readonly Figure<{ readonly puts: WindowFigures }>[] = [
   row('puts per second', 0, ({ puts }) => puts.perSecond),
@@ -148,8 +123,6 @@ const MODEL_ROWS: readonly Figure<KubernetesModelFigures>[] = [
 export function realSizeText(result: RealSizeResult): string {
   const title = `${result.workload}, ${megabytes(result.liveBytes)}`;
   switch (result.workload) {
-    case 'cluster-steady':
-      return tableText(title, result.servers, STEADY_ROWS);
     case 'cluster-recovery':
       return tableText(title, result.servers, RECOVERY_ROWS);
     case 'absent-member':
@@ -184,9 +157,7 @@ function loadOf(kind: RealSizeWorkload['kind'], options: RealSizeOptions): strin
     return `${options.nodes} nodes, ${load.apiServers} API servers, ${keys} keys, ${rates} ${scheduleText(load)}`;
   }
   const objects = objectsText(objectsOf(kind, options));
-  if (kind !== 'cluster-steady') return `${objects}, written by ${options.clients} clients`;
-  const load = steadyLoadOf(options);
-  return `${objects}, ${load.perSecond} puts/s ${scheduleText(load)}`;
+  return `${objects}, written by ${options.clients} clients`;
 }
 
 function objectsText({ count, valueBytes }: ObjectSet): string {

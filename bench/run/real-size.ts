@@ -18,8 +18,6 @@ export interface RealSizeOptions extends ModelScale {
   readonly phaseMs: number;
   /** How long an idle member is measured. */
   readonly idleMs: number;
-  /** From the end of the load of `cluster-steady` to its idle measurement. */
-  readonly restMs: number;
   /** Must be more than the leader's raft log retains, so that the follower needs a snapshot. */
   readonly missedPuts: number;
   /** These three default to values that depend on the workload. */
@@ -35,7 +33,6 @@ export interface Schedule {
 }
 
 const DATA = {
-  'cluster-steady': { totalBytes: 100e6, valueBytes: 4000 },
   'cluster-recovery': { totalBytes: 700e6, valueBytes: 6000 },
   'absent-member': { totalBytes: 600e6, valueBytes: 6000 },
   'large-member': { totalBytes: 2200e6, valueBytes: 200_000 },
@@ -44,7 +41,6 @@ const DATA = {
 } as const;
 const ABSENCE = { missedPuts: 12_000, perSecond: 1000, rollingPerSecond: 200 };
 const PAUSES_PUTS_PER_SECOND = 300;
-const STEADY_PUTS_PER_SECOND = 200;
 const MAINTENANCE_PUTS_PER_SECOND = 500;
 /** The other half of the events' TTL is left for the preload and the other phases. */
 const MODEL_DURATION_MS_MAX = (EVENT_TTL_S * 1000) / 2;
@@ -53,15 +49,6 @@ export function objectsOf(workload: keyof typeof DATA, options: RealSizeOptions)
   const valueBytes = options.objectBytes ?? DATA[workload].valueBytes;
   const count = Math.ceil((DATA[workload].totalBytes * options.dataScale) / valueBytes);
   return { count, valueBytes };
-}
-
-export function steadyLoadOf(options: RealSizeOptions): Schedule & { readonly perSecond: number } {
-  const { compactionIntervalMs = 30_000, durationMs = 4 * compactionIntervalMs } = options;
-  return {
-    compactionIntervalMs,
-    durationMs,
-    perSecond: STEADY_PUTS_PER_SECOND * options.rateScale,
-  };
 }
 
 export function pausesLoadOf(options: RealSizeOptions): Schedule & { readonly perSecond: number } {
@@ -95,7 +82,6 @@ export function checkRealSize(options: RealSizeOptions, workloads: readonly stri
   for (const name of ['dataScale', 'rateScale'] as const) {
     check(Number.isFinite(options[name]) && options[name] > 0, `${name} must be a positive number`);
   }
-  if (workloads.includes('cluster-steady')) checkRate(steadyLoadOf(options).perSecond);
   if (workloads.includes('member-maintenance')) checkRate(maintenancePutsPerSecond(options));
   if (workloads.includes('absent-member')) checkRate(absenceOf(options).rollingPerSecond);
   if (workloads.includes('pauses')) checkRate(pausesLoadOf(options).perSecond);

@@ -112,10 +112,6 @@ function realSize(kind: RealSizeWorkload['kind'], about: string): RealSizeWorklo
 /** They write gigabytes, so they run only when they are named. */
 export const REAL_SIZE_WORKLOADS: readonly RealSizeWorkload[] = [
   realSize(
-    'cluster-steady',
-    '3 members, 100 MB of 4 kB objects: 200 puts/s with and without compaction',
-  ),
-  realSize(
     'cluster-recovery',
     '3 members, 0.7 GB of 6 kB objects: restart, catch-up by snapshot, restore',
   ),

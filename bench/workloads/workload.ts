@@ -122,7 +122,6 @@ export interface CatchUpWorkload extends Described {
 /** Kubernetes' object sizes and data volumes. Each kind has its own sizes and number of members. */
 export interface RealSizeWorkload extends Described {
   readonly kind:
-    | 'cluster-steady'
     | 'cluster-recovery'
     | 'absent-member'
     | 'large-member'

@@ -127,10 +127,9 @@ describe('parseOptions', () => {
     refuses('--compaction-interval-ms', '0');
     refuses('--duration-ms', '0');
     refuses('--missed-puts', '0');
-    refuses('--rest-ms=-1');
     // Less than one write per second.
     refuses('--nodes', '1');
-    refuses('--workloads', 'cluster-steady', '--rate-scale', '0.001');
+    refuses('--workloads', 'absent-member', '--rate-scale', '0.001');
     // The leases of the events would expire.
     refuses('--nodes', '5000', '--duration-ms', '3600000');
     refuses('--nodes', '5000', '--compaction-interval-ms', '1800000');

@@ -34,7 +34,7 @@ describe('planOf', () => {
   });
 
   it('real-size workloads -> their own number of members, and a quota that a flag overrides', () => {
-    const steps = plan('--workloads cluster-steady,large-member --server-flags=--pre-vote');
+    const steps = plan('--workloads absent-member,large-member --server-flags=--pre-vote');
     assert.deepEqual(
       steps.map(({ change }) => change.members),
       [3, 1],

@@ -1,13 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseOptions } from '../../../../bench/run/options.ts';
-import { modelLoadOf, objectsOf, steadyLoadOf } from '../../../../bench/run/real-size.ts';
+import { modelLoadOf, objectsOf } from '../../../../bench/run/real-size.ts';
 
 const options = (text = '') => parseOptions(text === '' ? [] : text.split(' '));
 
 describe('real-size parameters', () => {
   it('no flags -> the full sizes, rates and durations', () => {
-    assert.deepEqual(objectsOf('cluster-steady', options()), { count: 25_000, valueBytes: 4000 });
     assert.deepEqual(objectsOf('cluster-recovery', options()), {
       count: 116_667,
       valueBytes: 6000,
@@ -15,8 +14,6 @@ describe('real-size parameters', () => {
     assert.deepEqual(objectsOf('large-member', options()), { count: 11_000, valueBytes: 200_000 });
     const maintained = { count: 6_000_000, valueBytes: 5000 };
     assert.deepEqual(objectsOf('member-maintenance', options()), maintained);
-    const steady = { perSecond: 200, compactionIntervalMs: 30_000, durationMs: 120_000 };
-    assert.deepEqual(steadyLoadOf(options()), steady);
     const { compactionIntervalMs, durationMs } = modelLoadOf(options());
     assert.deepEqual([compactionIntervalMs, durationMs], [300_000, 660_000]);
   });
@@ -27,7 +24,6 @@ describe('real-size parameters', () => {
   });
 
   it('derives the duration from the compaction interval, unless --duration-ms is given', () => {
-    assert.equal(steadyLoadOf(options('--compaction-interval-ms 500')).durationMs, 2000);
     assert.equal(modelLoadOf(options('--compaction-interval-ms 500')).durationMs, 1100);
     assert.equal(modelLoadOf(options('--duration-ms 7')).durationMs, 7);
   });

@@ -1,0 +1,180 @@
+/** One server's cluster, with a client that calls its members in turn, and watches the data at each. */
+import { randomBytes } from 'node:crypto';
+import { resolve } from 'node:path';
+import { KVService } from '../../src/pb/index.ts';
+import { LiveCluster } from '../../test/support/live-cluster.ts';
+import { freePort, MemberProcess } from '../../test/support/processes.ts';
+import { Authority } from '../../test/support/tls/certificates.ts';
+import { TlsFiles } from '../../test/support/tls/tls-files.ts';
+import { until } from '../../test/support/until.ts';
+import { BenchError } from '../bench-error.ts';
+import { type Call, createCaller } from '../existing-values/client.ts';
+import { DataSet } from '../existing-values/data-set.ts';
+import { ConnectionGroup } from '../load/connection-group.ts';
+import { anonymousBytes, threadRunNs } from '../run/process-metrics.ts';
+import { parseEndpoint } from '../run/servers.ts';
+
+export type Load = 'put' | 'update' | 'get';
+
+export interface ClusterOptions {
+  readonly members: number;
+  readonly keys: number;
+  readonly valueBytes: number;
+  readonly syncDelayMs: number;
+  /** Mutual TLS, for clients and between the members. */
+  readonly hasTls: boolean;
+}
+
+export class SmallCluster {
+  /** By row title. */
+  readonly results = new Map<string, number>();
+  readonly #server: string;
+  readonly #options: ClusterOptions;
+  readonly #live = new LiveCluster();
+  readonly #files = new TlsFiles();
+  readonly #data: DataSet;
+  readonly #value: Uint8Array;
+  /** For each member, the callers that have no call in flight. */
+  readonly #idle: Call[][] = [];
+  #group = new ConnectionGroup([], 0);
+  #calls = 0;
+  #term = 0;
+
+  /** `server` is `etcd`, `etcd-ts`, or the directory of another build of etcd-ts. */
+  constructor(server: string, options: ClusterOptions) {
+    this.#server = server;
+    this.#options = options;
+    this.#data = new DataSet('/objects', options.keys, options.valueBytes);
+    this.#value = randomBytes(options.valueBytes);
+  }
+
+  /** A thread that has exited no longer counts. */
+  get cpuMs(): number {
+    return (
+      this.#pids.flatMap((pid) => [...threadRunNs(pid).values()]).reduce((a, b) => a + b) / 1e6
+    );
+  }
+
+  get meanMemoryBytes(): number {
+    return this.#pids.reduce((sum, pid) => sum + (anonymousBytes(pid) ?? 0), 0) / this.#pids.length;
+  }
+
+  get #pids(): number[] {
+    return this.#live.members.filter(({ isRunning }) => isRunning).map(({ pid }) => pid);
+  }
+
+  async start(): Promise<void> {
+    const { members, hasTls, syncDelayMs } = this.#options;
+    const tls = hasTls ? await writeCertificates(this.#files) : undefined;
+    const peerScheme = hasTls ? 'https' : 'http';
+    const ports: number[] = [];
+    while (ports.length < members) ports.push(await freePort());
+    const isBuild = this.#server !== 'etcd' && this.#server !== 'etcd-ts';
+    for (const [at, peerPort] of ports.entries())
+      this.#live.members.push(
+        await MemberProcess.launch({
+          kind: this.#server === 'etcd' ? 'etcd' : 'etcd-ts',
+          ...(isBuild && {
+            command: [process.execPath, resolve(this.#server, 'dist/bin/etcd-ts.js')],
+          }),
+          name: `m${at}`,
+          initialCluster: ports
+            .map((port, each) => `m${each}=${peerScheme}://127.0.0.1:${port}`)
+            .join(),
+          flags: tls?.flags ?? [],
+          servesTls: hasTls,
+          peerPort,
+          peerScheme,
+          syncDelayMs,
+        }),
+      );
+    for (const member of this.#live.members) await member.untilServing();
+    const endpoints = this.#live.members.map(({ endpoint, secureEndpoint = endpoint }) => ({
+      ...parseEndpoint(secureEndpoint),
+      ...tls?.client,
+    }));
+    this.#group = new ConnectionGroup(endpoints, members);
+    this.#term = await this.#readTerm();
+  }
+
+  async fill(): Promise<void> {
+    await this.#data.fill(createCaller(this.#group.connection(0)));
+    for (let at = 0; at < this.#group.size; at++) {
+      // A member that lags would deliver the last writes of the fill too.
+      await this.call('get');
+    }
+    for (let at = 0; at < this.#group.size; at++)
+      await this.#data.watch(this.#group.connection(at));
+  }
+
+  /** Resolves to the call's duration in milliseconds. Rejects if it fails. */
+  async call(load: Load): Promise<number> {
+    const member = this.#calls++ % this.#group.size;
+    const idle = (this.#idle[member] ??= []);
+    const caller = idle.pop() ?? createCaller(this.#group.connection(member));
+    const key = Buffer.from(`/plain/${this.#calls % 1000}`);
+    const startMs = performance.now();
+    await (load === 'put'
+      ? caller(KVService.methods.Put, { key, value: this.#value })
+      : this.#data[load](caller));
+    idle.push(caller);
+    return performance.now() - startMs;
+  }
+
+  /** Rejects as soon as a connection fails, since the calls on it would never complete. */
+  guard(work: Promise<unknown>): Promise<void> {
+    return this.#group.run(
+      (done) => void work.then(done, done),
+      () => performance.now(),
+    );
+  }
+
+  async compact(): Promise<void> {
+    const call = createCaller(this.#group.connection(0));
+    const { header } = await call(KVService.methods.Range, { key: this.#data.randomKey() });
+    await call(KVService.methods.Compact, { revision: (header?.revision ?? 0) - 100 });
+  }
+
+  /** Checks that every watcher has had every event, and that the leader has stayed. */
+  async verify(): Promise<void> {
+    const data = this.#data;
+    await until('all events', () => data.events === data.updates * this.#group.size);
+    if ((await this.#readTerm()) !== this.#term)
+      throw new BenchError('BENCH_LEADER', `the leader of ${this.#server} changed`);
+  }
+
+  async killFollower(): Promise<void> {
+    const leader = await this.#live.leader();
+    await this.#live.members.find((member) => member !== leader)?.kill();
+  }
+
+  async dispose(): Promise<void> {
+    this.#group.close();
+    await this.#live.dispose();
+    this.#files.remove();
+  }
+
+  async #readTerm(): Promise<number> {
+    return (await this.#live.status(await this.#live.leader())).term;
+  }
+}
+
+async function writeCertificates(files: TlsFiles) {
+  const authority = await Authority.make('etcd-ts-bench');
+  const pair = await authority.sign({
+    commonName: 'bench',
+    ips: ['127.0.0.1'],
+    usages: ['server', 'client'],
+  });
+  files.write(files.caFile, authority.certificate);
+  files.writePair(pair);
+  return {
+    client: { ca: authority.certificate, identity: { cert: pair.certificate, key: pair.key } },
+    flags: ['--', '--peer-'].flatMap((prefix) => [
+      `${prefix}cert-file=${files.certFile}`,
+      `${prefix}key-file=${files.keyFile}`,
+      `${prefix}trusted-ca-file=${files.caFile}`,
+      `${prefix}client-cert-auth`,
+    ]),
+  };
+}
