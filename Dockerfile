@@ -12,7 +12,7 @@ COPY . .
 # image has no CA bundle, which the server and etcdctl need where no CA file is given.
 RUN npm run build \
   && npm prune --omit=dev --ignore-scripts --no-audit --no-fund \
-  && rm -rf dist/src dist/test dist/bench dist/tools dist/bin/*-main.js \
+  && rm -rf dist/src dist/test dist/bench dist/tools dist/bin/*.mjs \
   && find dist -name '*.map' -delete \
   && mkdir -p /image/opt/etcd-ts /image/usr/local/bin /image/etc/ssl/certs \
   && node -p "tls.rootCertificates.join('\n')" > /image/etc/ssl/certs/ca-certificates.crt \

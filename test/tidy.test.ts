@@ -34,7 +34,7 @@ function filesUnder(folder: string, ends: string): SourceFile[] {
 const SOURCES = [
   ...filesUnder('src', '.ts'),
   ...filesUnder('src', '.tsx'),
-  ...filesUnder('bin', '.ts'),
+  ...filesUnder('bin', 'ts'),
 ];
 const TESTS = filesUnder('test', '.ts');
 const BENCH = filesUnder('bench', '.ts');

@@ -51,4 +51,4 @@ process.on('SIGUSR2', () => {
 });
 
 // The command would run the joined program, whose classes are others than those above.
-if (isMainThread) await import('../../bin/etcd-ts-main.ts');
+if (isMainThread) await import('../../bin/etcd-ts-main.mts');

@@ -59,6 +59,13 @@ export class Server {
     return this.#served.member.raft.isLeader;
   }
 
+  /** The memory of the key index, the value cache and the raft log. */
+  get liveBytes(): number {
+    const { store, raft } = this.#served.member;
+    const { index, valueCache } = store.memoryBytes;
+    return index + valueCache + raft.logBytes;
+  }
+
   get access(): BoundPoints & { readonly isAuthEnabled: boolean } {
     const { listeners, member } = this.#served;
     return { ...listeners.bound, isAuthEnabled: member.auth.isEnabled };

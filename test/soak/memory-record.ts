@@ -64,10 +64,20 @@ export class MemoryRecord {
     if (this.#probeDirectory === undefined) return {};
     const path = join(this.#probeDirectory, String(this.#member.pid));
     rmSync(path, { force: true });
+    const arenasResident = arenasResidentMib(this.#member);
     this.#member.signal('SIGUSR2');
     await until('the memory probe reports', () => existsSync(path));
-    return JSON.parse(readFileSync(path, 'utf8')) as Sample;
+    return { arenasResident, ...(JSON.parse(readFileSync(path, 'utf8')) as Sample) };
   }
+}
+
+/** glibc's arenas are the heap segment, and the anonymous mappings at multiples of 64 MiB. */
+function arenasResidentMib({ pid }: MemberProcess): number {
+  const kib = readFileSync(`/proc/${pid}/smaps`, 'utf8')
+    .split(/^(?=[0-9a-f]+-)/m)
+    .filter((mapping) => /^(\w+[048c]000000-\w+ rw-p 0+ 00:00 0 *|.*\[heap\])\n/.test(mapping))
+    .reduce((sum, mapping) => sum + Number(/^Anonymous: +(\d+)/m.exec(mapping)?.[1]), 0);
+  return Math.round(kib / 1024);
 }
 
 function median(numbers: readonly number[]): number {

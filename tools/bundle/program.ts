@@ -6,13 +6,20 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { type BuildOptions, build } from 'rolldown';
+import { LAZY_BUILT_INS } from './lazy-built-ins.ts';
 import { bundleLibrary } from './library.ts';
 
 /** One folder for all: a module finds the program of its thread beside itself. */
 const OUT = 'dist/program';
-const MAIN = 'bin/etcd-ts-main.ts';
-const ETCDUTL = 'bin/etcdutl-ts-main.ts';
+const MAIN = 'bin/etcd-ts-main.mts';
+const ETCDUTL = 'bin/etcdutl-ts-main.mts';
 const CONNECTIONS = 'src/server/threads/connection-worker.ts';
+/** V8 keeps a script's source, at two bytes for each character if even one is beyond Latin-1. */
+const ASCII_ONLY = {
+  compress: false,
+  mangle: false,
+  codegen: { removeWhitespace: false, asciiOnly: true },
+};
 
 export async function bundleProgram(): Promise<void> {
   rmSync(OUT, { recursive: true, force: true });
@@ -27,7 +34,8 @@ export async function bundleProgram(): Promise<void> {
   );
   await bundleLibrary(OUT);
   await Promise.all(['etcd-ts', 'etcdutl-ts'].map(bundleLauncher));
-  writeFileSync(join(OUT, 'package.json'), '{ "type": "commonjs" }\n');
+  for (const directory of [OUT, 'dist/bin'])
+    writeFileSync(join(directory, 'package.json'), '{ "type": "commonjs" }\n');
 }
 
 /** The options of each bundle. Programs in one bundle keep their common code in further files. */
@@ -40,15 +48,27 @@ export function programBundles(): BuildOptions[] {
     platform: 'node',
     preserveEntrySignatures: false,
     optimization: { inlineConst: true },
-    output: { format: 'cjs', strict: true, comments: false },
+    plugins: [LAZY_BUILT_INS],
+    // A module that is only re-exported by an index then goes to the chunk that uses it.
+    treeshake: { moduleSideEffects: (id) => !/[\\/]src[\\/](pb|v2|bbolt)[\\/]/.test(id) },
+    output: { format: 'cjs', strict: true, comments: false, minify: ASCII_ONLY },
   }));
 }
 
-/** Replaces the compiled launcher with one that imports nothing from `dist/src`, which is not shipped. */
+/**
+ * Replaces the compiled launcher with one that imports nothing from `dist/src`, which is not shipped.
+ * It is CommonJS too, since Node's loader of ES modules takes 2 MiB.
+ */
 async function bundleLauncher(command: string): Promise<void> {
   await build({
     input: `bin/${command}.ts`,
     platform: 'node',
-    output: { file: `dist/bin/${command}.js`, format: 'esm', comments: false, sourcemap: true },
+    output: {
+      file: `dist/bin/${command}.js`,
+      format: 'cjs',
+      dynamicImportInCjs: false,
+      comments: false,
+      sourcemap: true,
+    },
   });
 }

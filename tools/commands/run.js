@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs';
+const { existsSync } = require('node:fs');
+const { join } = require('node:path');
 
 function fail(message) {
   process.stderr.write(`${message}\n`);
@@ -9,18 +10,20 @@ function fail(message) {
  * Runs a command from `dist`, or says why it cannot: npm only warns of an old Node.js, and with
  * `--ignore-scripts` it installs, but builds nothing.
  */
-export async function run(command) {
+function run(command) {
   if (Number.parseInt(process.versions.node, 10) < 20) {
     fail(`${command} needs Node.js 20.19, or 22.12 and later, and this is ${process.version}`);
     return;
   }
-  const built = new URL(`../../dist/bin/${command}.js`, import.meta.url);
+  const built = join(__dirname, `../../dist/bin/${command}.js`);
   if (existsSync(built)) {
-    await import(built.href);
+    require(built);
     return;
   }
-  const step = existsSync(new URL('../build.js', import.meta.url))
+  const step = existsSync(join(__dirname, '../build.js'))
     ? 'run `npm run build`'
     : 'install it again without --ignore-scripts';
   fail(`${command} is not built yet: ${step}`);
 }
+
+module.exports = { run };

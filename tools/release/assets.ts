@@ -82,7 +82,7 @@ async function bundleWithPackages(): Promise<OutputChunk[]> {
     programBundles().map(({ output, ...options }) =>
       build({
         ...options,
-        plugins: [EMBED],
+        plugins: [EMBED, options.plugins],
         // Optional accelerators of `ws`, which works without them.
         external: ['bufferutil', 'utf-8-validate'],
         // yargs uses `import.meta.resolve` for configuration files, which are not read by it here.

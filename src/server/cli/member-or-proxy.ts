@@ -7,7 +7,6 @@ import { DiscoveryError } from '../discovery/errors.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { previousRole } from '../proxy/http/role.ts';
-import { V2ProxyServer } from '../proxy/http/v2-proxy-server.ts';
 import type { RunningServer } from './daemon.ts';
 import { shellQuote } from './shell-quote.ts';
 
@@ -30,14 +29,14 @@ export async function startMemberOrProxy(
   checkDataDir(dataDir, files);
   const role = previousRole(directories, files, logger);
   if (role === 'proxy' || (role === undefined && v2Proxy.mode !== 'off')) {
-    return V2ProxyServer.start(config, logger);
+    return startV2Proxy(config, logger);
   }
   try {
     return await startMember(config, logger);
   } catch (error) {
     if (!v2Proxy.isFallback || !isFull(error)) throw error;
     logger.warn('discovery cluster is full, falling back to proxy', { error });
-    return V2ProxyServer.start(config, logger);
+    return startV2Proxy(config, logger);
   }
 }
 
@@ -54,4 +53,9 @@ function isFull(error: unknown): boolean {
   if (!(error instanceof ServerError)) return false;
   const { cause } = error;
   return cause instanceof DiscoveryError && cause.code === 'DISCOVERY_FULL';
+}
+
+async function startV2Proxy(config: Config, logger: NamedLogger): Promise<RunningServer> {
+  const { V2ProxyServer } = await import('../proxy/http/v2-proxy-server.ts');
+  return V2ProxyServer.start(config, logger);
 }

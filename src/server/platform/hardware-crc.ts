@@ -1,5 +1,5 @@
 /** Checksums by the CPU's instructions, from an addon that may have no build for this platform. */
-import * as zlib from 'node:zlib';
+import { crc32 as zlibCrc32 } from 'node:zlib';
 import { accelerateCrc32c, type Crc32c } from '../../base/crc32c.ts';
 import { requirePackage } from './installed-files.ts';
 
@@ -30,6 +30,6 @@ export function useHardwareCrc(): boolean {
 
 /** Equivalent to `zlib.crc32`, which is the fallback and is two to four times slower. */
 export function crc32(bytes: Uint8Array): number {
-  chosenCrc32 ??= loadAddon()?.crc32 ?? zlib.crc32;
+  chosenCrc32 ??= loadAddon()?.crc32 ?? zlibCrc32;
   return chosenCrc32(bytes);
 }

@@ -5,21 +5,22 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import vm from 'node:vm';
+import { GARBAGE_BYTES_MIN, GarbageEstimate } from './garbage-estimate.ts';
 import { libcFunction } from './libc.ts';
+import { shareInterval } from './shared-intervals.ts';
 
 const TRIM_INTERVAL_MS = 5000;
-const CHECK_INTERVAL_MS = 1000;
-/** Minimum number of checks between forced GCs. In a busy thread, V8 collects more often anyway. */
-const QUIET_CHECKS_MIN = 4;
-/** Less growth than this, or than half of the heap, is not worth a collection. */
-const GARBAGE_BYTES_MIN = 8 * 1024 * 1024;
 /**
- * Memory growth at which the main thread forces a GC before `QUIET_CHECKS_MAX`. A GC delays
+ * malloc spreads new blocks over all its free space, so under load, an arena soon becomes resident up
+ * to its highest size ever. A trim that releases `bytes` is therefore followed by `count` early ones.
+ */
+const EARLY_TRIMS = { bytes: 4 * 1024 * 1024, count: 30, intervalMs: 500 } as const;
+const CHECK_INTERVAL_MS = 1000;
+/**
+ * Memory growth at which the main thread forces a GC within 30 s of the last. A GC delays
  * requests for about 30 ms, so one every few seconds would dominate the p99 of a steady load.
  */
 export const MAIN_THREAD_GARBAGE_BYTES: number = 32 * 1024 * 1024;
-/** Memory also becomes garbage without any growth, as when a stalled client leaves. */
-const QUIET_CHECKS_MAX = 30;
 
 /**
  * `malloc_trim` skips the free space at the top of each thread's arena. malloc releases it above a
@@ -37,26 +38,25 @@ export function releaseStartMemory(): void {
   vm.runInNewContext('');
 }
 
-/** To be called once in each thread that serves requests. */
-export function collectGarbagePeriodically(urgentBytes: number = GARBAGE_BYTES_MIN): void {
-  let [lowestBytes, recentLowestBytes] = [Infinity, Infinity];
-  let quietChecks = 0;
-  const plan = (): void => void setTimeout(check, CHECK_INTERVAL_MS).unref();
+/** To be called once in each thread that serves requests. See `ThreadMemory` for `liveBytes`. */
+export function collectGarbagePeriodically(
+  urgentBytes: number = GARBAGE_BYTES_MIN,
+  liveBytes = (): number => 0,
+): void {
+  const estimate = new GarbageEstimate(urgentBytes);
+  let isCollecting = false;
   const check = (): void => {
+    if (isCollecting) return;
     const { used_heap_size: heapBytes, external_memory: bufferBytes } = getHeapStatistics();
-    const bytes = heapBytes + bufferBytes;
-    lowestBytes = Math.min(lowestBytes, bytes);
-    recentLowestBytes = Math.min(recentLowestBytes, bytes);
-    const [grownBytes, bytesMin] =
-      ++quietChecks < QUIET_CHECKS_MAX
-        ? [bytes - recentLowestBytes, urgentBytes]
-        : [bytes - lowestBytes, GARBAGE_BYTES_MIN];
-    const isWorthIt = grownBytes >= Math.max(bytesMin, heapBytes / 2);
-    if (!isWorthIt || quietChecks < QUIET_CHECKS_MIN) return plan();
-    [recentLowestBytes, quietChecks] = [Infinity, 0];
+    isCollecting = estimate.check({ heapBytes, bufferBytes, liveBytes: liveBytes() });
     // If Node.js lacks this API, rely on V8's automatic GC.
-    collect().then(plan, () => undefined);
+    if (isCollecting)
+      collect().then(
+        () => (isCollecting = false),
+        () => timer.cancel(),
+      );
   };
+  const timer = shareInterval(CHECK_INTERVAL_MS, check, { ref: false });
   check();
 }
 
@@ -84,8 +84,26 @@ export function trimMallocPeriodically(intervalMs: number = TRIM_INTERVAL_MS): b
   if (trim === undefined || setOption === undefined) return false;
   for (const option of [M_TRIM_THRESHOLD, M_MMAP_THRESHOLD])
     setOption(option, MALLOC_THRESHOLD_BYTES);
-  // In the thread pool, since freeing hundreds of megabytes takes tens of milliseconds.
-  const plan = (): void => void setTimeout(() => trim.async(0, plan), intervalMs).unref();
-  plan();
+  let earlyTrims = 0;
+  const schedule = (): void =>
+    void setTimeout(run, earlyTrims-- > 0 ? EARLY_TRIMS.intervalMs : intervalMs).unref();
+  const run = (): void => {
+    const before = residentBytes();
+    // In the thread pool, since freeing hundreds of megabytes takes tens of milliseconds.
+    trim.async(0, () => {
+      if (before - residentBytes() >= EARLY_TRIMS.bytes) earlyTrims = EARLY_TRIMS.count;
+      schedule();
+    });
+  };
+  schedule();
   return true;
+}
+
+/** NaN while the process has no free file descriptor. */
+function residentBytes(): number {
+  try {
+    return process.memoryUsage.rss();
+  } catch {
+    return Number.NaN;
+  }
 }

@@ -3,14 +3,15 @@ import { checkRecipients } from '../backup/encryption.ts';
 import type { DialTls } from '../client/peer-agents.ts';
 import type { Config } from '../config/config.ts';
 import type { NameResolver } from '../config/name-resolver.ts';
-import { discover } from '../discovery/discover.ts';
 import { PeerTls } from '../net/tls/peer-tls.ts';
 import { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { type LiveSettings, openLiveSettings } from '../reload/live-settings.ts';
 import type { BootstrapPorts } from '../storage/bootstrap-plan.ts';
+import { loadOptionalCode, type OptionalCode } from './optional-code.ts';
 
 export interface Prepared {
+  readonly code: OptionalCode;
   readonly config: Config;
   readonly logger: NamedLogger;
   readonly settings: LiveSettings;
@@ -32,7 +33,11 @@ export async function prepare(
   const bootstrapPorts: BootstrapPorts = {
     names,
     remote: new HttpRemoteCluster(dialTls),
-    discover: (service, own) => discover(service, own, logger.named('discovery')),
+    discover: async (service, own) => {
+      const { discover } = await import('../discovery/discover.ts');
+      return discover(service, own, logger.named('discovery'));
+    },
   };
-  return { config, logger, settings, peerTls, dialTls, bootstrapPorts };
+  const code = await loadOptionalCode(config);
+  return { config, code, logger, settings, peerTls, dialTls, bootstrapPorts };
 }

@@ -50,6 +50,7 @@ function openServing(joined: Joined, isStarting: () => boolean): Serving {
   const { config, storage, logger, peerClients } = joined;
   return new Serving(joined.settings, {
     isStarting,
+    code: joined.code,
     logger,
     member: joined.member,
     transport: joined.transport,

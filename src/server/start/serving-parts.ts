@@ -9,9 +9,11 @@ import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import type { MainThreadProfiler } from '../platform/profiler.ts';
 import type { SelfHealingPorts } from '../self-healing/self-healing.ts';
+import type { OptionalCode } from './optional-code.ts';
 
 export interface ServingParts
   extends Pick<SelfHealingPorts, 'provenance' | 'mountPoints' | 'hasSnapshot'> {
+  readonly code: OptionalCode;
   readonly member: Member;
   readonly transport: HttpPeerTransport;
   readonly extensionRpc: ExtensionRpcClient;

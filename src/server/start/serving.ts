@@ -10,7 +10,7 @@ import type { LiveSettings } from '../reload/live-settings.ts';
 import type { Reloadable } from '../reload/reloader.ts';
 import type { SelfHealing } from '../self-healing/self-healing.ts';
 import { ClientServices } from './client-services.ts';
-import { openBackups, openSelfHealing } from './open-maintenance.ts';
+import { openSelfHealing } from './open-self-healing.ts';
 import { portHandlers } from './port-handlers.ts';
 import type { ServingParts } from './serving-parts.ts';
 import { V2Service } from './v2-service.ts';
@@ -37,7 +37,7 @@ export class Serving implements Reloadable {
       this.#v2.setServing(serves);
     });
     this.selfHealing = openSelfHealing(config, parts);
-    this.backups = openBackups(config, parts, this.selfHealing);
+    this.backups = parts.code.backups?.openBackups(config, parts, this.selfHealing);
     const { services, selfHealing, backups } = this;
     const opened = { services, selfHealing, backups, v2: this.#v2 };
     this.handlers = portHandlers(config, parts, opened, (name, body) =>

@@ -4,11 +4,11 @@ import { failureOf } from '../api/rpc-errors.ts';
 import type { PasswordChecks } from '../authn/password-checks.ts';
 import type { Config } from '../config/config.ts';
 import { sendText } from '../http/responses.ts';
-import { type OpenedV2, openV2 } from '../http/v2/open-v2.ts';
+import type { OpenedV2 } from '../http/v2/open-v2.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import type { ServingParts } from './serving-parts.ts';
 
-type V2Parts = Pick<ServingParts, 'member' | 'transport' | 'pendingV2Rows' | 'logger'>;
+type V2Parts = Pick<ServingParts, 'code' | 'member' | 'transport' | 'pendingV2Rows' | 'logger'>;
 
 export class V2Service {
   readonly #config: Config;
@@ -44,15 +44,15 @@ export class V2Service {
   }
 
   #open(pendingV2Rows: readonly Row[]): OpenedV2 | undefined {
-    if (!this.#config.enableV2) return undefined;
-    const { member, transport } = this.#parts;
+    const { code, member, transport } = this.#parts;
+    if (code.v2 === undefined) return undefined;
     const logger = this.#parts.logger.named('v2');
     if (this.#config.autoCompactionRetention === undefined) {
       logger.warn('v2 API writes add key history, which fills the quota unless it is compacted', {
         hint: 'set --auto-compaction-retention=1h',
       });
     }
-    return openV2({
+    return code.v2.openV2({
       member,
       passwords: this.#passwords,
       pendingV2Rows,

@@ -4,7 +4,7 @@
  * The pool takes the others, and all of them until that thread runs.
  */
 import { once } from 'node:events';
-import type { Worker } from 'node:worker_threads';
+import { isMainThread, type Worker } from 'node:worker_threads';
 import { WorkerScript } from '../worker-script.ts';
 import {
   aligned,
@@ -15,7 +15,9 @@ import {
 } from './read-batch.ts';
 import { type FileRead, ReadQueue } from './read-queue.ts';
 
-const SCRIPT = new WorkerScript(new URL('./reader-thread-worker.js', import.meta.url));
+const findScript = () => new WorkerScript(new URL('./reader-thread-worker.js', import.meta.url));
+/** Other threads seldom read in batches, and the script's digest would make each load `node:crypto`. */
+const SCRIPT = isMainThread ? findScript() : undefined;
 /** The thread reads the next batches while the results of the first are used. */
 const BATCHES = 4;
 /** Fewer than libuv's four threads, since reads can hang. */
@@ -24,7 +26,7 @@ const POOL_READS_MAX = { urgent: 1, other: 2 };
 const PASSING_READS_MAX = 16;
 
 export class ReaderThread {
-  readonly #script: Pick<WorkerScript, 'start' | 'findChange'>;
+  #script: Pick<WorkerScript, 'start' | 'findChange'> | undefined;
   /** Set while the thread runs. It is started once, when it is first needed. */
   #worker: Worker | undefined;
   #batches: readonly ReadBatch[] = [];
@@ -33,7 +35,7 @@ export class ReaderThread {
   /** The reads that the thread has, by batch number. */
   readonly #sent = new Map<number, FileRead[]>();
 
-  constructor(script: Pick<WorkerScript, 'start' | 'findChange'> = SCRIPT) {
+  constructor(script: Pick<WorkerScript, 'start' | 'findChange'> | undefined = SCRIPT) {
     this.#script = script;
   }
 
@@ -128,6 +130,7 @@ export class ReaderThread {
 
   async #start(): Promise<void> {
     this.#batches = Array.from({ length: BATCHES }, createBatch);
+    this.#script ??= findScript();
     const worker = await this.#script.start({
       name: 'reader',
       workerData: this.#batches,

@@ -1,30 +1,13 @@
-/** Creates self-healing and continuous backup. `serve.ts` starts them. */
+/** Creates the continuous backup. `serve.ts` starts it. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { Backups } from '../backup/backups.ts';
 import { decodeManifest, type Manifest, RESTORED_FROM } from '../backup/manifest.ts';
 import { openStore } from '../backup-stores/open-store.ts';
 import type { Config } from '../config/config.ts';
-import { quarantineState } from '../platform/quarantine.ts';
 import { realRandom, realScheduler } from '../platform/real-ports.ts';
-import { SelfHealing } from '../self-healing/self-healing.ts';
+import type { SelfHealing } from '../self-healing/self-healing.ts';
 import type { ServingParts } from './serving-parts.ts';
-
-export function openSelfHealing(config: Config, parts: ServingParts): SelfHealing {
-  const { member, transport, extensionRpc, askPeers, logger } = parts;
-  return new SelfHealing(config.selfHealing, {
-    provenance: parts.provenance,
-    mountPoints: parts.mountPoints,
-    hasSnapshot: parts.hasSnapshot,
-    member,
-    askPeers,
-    peers: transport,
-    callPeer: extensionRpc.callText,
-    scheduler: realScheduler,
-    logger: logger.named('care'),
-    putAside: (state) => quarantineState(config, state),
-  });
-}
 
 export function openBackups(
   config: Config,

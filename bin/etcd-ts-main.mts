@@ -1,11 +1,10 @@
 /** The command `etcd-ts`, after the checks of `etcd-ts.ts`. */
 
 import { existsSync } from 'node:fs';
-import { exitProcess, processHost } from '../src/server/cli/command-host.ts';
+import { type Ending, exitProcess, processHost } from '../src/server/cli/command-host.ts';
 import type { StartServer } from '../src/server/cli/member-or-proxy.ts';
 import { DRY_RUN, runEtcd } from '../src/server/cli/run-etcd.ts';
 import type { MemoryPlan } from '../src/server/config/memory-plan.ts';
-import { dryRun } from '../src/server/dry-run/dry-run.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
 import { keepHeapSmall, letHeapGrow } from '../src/server/platform/heap-growth.ts';
 import { collectNearLimit, setMemoryLimit } from '../src/server/platform/limit-collector.ts';
@@ -43,10 +42,11 @@ const startMember: StartServer = async (config, logger) => {
   const flagsDue = isNew ? firstThreadOnline() : Promise.resolve();
   void flagsDue.then(letHeapGrow);
   limitYoungGeneration(config.memory.shares.youngGeneration, flagsDue);
-  collectGarbagePeriodically(MAIN_THREAD_GARBAGE_BYTES);
+  let server: Server | undefined;
+  collectGarbagePeriodically(MAIN_THREAD_GARBAGE_BYTES, () => server?.liveBytes ?? 0);
   setMemoryLimit(config.memory.limitBytes);
   collectNearLimit();
-  const server = await Server.start(config, logger);
+  server = await Server.start(config, logger);
   releaseStartMemory();
   if (!trimMallocPeriodically()) logger.debug('no malloc_trim on this platform');
   return server;
@@ -65,9 +65,12 @@ function limitProxyMemory({ source, budgetBytes }: MemoryPlan): void {
 
 const host = { ...processHost(), limitProxyMemory };
 const [command, ...argv] = host.argv;
-void (command === DRY_RUN.name ? dryRun({ ...host, argv }) : runEtcd(host, startMember)).then(
-  exitProcess,
-);
+void (command === DRY_RUN.name ? runDry() : runEtcd(host, startMember)).then(exitProcess);
+
+async function runDry(): Promise<Ending> {
+  const { dryRun } = await import('../src/server/dry-run/dry-run.ts');
+  return dryRun({ ...host, argv });
+}
 
 function firstThreadOnline(): Promise<void> {
   return new Promise((resolve) =>
