@@ -11,12 +11,21 @@ import { ServerError } from './server-error.ts';
 /** Time for which a member has to be connected to count as healthy. */
 const HEALTHY_MS = 5000;
 
+/** An open mismatch. A follower may then lag only for a withheld snapshot, which it gets once it is needed. */
+export interface Tie {
+  readonly leader: MemberId;
+  /** The members whose state differs from the local one. */
+  readonly differing: ReadonlySet<MemberId>;
+  readonly canCatchUp: (id: MemberId) => boolean;
+}
+
 /** The inputs for validating a membership change. */
 export interface QuorumView {
   readonly cluster: Pick<Cluster, 'members' | 'member' | 'localId'>;
   readonly peers: PeerActivity;
   /** Whether a member's disk keeps up. etcd counts a connected member even if its disk hangs. */
   readonly keepsUp: (id: MemberId) => boolean;
+  readonly tie?: Tie | undefined;
   /** Monotonic time. */
   readonly nowMs: number;
 }
@@ -40,7 +49,7 @@ export function checkMayAdd(
 
 /** Throws SERVER_NOT_ENOUGH_STARTED or SERVER_UNHEALTHY when member `id` must not be removed. */
 export function checkMayRemove(id: MemberId, view: QuorumView): void {
-  const { cluster, peers } = view;
+  const { cluster, peers, tie } = view;
   if (cluster.member(id)?.isLearner === true) return;
   const voters = votersOf(view);
   const others = voters.filter((voter) => voter.id !== id);
@@ -51,9 +60,27 @@ export function checkMayRemove(id: MemberId, view: QuorumView): void {
   // Without a member that does not keep up itself, the cluster is no worse off.
   const synced = others.filter((voter) => view.keepsUp(voter.id));
   if (!view.keepsUp(id) || countConnected(synced, view) >= majority(others.length)) return;
-  const behind = others.filter((voter) => !synced.includes(voter)).map(nameOf);
+  const able = others.filter(
+    (voter) => synced.includes(voter) || tie?.canCatchUp(voter.id) === true,
+  );
+  if (tie !== undefined && countConnected(able, view) >= majority(others.length))
+    return checkSnapshotSource(id, synced, tie);
+  const behind = others.filter((voter) => !able.includes(voter)).map(nameOf);
   if (behind.length === 0) throw unhealthyError();
   const text = `fewer than a quorum of members would have synced recent writes; behind or stalled: ${behind.join(', ')}`;
+  throw new ServerError('SERVER_UNHEALTHY', text);
+}
+
+/** The removal of `id` releases withheld snapshots, which must not spread the state that it has. */
+function checkSnapshotSource(
+  id: MemberId,
+  synced: readonly ClusterMember[],
+  { leader, differing }: Tie,
+): void {
+  const isAlike = (other: MemberId): boolean => differing.has(other) === differing.has(id);
+  if (!isAlike(leader) || !synced.some((voter) => isAlike(voter.id))) return;
+  const text =
+    'members that wait for a snapshot could receive the data of the removed member; first use "etcdctl move-leader" to make a member with the right data the leader';
   throw new ServerError('SERVER_UNHEALTHY', text);
 }
 

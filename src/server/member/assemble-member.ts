@@ -254,9 +254,15 @@ export function assembleMember(
     promotions: meters.promotions,
     linearizable: (read) => node.linearizable(read),
     propose: (change, done) => writes.proposeChange(change, done),
-    // During a tie, a follower may lag only for a withheld snapshot. It gets that once it is needed.
-    keepsUp: (id) =>
-      health.keepsUp(id) || (divergence.trust === 'contested' && health.canCatchUp(id)),
+    keepsUp: (id) => health.keepsUp(id),
+    tie: () =>
+      divergence.trust === 'contested'
+        ? {
+            leader: raft.leader,
+            differing: divergence.differing,
+            canCatchUp: (id) => health.canCatchUp(id),
+          }
+        : undefined,
   });
 
   const redirection = new Redirection(options, { health, state: data, events, conditions, logger });

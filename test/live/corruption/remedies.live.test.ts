@@ -6,7 +6,15 @@ import { call } from '../../support/grpc-client.ts';
 import type { LiveCluster } from '../../support/live-cluster.ts';
 import { etcdLine, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { clusterWith, comes, ctl, page, utl } from '../../support/self-healing.ts';
-import { modRevision, OUTVOTED, restoreAll, restoreAlone, saveSnapshot } from './restores.ts';
+import {
+  modRevision,
+  OUTVOTED,
+  restore,
+  restoreAll,
+  restoreAlone,
+  saveSnapshot,
+  type Three,
+} from './restores.ts';
 
 const LIMITS = [
   '--quota-backend-bytes=5000000',
@@ -148,6 +156,33 @@ describe('remedies', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl'), concu
       await allServe(RIGHT, right, third);
     });
   }
+
+  it('a tie of five, one of two wrong members withholds snapshots: move the leader, and remove both', async (t) => {
+    const cluster = await clusterWith(t, 5, ...LIMITS);
+    const [first, second, right] = cluster.members as Three;
+    const [wrong, waiting] = [[first, second], cluster.members.slice(3)];
+    const statuses = await Promise.all(wrong.map((member) => cluster.status(member)));
+    const remove = (at: number) =>
+      ctl(right, 'member', 'remove', BigInt(statuses[at]?.id ?? 0).toString(16));
+    await second.kill();
+    await cluster.moveLeader(first, [first, right, ...waiting]);
+    await ctl(right, 'put', 'k', 'v');
+    await first.kill();
+    const file = await saveSnapshot(right);
+    for (const member of wrong) await restore(cluster, member, file);
+    await Promise.all(waiting.map((member) => member.kill()));
+    await Promise.all(wrong.map((member) => member.restart()));
+    await comes(/differs from that of m\d, m\d/, () => page(right, '/health'));
+    await comes(/state differs from/, () => page(second, '/health'));
+    await cluster.moveLeader(second, [...wrong, right]);
+    await outgrowReplay(cluster, right);
+    for (const member of waiting) member.spawn();
+    await comes(/withholding a snapshot/, () => second.log);
+    await comes(/rejecting member remove.*move-leader/, () => remove(0).then(() => right.log));
+    await cluster.moveLeader(right, [...wrong, right]);
+    for (const at of [0, 1]) await comes(/removed from cluster/, () => remove(at));
+    await allServe(RIGHT, right, ...waiting);
+  });
 
   it('auto-repair finds no majority: force a new cluster from the correct member', async (t) => {
     const cluster = await clusterWith(t, 3, '--auto-repair-interval=1s');

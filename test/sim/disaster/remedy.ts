@@ -83,6 +83,7 @@ async function remove(context: DisasterContext, chosen: Replica, id: MemberId): 
       (error: unknown) => (cause = error),
     );
     await cluster.pass(RETRY_MS);
+    if (String(cause).includes('move-leader')) await context.moveLeader(chosen.machine);
   }
 }
 

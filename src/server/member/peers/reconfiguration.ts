@@ -16,7 +16,12 @@ import {
 } from '../../cluster/member.ts';
 import { MembershipError } from '../../cluster/membership-error.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
-import { checkMayAdd, checkMayPromote, checkMayRemove } from '../../cluster/quorum-rules.ts';
+import {
+  checkMayAdd,
+  checkMayPromote,
+  checkMayRemove,
+  type Tie,
+} from '../../cluster/quorum-rules.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { PromotionCounters } from '../../meters/member-meters.ts';
 import type { WaitingRead } from '../node/reads.ts';
@@ -50,6 +55,7 @@ export interface ReconfigurationPorts {
   };
   readonly transport: PeerActivity;
   readonly keepsUp: (id: MemberId) => boolean;
+  readonly tie: () => Tie | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Runs `read` once all currently committed entries are applied. */
@@ -215,9 +221,15 @@ export class Reconfiguration {
     check: (view: Parameters<typeof checkMayPromote>[0]) => void,
   ): Error | undefined {
     if (!this.#isStrict) return undefined;
-    const { state, transport, keepsUp, clock, logger } = this.#ports;
+    const { state, transport, keepsUp, tie, clock, logger } = this.#ports;
     try {
-      check({ cluster: state.cluster, peers: transport, keepsUp, nowMs: clock.monotonicMs() });
+      check({
+        cluster: state.cluster,
+        peers: transport,
+        keepsUp,
+        tie: tie(),
+        nowMs: clock.monotonicMs(),
+      });
       return undefined;
     } catch (error) {
       if (!(error instanceof ServerError)) throw error;

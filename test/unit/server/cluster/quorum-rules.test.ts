@@ -103,6 +103,20 @@ describe('quorum rules: MEMBERSHIP-I7', () => {
     expect(undefined, () => checkMayRemove(2n, viewOf('vvvvh')));
   });
 
+  it('a tie -> followers that await a snapshot count, unless they could get the removed state', () => {
+    const remove = (id: bigint, letters: string, leader: bigint, differing: bigint[]) => () => {
+      const tie = { leader, differing: new Set(differing), canCatchUp: () => true };
+      checkMayRemove(id, { ...viewOf(letters), tie });
+    };
+    for (const leader of [1n, 2n]) for (const id of [1n, 2n]) remove(id, 'vvh', leader, [2n])();
+    remove(2n, 'vvvhh', 1n, [2n, 3n])();
+    for (const leader of [2n, 3n])
+      assert.throws(remove(2n, 'vvvhh', leader, [2n, 3n]), /move-leader/);
+    // The request is sent to a member with the state that is removed.
+    remove(2n, 'vvvhh', 3n, [3n])();
+    assert.throws(remove(2n, 'vvvhh', 1n, [3n]), /move-leader/);
+  });
+
   it('a dead member is replaced only if a quorum is synced', () => {
     const blocker = (letters: string) => {
       const view = viewOf(letters);
