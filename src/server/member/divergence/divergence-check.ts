@@ -168,7 +168,9 @@ export class DivergenceCheck implements PeriodicTask {
     if (summary === undefined) return;
     const { machine, cluster } = state;
     const voters = cluster.members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
-    const standing = standingOf(this.isDiverged, this.#isCopy);
+    // A verdict of former members may be about another cluster. It still takes equal hashes to end it.
+    const isOutvoted = this.outvotedBy.some((id) => voters.includes(id));
+    const standing = standingOf(isOutvoted, this.#isCopy);
     const round = new SummaryRound({ id: raft.id, index, summary, standing, voters }, this.#ports);
     const peers = cluster.members.filter(({ id }) => id !== raft.id);
     await round.run(peers, (isSettled) => {

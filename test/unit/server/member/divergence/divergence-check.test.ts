@@ -101,6 +101,19 @@ describe('DIVERGE-I4 a verdict', () => {
     assert.equal(trustOf(wrong), 'trusted');
   });
 
+  it('names only former members -> the member counts towards the quorum that confirms its hash', async () => {
+    const { sim, right, third, boot } = await restoredAlone();
+    const { provenance } = third;
+    assert.ok(provenance);
+    provenance.update({ outvotedBy: ['a', 'b'] });
+    await sim.settled(provenance.save());
+    third.crash('kill');
+    third.boot();
+    await sim.run(() => trustOf(third) === 'doubted', 5000, 'the stored verdict');
+    await boot(third);
+    assert.equal(trustOf(right, third), 'trusted,trusted');
+  });
+
   it('ends with a snapshot, which the others confirm', async () => {
     const { wrong, fill, boot } = await outvoted();
     wrong.crash('kill');
