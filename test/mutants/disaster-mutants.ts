@@ -95,7 +95,7 @@ const MUTANTS: readonly Mutant[] = [
     name: 'snapshot-destroys-evidence',
     file: `${CATCH_UP}/snapshot-hold.ts`,
     text: "trust === 'trusted'",
-    replacement: "trust !== 'doubted'",
+    replacement: "trust === 'trusted' || trust === 'contested'",
     breaks: 'overwrites the member that could break a tie',
   },
   {

@@ -2,6 +2,7 @@
 import { type Call, RpcError } from '../../grpc/index.ts';
 import { RangeRequest } from '../../pb/index.ts';
 import { spaceCost, spaceCostMax } from '../apply/space-cost.ts';
+import type { StateTrust } from '../member/catch-up/snapshot-hold.ts';
 import type { FirstComparison } from '../member/divergence/first-comparison.ts';
 import type { LeaderWait } from '../member/peers/leader-wait.ts';
 import type { Quota } from '../member/state/quota.ts';
@@ -41,6 +42,7 @@ export interface AdmissionPorts {
   readonly redirector: Pick<Redirector, 'reject' | 'isResumed'>;
   readonly divergence: {
     readonly isDiverged: boolean;
+    readonly trust: StateTrust;
     readonly firstComparison: Pick<FirstComparison, 'hold'>;
   };
   readonly calls: OpenCalls;
@@ -98,7 +100,8 @@ const repair: Check = {
   enforce: ({ call, method }, { divergence }) => {
     const failure = failureOf('API_REPAIRING');
     // `etcdctl snapshot save` retries Unavailable for ever, and this member may never be repaired.
-    const isFinal = divergence.isDiverged && method.path.endsWith('/Snapshot');
+    const mayLast = divergence.isDiverged || divergence.trust === 'disputed';
+    const isFinal = mayLast && method.path.endsWith('/Snapshot');
     call.fail(isFinal ? { ...failure, code: 'FailedPrecondition' } : failure);
   },
 };

@@ -191,6 +191,7 @@ describe('remedies', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl'), concu
     await third.stop();
     wrong.spawn();
     await comes(/raised the CORRUPT alarm/, () => right.log);
+    assert.match(await ctl(right, 'snapshot', 'save', `${right.folder}/db`), /FailedPrecondition/);
     await force(cluster, right);
     await allServe(RIGHT, right);
   });

@@ -12,12 +12,18 @@ const NEEDED_TIMEOUTS = 5;
 /** The interval between attempts to send entries after all, each of which can scan the WAL. */
 export const HOLD_RETRY_MS = 10_000;
 
-/** `contested`: a mismatch is open. `doubted`: the member rejects clients. */
-export type StateTrust = 'trusted' | 'contested' | 'doubted';
+/**
+ * - `contested`: a mismatch is open.
+ * - `disputed`: auto-repair has found a tie, so the member rejects clients.
+ * - `doubted`: it rejects clients because it is outvoted.
+ */
+export type StateTrust = 'trusted' | 'contested' | 'disputed' | 'doubted';
 
 const REASONS = {
   contested:
     "this member's state differs from another voter's, and no quorum has decided which is right; remove the member with the wrong data",
+  disputed:
+    'KV hashes differ, and no majority agrees on one; start any member that is down. If the tie remains, force a new cluster from a member that has the right data',
   doubted:
     "this member's state may have diverged; start a member that has the right data. If all such members are lost, force a new cluster from the member that waits for this snapshot",
 };

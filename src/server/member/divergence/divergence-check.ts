@@ -94,7 +94,11 @@ export class DivergenceCheck implements PeriodicTask {
   }
 
   get trust(): StateTrust {
-    if (this.#ports.doubts.isInDoubt) return 'doubted';
+    const { doubts, provenance } = this.#ports;
+    if (doubts.isInDoubt) {
+      const { isOutvoted, dissenters } = provenance.record;
+      return dissenters.length > 0 && !isOutvoted && !this.isDiverged ? 'disputed' : 'doubted';
+    }
     return this.#findings.undecided.length > 0 ? 'contested' : 'trusted';
   }
 

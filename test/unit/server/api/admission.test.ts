@@ -79,7 +79,7 @@ function setUp() {
       isLeaderLost: true,
       add: (done: () => void) => (state.isElecting ? waiting.push(done) : done()),
     },
-    divergence: { isDiverged: false, firstComparison: { hold: unused } },
+    divergence: { isDiverged: false, trust: 'trusted' as const, firstComparison: { hold: unused } },
     calls: new OpenCalls(),
     requests: new ClientRequests(),
   };
