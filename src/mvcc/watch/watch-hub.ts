@@ -36,6 +36,8 @@ export interface WatchCounts {
 }
 
 export class WatchHub implements ChangeSink {
+  /** Grows whenever a key of an unsynced watcher changes. */
+  missedChanges = 0;
   readonly #groups: WatcherGroups;
   readonly #encoder: ResponseEncoder;
   readonly #commits: CommitDelivery;
@@ -81,6 +83,8 @@ export class WatchHub implements ChangeSink {
   }
 
   interest(key: Uint8Array): Interest {
+    if (this.hasUnsynced && this.#groups.queue.index.interest(latin1(key)) !== 'none')
+      this.missedChanges++;
     if (this.#groups.synced.size === 0) return 'none';
     this.#lastKey = key;
     this.#lastKeyText = latin1(key);

@@ -91,6 +91,7 @@ export class StateMachineHolder {
     this.#meters = meters;
     this.catchUp = new WatchCatchUp({
       hub,
+      raft: ports.raft,
       scheduler: ports.scheduler,
       resumeApply: ports.resumeApply,
       fatal: ports.fatal,

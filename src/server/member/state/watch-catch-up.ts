@@ -2,18 +2,40 @@
  * Runs the watch hub's catch-up passes for unsynced watchers, each in its own event loop turn, and
  * keeps apply from outrunning them (WATCH-I15). etcd's passes hold the lock that writes need.
  */
+import type { LogIndex } from '../../../base/ids.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import type { HistorySize, WatchHub } from '../../../mvcc/index.ts';
+import type { Raft } from '../../../raft/index.ts';
 
 /** During a pass, apply may add this share of the history that the previous pass has covered. */
 const APPLY_SHARE = 1 / 2;
 /** A pass for thousands of watchers covers very little, which must not stop all other writes. */
-const APPLY_BYTES_MIN = 32 * 1024;
+const WATCHED_BYTES_MIN = 32 * 1024;
+/** Changes of other keys cost a pass only their read, however many watchers it has. */
+const UNWATCHED_MIN: HistorySize = { revisions: 1024, bytes: 2 * 1024 * 1024 };
 /** Apply gets a further share after this time, since a pass may be waiting for a hung disk. */
 const APPLY_PAUSE_MS_MAX = 200;
+/**
+ * While passes cover less than {@link WATCHED_BYTES_MIN}, all committed entries are applied this
+ * long after a pause began. Pauses do not slow the clients of other members, so they would add up
+ * until this member's calls time out, and the watchers would still gain no ground.
+ */
+const BACKLOG_MS_MAX = 2000;
+
+/** What apply may add during one pass. */
+interface Allowance {
+  readonly start: HistorySize;
+  readonly covered: HistorySize;
+  readonly timer: Timer;
+  /** Written by the entries that changed a key of an unsynced watcher. */
+  watchedBytes: number;
+  /** The counters after the previous entry. */
+  seen: { readonly bytes: number; readonly missedChanges: number };
+}
 
 export interface WatchCatchUpPorts {
   readonly hub: WatchHub;
+  readonly raft: Pick<Raft, 'appliedIndex' | 'commitIndex'>;
   /** The history that the current state has written so far. */
   readonly written: () => HistorySize;
   readonly scheduler: Scheduler;
@@ -26,8 +48,10 @@ export class WatchCatchUp {
   #state: 'idle' | 'running' | 'stopped' = 'idle';
   /** What the latest pass that left watchers unsynced has covered. */
   #covered: HistorySize | undefined;
-  /** Apply pauses once the history exceeds both sizes. */
-  #limit: (HistorySize & { readonly timer: Timer }) | undefined;
+  #allowance: Allowance | undefined;
+  #backlogTimer: Timer | undefined;
+  /** Apply does not pause before this index. */
+  #dueIndex: LogIndex = 0;
 
   constructor(ports: WatchCatchUpPorts) {
     this.#ports = ports;
@@ -35,13 +59,23 @@ export class WatchCatchUp {
 
   /** No pass runs for a client that does not read, so such a client never pauses apply. */
   get pausesApply(): boolean {
-    if (this.#limit === undefined) return false;
-    const { revisions, bytes } = this.#ports.written();
-    return revisions > this.#limit.revisions && bytes > this.#limit.bytes;
+    if (this.#allowance === undefined || this.#ports.raft.appliedIndex < this.#dueIndex)
+      return false;
+    const { start, covered, watchedBytes } = this.#allowance;
+    const written = this.#ports.written();
+    const [revisions, bytes] = [written.revisions - start.revisions, written.bytes - start.bytes];
+    if (revisions <= APPLY_SHARE * covered.revisions || bytes <= APPLY_SHARE * covered.bytes)
+      return false;
+    return (
+      watchedBytes > WATCHED_BYTES_MIN ||
+      revisions > UNWATCHED_MIN.revisions ||
+      bytes > UNWATCHED_MIN.bytes
+    );
   }
 
   /** Schedules a pass if one is needed. Call it after applying an entry or adding a watcher. */
   kick(): void {
+    if (this.#allowance !== undefined) this.#charge(this.#allowance);
     if (this.#state !== 'idle' || !this.#ports.hub.needsCatchUp) return;
     this.#state = 'running';
     this.#runPasses().catch((error: unknown) => {
@@ -51,7 +85,9 @@ export class WatchCatchUp {
 
   stop(): void {
     this.#state = 'stopped';
-    this.#limit?.timer.cancel();
+    this.#allowance?.timer.cancel();
+    this.#allowance = undefined;
+    this.#backlogTimer?.cancel();
   }
 
   async #runPasses(): Promise<void> {
@@ -68,15 +104,32 @@ export class WatchCatchUp {
     this.#limitApply(undefined);
   }
 
+  #charge(allowance: Allowance): void {
+    const { hub, raft, written, scheduler, resumeApply } = this.#ports;
+    const seen = { bytes: written().bytes, missedChanges: hub.missedChanges };
+    if (seen.missedChanges > allowance.seen.missedChanges)
+      allowance.watchedBytes += seen.bytes - allowance.seen.bytes;
+    allowance.seen = seen;
+    const gainsGround = allowance.covered.bytes >= WATCHED_BYTES_MIN;
+    if (gainsGround || this.#backlogTimer !== undefined || !this.pausesApply) return;
+    this.#backlogTimer = scheduler.after(BACKLOG_MS_MAX, () => {
+      this.#backlogTimer = undefined;
+      this.#dueIndex = raft.commitIndex;
+      resumeApply();
+    });
+  }
+
   #limitApply(covered: HistorySize | undefined): void {
-    const { written, scheduler, resumeApply } = this.#ports;
+    const { hub, written, scheduler, resumeApply } = this.#ports;
     if (this.pausesApply) resumeApply();
-    this.#limit?.timer.cancel();
-    const { revisions, bytes } = written();
-    this.#limit = covered && {
-      revisions: revisions + APPLY_SHARE * covered.revisions,
-      bytes: bytes + Math.max(APPLY_BYTES_MIN, APPLY_SHARE * covered.bytes),
+    this.#allowance?.timer.cancel();
+    const start = written();
+    this.#allowance = covered && {
+      start,
+      covered,
       timer: scheduler.after(APPLY_PAUSE_MS_MAX, () => this.#limitApply(covered)),
+      watchedBytes: 0,
+      seen: { bytes: start.bytes, missedChanges: hub.missedChanges },
     };
   }
 }

@@ -107,6 +107,38 @@ describe('WATCH-I15: writes beside an unsynced watcher', () => {
     await until(() => sim.member.hub.counts().slowWatchers === 0);
   });
 
+  /** The longest wait of 200 puts at a steady rate, while each slow pass covers very little. */
+  async function longestPutMs(t: TestContext, key: string, bytes = 1000): Promise<number> {
+    const { sim } = await start();
+    const { hub, clock } = sim.member;
+    hub.yieldTurn = () => new Promise((resolve) => sim.scheduler.after(150, resolve));
+    t.mock.method(hub, 'catchUp', async () => ({ revisions: 1, bytes }));
+    watch(sim, 2);
+    const put = pb.PutRequest.create({ key: fromLatin1(key), value: new Uint8Array(40_000) });
+    const waitsMs: number[] = [];
+    for (let at = 0; at < 200; at++)
+      sim.scheduler.after(25 * at, () => {
+        const sinceMs = clock.monotonicMs();
+        sim.member.propose('put', put, () => waitsMs.push(clock.monotonicMs() - sinceMs));
+      });
+    while (waitsMs.length < 200) await sim.step();
+    return Math.max(...waitsMs);
+  }
+
+  it('the writers do not slow down -> the pauses do not add up to a timeout', async (t) => {
+    const waitMs = await longestPutMs(t, 'k');
+    assert.ok(waitMs > 1000 && waitMs < 2200, `${waitMs} ms`);
+  });
+
+  it('the passes gain ground -> the writes keep waiting for them', async (t) => {
+    assert.ok((await longestPutMs(t, 'k', 100_000)) > 4000);
+  });
+
+  it('the keys are not watched -> the writes do not wait for a pass that covers little', async (t) => {
+    const waitMs = await longestPutMs(t, 'other');
+    assert.ok(waitMs < 100, `${waitMs} ms`);
+  });
+
   it('a pass hangs -> writes continue', async (t) => {
     const { sim, load, until } = await underLoad(t);
     const { responses } = watch(sim, 4);
