@@ -13,8 +13,10 @@ const APPLY_SHARE = 1 / 2;
 const WATCHED_BYTES_MIN = 32 * 1024;
 /** Changes of other keys cost a pass only their read, however many watchers it has. */
 const UNWATCHED_MIN: HistorySize = { revisions: 1024, bytes: 2 * 1024 * 1024 };
-/** Apply gets a further share after this time, since a pass may be waiting for a hung disk. */
+/** Apply may add the minimum again after this time. Another share would outrun a slow pass. */
 const APPLY_PAUSE_MS_MAX = 200;
+/** A pass that takes this long may be waiting for a hung disk, so apply gets further shares. */
+const HUNG_PASS_MS = 2000;
 /**
  * While passes cover less than {@link WATCHED_BYTES_MIN}, all committed entries are applied this
  * long after a pause began. Pauses do not slow the clients of other members, so they would add up
@@ -26,6 +28,7 @@ const BACKLOG_MS_MAX = 2000;
 interface Allowance {
   readonly start: HistorySize;
   readonly covered: HistorySize;
+  readonly share: number;
   readonly timer: Timer;
   /** Written by the entries that changed a key of an unsynced watcher. */
   watchedBytes: number;
@@ -61,11 +64,10 @@ export class WatchCatchUp {
   get pausesApply(): boolean {
     if (this.#allowance === undefined || this.#ports.raft.appliedIndex < this.#dueIndex)
       return false;
-    const { start, covered, watchedBytes } = this.#allowance;
+    const { start, covered, share, watchedBytes } = this.#allowance;
     const written = this.#ports.written();
     const [revisions, bytes] = [written.revisions - start.revisions, written.bytes - start.bytes];
-    if (revisions <= APPLY_SHARE * covered.revisions || bytes <= APPLY_SHARE * covered.bytes)
-      return false;
+    if (revisions <= share * covered.revisions || bytes <= share * covered.bytes) return false;
     return (
       watchedBytes > WATCHED_BYTES_MIN ||
       revisions > UNWATCHED_MIN.revisions ||
@@ -119,7 +121,7 @@ export class WatchCatchUp {
     });
   }
 
-  #limitApply(covered: HistorySize | undefined): void {
+  #limitApply(covered: HistorySize | undefined, passMs = 0): void {
     const { hub, written, scheduler, resumeApply } = this.#ports;
     if (this.pausesApply) resumeApply();
     this.#allowance?.timer.cancel();
@@ -127,7 +129,10 @@ export class WatchCatchUp {
     this.#allowance = covered && {
       start,
       covered,
-      timer: scheduler.after(APPLY_PAUSE_MS_MAX, () => this.#limitApply(covered)),
+      share: passMs === 0 || passMs >= HUNG_PASS_MS ? APPLY_SHARE : 0,
+      timer: scheduler.after(APPLY_PAUSE_MS_MAX, () =>
+        this.#limitApply(covered, passMs + APPLY_PAUSE_MS_MAX),
+      ),
       watchedBytes: 0,
       seen: { bytes: start.bytes, missedChanges: hub.missedChanges },
     };

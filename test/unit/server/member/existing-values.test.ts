@@ -139,6 +139,20 @@ describe('WATCH-I15: writes beside an unsynced watcher', () => {
     assert.ok(waitMs < 100, `${waitMs} ms`);
   });
 
+  it('each pass takes a second -> the watcher still gains ground', async (t) => {
+    const { sim, load, until } = await underLoad(t);
+    let passes = 0;
+    sim.member.hub.yieldTurn = () =>
+      new Promise((resolve) => sim.scheduler.after(passes++ === 0 ? 0 : 1000, resolve));
+    t.mock.method(sim.member.hub, 'catchUp', async () => ({ revisions: 40, bytes: 2_000_000 }));
+    const { clock, catchUp } = sim.member;
+    watch(sim, 4);
+    await until(() => catchUp.pausesApply);
+    const [puts, endMs] = [load.puts, clock.monotonicMs() + 3000];
+    await until(() => clock.monotonicMs() >= endMs);
+    assert.ok(load.puts - puts < 3 * 40, `${load.puts - puts} puts`);
+  });
+
   it('a pass hangs -> writes continue', async (t) => {
     const { sim, load, until } = await underLoad(t);
     const { responses } = watch(sim, 4);
