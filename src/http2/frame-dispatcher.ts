@@ -109,7 +109,9 @@ export class FrameDispatcher implements FrameHandler {
       }
       return;
     }
-    this.#checkNotIdle(streamId);
+    if (table.isIdle(streamId)) {
+      throw new Http2Error('PROTOCOL_ERROR', 'WINDOW_UPDATE on an idle stream');
+    }
     const stream = table.get(streamId);
     if (stream === undefined) return;
     if (increment === 0) table.failStream(stream, ErrorCode.PROTOCOL_ERROR);
@@ -118,10 +120,14 @@ export class FrameDispatcher implements FrameHandler {
     }
   }
 
+  /**
+   * The reset of an idle stream is ignored, as in grpc-go. gRPC's C core sends one for a call that
+   * is cancelled before its HEADERS are written.
+   */
   #onReset(frame: Frame): void {
     const { table, guard } = this.#parts;
     checkLength(frame, 4);
-    this.#checkNotIdle(frame.streamId);
+    if (frame.streamId === 0) throw new Http2Error('PROTOCOL_ERROR', 'RST_STREAM on stream 0');
     guard.count('resets');
     const stream = table.get(frame.streamId);
     if (stream !== undefined) table.onResetByPeer(stream);
@@ -180,12 +186,6 @@ export class FrameDispatcher implements FrameHandler {
       throw new Http2Error('PROTOCOL_ERROR', 'a stream depends on itself');
     }
     this.#parts.guard.count('ignored');
-  }
-
-  #checkNotIdle(streamId: number): void {
-    if (this.#parts.table.isIdle(streamId)) {
-      throw new Http2Error('PROTOCOL_ERROR', 'a frame on an idle stream');
-    }
   }
 }
 

@@ -29,7 +29,7 @@ const STREAM_TYPES: ReadonlySet<number> = new Set([
 ]);
 const CONNECTION_TYPES: ReadonlySet<number> = new Set([Type.SETTINGS, Type.PING, Type.GOAWAY]);
 /** What is sent on a stream that is not open yet, and does no harm there. */
-const IDLE_TYPES: ReadonlySet<number> = new Set([Type.HEADERS, Type.PRIORITY]);
+const IDLE_TYPES: ReadonlySet<number> = new Set([Type.HEADERS, Type.PRIORITY, Type.RST_STREAM]);
 
 export class ClientSide {
   readonly #model: ConnectionModel;

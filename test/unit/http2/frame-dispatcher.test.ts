@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { FLOOD_LIMITS } from '../../../src/http2/flood-guard.ts';
 import { FrameFlag, FrameType, PREFACE, WINDOW_BYTES_MAX } from '../../../src/http2/frame.ts';
 import { Setting } from '../../../src/http2/settings.ts';
 import {
@@ -81,7 +82,6 @@ const FATAL: Readonly<Record<string, readonly [string, ...Uint8Array[]]>> = {
     frame({ type: PRIORITY, streamId: 1 }, Uint8Array.of(0, 0, 0, 1, 0)),
   ],
   'RST_STREAM on stream 0': ['PROTOCOL_ERROR', reset(0)],
-  'RST_STREAM on an idle stream': ['PROTOCOL_ERROR', reset(1)],
   'RST_STREAM of three bytes': [
     'FRAME_SIZE_ERROR',
     opened,
@@ -179,6 +179,18 @@ describe('http2 frames: ignored frames', () => {
     assert.deepEqual(peer.read(), []);
     peer.send(data(1, body, 'open'));
     assert.deepEqual(peer.read(), ['RST_STREAM 1 STREAM_CLOSED']);
+  });
+
+  it('RST_STREAM on an idle stream -> is ignored, and lower stream IDs can still be opened', () => {
+    const peer = TestPeer.greeted();
+    peer.send(reset(3), opened, headers(5, POST, 'open'));
+    assert.deepEqual([peer.read(), peer.acceptor.events()], [[], ['1 POST /', '5 POST /']]);
+  });
+
+  it('a flood of RST_STREAM on an idle stream -> ENHANCE_YOUR_CALM', () => {
+    const peer = TestPeer.greeted();
+    peer.send(Buffer.concat(Array(FLOOD_LIMITS.resets.burstMax + 1).fill(reset(1))));
+    assert.deepEqual(peer.read(), ['GOAWAY 0 ENHANCE_YOUR_CALM too many: resets']);
   });
 
   it('unknown frames, unknown settings, GOAWAY -> are ignored', () => {
