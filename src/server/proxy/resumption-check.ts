@@ -14,11 +14,18 @@ import type { UpstreamWatcher } from './upstream-watcher.ts';
  */
 export type Obstacle = 'compacted' | 'denied' | 'no-leader' | 'unknown';
 
+type Position = Pick<UpstreamWatcher, 'owner' | 'next' | 'isEstablished'>;
+
 const TIMEOUT_MS = 4000;
 const COMPACTED = failureOf('MVCC_COMPACTED').message;
 
 export function isDenial({ code }: RpcFailure): boolean {
   return code === 'Unauthenticated' || code === 'PermissionDenied' || code === 'InvalidArgument';
+}
+
+/** A watcher that no member has created has nothing to lose, and must not hold the others back. */
+function needOf({ isEstablished, next }: Position): number {
+  return isEstablished ? next : Number.MAX_SAFE_INTEGER;
 }
 
 /**
@@ -27,12 +34,9 @@ export function isDenial({ code }: RpcFailure): boolean {
  */
 export async function findObstacle(
   upstream: Upstream,
-  watchers: Iterable<UpstreamWatcher>,
+  watchers: Iterable<Position>,
   credentials: Metadata,
 ): Promise<Obstacle | undefined> {
-  // A watcher that no member has created has nothing to lose, and must not hold the others back.
-  const needOf = ({ isEstablished, next }: UpstreamWatcher): number =>
-    isEstablished ? next : Infinity;
   const last = [...watchers].reduce((a, b) => (needOf(b) < needOf(a) ? b : a));
   const revision = last.isEstablished ? Math.max(1, last.next - 1) : 0;
   const range = { key: last.owner.request.key, revision, countOnly: true };

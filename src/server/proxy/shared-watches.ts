@@ -3,6 +3,7 @@ import { latin1 } from '../../base/bytes.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 import { WatchCreateRequest } from '../../pb/index.ts';
 import { type FeedPorts, type Follower, WatchFeed } from './watch-feed.ts';
+import type { StreamUse } from './watch-stream.ts';
 import { WatchStreams, type WatchStreamsPorts } from './watch-streams.ts';
 
 /** How often lagging feeds request progress, so that they can merge into the main feed. */
@@ -33,9 +34,9 @@ export class SharedWatches {
 
   /**
    * Subscribes `follower` to the events that match `request`, starting at revision `follower.next`.
-   * `request.startRevision` is ignored.
+   * `request.startRevision` is ignored. `use` says whether the cluster has reached that revision.
    */
-  follow(request: WatchCreateRequest, follower: Follower): void {
+  follow(request: WatchCreateRequest, follower: Follower, use: 'live' | 'history' = 'live'): void {
     const normalized = { ...request, startRevision: 0, watchId: 0n, progressNotify: false };
     const id = latin1(WatchCreateRequest.encode(normalized));
     let group = this.#groups.get(id);
@@ -52,7 +53,7 @@ export class SharedWatches {
       });
       this.#groups.set(id, group);
     }
-    group.attach(follower);
+    group.attach(follower, use);
   }
 }
 
@@ -80,18 +81,18 @@ class WatchGroup {
       scheduler: ports.scheduler,
       onUpdate: ports.onUpdate,
       onDrained: (feed) => this.#tryMerge(feed),
-      onEvicted: (follower) => this.attach(follower),
+      onEvicted: (follower) => this.attach(follower, 'history'),
       onEmpty: (feed) => this.#remove(feed),
     };
   }
 
-  attach(follower: Follower): void {
+  attach(follower: Follower, use: StreamUse): void {
     const feed = this.feeds.find((each) => each.canServeFrom(follower.next));
     if (feed !== undefined) {
       feed.add(follower);
       return;
     }
-    this.feeds.push(new WatchFeed(this.#request, follower, this.#feedPorts));
+    this.feeds.push(new WatchFeed(this.#request, follower, use, this.#feedPorts));
     if (this.feeds.length === 1) return;
     this.#mergeTimer ??= this.#ports.scheduler.every(MERGE_INTERVAL_MS, () => {
       for (const behind of this.feeds.slice(1)) behind.requestProgress();

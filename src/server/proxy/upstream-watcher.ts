@@ -45,6 +45,16 @@ export class UpstreamWatcher {
     return Math.max(this.owner.next, this.#quietUntil + 1);
   }
 
+  /** Whether it has received the history that preceded its creation on the current call. */
+  get hasCaughtUp(): boolean {
+    return this.createdAt !== undefined && this.next > this.createdAt;
+  }
+
+  /** Old releases of etcd report progress before they have sent the events up to it. */
+  distrustProgress(): void {
+    this.#quietUntil = 0;
+  }
+
   /** Forgets its state on the previous call, and returns its create request. */
   restart(id: bigint, start: UpstreamWatcher['start']): WatchCreateRequest {
     this.id = id;
@@ -71,8 +81,7 @@ export class UpstreamWatcher {
   }
 
   receive(response: WatchResponse): void {
-    // Old releases of etcd report progress before they have sent the events up to it.
-    if (response.events.length > 0) this.#quietUntil = 0;
+    if (response.events.length > 0) this.distrustProgress();
     const [whole, rest] = wholeRevisions([...this.#fragments, response]);
     this.#fragments = rest;
     if (whole.length > 0) this.owner.onResponses(whole);

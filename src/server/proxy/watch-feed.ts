@@ -11,7 +11,7 @@ import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { RpcFailure } from '../../grpc/index.ts';
 import type { WatchCreateRequest, WatchResponse } from '../../pb/index.ts';
 import { UpstreamWatcher, type WatcherOwner } from './upstream-watcher.ts';
-import type { WatchStream } from './watch-stream.ts';
+import type { StreamUse, WatchStream } from './watch-stream.ts';
 import type { WatchStreams } from './watch-streams.ts';
 import { boundedResponses, WatchUpdate } from './watch-update.ts';
 
@@ -72,10 +72,6 @@ export class WatchFeed implements WatcherOwner {
   #end = 0;
   #bytes = 0;
   readonly #watcher = new UpstreamWatcher(this);
-  /** Undefined after a long pause. */
-  #stream: WatchStream | undefined = undefined;
-  /** Whether the feed has ever been paused. It then shares its stream with no other. */
-  #isSlow = false;
   /** The follower whose credentials opened the upstream watcher. */
   #opener: Follower | undefined = undefined;
   #isPaused = false;
@@ -83,12 +79,12 @@ export class WatchFeed implements WatcherOwner {
   #pauseTimer: Timer | undefined = undefined;
 
   /** Opens an upstream watcher for `request`, starting at revision `first.next`. */
-  constructor(request: WatchCreateRequest, first: Follower, ports: FeedPorts) {
+  constructor(request: WatchCreateRequest, first: Follower, use: StreamUse, ports: FeedPorts) {
     this.request = request;
     this.#next = first.next;
     this.#ports = ports;
     this.#attach(first);
-    this.#open();
+    this.#open(use);
   }
 
   get next(): Revision {
@@ -154,12 +150,17 @@ export class WatchFeed implements WatcherOwner {
     const isAttached = this.followers.has(opener);
     if (isAttached) this.#detach(opener);
     if (this.followers.size === 0) this.#close();
-    else this.#open();
+    else this.#open(this.#isPaused ? 'exclusive' : 'history');
     if (isAttached) opener.onDenied(reason);
   }
 
   onLeaderLost(failure: RpcFailure): void {
     for (const follower of this.followers) follower.leaderLost(failure);
+  }
+
+  /** Undefined after a long pause. */
+  get #stream(): WatchStream | undefined {
+    return this.#ports.streams.streamOf(this.#watcher);
   }
 
   get #start(): number {
@@ -178,20 +179,15 @@ export class WatchFeed implements WatcherOwner {
     this.followers.delete(follower);
   }
 
-  #open(): void {
-    this.#leaveStream();
+  #open(use: StreamUse): void {
     const [opener] = this.followers;
     this.#opener = defined(opener, 'a feed without followers is closed');
-    this.#stream = this.#ports.streams.streamFor(this.#opener.metadata, {
-      isExclusive: this.#isSlow,
-    });
-    this.#stream.add(this.#watcher);
-    if (this.#isPaused) this.#stream.pause();
+    this.#ports.streams.add(this.#watcher, this.#opener.metadata, use);
+    if (this.#isPaused) this.#stream?.pause();
   }
 
   #leaveStream(): void {
-    this.#stream?.remove(this.#watcher);
-    this.#stream = undefined;
+    this.#ports.streams.remove(this.#watcher);
   }
 
   #close(): void {
@@ -238,19 +234,18 @@ export class WatchFeed implements WatcherOwner {
    * the upstream watcher is closed. `#resume` reopens it.
    */
   #pause(): void {
-    this.#isSlow = true;
     if (this.#stream?.watchers.size === 1) {
-      this.#stream.isExclusive = true;
+      this.#stream.use = 'exclusive';
       this.#stream.pause();
     } else {
-      this.#open();
+      this.#open('exclusive');
     }
     this.#pauseTimer = this.#ports.scheduler.after(PAUSE_MS_MAX, () => this.#leaveStream());
   }
 
   #resume(): void {
     this.#pauseTimer?.cancel();
-    if (this.#stream === undefined) this.#open();
+    if (this.#stream === undefined) this.#open('exclusive');
     else this.#stream.resume();
   }
 

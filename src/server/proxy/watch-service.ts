@@ -209,7 +209,11 @@ class WatchCall {
     const watcher = new ClientWatcher(this, { id, next, wantsProgress: watch.progressNotify });
     this.#watchers.set(id, watcher);
     this.#respond({ watchId: id, created: true });
-    this.#ports.watches.follow(watch, watcher);
+    this.#ports.watches.follow(
+      watch,
+      watcher,
+      next > this.#lastHeader.revision ? 'live' : 'history',
+    );
   }
 
   #freeId(): bigint {

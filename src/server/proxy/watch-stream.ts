@@ -22,6 +22,14 @@ const LEADERLESS_MS_MAX = 4000;
 /** How long watchers wait for a sick member rather than be cancelled by a healthy one. */
 export const HOLD_MS_MAX = 30_000;
 
+/**
+ * - `live`: shared by watchers that are up to date.
+ * - `history`: its watchers began at past revisions. A member sends their events in bulk, which
+ *   would delay the events and progress notifications of any other watcher on the stream.
+ * - `exclusive`: it takes no further watchers. A feed that has it to itself may pause it.
+ */
+export type StreamUse = 'live' | 'history' | 'exclusive';
+
 export interface WatchStreamPorts {
   readonly upstream: Upstream;
   readonly clock: Pick<Clock, 'monotonicMs'>;
@@ -48,9 +56,8 @@ const FOLLOWING: Placement = { state: 'following' };
 
 export class WatchStream {
   readonly watchers: Set<UpstreamWatcher> = new Set();
-  /** Whether it belongs to one feed, which may therefore pause it. */
-  isExclusive = false;
-  readonly #credentials: Metadata;
+  use: StreamUse;
+  readonly credentials: Metadata;
   readonly #ports: WatchStreamPorts;
   #placement = FOLLOWING;
   /** Undefined between two calls. */
@@ -64,8 +71,9 @@ export class WatchStream {
   #retry: Timer | undefined = undefined;
   #progress: Timer | undefined = undefined;
 
-  constructor(credentials: Metadata, ports: WatchStreamPorts) {
-    this.#credentials = credentials;
+  constructor(credentials: Metadata, use: StreamUse, ports: WatchStreamPorts) {
+    this.use = use;
+    this.credentials = credentials;
     this.#ports = ports;
     this.#open(FOLLOWING);
   }
@@ -77,7 +85,7 @@ export class WatchStream {
 
   get acceptsWatchers(): boolean {
     const isStarved = this.#multiplexer?.isProgressStarved === true;
-    return !this.isExclusive && !this.isHeld && !isStarved;
+    return this.use !== 'exclusive' && !this.isHeld && !isStarved;
   }
 
   add(watcher: UpstreamWatcher): void {
@@ -118,8 +126,8 @@ export class WatchStream {
     this.#placement = placement;
     const options =
       placement.state === 'parked'
-        ? { metadata: this.#credentials, stayAt: placement.endpoint }
-        : { metadata: { ...this.#credentials, hasleader: 'true' }, isRepeatable: true };
+        ? { metadata: this.credentials, stayAt: placement.endpoint }
+        : { metadata: { ...this.credentials, hasleader: 'true' }, isRepeatable: true };
     const multiplexer: WatchMultiplexer = new WatchMultiplexer(
       this.#ports.upstream.open(WatchService.methods.Watch.path, options, {
         onMessage: (bytes) => this.#receive(multiplexer, bytes),
@@ -149,7 +157,7 @@ export class WatchStream {
     this.#closeCall();
     if (failure !== undefined && isDenial(failure)) {
       // The owners may open new watchers meanwhile, which must get another stream.
-      this.isExclusive = true;
+      this.use = 'exclusive';
       for (const { owner } of this.watchers) owner.onDenied(failure.message);
       return;
     }
@@ -176,7 +184,7 @@ export class WatchStream {
     const multiplexer = this.#multiplexer;
     if (multiplexer === undefined || multiplexer === this.#checked) return;
     this.#checked = multiplexer;
-    const obstacle = await findObstacle(this.#ports.upstream, this.watchers, this.#credentials);
+    const obstacle = await findObstacle(this.#ports.upstream, this.watchers, this.credentials);
     if (multiplexer !== this.#multiplexer) return;
     this.#checked = undefined;
     if (obstacle === undefined || !this.#mayStay(obstacle)) return this.#open(FOLLOWING);

@@ -59,6 +59,17 @@ describe('proxy: slow watchers', () => {
     assert.deepEqual(slow.events(), events);
   });
 
+  it('PROXY-I2 only a watch from a past revision begins on a stream of its own', async () => {
+    const bench = await ProxyBench.start();
+    await bench.watcher().watch('a');
+    await bench.watcher().watch('b', { startRevision: 2 });
+    await bench.watcher().watch('c', { startRevision: 1 });
+    assert.deepEqual(
+      [...bench.upstream.streams].map(({ watchers }) => watchers),
+      [2, 1],
+    );
+  });
+
   it('a backlog keeps a slow watcher on the shared feed', async () => {
     const bench = await ProxyBench.start({ backlogBytesMax: Infinity });
     const slow = await watcher(bench, true);

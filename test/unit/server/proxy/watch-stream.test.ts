@@ -20,6 +20,10 @@ import type {
 } from '../../../../src/server/proxy/upstream.ts';
 import type { Follower } from '../../../../src/server/proxy/watch-feed.ts';
 import { HOLD_MS_MAX } from '../../../../src/server/proxy/watch-stream.ts';
+import {
+  HISTORY_STREAMS_MAX,
+  LIVE_STREAMS_MAX,
+} from '../../../../src/server/proxy/watch-streams.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 
 const NO_LEADER = failureOf('SERVER_NO_LEADER');
@@ -113,7 +117,12 @@ class PlayedCluster implements Upstream {
     return this.last;
   }
 
-  follow(key: string, next: number, metadata: Metadata = {}): Follower {
+  follow(
+    key: string,
+    next: number,
+    metadata: Metadata = {},
+    use: 'live' | 'history' = 'live',
+  ): Follower {
     const tell = (what: string): void => void this.told.add(`${key} ${what}`);
     const follower: Follower = {
       feed: undefined,
@@ -126,7 +135,7 @@ class PlayedCluster implements Upstream {
       onDenied: () => tell('denied'),
       leaderLost: () => tell('no leader'),
     };
-    this.watches.follow(WatchCreateRequest.create({ key: Buffer.from(key) }), follower);
+    this.watches.follow(WatchCreateRequest.create({ key: Buffer.from(key) }), follower, use);
     return follower;
   }
 
@@ -232,6 +241,40 @@ describe('PROXY-I11: a watch stream whose member is sick', () => {
   });
 });
 
+describe('PROXY-I2: watchers that read history', () => {
+  /** Fifty of them from revision 2 on, which the member has created. */
+  async function withReaders(): Promise<[PlayedCluster, PlayedCall[]]> {
+    const cluster = new PlayedCluster();
+    for (let count = 0; count < 50; count++) cluster.follow(`k${count}`, 2, {}, 'history');
+    const calls = cluster.calls.slice(1);
+    for (const call of calls) call.accept(4);
+    await cluster.pass(2000);
+    return [cluster, calls];
+  }
+
+  it('stay off the live stream, on a bounded number of others', async () => {
+    const [cluster, calls] = await withReaders();
+    cluster.follow('b', 5);
+    assert.deepEqual([cluster.calls[0]?.starts, calls.length], [[0, 0], HISTORY_STREAMS_MAX]);
+  });
+
+  it('have caught up -> most join the live stream, after their last event', async () => {
+    const [cluster, calls] = await withReaders();
+    for (const call of calls) call.respond(5);
+    await cluster.pass(1000);
+    assert.equal(cluster.calls.filter(({ isOpen }) => isOpen).length, LIVE_STREAMS_MAX);
+    assert.deepEqual(cluster.calls[0]?.starts, [0, ...Array(51 - LIVE_STREAMS_MAX).fill(2)]);
+  });
+
+  it('have caught up, and their start is compacted -> keep their streams', async () => {
+    const [cluster, calls] = await withReaders();
+    for (const call of calls) call.respond(5);
+    cluster.compactRevision = 4;
+    await cluster.pass(1000);
+    assert.ok(calls.every(({ isOpen }) => isOpen));
+  });
+});
+
 describe('PROXY-I12: watchers that share a stream', () => {
   it('there is one stream for each token', () => {
     const cluster = new PlayedCluster();
@@ -264,8 +307,8 @@ describe('PROXY-I12: watchers that share a stream', () => {
     last.respond(4, { canceled: true, watchId: 2n, compactRevision: 3 });
     assert.deepEqual([...cluster.told], ['b denied', 'c from 1 cancelled']);
     assert.deepEqual(
-      [last.requests.at(-2)?.cancelRequest?.watchId, last.starts],
-      [2n, [0, 0, 1, 0]],
+      [last.requests.at(-1)?.cancelRequest?.watchId, last.starts, cluster.last.starts],
+      [2n, [0, 0, 1], [0]],
     );
   });
 
