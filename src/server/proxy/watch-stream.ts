@@ -34,6 +34,8 @@ export interface WatchStreamPorts {
   readonly upstream: Upstream;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly scheduler: Pick<Scheduler, 'after'>;
+  /** Moves some of the stream's watchers, never all, to a new stream. */
+  readonly split: (watchers: readonly UpstreamWatcher[], use: StreamUse) => void;
   /** Called when the last watcher has left, and the stream is closed. */
   readonly onEmpty: (stream: WatchStream) => void;
 }
@@ -161,6 +163,7 @@ export class WatchStream {
       for (const { owner } of this.watchers) owner.onDenied(failure.message);
       return;
     }
+    if (failure?.message.includes('larger than max') === true) this.#halve();
     const nowMs = this.#ports.clock.monotonicMs();
     const pauseMs = nowMs - this.#reopenedMs < RETRY_MS ? RETRY_MS : 0;
     this.#reopenedMs = nowMs + pauseMs;
@@ -172,6 +175,16 @@ export class WatchStream {
     const leaderDueMs = nowMs + (isAccepted && rejection === 'no-leader' ? 0 : LEADERLESS_MS_MAX);
     this.#open({ state: 'parked', endpoint: call.endpoint, leaderDueMs });
     this.#retryAfter(pauseMs, () => void this.#tryToMove());
+  }
+
+  /**
+   * A request or event that is too large fails every call that carries it, and the failure does not
+   * name its watcher. Repeated halving leaves that watcher alone on a stream.
+   */
+  #halve(): void {
+    this.use = 'exclusive';
+    const half = [...this.watchers].slice(Math.ceil(this.watchers.size / 2));
+    if (half.length > 0) this.#ports.split(half, 'exclusive');
   }
 
   #retryAfter(pauseMs: number, task: () => void): void {

@@ -74,7 +74,11 @@ export class WatchStreams {
       if (streams.size === 0) this.#byCredentials.delete(id);
       if (this.#all.size === 0) this.#timer?.cancel();
     };
-    const stream = new WatchStream(credentials, use, { ...this.#ports, onEmpty });
+    const stream = new WatchStream(credentials, use, {
+      ...this.#ports,
+      onEmpty,
+      split: (watchers, newUse) => this.#move(watchers, this.#open(credentials, newUse)),
+    });
     this.#byCredentials.set(id, streams.add(stream));
     if (this.#all.add(stream).size === 1)
       this.#timer = this.#ports.scheduler.every(REFRESH.intervalMs, () => this.#refresh());

@@ -51,6 +51,13 @@ class PlayedCall implements UpstreamCall {
     return this.requests.flatMap(({ createRequest }) => createRequest?.startRevision ?? []);
   }
 
+  /** The keys of all create requests, joined. */
+  get keys(): string {
+    return Buffer.concat(
+      this.requests.flatMap(({ createRequest }) => createRequest?.key ?? []),
+    ).toString();
+  }
+
   get isParked(): boolean {
     return (
       this.options.stayAt === this.endpoint && this.options.metadata?.['hasleader'] === undefined
@@ -310,6 +317,20 @@ describe('PROXY-I12: watchers that share a stream', () => {
       [last.requests.at(-1)?.cancelRequest?.watchId, last.starts, cluster.last.starts],
       [2n, [0, 0, 1], [0]],
     );
+  });
+
+  it('a message of one watcher is too large -> the others continue without that watcher', async () => {
+    const cluster = new PlayedCluster();
+    for (const key of 'bcdefgh') cluster.follow(key, 5);
+    const message = 'grpc: received message larger than max (3 vs. 2)';
+    for (let count = 0; count < 5; count++) {
+      const call = cluster.calls.findLast(({ keys }) => keys.includes('c'));
+      call?.events.onEnd({ code: 'ResourceExhausted', message });
+      await cluster.pass();
+    }
+    cluster.follow('i', 5);
+    const open = cluster.calls.filter(({ isOpen }) => isOpen).map(({ keys }) => keys);
+    assert.deepEqual(open.sort(), ['ab', 'c', 'd', 'efgh', 'i']);
   });
 
   it('a watcher that is closed before its creation is cancelled afterwards', () => {
