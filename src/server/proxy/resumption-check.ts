@@ -57,3 +57,25 @@ export async function findObstacle(
     return rejectionOf(failure) === 'no-leader' ? 'no-leader' : 'unknown';
   }
 }
+
+/** Those that can move although the watcher that is furthest behind cannot, found by bisection. */
+export async function findMovable(
+  upstream: Upstream,
+  watchers: Iterable<UpstreamWatcher>,
+  credentials: Metadata,
+): Promise<UpstreamWatcher[]> {
+  const sorted = [...watchers].sort((a, b) => needOf(a) - needOf(b));
+  const [first] = sorted;
+  const ahead = sorted.filter((watcher) => first !== undefined && needOf(watcher) > needOf(first));
+  // Watchers may advance between two reads, which must not change their order.
+  const positions = ahead.map(({ owner, next, isEstablished }) => ({ owner, next, isEstablished }));
+  let [low, high] = [0, ahead.length];
+  while (low < high) {
+    const middle = Math.floor((low + high) / 2);
+    const obstacle = await findObstacle(upstream, positions.slice(middle), credentials);
+    if (obstacle === undefined) high = middle;
+    else if (obstacle === 'compacted') low = middle + 1;
+    else break;
+  }
+  return ahead.slice(high);
+}

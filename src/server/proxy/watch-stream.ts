@@ -8,7 +8,7 @@ import { decoded } from '../api/decoded-request.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import { retain } from '../client/attempt.ts';
 import { rejectionOf } from '../client/retry-rules.ts';
-import { findObstacle, isDenial, type Obstacle } from './resumption-check.ts';
+import { findMovable, findObstacle, isDenial, type Obstacle } from './resumption-check.ts';
 import type { Metadata, Upstream } from './upstream.ts';
 import type { UpstreamWatcher } from './upstream-watcher.ts';
 import { WatchMultiplexer } from './watch-multiplexer.ts';
@@ -192,15 +192,21 @@ export class WatchStream {
     this.#retry = this.#ports.scheduler.after(pauseMs, task);
   }
 
-  /** Replaces the call by one at the healthiest member, unless that would lose a watcher. */
+  /** Replaces the call by one at the healthiest member. Watchers that would be lost there stay. */
   async #tryToMove(): Promise<void> {
     const multiplexer = this.#multiplexer;
     if (multiplexer === undefined || multiplexer === this.#checked) return;
     this.#checked = multiplexer;
-    const obstacle = await findObstacle(this.#ports.upstream, this.watchers, this.credentials);
+    const { upstream, split } = this.#ports;
+    const obstacle = await findObstacle(upstream, this.watchers, this.credentials);
+    const movable =
+      obstacle === 'compacted' ? await findMovable(upstream, this.watchers, this.credentials) : [];
     if (multiplexer !== this.#multiplexer) return;
     this.#checked = undefined;
-    if (obstacle === undefined || !this.#mayStay(obstacle)) return this.#open(FOLLOWING);
+    const leaving = movable.filter((watcher) => this.watchers.has(watcher));
+    if (obstacle === undefined || leaving.length === this.watchers.size || !this.#mayStay(obstacle))
+      return this.#open(FOLLOWING);
+    if (leaving.length > 0) split(leaving, this.use);
     const placement = this.#placement;
     if (placement.state === 'parked') {
       this.#retryAfter(RETRY_MS, () => void this.#tryToMove());

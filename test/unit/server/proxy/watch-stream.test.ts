@@ -113,7 +113,7 @@ class PlayedCluster implements Upstream {
 
   async call(_path: string, bytes: Uint8Array): Promise<Uint8Array> {
     const { revision, serializable } = RangeRequest.decode(bytes);
-    const isCompacted = !serializable && revision < this.compactRevision;
+    const isCompacted = !serializable && revision > 0 && revision < this.compactRevision;
     const failure = this.readFailure ?? (isCompacted ? failureOf('MVCC_COMPACTED') : undefined);
     if (failure !== undefined) throw new RpcError(failure.code, failure.message);
     return new Uint8Array(0);
@@ -210,6 +210,18 @@ describe('PROXY-I11: a watch stream whose member is sick', () => {
         );
       });
     }
+
+    it(`it ${name}, and the others compact past some watchers -> only those stay`, async () => {
+      const cluster = new PlayedCluster();
+      for (const [key, next] of Object.entries({ b: 12, c: 8, d: 10, e: 7 }))
+        cluster.follow(key, next);
+      cluster.last.accept(4);
+      cluster.follow('f', 11);
+      cluster.compactRevision = 9;
+      await fallSick(cluster);
+      const [held, moved] = cluster.calls.filter(({ isOpen }) => isOpen);
+      assert.deepEqual([held?.keys[0], moved?.keys, moved?.isParked], ['a', 'dbf', false]);
+    });
 
     it(`it ${name}, and no other has a leader -> tells the clients when a member would, and stays open`, async () => {
       const cluster = new PlayedCluster();
