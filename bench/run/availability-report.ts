@@ -51,8 +51,9 @@ export function faultsLoadText({ rounds }: BenchOptions): string {
 
 export function allEndpointsLoadText(options: BenchOptions): string {
   const { objectBytes = ALL_ENDPOINTS_VALUE_BYTES, faultMs, rounds, parallel } = options;
+  const route = options.proxy ? "behind each server's gRPC proxy" : 'with all endpoints';
   return [
-    `etcd's Go client with all endpoints: 20 puts of ${objectBytes} bytes and 20 linearizable gets per`,
+    `etcd's Go client ${route}: 20 puts of ${objectBytes} bytes and 20 linearizable gets per`,
     `second, 6 watches and 3 leases, through a fault of ${faultMs / 1000} s; ${rounds} trials,`,
     `${Math.min(parallel, rounds)} of each server at a time. Medians (least-greatest).`,
   ].join(' ');

@@ -82,6 +82,11 @@ export function parseCommandLine(argv: readonly string[]) {
         default: 1,
         describe: 'concurrent trials per server in all-endpoints',
       },
+      proxy: {
+        type: 'boolean',
+        default: false,
+        describe: "all-endpoints goes through each server's gRPC proxy",
+      },
       busy: { type: 'number', default: 40, describe: 'processes beside starved-leases' },
       'busy-ms': { type: 'number', default: 30_000, describe: 'how long they run' },
       'phase-ms': {

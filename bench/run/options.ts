@@ -105,6 +105,7 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     scenarios: list(given.scenarios, SCENARIOS, 'scenario'),
     faultMs: given['fault-ms'],
     parallel: given.parallel,
+    proxy: given.proxy,
     syncDelayMs: given['sync-delay'],
     busy: given.busy,
     busyMs: given['busy-ms'],

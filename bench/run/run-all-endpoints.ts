@@ -1,14 +1,15 @@
-/** What etcd's Go client, with all three endpoints, sees of a fault of one member. */
+/** What etcd's Go client, with all three endpoints or behind a proxy, sees of a fault of one member. */
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { assert } from '../../src/base/assert.ts';
 import { buildGoClient, goSkipReason } from '../../test/support/go-client.ts';
 import { type MemberProcess, temporaryFolder } from '../../test/support/processes.ts';
+import { ProxyProcess } from '../../test/support/proxy/proxy-process.ts';
 import { type Outcome, SteadyGoClient } from '../../test/support/steady-go-client.ts';
 import { BenchError } from '../bench-error.ts';
 import type { FaultName } from './faults.ts';
 import { batchedRounds } from './interleaved-rounds.ts';
-import type { Server } from './servers.ts';
+import { parseEndpoint, type Server } from './servers.ts';
 import type { ServerRounds } from './table.ts';
 
 /** The fault of each scenario. It hits the leader or a follower, as the name says. */
@@ -38,6 +39,8 @@ export interface AllEndpointsOptions {
   readonly faultMs: number;
   /** Trials of each server that run at the same time. */
   readonly parallel: number;
+  /** Whether the client's only endpoint is the server's own gRPC proxy, which lists all members. */
+  readonly proxy: boolean;
   readonly objectBytes: number | undefined;
 }
 
@@ -80,8 +83,27 @@ export async function runAllEndpoints(
   assert(scenario !== undefined, 'the plan names a scenario');
   const program = await (builtClient ??= buildClient());
   const measure = (server: Server) => runTrial(server, program, { ...options, scenario });
-  const servers = await batchedRounds(starts, { rounds, parallel, measure });
+  const wrapped = options.proxy ? starts.map((start) => () => start().then(addProxy)) : starts;
+  const servers = await batchedRounds(wrapped, { rounds, parallel, measure });
   return { workload: 'all-endpoints', scenario, servers };
+}
+
+/** The proxy replaces each member's endpoint, so the client opens as many watches and leases. */
+async function addProxy(server: Server): Promise<Server> {
+  const { cluster, memberOptions } = server;
+  assert(cluster !== undefined && memberOptions !== undefined, 'the server is a cluster');
+  const endpoints = cluster.members.map(({ endpoint }) => endpoint);
+  try {
+    const proxy = await ProxyProcess.start({ kind: memberOptions.kind, endpoints });
+    return {
+      ...server,
+      endpoints: endpoints.map(() => parseEndpoint(proxy.endpoint)),
+      dispose: () => proxy.dispose().then(() => server.dispose()),
+    };
+  } catch (error) {
+    await server.dispose();
+    throw error;
+  }
 }
 
 function buildClient(): Promise<string> {
@@ -93,7 +115,7 @@ function buildClient(): Promise<string> {
 }
 
 async function runTrial(
-  { cluster, fault }: Server,
+  { cluster, fault, endpoints }: Server,
   program: string,
   { scenario, faultMs, objectBytes }: AllEndpointsOptions & { readonly scenario: Scenario },
 ): Promise<AllEndpointsTrial> {
@@ -104,7 +126,7 @@ async function runTrial(
   const client = new SteadyGoClient(program, [
     `-value-bytes=${objectBytes ?? ALL_ENDPOINTS_VALUE_BYTES}`,
     `-old-values=${SCENARIO_FAULTS[scenario] === 'hung-device' ? OLD_VALUES : 0}`,
-    ...cluster.members.map(({ endpoint }) => endpoint),
+    ...endpoints.map(({ host, port }) => `${host}:${port}`),
   ]);
   try {
     await client.untilSending();

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { allEndpointsCharts } from '../../../../bench/plot/all-endpoints-chart.ts';
+import { allEndpointsLoadText } from '../../../../bench/run/availability-report.ts';
 import { batchedRounds } from '../../../../bench/run/interleaved-rounds.ts';
 import { parseOptions } from '../../../../bench/run/options.ts';
 import { planOf } from '../../../../bench/run/plan.ts';
@@ -40,6 +41,11 @@ describe('all-endpoints', () => {
     );
     for (const wrong of ['--scenarios=fire', '--parallel=0', '--fault-ms=0'])
       assert.throws(() => parseOptions([wrong]), { code: 'BENCH_OPTIONS' });
+  });
+
+  it('names the proxy among the conditions only with --proxy', () => {
+    assert.match(allEndpointsLoadText(parseOptions(['--proxy'])), /gRPC proxy/);
+    assert.match(allEndpointsLoadText(parseOptions([])), /with all endpoints/);
   });
 
   it('reports the failures, and the slowest success since the fault', () => {
