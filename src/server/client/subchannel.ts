@@ -135,6 +135,7 @@ export class Subchannel {
     if (this.#dialState === 'retired') return;
     if (transport.state === 'ready') this.#onConnected();
     else if (previous === 'connecting') this.#backOff(transport.problem);
+    else if (previous === 'ready') this.#onDisconnected(transport);
     this.#ports.onChange();
   }
 
@@ -144,13 +145,18 @@ export class Subchannel {
       logger?.info('connected to an endpoint', { endpoint: this.endpoint.text });
     this.problem = '';
     this.#dialState = 'idle';
-    this.#backoffMs = BACKOFF.firstMs;
     if (this.transports.length === 1) return;
     this.#spareCheck ??= scheduler.every(SPARE_CHECK_MS, () => {
       const { available } = this;
       for (const each of this.transports)
         if (each !== available && each.hasCapacity && each.owners.length === 0) each.drain();
     });
+  }
+
+  /** A server that closes each connection before its first call must not be dialled in a tight loop. */
+  #onDisconnected({ isUsed, problem }: Transport): void {
+    if (isUsed) this.#backoffMs = BACKOFF.firstMs;
+    else if (this.#dialState === 'idle' && !this.isReady) this.#backOff(problem);
   }
 
   #backOff(error: string): void {

@@ -54,6 +54,8 @@ export class Transport {
   problem = 'the connection was closed';
   /** It was drained for its silence, and no stream has received anything since. */
   isAbandoned = false;
+  /** Whether any stream has been opened on it. */
+  isUsed = false;
   /** Not a Set, whose discarded tables would carry completed calls into V8's old generation. */
   readonly owners: StreamOwner[] = [];
   readonly #socket: Socket;
@@ -115,6 +117,7 @@ export class Transport {
   /** Opens a stream, which `owner` must {@link release} when it closes. Throws for invalid headers. */
   request(headers: OutgoingHttpHeaders, owner: StreamOwner): ClientHttp2Stream {
     const stream = this.#session.request(headers);
+    this.isUsed = true;
     owner.slot = this.owners.push(owner) - 1;
     if ((stream.id ?? Infinity) >= STREAM_ID_MAX) this.drain();
     return stream;

@@ -1,9 +1,13 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { type ClientHttp2Session, constants, type ServerHttp2Stream } from 'node:http2';
 import { createRequire, syncBuiltinESMExports } from 'node:module';
+import { type AddressInfo, createServer } from 'node:net';
 import { describe, it } from 'node:test';
+import { FrameType } from '../../../../src/http2/frame.ts';
 import { DIALLING } from '../../../../src/server/platform/dialling.ts';
 import { ignore, PATH, ScriptedChannel, send } from '../../../support/grpc/scripted-members.ts';
+import { frame, settings } from '../../../support/http2/frames.ts';
 import { until } from '../../../support/until.ts';
 
 const WAITS = { waitForReady: 'always' } as const;
@@ -65,6 +69,28 @@ describe('CLIENT-I2: waiting for a connection', () => {
     await channel.settled(until('more dials', () => a.dials > 4));
     a.isDown = false;
     assert.equal(await channel.settled(call), 'a');
+  });
+
+  it('GOAWAY follows the handshake at once -> a tool fails, and a proxy backs off', async (t) => {
+    const greeting = Buffer.concat([
+      settings(),
+      frame({ type: FrameType.GOAWAY }, new Uint8Array(8)),
+    ]);
+    let dials = 0;
+    const server = createServer((socket) => {
+      // Ends the test if the channel dials without a pause.
+      if (++dials > 30) socket.destroy();
+      else socket.on('error', ignore).resume().write(greeting);
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close());
+    const [tool, proxy] = [await ScriptedChannel.start(t), await ScriptedChannel.start(t, WAITS)];
+    for (const { client } of [tool, proxy])
+      client.useEndpoints([`127.0.0.1:${(server.address() as AddressInfo).port}`]);
+    assert.match(await tool.call(), /^Unavailable: .*Error while dialing/);
+    assert.equal(dials, 1);
+    assert.match(await proxy.settled(proxy.call({ timeoutMs: 5000 })), /^DeadlineExceeded/);
+    assert.ok(dials <= 12, `${dials} dials in 5 s`);
   });
 
   it('close() fails the waiting calls, and leaves no timer', async (t) => {
