@@ -9,6 +9,7 @@ import {
 import type { Socket } from 'node:net';
 import { messageOf } from '../../base/error-text.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
 import { ClientError } from './errors.ts';
 import { type KeepAliveRules, keepAlive } from './keep-alive.ts';
 
@@ -71,6 +72,8 @@ export class Transport {
     const session = connect('http://server', {
       createConnection: () => socket,
       maxSessionMemory: SESSION_MEMORY_MB,
+      // Node closes the connection for larger headers, by default above 64 KiB.
+      maxSendHeaderBlockLength: HEADER_LIST_BYTES_MAX,
       settings: { enablePush: false, initialWindowSize: STREAM_WINDOW_BYTES },
     });
     this.#socket = socket;

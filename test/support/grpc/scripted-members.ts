@@ -66,7 +66,9 @@ export class ScriptedMember {
   }
 
   async listen(t: TestContext, maxConcurrentStreams: number): Promise<void> {
-    const server = createHttp2Server({ settings: { maxConcurrentStreams } });
+    const server = createHttp2Server({
+      settings: { maxConcurrentStreams, maxHeaderListSize: 2 ** 20 },
+    });
     server.on('session', (session) => {
       this.sessions.add(session);
       session.on('ping', () => this.pings++).on('close', () => this.sessions.delete(session));

@@ -146,6 +146,17 @@ describe('CLIENT-I3: the limits of a connection', () => {
     }
   });
 
+  it('metadata of 100 kB is sent, as members accept it', async (t) => {
+    const channel = await ScriptedChannel.start(t);
+    // The server's limit applies once the client has acknowledged its SETTINGS.
+    await channel.call();
+    const metadata = { token: 't'.repeat(50_000), authorization: 'a'.repeat(50_000) };
+    assert.deepEqual(
+      [await channel.settled(channel.call({ metadata })), channel.a.dials],
+      ['a', 1],
+    );
+  });
+
   it('the stream IDs run out -> another connection, and no call fails', async (t) => {
     const http2 = createRequire(import.meta.url)('node:http2') as { connect(): ClientHttp2Session };
     const { mock } = t.mock.method(http2, 'connect');
