@@ -39,6 +39,7 @@ export function keepAliveService(
 
 /** One client's stream. Each request gets exactly one response. */
 class KeepAliveCall {
+  readonly pendingLeases = new Set<LeaseId>();
   readonly #call: BidiCall;
   readonly #stream: SharedStream;
   #waiting = 0;
@@ -64,7 +65,8 @@ class KeepAliveCall {
     });
   }
 
-  respond(response: Uint8Array): void {
+  respond(ID: LeaseId, response: Uint8Array): void {
+    this.pendingLeases.delete(ID);
     this.#waiting--;
     if (!this.#call.send(response)) this.#isFull = true;
     this.#updateBackpressure();
@@ -79,6 +81,7 @@ class KeepAliveCall {
   #accept(bytes: Uint8Array): void {
     const request = decoded(LeaseKeepAliveRequest, bytes, 'stream');
     if (request instanceof RpcError) return this.fail(request);
+    this.pendingLeases.add(request.ID);
     this.#waiting++;
     this.#updateBackpressure();
     this.#stream.renew(request.ID, this);
@@ -125,7 +128,13 @@ class SharedStream {
   }
 
   leave(call: KeepAliveCall): void {
-    if (!this.#calls.delete(call) || this.#calls.size > 0) return;
+    if (!this.#calls.delete(call)) return;
+    // Calls that time out would otherwise accumulate for as long as no member responds.
+    for (const ID of call.pendingLeases) {
+      const others = this.#pending.get(ID)?.filter((other) => other !== call);
+      if (others !== undefined) this.#pending.set(ID, others);
+    }
+    if (this.#calls.size > 0) return;
     this.#keepOnly(undefined);
     this.#ports.onIdle();
   }
@@ -197,7 +206,7 @@ class SharedStream {
     this.#hasResponded = true;
     const calls = this.#pending.get(response.ID) ?? [];
     this.#pending.delete(response.ID);
-    for (const call of calls) call.respond(bytes);
+    for (const call of calls) call.respond(response.ID, bytes);
   }
 
   /**

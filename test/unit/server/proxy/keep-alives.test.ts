@@ -92,6 +92,17 @@ describe('proxy: keep-alives', () => {
     );
   });
 
+  it('a call that is cancelled while it waits is forgotten, and the others get their response', async (t) => {
+    const bench = await ProxyBench.start();
+    const lease = await grant(bench);
+    const [gone, staying] = [bench.open(LeaseKeepAlive.path), bench.open(LeaseKeepAlive.path)];
+    const { mock } = t.mock.method(gone, 'send');
+    for (const call of [gone, staying]) call.receive(keepAlive(lease));
+    gone.cancel();
+    await bench.sim.until(() => staying.sent.length > 0);
+    assert.equal(mock.callCount(), 0);
+  });
+
   it('KEEP_ALIVES_WAITING_MAX pending keep-alives -> the client stream is paused', async () => {
     const bench = await ProxyBench.start();
     const call = bench.open(LeaseKeepAlive.path);
