@@ -11,10 +11,10 @@ import { shareInterval } from './shared-intervals.ts';
 
 const TRIM_INTERVAL_MS = 5000;
 /**
- * malloc spreads new blocks over all its free space, so under load, an arena soon becomes resident up
- * to its highest size ever. A trim that releases `bytes` is therefore followed by `count` early ones.
+ * malloc spreads new blocks over all its free space, so under load, an arena becomes resident up to
+ * its highest size ever within seconds. So a trim also follows once this many bytes of buffers are freed.
  */
-const EARLY_TRIMS = { bytes: 4 * 1024 * 1024, count: 30, intervalMs: 500 } as const;
+const TRIM_FREED_BYTES = 4 * 1024 * 1024;
 const CHECK_INTERVAL_MS = 1000;
 /**
  * Memory growth at which the main thread forces a GC within 30 s of the last. A GC delays
@@ -84,26 +84,18 @@ export function trimMallocPeriodically(intervalMs: number = TRIM_INTERVAL_MS): b
   if (trim === undefined || setOption === undefined) return false;
   for (const option of [M_TRIM_THRESHOLD, M_MMAP_THRESHOLD])
     setOption(option, MALLOC_THRESHOLD_BYTES);
-  let earlyTrims = 0;
-  const schedule = (): void =>
-    void setTimeout(run, earlyTrims-- > 0 ? EARLY_TRIMS.intervalMs : intervalMs).unref();
-  const run = (): void => {
-    const before = residentBytes();
+  let [waitedMs, peakBytes] = [0, 0];
+  let isTrimming = false;
+  const check = (): void => {
+    const bytes = getHeapStatistics().external_memory;
+    waitedMs += CHECK_INTERVAL_MS;
+    peakBytes = Math.max(peakBytes, bytes);
+    if (isTrimming || (waitedMs < intervalMs && peakBytes - bytes < TRIM_FREED_BYTES)) return;
+    [waitedMs, peakBytes] = [0, bytes];
+    isTrimming = true;
     // In the thread pool, since freeing hundreds of megabytes takes tens of milliseconds.
-    trim.async(0, () => {
-      if (before - residentBytes() >= EARLY_TRIMS.bytes) earlyTrims = EARLY_TRIMS.count;
-      schedule();
-    });
+    trim.async(0, () => (isTrimming = false));
   };
-  schedule();
+  shareInterval(CHECK_INTERVAL_MS, check, { ref: false });
   return true;
-}
-
-/** NaN while the process has no free file descriptor. */
-function residentBytes(): number {
-  try {
-    return process.memoryUsage.rss();
-  } catch {
-    return Number.NaN;
-  }
 }
