@@ -366,18 +366,27 @@ export class AuthStore {
 
   checkInvariants(): void {
     for (const [name, user] of this.#users) {
-      assert(nameOf(user) === name, 'auth: a user is filed under another name');
-      assert(user.roles.join('\0') === inByteOrder(user.roles).join('\0'), 'auth: unordered roles');
-      assert(new Set(user.roles).size === user.roles.length, 'auth: a role is granted twice');
+      assert(nameOf(user) === name, 'auth: a user must be stored under its own name');
+      assert(
+        user.roles.join('\0') === inByteOrder(user.roles).join('\0'),
+        "auth: a user's roles must be sorted",
+      );
+      assert(
+        new Set(user.roles).size === user.roles.length,
+        'auth: a user must not have the same role twice',
+      );
       const unknown = user.roles.filter((role) => role !== ROOT && !this.#roles.has(role));
-      assert(unknown.length === 0, 'auth: a user has a role that does not exist');
+      assert(unknown.length === 0, 'auth: each role of a user must exist');
     }
     for (const [name, role] of this.#roles) {
-      assert(nameOf(role) === name, 'auth: a role is filed under another name');
-      assert(isInKeyOrder(role.keyPermission), 'auth: unordered permissions');
+      assert(nameOf(role) === name, 'auth: a role must be stored under its own name');
+      assert(isInKeyOrder(role.keyPermission), "auth: a role's permissions must be sorted by key");
     }
-    assert(this.#revision > 0, 'auth: no revision');
-    assert(!this.#isEnabled || this.hasRole(ROOT, ROOT), 'auth: on, and nobody is root');
+    assert(this.#revision > 0, 'auth: the auth revision must be positive');
+    assert(
+      !this.#isEnabled || this.hasRole(ROOT, ROOT),
+      'auth: while auth is enabled, user root must have role root',
+    );
   }
 }
 
@@ -387,7 +396,7 @@ const EVERYTHING = Permission.create({
 });
 
 function nameOf({ name }: User | Role): string {
-  return defined(utf8Text(name), 'auth: names come from strings');
+  return defined(utf8Text(name), 'auth: a name must be valid UTF-8');
 }
 
 function isRoot(user: User): boolean {

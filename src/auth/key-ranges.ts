@@ -61,10 +61,10 @@ export class KeyRanges {
   checkInvariants(): void {
     this.spans.forEach(({ start, end }, at) => {
       const next = this.spans[at + 1];
-      assert(end === undefined || compareBytes(start, end) < 0, 'auth: a range without keys');
+      assert(end === undefined || compareBytes(start, end) < 0, 'auth: a range must not be empty');
       assert(
         next === undefined || (end !== undefined && compareBytes(end, next.start) < 0),
-        'auth: ranges that should be one',
+        'auth: ranges must not overlap or touch',
       );
     });
   }

@@ -114,12 +114,9 @@ export class SimpleTokens implements Tokens {
   checkInvariants(): void {
     let linked = 0;
     for (let token = this.#head.next; token !== this.#head; token = token.next, linked++)
-      assert(
-        token.expiryMs <= token.next.expiryMs,
-        'tokens: not in the order in which they expire',
-      );
-    assert(linked === this.#tokens.size, 'tokens: the ring and the map differ');
-    assert(this.#tokens.size <= this.#tokensMax, 'tokens: too many');
+      assert(token.expiryMs <= token.next.expiryMs, 'tokens: the ring must be in order of expiry');
+    assert(linked === this.#tokens.size, 'tokens: the ring and the map must have the same size');
+    assert(this.#tokens.size <= this.#tokensMax, 'tokens: the count must not exceed tokensMax');
   }
 }
 

@@ -83,7 +83,10 @@ export class ByteSlabs {
     this.slabBytes = options.slabBytes ?? SLAB_BYTES;
     this.#moved = options.moved;
     this.#slabShift = Math.log2(this.slabBytes) - UNIT_SHIFT;
-    assert(Number.isInteger(this.#slabShift) && this.#slabShift > 3, 'slab size: a power of two');
+    assert(
+      Number.isInteger(this.#slabShift) && this.#slabShift > 3,
+      'slabs: slabShift must be an integer above 3',
+    );
     this.#unitMask = 2 ** this.#slabShift - 1;
   }
 
@@ -141,7 +144,7 @@ export class ByteSlabs {
     const number = ref >>> this.#slabShift;
     const slab = this.#slabOf(ref);
     const word = this.#offset(ref) >>> 2;
-    assert(slab.words[word] !== NO_OWNER, 'slab: entry freed twice');
+    assert(slab.words[word] !== NO_OWNER, 'slab: an entry must not be freed twice');
     slab.words[word] = NO_OWNER;
     slab.live -= unitsFor(slab.words[word + 1] as number);
     if (number !== this.#open) this.#reclassifyClosed(number, slab);
@@ -288,16 +291,22 @@ export class ByteSlabs {
       this.forEachIn(number, (_, ref) => {
         live += unitsFor(this.length(ref));
       });
-      assert(live === slab.live, 'slab: live units are those of its entries');
-      assert(slab.fill <= slab.units, 'slab: filled within its bounds');
+      assert(live === slab.live, 'slab: the count of live units must match the entries');
+      assert(slab.fill <= slab.units, 'slab: the fill must not exceed the capacity');
       if (number === this.#open) continue;
       closedBytes += slab.bytes.length;
-      assert(live > 0, 'slab: an empty closed slab is released');
-      assert(isSparse(slab) === slab.sparseAt >= 0, 'slab: sparse slabs are listed');
+      assert(live > 0, 'slab: a closed slab must be released when it is empty');
+      assert(
+        isSparse(slab) === slab.sparseAt >= 0,
+        'slab: exactly the sparse slabs must be in the sparse list',
+      );
     }
-    assert(closedBytes === this.#closedBytes, 'slabs: closed bytes add up');
+    assert(closedBytes === this.#closedBytes, 'slabs: closedBytes must match the closed slabs');
     for (const [at, number] of this.#sparse.entries()) {
-      assert(this.#slabs[number]?.sparseAt === at, 'slabs: the sparse list holds sparse slabs');
+      assert(
+        this.#slabs[number]?.sparseAt === at,
+        'slabs: sparseAt must be the position in the sparse list',
+      );
     }
   }
 
@@ -346,7 +355,7 @@ export class ByteSlabs {
     this.#slabs[number] = undefined;
     this.#freeNumbers.push(number);
     if (slab.sparseAt !== NOT_SPARSE) {
-      const last = defined(this.#sparse.pop(), 'slabs: a sparse slab is listed');
+      const last = defined(this.#sparse.pop(), 'slabs: the sparse list must not be empty');
       if (last !== number) {
         this.#sparse[slab.sparseAt] = last;
         (this.#slabs[last] as Slab).sparseAt = slab.sparseAt;
@@ -360,7 +369,10 @@ export class ByteSlabs {
 
   #adopt(slab: Slab): number {
     const number = this.#freeNumbers.pop() ?? this.#slabs.length;
-    assert(number < 2 ** (32 - this.#slabShift) - 1, 'slabs: out of slab numbers');
+    assert(
+      number < 2 ** (32 - this.#slabShift) - 1,
+      'slabs: the slab number must fit in a reference',
+    );
     this.#slabs[number] = slab;
     return number;
   }

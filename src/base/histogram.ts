@@ -15,8 +15,11 @@ export class Histogram {
     bounds: readonly number[],
     cells: Float64Array = new Float64Array(Histogram.cellsFor(bounds)),
   ) {
-    assert(cells.length === Histogram.cellsFor(bounds), 'histogram: a cell for each number');
-    assert(isAscending(bounds), 'histogram: bounds ascend');
+    assert(
+      cells.length === Histogram.cellsFor(bounds),
+      'histogram: the number of cells must match the bounds',
+    );
+    assert(isAscending(bounds), 'histogram: the bounds must ascend');
     this.bounds = bounds;
     this.#cells = cells;
   }

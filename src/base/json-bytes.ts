@@ -7,5 +7,5 @@ export function jsonBytes(value: unknown): Uint8Array {
 }
 
 export function fromJsonBytes(bytes: Uint8Array): unknown {
-  return JSON.parse(defined(utf8Text(bytes), 'our own JSON is UTF-8'));
+  return JSON.parse(defined(utf8Text(bytes), 'generated JSON must be valid UTF-8'));
 }

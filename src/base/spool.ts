@@ -151,10 +151,10 @@ export class Spool {
 
   async read({ offset, length, chunks, checksum }: Block): Promise<Uint8Array> {
     if (chunks !== undefined) return concatBytes(chunks);
-    const bytes = await defined(this.#file, 'a block leaves memory for the file').read(
-      offset,
-      length,
-    );
+    const bytes = await defined(
+      this.#file,
+      'a block that is not in memory must have a spool file',
+    ).read(offset, length);
     if (bytes.length === length && crc32c(bytes) === checksum) return bytes;
     throw new SpoolError(offset);
   }
@@ -192,7 +192,7 @@ export class Spool {
 export function settleParts(parts: readonly Part[]): Part[] {
   return parts.flatMap((part): readonly Part[] => {
     if (part instanceof Uint8Array || part.spool.hasFile) return [part];
-    assert(part.length === part.block.length, 'parts are cut only after they are settled');
+    assert(part.length === part.block.length, 'a part must not be sliced before settleParts');
     return part.block.chunks ?? [];
   });
 }
@@ -203,6 +203,6 @@ export function isInMemory(message: SpoolableMessage): message is MaybeChunked {
 
 /** The bytes of a message that was built without a spool, in one buffer. */
 export function joinUnspooled(message: SpoolableMessage): Uint8Array {
-  assert(isInMemory(message), 'a spooled message is only sent');
+  assert(isInMemory(message), 'the message must be in memory, not spooled');
   return joined(message);
 }

@@ -61,7 +61,7 @@ export class BboltWriter {
 
   private constructor(options: { pageBytes: number; keepsPages: boolean; plan?: BboltPlan }) {
     const { pageBytes, plan } = options;
-    assert(isPageSize(pageBytes), 'a page size is a power of two within bounds');
+    assert(isPageSize(pageBytes), 'the page size must be a supported power of two');
     this.#pageBytes = pageBytes;
     this.#plan = plan;
     this.#output = new PageOutput(options);
@@ -89,10 +89,10 @@ export class BboltWriter {
 
   /** Ends the current bucket and begins the next. Names must ascend. Throws BBOLT_ROW_SIZE. */
   beginBucket(name: Uint8Array): void {
-    assert(!this.#hasEnded, 'a file that has ended gets no bucket');
-    assert(this.#buckets < BUCKETS_MAX, 'no more buckets than a reader lists');
+    assert(!this.#hasEnded, 'a bucket must not be added to a finished file');
+    assert(this.#buckets < BUCKETS_MAX, 'the number of buckets must not exceed BUCKETS_MAX');
     checkKeySize(name);
-    assert(compareBytes(this.#lastName, name) < 0, 'names of buckets ascend');
+    assert(compareBytes(this.#lastName, name) < 0, 'buckets must be added in order of their names');
     this.#endBucket();
     this.#buckets++;
     this.#lastName = name;
@@ -110,8 +110,8 @@ export class BboltWriter {
    */
   put(key: Uint8Array, value: Uint8Array): void {
     const bucket = this.#open;
-    assert(bucket !== undefined, 'a row belongs to a bucket');
-    assert(!this.#mustTake, 'pages are taken as they are made');
+    assert(bucket !== undefined, 'a bucket must be open before a row is added');
+    assert(!this.#mustTake, 'finished pages must be taken before the next row is added');
     checkKeySize(key);
     if (value.length > VALUE_BYTES_MAX) {
       throw new BboltError(
@@ -119,7 +119,7 @@ export class BboltWriter {
         `a value of ${value.length} bytes is too large for bbolt`,
       );
     }
-    assert(compareBytes(bucket.lastKey, key) < 0, 'keys of a bucket ascend');
+    assert(compareBytes(bucket.lastKey, key) < 0, 'the keys of a bucket must ascend');
     bucket.lastKey = key;
     bucket.rows.put(key, value);
     this.#mustTake = this.pendingBytes >= PENDING_BYTES_MAX;
@@ -127,14 +127,14 @@ export class BboltWriter {
 
   /** Finishes the file. Call `take` afterwards for the remaining bytes. */
   end(): BboltPlan {
-    assert(!this.#hasEnded, 'a file ends once');
+    assert(!this.#hasEnded, 'a file must not be finished twice');
     this.#endBucket();
     this.#hasEnded = true;
     const rootPage = this.#root.finish();
     const { pages } = this.#output;
     if (this.#plan !== undefined) {
-      assert(this.#plan.rootPage === rootPage, 'the root lies where it was measured');
-      assert(this.#plan.pages === pages, 'the file is as long as it was measured');
+      assert(this.#plan.rootPage === rootPage, 'the root page must be the planned one');
+      assert(this.#plan.pages === pages, 'the file must have the planned number of pages');
     }
     return { pageBytes: this.#pageBytes, rootPage, pages };
   }
@@ -153,7 +153,10 @@ export class BboltWriter {
   checkInvariants(): void {
     this.#output.checkInvariants();
     const { pages } = this.#output;
-    assert(this.#plan === undefined || pages <= this.#plan.pages, 'no more pages than measured');
+    assert(
+      this.#plan === undefined || pages <= this.#plan.pages,
+      'the file must not exceed its planned size',
+    );
   }
 
   #endBucket(): void {

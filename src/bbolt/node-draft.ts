@@ -35,7 +35,7 @@ export class NodeDraft {
   }
 
   get firstKey(): Uint8Array {
-    return defined(this.#keys[0], 'a node that is written has a key');
+    return defined(this.#keys[0], 'a node must have a key when it is written');
   }
 
   /** The size that the node would have after adding an element with these key and value sizes. */

@@ -75,7 +75,7 @@ export class PageOutput implements NodeOutput {
   checkInvariants(): void {
     const waiting = this.#fill - this.#start;
     const bytes = this.#pending.reduce((sum, part) => sum + part.length, waiting);
-    assert(bytes === this.pendingBytes, 'pendingBytes counts what waits');
-    assert(bytes % this.#pageBytes === 0, 'whole pages wait');
+    assert(bytes === this.pendingBytes, 'pendingBytes must match the pending pages');
+    assert(bytes % this.#pageBytes === 0, 'the pending bytes must be whole pages');
   }
 }

@@ -90,8 +90,11 @@ export class TreeCursor {
 
   checkInvariants(): void {
     for (const [depth, { node, index }] of this.#path.entries()) {
-      assert(index >= 0 && index < node.count, 'each node of the path has the row that it is at');
-      assert(node.isLeaf === (depth === this.#path.length - 1), 'the path ends at a leaf');
+      assert(index >= 0 && index < node.count, 'each index of the path must be within its node');
+      assert(
+        node.isLeaf === (depth === this.#path.length - 1),
+        'the last node of the path, and no other, must be a leaf',
+      );
     }
   }
 

@@ -73,7 +73,7 @@ export class TreeWriter {
     let page = this.#output.write(node);
     for (let level = 0; level < this.#levels.length; level++) {
       this.#addChild(level, node.firstKey, page);
-      const { draft, newest } = defined(this.#levels[level], 'level below the number of levels');
+      const { draft, newest } = defined(this.#levels[level], 'the tree must have this level');
       draft.addChild(newest.key, newest.child);
       node = draft;
       page = this.#output.write(node);

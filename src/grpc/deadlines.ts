@@ -49,7 +49,7 @@ export class Deadlines {
 
   /** Calls `item.onDeadline()` after `timeoutMs`, unless the item is removed first. */
   add(item: Expiring, timeoutMs: number): void {
-    assert(item.deadlineSlot === -1, 'deadline: added once');
+    assert(item.deadlineSlot === -1, 'deadlines: an item must not be added twice');
     const nowMs = this.#clock.monotonicMs();
     if (this.#count === 0) this.#nextTick = tickOf(nowMs);
     item.deadlineMs = nowMs + timeoutMs;
@@ -76,20 +76,23 @@ export class Deadlines {
     let count = 0;
     for (const [slot, first] of this.#lists.entries()) {
       for (let item = first; item !== undefined; item = item.deadlineNext) {
-        assert(item.deadlineSlot === slot, 'deadlines: each knows its list');
+        assert(item.deadlineSlot === slot, "deadlines: deadlineSlot must name the item's list");
         assert(
           item.deadlineNext?.deadlinePrevious === undefined ||
             item.deadlineNext.deadlinePrevious === item,
-          'deadlines: linked both ways',
+          'deadlines: the next and previous links must agree',
         );
-        assert(tickOf(item.deadlineMs) % SLOTS === slot, 'deadlines: each is in its slot');
+        assert(
+          tickOf(item.deadlineMs) % SLOTS === slot,
+          "deadlines: an item's slot must match its deadline",
+        );
         count++;
       }
     }
-    assert(count === this.#count, 'deadlines: the count is right');
+    assert(count === this.#count, 'deadlines: the count must match the lists');
     assert(
       count === 0 || this.#timer !== undefined || this.#isClosed,
-      'deadlines: what waits has a timer',
+      'deadlines: a timer must be set while items wait',
     );
   }
 

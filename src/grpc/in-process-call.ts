@@ -162,7 +162,7 @@ function failureIn(block: Uint8Array): RpcFailure | undefined {
   const valueOf = (name: string): string =>
     fields.find((field) => field.name === name)?.value ?? '';
   const code = CODE_NAMES.get(valueOf('grpc-status'));
-  assert(code !== undefined, 'every call ends with a status');
+  assert(code !== undefined, 'a completed call must have a status');
   return code === 'OK'
     ? undefined
     : { code, message: decodeStatusMessage(valueOf('grpc-message')) };

@@ -97,9 +97,12 @@ export class MessageReader {
 
   checkInvariants(): void {
     assert(0 <= this.#start && this.#start <= this.#end, 'reader: start <= end');
-    assert(this.#end <= this.#buffer.length, 'reader: end is within the buffer');
+    assert(this.#end <= this.#buffer.length, 'reader: end must be within the buffer');
     const isProportional = this.#buffer.length <= GROWTH * this.#end;
-    assert(!this.#ownsBuffer || isProportional, 'reader: no claim is trusted');
+    assert(
+      !this.#ownsBuffer || isProportional,
+      'reader: the buffer must be proportional to the bytes received',
+    );
   }
 
   #missing(): number {

@@ -112,7 +112,10 @@ export class Http2Connection implements Flushable {
   receive(bytes: Uint8Array): void {
     if (this.isClosed) return;
     this.#keepalive.onRead();
-    assert(this.#deferredInput.length === 0, 'connection: received input while paused');
+    assert(
+      this.#deferredInput.length === 0,
+      'connection: input must not arrive while reading is paused',
+    );
     // Stream users must get plain Uint8Array views: Buffer overrides methods such as `slice`.
     this.#read(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length));
   }
@@ -207,11 +210,14 @@ export class Http2Connection implements Flushable {
     this.#data.checkInvariants();
     this.#guard.checkInvariants();
     this.#table.checkInvariants();
-    assert(!this.#isControlQueueFull, 'connection: control queue exceeds its limit');
+    assert(!this.#isControlQueueFull, 'connection: the control queue must not be full');
     const hasOutput = this.#control.size > 0 || this.#table.sendQueue.isReady;
     const willFlush = this.isClosed || this.#isFlushScheduled || !this.#isSinkWritable;
-    assert(!hasOutput || willFlush, 'connection: pending output without a scheduled flush');
-    assert(!this.isClosed || this.#table.size === 0, 'connection: closed, with open streams');
+    assert(!hasOutput || willFlush, 'connection: pending output must have a flush scheduled');
+    assert(
+      !this.isClosed || this.#table.size === 0,
+      'connection: a closed connection must have no streams',
+    );
   }
 
   #read(bytes: Uint8Array, waitedMs = 0): void {

@@ -69,7 +69,10 @@ export class DataReceiver {
   checkInvariants(): void {
     const isOpen =
       this.#window > CONNECTION_WINDOW_BYTES / 2 && this.#window <= CONNECTION_WINDOW_BYTES;
-    assert(isOpen, 'data: the window is beyond its bounds');
+    assert(
+      isOpen,
+      'data: the connection window must be above half its full size, and at most that size',
+    );
   }
 
   /**

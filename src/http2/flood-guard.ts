@@ -88,7 +88,10 @@ export class FloodGuard {
 
   checkInvariants(): void {
     for (const { tokens, limit } of Object.values(this.#buckets)) {
-      assert(tokens >= 0 && tokens <= limit.burstMax, 'flood guard: a bucket beyond its bounds');
+      assert(
+        tokens >= 0 && tokens <= limit.burstMax,
+        'flood guard: tokens must be between 0 and burstMax',
+      );
     }
   }
 

@@ -81,17 +81,23 @@ export class FrameReader {
     const expected = { preface: PREFACE.length, head: FRAME_HEADER_BYTES, payload: this.#length };
     const position = this.#position;
     if (position === 'preface' || position === 'head' || position === 'payload') {
-      assert(this.#filled < expected[position], `reader: complete ${position} was not delivered`);
+      assert(
+        this.#filled < expected[position],
+        `reader: a complete ${position} must have been delivered`,
+      );
     }
-    assert(this.#payload.length <= FRAME_PAYLOAD_BYTES_MAX, 'reader: holds more than a frame');
+    assert(
+      this.#payload.length <= FRAME_PAYLOAD_BYTES_MAX,
+      'reader: the payload buffer must not exceed one frame',
+    );
     assert(
       (position === 'payload') === (this.#payload !== EMPTY_BYTES),
-      'reader: payload buffer does not match the state',
+      'reader: the payload buffer must exist in state payload, and in no other',
     );
-    assert(position !== 'body' || this.#bodyLeft > 0, 'reader: in body state with no bytes left');
+    assert(position !== 'body' || this.#bodyLeft > 0, 'reader: state body must have bytes left');
     assert(
       position !== 'padding' || this.#paddingLeft > 0,
-      'reader: in padding state with no bytes left',
+      'reader: state padding must have bytes left',
     );
   }
 

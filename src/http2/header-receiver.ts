@@ -107,12 +107,18 @@ export class HeaderReceiver {
 
   checkInvariants(): void {
     this.#decoder.checkInvariants();
-    assert(this.#blockLength <= HEADER_BLOCK_BYTES_MAX, 'headers: a block too long');
+    assert(
+      this.#blockLength <= HEADER_BLOCK_BYTES_MAX,
+      'headers: a block must not exceed HEADER_BLOCK_BYTES_MAX',
+    );
     assert(
       this.#openId !== 0 || this.#block === EMPTY_BYTES,
-      'headers: completed block is retained',
+      'headers: a completed block must be released',
     );
-    assert(this.#table.size <= this.#streamsMax, 'headers: too many streams');
+    assert(
+      this.#table.size <= this.#streamsMax,
+      'headers: open streams must not exceed streamsMax',
+    );
   }
 
   #addToBlock(frame: Frame): void {

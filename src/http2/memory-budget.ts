@@ -50,7 +50,7 @@ export class MemoryBudget {
     memory: SharedArrayBuffer = new SharedArrayBuffer((LIMIT + 1) * 8),
     thread = 0,
   ) {
-    assert(thread < THREADS, 'held bytes: a cell for each thread');
+    assert(thread < THREADS, 'memory budget: the thread number must be below THREADS');
     this.memory = memory;
     this.#cells = new Float64Array(memory);
     this.#threadOffset = thread * STRIDE;
@@ -129,7 +129,10 @@ export class ConnectionBudget {
 
   checkInvariants(): void {
     const isReleasedTwice = this.#unpacedBytes < 0 || this.#bytes < this.#unpacedBytes;
-    assert(!isReleasedTwice, 'held bytes: more was released than held');
-    assert(this.#total.bytes >= this.#bytes, 'held bytes: a connection exceeds the total');
+    assert(!isReleasedTwice, 'memory budget: bytes must not be released twice');
+    assert(
+      this.#total.bytes >= this.#bytes,
+      'memory budget: a connection must not hold more than the total',
+    );
   }
 }

@@ -28,7 +28,7 @@ export class OutputSlab {
 
   /** Opens a region whose bytes go to `sink`. */
   begin(sink: ByteSink): void {
-    assert(this.#sink === undefined, 'output slab: a region is open');
+    assert(this.#sink === undefined, 'output slab: the previous region must be closed');
     if (this.bytes.length - this.#fill < REGION_BYTES_MIN) this.#allocate(SLAB_BYTES);
     this.#sink = sink;
     this.#isSinkWritable = true;
@@ -63,7 +63,7 @@ export class OutputSlab {
   }
 
   #writeToSink(): void {
-    assert(this.#sink !== undefined, 'output slab: no region is open');
+    assert(this.#sink !== undefined, 'output slab: a region must be open');
     const start = this.#start;
     const length = this.#fill - start;
     if (length === 0) return;

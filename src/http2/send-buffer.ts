@@ -58,7 +58,7 @@ export class SendBuffer {
     const end = at + count;
     let next = at;
     while (next < end) {
-      const chunk = defined(this.#first, 'send buffer: fewer bytes than asked for');
+      const chunk = defined(this.#first, 'send buffer: the requested bytes must be buffered');
       next = this.#movePrefix(chunk, target, next, end);
       next = this.#moveBytes(chunk, target, next, end);
       if (this.#sentBytes === chunk.prefixBytes + chunk.bytes.length) this.#dropFirst(chunk);
@@ -92,8 +92,8 @@ export class SendBuffer {
       length += chunk.prefixBytes + chunk.bytes.length;
       last = chunk;
     }
-    assert(length === this.length, 'send buffer: length is not the sum of its chunks');
-    assert(last === this.#last, 'send buffer: wrong tail pointer');
+    assert(length === this.length, 'send buffer: the length must match the chunks');
+    assert(last === this.#last, 'send buffer: the tail must be the last chunk');
   }
 
   /**

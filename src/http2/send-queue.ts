@@ -116,12 +116,18 @@ export class SendQueue {
   checkInvariants(streams: Iterable<Stream>): void {
     this.#ready.checkInvariants();
     this.#starved.checkInvariants();
-    assert(this.#window >= 0, 'send queue: connection window exceeded');
+    assert(this.#window >= 0, 'send queue: the connection window must not be negative');
     for (const stream of streams) {
       stream.body.checkInvariants();
-      assert(stream.sendWindow <= WINDOW_BYTES_MAX, 'send queue: a window too large');
+      assert(
+        stream.sendWindow <= WINDOW_BYTES_MAX,
+        'send queue: a window must not exceed WINDOW_BYTES_MAX',
+      );
       const isQueued = stream.list !== undefined;
-      assert(isQueued === this.#canSend(stream), 'send queue: a stream is in the wrong list');
+      assert(
+        isQueued === this.#canSend(stream),
+        'send queue: exactly the streams that can send must be queued',
+      );
     }
   }
 

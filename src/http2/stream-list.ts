@@ -11,7 +11,7 @@ export class StreamList {
   }
 
   add(stream: Stream): void {
-    assert(stream.list === undefined, 'stream list: the stream is in a list');
+    assert(stream.list === undefined, 'stream list: a stream must not be in two lists');
     stream.list = this;
     stream.previous = this.#last;
     if (this.#last === undefined) this.#first = stream;
@@ -20,7 +20,7 @@ export class StreamList {
   }
 
   remove(stream: Stream): void {
-    assert(stream.list === this, 'stream list: the stream is not in it');
+    assert(stream.list === this, 'stream list: the stream to remove must be in this list');
     const { previous, next } = stream;
     if (previous === undefined) this.#first = next;
     else previous.next = next;
@@ -34,10 +34,10 @@ export class StreamList {
   checkInvariants(): void {
     let previous: Stream | undefined;
     for (let stream = this.#first; stream !== undefined; stream = stream.next) {
-      assert(stream.list === this, 'stream list: wrong list pointer');
-      assert(stream.previous === previous, 'stream list: links do not agree');
+      assert(stream.list === this, 'stream list: each stream must point to this list');
+      assert(stream.previous === previous, 'stream list: the next and previous links must agree');
       previous = stream;
     }
-    assert(previous === this.#last, 'stream list: wrong tail pointer');
+    assert(previous === this.#last, 'stream list: the tail must be the last stream');
   }
 }

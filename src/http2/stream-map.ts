@@ -40,7 +40,7 @@ export class StreamMap {
     if (before === stream) this.#buckets[bucket] = next;
     else {
       while (before !== undefined && before.nextInBucket !== stream) before = before.nextInBucket;
-      assert(before !== undefined, 'stream map: the stream is not in it');
+      assert(before !== undefined, 'stream map: the stream to remove must be in the map');
       before.nextInBucket = next;
     }
     stream.nextInBucket = undefined;
@@ -62,9 +62,9 @@ export class StreamMap {
 
   checkInvariants(): void {
     const streams = this.values();
-    assert(streams.length === this.#size, 'stream map: its size is not that of its chains');
+    assert(streams.length === this.#size, 'stream map: the size must match the chains');
     for (const stream of streams) {
-      assert(this.get(stream.id) === stream, 'stream map: a stream is not found by its id');
+      assert(this.get(stream.id) === stream, 'stream map: each stream must be found by its ID');
     }
   }
 

@@ -254,23 +254,26 @@ export class StreamTable implements StreamHost {
     for (const stream of this.#streams.values()) {
       const { id } = stream;
       heldBytes += stream.overheadBytes + stream.heldBytes + stream.body.heldBytes;
-      assert(!stream.isClosed, 'stream table: a stream that is closed');
-      assert(!this.isIdle(id), 'stream table: a stream whose id is idle');
-      assert(!this.#recentResets.has(id), 'stream table: an open stream that was reset');
-      assert(stream.receiveWindow >= 0, 'stream table: more was received than the window');
-      assert(stream.heldBytes >= 0, 'stream table: more was credited than received');
+      assert(!stream.isClosed, 'stream table: a closed stream must be removed');
+      assert(!this.isIdle(id), 'stream table: an open stream must not have an idle ID');
+      assert(!this.#recentResets.has(id), 'stream table: a stream that was reset must not be open');
+      assert(stream.receiveWindow >= 0, 'stream table: a receive window must not be negative');
+      assert(stream.heldBytes >= 0, 'stream table: heldBytes must not be negative');
       const isDefault = stream.receiveWindow + stream.heldBytes <= STREAM_WINDOW_BYTES;
       assert(
         isDefault || stream.receiveWindow <= WINDOW_BYTES_MAX,
-        'stream table: window overflow',
+        'stream table: a receive window must not exceed WINDOW_BYTES_MAX',
       );
     }
-    assert(heldBytes === this.held.bytes, 'stream table: held bytes miscounted');
+    assert(heldBytes === this.held.bytes, 'stream table: the held bytes must match the streams');
     this.held.checkInvariants();
     for (const stream of this.#overBudget) {
-      assert(!stream.isClosed, 'stream table: an over-budget stream is closed');
+      assert(!stream.isClosed, 'stream table: a stream that is listed as over budget must be open');
     }
-    assert(this.#recentResets.size <= RECENT_RESETS_MAX, 'stream table: too many recent resets');
+    assert(
+      this.#recentResets.size <= RECENT_RESETS_MAX,
+      'stream table: recent resets must not exceed RECENT_RESETS_MAX',
+    );
     this.sendQueue.checkInvariants(this.#streams.values());
   }
 

@@ -126,17 +126,23 @@ export class Attachments<Holder extends KeyHolder> {
       const before = held;
       for (let slot = holder.head, previous = NO_KEY; slot !== NO_KEY; slot = this.#next(slot)) {
         const page = this.#pageOf(slot);
-        assert(page.holder[slot & ROW_MASK] === holder, 'lease: a held key names another holder');
-        assert(page.previous[slot & ROW_MASK] === previous, 'lease: the links of a key agree');
+        assert(
+          page.holder[slot & ROW_MASK] === holder,
+          'lease: an attached key must point to its lease',
+        );
+        assert(
+          page.previous[slot & ROW_MASK] === previous,
+          "lease: a key's next and previous links must agree",
+        );
         previous = slot;
         held++;
       }
-      assert(held - before === holder.keyCount, 'lease: the keys of a holder are counted');
+      assert(held - before === holder.keyCount, 'lease: keyCount must match the attached keys');
     }
     for (const page of this.#pages) {
       for (const holder of page?.holder ?? []) if (holder !== undefined) held--;
     }
-    assert(held === 0, 'lease: an attached key is held by no existing lease');
+    assert(held === 0, 'lease: each attached key must belong to an existing lease');
   }
 
   #pageOf(slot: number): Page<Holder> {

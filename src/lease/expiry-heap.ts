@@ -33,7 +33,7 @@ export class ExpiryHeap<Entry extends HeapEntry> {
 
   /** Adds an entry that is not in the heap yet. O(1) if it is due after all others. */
   add(entry: Entry, dueMs: number): void {
-    assert(!this.has(entry), 'expiry heap: entry is held already');
+    assert(!this.has(entry), 'expiry heap: an entry must not be added twice');
     entry.dueMs = dueMs;
     this.#entries.push(entry);
     this.#siftUp(entry, this.#entries.length - 1);
@@ -53,7 +53,7 @@ export class ExpiryHeap<Entry extends HeapEntry> {
     this.#assertContains(entry);
     const hole = entry.heapIndex;
     entry.heapIndex = NOT_IN_HEAP;
-    const last = defined(this.#entries.pop(), 'expiry heap: holds the removed entry');
+    const last = defined(this.#entries.pop(), 'expiry heap: there must be an entry to remove');
     if (last === entry) return;
     if (last.dueMs > entry.dueMs) this.#siftDown(last, hole);
     else this.#siftUp(last, hole);
@@ -95,15 +95,18 @@ export class ExpiryHeap<Entry extends HeapEntry> {
   }
 
   #assertContains(entry: Entry): void {
-    assert(this.has(entry), 'expiry heap: entry is not held');
+    assert(this.has(entry), 'expiry heap: the entry must be in the heap');
   }
 
   checkInvariants(): void {
     for (let at = 0; at < this.#entries.length; at++) {
       const entry = this.#entries[at] as Entry;
       const parent = this.#entries[(at - 1) >> 1] as Entry;
-      assert(entry.heapIndex === at, 'expiry heap: an entry does not know its place');
-      assert(at === 0 || parent.dueMs <= entry.dueMs, 'expiry heap: parent is due after child');
+      assert(entry.heapIndex === at, "expiry heap: heapIndex must be the entry's position");
+      assert(
+        at === 0 || parent.dueMs <= entry.dueMs,
+        'expiry heap: a parent must not be due after its child',
+      );
     }
   }
 }

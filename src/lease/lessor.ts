@@ -118,7 +118,7 @@ export class Lessor {
    * primary. The store attaches the keys as it restores them. Throws WireError for a malformed row.
    */
   restore(row: Uint8Array): LeaseId {
-    assert(!this.isPrimary, 'lessor: restored while primary');
+    assert(!this.isPrimary, 'lessor: a primary lessor must not be restored');
     const { ID, TTL, remainingTTL } = LeaseRow.decode(row);
     return this.#insert(ID, TTL, remainingTTL).id;
   }
@@ -209,7 +209,7 @@ export class Lessor {
 
   /** Attaches `key`, which has `slot`, to lease `id`, which exists, and detaches it from any other. */
   attach(id: LeaseId, slot: number, key: Uint8Array): void {
-    const lease = defined(this.#leases.get(id), 'lessor: attach to an unknown lease');
+    const lease = defined(this.#leases.get(id), 'lessor: the lease to attach to must exist');
     this.#attachments.attach(lease, slot, key);
   }
 
@@ -389,17 +389,23 @@ export class Lessor {
   checkInvariants(): void {
     this.#attachments.checkInvariants(this.#leases.values());
     for (const [id, lease] of this.#leases) {
-      assert(lease.id === id && id !== 0n, 'lessor: a lease is filed under another id');
-      assert(lease.ttlS >= this.#options.ttlSMin, 'lessor: a TTL is below the minimum');
+      assert(
+        lease.id === id && id !== 0n,
+        'lessor: a lease must be stored under its own, nonzero ID',
+      );
+      assert(lease.ttlS >= this.#options.ttlSMin, 'lessor: a TTL must not be below the minimum');
       assert(
         !this.isPrimary || lease.dueMs >= lease.expiryMs,
-        'lessor: a lease is due before it expires',
+        'lessor: a lease must not be due before it expires',
       );
     }
     if (this.#expiries === undefined) return;
     this.#expiries.checkInvariants();
     const scheduled = [...this.#leases.values()].filter((lease) => !this.#isPending(lease));
-    assert(this.#expiries.size === scheduled.length, 'lessor: heap and leases differ in number');
+    assert(
+      this.#expiries.size === scheduled.length,
+      "lessor: the heap's size must match the scheduled leases",
+    );
   }
 }
 

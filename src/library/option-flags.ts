@@ -22,7 +22,7 @@ export async function loadOptions(options: FlagOptions): Promise<RunInvocation> 
       readFile: (path) => readFileSync(path),
       defaultHost: findDefaultHost,
     });
-    assert(invocation.asks === 'run', 'no option asks for help or the version');
+    assert(invocation.asks === 'run', 'the options must not request help or the version');
     return invocation;
   } catch (error) {
     if (error instanceof ConfigError && error.hint !== undefined)

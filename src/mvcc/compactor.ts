@@ -61,7 +61,7 @@ export class Compactor {
   #running: Promise<void> | undefined;
 
   constructor(options: CompactorOptions, ports: StorePorts, hashes: Hashes) {
-    assert(options.batchLimit > 0, 'a batch is of something');
+    assert(options.batchLimit > 0, 'batchLimit must be positive');
     this.#options = options;
     this.#ports = ports;
     this.#hashes = hashes;
@@ -93,7 +93,10 @@ export class Compactor {
     if (this.#isClosed) return;
     const { compactRev } = step;
     const last = this.#jobs.at(-1);
-    assert(last === undefined || last.compactRev < compactRev, 'floors only rise');
+    assert(
+      last === undefined || last.compactRev < compactRev,
+      'the compact revision must increase',
+    );
     // One pass at the higher revision removes the same rows as two, so no backlog builds up.
     if (last !== undefined && this.#jobs.length > 1) {
       last.compactRev = compactRev;
@@ -226,18 +229,24 @@ export class Compactor {
     // Only limits which rows are scanned: `RemovalPass` decides on its own which to delete.
     removed: ({ main }: RevisionPair): void => this.#stretches?.markRemoved(main),
     freed: (slot: Slot): void => {
-      assert(this.#ports.values.view(slot) === undefined, 'a deleted key has no value in memory');
+      assert(
+        this.#ports.values.view(slot) === undefined,
+        'a deleted key must have no cached value',
+      );
     },
   };
 
   checkInvariants(): void {
     let last = -Infinity;
     for (const { compactRev } of this.#jobs) {
-      assert(compactRev > last, 'floors rise along the queue');
+      assert(compactRev > last, 'the revisions of queued compactions must ascend');
       last = compactRev;
     }
-    assert(this.#jobs.length <= 2, 'the queue is bounded');
-    assert(this.#jobs.length === 0 || this.#running !== undefined, 'a queued job is worked on');
+    assert(this.#jobs.length <= 2, 'at most two compactions may be queued');
+    assert(
+      this.#jobs.length === 0 || this.#running !== undefined,
+      'a compaction must be running while any is queued',
+    );
   }
 }
 

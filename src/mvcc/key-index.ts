@@ -149,7 +149,7 @@ export class KeyIndex {
 
   /** Records a delete of a live slot. */
   tombstone(slot: Slot, main: Revision, sub: number): void {
-    assert(this.isLive(slot), 'index: only a live key is deleted');
+    assert(this.isLive(slot), 'index: the key to delete must be live');
     this.#seekSlot(slot);
     this.#tree.setLive(false);
     const page = this.#columns.page(slot);
@@ -164,7 +164,7 @@ export class KeyIndex {
    * only `reserve`, `prefetch`, `restore` and the methods that take a slot may be used.
    */
   startLoading(): void {
-    assert(this.#columns.end === 0, 'index: only a new index is loaded');
+    assert(this.#columns.end === 0, 'index: the index must be empty before it is loaded');
     this.#isLoading = true;
   }
 
@@ -327,7 +327,7 @@ export class KeyIndex {
     slice: { from: Uint8Array; keysMax: number },
     report: CompactionReport,
   ): Uint8Array | undefined {
-    assert(slice.keysMax > 0, 'index: a slice of at least one key');
+    assert(slice.keysMax > 0, 'index: keysMax must be positive');
     const compaction: Compaction = { compactRev, budget: slice.keysMax, removed: report.removed };
     const empty: Slot[] = [];
     let slot = this.#slotFrom(slice.from);
@@ -362,24 +362,33 @@ export class KeyIndex {
         page.modTag(rowOf(slot)),
       );
     });
-    assert(count.held === this.#columns.used, 'index: the tree holds each slot in use once');
-    assert(count.live === this.liveKeys, 'index: live keys add up');
-    assert(count.digest >>> 0 === this.liveDigest, 'index: the digest adds up');
-    assert(count.older === this.#history.used, 'index: every older revision belongs to a key');
+    assert(count.held === this.#columns.used, 'index: the tree must have each allocated slot once');
+    assert(count.live === this.liveKeys, 'index: liveKeys must match the tree');
+    assert(count.digest >>> 0 === this.liveDigest, 'index: liveDigest must match the live keys');
+    assert(count.older === this.#history.used, 'index: every older revision must belong to a key');
   }
 
   /** Checks the columns of a slot; returns how many older revisions it has. */
   #checkSlot(slot: Slot, live: boolean): number {
-    assert(this.#slabs.owner(this.#keyRef(slot)) === keyOwner(slot), 'index: a key has its slot');
+    assert(
+      this.#slabs.owner(this.#keyRef(slot)) === keyOwner(slot),
+      "index: a key's bytes must be owned by its slot",
+    );
     const found = this.#table.find(this.#slabs.view(this.#keyRef(slot))) ?? slot;
-    assert(found === slot, 'index: the table finds each key');
-    assert(live === this.isLive(slot), 'index: tree and columns agree on who is live');
+    assert(found === slot, 'index: each key must be in the hash table');
+    assert(
+      live === this.isLive(slot),
+      'index: the tree and the columns must agree on whether a key is live',
+    );
     const main = this.modMain(slot);
     if (live) {
-      assert(this.createMain(slot) <= main, 'index: a key is created before it is changed');
+      assert(
+        this.createMain(slot) <= main,
+        "index: a key's create revision must not exceed its mod revision",
+      );
     } else {
       const blank = this.createMain(slot) === 0 && this.version(slot) === 0;
-      assert(blank, 'index: a tombstone has no create revision and no version');
+      assert(blank, 'index: a tombstone must have no create revision and no version');
     }
     const page = this.#columns.page(slot);
     const tag = page.modTag(rowOf(slot));
@@ -421,7 +430,7 @@ export class KeyIndex {
     const before = page.modMain(row);
     const beforeTag = page.modTag(row);
     const isNewer = main > before || (main === before && subOf(tag) > subOf(beforeTag));
-    assert(isNewer, 'index: revisions of a key ascend');
+    assert(isNewer, 'index: the revisions of a key must ascend');
     page.setOlder(row, this.#history.push(page.older(row), before, beforeTag, page.rowBytes(row)));
     page.setModMain(row, main);
     page.setModTag(row, tag);
@@ -447,7 +456,7 @@ export class KeyIndex {
   #seekSlot(slot: Slot): void {
     if (this.#tree.advanceTo(slot)) return;
     const found = this.#tree.seek(this.#slabs.view(this.#keyRef(slot)));
-    assert(found === slot, 'index: a held slot is found by its key');
+    assert(found === slot, 'index: an allocated slot must be found by its key');
   }
 
   /** Moves the cursor to the first key >= `key`, live or not, and returns its slot. */
@@ -488,6 +497,6 @@ function digestOf(keyHash: number, main: Revision, tag: RevisionTag): number {
 }
 
 function checkedTag(sub: number, tombstone: boolean): RevisionTag {
-  assert(sub < SUBS_MAX, 'index: sub-revision in range');
+  assert(sub < SUBS_MAX, 'index: the sub-revision must be below SUBS_MAX');
   return tagOf(sub, tombstone);
 }

@@ -39,7 +39,7 @@ export function checkReadable(revision: Revision, state: RevisionState): MvccErr
 }
 
 export function checkRevisionState({ current, compact }: RevisionState): void {
-  assert(current >= REVISION_EMPTY, 'the first write makes revision 2');
-  assert(compact >= COMPACT_NONE, 'the floor is -1 or a revision');
-  assert(compact <= current, 'nothing is compacted before it is written');
+  assert(current >= REVISION_EMPTY, 'the revision must be at least that of an empty store');
+  assert(compact >= COMPACT_NONE, 'the compact revision must be at least -1');
+  assert(compact <= current, 'the compact revision must not exceed the current revision');
 }

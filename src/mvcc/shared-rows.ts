@@ -84,7 +84,7 @@ export class SharedRowsWriter extends SharedRows {
       buckets: new SharedArrayBuffer((ringBytes / RING_BYTES_PER_BUCKET) * BUCKET_CELLS * 8),
       ring: new SharedArrayBuffer(ringBytes),
     });
-    assert(Number.isInteger(Math.log2(ringBytes)), 'shared rows: a power of two');
+    assert(Number.isInteger(Math.log2(ringBytes)), 'shared rows: ringBytes must be a power of two');
   }
 
   /** Invalidates all rows, because another store takes over. */
@@ -120,7 +120,7 @@ export class SharedRowsWriter extends SharedRows {
   }
 
   commit(revision: Revision): void {
-    assert(this.#isChanging, 'shared rows: a commit follows a change');
+    assert(this.#isChanging, 'shared rows: a change must have begun before its commit');
     this.header[Cell.REVISION] = revision;
     this.#isChanging = false;
     Atomics.add(this.version, 0, 1);

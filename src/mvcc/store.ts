@@ -196,7 +196,7 @@ export class Store implements History {
     request: TxnRequest,
     caller?: Caller,
   ): OrMvccError<TxnResponse> | Promise<OrMvccError<TxnResponse>> {
-    assert(isReadTxn(request), 'a txn that writes goes through apply');
+    assert(isReadTxn(request), 'the txn must be read-only');
     if (this.#isClosed) return closed();
     if (this.#revisions.isIndexAhead === true) {
       // If the buffer is not held, the suspended write was abandoned.
@@ -300,8 +300,8 @@ export class Store implements History {
   }
 
   #begin(isAwaited: boolean): WriteTxn {
-    assert(!this.#isClosed, 'nothing is applied to a closed store');
-    assert(this.#revisions.isIndexAhead !== true, 'one write txn at a time');
+    assert(!this.#isClosed, 'the store must be open');
+    assert(this.#revisions.isIndexAhead !== true, 'write txns must not overlap');
     this.#slices.shortCalls++;
     this.counters.begin();
     const txn = new WriteTxn(this.#ports, this.#values, this.#revisions, this.#shared);
@@ -320,7 +320,7 @@ export class Store implements History {
    * MVCC_COMPACTED, as in etcd.
    */
   compact({ revision }: CompactionRequest): OrMvccError<CompactionResponse> {
-    assert(!this.#isClosed, 'nothing is applied to a closed store');
+    assert(!this.#isClosed, 'the store must be open');
     const { current, compact } = this.#revisions;
     if (revision <= compact) {
       return new MvccError('MVCC_COMPACTED', `compacted at ${compact} already`);

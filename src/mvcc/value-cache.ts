@@ -62,8 +62,14 @@ export class ValueCache {
   constructor(options: ValueCacheOptions) {
     const slabBytes =
       options.slabBytes ?? Math.min(SLAB_BYTES, 2 ** Math.floor(Math.log2(options.bytesMax / 8)));
-    assert(options.bytesMax >= SLABS_MIN * slabBytes, 'values: a bound of at least four slabs');
-    assert(options.bytesMax <= BYTES_MAX, 'values: a bound that references can reach');
+    assert(
+      options.bytesMax >= SLABS_MIN * slabBytes,
+      'values: bytesMax must allow at least SLABS_MIN slabs',
+    );
+    assert(
+      options.bytesMax <= BYTES_MAX,
+      'values: bytesMax must not exceed what a reference can address',
+    );
     this.bytesMax = options.bytesMax;
     this.#closedBytesMax = options.bytesMax - RESERVED_SLABS * slabBytes;
     this.#slabs = new ByteSlabs({
@@ -149,17 +155,20 @@ export class ValueCache {
   checkInvariants(): void {
     this.#slabs.checkInvariants();
     const reserved = RESERVED_SLABS * this.#slabs.slabBytes;
-    assert(this.bytesUsed <= this.#closedBytesMax + reserved, 'values: within the bound');
+    assert(
+      this.bytesUsed <= this.#closedBytesMax + reserved,
+      'values: the cache must not exceed its size limit',
+    );
     let values = 0;
     for (const [number, page] of this.#pages.entries()) {
       for (const [row, ref] of page.ref.entries()) {
         if (ref === NO_REF) continue;
         values++;
         const slot = number * PAGE_SLOTS + row;
-        assert(this.#slabs.owner(ref) === slot, 'values: a value belongs to its slot');
+        assert(this.#slabs.owner(ref) === slot, 'values: a value must be owned by its slot');
       }
     }
-    assert(values === this.#values, 'values: each is counted');
+    assert(values === this.#values, 'values: the count must match the cached values');
   }
 
   /** Evicts until a value of `length` bytes fits; false when it never would. */

@@ -202,8 +202,8 @@ export class WriteBuffer implements BucketWriter {
 
   /** Called after each applied entry: the batch includes all entries up to `index`. */
   setApplied(index: LogIndex, term: Term): void {
-    assert(index > this.#appliedIndex, 'the applied index only rises');
-    assert(term >= this.#appliedTerm, 'the term of applied entries never falls');
+    assert(index > this.#appliedIndex, 'the applied index must increase');
+    assert(term >= this.#appliedTerm, 'the applied term must not decrease');
     this.#appliedIndex = index;
     this.#appliedTerm = term;
   }
@@ -378,7 +378,7 @@ export class WriteBuffer implements BucketWriter {
   }
 
   #markDurable(generation: Generation): void {
-    assert(this.#committing === generation, 'one commit is in flight at a time');
+    assert(this.#committing === generation, 'commits must not overlap');
     this.#committing = undefined;
     this.#durableIndex = generation.index;
     this.#bytesFlushed = generation.bytesEnd;
@@ -396,8 +396,14 @@ export class WriteBuffer implements BucketWriter {
     assert(this.#durableIndex <= committed, 'durable <= committing');
     assert(committed <= this.#appliedIndex, 'committing <= applied');
     const cut = this.#committing?.bytesEnd ?? this.#bytesFlushed;
-    assert(cut === this.#bytesCut, 'what is cut is flushed or committing');
-    assert(this.#committing === undefined || this.#inFlight !== undefined, 'a commit is awaited');
+    assert(
+      cut === this.#bytesCut,
+      'bytesCut must equal the bytes that are flushed or being committed',
+    );
+    assert(
+      this.#committing === undefined || this.#inFlight !== undefined,
+      'a generation that is being committed must have a commit in flight',
+    );
     this.#rows.checkInvariants();
   }
 }

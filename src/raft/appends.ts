@@ -42,7 +42,10 @@ export function sendAppend(state: RaftState, to: MemberId, progress: Progress): 
 
 function sendFromMemory(state: RaftState, to: MemberId, progress: Progress): true {
   const { log, options } = state;
-  const logTerm = defined(log.term(progress.next - 1), 'the entry before `next` is in the log');
+  const logTerm = defined(
+    log.term(progress.next - 1),
+    'the entry before `next` must be in the log',
+  );
   const entries = progress.canSendEntries
     ? log.entriesFrom(progress.next, options.appendBytesMax)
     : [];

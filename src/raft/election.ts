@@ -31,7 +31,7 @@ const CAMPAIGN_TRANSFER: Uint8Array = utf8Bytes('CampaignTransfer');
  * unchanged.
  */
 export function becomeFollower(state: RaftState, term: Term, leader: MemberId): void {
-  assert(term >= state.term, 'terms never go back');
+  assert(term >= state.term, 'the term must not decrease');
   const isTransition = term > state.term || state.role.name !== 'follower';
   if (term > state.term) enterTerm(state, term, NO_MEMBER);
   // A follower that only sees a higher term keeps its election timer. Otherwise a candidate that

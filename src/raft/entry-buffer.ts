@@ -67,15 +67,15 @@ export class EntryBuffer {
 
   /** Appends one entry, and takes ownership of it. */
   push(entry: Entry): void {
-    assert(entry.index === this.lastIndex + 1, 'entries follow one another without a gap');
-    assert(entry.term >= this.lastTerm, 'terms never go back along the log');
+    assert(entry.index === this.lastIndex + 1, 'entry indexes must be consecutive');
+    assert(entry.term >= this.lastTerm, 'entry terms must not decrease');
     this.#entries.push(entry);
     this.#bytes += entryBytes(entry);
   }
 
   /** Removes the entries from `index` on, and returns their total size. */
   truncateFrom(index: LogIndex): number {
-    assert(index > this.#base.index, 'only entries of the run can be cut off');
+    assert(index > this.#base.index, 'a truncation must start after the base');
     const dropped = totalBytes(this.#entries.splice(index - this.#base.index - 1));
     this.#bytes -= dropped;
     return dropped;
@@ -84,7 +84,7 @@ export class EntryBuffer {
   /** Makes `index` the new base, and discards the entries up to and including it. */
   compactTo(index: LogIndex): void {
     const term = this.term(index);
-    assert(term !== undefined, 'the new base is an entry of the run');
+    assert(term !== undefined, 'the new base must be in the buffer');
     const dropped = this.#entries.slice(0, index - this.#base.index);
     this.#entries = this.#entries.slice(dropped.length);
     this.#bytes -= totalBytes(dropped);
@@ -93,8 +93,8 @@ export class EntryBuffer {
 
   /** Entries [from, to), which must all be present, in a new array. */
   slice(from: LogIndex, to: LogIndex): Entry[] {
-    assert(from > this.#base.index, 'the slice starts inside the run');
-    assert(to <= this.lastIndex + 1, 'the slice ends inside the run');
+    assert(from > this.#base.index, 'a slice must start after the base');
+    assert(to <= this.lastIndex + 1, 'a slice must end within the buffer');
     return this.#entries.slice(from - this.#base.index - 1, to - this.#base.index - 1);
   }
 
@@ -128,10 +128,10 @@ export class EntryBuffer {
   checkInvariants(): void {
     let previous = this.#base;
     for (const entry of this.#entries) {
-      assert(entry.index === previous.index + 1, 'entries follow one another without a gap');
-      assert(entry.term >= previous.term, 'terms never go back along the log');
+      assert(entry.index === previous.index + 1, 'entry indexes must be consecutive');
+      assert(entry.term >= previous.term, 'entry terms must not decrease');
       previous = entry;
     }
-    assert(this.#bytes === totalBytes(this.#entries), 'bytes are the sum over the entries');
+    assert(this.#bytes === totalBytes(this.#entries), 'the byte count must match the entries');
   }
 }

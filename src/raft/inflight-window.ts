@@ -36,7 +36,7 @@ export class InflightWindow {
 
   /** Records an append of `bytes` whose last entry is `lastIndex`. */
   add(lastIndex: LogIndex, bytes: number): void {
-    assert(!this.isFull, 'nothing is sent beyond the window');
+    assert(!this.isFull, 'an append must not be sent while the window is full');
     if (this.#indexes.length === 0) {
       this.#indexes = new Float64Array(this.#limits.messagesMax);
       this.#sizes = new Float64Array(this.#limits.messagesMax);
@@ -92,9 +92,9 @@ export class InflightWindow {
     for (let nth = 0; nth < this.#count; nth++) {
       const at = (this.#start + nth) % this.#indexes.length;
       bytes += this.#sizes[at] as number;
-      assert((this.#indexes[at] as number) > last, 'appends under way are in the order of the log');
+      assert((this.#indexes[at] as number) > last, 'the appends in flight must be in log order');
       last = this.#indexes[at] as number;
     }
-    assert(this.#bytes === bytes, 'bytes are the sum over the appends');
+    assert(this.#bytes === bytes, 'the byte count must match the appends in flight');
   }
 }

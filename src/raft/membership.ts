@@ -25,7 +25,7 @@ import { type LeaderRole, NO_MEMBER } from './role.ts';
 export function applyConfChange(state: RaftState, change: ConfChange | ConfChangeV2): void {
   const configuration = withChange(state.configuration, change);
   const removesLastVoter = state.configuration.voters.size > 0 && configuration.voters.size === 0;
-  assert(!removesLastVoter, 'no change that removes the last voter is ever proposed');
+  assert(!removesLastVoter, 'a configuration change must not remove the last voter');
   state.configuration = configuration;
   const { role } = state;
   if (role.name !== 'leader') return;

@@ -78,7 +78,7 @@ export class Progress {
 
   /** Records an append of `count` entries starting at `next`, with a total size of `bytes`. */
   sentEntries(count: number, bytes: number): void {
-    assert(!this.isPaused, 'nothing is sent to a paused member');
+    assert(!this.isPaused, 'replication to the member must not be paused');
     if (this.#state === 'probe') {
       this.#hasProbed ||= count > 0;
       this.#isFlowPaused = this.#hasProbed;
@@ -175,8 +175,8 @@ export class Progress {
 
   /** Records that a snapshot at `index` is in flight. */
   becomeSnapshot(index: LogIndex): void {
-    assert(!this.isPaused, 'nothing is sent to a paused member');
-    assert(index > this.#match, 'no member is sent a snapshot of what it has');
+    assert(!this.isPaused, 'replication to the member must not be paused');
+    assert(index > this.#match, "a snapshot must be newer than the member's match index");
     this.#resetState('snapshot', index + 1);
     this.#snapshotIndex = index;
     this.#sentCommit = index;
@@ -216,6 +216,9 @@ export class Progress {
     this.#window.checkInvariants();
     assert(this.#match >= 0, '0 <= match');
     assert(this.#match < this.#next, 'match < next');
-    assert(this.#state === 'replicate' || this.#window.count === 0, 'only replicate has a window');
+    assert(
+      this.#state === 'replicate' || this.#window.count === 0,
+      'the window must be empty outside state replicate',
+    );
   }
 }

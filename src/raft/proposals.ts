@@ -63,7 +63,7 @@ export function propose(
   payloads: readonly Uint8Array[],
   isBound: boolean,
 ): ProposeOutcome {
-  assert(payloads.length > 0, 'a proposal holds something');
+  assert(payloads.length > 0, 'a proposal must have at least one entry');
   const { role } = state;
   if (role.name !== 'leader') {
     return forwardToLeader(

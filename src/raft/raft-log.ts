@@ -200,8 +200,8 @@ export class RaftLog {
    * the old log, of which only the committed prefix is known to match the snapshot.
    */
   restore(base: EntryId): void {
-    assert(base.index > this.#commit, 'no snapshot takes back what is committed');
-    assert(!this.isInstalling, 'one snapshot is installed at a time');
+    assert(base.index > this.#commit, 'a snapshot must be newer than the commit index');
+    assert(!this.isInstalling, 'only one snapshot may be installed at a time');
     this.#buffer = new EntryBuffer(base);
     this.#unappliedBytes = 0;
     this.#unpersistedBytes = 0;
@@ -282,16 +282,19 @@ export class RaftLog {
       this.#snapshotInstalled(index);
       return;
     }
-    assert(index >= this.#applied, 'applied never goes back');
-    assert(index <= this.#applying, 'only what was handed out can have been applied');
+    assert(index >= this.#applied, 'the applied index must not decrease');
+    assert(index <= this.#applying, 'an applied entry must have been returned in a Ready');
     while (this.#applied < index) {
       this.#unappliedBytes -= entryBytes(this.#buffer.at(++this.#applied) as Entry);
     }
   }
 
   #snapshotInstalled(index: LogIndex): void {
-    assert(index === this.#buffer.base.index, 'the snapshot is installed before all else');
-    assert(index <= this.#persisted, 'a snapshot is on disk before it is installed');
+    assert(
+      index === this.#buffer.base.index,
+      'a pending snapshot must be installed before entries are applied',
+    );
+    assert(index <= this.#persisted, 'a snapshot must be persisted before it is installed');
     this.#applying = index;
     this.#applied = index;
   }
@@ -316,7 +319,7 @@ export class RaftLog {
   /** Discards the persisted entries up to and including `index`, which must be applied. */
   compactTo(index: LogIndex): void {
     if (index <= this.#buffer.base.index) return;
-    assert(index <= this.#applied, 'only applied entries are compacted');
+    assert(index <= this.#applied, 'only applied entries may be compacted');
     this.#buffer.compactTo(Math.min(index, this.#persisted));
   }
 
@@ -326,20 +329,29 @@ export class RaftLog {
     assert(this.#applying <= this.#commit, 'applying <= commit');
     assert(
       !this.#hasConfChange(this.#firstUnpersisted, this.#applying),
-      'a configuration change is persisted before it is applied',
+      'a configuration change must be persisted before it is applied',
     );
     const unpersisted = this.#buffer.slice(this.#firstUnpersisted, this.lastIndex + 1);
-    assert(this.#unpersistedBytes === totalBytes(unpersisted), 'unpersistedBytes is their sum');
+    assert(
+      this.#unpersistedBytes === totalBytes(unpersisted),
+      'unpersistedBytes must match the unpersisted entries',
+    );
     assert(this.#persisted <= this.#handedOut, 'persisted <= handedOut');
     assert(this.#handedOut <= this.lastIndex, 'handedOut <= last');
     assert(this.#commit <= this.lastIndex, 'commit <= last');
     const applied = Math.max(this.#applied, this.#buffer.base.index);
     const unapplied = this.#buffer.slice(applied + 1, this.lastIndex + 1);
-    assert(this.#unappliedBytes === totalBytes(unapplied), 'unappliedBytes is the sum over them');
+    assert(
+      this.#unappliedBytes === totalBytes(unapplied),
+      'unappliedBytes must match the unapplied entries',
+    );
     let number = 0;
     for (const write of this.#inflightWrites) {
-      assert(write.number > number, 'writes in flight are in the order of their Ready');
-      assert(write.index <= this.#handedOut, 'a write vouches for handed-out entries only');
+      assert(write.number > number, 'the writes in flight must be in Ready order');
+      assert(
+        write.index <= this.#handedOut,
+        'a write must cover only entries that were returned in a Ready',
+      );
       number = write.number;
     }
   }

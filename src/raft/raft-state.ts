@@ -65,7 +65,7 @@ export class RaftState {
     ports: RaftPorts,
     recovered: { log: RaftLog; configuration: Configuration; term: Term; durable: TermAndVote },
   ) {
-    assert(options.id !== NO_MEMBER, 'a member has an id');
+    assert(options.id !== NO_MEMBER, 'the member ID must not be 0');
     assert(options.heartbeatTicks >= 1, 'heartbeatTicks >= 1');
     assert(options.electionTicks > options.heartbeatTicks, 'electionTicks > heartbeatTicks');
     this.options = options;
@@ -135,7 +135,7 @@ export class RaftState {
    * pre-votes have no lasting effect.
    */
   send(message: Partial<Message> & { type: MessageType; to: MemberId }): void {
-    assert(message.to !== this.id, 'no member sends to itself');
+    assert(message.to !== this.id, 'a member must not send a message to itself');
     const full = Message.create(message);
     full.term = message.term ?? this.term;
     full.from = this.id;
@@ -161,7 +161,7 @@ export class RaftState {
    * Queues a request to the leader on behalf of `message.from`. It gets no term unless it has one.
    */
   forward(message: Partial<Message> & { type: MessageType; to: MemberId; from: MemberId }): void {
-    assert(message.to !== this.id, 'no member sends to itself');
+    assert(message.to !== this.id, 'a member must not send a message to itself');
     this.messages.push(Message.create(message));
   }
 
@@ -172,33 +172,49 @@ export class RaftState {
     assert(log.last.term <= this.term, 'last.term <= term');
     assert(
       durable.term < this.term || durable.vote === NO_MEMBER || durable.vote === this.vote,
-      'a vote on disk is never taken back within its term',
+      'a persisted vote must not change within its term',
     );
     assert(this.electionTimeoutTicks >= this.options.electionTicks, 'electionTicks <= timeout');
     assert(this.electionTimeoutTicks < 2 * this.options.electionTicks, 'timeout < 2 electionTicks');
-    assert(this.snapshot === undefined || log.isInstalling, 'what is handed out is not installed');
-    assert(!log.isInstalling || role.name === 'follower', 'nobody stands for election meanwhile');
-    if (role.name === 'candidate') assert(this.vote === this.id, 'a candidate votes for itself');
+    assert(
+      this.snapshot === undefined || log.isInstalling,
+      'a snapshot that waits for a Ready must not be installed yet',
+    );
+    assert(
+      !log.isInstalling || role.name === 'follower',
+      'a member that installs a snapshot must be a follower',
+    );
+    if (role.name === 'candidate')
+      assert(this.vote === this.id, 'a candidate must have voted for itself');
     if (role.name === 'leader') this.#checkLeader(role);
   }
 
   #checkLeader(role: LeaderRole): void {
     const { configuration, durable, log } = this;
-    assert(durable.term === this.term, 'a leader has its term on disk');
-    assert(durable.vote === this.id, 'a leader has its own vote on disk');
+    assert(durable.term === this.term, "a leader's term must be persisted");
+    assert(durable.vote === this.id, "a leader's vote for itself must be persisted");
     assert(role.termStart <= log.lastIndex, 'termStart <= last');
-    assert(role.earlyReads.length === 0 || log.commit < role.termStart, 'early reads wait only');
+    assert(
+      role.earlyReads.length === 0 || log.commit < role.termStart,
+      'early reads must be released at the first commit of the term',
+    );
     role.reads.checkInvariants();
-    assert(role.queuedConfChanges.length <= QUEUED_CONF_CHANGES_MAX, 'waiting changes are bounded');
+    assert(
+      role.queuedConfChanges.length <= QUEUED_CONF_CHANGES_MAX,
+      'queued configuration changes must not exceed QUEUED_CONF_CHANGES_MAX',
+    );
     const members = membersOf(configuration);
-    assert(role.progress.size === members.size, 'progress is kept of each member, and no other');
+    assert(role.progress.size === members.size, 'there must be one Progress for each member');
     for (const [id, progress] of role.progress) {
-      assert(members.has(id), 'progress is kept of each member, and no other');
+      assert(members.has(id), 'each Progress must belong to a member');
       progress.checkInvariants();
       assert(progress.match <= log.lastIndex, 'match <= last');
       assert(progress.next <= log.lastIndex + 1, 'next <= last + 1');
     }
     const own = role.progress.get(this.id);
-    assert((own?.match ?? 0) <= log.persisted, 'a leader counts for itself only what is on disk');
+    assert(
+      (own?.match ?? 0) <= log.persisted,
+      "a leader's own match index must not exceed its persisted index",
+    );
   }
 }

@@ -208,7 +208,7 @@ export class Raft {
    */
   numberHeartbeats(): number {
     const { role } = this.#state;
-    assert(role.name === 'leader', 'only a leader sends heartbeats');
+    assert(role.name === 'leader', 'only a leader may send heartbeats');
     return role.reads.nextNumber();
   }
 
@@ -285,7 +285,10 @@ export class Raft {
    */
   applied(index: LogIndex): void {
     const pending = this.#confChanges[0] ?? Infinity;
-    assert(index < pending, 'a configuration change is applied before its entry is');
+    assert(
+      index < pending,
+      'applyConfChange must be called before its entry is reported as applied',
+    );
     this.#state.log.appliedTo(index);
     maybeLeaveJoint(this.#state, index);
     appendQueuedConfChanges(this.#state);
@@ -296,8 +299,8 @@ export class Raft {
    * node ID 0 if the state machine rejected it. Returns the new configuration.
    */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
-    assert(!this.isInstalling, 'nothing is applied before the snapshot');
-    defined(this.#confChanges.shift(), 'a configuration change comes from a committed entry');
+    assert(!this.isInstalling, 'a pending snapshot must be installed before entries are applied');
+    defined(this.#confChanges.shift(), 'a configuration change must come from a committed entry');
     applyConfChange(this.#state, change);
     return this.confState;
   }

@@ -72,7 +72,7 @@ export class ReadOnlyQueue {
 
   /** Appends a read at the commit index `index`, and returns its number. The leader acknowledges it at once. */
   add({ from, context, confirmedBy }: ReadRequest, index: LogIndex): number {
-    assert(index >= (this.#pending.at(-1)?.index ?? 0), 'commit indexes of reads never go back');
+    assert(index >= (this.#pending.at(-1)?.index ?? 0), 'read indexes must not decrease');
     const number = this.#advance();
     this.#pending.push({ from, context, confirmedBy, index, number });
     return number;
@@ -126,11 +126,11 @@ export class ReadOnlyQueue {
 
   checkInvariants(): void {
     for (const { match } of this.#acknowledged.values()) {
-      assert(match <= this.#newest, 'no read is acknowledged before it arrives');
+      assert(match <= this.#newest, 'an acknowledgement must not be ahead of the newest read');
     }
     let index = 0;
     for (const read of this.#pending) {
-      assert(read.index >= index, 'commit indexes of reads never go back');
+      assert(read.index >= index, 'read indexes must not decrease');
       index = read.index;
     }
   }

@@ -133,7 +133,7 @@ export class ReadyBuilder {
 
   /** Records that all Readys up to `number` are persisted. */
   persisted(number: number): void {
-    assert(number <= this.#number, 'only what was handed out can have been persisted');
+    assert(number <= this.#number, 'a persisted Ready must have been returned before');
     const state = this.#state;
     state.log.persistedTo(number);
     if (number >= this.#termOrVoteReadyNumber) {

@@ -31,7 +31,7 @@ export class EventHistory {
    * Throws TreeError 401 if `since` is older than the history.
    */
   first(scope: Scope, since: number, last: number): TreeEvent | undefined {
-    assert(since > 0, 'indexes begin at 1');
+    assert(since > 0, 'the index must be positive');
     const oldest = Math.max(1, last - HISTORY_EVENTS + 1);
     if (since < oldest) {
       throw new TreeError(401, `the requested history has been cleared [${oldest}/${since}]`);

@@ -126,7 +126,10 @@ export class Replica {
 
   /** Dry-runs up to {@link DRY_RUN_WRITES_MAX} requests in order. */
   try(requests: readonly WriteRequest[], nowNs: bigint): DryRunResult {
-    assert(requests.length <= DRY_RUN_WRITES_MAX, 'the history has room for all events');
+    assert(
+      requests.length <= DRY_RUN_WRITES_MAX,
+      'the writes of a dry run must fit in the event history',
+    );
     return this.#try(nowNs, (attempt) =>
       requests.map((request) => attempt((context) => write(request, context))),
     );

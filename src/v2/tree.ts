@@ -90,7 +90,7 @@ export class V2Tree {
 
   /** Removes one node. The caller must remove its children. */
   remove(path: string): void {
-    assert(path !== ROOT, 'the root stays');
+    assert(path !== ROOT, 'the root must not be removed');
     if (!this.#nodes.has(path)) return;
     this.#recordUndo(path);
     this.#nodes.delete(path);
@@ -120,7 +120,7 @@ export class V2Tree {
    * touched (undefined if deleted).
    */
   dryRun<T>(change: () => T): { result: T; touched: ReadonlyMap<string, V2Node | undefined> } {
-    assert(this.#undoLog === undefined, 'one change is tried at a time');
+    assert(this.#undoLog === undefined, 'dry runs must not nest');
     const undoLog = new Map<string, V2Node | undefined>();
     this.#undoLog = undoLog;
     try {
@@ -147,7 +147,11 @@ export class V2Tree {
     return names.map((name) => {
       const path = childOf(directory, name);
       if (listing.isRecursive) return this.list(path, listing);
-      return shown(path, defined(this.#nodes.get(path), 'a name has a node'), listing.nowNs);
+      return shown(
+        path,
+        defined(this.#nodes.get(path), 'each name in a directory must have a node'),
+        listing.nowNs,
+      );
     });
   }
 }

@@ -41,7 +41,10 @@ export function encodeBatch(entries: readonly Entry[], hardState?: HardState): W
   for (let i = entries.length - 1; i >= 0; i--) {
     const entry = entries[i] as Entry;
     const next = entries[i + 1];
-    assert(next === undefined || next.index === entry.index + 1, 'entries are contiguous');
+    assert(
+      next === undefined || next.index === entry.index + 1,
+      'entry indexes must be consecutive',
+    );
     const mark = writer.length;
     Entry.write(entry, writer);
     writer.delimit(mark);

@@ -26,7 +26,7 @@ export interface CreateWalOptions {
  */
 export function createWal(options: CreateWalOptions): WalPosition {
   const { files, directory, metadata } = options;
-  assert(/[^/]$/.test(directory), 'the folder has a name');
+  assert(/[^/]$/.test(directory), 'the path of the WAL directory must end in a name');
   try {
     if (walExists(files, directory)) throw new WalError('WAL_EXISTS', 'wal: file already exists');
     const segment = { sequence: 0, firstIndex: 0 };

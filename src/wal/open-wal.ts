@@ -138,7 +138,7 @@ function makeDurable(options: OpenWalOptions, last: SegmentName, end: LogEnd): v
 
 function repair(options: OpenWalOptions, torn: WalError): void {
   const { files, logger, directory } = options;
-  const { file, offset } = defined(torn.location, 'an interrupted write has a place');
+  const { file, offset } = defined(torn.location, 'a torn write must have a location');
   const path = `${directory}/${file}`;
   logger.warn('repairing WAL: its last write was interrupted', {
     path,

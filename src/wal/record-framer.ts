@@ -36,7 +36,7 @@ export class RecordFramer {
    * point.
    */
   resume(crc: number): void {
-    assert(this.#length === 0, 'nothing is framed and not written');
+    assert(this.#length === 0, 'framed records must be written before the framer resumes');
     this.#crc = crc;
   }
 
@@ -51,7 +51,7 @@ export class RecordFramer {
 
   /** Adds one record, copying `data`. */
   add(type: number, data: Uint8Array): void {
-    assert(type !== RecordType.crc, 'a crc record carries no data');
+    assert(type !== RecordType.crc, 'a record with data must not have type crc');
     this.#crc = crc32c(data, this.#crc);
     this.#frame(type, data);
   }

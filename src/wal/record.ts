@@ -26,7 +26,10 @@ export function paddingFor(recordBytes: number): number {
 }
 
 export function writeFrameHeader(target: DataView, at: number, recordBytes: number): void {
-  assert(recordBytes > 0 && recordBytes < TWO_TO_32, 'a record fits its length field');
+  assert(
+    recordBytes > 0 && recordBytes < TWO_TO_32,
+    "a record's length must be positive, and fit in 32 bits",
+  );
   target.setUint32(at, recordBytes, true);
   target.setUint32(at + 4, paddingFlags(recordBytes) << 24, true);
 }

@@ -91,7 +91,7 @@ export class StoredLog {
    * cases, this object must not be used again.
    */
   async scanTo(anchor: SnapshotId, limits: ScanLimits): Promise<boolean> {
-    assert(anchor.index > this.#anchorIndex, 'a scan extends the log');
+    assert(anchor.index > this.#anchorIndex, "a scan's anchor must be after the previous anchor");
     let position = this.#position ?? (await this.#startFor(limits.after));
     while (!this.#hasReached(anchor)) {
       if (!limits.shouldContinue()) return false;
@@ -119,8 +119,8 @@ export class StoredLog {
    * Rejects with FileError or WalError.
    */
   async read(index: LogIndex): Promise<Entry[]> {
-    assert(this.term(index) !== undefined, 'only committed entries are read');
-    const position = defined(valueAt(this.#blocks, index), 'each entry is in a block');
+    assert(this.term(index) !== undefined, 'the entry to read must be in the scanned log');
+    const position = defined(valueAt(this.#blocks, index), 'each entry must be in a block');
     const next = this.#blocks.find((mark) => mark.index > index)?.index ?? Infinity;
     const end = Math.min(next, this.#anchorIndex + 1);
     const block = await SegmentBlock.read(this.#source, position);

@@ -105,7 +105,10 @@ export class WalWriter {
    * is ahead of the commit index, the append that raises the commit index to it also syncs.
    */
   saveSnapshot(snapshot: WalSnapshot): void {
-    assert(snapshot.confState !== undefined || snapshot.index === 0, 'a snapshot has a ConfState');
+    assert(
+      snapshot.confState !== undefined || snapshot.index === 0,
+      'a snapshot must have a ConfState',
+    );
     this.#run(() => {
       const tail = this.#tail;
       tail.lastIndex = Math.max(tail.lastIndex, snapshot.index);
@@ -182,7 +185,7 @@ export class WalWriter {
     assert(syncedCommit <= hardState.commit, 'synced commit <= commit');
     assert(startIndex <= snapshotIndex, 'start <= newest snapshot');
     assert(snapshotIndex <= lastIndex, 'newest snapshot <= last index');
-    assert(offset % 8 === 0, 'records are aligned');
+    assert(offset % 8 === 0, 'records must be aligned to 8 bytes');
   }
 
   /**

@@ -108,7 +108,7 @@ export class CallForwarder {
     busy: RpcFailure,
     bytesMax: number = FORWARDED_BYTES_MAX,
   ) {
-    assert(methods.length <= 256, 'the number of a method is a byte');
+    assert(methods.length <= 256, "a method's number must fit in a byte");
     this.#scheduler = port.scheduler;
     this.#out = new BatchWriter(port);
     this.#callers = new CallerSlots(metadata, this.#out);
@@ -187,7 +187,10 @@ export class CallForwarder {
   }
 
   readonly #handleRecord: RecordHandler = (kind, id, argument, body) => {
-    const forwarded = defined(this.#calls[id], 'the main thread sends records for open calls only');
+    const forwarded = defined(
+      this.#calls[id],
+      'a record from the main thread must belong to an open call',
+    );
     const { call } = forwarded;
     // Release first, so that the `onEnd` listener does not respond to the completion with CANCEL.
     if (kind >= Relayed.REPLY) this.#release(forwarded);

@@ -92,8 +92,11 @@ export class RelayServer {
 
   #open(id: number, argument: number, request: Uint8Array): void {
     const scope = this.#scope;
-    const { path, method } = defined(this.#methods[argument & 0xff], 'both sides have one plan');
-    const caller = defined(this.#callers[argument >>> 8], 'CALLER precedes OPEN');
+    const { path, method } = defined(
+      this.#methods[argument & 0xff],
+      'a relayed call must name a known method',
+    );
+    const caller = defined(this.#callers[argument >>> 8], 'the record CALLER must precede OPEN');
     const call =
       method.kind === 'unary'
         ? new RelayedCall(scope, id, caller, path)

@@ -121,7 +121,7 @@ export class RelayedCall implements UnaryCall {
 
   metadata(name: string): string | undefined {
     const at = this.scope.metadata.indexOf(name);
-    assert(at >= 0, 'handlers ask for metadata that is relayed');
+    assert(at >= 0, 'a handler must read only metadata that is relayed');
     return this.#caller.values[at] ?? undefined;
   }
 

@@ -98,7 +98,10 @@ export class SharedMessagesReader {
     const words = this.#words;
     const length = words[(offset >> 2) + 1] as number;
     const message = briefBytes.copy(new Uint8Array(words.buffer, offset + HEAD_BYTES, length));
-    assert(Atomics.sub(words, offset >> 2, 1) > 0, 'a shared message is taken once for each offer');
+    assert(
+      Atomics.sub(words, offset >> 2, 1) > 0,
+      'a shared message must not be taken more often than it was offered',
+    );
     return message;
   }
 }

@@ -60,18 +60,21 @@ export class DynamicTable {
   checkInvariants(): void {
     let bytes = 0;
     for (let index = 0; index < this.#length; index++) {
-      bytes += defined(this.at(index), 'header table: no gap between fields').bytes;
+      bytes += defined(this.at(index), 'header table: each index must have a field').bytes;
     }
-    assert(bytes === this.#bytes, 'header table: size is the sum of its fields');
-    assert(bytes <= this.#bytesMax, 'header table: within its bound');
+    assert(bytes === this.#bytes, 'header table: the size must match the fields');
+    assert(bytes <= this.#bytesMax, 'header table: the size must not exceed bytesMax');
     const held = this.#ring.filter((field) => field !== undefined).length;
-    assert(held === this.#length, 'header table: evicted fields are released');
+    assert(held === this.#length, 'header table: evicted fields must be released');
   }
 
   #evictTo(bytesMax: number): void {
     while (this.#bytes > bytesMax && this.#length > 0) {
       const oldest = (this.#next - this.#length) & (this.#ring.length - 1);
-      this.#bytes -= defined(this.#ring[oldest], 'header table: oldest field').bytes;
+      this.#bytes -= defined(
+        this.#ring[oldest],
+        'header table: there must be a field to evict',
+      ).bytes;
       this.#ring[oldest] = undefined;
       this.#length--;
     }

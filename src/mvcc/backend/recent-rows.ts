@@ -49,7 +49,7 @@ export class RecentRows {
   append(row: HistoryRow, isImmutable = false): void {
     // A main revision never spans generations, because an entry never spans batches.
     const lowest = this.#filling.length === 0 ? this.#last + 1 : this.#last;
-    assert(row.main >= lowest, 'rows ascend, and those of one main revision are in one batch');
+    assert(row.main >= lowest, 'rows must ascend, and a main revision must not span two batches');
     this.#filling.append(row, isImmutable);
     this.#last = row.main;
   }
@@ -65,11 +65,11 @@ export class RecentRows {
 
   /** Rows with main in [from, to], in order; from >= this.from. */
   between(from: Revision, to: Revision, { fromSub, rowsMax }: RowsPart = ALL_ROWS): HistoryRow[] {
-    assert(from >= this.#from, 'rows below memoryFrom are on disk only');
+    assert(from >= this.#from, 'the requested rows must be in memory');
     const span = { from, to, fromSub, rowsMax };
     const rows: HistoryRow[] = [];
     for (let generation = this.#keptIndexOf(from); generation < this.#kept.length; generation++) {
-      collect(defined(this.#kept[generation], 'a kept run'), span, rows);
+      collect(defined(this.#kept[generation], 'the index must name a kept generation'), span, rows);
     }
     if (this.#committing !== undefined) collect(this.#committing, span, rows);
     collect(this.#filling, span, rows);
@@ -78,7 +78,7 @@ export class RecentRows {
 
   /** Starts a new generation, because the current one is about to be committed. */
   cut(): void {
-    assert(this.#committing === undefined, 'one run is committed at a time');
+    assert(this.#committing === undefined, 'only one generation may be committed at a time');
     if (this.#filling.length === 0) return;
     this.#committing = this.#filling;
     this.#filling = new RevisionRows();
@@ -111,7 +111,10 @@ export class RecentRows {
   }
 
   #dropOldest(): void {
-    const oldest = defined(this.#kept.shift(), 'kept bytes belong to kept runs');
+    const oldest = defined(
+      this.#kept.shift(),
+      'there must be a kept generation while keptBytes is positive',
+    );
     this.#keptBytes -= oldest.bytesUsed;
     // A txn is one entry, so all rows of a main revision are in the same generation.
     this.#from = oldest.mainAt(oldest.length - 1) + 1;
@@ -123,7 +126,10 @@ export class RecentRows {
     let high = this.#kept.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;
-      if (startsAtOrBefore(defined(this.#kept[middle], 'a kept run'), main)) low = middle;
+      if (
+        startsAtOrBefore(defined(this.#kept[middle], 'the index must name a kept generation'), main)
+      )
+        low = middle;
       else high = middle - 1;
     }
     return low;
@@ -139,17 +145,20 @@ export class RecentRows {
     for (const generation of generations) {
       generation.checkInvariants();
       if (generation.length === 0) {
-        assert(generation === this.#filling, 'only the run being filled may be empty');
+        assert(
+          generation === this.#filling,
+          'only the generation that is being filled may be empty',
+        );
         continue;
       }
-      assert(generation.mainAt(0) > above, 'runs ascend, and share no main revision');
+      assert(generation.mainAt(0) > above, 'generations must ascend, and share no main revision');
       above = generation.mainAt(generation.length - 1);
     }
-    assert(above <= this.#last, 'last is the newest row');
+    assert(above <= this.#last, 'no row may be newer than the last revision');
     let keptBytes = 0;
     for (const generation of this.#kept) keptBytes += generation.bytesUsed;
-    assert(keptBytes === this.#keptBytes, 'kept bytes are counted');
-    assert(keptBytes <= this.#keptBytesMax, 'kept bytes are bounded');
+    assert(keptBytes === this.#keptBytes, 'keptBytes must match the kept generations');
+    assert(keptBytes <= this.#keptBytesMax, 'keptBytes must not exceed keptBytesMax');
   }
 }
 

@@ -29,6 +29,9 @@ export class RevisionGaps {
   }
 
   checkInvariants(): void {
-    assert(this.#last >= REVISION_EMPTY, 'the last revision is one a store can have');
+    assert(
+      this.#last >= REVISION_EMPTY,
+      'the last revision must be at least that of an empty store',
+    );
   }
 }

@@ -46,7 +46,7 @@ export function revisionKeys(puts: readonly Omit<RevisionKey, 'tombstone'>[]): K
 export function writeRevisionKey(target: Uint8Array, main: Revision, sub: number): void {
   assert(
     target.length === REVISION_KEY_BYTES || target.length === REVISION_KEY_BYTES + 1,
-    'a revision key has 17 or 18 bytes',
+    'a revision key must have 17 or 18 bytes',
   );
   writeU64Be(target, 0, main);
   target[8] = SEPARATOR;

@@ -67,7 +67,7 @@ export class RevisionRows {
 
   /** Main revision of the row at `index`, in [0, length). */
   mainAt(index: number): Revision {
-    assert(index >= 0 && index < this.#length, 'row index out of range');
+    assert(index >= 0 && index < this.#length, 'the row index must be in range');
     return this.#pageOf(index).mains[index & ROW_MASK] as number;
   }
 
@@ -114,7 +114,7 @@ export class RevisionRows {
     const main = this.mainAt(index);
     const page = this.#pageOf(index);
     const at = index & ROW_MASK;
-    const slab = defined(this.#slabs[page.slabs[at] as number], 'a row has a slab');
+    const slab = defined(this.#slabs[page.slabs[at] as number], "a row's slab must exist");
     const start = page.offsets[at] as number;
     return {
       main,
@@ -161,10 +161,10 @@ export class RevisionRows {
   checkInvariants(): void {
     let slabBytes = 0;
     for (const slab of this.#slabs) slabBytes += slab.length;
-    assert(slabBytes === this.#slabBytes, 'slab bytes are counted');
+    assert(slabBytes === this.#slabBytes, 'slabBytes must match the slabs');
     for (let index = 0; index < this.#length; index++) {
       const { main, sub } = this.rowAt(index);
-      assert(index === 0 || this.#compare(index - 1, main, sub) < 0, 'rows ascend');
+      assert(index === 0 || this.#compare(index - 1, main, sub) < 0, 'rows must ascend');
     }
   }
 }

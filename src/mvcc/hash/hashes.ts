@@ -176,11 +176,17 @@ export class Hashes {
   }
 
   checkInvariants(): void {
-    assert(this.#requests.size <= HASH_REQUESTS_MAX, 'requests for a hash are bounded');
-    assert(this.#compactionHashes.length <= COMPACTION_HASHES_MAX, 'remembered hashes are bounded');
+    assert(
+      this.#requests.size <= HASH_REQUESTS_MAX,
+      'hash requests must not exceed HASH_REQUESTS_MAX',
+    );
+    assert(
+      this.#compactionHashes.length <= COMPACTION_HASHES_MAX,
+      'cached hashes must not exceed COMPACTION_HASHES_MAX',
+    );
     let last = -Infinity;
     for (const { revision } of this.#compactionHashes) {
-      assert(revision > last, 'compactions are remembered in the order of their floors');
+      assert(revision > last, 'cached hashes must be in order of their compact revisions');
       last = revision;
     }
   }

@@ -57,7 +57,7 @@ export class KvHash {
    */
   add(row: KeyRow, isKept: () => boolean): void {
     const { compactRevision, revision } = this.#span;
-    assert(row.main <= revision, 'rows above the revision are not hashed');
+    assert(row.main <= revision, "a hashed row must not be newer than the hash's revision");
     const isAtOrBelowCompactRev = row.main <= compactRevision;
     const kept = (isAtOrBelowCompactRev || this.#crcOfAll !== undefined) && isKept();
     if (kept) this.#crcOfAll = undefined;

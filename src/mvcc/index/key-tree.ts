@@ -105,7 +105,7 @@ export class KeyTree {
     const leaf = this.#node[0] as NodeId;
     const at = this.#at[0] as number;
     const entry = this.#leaves.entry(leaf, at);
-    assert((liveOf(entry) === 1) !== live, 'tree: liveness changes');
+    assert((liveOf(entry) === 1) !== live, 'tree: the key must change between live and deleted');
     this.#leaves.setEntry(leaf, at, leafEntry(slotOf(entry), live));
     this.#addLive(live ? 1 : -1);
   }
@@ -159,7 +159,7 @@ export class KeyTree {
   remove(): void {
     const leaf = this.#node[0] as NodeId;
     const at = this.#at[0] as number;
-    assert(liveOf(this.#leaves.entry(leaf, at)) === 0, 'tree: only dead keys are removed');
+    assert(liveOf(this.#leaves.entry(leaf, at)) === 0, 'tree: a live key must not be removed');
     this.#isCursorValid = false;
     this.#leaves.remove(leaf, at);
     for (let level = 0; level < this.#height && this.#rebalance(level); level++);
@@ -190,9 +190,15 @@ export class KeyTree {
         visit(slotOf(entry), liveOf(entry) === 1);
       }
     });
-    assert(counted.leaves === this.#leaves.used, 'tree: every leaf in use is in the tree');
-    assert(counted.inner === this.#inner.used, 'tree: every inner node in use is in the tree');
-    assert(this.#height === 0 || this.#inner.count(this.#root) > 1, 'tree: the root branches');
+    assert(counted.leaves === this.#leaves.used, 'tree: every allocated leaf must be in the tree');
+    assert(
+      counted.inner === this.#inner.used,
+      'tree: every allocated inner node must be in the tree',
+    );
+    assert(
+      this.#height === 0 || this.#inner.count(this.#root) > 1,
+      'tree: an inner root must have at least two children',
+    );
   }
 
   /** Moves the cursor to the next leaf if it is past the last entry of the current one. */
@@ -300,7 +306,7 @@ export class KeyTree {
     this.#inner.insertChild(root, 1, below);
     this.#root = root;
     this.#height++;
-    assert(this.#height < HEIGHT_MAX, 'tree: within its greatest height');
+    assert(this.#height < HEIGHT_MAX, 'tree: the height must be below HEIGHT_MAX');
   }
 
   /** Restores the fill invariant on `level` after a removal. True if the parent lost an entry. */
@@ -373,7 +379,7 @@ export class KeyTree {
     seen(node, level);
     const nodes = level === 0 ? this.#leaves : this.#inner;
     const count = nodes.count(node);
-    assert(count > 0 || (level === 0 && this.#height === 0), 'tree: only a root leaf is empty');
+    assert(count > 0 || (level === 0 && this.#height === 0), 'tree: only a root leaf may be empty');
     nodes.checkNode(node);
     const first = level === 0 ? 0 : 1;
     if (count > first) {
@@ -381,16 +387,16 @@ export class KeyTree {
       const high = nodes.keyRef(nodes.entry(node, count - 1));
       const aboveLow = span.low === undefined || this.#slabs.compare(low, span.low, 0) >= 0;
       const belowHigh = span.high === undefined || this.#slabs.compare(high, span.high, 0) < 0;
-      assert(aboveLow && belowHigh, 'tree: separators bound the keys below');
+      assert(aboveLow && belowHigh, "tree: a node's keys must be between its separators");
     }
     if (level === 0) return this.#leaves.live(node);
     for (let at = 0; at < count; at++) {
       const low = at === 0 ? span.low : this.#slabs.view(this.#inner.entry(node, at));
       const high = at + 1 === count ? span.high : this.#slabs.view(this.#inner.entry(node, at + 1));
       const live = this.#check(this.#inner.child(node, at), level - 1, { low, high }, seen);
-      assert(live === this.#inner.liveAt(node, at), 'tree: live counts add up');
+      assert(live === this.#inner.liveAt(node, at), 'tree: a live count must match its subtree');
       const small = at > 0 && this.#shouldMerge(level - 1, node, at);
-      assert(!small, 'tree: small neighbours are merged');
+      assert(!small, 'tree: small neighbours must have been merged');
     }
     return this.#inner.live(node);
   }

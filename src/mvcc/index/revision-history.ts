@@ -193,19 +193,25 @@ export class RevisionHistory {
     let newerTag = tag;
     for (let node = head; node !== NO_NODE; node = this.next(node)) {
       const older = this.main(node) < newerMain || this.tag(node) >>> 1 < newerTag >>> 1;
-      assert(this.main(node) <= newerMain && older, 'history: revisions fall along a list');
+      assert(
+        this.main(node) <= newerMain && older,
+        'history: the revisions of a list must descend',
+      );
       newerMain = this.main(node);
       newerTag = this.tag(node);
       while (open.at(-1) === node) open.pop();
       const jump = this.#jump(node);
       if (jump !== NO_NODE) {
         const outer = open.at(-1);
-        assert(outer === undefined || !this.#isAfter(outer, jump), 'history: jumps nest');
+        assert(
+          outer === undefined || !this.#isAfter(outer, jump),
+          'history: jumps must nest, not cross',
+        );
         open.push(jump);
       }
       length++;
     }
-    assert(open.length === 0, 'history: every jump leads down its own list');
+    assert(open.length === 0, 'history: a jump must lead to a later node of the same list');
     return length;
   }
 
@@ -242,7 +248,7 @@ export class RevisionHistory {
 
   #addPage(): void {
     const first = this.#pages.length * PAGE_NODES;
-    assert(first + PAGE_NODES < NO_NODE, 'history: out of nodes');
+    assert(first + PAGE_NODES < NO_NODE, 'history: node numbers must stay below NO_NODE');
     const page = new HistoryPage();
     for (let row = 0; row < PAGE_NODES; row++) page.setNext(row, first + row + 1);
     page.setNext(PAGE_NODES - 1, NO_NODE);

@@ -145,7 +145,7 @@ export class SlotColumns {
 
   free(slot: Slot): void {
     const page = this.page(slot);
-    assert(page.key(rowOf(slot)) !== NO_REF, 'columns: slot freed twice');
+    assert(page.key(rowOf(slot)) !== NO_REF, 'columns: a slot must not be freed twice');
     page.setKey(rowOf(slot), NO_REF);
     page.setOlder(rowOf(slot), this.#firstFree);
     this.#firstFree = slot;
@@ -154,7 +154,7 @@ export class SlotColumns {
 
   #addPage(): void {
     const first = this.end;
-    assert(first + PAGE_SLOTS <= SLOTS_MAX, 'columns: out of slots');
+    assert(first + PAGE_SLOTS <= SLOTS_MAX, 'columns: slots must not exceed SLOTS_MAX');
     const page = new SlotPage();
     for (let row = 0; row < PAGE_SLOTS; row++) page.setOlder(row, first + row + 1);
     page.setOlder(PAGE_SLOTS - 1, this.#firstFree);

@@ -125,11 +125,14 @@ export class SlotTable {
     let size = 0;
     for (let bucket = 0; bucket < this.#buckets; bucket++) {
       for (let slot = this.#head(bucket); slot !== NO_NEXT; slot = this.#nextOf(slot)) {
-        assert(this.#bucketOf(this.#hash(slot)) === bucket, 'table: a slot is in its bucket');
+        assert(
+          this.#bucketOf(this.#hash(slot)) === bucket,
+          'table: a slot must be in the bucket of its hash',
+        );
         size++;
       }
     }
-    assert(size === this.#size, 'table: slots are counted');
+    assert(size === this.#size, 'table: the size must match the buckets');
   }
 
   /** Adds a bucket by splitting an existing one. */

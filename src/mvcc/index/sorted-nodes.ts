@@ -133,7 +133,10 @@ export abstract class SortedNodes<Page extends NodePage> {
     const page = this.page(node);
     const base = baseOf(node);
     const count = page.count[rowOf(node)] as number;
-    assert(count < FANOUT && at <= count, 'nodes: room to insert');
+    assert(
+      count < FANOUT && at <= count,
+      'nodes: an insert must be in range, and its node must not be full',
+    );
     this.shift(page, base + at, base + at + 1, count - at);
     page.entry[base + at] = entry;
     page.count[rowOf(node)] = count + 1;
@@ -144,7 +147,7 @@ export abstract class SortedNodes<Page extends NodePage> {
     const page = this.page(node);
     const base = baseOf(node);
     const count = page.count[rowOf(node)] as number;
-    assert(at < count, 'nodes: an entry to remove');
+    assert(at < count, 'nodes: the entry to remove must exist');
     this.shift(page, base + at + 1, base + at, count - at - 1);
     page.count[rowOf(node)] = count - 1;
   }
@@ -155,7 +158,7 @@ export abstract class SortedNodes<Page extends NodePage> {
     const target = this.page(to);
     const moved = (source.count[rowOf(from)] as number) - at;
     const count = target.count[rowOf(to)] as number;
-    assert(moved >= 0 && count + moved <= FANOUT, 'nodes: room for the tail');
+    assert(moved >= 0 && count + moved <= FANOUT, 'nodes: the moved entries must fit in the node');
     this.copy(source, baseOf(from) + at, moved, { page: target, at: baseOf(to) + count });
     source.count[rowOf(from)] = at;
     target.count[rowOf(to)] = count + moved;
@@ -182,17 +185,26 @@ export abstract class SortedNodes<Page extends NodePage> {
     const skip = page.skip[rowOf(node)] as number;
     for (let at = this.#firstKeyed; at < this.count(node); at++) {
       const ref = this.keyRef(this.entry(node, at));
-      assert(this.slabs.length(ref) >= skip, 'nodes: entries are as long as the common prefix');
-      assert(page.word[baseOf(node) + at] === this.slabs.word(ref, skip), 'nodes: words match');
+      assert(
+        this.slabs.length(ref) >= skip,
+        'nodes: an entry must not be shorter than the common prefix',
+      );
+      assert(
+        page.word[baseOf(node) + at] === this.slabs.word(ref, skip),
+        'nodes: a cached word must match its entry',
+      );
       if (at === this.#firstKeyed) continue;
       const before = this.slabs.view(this.keyRef(this.entry(node, at - 1)));
-      assert(this.slabs.compare(ref, before, 0) > 0, 'nodes: entries ascend');
-      assert(this.slabs.comparePrefix(ref, before, skip) === 0, 'nodes: the prefix is common');
+      assert(this.slabs.compare(ref, before, 0) > 0, 'nodes: entries must ascend');
+      assert(
+        this.slabs.comparePrefix(ref, before, skip) === 0,
+        'nodes: all entries must have the common prefix',
+      );
     }
   }
 
   protected setCount(node: NodeId, count: number): void {
-    assert(count <= FANOUT, 'nodes: the entries fit');
+    assert(count <= FANOUT, 'nodes: entries must not exceed FANOUT');
     this.page(node).count[rowOf(node)] = count;
   }
 

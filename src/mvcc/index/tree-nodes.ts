@@ -142,7 +142,7 @@ export class InnerNodes extends SortedNodes<InnerPage> {
       this.setEntry(node, at, to);
       return;
     }
-    assert(false, 'tree: a separator is stored in the node that owns it');
+    assert(false, 'tree: a separator must be in the node that owns it');
   }
 
   /**
@@ -161,7 +161,7 @@ export class InnerNodes extends SortedNodes<InnerPage> {
     super.checkNode(node);
     for (let at = 1; at < this.count(node); at++) {
       const owner = this.slabs.owner(this.entry(node, at));
-      assert(owner === separatorOwner(node), 'tree: a separator is owned by its node');
+      assert(owner === separatorOwner(node), 'tree: a separator must be owned by its node');
     }
   }
 

@@ -70,7 +70,7 @@ export class RangeBudget {
   }
 
   #set(ticket: RangeTicket, bytes: number): void {
-    assert(this.#tickets.has(ticket), 'the range has not left');
+    assert(this.#tickets.has(ticket), "the range's ticket must not have been released");
     this.#bytes += bytes - ticket.bytes;
     ticket.bytes = bytes;
   }
@@ -93,8 +93,11 @@ export class RangeBudget {
   checkInvariants(): void {
     let bytes = 0;
     for (const ticket of this.#tickets) bytes += ticket.bytes;
-    assert(bytes === this.#bytes, 'the bytes held are those of the unfinished ranges');
+    assert(bytes === this.#bytes, 'the reserved bytes must match the unfinished ranges');
     const oldest = this.#oldest;
-    assert(oldest === undefined || !this.#waiting.has(oldest), 'the oldest never waits');
+    assert(
+      oldest === undefined || !this.#waiting.has(oldest),
+      'the oldest range must not wait for memory',
+    );
   }
 }

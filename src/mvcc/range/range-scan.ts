@@ -179,7 +179,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
     const { current, isIndexAhead } = this.#revisions;
     const isNow = current === this.#query.current && isIndexAhead !== true;
     this.#sliceBytesMax = bytesMax;
-    assert(this.misses.length === 0, 'the slice before is settled');
+    assert(this.misses.length === 0, 'the misses of the previous slice must be settled');
     const rest = this.#rest;
     if (rest === undefined) this.#collectSorted(rows);
     else if (rest.kind === 'key') this.#collectKey(rest.key, rows);
@@ -196,7 +196,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
 
   /** Runs one step of a long sort or, once it is done, collects the next rows in sorted order. */
   #collectSorted(rows: RowSource): void {
-    const keys = defined(this.#sortedKeys, 'there is something left to collect');
+    const keys = defined(this.#sortedKeys, 'a sort must be in progress');
     for (let left = this.#sliceKeysMax; left > 0 && !this.#isSliceFull; left--) {
       const { done, value: key } = keys.next();
       if (done === true) [this.#sortedKeys, this.#unsortedBytes] = [undefined, 0];
@@ -205,7 +205,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
       this.#isIndexOnly = false;
       const slot = this.#index.find(key);
       const at = this.#index.at(slot, this.#query.revision);
-      this.#take(slot, defined(at, 'a sorted key exists at the revision'), rows);
+      this.#take(slot, defined(at, "a sorted key must exist at the range's revision"), rows);
     }
   }
 
@@ -363,7 +363,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
 
   /** Sorts, applies the limit and builds the response. Each step of the generator is one slice. */
   *respond(): Generator<undefined, EncodedRangeResponse> {
-    assert(this.isDone, 'everything is collected and settled');
+    assert(this.isDone, 'the scan must be complete');
     if (this.#unsorted !== undefined) yield* this.#addSorted(this.#unsorted);
     this.offerRows();
     const { current } = this.#query;

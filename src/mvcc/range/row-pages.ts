@@ -101,7 +101,7 @@ export class RowPages {
   /** Like {@link parts}, for rows that are not in a file. */
   chunks(): readonly Uint8Array[] {
     const parts = this.parts();
-    assert(isInMemory(parts), 'spooled rows are only sent');
+    assert(isInMemory(parts), 'the rows must be in memory, not spooled');
     return parts as readonly Uint8Array[];
   }
 

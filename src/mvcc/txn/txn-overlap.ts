@@ -118,7 +118,7 @@ function someKeyDeleted(puts: PutStep[], deletes: readonly ActiveRange[]): boole
   let next = 0;
   for (const { key, step } of puts) {
     for (; next < byStart.length; next++) {
-      const range = defined(byStart[next], 'index is below the length');
+      const range = defined(byStart[next], 'the index must be in range');
       if (range.from > key) break;
       open.add(range);
     }
@@ -157,7 +157,7 @@ class EarliestRange {
 
   #removeTop(): void {
     const heap = this.#heap;
-    const last = defined(heap.pop(), 'only a heap with a top loses it');
+    const last = defined(heap.pop(), 'the heap must not be empty');
     if (heap.length === 0) return;
     let at = 0;
     for (;;) {
@@ -172,6 +172,6 @@ class EarliestRange {
   }
 
   #at(index: number): ActiveRange {
-    return defined(this.#heap[index], 'index is below the length');
+    return defined(this.#heap[index], 'the index must be in range');
   }
 }

@@ -154,7 +154,7 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
 
   *respond(): Steps<OrMvccError<TxnResponse>> {
     const { counters } = this.#executor.parts;
-    const results = defined(this.#results, 'the compares are evaluated');
+    const results = defined(this.#results, 'the compares must have been evaluated');
     const { compare, [this.#branch]: ops } = this.#request;
     const error = this.#errors[this.#branch];
     counters.begin();
@@ -189,5 +189,5 @@ function rangesOf({ success, failure }: TxnRequest): RangeRequest[] {
 }
 
 function rangeOf({ requestRange }: RequestOp): RangeRequest {
-  return defined(requestRange, 'a read txn holds ranges only');
+  return defined(requestRange, 'a read-only txn must contain only ranges');
 }

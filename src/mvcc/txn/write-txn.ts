@@ -100,7 +100,7 @@ export class WriteTxn {
   /** Deletes the key of a live slot. */
   delete(slot: Slot): void {
     const { index, sink, values, buffer, leases } = this.#ports;
-    assert(index.isLive(slot), 'only a live key is deleted');
+    assert(index.isLive(slot), 'the key to delete must be live');
     const key = index.key(slot);
     const interest = sink.interest(key);
     const prevKv = interest === 'event-with-prev' ? this.#before(slot) : undefined;
@@ -151,7 +151,7 @@ export class WriteTxn {
   /** Publishes the new revision, if anything changed. Returns the store's revision. */
   commit(): Revision {
     if (this.#nextSub === 0) return this.#revisions.current;
-    assert(this.#revisions.current === this.#main - 1, 'one write txn at a time');
+    assert(this.#revisions.current === this.#main - 1, 'write txns must not overlap');
     this.#revisions.current = this.#main;
     if (this.#revisions.isIndexAhead === true) {
       this.#revisions.isIndexAhead = false;

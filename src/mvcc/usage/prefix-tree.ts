@@ -72,7 +72,7 @@ export class PrefixTree {
 
   /** Returns the root, after the last name. */
   finish(): PrefixNode {
-    const root = defined(this.#open[0], 'the root stays open');
+    const root = defined(this.#open[0], 'the root prefix must be open');
     this.#closeTo(root.length);
     return this.#finishNode(root, root.length);
   }

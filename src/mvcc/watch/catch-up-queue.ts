@@ -58,7 +58,10 @@ export class CatchUpQueue {
   }
 
   remove(watcher: Watcher): void {
-    assert(watcher.stream.unsynced.delete(watcher), 'catch-up queue: removed watcher is not there');
+    assert(
+      watcher.stream.unsynced.delete(watcher),
+      'catch-up queue: the watcher to remove must be unsynced',
+    );
     this.index.remove(watcher);
     this.update(watcher.stream);
   }
@@ -89,7 +92,10 @@ export class CatchUpQueue {
     this.index.checkInvariants();
     for (const stream of streams) {
       const isReady = !stream.isFull && stream.unsynced.size > 0;
-      assert(this.#ready.has(stream) === isReady, 'catch-up queue: ready streams are off');
+      assert(
+        this.#ready.has(stream) === isReady,
+        "catch-up queue: the ready set must match the streams' states",
+      );
     }
   }
 }

@@ -179,7 +179,10 @@ export class CatchUpPass {
     const values =
       lookups.length === 0 ? [] : this.#history().valuesAt(lookups, this.#readBytesMax);
     return whenReady(values, (prevKvs) => {
-      assert(prevKvs.length > 0 || lookups.length === 0, 'watch: no prev_kv was looked up');
+      assert(
+        prevKvs.length > 0 || lookups.length === 0,
+        'watch: a lookup must return at least one prev_kv',
+      );
       const after = this.#add(page, matches, prevKvs) ?? { name: 'collecting', page, at: end };
       const large = page.isLong ? page.rows[0]?.main : this.#events.tooLarge;
       if (large !== undefined && this.#events.postpone(large))

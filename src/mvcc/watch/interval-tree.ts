@@ -68,7 +68,7 @@ export class IntervalTree<Value> {
   }
 
   checkInvariants(): void {
-    assert(checkNode(this.#root) === this.#size, 'interval tree: size is off');
+    assert(checkNode(this.#root) === this.#size, 'interval tree: the size must match the nodes');
   }
 }
 
@@ -106,7 +106,7 @@ function compareIntervals<Value>(start: string, end: End, node: Node<Value>): nu
 function insert<Value>(node: Node<Value> | undefined, leaf: Node<Value>): Node<Value> {
   if (node === undefined) return leaf;
   const order = compareIntervals(leaf.start, leaf.end, node);
-  assert(order !== 0, 'interval tree: interval is there already');
+  assert(order !== 0, 'interval tree: an interval must not be added twice');
   if (order < 0) node.left = insert(node.left, leaf);
   else node.right = insert(node.right, leaf);
   return balance(node);
@@ -117,7 +117,7 @@ function remove<Value>(
   start: string,
   end: End,
 ): Node<Value> | undefined {
-  assert(node !== undefined, 'interval tree: removed interval is not there');
+  assert(node !== undefined, 'interval tree: the interval to remove must exist');
   const order = compareIntervals(start, end, node);
   if (order < 0) {
     node.left = remove(node.left, start, end);
@@ -169,7 +169,7 @@ function balance<Value>(node: Node<Value>): Node<Value> {
 
 function rotateLeft<Value>(node: Node<Value>): Node<Value> {
   const top = node.right;
-  assert(top !== undefined, 'interval tree: nothing to rotate up from the right');
+  assert(top !== undefined, 'interval tree: the node to rotate must have a right child');
   node.right = top.left;
   top.left = node;
   refresh(node);
@@ -179,7 +179,7 @@ function rotateLeft<Value>(node: Node<Value>): Node<Value> {
 
 function rotateRight<Value>(node: Node<Value>): Node<Value> {
   const top = node.left;
-  assert(top !== undefined, 'interval tree: nothing to rotate up from the left');
+  assert(top !== undefined, 'interval tree: the node to rotate must have a left child');
   node.left = top.right;
   top.right = node;
   refresh(node);
@@ -208,12 +208,12 @@ function maxEndOf<Value>(node: Node<Value>): End {
 function checkNode<Value>(node: Node<Value> | undefined): number {
   if (node === undefined) return 0;
   const skew = heightOf(node.left) - heightOf(node.right);
-  assert(Math.abs(skew) <= 1, 'interval tree: out of balance');
+  assert(Math.abs(skew) <= 1, 'interval tree: the heights of siblings must differ by at most 1');
   assert(
     node.height === 1 + Math.max(heightOf(node.left), heightOf(node.right)),
-    'interval tree: height is off',
+    "interval tree: a node's height must match its children",
   );
-  assert(maxEndOf(node) === node.maxEnd, 'interval tree: reach is off');
+  assert(maxEndOf(node) === node.maxEnd, 'interval tree: maxEnd must match the subtree');
   for (const [child, side] of [
     [node.left, -1],
     [node.right, 1],
@@ -221,7 +221,7 @@ function checkNode<Value>(node: Node<Value> | undefined): number {
     if (child === undefined) continue;
     assert(
       compareIntervals(child.start, child.end, node) === side,
-      'interval tree: children are out of order',
+      'interval tree: children must be in order',
     );
   }
   return checkNode(node.left) + checkNode(node.right) + 1;

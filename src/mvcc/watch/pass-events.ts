@@ -152,7 +152,7 @@ export class PassEvents {
   add({ row, key, text, readers }: Match, prevKv: Uint8Array | undefined): void {
     const last = this.#last;
     const isLater = row.main > last.main || (row.main === last.main && row.sub > last.sub);
-    assert(isLater, 'watch: history is out of order');
+    assert(isLater, 'watch: history rows must ascend');
     last.main = row.main;
     last.sub = row.sub;
     const event = WatchEvent.fromHistory(row, key, prevKv);

@@ -62,14 +62,14 @@ export class WatchHub implements ChangeSink {
 
   /** Attaches the store. Call it after the store is restored and before its first commit. */
   attach(history: History): void {
-    assert(this.#history === undefined, 'watch hub: history attached twice');
+    assert(this.#history === undefined, 'watch hub: the store must not be attached twice');
     this.#history = history;
     this.#groups.revision = history.currentRevision;
   }
 
   /** Opens a stream that sends its responses to `sink` until it is closed. */
   openStream(sink: ResponseSink): WatchStream {
-    assert(this.#history !== undefined, 'watch hub: stream opened before the store');
+    assert(this.#history !== undefined, 'watch hub: the store must be attached first');
     const shared = {
       encoder: this.#encoder,
       groups: this.#groups,
@@ -92,14 +92,14 @@ export class WatchHub implements ChangeSink {
   }
 
   stage(revision: Revision, changes: readonly Change[]): void {
-    assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
+    assert(revision === this.#groups.revision + 1, 'watch hub: revisions must be consecutive');
     this.#groups.trackJoins();
     this.#staged ??= new EventBatches(this.#groups.synced);
     this.#encode(this.#staged, revision, changes);
   }
 
   committed(revision: Revision, changes: readonly Change[]): void {
-    assert(revision === this.#groups.revision + 1, 'watch hub: a revision is missing');
+    assert(revision === this.#groups.revision + 1, 'watch hub: revisions must be consecutive');
     const staged = this.#staged;
     this.#staged = undefined;
     this.#groups.revision = revision;
@@ -146,12 +146,12 @@ export class WatchHub implements ChangeSink {
    * them. The old store may close once its reads in progress have completed.
    */
   restored(history: History): void {
-    assert(this.#staged === undefined, 'watch hub: a suspended write is finished first');
+    assert(this.#staged === undefined, 'watch hub: a suspended write must be finished first');
     this.#commits.release();
     const revision = history.currentRevision;
     // A diverged store may have had a higher revision, but then its streams have been closed.
     const isForward = revision >= this.#groups.revision || this.#streams.size === 0;
-    assert(isForward, 'watch hub: the store went back');
+    assert(isForward, 'watch hub: the revision must not decrease while streams are open');
     this.#history = history;
     this.#groups.advanceTo(revision, this.#watchers());
   }
@@ -207,7 +207,7 @@ export class WatchHub implements ChangeSink {
   }
 
   #store(): History {
-    return defined(this.#history, 'watch hub: used before the store is attached');
+    return defined(this.#history, 'watch hub: the store must be attached first');
   }
 
   *#watchers(): Iterable<Watcher> {

@@ -127,7 +127,7 @@ export class WatchStream implements StreamPort {
    * request after {@link drained}, before any later one. An empty request is ignored.
    */
   handle(request: WatchRequest, denial?: string): boolean {
-    assert(!this.#isClosed, 'watch stream: request after close');
+    assert(!this.#isClosed, 'watch stream: a request must not follow the close');
     this.#commits.release();
     if (this.#isFull) return false;
     if (request.createRequest !== undefined) this.#create(request.createRequest, denial);
@@ -213,14 +213,17 @@ export class WatchStream implements StreamPort {
   }
 
   deliverCoalesced(watcher: Watcher, coalesced: CoalescedEvents): void {
-    assert(this.#sink.sendMany !== undefined, 'watch stream: a run for a sink that takes none');
+    assert(
+      this.#sink.sendMany !== undefined,
+      'watch stream: the sink must support coalesced responses',
+    );
     this.#send(coalesced.responses(watcher, this.#encoder));
     watcher.respondedAt((coalesced.batches.at(-1) as EventBatch).firstRevision);
     this.#countDelivery(watcher, coalesced.events, coalesced.batches.length);
   }
 
   deliverCompacted(watcher: Watcher, compactRevision: Revision): void {
-    assert(!this.#isFull, 'watch stream: cancellation for a full sink');
+    assert(!this.#isFull, 'watch stream: a cancellation must not be sent to a full sink');
     const canceled = { watchId: watcher.id, canceled: true, compactRevision };
     this.#send(this.#encoder.control(0, canceled));
   }

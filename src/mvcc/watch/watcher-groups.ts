@@ -132,11 +132,23 @@ export class WatcherGroups {
       const { state, stream } = watcher;
       counts[state]++;
       const behind = state === 'queued' || state === 'reading';
-      assert(stream.unsynced.has(watcher) === behind, 'watch: unsynced set is off');
-      assert(!behind || watcher.next <= this.revision, 'watch: behind, yet nothing to read');
+      assert(
+        stream.unsynced.has(watcher) === behind,
+        "watch: the unsynced set must match the watchers' states",
+      );
+      assert(
+        !behind || watcher.next <= this.revision,
+        'watch: an unsynced watcher must have revisions to read',
+      );
     }
-    assert(counts.synced === this.synced.size, 'watch: synced index is off');
-    assert(counts.queued + counts.reading === this.queue.index.size, 'watch: queue is off');
-    assert(counts.closed === 0, 'watch: a stream keeps a closed watcher');
+    assert(
+      counts.synced === this.synced.size,
+      "watch: the synced index must match the watchers' states",
+    );
+    assert(
+      counts.queued + counts.reading === this.queue.index.size,
+      "watch: the catch-up queue must match the watchers' states",
+    );
+    assert(counts.closed === 0, 'watch: a closed watcher must be removed from its stream');
   }
 }

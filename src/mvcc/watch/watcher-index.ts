@@ -23,7 +23,10 @@ export class WatcherSet {
   }
 
   remove(watcher: Watcher): void {
-    assert(this.watchers.delete(watcher), 'watcher index: removed watcher is not there');
+    assert(
+      this.watchers.delete(watcher),
+      'watcher index: the watcher to remove must be in its set',
+    );
     if (watcher.options.withPrevKv) this.prevKvWanted--;
     if (!watcher.stream.canCoalesce) this.#uncoalescible--;
   }
@@ -61,7 +64,7 @@ export class WatcherIndex {
     const { key, range } = watcher.options;
     const end = range === 'open' || range === 'single' ? undefined : range.end;
     const watcherSet = range === 'single' ? this.#singles.get(key) : this.#ranges.get(key, end);
-    assert(watcherSet !== undefined, 'watcher index: removed watcher is in no set');
+    assert(watcherSet !== undefined, 'watcher index: the watcher to remove must have a set');
     watcherSet.remove(watcher);
     this.#size--;
     if (watcherSet.watchers.size > 0) return;
@@ -96,12 +99,15 @@ export class WatcherIndex {
       const wanted = [...watcherSet.watchers].filter(
         (watcher) => watcher.options.withPrevKv,
       ).length;
-      assert(watcherSet.watchers.size > 0, 'watcher index: empty watcher set');
-      assert(watcherSet.prevKvWanted === wanted, 'watcher index: prev_kv count is off');
+      assert(watcherSet.watchers.size > 0, 'watcher index: a set must not be empty');
+      assert(
+        watcherSet.prevKvWanted === wanted,
+        'watcher index: prevKvWanted must match the watchers',
+      );
       size += watcherSet.watchers.size;
     };
     for (const watcherSet of this.#singles.values()) check(watcherSet);
     this.#ranges.forEach(check);
-    assert(size === this.#size, 'watcher index: size is off');
+    assert(size === this.#size, 'watcher index: the size must match the sets');
   }
 }

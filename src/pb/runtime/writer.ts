@@ -105,13 +105,16 @@ export class Writer {
 
   /** An int64 held as a number. */
   int64Counter(value: number): void {
-    assert(Number.isSafeInteger(value), 'counter fits a number');
+    assert(Number.isSafeInteger(value), 'a counter must be a safe integer');
     this.#varint(value >>> 0, Math.floor(value / 0x1_0000_0000) >>> 0);
   }
 
   /** A uint64 held as a number. */
   uint64Counter(value: number): void {
-    assert(Number.isSafeInteger(value) && value >= 0, 'counter fits a number and is not negative');
+    assert(
+      Number.isSafeInteger(value) && value >= 0,
+      'a counter must be a safe integer, and not negative',
+    );
     this.#varint(value >>> 0, Math.floor(value / 0x1_0000_0000));
   }
 

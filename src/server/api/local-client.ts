@@ -63,7 +63,7 @@ export class LocalClient {
   /** Opens a watch, which the caller must close before it opens the next one. */
   watch(request: Partial<WatchCreateRequest>): LocalWatch {
     const method = this.#table.get('/etcdserverpb.Watch/Watch');
-    assert(method?.kind === 'bidi', 'the table has the Watch service');
+    assert(method?.kind === 'bidi', 'the service table must have the Watch method');
     this.throwIfCancelled();
     this.#watch = LocalWatch.open(method, request, this.#caller);
     return this.#watch;
@@ -85,7 +85,7 @@ export class LocalClient {
     request: Partial<Request>,
   ): Promise<Response> {
     const method = this.#table.get(path);
-    assert(method?.kind === 'unary', 'the table has the method');
+    assert(method?.kind === 'unary', 'the service table must have this unary method');
     const bytes = requests.encode(requests.create(request));
     const outcome = await new Promise<Uint8Array | Parameters<Call['fail']>[0]>((resolve) =>
       method.handler(new LocalUnaryCall(this.#caller, resolve), bytes),

@@ -30,7 +30,10 @@ export class LocalWatch extends LocalCall implements BidiCall {
     const watch = new LocalWatch(caller);
     method.handler(watch);
     const createRequest = WatchCreateRequest.create(request);
-    const listener = defined(watch.#messageListener, 'the handler listens');
+    const listener = defined(
+      watch.#messageListener,
+      'the Watch handler must have set a message listener',
+    );
     listener(WatchRequest.encode(WatchRequest.create({ createRequest })));
     return watch;
   }

@@ -339,7 +339,7 @@ const BY_PATH = new Map(METHODS.map((method) => [method.path, method]));
 
 /** The method with this gRPC path, which must have a row: nothing is served without a policy. */
 export function methodAt(path: string): Method {
-  return defined(BY_PATH.get(path), 'every served method has a row in METHODS');
+  return defined(BY_PATH.get(path), 'every served method must have a row in METHODS');
 }
 
 function rows<Service extends ServiceDescriptor>(

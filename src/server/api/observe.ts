@@ -116,12 +116,12 @@ interface Leader {
   readonly kv: KeyValue;
 }
 
-const HAS_HEADER = 'every response of an etcd service has a header';
+const HAS_HEADER = 'every response of an etcd service must have a header';
 
 function isPut(event: Event): boolean {
   return event.type === EventType.PUT;
 }
 
 function keyValueOf(event: Event): KeyValue {
-  return KeyValue.decode(defined(event.kv, 'an event has its key'));
+  return KeyValue.decode(defined(event.kv, 'an event must have a kv'));
 }

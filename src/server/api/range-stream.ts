@@ -114,7 +114,7 @@ class RangeChunks {
     const isSorted = this.#request.sortTarget !== SortTarget.KEY && !countOnly;
     const { header, count, kvs } = await this.#read({ ...this.#request, countOnly: !isSorted });
     if (isSorted) this.#sorted = kvs;
-    this.#startRevision = defined(header, 'a range has its header').revision;
+    this.#startRevision = defined(header, 'a range response must have a header').revision;
     this.#rest = { ...this.#request, revision: revision > 0 ? revision : this.#startRevision };
     this.#count = count;
     if (countOnly) return;
@@ -169,7 +169,7 @@ function takePart(rows: Uint8Array[], { rowsMax, bytesMax }: RangePart): Uint8Ar
   return rows.splice(0, count);
 }
 
-const HAS_ROWS = 'the keys that were counted are there';
+const HAS_ROWS = 'the range must return the keys that it counted';
 
 function encodeChunk(rangeResponse: RangeResponse): Uint8Array {
   return RangeStreamResponse.encode({ rangeResponse });

@@ -183,7 +183,7 @@ const FAILURES: ReadonlyMap<string, RpcFailure> = new Map(
 
 /** The gRPC status for an internal error code. */
 export function failureOf(code: MappedCode): RpcFailure {
-  return defined(FAILURES.get(code), 'every mapped code has its row');
+  return defined(FAILURES.get(code), 'every mapped code must have a row in FAILURES');
 }
 
 /** The gRPC status for any error. An unmapped error becomes Internal, and its text is not sent. */

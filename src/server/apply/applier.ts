@@ -87,7 +87,7 @@ export class Applier {
    */
   apply(entry: Entry, nowMs: number): Steps | undefined {
     const { buffer } = this.#ports;
-    assert(entry.index > buffer.appliedIndex, 'entries are applied once and in order');
+    assert(entry.index > buffer.appliedIndex, 'entries must be applied once, and in order');
     if (entry.type !== EntryType.EntryNormal) this.#applyConfChangeEntry(entry);
     else if (entry.data === undefined || entry.data.length === 0) {
       this.#ports.events.termStarted(entry.term);

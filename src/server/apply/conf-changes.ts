@@ -99,7 +99,10 @@ function changeMembers(change: ConfChange, cluster: Cluster): void {
     case ConfChangeType.ConfChangeAddNode:
     case ConfChangeType.ConfChangeAddLearnerNode: {
       const context = contextOf(change);
-      assert(context.id === change.nodeId, 'a conf change and its context name one member');
+      assert(
+        context.id === change.nodeId,
+        'a configuration change and its context must name the same member',
+      );
       if (context.isPromote) cluster.promote(context.id);
       else cluster.add(context);
       return;
@@ -111,7 +114,7 @@ function changeMembers(change: ConfChange, cluster: Cluster): void {
       cluster.updatePeerURLs(change.nodeId, contextOf(change).peerURLs);
       return;
     default:
-      assert(false, 'checkConfChange has seen the type');
+      assert(false, 'checkConfChange must have rejected an unknown type');
   }
 }
 

@@ -54,7 +54,10 @@ export function encodeEntryData<K extends RequestKind>(
   kind: K,
   request: RequestOf[K],
 ): Uint8Array {
-  const field = defined(FIELDS.get(kind), 'each kind of request is a field');
+  const field = defined(
+    FIELDS.get(kind),
+    'the request kind must be a field of InternalRaftRequest',
+  );
   writer.reset();
   // The writer fills its buffer backwards, so the higher field number is written first.
   if (field.number > HEADER.number) writeField(field, request);
@@ -71,7 +74,7 @@ function writeField(field: FieldDescriptor, value: object): void {
 }
 
 function messageOf({ message }: FieldDescriptor): MessageCodec<object> {
-  return defined(message, 'requests are messages')();
+  return defined(message, 'a request field must have a message type')();
 }
 
 function tagsOf(...kinds: RequestKind[]): readonly number[] {

@@ -27,7 +27,7 @@ export type DatabaseThreadMessage = 'started' | 'written';
  */
 export function writeStateInThread(logger: Logger, { unsafeNoFsync = false } = {}): WriteState {
   return async (backend, { path, isUrgent, stop }) => {
-    assert(backend instanceof PackedBackend, 'a worker thread needs an on-disk backend');
+    assert(backend instanceof PackedBackend, 'the backend of a worker thread must be on disk');
     const niceness = isUrgent ? 0 : SNAPSHOT_THREAD_NICENESS;
     try {
       await runThread(backend, { path, niceness, unsafeNoFsync }, stop);

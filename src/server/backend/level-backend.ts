@@ -474,6 +474,6 @@ function keyOf(row: Uint8Array): Uint8Array {
 }
 
 function levelView(view: BackendView): LevelView {
-  assert(view instanceof LevelView, 'a view belongs to the backend that made it');
+  assert(view instanceof LevelView, 'the view must come from this backend');
   return view;
 }

@@ -18,7 +18,7 @@ export type ReaderCommand =
 
 export class ReadOnlyStore<Message> {
   readonly backend: PackedBackend;
-  readonly #port = defined(parentPort ?? undefined, 'runs as a worker thread');
+  readonly #port = defined(parentPort ?? undefined, 'this file must run in a worker thread');
   readonly #aheadMax: number;
   /** Buffers that the main thread has returned. */
   readonly #spare: ArrayBuffer[] = [];

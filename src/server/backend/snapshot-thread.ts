@@ -62,7 +62,7 @@ export class ThreadSnapshot implements StateSnapshot {
     backend: Backend,
     format: SnapshotFormat = 'bbolt',
   ): Promise<ThreadSnapshot> {
-    assert(backend instanceof PackedBackend, 'a worker thread needs an on-disk backend');
+    assert(backend instanceof PackedBackend, 'the backend of a worker thread must be on disk');
     const options = {
       script: SCRIPT,
       name: 'snapshot',
@@ -71,9 +71,12 @@ export class ThreadSnapshot implements StateSnapshot {
     };
     const thread: Thread = new BackendReaderThread(backend, options);
     try {
-      assert((await thread.receive()).kind === 'started', 'a thread reports its start first');
+      assert(
+        (await thread.receive()).kind === 'started',
+        "the thread's first message must be `started`",
+      );
       const opened = throwIfFailed(await thread.receive());
-      assert(opened.kind === 'opened', 'a thread opens the snapshot first');
+      assert(opened.kind === 'opened', 'the thread must send `opened` before any part');
       return new ThreadSnapshot(
         thread,
         opened,
@@ -97,7 +100,7 @@ export class ThreadSnapshot implements StateSnapshot {
         this.#digest = message.digest;
         return;
       }
-      assert(message.kind === 'part', 'parts follow until the end');
+      assert(message.kind === 'part', 'the thread must send only parts until the snapshot ends');
       const { bytes } = message;
       for (let at = 0; at < bytes.length; at += this.#chunkBytes) {
         yield bytes.subarray(at, at + this.#chunkBytes);
@@ -110,7 +113,7 @@ export class ThreadSnapshot implements StateSnapshot {
   }
 
   digest(): Uint8Array {
-    return defined(this.#digest, 'the digest is known at the end of the file');
+    return defined(this.#digest, 'the file must be read to its end before its digest is used');
   }
 
   close(): Promise<void> {

@@ -91,13 +91,13 @@ export async function stageState<B extends Backend>(
   return {
     ...ready,
     adopt: () => {
-      assert(phase === 'filling', 'a state is adopted once, while its backend is open');
+      assert(phase === 'filling', 'a state must be in phase `filling` to be adopted');
       phase = 'adopted';
       return ready.adopt();
     },
     directory: folder,
     keep: async (index) => {
-      assert(phase === 'filling', 'only a state that was being filled is kept');
+      assert(phase === 'filling', 'a state must be in phase `filling` to be kept');
       phase = 'closed';
       await backend.close();
       // Sync the directory entries first: a crash must not keep the marker without them.
@@ -107,7 +107,7 @@ export async function stageState<B extends Backend>(
       await files.background.syncDirectory(path);
     },
     discard: async () => {
-      assert(phase !== 'adopted', 'a state that the pointer may name is not discarded');
+      assert(phase !== 'adopted', 'an adopted state must not be discarded');
       phase = 'closed';
       await backend.close();
       await removeState(files, folder);
@@ -140,7 +140,7 @@ export function keptStates<B extends Backend>(
     has: async (index) => (await markedStates(files, path)).some((one) => one.index === index),
     open: async (index) => {
       opened = (await markedStates(files, path)).find((one) => one.index === index);
-      const { number } = defined(opened, 'only a kept state is opened');
+      const { number } = defined(opened, 'a state must have been kept for this index');
       const backend = await openBackend(`${path}/${number}`, 'existing');
       return readyState(files, { path, number }, backend);
     },
@@ -189,7 +189,7 @@ function readyState(
     // Removes no other directory, since one may be receiving the next snapshot.
     removePrevious: async (yieldTurn) => {
       if (previous === undefined || previous === number) return;
-      assert(isAdopted, 'the previous state stays until the new pointer is durable');
+      assert(isAdopted, 'the previous state must stay until the new pointer is durable');
       // File by file, so that `yieldTurn` can abort the removal of a large state.
       for (const name of await files.background.list(`${path}/${previous}`)) {
         await files.background.remove(`${path}/${previous}/${name}`);

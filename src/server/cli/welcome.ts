@@ -28,7 +28,7 @@ export function welcomeText(
   access: MemberAccess,
 ): string {
   const grpc = access.client.filter(({ serves }) => serves !== 'http');
-  const point = defined(simplest(grpc), 'a member has a client URL');
+  const point = defined(simplest(grpc), 'a member must have a client URL');
   const endpoint = endpointOf(point, config);
   const flags = [
     `--endpoints=${shellQuote(endpoint)}`,
@@ -74,7 +74,10 @@ function isWildcard({ url }: Pick<ListenPoint, 'url'>): boolean {
 }
 
 function tlsFlags({ clientTls }: Config): string[] {
-  const { certificate, requiresClientCert } = defined(clientTls, 'a TLS port has a certificate');
+  const { certificate, requiresClientCert } = defined(
+    clientTls,
+    'a TLS port must have a certificate',
+  );
   // etcdctl accepts the server's own certificate as its CA. The flags do not name the issuer.
   const trust =
     certificate.from === 'files'

@@ -91,7 +91,7 @@ export class RemoteCall implements Expiring, RoutedCall, CallEvents {
    * since the send buffer is unbounded.
    */
   send(message: Uint8Array): boolean {
-    assert(!this.#isHalfClosed, 'no message is sent after halfClose');
+    assert(!this.#isHalfClosed, 'a message must not be sent after halfClose');
     if (this.#isEnded) return true;
     const frame = framedMessage(0, message);
     if (this.#attempt !== undefined && this.bytes > REPLAY_BYTES_MAX) this.#frames = undefined;

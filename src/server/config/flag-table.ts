@@ -136,7 +136,7 @@ export const KNOWN_FLAGS: ReadonlyMap<string, KnownFlag> = new Map(
 
 /** Looks up a current flag in {@link KNOWN_FLAGS}. */
 export function knownFlag(name: FlagName): KnownFlag {
-  return defined(KNOWN_FLAGS.get(name), `--${name} is in the flag table`);
+  return defined(KNOWN_FLAGS.get(name), `--${name} must be in the flag table`);
 }
 
 function currentFlags(): KnownFlag[] {

@@ -91,10 +91,13 @@ export class ClusterMethods {
   async #callMember(id: MemberId, rpc: StatusRpc, body = EMPTY_BYTES): Promise<Uint8Array> {
     const { member, statusHandler, extensionRpc } = this.#ports;
     if (id === member.cluster.localId)
-      return defined(await statusHandler.serve(rpc, body), 'the handler serves every StatusRpc');
+      return defined(
+        await statusHandler.serve(rpc, body),
+        'the handler must serve every StatusRpc',
+      );
     member.cluster.checkExists(id);
     return extensionRpc.ask(
-      defined(member.cluster.member(id), 'the member exists'),
+      defined(member.cluster.member(id), 'the member must exist'),
       rpc,
       body,
       TIMEOUTS_MS[rpc],

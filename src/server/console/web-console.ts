@@ -129,7 +129,7 @@ export class WebConsole {
     ]);
     for (const { path, console: effect } of CONSOLE_ROUTES.values()) {
       if (table.has(path)) continue;
-      const { kind, handler } = defined(all.get(path), `${path} is served`);
+      const { kind, handler } = defined(all.get(path), `${path} must be a served method`);
       const guarded = (call: Call, request?: Uint8Array): void => {
         if (!isTrusted && !member.auth.isEnabled) return call.fail(CLOSED);
         if (config.console.access === 'read-only' && effect !== 'read') return call.fail(READ_ONLY);

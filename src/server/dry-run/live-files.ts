@@ -11,7 +11,7 @@ const RETRY_MS = 150;
 
 export class ReadOnlyFiles extends NodeFileSystem {
   override open(path: string, mode: OpenMode): FileHandle {
-    assert(mode === 'read', 'a dry run writes nothing');
+    assert(mode === 'read', 'a dry run must open files read-only');
     const file = super.open(path, mode);
     return path.endsWith('db') ? withRepeatableReads(file) : file;
   }

@@ -332,8 +332,14 @@ export class Member implements MemberView {
     const { raft, store, lessor, hub, auth, writes, divergence, size } = this;
     for (const part of [raft, store, lessor, hub, auth, writes, divergence]) part.checkInvariants();
     const { buffer } = this.#state.machine.state;
-    assert(buffer.durableIndex <= buffer.appliedIndex, 'NODE-I7: only applied entries are durable');
-    assert(size.inUseBytes <= size.totalBytes, 'NODE-I9: no more is in use than exists');
+    assert(
+      buffer.durableIndex <= buffer.appliedIndex,
+      'NODE-I7: the durable index must not exceed the applied index',
+    );
+    assert(
+      size.inUseBytes <= size.totalBytes,
+      'NODE-I9: the size in use must not exceed the total size',
+    );
   }
 
   requestFailed(error: unknown): void {

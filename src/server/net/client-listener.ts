@@ -145,7 +145,10 @@ export class ClientListener {
   }
 
   #setTargets(servers: ClientServers): void {
-    assert(this.#targets === undefined || this.#isProvisional, 'a listener begins to serve once');
+    assert(
+      this.#targets === undefined || this.#isProvisional,
+      'only provisional targets may be replaced',
+    );
     this.#targets = servers;
     this.#attachHttp(servers.http);
     for (const dispatch of this.#parked.values()) dispatch();
@@ -163,7 +166,11 @@ export class ClientListener {
   /** Takes a connection that another listener accepted. `point` is an index into `points`. */
   adopt(socket: Socket, point: number): void {
     if (!this.#isAccepting) socket.destroy();
-    else this.#accept(socket, defined(this.#ports[point], 'both listeners have the same points'));
+    else
+      this.#accept(
+        socket,
+        defined(this.#ports[point], 'both listeners must have the same listen points'),
+      );
   }
 
   /** Stops listening, and drops connections whose first header is incomplete. Others stay open. */
@@ -186,11 +193,11 @@ export class ClientListener {
 
   checkInvariants(): void {
     for (const socket of this.#deadlines.keys()) {
-      assert(this.#sockets.has(socket), 'a connection with a deadline is open');
+      assert(this.#sockets.has(socket), 'a connection with a deadline must be open');
     }
     for (const socket of this.#early.keys()) {
-      assert(this.#targets === undefined, 'no connection waits once the listener serves');
-      assert(this.#deadlines.has(socket), 'an early connection has a deadline');
+      assert(this.#targets === undefined, 'connections must not wait once the listener serves');
+      assert(this.#deadlines.has(socket), 'an early connection must have a deadline');
     }
   }
 
@@ -212,7 +219,7 @@ export class ClientListener {
 
   #createAcceptor(serves: Traffic, protocols = ['h2', 'http/1.1']): TlsAcceptor {
     const { tls, handshakeTimeoutMs, logger, rejections, hosts } = this.#options;
-    return new TlsAcceptor(defined(tls, 'TLS is there for a secure point'), {
+    return new TlsAcceptor(defined(tls, 'a TLS port must have a TLS configuration'), {
       protocols: serves === 'grpc' ? ['h2'] : protocols,
       handshakeTimeoutMs,
       logger,

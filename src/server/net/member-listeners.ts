@@ -212,7 +212,7 @@ export class MemberListeners {
 
   /** Starts serving clients. Call once, after {@link servePeers}. */
   async serveClients({ http, threads }: PortHandlers): Promise<void> {
-    const grpc = defined(this.#grpc, 'peers are served first');
+    const grpc = defined(this.#grpc, 'servePeers must be called before serveClients');
     const { all, client, certificate } = this.#ports;
     const giveBack = (socket: Socket, at: number): void => client.adopt(socket, at);
     const facts = { http: http(grpc), held: all.held.memory, certificate, giveBack };

@@ -32,7 +32,7 @@ export class RequestRouter implements StreamAcceptor {
     if (grpc !== undefined && (http === undefined || isGrpc(head))) {
       return grpc.accept(stream, head, this.#origin);
     }
-    assert(http !== undefined, 'a port serves something');
+    assert(http !== undefined, 'a port must serve gRPC or HTTP');
     this.#bridge ??= new HttpBridge(http, this.#origin);
     return this.#bridge.accept(stream, head, endStream);
   }

@@ -44,7 +44,7 @@ function dropWrites(files: FileSystem): FileSystem {
     syncDirectory: skip,
     background: {
       open: (path, mode) => {
-        assert(mode === 'read', 'only a backend writes to files in the background');
+        assert(mode === 'read', 'a background file must be opened read-only');
         return files.background.open(path, mode);
       },
       stat: (path) => files.background.stat(path),

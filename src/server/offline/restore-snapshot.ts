@@ -110,7 +110,7 @@ function planOf(options: RestoreOptions, file: BboltFile, logger: Logger): DataD
   const { name } = options.cluster.own;
   const own = defined(
     members.find((member) => member.name === name),
-    'the cluster holds this member',
+    'the initial cluster must include this member',
   );
   return {
     ...options,

@@ -202,7 +202,7 @@ export class HttpPeerTransport implements PeerTransport<Message> {
   /** Attaches a stream that peer `id` has dialled. Messages to that peer are written to `sink`. */
   attach(id: MemberId, kind: StreamKind, sink: StreamSink, supportsFailover: boolean): void {
     const peer = this.#peers.get(id);
-    assert(peer !== undefined, 'only a peer has streams');
+    assert(peer !== undefined, 'a stream must belong to a known peer');
     peer.attach(kind, sink, supportsFailover);
   }
 
@@ -219,8 +219,9 @@ export class HttpPeerTransport implements PeerTransport<Message> {
 
   checkInvariants(): void {
     for (const peer of this.#peers.values()) peer.checkInvariants();
-    for (const id of this.#remotes.keys()) assert(!this.#peers.has(id), 'a peer is no remote');
-    assert(this.#remotes.size <= REMOTES_MAX, 'remotes are bounded');
+    for (const id of this.#remotes.keys())
+      assert(!this.#peers.has(id), 'a member must not be both a peer and a remote');
+    assert(this.#remotes.size <= REMOTES_MAX, 'remotes must not exceed REMOTES_MAX');
   }
 
   #sendToRemote(message: Message): void {

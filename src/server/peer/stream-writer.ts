@@ -107,7 +107,7 @@ export class StreamWriter {
 
   /** Queues a message until {@link flush}. Returns false if the queue is full. */
   queue(message: Message): boolean {
-    assert(this.isWorking, 'a stream that works is written to');
+    assert(this.isWorking, 'a stream must be connected before it is written to');
     if (this.#queue.length >= STREAM_QUEUE_MAX || this.#queuedBytes >= STREAM_QUEUE_BYTES_MAX) {
       return false;
     }
@@ -142,9 +142,12 @@ export class StreamWriter {
 
   checkInvariants(): void {
     const bytes = this.#queue.reduce((total, message) => total + bytesOf(message), 0);
-    assert(bytes === this.#queuedBytes, 'the queued bytes are those of the queue');
-    assert(this.isWorking || this.#queue.length === 0, 'without a connection nothing waits');
-    assert(frames.length === 0, 'what is encoded is written');
+    assert(bytes === this.#queuedBytes, 'queuedBytes must match the queue');
+    assert(
+      this.isWorking || this.#queue.length === 0,
+      'the queue must be empty without a connection',
+    );
+    assert(frames.length === 0, 'encoded frames must have been written');
   }
 
   #write(connection: OutgoingConnection): void {

@@ -3,7 +3,7 @@ import { parentPort } from 'node:worker_threads';
 import { defined } from '../../base/assert.ts';
 import { type PasswordTask, runPasswordTask } from './password-tasks.ts';
 
-const port = defined(parentPort ?? undefined, 'it runs as a thread');
+const port = defined(parentPort ?? undefined, 'this file must run in a worker thread');
 
 port.on('message', (task: PasswordTask) => {
   void runPasswordTask(task).then((result) => port.postMessage(result));

@@ -34,7 +34,7 @@ export const realScheduler: Scheduler = {
 
 /** A delay in whole milliseconds, rounded up: Node would round it down and fire early. */
 function checkedDelayMs(delayMs: number): number {
-  assert(delayMs >= 0 && delayMs <= TIMER_DELAY_MS_MAX, 'a timer delay fits 31 bits');
+  assert(delayMs >= 0 && delayMs <= TIMER_DELAY_MS_MAX, 'a timer delay must fit in 31 bits');
   return Math.ceil(delayMs);
 }
 

@@ -146,7 +146,7 @@ export class WatchFeed implements WatcherOwner {
    * so it is reopened with the next follower's credentials.
    */
   onDenied(reason: string): void {
-    const opener = defined(this.#opener, 'somebody has asked');
+    const opener = defined(this.#opener, 'a denied feed must have a follower that opened it');
     const isAttached = this.followers.has(opener);
     if (isAttached) this.#detach(opener);
     if (this.followers.size === 0) this.#close();
@@ -181,7 +181,7 @@ export class WatchFeed implements WatcherOwner {
 
   #open(use: StreamUse): void {
     const [opener] = this.followers;
-    this.#opener = defined(opener, 'a feed without followers is closed');
+    this.#opener = defined(opener, 'an open feed must have a follower');
     this.#ports.streams.add(this.#watcher, this.#opener.metadata, use);
     if (this.#isPaused) this.#stream?.pause();
   }
@@ -210,7 +210,10 @@ export class WatchFeed implements WatcherOwner {
 
   #deliver(follower: Follower): void {
     while (follower.at < this.#end && follower.isWritable()) {
-      const entry = defined(this.#buffer[follower.at - this.#start], 'what is waited for is kept');
+      const entry = defined(
+        this.#buffer[follower.at - this.#start],
+        "a follower's next entry must be in the buffer",
+      );
       follower.at++;
       entry.waiting--;
       follower.onUpdate(entry.update);

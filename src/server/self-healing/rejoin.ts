@@ -276,7 +276,7 @@ export class Rejoin {
    * attempt finds this member listed as unstarted, and joins with that ID.
    */
   async #join(urls: readonly string[], { running }: Survey): Promise<Step> {
-    const { cluster } = defined(running[0], 'a peer has data');
+    const { cluster } = defined(running[0], 'at least one peer must have data');
     // Check the disks first: a learner that cannot start would keep all later members from joining.
     this.#ports.disks.rehearse();
     const call = this.#ports.peerCallerFor(cluster.id, this.#networkMs);

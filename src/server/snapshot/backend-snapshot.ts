@@ -78,7 +78,7 @@ export class BackendSnapshot implements StateSnapshot {
     chunkBytes: number = SNAPSHOT_CHUNK_BYTES,
     newChunk: NewChunk = freshChunk,
   ): AsyncGenerator<Uint8Array, void, undefined> {
-    assert(!this.#isClosed, 'a snapshot is read before it is closed');
+    assert(!this.#isClosed, 'a snapshot must not be read after it is closed');
     const [ports, view, plan] = [this.#ports, this.#view, this.#plan];
     const digest = plan === undefined ? new RowChecksum() : createHash('sha256');
     const bytes =
@@ -93,7 +93,7 @@ export class BackendSnapshot implements StateSnapshot {
   }
 
   digest(): Uint8Array {
-    return defined(this.#digest, 'the digest is known at the end of the file');
+    return defined(this.#digest, 'the file must be read to its end before its digest is used');
   }
 
   async close(): Promise<void> {

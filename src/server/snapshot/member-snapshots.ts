@@ -110,6 +110,6 @@ async function* untilAborted(
 }
 
 function metadataOf({ snapshot }: Message): SnapshotMetadata {
-  assert(snapshot !== undefined, 'a snapshot message has a snapshot');
+  assert(snapshot !== undefined, 'a MsgSnap must have a snapshot');
   return snapshot.metadata;
 }

@@ -81,7 +81,7 @@ export async function startMember(stored: Stored): Promise<Joined> {
       return connected;
     },
   });
-  const transport = defined(connected, 'a member connects to its peers when it starts');
+  const transport = defined(connected, 'a started member must have a peer transport');
   attempt.stack.push((sinceMs) => member.stop(remainingStopTime(config, sinceMs)));
   attempt.stack.push(() => transport.stop());
   // Again, so that no response from a peer arrives while the member stops.

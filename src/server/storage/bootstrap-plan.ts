@@ -97,7 +97,7 @@ export function newClusterPlan(config: Config, initial: InitialCluster): NewClus
   });
   const own = defined(
     initialMembers.find(({ name }) => name === config.name),
-    'the initial cluster holds this member',
+    'the initial cluster must include this member',
   );
   const others = initialMembers.filter((initialMember) => initialMember !== own);
   return {

@@ -100,7 +100,7 @@ export class MembershipReplay {
    * set.
    */
   apply(entry: Entry): void {
-    assert(entry.index === this.#index + 1, 'entries come without a gap');
+    assert(entry.index === this.#index + 1, 'entry indexes must be consecutive');
     if (entry.type !== EntryType.EntryNormal) this.#confChange(entry);
     else if (entry.data !== undefined && entry.data.length > 0) this.#normal(entry);
     this.#index = entry.index;

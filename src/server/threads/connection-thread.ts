@@ -97,7 +97,7 @@ export class ConnectionThread {
       scheduler: realScheduler,
       post: (batch) => {
         held.add(batch.length, true);
-        postBatch(defined(this.#worker, 'only a started thread relays calls'), batch);
+        postBatch(defined(this.#worker, 'a thread must be started before it relays calls'), batch);
       },
       shared: ports.shared,
       onHandlerError: ports.onHandlerError,

@@ -43,7 +43,7 @@ import {
 
 const data = workerData as ConnectionThreadData;
 const { config, member } = data;
-const parent = defined(parentPort ?? undefined, 'this file runs as a thread');
+const parent = defined(parentPort ?? undefined, 'this file must run in a worker thread');
 const logger = loggerOf('etcd-ts');
 
 const counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });

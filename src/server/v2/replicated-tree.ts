@@ -186,7 +186,7 @@ export class ReplicatedTree {
       else {
         const error = result === 'done' ? undefined : result;
         batch.forEach(({ request, done }, at) => {
-          const outcome = error ?? defined(outcomes[at], 'one for each');
+          const outcome = error ?? defined(outcomes[at], 'each write must have an outcome');
           if (outcome instanceof TreeError) this.replica.counters.countFailure(actionOf(request));
           done(outcome);
         });

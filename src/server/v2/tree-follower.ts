@@ -153,13 +153,13 @@ export class TreeFollower {
     const range = { key: FIRST_KEY, rangeEnd: END_KEY };
     const createRequest = WatchCreateRequest.create({ ...range, startRevision });
     const isAccepted = stream.handle(WatchRequest.create({ createRequest }));
-    assert(isAccepted, 'a stream that always takes more is never full');
+    assert(isAccepted, 'a stream without backpressure must accept the watch request');
     return stream;
   }
 
   #onWatchResponse({ canceled, events }: WatchResponse): void {
     const rows = events.map((event) =>
-      KeyValue.decode(defined(Event.decode(event).kv, 'an event has its key')),
+      KeyValue.decode(defined(Event.decode(event).kv, 'an event must have a kv')),
     );
     // The watch is cancelled if a snapshot was installed and the missed revisions are compacted.
     // The index key can be deleted through a member that does not protect the v2 prefix.

@@ -193,6 +193,6 @@ describe('byte slabs', () => {
     slabs.store(2, EMPTY_BYTES);
     slabs.free(ref);
     assert.throws(() => slabs.free(ref), /freed twice/);
-    assert.throws(() => new ByteSlabs({ slabBytes: 1000, moved: () => undefined }), /power/);
+    assert.throws(() => new ByteSlabs({ slabBytes: 1000, moved: () => undefined }), /slabShift/);
   });
 });

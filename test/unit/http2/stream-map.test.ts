@@ -68,6 +68,6 @@ describe('stream map', () => {
   it('removing an unknown stream fails an assertion', () => {
     const map = new StreamMap();
     map.add(stream(1));
-    assert.throws(() => map.remove(stream(1)), /not in it/);
+    assert.throws(() => map.remove(stream(1)), /must be in the map/);
   });
 });

@@ -140,6 +140,6 @@ describe('value cache', () => {
 
   it('a limit below four slabs, or above what references can address -> assertion', () => {
     assert.throws(() => cacheOf(3), /at least/);
-    assert.throws(() => new ValueCache({ bytesMax: 2 ** 34 }), /reach/);
+    assert.throws(() => new ValueCache({ bytesMax: 2 ** 34 }), /can address/);
   });
 });

@@ -48,7 +48,7 @@ export type UnaryHandler = (call: UnaryCall, request: Uint8Array) => void;
 /** Returns the handler at `path`, which must be a unary method of `table`. */
 export function unaryHandler(table: ServiceTable, path: string): UnaryHandler {
   const method = table.get(path);
-  assert(method?.kind === 'unary', `${path} is a unary method`);
+  assert(method?.kind === 'unary', `${path} must be a unary method`);
   return method.handler;
 }
 

@@ -136,7 +136,7 @@ export class ThreadPuts {
     const { clusterId, memberId } = this.#ports.member;
     const { term: raftTerm, results } = decodeResults(outcome);
     calls.forEach((call, at) => {
-      const result = defined(results[at], 'each put has a result');
+      const result = defined(results[at], 'each put must have a result');
       call.user = first.user;
       if (result === 'lost') {
         if (isCallOver(call)) return call.fail(failureOf('SERVER_WRITE_LOST'));

@@ -70,7 +70,10 @@ function otherBlocks(table: Uint8Array, { metaindex, index }: Footer): Block[] {
 
 /** The data blocks of an intact table, in order. */
 export function dataBlocks(table: Uint8Array): Block[] {
-  return indexedBlocks(table, defined(readFooter(table), 'an intact table has a footer').index);
+  return indexedBlocks(
+    table,
+    defined(readFooter(table), 'an intact table must have a footer').index,
+  );
 }
 
 function indexedBlocks(table: Uint8Array, index: Block): Block[] {

@@ -79,7 +79,7 @@ export class ChunkBuilder {
 
   /** Adds a copy of the row. Keys must be added in ascending order. */
   add(row: BackendRow): void {
-    assert(row.key.length <= KEY_BYTES_MAX, 'a packed row has a short key');
+    assert(row.key.length <= KEY_BYTES_MAX, "a row's key must not exceed KEY_BYTES_MAX");
     const page = this.#pageFor(rowBytes(row.key, row.value));
     page.used = writeRow(page.bytes, page.used, row);
     if (page.used - this.#start >= CHUNK_BYTES) this.endChunk();

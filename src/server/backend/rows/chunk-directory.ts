@@ -141,13 +141,20 @@ export class ChunkDirectory {
       let removed = 0;
       for (let at = 0; at < page.count; at++) {
         const key = page.keyAt(at);
-        assert(previous === undefined || compareBytes(previous, key) < 0, 'directory: keys ascend');
+        assert(
+          previous === undefined || compareBytes(previous, key) < 0,
+          'directory: keys must ascend',
+        );
         previous = key;
         if (page.isRemoved(at)) removed++;
-        else assert(page.files.has(page.fileAt(at)), 'directory: a page lists its files');
+        else
+          assert(
+            page.files.has(page.fileAt(at)),
+            'directory: a page must list the files of its chunks',
+          );
       }
-      assert(removed === page.removed, 'directory: removed chunks are counted');
-      assert(page.live >= Math.max(1, removed), 'directory: at least half of a page is live');
+      assert(removed === page.removed, "directory: a page's removed count must match its chunks");
+      assert(page.live >= Math.max(1, removed), 'directory: at least half of a page must be live');
     }
   }
 

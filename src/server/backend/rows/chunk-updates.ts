@@ -85,12 +85,12 @@ export class ChunkUpdates {
     const directory = this.#directory;
     const { mark } = directory;
     const chunks = await this.#files.readEach(numbers.map((number) => directory.addressAt(number)));
-    assert(directory.hasOnlyGrown(mark), 'chunks keep their numbers while they move');
+    assert(directory.hasOnlyGrown(mark), 'chunks must keep their numbers while they move');
     const groups: { key: Uint8Array; parts: Uint8Array[]; bytes: number; next: number }[] = [];
     for (const [at, number] of numbers.entries()) {
       const [key, chunk] = [directory.keyAt(number), chunks[at] as Uint8Array];
-      assert(number > (numbers[at - 1] ?? -1), 'chunks move in key order, each once');
-      assert(!this.changed.has(number), 'a chunk does not both change and move');
+      assert(number > (numbers[at - 1] ?? -1), 'chunks must move in key order, each once');
+      assert(!this.changed.has(number), 'a chunk must not both change and move');
       let group = groups.at(-1);
       if (group?.next === number && group.bytes + chunk.length <= CHUNK_BYTES) {
         this.updates.push({ key, page: undefined, start: 0, end: 0 });
@@ -217,7 +217,10 @@ export class ChunkUpdates {
     for (const { key, value } of kept) {
       const end = value.byteOffset + value.length - chunk.byteOffset;
       const start = end - rowBytes(key, value);
-      assert(start >= 0 && end <= chunk.length, 'a split keeps only rows of its own chunk');
+      assert(
+        start >= 0 && end <= chunk.length,
+        'a fragment must be within the chunk that is split',
+      );
       const last = extents.at(-1);
       if (last?.end === start) last.end = end;
       else extents.push({ key, start, end });
@@ -260,7 +263,7 @@ export class ChunkUpdates {
     );
     const builder = new ChunkBuilder(this.#pool);
     for (const row of changedRows(rows, changes) ?? rows) builder.add(row);
-    assert(!this.#builders.includes(added), 'a builder is repacked before it is added');
+    assert(!this.#builders.includes(added), 'a builder must be repacked before it is added');
     return builder;
   }
 }

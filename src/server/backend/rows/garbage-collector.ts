@@ -183,7 +183,7 @@ export class GarbageCollector {
   }
 
   async #move(file: number, numbers: readonly number[], updates: ChunkUpdates): Promise<void> {
-    assert(updates.drainedFile === undefined, 'a commit truncates one file');
+    assert(updates.drainedFile === undefined, 'a commit may truncate only one file');
     await updates.move(numbers);
     updates.drainedFile = file;
   }

@@ -75,7 +75,7 @@ export class KeyFiles {
   /** Opens a key file until {@link endScan}. Rejects with BackendError. */
   async openForScan(number: number): Promise<RowFile> {
     const file = await RowFile.open(this.#machine, this.#pathOf(number), 'read');
-    assert(!this.#scanned.has(number), 'scans of keys do not overlap');
+    assert(!this.#scanned.has(number), 'scans of keys must not overlap');
     this.#scanned.set(number, file);
     return file;
   }
@@ -95,7 +95,7 @@ export class KeyFiles {
     const { file, offset } = address;
     if (offset === 0 && !this.#collected.has(file)) this.#collected.set(file, []);
     this.#collected.delete(file - 2);
-    assert(!this.has(file), 'a row file that has a key file gets no more chunks');
+    assert(!this.has(file), 'a row file that has a key file must not get more chunks');
     const records = this.#collected.get(file);
     const bytes = records && recordOf(chunk);
     if (bytes !== undefined) records?.push({ address, bytes });

@@ -183,7 +183,7 @@ export class PackedBackend implements Backend, SharedStore {
   }
 
   batch(): BackendBatch {
-    assert(!this.#isShared, 'only the thread that owns a backend writes to it');
+    assert(!this.#isShared, 'only the thread that owns a backend may write to it');
     return new PackedBatch(this.#rows, this.#entries.batch(), this.#keyFiles);
   }
 
@@ -300,7 +300,7 @@ export class PackedBackend implements Backend, SharedStore {
 
   #assertUsable(): void {
     if (this.#isClosed) throw new BackendError('BACKEND_CLOSED', 'backend is closed');
-    assert(!this.#isShared, 'in shared mode, packed rows can only be scanned');
+    assert(!this.#isShared, 'in shared mode, packed rows may only be scanned');
   }
 }
 
@@ -381,7 +381,7 @@ class PackedBatch implements BackendBatch {
 }
 
 function openView(view: BackendView): OpenView {
-  assert(view instanceof OpenView, 'a view belongs to the backend that made it');
+  assert(view instanceof OpenView, 'the view must come from this backend');
   return view;
 }
 

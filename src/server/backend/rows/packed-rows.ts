@@ -259,7 +259,10 @@ export class PackedRows {
       number < directory.size;
       number = directory.next(number)
     ) {
-      assert(!this.#isAfterLastKey(directory.keyAt(number)), 'no chunk begins after the last key');
+      assert(
+        !this.#isAfterLastKey(directory.keyAt(number)),
+        'a chunk must not begin after the last key',
+      );
       chunks.push(directory.addressAt(number));
     }
     files.checkInvariants(chunks);
@@ -294,7 +297,10 @@ export class PackedRows {
     if (last === undefined) return;
     const [chunk] = await files.readEach([readAddress(last.value)]);
     this.#setLastKey(
-      defined(rowsOf(defined(chunk, 'the chunk was read')).at(-1), 'a chunk has rows').key,
+      defined(
+        rowsOf(defined(chunk, 'the chunk must have been read')).at(-1),
+        'a chunk must have rows',
+      ).key,
     );
   }
 
@@ -346,7 +352,7 @@ export class PackedRows {
     await batch.commit();
     assert(
       this.#directory.hasOnlyGrown(mark) && this.#directory.size === mark.size,
-      'commits do not overlap',
+      'commits must not overlap',
     );
     this.#isMoving = false;
     this.#isUnsettled = false;
@@ -354,12 +360,15 @@ export class PackedRows {
       const address = addresses[at];
       if (address !== undefined) files.count(address);
       const previous = this.#directory.set(key, address);
-      assert((previous ?? address) !== undefined, 'a chunk that is removed was in the directory');
+      assert((previous ?? address) !== undefined, 'the chunk to remove must be in the directory');
       if (previous !== undefined) files.discount(previous);
     }
     for (const { key, address } of updates.fragments) {
       files.count(address);
-      assert(this.#directory.set(key, address) === undefined, 'a fragment replaces no chunk');
+      assert(
+        this.#directory.set(key, address) === undefined,
+        'a fragment must not replace a chunk',
+      );
     }
     updates.release();
     files.retireEmpty();
@@ -385,8 +394,11 @@ export class PackedRows {
     return updates.map(({ page, start, end, address }) => {
       if (page === undefined) return address;
       const pageOffset = offsets.get(page);
-      assert(pageOffset !== undefined, 'each chunk is in a page that is written');
-      assert(start < end && end <= page.used, 'a chunk has rows, all of which are written');
+      assert(pageOffset !== undefined, "a chunk's page must have been written");
+      assert(
+        start < end && end <= page.used,
+        "a chunk must be a nonempty range of its page's used bytes",
+      );
       const chunk = page.bytes.subarray(start, end);
       const written = { file, offset: pageOffset + start, length: end - start, crc: crc32(chunk) };
       this.#ports.onAppended(written, chunk);

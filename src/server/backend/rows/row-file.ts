@@ -40,12 +40,12 @@ export class RowFile {
   }
 
   truncate(sizeBytes: number): Promise<void> {
-    assert(sizeBytes <= this.#sizeBytes, 'a truncation does not extend a row file');
+    assert(sizeBytes <= this.#sizeBytes, 'a truncation must not extend a row file');
     return this.#resize(sizeBytes, () => this.#file.truncate(sizeBytes));
   }
 
   sync(): Promise<void> {
-    assert(!this.#isResizing, 'a sync begins after the write that it covers');
+    assert(!this.#isResizing, 'a sync must not begin during an append or a truncation');
     return this.#use(() => this.#file.dataSync());
   }
 
@@ -92,7 +92,7 @@ export class RowFile {
   }
 
   async #resize(sizeBytes: number, change: () => Promise<void>): Promise<void> {
-    assert(!this.#isResizing, 'appends and truncations of a row file do not overlap');
+    assert(!this.#isResizing, 'appends and truncations of a row file must not overlap');
     this.#isResizing = true;
     try {
       await this.#use(change);

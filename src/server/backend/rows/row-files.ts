@@ -87,7 +87,7 @@ export class RowFiles {
 
   /** Opens all files for writing. A read-only thread skips this, and opens files on demand. */
   async open(): Promise<void> {
-    assert(this.#files.size === 0, 'the row files are opened once');
+    assert(this.#files.size === 0, 'the row files must not be opened twice');
     for (const name of await this.machine.disk.background.list(this.#folder)) {
       const number = Number(NAME.exec(name)?.[1] ?? 0);
       if (number === 0) continue;
@@ -101,10 +101,13 @@ export class RowFiles {
   count({ file, offset, length }: ChunkAddress): void {
     const found = this.#files.get(file);
     if (found === undefined || offset + length > found.file.sizeBytes) throw this.#missing(file);
-    assert(found.retiredAt === undefined, 'no chunk is added to a file that is being removed');
+    assert(
+      found.retiredAt === undefined,
+      'a chunk must not be added to a file that is being removed',
+    );
     assert(
       offset + length <= (found.cuts.at(-1) ?? found.file).sizeBytes,
-      'no chunk is added to bytes that are being cut off',
+      'a chunk must not be added beyond a pending truncation',
     );
     found.liveBytes += length;
     this.#total.liveBytes += length;
@@ -113,10 +116,10 @@ export class RowFiles {
 
   /** Counts a previously live chunk as garbage. */
   discount({ file, length }: ChunkAddress): void {
-    const found = defined(this.#files.get(file), 'the file of a live chunk is open');
+    const found = defined(this.#files.get(file), 'the file of a live chunk must be open');
     found.liveBytes -= length;
     this.#total.liveBytes -= length;
-    assert(found.liveBytes >= 0, 'a chunk is discounted once');
+    assert(found.liveBytes >= 0, "a file's liveBytes must not be negative");
   }
 
   /** Resets the live bytes of all files, so that the chunks can be counted again. */
@@ -143,7 +146,10 @@ export class RowFiles {
   truncate(number: number, sizeBytes: number): void {
     const found = this.#files.get(number);
     if (found === undefined || found.retiredAt !== undefined) return;
-    assert(number !== this.#last && found.liveBytes <= sizeBytes, 'only garbage is cut off');
+    assert(
+      number !== this.#last && found.liveBytes <= sizeBytes,
+      'a truncation must spare live chunks, and the last file',
+    );
     if (sizeBytes >= (found.cuts.at(-1) ?? found.file).sizeBytes) return;
     found.isDraining = true;
     this.#keep(found, sizeBytes);
@@ -193,7 +199,7 @@ export class RowFiles {
     };
     const { number, file } = await this.#fileForAppend().catch(fail);
     const offset = file.sizeBytes;
-    assert(offset < 2 ** 32, 'an offset fits into a chunk address');
+    assert(offset < 2 ** 32, 'an offset must fit in a chunk address');
     await file.append(pages).catch(async (error: unknown) => {
       if (optional) await file.truncate(offset);
       fail(error);
@@ -204,7 +210,7 @@ export class RowFiles {
 
   /** See `Backend.deferSyncs`. Each sync overlaps the next append, which reports its failure. */
   deferSyncs(): () => Promise<void> {
-    assert(this.#last === 0, 'only a new backend, which a crash discards, defers its syncs');
+    assert(this.#last === 0, 'only a new backend, which a crash discards, may defer its syncs');
     this.#defersSyncs = true;
     return () => {
       this.#defersSyncs = false;
@@ -249,7 +255,7 @@ export class RowFiles {
   }
 
   garbageShare(number: number): number {
-    return garbageShareOf(defined(this.#files.get(number), 'the file is open'));
+    return garbageShareOf(defined(this.#files.get(number), 'the row file must be open'));
   }
 
   /**
@@ -338,7 +344,7 @@ export class RowFiles {
   }
 
   #fileOf({ file }: ChunkAddress): RowFile {
-    return defined(this.#files.get(file), 'the file of a live chunk is open').file;
+    return defined(this.#files.get(file), 'the file of a live chunk must be open').file;
   }
 
   async close(): Promise<void> {
@@ -350,22 +356,25 @@ export class RowFiles {
   checkInvariants(chunks: readonly ChunkAddress[]): void {
     assert(
       chunks.every(({ file }) => this.#files.has(file)),
-      'row files: each chunk is in a file',
+      "row files: each chunk's file must be open",
     );
     for (const { number, file, liveBytes, retiredAt, cuts } of this.#files.values()) {
       const own = chunks.filter((chunk) => chunk.file === number);
       let [end, bytes] = [0, 0];
       for (const { offset, length } of own.sort((a, b) => a.offset - b.offset)) {
-        assert(offset >= end, 'row files: chunks do not overlap');
+        assert(offset >= end, 'row files: chunks must not overlap');
         [end, bytes] = [offset + length, bytes + length];
       }
-      assert(bytes === liveBytes, 'row files: chunks are counted');
-      assert(end <= (cuts.at(-1) ?? file).sizeBytes, 'row files: no chunk is cut off');
-      assert(retiredAt === undefined || bytes === 0, 'row files: a retired file has no chunk');
+      assert(bytes === liveBytes, 'row files: liveBytes must match the chunks');
+      assert(end <= (cuts.at(-1) ?? file).sizeBytes, 'row files: a chunk must end within its file');
+      assert(
+        retiredAt === undefined || bytes === 0,
+        'row files: a retired file must have no chunk',
+      );
     }
     for (const field of ['keptBytes', 'liveBytes'] as const) {
       const sum = [...this.#files.values()].reduce((bytes, file) => bytes + file[field], 0);
-      assert(sum === this.#total[field], 'row files: the totals are those of the files');
+      assert(sum === this.#total[field], 'row files: the totals must match the files');
     }
   }
 
@@ -395,7 +404,7 @@ export class RowFiles {
     const last = this.#files.get(this.#last);
     if (last !== undefined && last.file.sizeBytes < fileBytes) return last;
     await this.#beginFile();
-    return defined(this.#files.get(this.#last), 'the last file was just created');
+    return defined(this.#files.get(this.#last), 'the last row file must be open');
   }
 
   async #add(number: number, mode: OpenMode): Promise<CountedFile> {
@@ -429,8 +438,8 @@ export class RowFiles {
   }
 
   #remove(number: number, file: RowFile): void {
-    assert(!this.hasChunks(number), 'a file with chunks is not removed');
-    assert(number !== this.#last, 'the last file stays, so that its number is not used again');
+    assert(!this.hasChunks(number), 'a file with chunks must not be removed');
+    assert(number !== this.#last, 'the last file must stay, so that its number is not reused');
     this.#files.delete(number);
     const removing = this.#options.onRemove?.(number);
     if (removing !== undefined) this.#queue(() => removing);

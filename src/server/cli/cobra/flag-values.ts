@@ -194,7 +194,7 @@ function valuesOf(
   const textOf = (name: string): string => {
     const flag = defined(
       flags.find((known) => known.name === name),
-      'a command asks for its own flags',
+      'the command must declare this flag',
     );
     return given.get(name) ?? flag.defaultText ?? ZERO_TEXTS[flag.type];
   };
@@ -208,7 +208,10 @@ function valuesOf(
     isSet: (name) => readBoolean(textOf(name)) === true,
     isGiven: (name) => given.has(name),
     number: (name) => {
-      const value = defined(readInteger(textOf(name), true), 'checked when it was read');
+      const value = defined(
+        readInteger(textOf(name), true),
+        'the flag must have been validated as an integer',
+      );
       return Math.max(-Number.MAX_SAFE_INTEGER, Math.min(Number.MAX_SAFE_INTEGER, Number(value)));
     },
   };

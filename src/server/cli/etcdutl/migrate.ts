@@ -59,7 +59,7 @@ async function run({ flags, ports, logger }: CommandCall): Promise<void> {
  * to this release first, then sets the version as for an etcd data directory.
  */
 async function convertOwn(options: MigrateOptions, ports: MigratePorts): Promise<void> {
-  const newest = defined(parseVersion(CLUSTER_VERSION), 'the release has a version');
+  const newest = defined(parseVersion(CLUSTER_VERSION), 'CLUSTER_VERSION must be a valid version');
   if (!options.force || compareVersions(options.target, newest) <= 0) {
     return migrateOwn(options, ports);
   }

@@ -67,7 +67,7 @@ class JsonWriter {
 
   *#embedded(field: FieldDescriptor): Generator<string, void, undefined> {
     const outerEnd = this.#reader.enter();
-    yield* this.message(defined(field.message, 'a message field knows its type')());
+    yield* this.message(defined(field.message, 'a message field must have a message type')());
     this.#reader.leave(outerEnd);
   }
 
@@ -93,7 +93,10 @@ class JsonWriter {
       case 'string':
         return JSON.stringify(reader.string());
       case 'enum':
-        return enumText(reader.enum(), defined(values, 'an enum field knows its names'));
+        return enumText(
+          reader.enum(),
+          defined(values, 'an enum field must have the names of its values'),
+        );
       default:
         return `"${base64(reader.bytes())}"`;
     }

@@ -76,7 +76,7 @@ class MessageParser {
 
   #single(field: FieldDescriptor): unknown {
     if (field.kind === 'message') {
-      const codec = defined(field.message, 'a message field knows its type')();
+      const codec = defined(field.message, 'a message field must have a message type')();
       const message = this.message(codec);
       return field.lazy === true ? codec.encode(message) : message;
     }

@@ -209,8 +209,11 @@ export class DivergenceCheck implements PeriodicTask {
 
   checkInvariants(): void {
     const { raft, doubts } = this.#ports;
-    assert(!this.isDiverged || doubts.isInDoubt, 'DIVERGE-I4: an outvoted member rejects clients');
-    assert(!this.outvotedBy.includes(raft.id), 'DIVERGE-I2: only peers outvote a member');
+    assert(
+      !this.isDiverged || doubts.isInDoubt,
+      'DIVERGE-I4: an outvoted member must reject clients',
+    );
+    assert(!this.outvotedBy.includes(raft.id), 'DIVERGE-I2: a member must not outvote itself');
   }
 
   #remember(index: LogIndex): void {

@@ -242,7 +242,10 @@ export class Leadership {
   #begin(reason: Reason, to: Voter, done: TransferDone | undefined): void {
     const { node, scheduler } = this.#ports;
     const { electionTimeoutMs, requestTimeoutMs } = this.#options;
-    assert(node.isLeader && to.id !== node.id, 'a leader transfers to another member');
+    assert(
+      node.isLeader && to.id !== node.id,
+      'a transfer must be from the leader to another member',
+    );
     const tried = this.#attempts?.tried ?? [];
     const timeouts = Math.min(RETRY_TIMEOUTS_MIN * 2 ** tried.length, RETRY_TIMEOUTS_MAX);
     this.#attempts = {

@@ -60,7 +60,7 @@ export class LeaseExpiry {
       if (!state.lessor.isExpired(lease, clock.monotonicMs())) continue;
       this.#inFlight += 1;
       this.#ports.revoke(lease, () => {
-        assert(this.#inFlight > 0, 'NODE-I5: a revocation completes once');
+        assert(this.#inFlight > 0, 'NODE-I5: a revocation must not complete twice');
         this.#inFlight -= 1;
         this.#revokeNext();
       });

@@ -27,14 +27,17 @@ export class ApplyQueue {
 
   push(entry: Entry): void {
     const last = this.#committed.at(-1);
-    assert(last === undefined || last.index + 1 === entry.index, 'committed entries have no gap');
+    assert(
+      last === undefined || last.index + 1 === entry.index,
+      'committed entries must be consecutive',
+    );
     this.#committed.push(entry);
   }
 
   checkInvariants(commitIndex: LogIndex): void {
     assert(
       (this.#committed.at(-1)?.index ?? 0) <= commitIndex,
-      'NODE-I1: only committed entries wait',
+      'NODE-I1: queued entries must be committed',
     );
   }
 

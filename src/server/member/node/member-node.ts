@@ -406,12 +406,15 @@ export class MemberNode {
   #install(metadata: SnapshotMetadata): void {
     const { raft, states } = this.#ports;
     if (this.#isStopped) return;
-    defined(states, 'snapshots without a state are dropped').install(metadata, () => {
-      // A removal halts the member before its owner stops the installer.
-      if (this.#isStopped) return;
-      raft.applied(metadata.index);
-      this.wake();
-    });
+    defined(states, 'a node that accepts snapshots must have an installer').install(
+      metadata,
+      () => {
+        // A removal halts the member before its owner stops the installer.
+        if (this.#isStopped) return;
+        raft.applied(metadata.index);
+        this.wake();
+      },
+    );
   }
 
   /** Called when the write of Ready `number` completes. Writes complete in order. */

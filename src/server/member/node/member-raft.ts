@@ -26,7 +26,10 @@ export function memberRaft(
   const source: SnapshotSource = {
     newest: () => {
       const { appliedIndex: index, confState } = raft;
-      const term = defined(raft.termOf(index), 'the log goes back to what is applied');
+      const term = defined(
+        raft.termOf(index),
+        'the raft log must have the term of the applied index',
+      );
       return index === 0 ? undefined : { index, term, confState };
     },
   };

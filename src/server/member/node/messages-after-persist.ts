@@ -54,13 +54,13 @@ export class MessagesAfterPersist {
     for (const { write } of this.#held)
       assert(
         this.#persisted < write && write <= this.#lastWrite,
-        'NODE-I12: a held message waits for a write in flight',
+        'NODE-I12: a held message must wait for a write in flight',
       );
   }
 
   /** To be called when all Readys up to `number` are durable. Sends the messages held for them. */
   persisted(number: number): void {
-    assert(number >= this.#persisted, 'NODE-I12: writes complete in order');
+    assert(number >= this.#persisted, 'NODE-I12: writes must complete in order');
     this.#persisted = number;
     const due: Message[] = [];
     while (this.#held[0] !== undefined && this.#held[0].write <= number) {

@@ -169,7 +169,7 @@ export class LinearizableReads {
     for (let ran = 1; ; ran++) {
       const round = this.#confirmed.find((r) => r.index <= index);
       if (round === undefined) return false;
-      const read = defined(round.reads[round.ran], 'a round with nothing left to run is forgotten');
+      const read = defined(round.reads[round.ran], 'a queued round must have a read left');
       this.#waiting -= 1;
       if (++round.ran === round.reads.length)
         this.#confirmed.splice(this.#confirmed.indexOf(round), 1);
@@ -232,18 +232,21 @@ export class LinearizableReads {
     );
     assert(
       left.every((count) => count > 0),
-      'each round has a read left',
+      'a queued round must have a read left',
     );
     assert(
       left.reduce((a, b) => a + b, this.#nextRound.length) === this.#waiting,
-      'each waiting read is in one round',
+      'the count of waiting reads must match the rounds',
     );
     assert(
       this.#unconfirmed.every(({ ran }) => ran === 0),
-      'NODE-I2: no read runs before its round is confirmed',
+      'NODE-I2: a read must not run before its round is confirmed',
     );
     for (const { requestIds } of this.#unconfirmed)
-      assert(new Set(requestIds).size === requestIds.length, 'NODE-I26: each retry has a new ID');
+      assert(
+        new Set(requestIds).size === requestIds.length,
+        'NODE-I26: each retry must have a new ID',
+      );
   }
 
   #timedOut({ requestIds }: Round): void {
@@ -257,7 +260,7 @@ export class LinearizableReads {
 
   #fail(reads: readonly WaitingRead[], error: ServerError): void {
     this.#waiting -= reads.length;
-    assert(this.#waiting >= 0, 'a read completes once');
+    assert(this.#waiting >= 0, 'a read must not complete twice');
     for (const read of reads) read.fail(error);
   }
 }

@@ -16,7 +16,7 @@ export class RequestIds {
   #suffix: number;
 
   constructor(member: MemberId, startWallMs: number) {
-    assert(startWallMs >= 0, 'the wall clock is after 1970');
+    assert(startWallMs >= 0, 'the wall clock must not be before 1970');
     this.#prefix = lowHalf(member) << 16;
     this.#suffix = (Math.floor(startWallMs) * 256) % SUFFIX_SIZE;
   }

@@ -112,7 +112,7 @@ export class LogSnapshots {
 
   /** Starts a snapshot at `point`, which must be the last applied entry. */
   make(point: AppliedPoint): void {
-    assert(!this.#isRunning, 'one log snapshot at a time');
+    assert(!this.#isRunning, 'log snapshots must not overlap');
     this.#isRunning = true;
     const isForced = this.#isForced;
     this.#isForced = false;

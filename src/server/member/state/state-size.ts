@@ -59,8 +59,11 @@ export class StateSize {
   }
 
   checkInvariants(): void {
-    assert(this.inUseBytes <= this.totalBytes, 'what is in use is a part of the whole');
-    assert(this.#flushedBefore <= this.#ports.buffer.bytesFlushed, 'flushed bytes only rise');
+    assert(this.inUseBytes <= this.totalBytes, 'the size in use must not exceed the total size');
+    assert(
+      this.#flushedBefore <= this.#ports.buffer.bytesFlushed,
+      'bytesFlushed must not decrease',
+    );
   }
 }
 

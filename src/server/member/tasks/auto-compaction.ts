@@ -122,7 +122,7 @@ class PeriodicCompaction implements CompactionPolicy {
   #compactedAt: Revision = 0;
 
   constructor(periodMs: number, nowMs: number) {
-    assert(periodMs > 0, 'a period is some time');
+    assert(periodMs > 0, 'the compaction period must be positive');
     this.#compactionMs = Math.min(periodMs, COMPACTION_MS_MAX);
     this.intervalMs = this.#compactionMs / SAMPLES;
     this.fields = { 'compact-period': goDurationText(periodMs) };

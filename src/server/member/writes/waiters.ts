@@ -65,13 +65,13 @@ export class Waiters<W extends Waiter> {
     let count = 0;
     let previous: W | undefined;
     for (let waiter = this.#oldest; waiter !== undefined; waiter = waiter.next) {
-      assert(waiter.previous === previous, 'waiters: linked both ways');
-      assert(this.find(waiter.id) === waiter, 'waiters: each is found by its id');
+      assert(waiter.previous === previous, 'waiters: the next and previous links must agree');
+      assert(this.find(waiter.id) === waiter, 'waiters: each must be found by its ID');
       previous = waiter;
       count++;
     }
-    assert(previous === this.#newest, 'waiters: the newest is the last');
-    assert(count === this.#size, 'waiters: the size is that of the list');
+    assert(previous === this.#newest, 'waiters: the newest must be last in the list');
+    assert(count === this.#size, 'waiters: the size must match the list');
   }
 
   /** A member's IDs are sequential, so their low bits are a good hash. */
@@ -103,7 +103,7 @@ export class Waiters<W extends Waiter> {
     if (before === waiter) this.#buckets[bucket] = nextInBucket;
     else {
       while (before !== undefined && before.nextInBucket !== waiter) before = before.nextInBucket;
-      assert(before !== undefined, 'waiters: it is in its chain');
+      assert(before !== undefined, 'waiters: the waiter to remove must be in its chain');
       before.nextInBucket = nextInBucket;
     }
     waiter.previous = undefined;

@@ -75,7 +75,7 @@ export class Write extends Waiter {
 
   enter(next: WriteState): void {
     if (!TRANSITIONS[this.#state].includes(next))
-      assert(false, `a write cannot go from ${this.#state} to ${next}`);
+      assert(false, `a write must not go from ${this.#state} to ${next}`);
     this.#state = next;
   }
 }

@@ -267,17 +267,17 @@ export class Writes {
   checkInvariants(): void {
     this.#waiters.checkInvariants();
     const queued = new Set(this.#queue);
-    assert(queued.size === this.#queue.length, 'NODE-I34: a write is queued once');
+    assert(queued.size === this.#queue.length, 'NODE-I34: a write must not be queued twice');
     for (const write of this.#waiters) {
-      assert(write.state !== 'done', 'NODE-I5: a completed write no longer waits');
+      assert(write.state !== 'done', 'NODE-I5: a completed write must not be waiting');
       assert(
         write.kind === 'confChange' || write.isUnsent === queued.has(write),
-        'NODE-I34: the queue has the unsent writes',
+        'NODE-I34: exactly the unsent writes must be queued',
       );
     }
     assert(
       this.#changes.slice(1).every(({ write }) => write.state === 'queued'),
-      'NODE-I10: one change at a time',
+      'NODE-I10: only one configuration change may be in flight',
     );
   }
 
@@ -359,7 +359,7 @@ export class Writes {
       writes.map(({ data }) => data),
       isBound,
     );
-    assert(outcome.kind !== 'dropped', 'raft accepts proposals');
+    assert(outcome.kind !== 'dropped', 'raft must accept the proposal');
     for (const write of writes) this.#markProposed(write, outcome);
   }
 
@@ -396,7 +396,11 @@ export class Writes {
   #finish(write: Write, nowMs: number): void {
     const { kind, state, startMs } = write;
     // Changes complete in order of arrival, also by a timeout or a stop.
-    if (kind === 'confChange') assert(this.#changes.shift()?.write === write, 'the first change');
+    if (kind === 'confChange')
+      assert(
+        this.#changes.shift()?.write === write,
+        'configuration changes must complete in order',
+      );
     else this.#ports.meters.requests.ended(kind, state !== 'queued', nowMs - startMs);
     this.#waiters.remove(write);
     write.enter('done');

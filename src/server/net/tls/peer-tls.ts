@@ -125,4 +125,4 @@ function credentialsOf(
   );
 }
 
-const ALL_FILES_READ = 'each configured TLS file has been read';
+const ALL_FILES_READ = 'each configured TLS file must have been read';

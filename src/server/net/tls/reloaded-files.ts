@@ -46,7 +46,7 @@ export class ReloadedFiles<T> {
 
   /** The value for the files as last read. Throws their read error (TlsError), or that of `build`. */
   current(): T {
-    const outcome = defined(this.#outcome, 'the files are loaded before they are used');
+    const outcome = defined(this.#outcome, 'the files must be loaded before they are used');
     if ('error' in outcome) throw outcome.error;
     return outcome.value;
   }

@@ -12,7 +12,7 @@ import { selfSigned } from './self-signed.ts';
 import { systemAuthorities } from './system-authorities.ts';
 import { TlsError } from './tls-error.ts';
 
-const ALL_FILES_READ = 'each configured TLS file has been read';
+const ALL_FILES_READ = 'each configured TLS file must have been read';
 const NO_SERIALS: ReadonlySet<string> = new Set();
 /** A hung data disk can fill the thread pool, and must not hide a revocation for longer than this. */
 const CRL_UNCHECKED_MS_MAX = 5000;

@@ -40,7 +40,7 @@ type Chain = readonly ParsedCertificate[];
  */
 export function checkTrust(presented: readonly X509Certificate[], rules: TrustRules): void {
   const [leaf, ...intermediates] = parseChain(presented, rules.side);
-  assert(leaf !== undefined, 'there is a certificate to verify');
+  assert(leaf !== undefined, 'the chain to verify must not be empty');
   const problem = new ChainVerifier(rules, intermediates).verify(leaf);
   if (problem === undefined) return;
   // Go's clients send bad_certificate for every verification failure.

@@ -7,12 +7,12 @@ export class UrlPicker {
   #picked = 0;
 
   constructor(urls: readonly MemberUrl[]) {
-    assert(urls.length > 0, 'a peer has a URL');
+    assert(urls.length > 0, 'a peer must have a URL');
     this.#urls = urls;
   }
 
   pick(): MemberUrl {
-    return defined(this.#urls[this.#picked], 'one URL is picked');
+    return defined(this.#urls[this.#picked], 'the picked URL must exist');
   }
 
   /**
@@ -23,7 +23,7 @@ export class UrlPicker {
   }
 
   update(urls: readonly MemberUrl[]): void {
-    assert(urls.length > 0, 'a peer has a URL');
+    assert(urls.length > 0, 'a peer must have a URL');
     this.#urls = urls;
     this.#picked = 0;
   }

@@ -41,7 +41,7 @@ export class AppendEncoder implements StreamEncoder {
   readonly #position: Position = { term: 0, index: 0 };
 
   encode(append: Message, to: FrameBuffer): void {
-    assert(append.type === MessageType.MsgApp, 'the append stream carries appends');
+    assert(append.type === MessageType.MsgApp, 'the append stream must carry only MsgApp');
     if (this.#isContinuation(append)) {
       this.#encodeEntriesFrame(append, to);
     } else {
@@ -207,7 +207,7 @@ export class AppendDecoder implements StreamDecoder {
     if (length < 1 + U64_BYTES + bytes) return 'incomplete';
     this.#queue.skip(1);
     const message = takeMessage(this.#queue);
-    assert(message !== undefined, 'the message is whole');
+    assert(message !== undefined, 'the queue must contain the whole message');
     updatePosition(this.#position, message);
     return message;
   }

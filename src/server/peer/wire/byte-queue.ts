@@ -32,18 +32,18 @@ export class ByteQueue {
 
   /** Peeks at the byte at offset `at` from the front of the queue. */
   byteAt(at: number): number {
-    assert(at < this.length, 'a byte that has come');
+    assert(at < this.length, 'the byte to read must be in the queue');
     return this.#buffer[this.#start + at] as number;
   }
 
   /** Peeks at the 64-bit big-endian number at offset `at`. Values from 2^53 up lose precision. */
   u64At(at: number): number {
-    assert(at + 8 <= this.length, 'bytes that have come');
+    assert(at + 8 <= this.length, 'the 8 bytes to read must be in the queue');
     return readU64Be(this.#buffer, this.#start + at);
   }
 
   skip(count: number): void {
-    assert(count <= this.length, 'skipped is what has come');
+    assert(count <= this.length, 'the bytes to skip must be in the queue');
     this.#start += count;
     if (this.#start < this.#end) return;
     this.#start = 0;
@@ -59,9 +59,9 @@ export class ByteQueue {
   }
 
   checkInvariants(): void {
-    assert(this.#start <= this.#end, 'nothing is taken that has not come');
-    assert(this.#end <= this.#buffer.length, 'what waits is in the buffer');
-    assert(this.#start < this.#end || this.#start === 0, 'an empty queue starts at offset 0');
+    assert(this.#start <= this.#end, "the queue's start must not be after its end");
+    assert(this.#end <= this.#buffer.length, 'the queue must end within its buffer');
+    assert(this.#start < this.#end || this.#start === 0, 'an empty queue must start at offset 0');
   }
 
   #reserve(count: number): void {

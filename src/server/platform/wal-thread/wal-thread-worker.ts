@@ -21,7 +21,7 @@ const GROUPS_PER_TURN = 64;
  */
 const IDLE_STEP_PAUSE_MS = 10;
 
-assert(parentPort !== null, 'runs as a worker thread');
+assert(parentPort !== null, 'this file must run in a worker thread');
 useHardwareCrc();
 const port = parentPort;
 const queue = new CommandQueue(workerData as SharedArrayBuffer);
@@ -79,7 +79,8 @@ function receiveCommands(): LogCommand[] {
 }
 
 function receivePosted(): unknown {
-  return defined(receiveMessageOnPort(port), 'a message is posted before it gets its slot').message;
+  return defined(receiveMessageOnPort(port), 'a message must be posted before its slot is filled')
+    .message;
 }
 
 /** Runs `operation`. On a WalError, notifies the main thread and lets this thread exit. */

@@ -104,8 +104,11 @@ export class WalThread implements LogWriter {
   }
 
   #send(command: LogCommand, done: LogDone): void {
-    assert(this.#isOpen && !this.#isClosing, 'commands come between open and close');
-    assert(this.#pending.length < LOG_COMMANDS_MAX, 'the caller bounds its pending commands');
+    assert(this.#isOpen && !this.#isClosing, 'a command must be sent between open and close');
+    assert(
+      this.#pending.length < LOG_COMMANDS_MAX,
+      'pending commands must not exceed LOG_COMMANDS_MAX',
+    );
     if (this.#failure !== undefined) {
       const failure = this.#failure;
       queueMicrotask(() => {

@@ -320,7 +320,7 @@ describe('writes: a leader change', () => {
     it(`NODE-I34: queued -> ${path.join(' -> ')} fails an assertion`, () => {
       const write = new Write({} as Write);
       for (const state of path.slice(0, -1)) write.enter(state);
-      assert.throws(() => write.enter(path.at(-1) as WriteState), /a write cannot go from/);
+      assert.throws(() => write.enter(path.at(-1) as WriteState), /a write must not go from/);
     });
   }
 });
