@@ -3,7 +3,7 @@ export class SerialQueue {
   #last: Promise<unknown> = Promise.resolve();
 
   /** Settles as `operation` does. A failure does not affect later operations. */
-  run<T>(operation: () => Promise<T>): Promise<T> {
+  run<T>(operation: () => T | Promise<T>): Promise<T> {
     const result = this.#last.then(operation);
     this.#last = result.catch(() => undefined);
     return result;

@@ -4,6 +4,7 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
 import type { Caller } from '../ports.ts';
 import { checkReadable, type RevisionState } from '../revision-state.ts';
@@ -48,8 +49,7 @@ export class Hashes {
   readonly #open = new Set<HashSpan>();
   /** For each queued or running request: whether it should continue. */
   readonly #requests = new Set<() => boolean>();
-  /** Resolves when the last queued request has completed. */
-  #queueTail: Promise<unknown> = Promise.resolve();
+  readonly #queue = new SerialQueue();
   #isClosed = false;
 
   constructor(ports: StorePorts, revisions: RevisionState) {
@@ -107,7 +107,7 @@ export class Hashes {
   /** Fails all requests with MVCC_CLOSED, a running scan after its slice, and waits for them. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#queueTail;
+    await this.#queue.settled();
   }
 
   async #hashAt(
@@ -168,10 +168,8 @@ export class Hashes {
     const shouldContinue = (): boolean => !this.#isClosed && caller?.cancelled !== true;
     const forget = (): boolean => this.#requests.delete(shouldContinue);
     this.#requests.add(shouldContinue);
-    const result = this.#queueTail.then(() =>
-      shouldContinue() ? work(shouldContinue) : undefined,
-    );
-    this.#queueTail = result.then(forget, forget);
+    const result = this.#queue.run(() => (shouldContinue() ? work(shouldContinue) : undefined));
+    result.then(forget, forget);
     return (await result) ?? (this.#isClosed ? closing() : cancelled());
   }
 

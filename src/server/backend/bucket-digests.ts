@@ -14,6 +14,7 @@ import {
   writeU64Be,
 } from '../../base/bytes.ts';
 import { BackendError, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import { BATCH_NUMBER_KEY } from '../../mvcc/index.ts';
 import type { Db, LevelViews, Snapshot } from './level-views.ts';
 import { RowSeal, sealOf, unsealed } from './row-seal.ts';
@@ -82,8 +83,7 @@ export class BucketDigests {
   #current = new Map<number, Digest>();
   /** The buckets not yet scanned for writes by an earlier release (see {@link markOf}). */
   readonly #unchecked = new Set<Bucket>();
-  /** Settles when the last commit has completed. */
-  #lastCommit: Promise<unknown> = Promise.resolve();
+  readonly #commits = new SerialQueue();
 
   constructor(views: LevelViews) {
     this.#db = views.db;
@@ -101,7 +101,7 @@ export class BucketDigests {
   /** Writes `batch` together with the digests that result from it, after all earlier batches. */
   commit(batch: ReturnType<Db['batch']>, { byKey }: BatchChanges, sync: boolean): Promise<void> {
     this.#unchecked.clear();
-    const committed = this.#lastCommit.then(async () => {
+    return this.#commits.run(async () => {
       const changes = [...byKey.values()];
       await this.#views.unlocked();
       const previous = await this.#db.getMany(changes.map(({ key }) => key));
@@ -117,13 +117,11 @@ export class BucketDigests {
       await batch.put(DIGESTS_KEY, this.#encode(digests)).write({ sync });
       this.#current = digests;
     });
-    this.#lastCommit = committed.catch(() => undefined);
-    return committed;
   }
 
   /** Resolves when the commits in flight have completed. */
-  async settled(): Promise<void> {
-    await this.#lastCommit;
+  settled(): Promise<void> {
+    return this.#commits.settled();
   }
 
   /** Rejects with BACKEND_CORRUPT unless `found` is the digest that `snapshot` has for `bucket`. */

@@ -4,6 +4,7 @@
  * can discard archived entries and continue the series if they are elected.
  */
 import type { LogIndex, Term } from '../../base/ids.ts';
+import { SerialQueue } from '../../base/serial-queue.ts';
 import type { Entry } from '../../pb/index.ts';
 import { BackupError } from './backup-error.ts';
 import { HEAD_REQUEST, type OpenSeriesPorts, openSeries, parseHead } from './open-series.ts';
@@ -54,7 +55,7 @@ export class LogArchive {
   #waitingSinceMs: number | undefined;
   #retainsEntries = false;
   /** Serializes writes to the series, since each segment needs the hash of the previous one. */
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #writes = new SerialQueue();
 
   constructor(intervalMs: number, ports: OpenSeriesPorts) {
     const { member } = ports;
@@ -135,7 +136,7 @@ export class LogArchive {
     if (this.isInCharge) {
       if (isDue) await this.#checkBase();
       await this.flush();
-      if (isDue) await this.#enqueue(async () => this.#currentSession?.check.markIfNeeded());
+      if (isDue) await this.#writes.run(async () => this.#currentSession?.check.markIfNeeded());
     } else await this.#follow();
     if (isDue) this.#lastRunMs = nowMs;
   }
@@ -145,7 +146,7 @@ export class LogArchive {
    * necessary. For the leader only: it stops early, or rejects, if leadership is lost.
    */
   flush(): Promise<void> {
-    return this.#enqueue(async () => {
+    return this.#writes.run(async () => {
       // Called for its side effect: records the age before the entries can leave the buffer.
       this.unsavedMs();
       const session = this.#currentSession ?? (await this.#open());
@@ -165,9 +166,9 @@ export class LogArchive {
     const { member, store } = this.#ports;
     if (this.isInCharge) {
       await this.flush();
-      return this.#enqueue(async () => this.series?.mark());
+      return this.#writes.run(async () => this.series?.mark());
     }
-    await this.#enqueue(async () => {
+    await this.#writes.run(async () => {
       const writer = this.#known;
       if (writer === undefined || member.health.doubts.isInDoubt) return;
       if (this.recent.segmentAfter(writer.index).length === 0) return;
@@ -189,12 +190,6 @@ export class LogArchive {
    */
   #canAppendTo({ index }: SeriesWriter): boolean {
     return (this.recent.first?.index ?? 0) <= index + 1;
-  }
-
-  #enqueue(work: () => Promise<void>): Promise<void> {
-    const result = this.#queue.then(work);
-    this.#queue = result.catch(() => undefined);
-    return result;
   }
 
   #record(entry: Entry, revision: number): void {

@@ -15,6 +15,7 @@ import {
   type KeyList,
   type ValueVisitor,
 } from '../../../base/ports/backend.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
 import type { BackendMeters } from '../../meters/disk-meters.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
 import type { SharedStore } from '../backend-reader-thread.ts';
@@ -82,8 +83,8 @@ export class PackedRows {
   #rewrites = 0;
   /** The bytes of all new rows that were committed since the store was opened. */
   #addedBytes = 0;
-  /** The tail of the commit queue: settles when the last queued commit has completed. */
-  #queueTail: Promise<unknown> = Promise.resolve();
+  /** Commits and the garbage collector's steps must not overlap. */
+  readonly #writes = new SerialQueue();
   /**
    * Set from the start of a write until it succeeds. After a failure it stays set and blocks all
    * further writes, since the contents of the disk are unknown.
@@ -100,7 +101,7 @@ export class PackedRows {
       space: ports.space,
       stepBytes: ports.stepBytes,
       quotaBytes: ports.quotaBytes,
-      runExclusive: (work) => this.#runExclusive(work),
+      runExclusive: (work) => this.#writes.run(work),
       write: async (fill) => {
         const updates = new ChunkUpdates(this.#directory, ports.files, this.#pool);
         await fill(updates);
@@ -158,7 +159,7 @@ export class PackedRows {
 
   /** Commits the changes and `batch` atomically. */
   commit(changes: RowChanges, batch: BackendBatch): Promise<void> {
-    return this.#runExclusive(async () => {
+    return this.#writes.run(async () => {
       const { files, meters, space } = this.#ports;
       const { clock } = files.machine;
       const updates = new ChunkUpdates(this.#directory, files, this.#pool);
@@ -190,7 +191,7 @@ export class PackedRows {
 
   /** Reclaims the disk space of the removed rows in `span`. */
   async compact(span: ChunkSpan): Promise<void> {
-    await this.#runExclusive(async () => this.#assertSettled());
+    await this.#writes.run(async () => this.#assertSettled());
     await this.#collector.collect(span);
   }
 
@@ -247,7 +248,7 @@ export class PackedRows {
 
   /** Resolves when the commits in flight have completed. */
   async settled(): Promise<void> {
-    await this.#queueTail.catch(() => undefined);
+    await this.#writes.settled();
   }
 
   checkInvariants(): void {
@@ -317,13 +318,6 @@ export class PackedRows {
   #assertSettled(): void {
     if (this.#isUnsettled)
       throw new BackendError('BACKEND_IO', 'backend: an earlier write has failed');
-  }
-
-  /** Runs `work` after all previously queued work has completed. */
-  #runExclusive<T>(work: () => Promise<T>): Promise<T> {
-    const result = this.#queueTail.then(work);
-    this.#queueTail = result.catch(() => undefined);
-    return result;
   }
 
   /**

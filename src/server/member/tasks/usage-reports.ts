@@ -1,5 +1,6 @@
 /** A running member's usage reports. Revisions carry no time, so it samples them for the write rates. */
 import type { Revision } from '../../../base/ids.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
 import {
   type Caller,
   MvccError,
@@ -36,7 +37,7 @@ export class UsageReports implements PeriodicTask {
   #samples: Sample[] = [];
   /** The first sample during NOSPACE. The writes that filled the database came before it. */
   #atAlarm: Sample | undefined;
-  #lastScan: Promise<unknown> = Promise.resolve();
+  readonly #scans = new SerialQueue();
 
   constructor(name: string, member: Measured) {
     this.#name = name;
@@ -51,8 +52,7 @@ export class UsageReports implements PeriodicTask {
   /** Scans run one at a time, so that many callers delay a put no more than one does. */
   scan(prefix: Uint8Array, caller: Caller): UsageScan {
     const reporter = new UsageReporter(prefix);
-    const report = this.#lastScan.then(() => this.#scan(prefix, reporter, caller));
-    this.#lastScan = Promise.allSettled([report]);
+    const report = this.#scans.run(() => this.#scan(prefix, reporter, caller));
     return { progress: reporter, report };
   }
 
