@@ -142,6 +142,9 @@ function upwardImports(files: readonly SourceFile[]): string[] {
   return found;
 }
 
+/** A stream is a node of an intrusive list, and points to the list that it is in. */
+const ALLOWED_CIRCLES = ['src/http2/stream.ts -> src/http2/stream-list.ts -> src/http2/stream.ts'];
+
 /** Each circle of imports among `files`, as a path. Type imports count. */
 function importCircles(files: readonly SourceFile[]): string[] {
   const unvisited = new Map(files.map((file) => [file.path, file]));
@@ -346,8 +349,8 @@ describe('tidy: the tree', () => {
     assert.deepEqual(upwardMemberImports(SOURCES), []);
   });
 
-  it("the member's files do not import each other in circles", () => {
-    assert.deepEqual(importCircles(SOURCES.filter(({ path }) => path.includes('/member/'))), []);
+  it('files do not import each other in circles', () => {
+    assert.deepEqual(importCircles(SOURCES), ALLOWED_CIRCLES);
   });
 
   it('every file of the server is in a listed package', () => {

@@ -6,7 +6,7 @@
 import { assert } from '../base/assert.ts';
 import type { Clock } from '../base/ports/clock.ts';
 import { Http2Error } from './http2-error.ts';
-import { STREAMS_MAX } from './shared.ts';
+import { STREAMS_MAX } from './settings.ts';
 
 export interface FloodLimit {
   /** Capacity of the token bucket, in frames. */

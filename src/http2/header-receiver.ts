@@ -8,6 +8,7 @@ import { HeaderBlockCache } from './header-block-cache.ts';
 import { encodeHeaderBlock, type HeaderField, HpackDecoder } from './hpack/index.ts';
 import { Http2Error } from './http2-error.ts';
 import { areTrailers, CheckedRequest, checkRequest } from './request-head.ts';
+import { HEADER_LIST_BYTES_MAX } from './settings.ts';
 import type { Stream } from './stream.ts';
 import type { StreamAcceptor } from './stream-port.ts';
 import { HELD_BYTES_PER_STREAM, type StreamTable } from './stream-table.ts';
@@ -17,13 +18,9 @@ export const HEADER_BLOCK_BYTES_MAX = 262_144;
 /** More CONTINUATION frames in one block close the connection with ENHANCE_YOUR_CALM. */
 export const CONTINUATION_FRAMES_MAX = 64;
 /**
- * Limit on the decoded header list size (RFC 9113 section 6.5.2). Larger headers get status 431;
- * larger trailers reset the stream with ENHANCE_YOUR_CALM. SSO tokens and cookies reach 100 KB.
- */
-export const HEADER_LIST_BYTES_MAX = 262_144;
-/**
- * What a request above that limit costs in the flood guard. Its block can take longer to decode
- * than one token takes to refill, so at one token each a flood would never empty the bucket.
+ * What a request above {@link HEADER_LIST_BYTES_MAX} costs in the flood guard. Its block can take
+ * longer to decode than one token takes to refill, so at one token each a flood would never empty
+ * the bucket.
  */
 const TOO_LARGE_TOKENS = 100;
 

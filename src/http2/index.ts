@@ -1,9 +1,9 @@
 export type { ByteSink, Written } from './byte-sink.ts';
 export { Http2Connection } from './connection.ts';
 export { ErrorCode } from './error-code.ts';
-export { HEADER_LIST_BYTES_MAX } from './header-receiver.ts';
 export { MemoryBudget } from './memory-budget.ts';
 export { READ_TURN_MS_MAX, ReadTurn } from './read-turn.ts';
+export { HEADER_LIST_BYTES_MAX } from './settings.ts';
 export { type Http2Options, Http2Shared } from './shared.ts';
 export {
   type Http2Stream,

@@ -12,6 +12,14 @@ export const Setting = {
   MAX_HEADER_LIST_SIZE: 0x6,
 } as const;
 
+/** Hard limit on concurrent streams per connection, whatever the options allow. */
+export const STREAMS_MAX = 131_072;
+/**
+ * Limit on the decoded header list size (RFC 9113 section 6.5.2). Larger headers get status 431;
+ * larger trailers reset the stream with ENHANCE_YOUR_CALM. SSO tokens and cookies reach 100 KB.
+ */
+export const HEADER_LIST_BYTES_MAX = 262_144;
+
 const SETTING_BYTES = 6;
 const FRAME_SIZE_LOWEST = 16_384;
 const FRAME_SIZE_HIGHEST = 0xff_ffff;

@@ -1,15 +1,11 @@
 /** The parts that all connections of a server share. */
 import type { Clock } from '../base/ports/clock.ts';
 import type { Scheduler } from '../base/ports/scheduler.ts';
-import { HEADER_LIST_BYTES_MAX } from './header-receiver.ts';
 import type { KeepaliveOptions } from './keepalive.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import { OutputSlab } from './output-slab.ts';
-import { Setting, settingsPayload } from './settings.ts';
+import { HEADER_LIST_BYTES_MAX, Setting, STREAMS_MAX, settingsPayload } from './settings.ts';
 import { TurnFlusher } from './turn-flusher.ts';
-
-/** Hard limit on concurrent streams per connection, whatever the options allow. */
-export const STREAMS_MAX = 131_072;
 
 export interface Http2Options extends KeepaliveOptions {
   /** Per-connection limit; further streams are reset with REFUSED_STREAM. */

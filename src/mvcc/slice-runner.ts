@@ -3,7 +3,7 @@
  * units of work), and only a few slices run per event loop turn. If every job ran a slice in every
  * turn, turns would grow with the number of jobs and delay writes, which need several turns each.
  */
-import { SLICE_BYTES_MAX } from './range/range-scan.ts';
+import { SLICE_BYTES_MAX } from './slice-size.ts';
 
 /**
  * Maximum slices per event loop turn. Together they take a few milliseconds, about the time budget

@@ -36,7 +36,7 @@ import { type KeySpan, NO_SLOT } from './key-index.ts';
 import { Pauses } from './pauses.ts';
 import type { Caller, History } from './ports.ts';
 import { RangeReader, type RangeResult } from './range/range-reader.ts';
-import { type RangePart, SLICE_BYTES_MAX } from './range/range-scan.ts';
+import type { RangePart } from './range/range-scan.ts';
 import { type RestoredState, restoreState, type StoreStart } from './restore.ts';
 import {
   COMPACT_NONE,
@@ -46,6 +46,7 @@ import {
 } from './revision-state.ts';
 import type { SharedRowsWriter } from './shared-rows.ts';
 import { SliceRunner } from './slice-runner.ts';
+import { SLICE_BYTES_MAX } from './slice-size.ts';
 import { StoreCounters } from './store-counters.ts';
 import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';

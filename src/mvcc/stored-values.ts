@@ -16,7 +16,7 @@ import type { Steps } from '../base/steps.ts';
 import { revisionKey, revisionKeys } from './backend/revision-key.ts';
 import type { KeyIndex, RevisionPair, Slot } from './key-index.ts';
 
-import { SLICE_BYTES_MAX } from './range/range-scan.ts';
+import { SLICE_BYTES_MAX } from './slice-size.ts';
 import type { StorePorts } from './store-ports.ts';
 import type { PinnedState } from './write-buffer.ts';
 

@@ -7,13 +7,14 @@ import type { Caller } from '../ports.ts';
 import { type ResponseRoom, unlimitedRoom } from '../response-room.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { SliceRunner } from '../slice-runner.ts';
+import { SLICE_BYTES_MAX } from '../slice-size.ts';
 import type { StorePorts } from '../store-ports.ts';
 import type { StoredValues } from '../stored-values.ts';
 import type { TxnSlice } from '../txn/txn-slice.ts';
 import type { PinnedState } from '../write-buffer.ts';
 import type { RangeBudget, RangeTicket } from './range-budget.ts';
 import type { EncodedRangeResponse } from './range-response.ts';
-import { type RangeQuery, RangeScan, type RangeSources, SLICE_BYTES_MAX } from './range-scan.ts';
+import { type RangeQuery, RangeScan, type RangeSources } from './range-scan.ts';
 import { SHORT_RESPONSE_BYTES } from './row-pages.ts';
 import type { Scan, ScanPart } from './scan.ts';
 

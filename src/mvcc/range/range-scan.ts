@@ -19,6 +19,7 @@ import {
 } from '../key-index.ts';
 import type { Caller, LeaseAttacher } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
+import { SLICE_BYTES_MAX } from '../slice-size.ts';
 import type { Miss, RowSource, StoredValues } from '../stored-values.ts';
 import { type KeyOrSpan, keyOrSpan } from './key-or-span.ts';
 import {
@@ -35,9 +36,6 @@ import { RowPages } from './row-pages.ts';
 import { RowSequence } from './row-sequence.ts';
 import type { Scan } from './scan.ts';
 import { valueStart, withoutValue } from './value-field.ts';
-
-/** A slice ends with the row at which its values, in memory or on disk, reach this size. */
-export const SLICE_BYTES_MAX: number = 1024 * 1024;
 
 /** Beyond this size, a sort continues without values, and reads them afterwards in sorted order. */
 export const SORTED_BYTES_MAX: number = 4 * SLICE_BYTES_MAX;

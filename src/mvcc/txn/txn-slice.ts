@@ -1,6 +1,6 @@
 /** Splits a long write into slices: it yields after a number of keys or bytes. */
 import type { Steps } from '../../base/steps.ts';
-import { SLICE_BYTES_MAX } from '../range/range-scan.ts';
+import { SLICE_BYTES_MAX } from '../slice-size.ts';
 import type { StoreCounters } from '../store-counters.ts';
 import type { WriteTxn } from './write-txn.ts';
 

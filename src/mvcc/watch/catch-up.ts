@@ -5,8 +5,9 @@ import { type History, type HistoryRow, LONG_REVISION_ROWS } from '../ports.ts';
 import type { ResponseRoom } from '../response-room.ts';
 import type { PassPlan } from './catch-up-queue.ts';
 import { type Match, PassEvents, RESPONSE_REVISIONS_MAX } from './pass-events.ts';
-import { type Watcher, watchedKeys } from './watcher.ts';
+import type { Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
+import { watchedKeys } from './watcher-spec.ts';
 
 /**
  * Bytes of events, including `prev_kv`, that one pass collects, counted once per receiving watcher.

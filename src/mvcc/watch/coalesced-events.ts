@@ -1,7 +1,6 @@
 import type { EventBatch } from './event-batch.ts';
 import type { FramedResponses, ResponseEncoder } from './response-encoder.ts';
-import type { Watcher, WatchId } from './watcher.ts';
-import type { WatcherSet } from './watcher-index.ts';
+import type { WatcherSpec, WatchId } from './watcher-spec.ts';
 
 /** Approximate limit on the size of coalesced responses. A commit beyond it starts a new batch. */
 export const COALESCED_BYTES_MAX = 61_440;
@@ -9,22 +8,17 @@ export const COALESCED_BYTES_MAX = 61_440;
 const ENVELOPE_BYTES = 64;
 
 /**
- * The events of consecutive commits for one {@link WatcherSet}. Each commit still gets its own
+ * The events of consecutive commits for one set of watchers. Each commit still gets its own
  * response, but a watcher receives them all in one delivery, and watchers with the same ID and
  * `prev_kv` option share the encoding.
  */
 export class CoalescedEvents {
-  readonly watcherSet: WatcherSet;
   /** One for each commit. */
   readonly batches: EventBatch[] = [];
   events = 0;
   #bytes = 0;
   /** Encoded responses, indexed by `prev_kv` (0 or 1), then by watch ID. */
   readonly #responses: Map<WatchId, FramedResponses>[] = [];
-
-  constructor(watcherSet: WatcherSet) {
-    this.watcherSet = watcherSet;
-  }
 
   /**
    * Adds the events of a commit; returns false if they do not fit. The first commit always fits.
@@ -43,7 +37,7 @@ export class CoalescedEvents {
    * Whether coalescing applies to `watcher`: there are several commits, it wants all their events,
    * and none of its responses could need fragmenting.
    */
-  appliesTo(watcher: Watcher): boolean {
+  appliesTo(watcher: WatcherSpec): boolean {
     const { batches } = this;
     if (batches.length < 2 || (watcher.options.isFragmented && this.events > batches.length))
       return false;
@@ -51,7 +45,7 @@ export class CoalescedEvents {
   }
 
   /** The encoded responses for a watcher that this {@link appliesTo}; encoded once, then shared. */
-  responses(watcher: Watcher, encoder: ResponseEncoder): FramedResponses {
+  responses(watcher: WatcherSpec, encoder: ResponseEncoder): FramedResponses {
     const byId = (this.#responses[Number(watcher.options.withPrevKv)] ??= new Map());
     let responses = byId.get(watcher.id);
     if (responses === undefined)

@@ -9,7 +9,7 @@ import type { WatcherSet } from './watcher-index.ts';
 export class CommitDelivery {
   readonly #groups: WatcherGroups;
   #isCoalescing = false;
-  #coalesced: CoalescedEvents | undefined;
+  #held: { readonly watcherSet: WatcherSet; readonly coalesced: CoalescedEvents } | undefined;
 
   constructor(groups: WatcherGroups) {
     this.#groups = groups;
@@ -52,11 +52,11 @@ export class CommitDelivery {
 
   /** Delivers the coalesced events, if any. Call it before a stream sends any other response. */
   release(): void {
-    const coalesced = this.#coalesced;
-    if (coalesced === undefined) return;
-    this.#coalesced = undefined;
+    if (this.#held === undefined) return;
+    const { watcherSet, coalesced } = this.#held;
+    this.#held = undefined;
     this.#groups.observeDelivery(() => {
-      for (const watcher of coalesced.watcherSet.watchers) {
+      for (const watcher of watcherSet.watchers) {
         if (!watcher.stream.checkFull() && coalesced.appliesTo(watcher))
           watcher.stream.deliverCoalesced(watcher, coalesced);
         else coalesced.batches.every((batch) => this.#deliver(watcher, batch));
@@ -65,10 +65,10 @@ export class CommitDelivery {
   }
 
   #hold(watcherSet: WatcherSet, batch: EventBatch): void {
-    if (this.#coalesced?.watcherSet === watcherSet && this.#coalesced.add(batch)) return;
+    if (this.#held?.watcherSet === watcherSet && this.#held.coalesced.add(batch)) return;
     this.release();
-    this.#coalesced = new CoalescedEvents(watcherSet);
-    this.#coalesced.add(batch);
+    this.#held = { watcherSet, coalesced: new CoalescedEvents() };
+    this.#held.coalesced.add(batch);
   }
 
   /** Returns whether the watcher is still synced. */

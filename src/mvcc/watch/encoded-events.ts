@@ -11,7 +11,7 @@ import {
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import { eventLengths, writeEvents } from './event-batch.ts';
 import type { WatchEvent } from './watch-event.ts';
-import type { Watcher, WatchId } from './watcher.ts';
+import type { WatcherSpec, WatchId } from './watcher-spec.ts';
 
 /** A response stays in chunks if its events have more bytes than this. */
 export const JOINED_BYTES_MAX: number = 1024 * 1024;
@@ -58,7 +58,7 @@ export class EncodedEvents {
   }
 
   /** The response with all events. It may be shared, and must not be modified. */
-  response(header: ResponseHeader, { id }: Watcher): SpoolableMessage {
+  response(header: ResponseHeader, { id }: WatcherSpec): SpoolableMessage {
     if (this.#last?.header === header && this.#last.id === id) return this.#last.response;
     const parts = [
       WatchResponse.encode(WatchResponse.create({ header, watchId: id })),

@@ -2,7 +2,7 @@ import { briefBytes } from '../../base/byte-arena.ts';
 import type { Revision } from '../../base/ids.ts';
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import type { WatchEvent } from './watch-event.ts';
-import type { Watcher, WatchId } from './watcher.ts';
+import type { WatcherSpec, WatchId } from './watcher-spec.ts';
 
 /** An ordered list of events for any number of watchers. Identical responses are encoded once. */
 export class EventBatch {
@@ -43,7 +43,7 @@ export class EventBatch {
   }
 
   /** The events that match `watcher`'s filters and next revision; undefined if there are none. */
-  filterFor(watcher: Watcher): EventBatch | undefined {
+  filterFor(watcher: WatcherSpec): EventBatch | undefined {
     const first = this.firstRevision;
     if (watcher.wantsAllFrom(first)) return this;
     const { dropsPuts, dropsDeletes } = watcher.options;
@@ -56,14 +56,14 @@ export class EventBatch {
     return part.revisions === 0 ? undefined : part;
   }
 
-  #partOf(watcher: Watcher): EventBatch {
+  #partOf(watcher: WatcherSpec): EventBatch {
     const part = new EventBatch();
     for (const event of this.#events) if (watcher.wants(event)) part.add(event);
     return part;
   }
 
   /** The response with all events. It may be shared, and must not be modified. */
-  response(header: ResponseHeader, { id, options }: Watcher): Uint8Array {
+  response(header: ResponseHeader, { id, options }: WatcherSpec): Uint8Array {
     const { withPrevKv } = options;
     const cached = withPrevKv ? this.#withPrevKv : this.#plain;
     if (cached?.header === header) return cached.of(id);

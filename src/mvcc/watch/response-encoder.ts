@@ -4,7 +4,7 @@ import { joinUnspooled, type Part, type SpoolableMessage } from '../../base/spoo
 import { type ResponseHeader, WatchResponse, Writer } from '../../pb/index.ts';
 import { EncodedEvents } from './encoded-events.ts';
 import { type EventBatch, eventLengths, writeEvents } from './event-batch.ts';
-import type { Watcher } from './watcher.ts';
+import type { WatcherSpec } from './watcher-spec.ts';
 
 /** The fields of a response header other than the revision. */
 export interface MemberHeader {
@@ -46,7 +46,7 @@ export class ResponseEncoder {
   /** The events for the watcher: in one message, or in several fragments if it asked for them. */
   events(
     revision: Revision,
-    watcher: Watcher,
+    watcher: WatcherSpec,
     batch: EventBatch | EncodedEvents,
   ): SpoolableMessage[] {
     const header = this.#header(revision);
@@ -64,7 +64,7 @@ export class ResponseEncoder {
   }
 
   /** One complete response per batch, each with the revision of its events in its header. */
-  framed({ id: watchId, options }: Watcher, batches: readonly EventBatch[]): FramedResponses {
+  framed({ id: watchId, options }: WatcherSpec, batches: readonly EventBatch[]): FramedResponses {
     const { clusterId, memberId, raftTerm } = this.#options.header();
     const header = { clusterId, memberId, revision: 0, raftTerm };
     const head = WatchResponse.create({ header, watchId });

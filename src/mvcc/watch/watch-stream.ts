@@ -14,14 +14,9 @@ import {
   type ResponseSink,
 } from './response-backlog.ts';
 import type { ResponseEncoder } from './response-encoder.ts';
-import {
-  type StreamPort,
-  Watcher,
-  type WatcherOptions,
-  type WatchId,
-  watchedKeys,
-} from './watcher.ts';
+import { type StreamPort, Watcher } from './watcher.ts';
 import type { WatcherGroups } from './watcher-groups.ts';
+import { type WatcherOptions, type WatchId, watchedKeys } from './watcher-spec.ts';
 
 /** The watch ID of a response that concerns no watcher, or all of them (etcd's InvalidWatchID). */
 const INVALID_WATCH_ID: WatchId = -1n;

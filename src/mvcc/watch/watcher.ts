@@ -1,13 +1,9 @@
-import { fromLatin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
-import type { KeySpan } from '../key-index.ts';
 import type { CoalescedEvents } from './coalesced-events.ts';
 import type { EncodedEvents } from './encoded-events.ts';
 import type { EventBatch } from './event-batch.ts';
 import type { WatchEvent } from './watch-event.ts';
-
-/** Id of a watch as on the wire: any int64, unique in its stream. */
-export type WatchId = bigint;
+import type { WatcherOptions, WatcherSpec, WatchId } from './watcher-spec.ts';
 
 /**
  * Where a watcher gets its events from.
@@ -22,27 +18,6 @@ export type WatchId = bigint;
  *   reading -> synced | queued | compacted     queued -> reading              any -> closed
  */
 export type WatcherState = 'synced' | 'queued' | 'reading' | 'compacted' | 'closed';
-
-/** The options of a validated create request. Keys are latin1 strings. */
-export interface WatcherOptions {
-  readonly key: string;
-  /** Watches [key, end), all keys from `key` on, or `key` alone. */
-  readonly range: { readonly end: string } | 'open' | 'single';
-  /** The requested start revision; 0 means the next revision. */
-  readonly startRevision: Revision;
-  readonly dropsPuts: boolean;
-  readonly dropsDeletes: boolean;
-  readonly withPrevKv: boolean;
-  readonly isFragmented: boolean;
-  readonly notifiesProgress: boolean;
-}
-
-/** A watcher's key or range, in the form that the key index takes. */
-export function watchedKeys({ key, range }: WatcherOptions): Uint8Array | KeySpan {
-  const start = fromLatin1(key);
-  if (range === 'single') return start;
-  return { start, end: range === 'open' ? undefined : fromLatin1(range.end) };
-}
 
 /** A watcher's stream, as seen by the code that delivers events. */
 export interface StreamPort {
@@ -64,12 +39,11 @@ export interface StreamPort {
 }
 
 /** One watch of one stream: a few hundred bytes and its keys, however far behind it is. */
-export class Watcher {
+export class Watcher implements WatcherSpec {
   readonly id: WatchId;
   readonly options: WatcherOptions;
   readonly stream: StreamPort;
   state: WatcherState = 'closed';
-  /** The lowest revision that the watcher still needs. */
   next: Revision;
   /** The revision from which etcd's Go client would resume it, or an earlier one. */
   resumeRevision: Revision = 0;
@@ -95,12 +69,10 @@ export class Watcher {
     this.resumeRevision = revision + 1;
   }
 
-  /** Whether the watcher wants every event on its keys, starting at `revision`. */
   wantsAllFrom(revision: Revision): boolean {
     return this.next <= revision && !this.options.dropsPuts && !this.options.dropsDeletes;
   }
 
-  /** Whether the watcher wants `event`, which must be on one of its keys. */
   wants(event: WatchEvent): boolean {
     if (event.revision < this.next) return false;
     return event.isDelete ? !this.options.dropsDeletes : !this.options.dropsPuts;

@@ -9,23 +9,7 @@ import { messageOf } from '../../base/error-text.ts';
 import { BackendError, type BackendErrorCode, isCorruption } from '../../base/ports/backend.ts';
 import { levelAddonFiles } from '../platform/installed-files.ts';
 import { WorkerScript } from '../platform/worker-script.ts';
-import type { ReaderCommand } from './read-only-store.ts';
-
-/** The main thread's handle on another thread that reads its store. */
-export interface StoreReader {
-  /** Asks the thread to close the store; resolves when it has. */
-  release(): Promise<void>;
-}
-
-/** A store that several threads of this process may have open. */
-export interface SharedStore {
-  /**
-   * Registers `reader` until `removeReader`. Returns the directory, which the other thread must
-   * open in mode `shared`.
-   */
-  addReader(reader: StoreReader): string;
-  removeReader(reader: StoreReader): void;
-}
+import type { ReaderCommand, SharedStore, StoreReader } from './shared-store.ts';
 
 export interface ThreadOptions {
   /** The thread's script. It must create a ReadOnlyStore, and then send a first message. */

@@ -27,7 +27,6 @@ import {
 } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BackendMeters } from '../meters/disk-meters.ts';
-import type { SharedStore, StoreReader } from './backend-reader-thread.ts';
 import { BatchChanges, BucketDigests, Digest } from './bucket-digests.ts';
 import {
   backendError,
@@ -40,6 +39,7 @@ import { type RowVisitor, visitTableRows } from './level-files/table-rows.ts';
 import { verifyLevelFiles } from './level-files/verify-files.ts';
 import { type Db, LevelView, LevelViews } from './level-views.ts';
 import { RowSeal, unsealed } from './row-seal.ts';
+import type { SharedStore, StoreReader } from './shared-store.ts';
 
 interface RowIterator {
   nextv(size: number): Promise<[Uint8Array, Uint8Array][]>;

@@ -5,16 +5,7 @@
 import { parentPort, type TransferListItem } from 'node:worker_threads';
 import { defined } from '../../base/assert.ts';
 import type { PackedBackend } from './rows/packed-backend.ts';
-
-/**
- * Messages from the main thread:
- *
- * - `taken`: acknowledges one message of `sendAhead`, and may return its buffer for reuse
- * - `close`: close the store and exit
- */
-export type ReaderCommand =
-  | { readonly kind: 'taken'; readonly buffer?: ArrayBuffer }
-  | { readonly kind: 'close' };
+import type { ReaderCommand } from './shared-store.ts';
 
 export class ReadOnlyStore<Message> {
   readonly backend: PackedBackend;

@@ -5,13 +5,23 @@ import { Backups } from '../backup/backups.ts';
 import { decodeManifest, type Manifest, RESTORED_FROM } from '../backup/manifest.ts';
 import { openStore } from '../backup-stores/open-store.ts';
 import type { Config } from '../config/config.ts';
+import type { Member } from '../member/member.ts';
+import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
+import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
+import type { NamedLogger } from '../platform/logging/logger.ts';
 import { realRandom, realScheduler } from '../platform/real-ports.ts';
 import type { SelfHealing } from '../self-healing/self-healing.ts';
-import type { ServingParts } from './serving-parts.ts';
+
+interface BackupParts {
+  readonly member: Member;
+  readonly transport: HttpPeerTransport;
+  readonly extensionRpc: ExtensionRpcClient;
+  readonly logger: NamedLogger;
+}
 
 export function openBackups(
   config: Config,
-  parts: ServingParts,
+  parts: BackupParts,
   selfHealing: SelfHealing,
 ): Backups | undefined {
   const { backup, dataDir } = config;

@@ -5,10 +5,9 @@ import { CACHED_BLOCK_BYTES_MAX } from '../../../src/http2/header-block-cache.ts
 import {
   CONTINUATION_FRAMES_MAX,
   HEADER_BLOCK_BYTES_MAX,
-  HEADER_LIST_BYTES_MAX,
 } from '../../../src/http2/header-receiver.ts';
 import { encodeHeaderBlock } from '../../../src/http2/hpack/index.ts';
-import { STREAMS_MAX } from '../../../src/http2/shared.ts';
+import { HEADER_LIST_BYTES_MAX, STREAMS_MAX } from '../../../src/http2/settings.ts';
 import {
   data,
   type Fields,

@@ -19,9 +19,9 @@ import {
   type ValueVisitor,
 } from '../../../base/ports/backend.ts';
 import { BackendMeters } from '../../meters/disk-meters.ts';
-import type { SharedStore, StoreReader } from '../backend-reader-thread.ts';
 import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
+import type { SharedStore, StoreReader } from '../shared-store.ts';
 import { ChunkDirectory, type ChunkSpan } from './chunk-directory.ts';
 import { KeyCursor } from './key-cursor.ts';
 import { KeyFiles } from './key-files.ts';

@@ -18,10 +18,10 @@ import {
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import type { BackendMeters } from '../../meters/disk-meters.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
-import type { SharedStore } from '../backend-reader-thread.ts';
 import type { BackendSpace } from '../backend-space.ts';
 import type { LevelBackend } from '../level-backend.ts';
 import type { RowVisitor } from '../level-files/table-rows.ts';
+import type { SharedStore } from '../shared-store.ts';
 import { rowsOf, valueIn } from './chunk.ts';
 import { addressBytes, type ChunkAddress, readAddress } from './chunk-address.ts';
 import { type Page, PagePool } from './chunk-builder.ts';

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
-import { SLICE_BYTES_MAX, SORTED_BYTES_MAX } from '../../../../src/mvcc/range/range-scan.ts';
+import { SORTED_BYTES_MAX } from '../../../../src/mvcc/range/range-scan.ts';
 import { RowPages } from '../../../../src/mvcc/range/row-pages.ts';
+import { SLICE_BYTES_MAX } from '../../../../src/mvcc/slice-size.ts';
 import { RequestOp, SortOrder, SortTarget } from '../../../../src/pb/index.ts';
 import { b, ok, putOp, rangeOf, rowsOf, txnOf } from '../../../support/mvcc/requests.ts';
 import { StoreHarness, VALUE_BYTES_TINY } from '../../../support/mvcc/store-harness.ts';

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RANGES_MAX } from '../../../../src/mvcc/range/range-budget.ts';
-import { type RangePart, SLICE_BYTES_MAX } from '../../../../src/mvcc/range/range-scan.ts';
+import type { RangePart } from '../../../../src/mvcc/range/range-scan.ts';
 import {
   LONG_QUEUE_RANGES,
   QUANTUM_SLICES,
   TURN_SLICES_MAX,
 } from '../../../../src/mvcc/slice-runner.ts';
+import { SLICE_BYTES_MAX } from '../../../../src/mvcc/slice-size.ts';
 import { SLICE_KEYS_MAX } from '../../../../src/mvcc/store-ports.ts';
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '../../../../src/pb/index.ts';
 import { b, codeOf, ok, rangeOf, rowsOf } from '../../../support/mvcc/requests.ts';

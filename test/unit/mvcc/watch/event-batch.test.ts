@@ -4,7 +4,8 @@ import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { joined } from '../../../../src/base/chunks.ts';
 import { EventBatch } from '../../../../src/mvcc/watch/event-batch.ts';
 import { WatchEvent } from '../../../../src/mvcc/watch/watch-event.ts';
-import { Watcher, type WatcherOptions } from '../../../../src/mvcc/watch/watcher.ts';
+import { Watcher } from '../../../../src/mvcc/watch/watcher.ts';
+import type { WatcherOptions } from '../../../../src/mvcc/watch/watcher-spec.ts';
 import { KeyValue, type ResponseHeader } from '../../../../src/pb/index.ts';
 import { responseText } from '../../../support/watch/fake-sink.ts';
 
