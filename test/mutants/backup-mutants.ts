@@ -35,7 +35,7 @@ export const BACKUP_MUTANTS: readonly Mutant[] = [
   {
     name: 'snapshot-unconfirmed',
     file: `${BACKUP}/snapshot-archive.ts`,
-    text: 'await witness?.confirmState();',
+    text: 'await repair?.confirmState();',
     replacement: '',
     breaks: "uploads a diverged leader's state",
   },

@@ -52,8 +52,8 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'stops-without-quorum',
     file: JUDGE,
-    text: '(opponents ?? [])',
-    replacement: '(opponents ?? differing)',
+    text: '(winners ?? [])',
+    replacement: '(winners ?? differing)',
     breaks: 'stops serving because any one peer differs',
   },
   {
@@ -68,7 +68,7 @@ const MUTANTS: readonly Mutant[] = [
     file: CHECK,
     text: 'isCopy: this.#isCopy',
     replacement: 'isCopy: false',
-    breaks: 'counts a snapshot of a diverged member as a second witness',
+    breaks: 'counts a snapshot of a diverged member as a second vote',
   },
   {
     name: 'summaries-end-verdict',
@@ -95,7 +95,7 @@ const MUTANTS: readonly Mutant[] = [
     name: 'snapshot-destroys-evidence',
     file: `${CATCH_UP}/snapshot-hold.ts`,
     text: "trust === 'trusted'",
-    replacement: "trust === 'trusted' || trust === 'contested'",
+    replacement: "trust === 'trusted' || trust === 'tied'",
     breaks: 'overwrites the member that could break a tie',
   },
   {
@@ -108,13 +108,13 @@ const MUTANTS: readonly Mutant[] = [
   {
     name: 'priority-ignores-mismatch',
     file: `${LEADERSHIP}/succession.ts`,
-    text: "trust === 'contested' && urgency !== 'optional'",
-    replacement: "trust === 'contested'",
+    text: "trust === 'mayHaveDiverged' && urgency !== 'optional'",
+    replacement: "trust === 'mayHaveDiverged'",
     moreEdits: [
       {
         file: `${LEADERSHIP}/leader-priority.ts`,
         text: "trust !== 'trusted'",
-        replacement: "trust === 'doubted'",
+        replacement: "trust === 'outvoted'",
       },
     ],
     breaks: 'gives leadership to a member that is known to differ',

@@ -31,7 +31,7 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
     file: 'src/server/member/divergence/divergence-check.ts',
     text: 'own.voters.includes(id) && ',
     replacement: '',
-    breaks: 'a mismatch stays open after the differing member has been removed',
+    breaks: 'a tie remains after the differing member has been removed',
     preset: 'tie',
   },
 ];

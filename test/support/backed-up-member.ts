@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
 import { Backups } from '../../src/server/backup/backups.ts';
 import type { Manifest } from '../../src/server/backup/manifest.ts';
-import type { StateWitness } from '../../src/server/backup/snapshot-archive.ts';
+import type { RepairPort } from '../../src/server/backup/snapshot-archive.ts';
 import type { BackupStore } from '../../src/server/backup/store.ts';
 import { entriesBeforeSnapshot } from '../../src/server/backup/stored-entries.ts';
 import { NO_PEERS } from '../../src/server/cluster/peer-activity.ts';
@@ -18,7 +18,7 @@ export type Files = Map<string, Uint8Array>;
 
 export interface BackupSettings extends Partial<BackupConfig> {
   readonly store?: BackupStore;
-  readonly witness?: StateWitness;
+  readonly repair?: RepairPort;
   readonly restoredFrom?: Manifest | undefined;
   readonly begin?: BeginLog;
 }
@@ -53,7 +53,7 @@ export class BackedUpMember {
       restoredFrom: () => settings.restoredFrom,
       openStore: () => settings.store ?? memoryStore(files),
     };
-    const backups = new Backups({ ...config, ...settings }, ports, settings.witness);
+    const backups = new Backups({ ...config, ...settings }, ports, settings.repair);
     backups.log.remember([...older, ...opened.entries]);
     await sim.settled(member.published);
     return new BackedUpMember(sim, backups, settings.recipients !== undefined);

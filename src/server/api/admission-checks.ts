@@ -100,7 +100,7 @@ const repair: Check = {
   enforce: ({ call, method }, { divergence }) => {
     const failure = failureOf('API_REPAIRING');
     // `etcdctl snapshot save` retries Unavailable for ever, and this member may never be repaired.
-    const mayLast = divergence.isDiverged || divergence.trust === 'disputed';
+    const mayLast = divergence.isDiverged || divergence.trust === 'tiedAndRejecting';
     const isFinal = mayLast && method.path.endsWith('/Snapshot');
     call.fail(isFinal ? { ...failure, code: 'FailedPrecondition' } : failure);
   },

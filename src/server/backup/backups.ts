@@ -13,7 +13,7 @@ import type { TaskPorts } from '../member/task-ports.ts';
 import { LogArchive } from './log-archive.ts';
 import type { OpenSeriesPorts } from './open-series.ts';
 import { Pruning } from './pruning.ts';
-import { SnapshotArchive, type StateWitness } from './snapshot-archive.ts';
+import { type RepairPort, SnapshotArchive } from './snapshot-archive.ts';
 import type { BackupStore } from './store.ts';
 
 const CHECK_INTERVAL_MS = 100;
@@ -42,10 +42,10 @@ export class Backups {
   #skipsLastUpload = false;
 
   /**
-   * Must be created before the member applies its first entry. `witness` is given when auto-repair
+   * Must be created before the member applies its first entry. `repair` is given when auto-repair
    * is on.
    */
-  constructor(config: BackupConfig, ports: BackupPorts, witness?: StateWitness) {
+  constructor(config: BackupConfig, ports: BackupPorts, repair?: RepairPort) {
     const store = ports.openStore(config.place);
     const log = new LogArchive(config.backupLogIntervalMs, {
       random: ports.random,
@@ -76,7 +76,7 @@ export class Backups {
       logger: ports.logger,
       store,
       log,
-      witness,
+      repair,
     });
     this.#pruning = new Pruning(config.backupRetentionMs, {
       member: ports.member,
@@ -86,7 +86,7 @@ export class Backups {
       logger: ports.logger,
       store,
       log,
-      witness,
+      repair,
     });
     this.tasks = [
       this.#task('log', log),

@@ -75,10 +75,10 @@ export class LogArchive {
     for (const entry of entries) if (entry.index <= appliedIndex) this.#record(entry, 0);
   }
 
-  /** Whether this member should write the backup: it leads, and its state is not suspect. */
+  /** Whether this member should write the backup: it leads, and does not reject clients. */
   get isInCharge(): boolean {
     const { raft, health } = this.#ports.member;
-    return raft.isLeader && !health.doubts.isInDoubt;
+    return raft.isLeader && !health.stateCondition.rejectsClients;
   }
 
   /**
@@ -170,7 +170,7 @@ export class LogArchive {
     }
     await this.#writes.run(async () => {
       const writer = this.#known;
-      if (writer === undefined || member.health.doubts.isInDoubt) return;
+      if (writer === undefined || member.health.stateCondition.rejectsClients) return;
       if (this.recent.segmentAfter(writer.index).length === 0) return;
       // If this member's --backup-url differs from the leader's, the series is not there, and
       // writing would create a directory of segments without a snapshot.

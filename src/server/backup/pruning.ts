@@ -24,7 +24,7 @@ export class Pruning {
 
   /** Deletes nothing, and rejects, if the superseding snapshot fails verification (BACKUP-I2). */
   async run(): Promise<void> {
-    const { store, log, witness, logger } = this.#ports;
+    const { store, log, repair, logger } = this.#ports;
     const { series } = log;
     const newest = series?.base?.name;
     if (series === undefined || newest === undefined || newest === this.#prunedFor) return;
@@ -34,7 +34,7 @@ export class Pruning {
     const own = all.find(({ name }) => name === series.name);
     const rule = {
       sinceUptimeMs: series.uptimeMs - this.#backupRetentionMs,
-      needsConfirmation: witness !== undefined,
+      needsConfirmation: repair !== undefined,
     };
     const superseded = own && supersededFiles(own, all, rule);
     if (superseded !== undefined) {

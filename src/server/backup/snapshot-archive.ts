@@ -28,7 +28,7 @@ import { type BackupStore, type Chunks, isLost, verify } from './store.ts';
 const UNVERIFIED_MS = 600_000;
 
 /** The part of auto-repair that keeps a diverged state out of the backup (BACKUP-I7). */
-export interface StateWitness {
+export interface RepairPort {
   /** Rejects unless a majority of voters has this member's KV hash. */
   confirmState(): Promise<void>;
   /** How often this member has sent its state to repair another. */
@@ -38,7 +38,7 @@ export interface StateWitness {
 export interface SnapshotArchivePorts extends TaskPorts {
   readonly store: BackupStore;
   readonly log: LogArchive;
-  readonly witness: StateWitness | undefined;
+  readonly repair: RepairPort | undefined;
 }
 
 /** A snapshot that may be in the store, and has not been verified. */
@@ -60,7 +60,7 @@ export class SnapshotArchive {
   readonly #config: BackupConfig;
   readonly #ports: SnapshotArchivePorts;
   #unverified: Unverified | undefined;
-  /** `witness.statesSent` when the last verified snapshot was taken. */
+  /** `repair.statesSent` when the last verified snapshot was taken. */
   #statesSent = 0;
   readonly #startMs: number;
   readonly #stall: StallWatch;
@@ -96,12 +96,12 @@ export class SnapshotArchive {
    * another, since the base may have been taken by the member that diverged.
    */
   #isDue({ base, uptimeMs }: SeriesWriter): boolean {
-    const { witness } = this.#ports;
+    const { repair } = this.#ports;
     const { backupIntervalMs, recipients } = this.#config;
     if (base === undefined || uptimeMs >= base.uptimeMs + backupIntervalMs) return true;
     if (recipients.length > 0 && !isEncrypted(base)) return true;
-    if (witness === undefined) return false;
-    return base.verification !== 'confirmed' || witness.statesSent !== this.#statesSent;
+    if (repair === undefined) return false;
+    return base.verification !== 'confirmed' || repair.statesSent !== this.#statesSent;
   }
 
   /**
@@ -124,9 +124,9 @@ export class SnapshotArchive {
 
   async #take(series: SeriesWriter): Promise<void> {
     await this.#checkNoCrashLoop(series);
-    const { member, log, witness } = this.#ports;
+    const { member, log, repair } = this.#ports;
     const { store } = member;
-    const statesSent = witness?.statesSent ?? 0;
+    const statesSent = repair?.statesSent ?? 0;
     const { state, revision } = await this.#pinState();
     try {
       const stamp = {
@@ -138,10 +138,10 @@ export class SnapshotArchive {
       // Upload the log first. A restarted cluster recognizes its series by the last segment, and
       // would take a series with a snapshot beyond that segment for another history.
       await this.#stall.watch(state, () => log.flush());
-      await witness?.confirmState();
+      await repair?.confirmState();
       // The hash was computed after the snapshot was pinned. A compaction or a state replacement in
       // between could have removed a diverged value from the hash, but not from the snapshot.
-      if (witness !== undefined && (member.store !== store || store.compactRevision > revision))
+      if (repair !== undefined && (member.store !== store || store.compactRevision > revision))
         throw new BackupError(
           'BACKUP_REJECTED',
           'the snapshot could not be verified: a compaction ran during the KV hash comparison',
@@ -149,7 +149,7 @@ export class SnapshotArchive {
       const file: SnapshotFile = {
         ...stamp,
         name: snapshotName(series.name, stamp, this.#config.recipients.length > 0),
-        verification: witness === undefined ? 'verified' : 'confirmed',
+        verification: repair === undefined ? 'verified' : 'confirmed',
       };
       await this.#stall.watch(state, () => this.#upload(state, { file, series, statesSent }));
     } finally {

@@ -11,7 +11,7 @@ import { ServerError } from './server-error.ts';
 /** Time for which a member has to be connected to count as healthy. */
 const HEALTHY_MS = 5000;
 
-/** An open mismatch. A follower may then lag only for a withheld snapshot, which it gets once it is needed. */
+/** During a tie, a follower may lag just because its snapshot is withheld until the quorum needs it. */
 export interface Tie {
   readonly leader: MemberId;
   /** The members whose state differs from the local one. */

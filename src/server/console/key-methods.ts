@@ -78,7 +78,7 @@ export class KeyMethods {
 
   /** The member, for reading keys. Throws while its state is known to have diverged. */
   get #readableMember(): MemberView {
-    if (!this.#member.health.doubts.isInDoubt) return this.#member;
+    if (!this.#member.health.stateCondition.rejectsClients) return this.#member;
     const { code, message } = failureOf('API_REPAIRING');
     throw new RpcError(code, message);
   }

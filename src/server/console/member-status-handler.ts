@@ -104,7 +104,7 @@ export class MemberStatusHandler {
       leaderPriority: this.#member.leaderPriority.priority,
       syncP99Us: Math.round(1e6 * deltaQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),
       tasks: [...store.tasks, ...this.downloads],
-      isRepairing: health.doubts.isInDoubt,
+      isRepairing: health.stateCondition.rejectsClients,
       isDiverged: divergence.isDiverged,
       differing: [...divergence.differing],
       redirectReason: this.#member.redirection.cause?.trouble ?? '',

@@ -168,7 +168,7 @@ export function assembleMember(
     onApplied: (entry) => events.entryApplied.emit(entry),
     onReplaced: () => events.stateReplaced.emit(),
     beforeReceive: (index) => provenance.beforeSnapshot(index),
-    isDiverged: () => health.doubts.isInDoubt,
+    isDiverged: () => health.stateCondition.rejectsClients,
   });
 
   const node: MemberNode = new MemberNode(options, {
@@ -256,7 +256,7 @@ export function assembleMember(
     propose: (change, done) => writes.proposeChange(change, done),
     keepsUp: (id) => health.keepsUp(id),
     tie: () =>
-      divergence.trust === 'contested'
+      divergence.trust === 'tied'
         ? {
             leader: raft.leader,
             differing: divergence.differing,
@@ -269,7 +269,7 @@ export function assembleMember(
   const divergence: DivergenceCheck = new DivergenceCheck(options, {
     raft,
     state,
-    doubts: health.doubts,
+    stateCondition: health.stateCondition,
     peerHealth: health.peers,
     askPeers: askPeersOver(ports.remoteHashes, logger),
     callPeer,

@@ -33,7 +33,7 @@ export class MemberEvents {
   readonly reconfigured: Signal = new Signal();
   /** An installed snapshot has replaced the state. */
   readonly stateReplaced: Signal = new Signal();
-  /** The member has ceased (false) or resumed (true) to serve keys, since its state is in doubt. */
+  /** The member has stopped (false) or resumed (true) serving keys; see `StateCondition`. */
   readonly servingChanged: Signal<boolean> = new Signal();
   /** The member has begun or ceased to redirect its clients, or does so for another cause. */
   readonly redirectionChanged: Signal = new Signal();

@@ -74,11 +74,11 @@ export async function holdHashVote(
       // A lagging peer with an unresolved hash mismatch rejects snapshots, so it may never reach
       // this revision. Compare at the peer's revision instead, or the mismatch could never be
       // resolved.
-      const isDisputed =
+      const mayBeTied =
         typeof report === 'object' &&
         (!report.isTrusted || provenance.record.dissenters.includes(hexId(id)));
       const isPrefix =
-        isDisputed && isBehind(reply)
+        mayBeTied && isBehind(reply)
           ? await compareAt(report.revision, reply, { store, ask })
           : undefined;
       return { id, hash: undefined, report, isPrefix };
@@ -90,7 +90,7 @@ export async function holdHashVote(
     id,
     hash: hashed.hash,
     isComparable: hashed.isComparable,
-    isSuspect: isOutvoted || dissenters.length > 0,
+    isOutvotedOrTied: isOutvoted || dissenters.length > 0,
     isCopy: copyIndex > 0,
     appliedIndex,
     revision,

@@ -1,7 +1,7 @@
 /**
  * Turns the KV hashes and reports of the members into evidence for the judge. Pure: `hash-vote.ts`
  * collects the input, and `state-repair.ts` acts on the result. A repair destroys data, so unlike
- * in the divergence check, only a state that is at least as far along is a rival (CARE-I7).
+ * in the divergence check, only a state that is at least as far along can outvote (CARE-I7).
  */
 
 import type { MemberId, Revision } from '../../base/ids.ts';
@@ -22,7 +22,7 @@ export interface Ballot {
   readonly report: ReportOutcome;
   /**
    * Whether this member's hash at the peer's older revision equals the peer's hash, if known.
-   * Checked only for a lagging peer whose data is in doubt.
+   * Checked only for a lagging peer that is in a tie with this member, or not `isTrusted`.
    */
   readonly isPrefix?: boolean | undefined;
 }
@@ -36,8 +36,8 @@ export interface OwnBallot extends Pick<MemberReport, 'isCopy' | 'appliedIndex' 
    * hashes do not prove divergence.
    */
   readonly isComparable: boolean;
-  /** An earlier comparison found a mismatch that involves this member and is still unresolved. */
-  readonly isSuspect: boolean;
+  /** The result of an earlier comparison, which still stands. */
+  readonly isOutvotedOrTied: boolean;
   /**
    * The quorum whose summary differed from this member's at the same applied index. That proves a
    * difference where hashes cannot, since no revision and compact revision are common to both.
@@ -58,7 +58,7 @@ export function countBallots(
 ): Verdict {
   const evidence = ballots.map((ballot) => evidenceOf(own, ballot));
   const verdict = judge({ id: own.id, standing: standingOf(false, own.isCopy) }, evidence, voters);
-  // An earlier revision of this state ends a dispute with that peer, but confirms nothing.
+  // An earlier revision of this state ends a tie with that peer, but confirms nothing.
   const earlier = ballots.filter((one) => one.isPrefix === true && !differs(own, one));
   return { ...verdict, agreeing: [...verdict.agreeing, ...earlier.map(({ id }) => id)] };
 }
@@ -67,13 +67,13 @@ function evidenceOf(own: OwnBallot, ballot: Ballot): Evidence {
   const { id, hash, report } = ballot;
   const party = { id, standing: standingIn(report) };
   const isKnown = hash !== undefined || outvotes(ballot, own);
-  const rival = isKnown && mayReplace(own, ballot) ? String(hash) : undefined;
-  if (differs(own, ballot)) return { ...party, relation: 'differs', rival };
+  const stateId = isKnown && mayReplace(own, ballot) ? String(hash) : undefined;
+  if (differs(own, ballot)) return { ...party, relation: 'differs', stateId };
   if (hash === own.hash) return { ...party, relation: 'same' };
-  // If the last key is deleted after a mismatch was found, no hash can prove that mismatch again. A
-  // member with `isSuspect` then accepts repair from any majority with another hash, or it would
+  // If the last key is deleted after a mismatch was found, no hash can prove that mismatch again. An
+  // outvoted or tied member then accepts repair from any majority with another hash, or it would
   // never serve clients again.
-  return { ...party, relation: 'unproven', rival: own.isSuspect ? rival : undefined };
+  return { ...party, relation: 'unproven', stateId: own.isOutvotedOrTied ? stateId : undefined };
 }
 
 /** A peer that could say where its state came from, but did not, may have a copy. */

@@ -49,7 +49,7 @@ export class SpaceReclaim implements PeriodicTask {
     const { member } = this.#ports;
     // A diverged member's revisions may differ from the cluster's, so it must not propose
     // compactions.
-    if (member.health.doubts.isInDoubt) return void this.#samples.splice(0);
+    if (member.health.stateCondition.rejectsClients) return void this.#samples.splice(0);
     this.#sample(member.clock.monotonicMs());
     this.report.updateCondition();
     if (this.#share >= RECLAIM_FROM) await this.#reclaim();

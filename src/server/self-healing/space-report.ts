@@ -45,7 +45,7 @@ export class SpaceReport implements PeriodicTask {
 
   async run(): Promise<void> {
     const { clock, health } = this.#ports.member;
-    if (health.doubts.isInDoubt) return;
+    if (health.stateCondition.rejectsClients) return;
     this.updateCondition();
     const intervalMs = COUNT_MS[this.#isNearQuota() ? 'near' : 'far'];
     if (clock.monotonicMs() - this.#countedMs >= intervalMs) await this.#count();

@@ -24,7 +24,7 @@ export interface StartCheckPorts extends HashVotePorts {
 
 /**
  * Introduces this member to its peers with `report`. With auto-repair, it compares KV hashes with
- * those that respond. If it is outvoted or finds dissenters, it notes that in `provenance`, in
+ * those that respond. If it is outvoted or finds a tie, it notes that in `provenance`, in
  * memory, so that `StateRepair` starts out rejecting clients. Nothing is repaired here.
  *
  * Resolves to whether a majority has decided, for this state or against it; if so, the caller does
@@ -73,20 +73,20 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
     // If the majority may lack writes of the WAL, a later comparison by `StateRepair` decides.
     const isOutvoted = unapplied.length === 0 || provenance.coveredRevision !== undefined;
     if (isOutvoted) provenance.update({ isOutvoted, dissenters: [] });
-    else addDissenters(ports, vote.outvotedBy);
+    else recordTie(ports, vote.outvotedBy);
     return true;
   }
-  if (vote.dissenters.length > 0) {
+  if (vote.differingVoters.length > 0) {
     logger.error(
       'KV hashes differ between members, and no majority agrees on one; cannot repair automatically',
       voteFields(vote),
     );
-    addDissenters(ports, vote.dissenters);
+    recordTie(ports, vote.differingVoters);
   }
   return false;
 }
 
-function addDissenters({ provenance }: StartCheckPorts, ids: readonly MemberId[]): void {
-  const dissenters = [...provenance.record.dissenters, ...ids.map(hexId)];
-  provenance.update({ dissenters: [...new Set(dissenters)] });
+function recordTie({ provenance }: StartCheckPorts, ids: readonly MemberId[]): void {
+  const tiedWith = [...provenance.record.dissenters, ...ids.map(hexId)];
+  provenance.update({ dissenters: [...new Set(tiedWith)] });
 }

@@ -6,7 +6,7 @@
  * - Confirmed: its state prevails (`repair-decision.ts`). It serves clients.
  * - Outvoted: another state prevails. It rejects clients, saves its state to a file, and requests a
  *   snapshot with `send-state`. It raises no alarm, so writes continue through the other members.
- * - Undecided: if another voter's state differs, that is a *dispute*. Either side may be right, so
+ * - Undecided: if another voter's state differs, that is a *tie*. Either side may be right, so
  *   it rejects clients and snapshots, raises CORRUPT, and replaces nothing (CARE-I1). If none
  *   differs, as when too many peers are down, it carries on and compares again.
  *
@@ -95,7 +95,7 @@ export class StateRepair implements PeriodicTask {
 
   /** Whether the member rejects clients because of an unresolved KV hash mismatch. */
   get isRepairing(): boolean {
-    return this.#ports.member.health.doubts.isInDoubt;
+    return this.#ports.member.health.stateCondition.rejectsClients;
   }
 
   /** Whether the member has attempted a KV hash comparison since it started, and serves clients. */
@@ -251,24 +251,24 @@ export class StateRepair implements PeriodicTask {
   }
 
   /**
-   * Handles a comparison in which no hash has a majority, by updating the recorded `dissenters`. A
-   * voter stays on that list until its hash matches or it leaves the cluster. If unreachable voters
+   * Handles a comparison in which no hash has a majority, by recording the tie. A voter
+   * stays in that record until its hash matches or it leaves the cluster. If unreachable voters
    * were dropped, stopping the correct member would let the diverged one serve again.
    */
   #handleUndecided(vote: HashVote): void {
     const { member, provenance, logger } = this.#ports;
     const { isOutvoted, dissenters: earlier } = provenance.record;
-    const dissenters = member.cluster.members
+    const tiedWith = member.cluster.members
       .map(({ id }) => id)
-      .filter((id) => vote.dissenters.includes(id) || earlier.includes(hexId(id)))
+      .filter((id) => vote.differingVoters.includes(id) || earlier.includes(hexId(id)))
       .filter((id) => !vote.agreeing.includes(id))
       .map(hexId);
     const nowMs = member.clock.monotonicMs();
-    this.#tieSinceMs = dissenters.length === 0 ? undefined : (this.#tieSinceMs ?? nowMs);
+    this.#tieSinceMs = tiedWith.length === 0 ? undefined : (this.#tieSinceMs ?? nowMs);
     const graceEndMs = (this.#tieSinceMs ?? Infinity) + TIE_GRACE_MS;
     const isLasting = nowMs >= graceEndMs;
     if (!isLasting) this.#dueMs = Math.min(this.#dueMs, graceEndMs);
-    if (vote.dissenters.length > 0)
+    if (vote.differingVoters.length > 0)
       logger.error(
         member.divergence.isDiverged
           ? "cannot repair automatically: this member's data may be newer than the quorum's, or that is a copy"
@@ -277,17 +277,17 @@ export class StateRepair implements PeriodicTask {
       );
     // Within `TIE_GRACE_MS`, a member whose hash has matched the majority's before keeps serving.
     if (!isLasting && this.comparisons.same > 0 && !this.isRepairing) return;
-    provenance.update({ dissenters });
+    provenance.update({ dissenters: tiedWith });
     this.#updateServing();
     // CORRUPT stops writes on the whole cluster. An outvoted member or a learner does not raise it:
-    // its state casts no doubt on the other voters.
+    // its state says nothing about the other voters.
     if (!isLasting || isOutvoted || member.divergence.isDiverged || member.cluster.isLearner)
       return;
     if (member.alarms.has(member.raft.id, AlarmType.CORRUPT)) return;
     this.#proposeAlarm(AlarmAction.ACTIVATE, member.raft.id, () =>
       logger.error(
         'raised the CORRUPT alarm, since KV hashes differ and no majority agrees on one',
-        { dissenters },
+        { dissenters: tiedWith },
       ),
     );
   }
@@ -390,6 +390,9 @@ export class StateRepair implements PeriodicTask {
     const reason = isOutvoted
       ? 'this member has diverged from the majority, and its backend is being replaced'
       : `this member's KV hash differs from that of ${dissenters.join(', ')}, and there is no majority to repair from`;
-    member.health.doubts.set('hash', isOutvoted || dissenters.length > 0 ? reason : undefined);
+    member.health.stateCondition.set(
+      'hash',
+      isOutvoted || dissenters.length > 0 ? reason : undefined,
+    );
   }
 }

@@ -106,7 +106,7 @@ async function copyDivergedLeader(run: Run): Promise<void> {
     assert.equal(value, victim.from, `copies have outvoted ${name}, which was correct`);
   }
   await forbidServing(run, victim, async () => {
-    // A restart must not end the dispute, even if the other side stays down.
+    // A restart must not end the tie, even if the other side stays down.
     if (run.random.chance(300)) {
       for (const machine of cluster.machines) run.switchOff(machine);
       await run.switchOnInAnyOrder([wrong, ...copies]);

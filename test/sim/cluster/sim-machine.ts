@@ -297,7 +297,7 @@ export class SimMachine {
       if (plan !== undefined) storage = await bootstrap(found, plan, log);
       else if (this.flags.forceNewCluster === true) {
         storage = await forceNewCluster(found, [this.peerUrl], log);
-        await provenance.acquit();
+        await provenance.clearFindings();
       }
       return storage;
     };

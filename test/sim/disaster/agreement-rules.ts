@@ -38,16 +38,16 @@ export class AgreementRules {
   published(replica: Replica): void {
     if (replica.member.conditions.state !== undefined || replica.startedMs < this.calmSinceMs)
       return;
-    const witnesses = this.#ports.replicas.filter(
+    const counted = this.#ports.replicas.filter(
       (other) =>
         other.isServing &&
-        other.isWitness &&
+        other.isCounted &&
         other.servingSinceMs + CONNECT_MS < replica.startedMs &&
         other.leadership === replica.leadership &&
         other.looksLike(replica) === false,
     );
-    const isOutvoted = witnesses.some((one) =>
-      replica.hasQuorumIn(witnesses.filter((other) => other.agreesWith(one) === true)),
+    const isOutvoted = counted.some((one) =>
+      replica.hasQuorumIn(counted.filter((other) => other.agreesWith(one) === true)),
     );
     if (isOutvoted)
       this.#ports.fail(
@@ -78,9 +78,9 @@ export class AgreementRules {
     const peers = running.filter((other) => other.leadership === leadership);
     if (replica.isStopped) {
       const same = peers.filter((one) => replica.sharesHistoryWith(one));
-      const witnesses = same.filter(({ isStopped, isWitness }) => isWitness && !isStopped);
+      const counted = same.filter(({ isStopped, isCounted }) => isCounted && !isStopped);
       const isSound =
-        replica.hasQuorumIn(witnesses) || (same.length > 1 && replica.hasAllVotersIn(same));
+        replica.hasQuorumIn(counted) || (same.length > 1 && replica.hasAllVotersIn(same));
       return isSound ? [`stays-stopped: ${name} agrees with a quorum, but does not serve`] : [];
     }
     if (!replica.isServing) return [];
@@ -97,7 +97,7 @@ export class AgreementRules {
     }
     const hasQuorum = (one: Replica): boolean =>
       replica.hasQuorumIn(
-        differing.filter((other) => other.isWitness && other.agreesWith(one) === true),
+        differing.filter((other) => other.isCounted && other.agreesWith(one) === true),
       );
     if (differing.some(hasQuorum)) problems.push(`not-stopped: ${name} differs from a quorum`);
     return problems;

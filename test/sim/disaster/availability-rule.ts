@@ -22,8 +22,8 @@ export async function checkAvailability(context: DisasterContext): Promise<void>
         (one) =>
           one.member.raft.isLeader && one.leadership === replica.leadership && !group.includes(one),
       );
-      // Auto-repair stops both sides of a dispute that no majority decides.
-      const isDisputed =
+      // Auto-repair stops both sides of a tie.
+      const isTied =
         context.repairs &&
         running.some(
           ({ member, isStopped }) =>
@@ -35,7 +35,7 @@ export async function checkAvailability(context: DisasterContext): Promise<void>
         !isMisled &&
         replica.isRunning &&
         !replica.isStopped &&
-        !isDisputed &&
+        !isTied &&
         replica.hasQuorumIn(agreeing)
       );
     };

@@ -88,7 +88,7 @@ export class Replica {
   }
 
   /** Its state is no unconfirmed copy. */
-  get isWitness(): boolean {
+  get isCounted(): boolean {
     return JSON.parse(this.member.divergence.respond('0') ?? '{}').isCopy === false;
   }
 

@@ -30,11 +30,11 @@ export class VerdictRules {
   }
 
   check(running: readonly Replica[], nowMs: number): void {
-    const isWitness = ({ machine }: Replica): boolean => !this.#copies.has(machine);
+    const isCounted = ({ machine }: Replica): boolean => !this.#copies.has(machine);
     for (const replica of running) {
       const { machine, member, name } = replica;
       const alike = running.filter((other) => other.looksLike(replica) === true);
-      if (replica.hasQuorumIn(alike.filter(isWitness)) || replica.hasAllVotersIn(alike))
+      if (replica.hasQuorumIn(alike.filter(isCounted)) || replica.hasAllVotersIn(alike))
         this.#copies.delete(machine);
       if (!replica.isStopped) {
         this.#stoppedMs.delete(replica);
@@ -49,7 +49,7 @@ export class VerdictRules {
           member.divergence.outvotedBy.includes(other.member.raft.id),
         );
         const needsCopies =
-          replica.hasQuorumIn(quorum) && !replica.hasQuorumIn(quorum.filter(isWitness));
+          replica.hasQuorumIn(quorum) && !replica.hasQuorumIn(quorum.filter(isCounted));
         if (needsCopies && !replica.wasStoppedAtStart && !replica.hasAllVotersIn(quorum))
           this.#fail(`copy-outvotes: ${name}`);
       }

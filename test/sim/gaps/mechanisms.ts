@@ -13,7 +13,7 @@ const MECHANISMS: Record<string, (member: Member, machine: SimMachine) => boolea
   leases: ({ lessor }) => lessor.size > 0,
   'legacy member': (_, { host }) => host.transport?.isLegacy === true,
   NOSPACE: ({ alarms }) => alarms.isActive(AlarmType.NOSPACE),
-  'open mismatch': ({ divergence }) => divergence.trust === 'contested',
+  tie: ({ divergence }) => divergence.trust === 'tied',
   pause: (_, { host }) => host.time.isPaused,
   priority: ({ leaderPriority }) => leaderPriority.isInUse,
   redirection: ({ redirection }) => redirection.cause !== undefined,
@@ -21,7 +21,7 @@ const MECHANISMS: Record<string, (member: Member, machine: SimMachine) => boolea
   snapshot: ({ raft, cluster }) =>
     cluster.members.some(({ id }) => raft.status.progressOf(id)?.state === 'snapshot'),
   stall: ({ health }) => health.disk.stall !== undefined,
-  'state in doubt': ({ health }) => health.doubts.isInDoubt,
+  'rejecting clients': ({ health }) => health.stateCondition.rejectsClients,
   stop: (_, { isStopping }) => isStopping,
   transfer: ({ raft }) => raft.status.transferee !== 0n,
 };

@@ -6,7 +6,7 @@ import { DISASTER_SITUATIONS } from '../disaster/situations.ts';
 import { runSeeds } from '../seeds/seed-suite.ts';
 
 describe('simulated clusters with an operator', () => {
-  it('CARE-I11: wipes, late mounts and diverged members -> no acknowledged write is lost, and no disputed state is served', async () => {
+  it('CARE-I11: wipes, late mounts and diverged members -> no acknowledged write is lost, and no state that is known to differ is served', async () => {
     const figures = await runSeeds({ preset: 'operator' }, [1, 30]);
     assert.ok(figures.of('acknowledged writes') > 1000);
   });

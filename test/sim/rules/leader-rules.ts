@@ -55,12 +55,12 @@ export function priorityNeedsAgreement(ports: RulePorts): Rule {
   };
 }
 
-/** During an open mismatch, raft overwrites no follower while a quorum keeps up without it. */
+/** During a tie, raft overwrites no follower while a quorum keeps up without it. */
 export function evidenceIsKept(ports: RulePorts): Rule {
   return {
     sends({ name }, { raft, divergence, health }, { type, to }) {
       if (type !== MessageType.MsgSnap || raft.status.progressOf(to)?.state !== 'snapshot') return;
-      if (divergence.trust === 'contested' && health.spareVoters >= 0)
+      if (divergence.trust === 'tied' && health.spareVoters >= 0)
         ports.fail(`destroys-evidence: ${name}`);
     },
   };

@@ -21,8 +21,8 @@ const HOLDS: Record<string, (member: Member, start: Start) => boolean> = {
   'the wait for entries or a snapshot': ({ raft }, start) =>
     raft.appliedIndex <= start.appliedIndex,
   'the wait for the first comparison': ({ divergence }) => !divergence.isCompared,
-  'a verdict': ({ health }) => health.doubts.isInDoubt,
-  'an open mismatch': ({ divergence }) => divergence.differing.size > 0,
+  'a verdict': ({ health }) => health.stateCondition.rejectsClients,
+  'a tie': ({ divergence }) => divergence.differing.size > 0,
   'an unconfirmed copy': ({ divergence }) =>
     JSON.parse(divergence.respond('0') ?? '{}').isCopy === true,
   'a pinned revision': ({ store }, start) => store.ranges.hasReadBelow(start.revision),

@@ -93,7 +93,7 @@ function alarmFindings(cluster: ClusterFacts): (Finding | false)[] {
 }
 
 /** The members whose state differs from another's, unless a diverged member explains that. */
-function disputing({ members }: ClusterFacts): ShownMember[] {
+function tiedMembers({ members }: ClusterFacts): ShownMember[] {
   const isUnexplained = (id: bigint): boolean =>
     !members.some((member) => member.id === id && member.facts?.isDiverged === true);
   return members.filter(
@@ -114,7 +114,7 @@ function conditionWords(
     case 'state':
       return t.findings[member.facts?.isDiverged === true ? 'diverged' : 'repairing'](name);
     case 'mismatch': {
-      const all = disputing(cluster);
+      const all = tiedMembers(cluster);
       return all[0] === member && t.findings.differing(all.map(nameOf).sort().join(', '));
     }
     case 'redirect':

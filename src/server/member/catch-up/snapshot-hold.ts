@@ -1,6 +1,6 @@
 /**
- * Keeps a leader whose state is in question from overwriting a follower's, which may be the
- * evidence that decides the question.
+ * Keeps a leader that is outvoted, or in a tie, from overwriting a follower's state, which may be
+ * the correct one.
  */
 import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
@@ -13,18 +13,19 @@ const NEEDED_TIMEOUTS = 5;
 export const HOLD_RETRY_MS = 10_000;
 
 /**
- * - `contested`: a mismatch is open.
- * - `disputed`: auto-repair has found a tie, so the member rejects clients.
- * - `doubted`: it rejects clients because it is outvoted.
+ * The states that docs/corruption.md draws.
+ *
+ * - `tied`: the divergence check has found a tie. The member keeps serving.
+ * - `tiedAndRejecting`: auto-repair has found a tie, so the member rejects clients.
+ * - `outvoted`: by either check. The member rejects clients.
  */
-export type StateTrust = 'trusted' | 'contested' | 'disputed' | 'doubted';
+export type StateTrust = 'trusted' | 'tied' | 'tiedAndRejecting' | 'outvoted';
 
 const REASONS = {
-  contested:
-    "this member's state differs from another voter's, and no quorum has decided which is right; remove the member with the wrong data",
-  disputed:
+  tied: "this member's state differs from another voter's, and no quorum has decided which is right; remove the member with the wrong data",
+  tiedAndRejecting:
     'KV hashes differ, and no majority agrees on one; start any member that is down. If the tie remains, force a new cluster from a member that has the right data',
-  doubted:
+  outvoted:
     "this member's state may have diverged; start a member that has the right data. If all such members are lost, force a new cluster from the member that waits for this snapshot",
 };
 
@@ -57,7 +58,7 @@ export class SnapshotHold {
     const nowMs = clock.monotonicMs();
     this.#neededSinceMs = isNeeded(this.#to) ? (this.#neededSinceMs ?? nowMs) : undefined;
     const neededMs = nowMs - (this.#neededSinceMs ?? nowMs);
-    if (trust === 'contested' && neededMs >= NEEDED_TIMEOUTS * electionTimeoutMs) return 'send';
+    if (trust === 'tied' && neededMs >= NEEDED_TIMEOUTS * electionTimeoutMs) return 'send';
     if (nowMs < (this.#retryMs ?? 0)) return 'withhold';
     this.#retryMs = nowMs + HOLD_RETRY_MS;
     logger.warn('withholding a snapshot', { member: hexId(this.#to), reason: REASONS[trust] });

@@ -102,7 +102,7 @@ export class WalCatchUp implements CompactedLog {
     this.#feeds.clear();
   }
 
-  /** In bytes. No saving is worth a snapshot of a state that is in question. */
+  /** In bytes. No saving is worth a snapshot of a state that may have diverged. */
   get #snapshotCost(): number {
     return this.#ports.trust() === 'trusted' ? this.#ports.snapshotBytes() : Infinity;
   }

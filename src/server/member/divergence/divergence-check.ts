@@ -1,7 +1,7 @@
 /**
  * Compares the summary of this member's state with its peers', and acts on the verdict. A member
  * that differs from a quorum rejects clients and avoids leadership, but keeps voting and
- * replicating. A difference that no quorum decides stays open as a mismatch.
+ * replicating. A difference that no quorum decides is a tie.
  * The state itself is never changed here.
  */
 
@@ -14,7 +14,7 @@ import { hexId, nameOf } from '../../cluster/member.ts';
 import type { StateTrust } from '../catch-up/snapshot-hold.ts';
 import { CONDITIONS, type HealthConditions } from '../health/conditions.ts';
 import type { PeerHealth } from '../health/peer-health.ts';
-import type { StateDoubts } from '../health/state-doubts.ts';
+import type { StateCondition } from '../health/state-condition.ts';
 import type { MemberEvents } from '../member-events.ts';
 import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
 import type { StateMachineHolder } from '../state/state-machine-holder.ts';
@@ -39,7 +39,7 @@ export interface DivergenceCheckPorts extends SummaryRoundPorts, HashReviewPorts
   readonly provenance: Provenance;
   readonly raft: Pick<Raft, 'id' | 'lastIndex' | 'avoidLeadership'>;
   readonly state: StateMachineHolder;
-  readonly doubts: StateDoubts;
+  readonly stateCondition: StateCondition;
   readonly peerHealth: ReadonlyMap<MemberId, PeerHealth>;
   readonly conditions: HealthConditions;
   readonly events: MemberEvents;
@@ -94,12 +94,14 @@ export class DivergenceCheck implements PeriodicTask {
   }
 
   get trust(): StateTrust {
-    const { doubts, provenance } = this.#ports;
-    if (doubts.isInDoubt) {
+    const { stateCondition, provenance } = this.#ports;
+    if (stateCondition.rejectsClients) {
       const { isOutvoted, dissenters } = provenance.record;
-      return dissenters.length > 0 && !isOutvoted && !this.isDiverged ? 'disputed' : 'doubted';
+      return dissenters.length > 0 && !isOutvoted && !this.isDiverged
+        ? 'tiedAndRejecting'
+        : 'outvoted';
     }
-    return this.#findings.undecided.length > 0 ? 'contested' : 'trusted';
+    return this.#findings.undecided.length > 0 ? 'tied' : 'trusted';
   }
 
   /** The peers whose state is known to differ from this member's. */
@@ -208,9 +210,9 @@ export class DivergenceCheck implements PeriodicTask {
   }
 
   checkInvariants(): void {
-    const { raft, doubts } = this.#ports;
+    const { raft, stateCondition } = this.#ports;
     assert(
-      !this.isDiverged || doubts.isInDoubt,
+      !this.isDiverged || stateCondition.rejectsClients,
       'DIVERGE-I4: an outvoted member must reject clients',
     );
     assert(!this.outvotedBy.includes(raft.id), 'DIVERGE-I2: a member must not outvote itself');
@@ -232,8 +234,11 @@ export class DivergenceCheck implements PeriodicTask {
   /** To be called after each response of a round. */
   #judge(round: SummaryRound): void {
     const { own, responses, verdict } = round;
-    const dissenters = [...verdict.dissenters, ...round.inherited];
-    const { outvotedBy, undecided } = afterSummaries(this.#findings, { ...verdict, dissenters });
+    const differingVoters = [...verdict.differingVoters, ...round.inherited];
+    const { outvotedBy, undecided } = afterSummaries(this.#findings, {
+      ...verdict,
+      differingVoters,
+    });
     const found = verdict.differing.filter((id) => !this.#unequal.has(id));
     if (found.length > 0 && outvotedBy.length === 0)
       this.#ports.logger.error(CONDITIONS.mismatch.log, fieldsOf(round, found));
@@ -252,7 +257,7 @@ export class DivergenceCheck implements PeriodicTask {
     for (const id of this.#unequal) if (!responses.has(id)) this.#unequal.delete(id);
     this.#reportDiffering();
     const others = [...responses.values()];
-    // During a mismatch, equal summaries may be a coincidence.
+    // During a tie, equal summaries may be a coincidence.
     const isCalm =
       countOf(this.#findings) === 0 && !others.some(({ undecided = [] }) => undecided.length > 0);
     const { copyIndex } = provenance.record;
@@ -287,7 +292,7 @@ export class DivergenceCheck implements PeriodicTask {
   }
 
   #enforce(findings: Findings, evidence: LogFields): void {
-    const { raft, doubts, logger } = this.#ports;
+    const { raft, stateCondition, logger } = this.#ports;
     const wasDiverged = this.isDiverged;
     this.#findings = findings;
     const { isDiverged, outvotedBy } = this;
@@ -298,7 +303,10 @@ export class DivergenceCheck implements PeriodicTask {
       if (this.isCompared) this.hasNeverServed = false;
     }
     raft.avoidLeadership(isDiverged);
-    doubts.set('summary', isDiverged ? `${OUTVOTED}: ${this.#names(outvotedBy)}` : undefined);
+    stateCondition.set(
+      'summary',
+      isDiverged ? `${OUTVOTED}: ${this.#names(outvotedBy)}` : undefined,
+    );
     this.#reportDiffering();
   }
 

@@ -6,7 +6,7 @@ import type { Verdict } from './judge.ts';
 export interface Findings {
   /** The quorum that has contradicted this member's state. */
   readonly outvotedBy: readonly MemberId[];
-  /** The voters with which a mismatch is open: they have differed, and no quorum has decided. */
+  /** The voters with which it is in a tie: they have differed, and no quorum has decided. */
   readonly undecided: readonly MemberId[];
 }
 
@@ -17,18 +17,18 @@ export const NO_FINDINGS: Findings = { outvotedBy: [], undecided: [] };
  * side only can make them equal.
  */
 export function afterSummaries(findings: Findings, verdict: Verdict): Findings {
-  const { isConfirmed, outvotedBy, differing, dissenters } = verdict;
+  const { isConfirmed, outvotedBy, differing, differingVoters } = verdict;
   if (outvotedBy.length > 0) return { outvotedBy, undecided: [] };
   if (findings.outvotedBy.length > 0) return findings;
   const hasLost = (id: MemberId): boolean => isConfirmed && differing.includes(id);
-  const open = new Set([...findings.undecided, ...dissenters]);
+  const open = new Set([...findings.undecided, ...differingVoters]);
   return { outvotedBy, undecided: [...open].filter((id) => !hasLost(id)) };
 }
 
 export function afterHashes(findings: Findings, verdict: Verdict): Findings {
   const { isConfirmed, outvotedBy, agreeing } = verdict;
   if (outvotedBy.length > 0) return { outvotedBy, undecided: [] };
-  // The last voter that is left cannot acquit itself.
+  // The last voter that is left cannot confirm its own state.
   if (isConfirmed && agreeing.length > 0) return NO_FINDINGS;
   return { ...findings, undecided: findings.undecided.filter((id) => !agreeing.includes(id)) };
 }

@@ -47,7 +47,7 @@ export class HashReview {
       if (hash === undefined || response === undefined) return [];
       const standing = response === 'unsupported' ? 'unknown' : response.standing;
       if (hash === hashed.hash) return [{ id, standing, relation: 'same' }];
-      return hashed.isComparable ? [{ id, standing, relation: 'differs', rival: `${hash}` }] : [];
+      return hashed.isComparable ? [{ id, standing, relation: 'differs', stateId: `${hash}` }] : [];
     });
     return judge(own, (await Promise.all(evidence)).flat(), own.voters);
   }

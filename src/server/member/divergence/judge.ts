@@ -1,9 +1,9 @@
 /**
  * Decides whose data is right, for the divergence check and for auto-repair. Pure.
  *
- * A state *prevails* if all voters have it, or if its witnesses are a quorum. A copy is no witness,
+ * A state *prevails* if all voters have it, or a quorum of voters that count. A copy does not count,
  * or a diverged leader could send one snapshot, and outvote the only correct member of three. Nor
- * is an outvoted member, which could otherwise take over after voters are removed. Learners are
+ * does an outvoted member, which could otherwise take over after voters are removed. Learners are
  * compared, but never counted, and a silent voter does not lower the quorum.
  */
 import type { MemberId } from '../../../base/ids.ts';
@@ -11,7 +11,7 @@ import type { MemberId } from '../../../base/ids.ts';
 /**
  * - `copy`: installed from a snapshot, and not confirmed since.
  * - `unknown`: the member cannot say, as etcd cannot. It may confirm a state, which destroys
- *   nothing, but is no witness against one.
+ *   nothing, but does not count against one.
  */
 export type Standing = 'independent' | 'copy' | 'outvoted' | 'unknown';
 
@@ -24,8 +24,8 @@ export interface Party {
 export interface Evidence extends Party {
   /** `unproven` if nothing comparable was obtained. */
   readonly relation: 'same' | 'differs' | 'unproven';
-  /** Names a state that may outvote this member's. Peers with the same name have the same state. */
-  readonly rival?: string | undefined;
+  /** Identifies the peer's state, if that may outvote this member's. Equal states have equal IDs. */
+  readonly stateId?: string | undefined;
 }
 
 export interface Verdict {
@@ -36,7 +36,7 @@ export interface Verdict {
   readonly agreeing: readonly MemberId[];
   readonly differing: readonly MemberId[];
   /** The voters in `differing` that are not outvoted themselves. */
-  readonly dissenters: readonly MemberId[];
+  readonly differingVoters: readonly MemberId[];
 }
 
 export function standingOf(isOutvoted: boolean, isCopy: boolean): Standing {
@@ -53,22 +53,24 @@ export function judge(
   const voting = (parties: readonly Party[]) => parties.filter(({ id }) => voters.includes(id));
   const prevails = (parties: readonly Party[], counted: readonly Standing[]): boolean => {
     const votes = voting(parties);
-    const witnesses = votes.filter(({ standing }) => counted.includes(standing));
-    // Without this, a cluster that grew from one member by snapshots would never have witnesses.
+    const countedVotes = votes.filter(({ standing }) => counted.includes(standing));
+    // Without this, a cluster that grew from one member by snapshots could never confirm a copy.
     const isUnanimous = votes.length > 0 && votes.length === voters.length;
-    return isUnanimous || 2 * witnesses.length > voters.length;
+    return isUnanimous || 2 * countedVotes.length > voters.length;
   };
   const agreeing = peers.filter(({ relation }) => relation === 'same');
   const differing = peers.filter(({ relation }) => relation === 'differs');
-  const opponents = peers
-    .map(({ rival }) => peers.filter((other) => rival !== undefined && other.rival === rival))
+  const winners = peers
+    .map(({ stateId }) =>
+      peers.filter((other) => stateId !== undefined && other.stateId === stateId),
+    )
     .find((side) => prevails(side, ['independent']));
   return {
     isConfirmed: prevails([own, ...agreeing], ['independent', 'unknown']),
-    outvotedBy: idsOf(voting(opponents ?? [])),
+    outvotedBy: idsOf(voting(winners ?? [])),
     agreeing: idsOf(agreeing),
     differing: idsOf(differing),
-    dissenters: idsOf(voting(differing).filter(({ standing }) => standing !== 'outvoted')),
+    differingVoters: idsOf(voting(differing).filter(({ standing }) => standing !== 'outvoted')),
   };
 }
 

@@ -1,6 +1,6 @@
 /**
  * `member/provenance.json`: where this member's state came from, and what comparisons found about
- * it. It has to survive a restart, or a member would serve a disputed state again, or count a copy
+ * it. It has to survive a restart, or a member would serve a diverged state again, or count a copy
  * as independent.
  *
  * It is a file of its own because it differs between members, and because the raft log may hold
@@ -29,7 +29,7 @@ export interface ProvenanceRecord {
   readonly copyIndex: LogIndex;
   /** A majority of voters agrees on a different KV hash, so this member's data may be replaced. */
   readonly isOutvoted: boolean;
-  /** The voters whose data differed from this member's while neither side had a majority. */
+  /** The voters with which auto-repair has found a tie. The name is part of the file format. */
   readonly dissenters: readonly string[];
   /**
    * The members that are known to have started, with the mount points of their data. A member whose
@@ -113,7 +113,7 @@ export class Provenance {
    * For `--force-new-cluster`, by which an operator declares this state to be the right one. The
    * periodic {@link save} reports a failure to write that.
    */
-  async acquit(): Promise<void> {
+  async clearFindings(): Promise<void> {
     if (countOf(this.findings) === 0) return;
     this.update({ outvotedBy: [], undecided: [], hasVerdictMark: false });
     await this.save().catch(() => undefined);

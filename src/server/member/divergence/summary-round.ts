@@ -52,7 +52,7 @@ export class SummaryRound {
   }
 
   /**
-   * The voters with which a peer that has this member's state has an open mismatch. A copy may lead
+   * The voters with which a peer that has this member's state is in a tie. A copy may lead
    * before it has ever met them.
    */
   get inherited(): MemberId[] {
@@ -79,11 +79,11 @@ export class SummaryRound {
 
   get #isSettled(): boolean {
     const { outvotedBy, differing } = this.verdict;
-    const opponentsMax = this.#awaited.size + differing.length;
+    const differingMax = this.#awaited.size + differing.length;
     return (
       outvotedBy.length > 0 ||
       this.#awaited.size === 0 ||
-      2 * opponentsMax <= this.own.voters.length
+      2 * differingMax <= this.own.voters.length
     );
   }
 
@@ -109,12 +109,12 @@ function evidenceOf({ id, standing, summary, lastIndex }: PeerSummary, own: OwnS
   if (summary === undefined) {
     // Each quorum includes a member that has a committed entry. If one lacks `own.index`, that entry
     // is from another history, as when the others were restored while this member kept running.
-    const rival = (lastIndex ?? Infinity) < own.index ? 'a shorter log' : undefined;
-    return { id, standing, relation: 'unproven', rival };
+    const stateId = (lastIndex ?? Infinity) < own.index ? 'a shorter log' : undefined;
+    return { id, standing, relation: 'unproven', stateId };
   }
-  const rival = textOf(summary);
-  if (rival === textOf(own.summary)) return { id, standing, relation: 'same' };
-  return { id, standing, relation: 'differs', rival };
+  const stateId = textOf(summary);
+  if (stateId === textOf(own.summary)) return { id, standing, relation: 'same' };
+  return { id, standing, relation: 'differs', stateId };
 }
 
 function textOf({ revision, keys, digest }: Summary): string {

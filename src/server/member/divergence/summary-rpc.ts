@@ -21,7 +21,7 @@ export interface SummaryResponse {
   readonly isDiverged: boolean;
   /** Its state is an unconfirmed copy. Version 0.7 omits this, and counts as independent. */
   readonly isCopy?: boolean;
-  /** The voters, in hex, with which it has an open mismatch. */
+  /** The voters, in hex, with which it is in a tie. */
   readonly undecided?: readonly string[];
 }
 

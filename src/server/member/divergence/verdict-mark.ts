@@ -19,7 +19,7 @@ export function writeVerdictMark({ buffer }: StateData): Promise<void> {
 
 /**
  * The findings with which a member starts. A backend without its mark may still have the same
- * content, so the verdict becomes an open mismatch, which KV hashes decide.
+ * content, so the verdict becomes a tie, which KV hashes decide.
  */
 export function storedFindings({ record, findings }: Provenance, { backend }: StateData): Findings {
   const isReplaced =

@@ -13,7 +13,7 @@ import { DiskHealth, type DiskHealthPorts } from './disk-health.ts';
 import { PeerHealth, type PeerHealthPorts } from './peer-health.ts';
 import type { PeerReport } from './peer-report.ts';
 import { SelfCheck, type SelfCheckPorts } from './self-check.ts';
-import { StateDoubts, type StateDoubtsPorts } from './state-doubts.ts';
+import { StateCondition, type StateConditionPorts } from './state-condition.ts';
 import { type Moment, TickClock } from './tick-clock.ts';
 
 export interface HealthOptions {
@@ -27,7 +27,7 @@ export interface HealthOptions {
 
 export type HealthPorts = Omit<DiskHealthPorts & SelfCheckPorts, 'ticks' | 'disk'> &
   PeerHealthPorts &
-  StateDoubtsPorts & {
+  StateConditionPorts & {
     readonly raft: Raft;
     readonly state: () => { readonly cluster: Cluster; readonly store: Store };
     readonly activeSince: PeerActivity['activeSince'];
@@ -42,7 +42,7 @@ export function peerReadTimeoutMs(options: Parameters<typeof electionTimeoutMs>[
 export class Health {
   readonly disk: DiskHealth;
   readonly self: SelfCheck;
-  readonly doubts: StateDoubts;
+  readonly stateCondition: StateCondition;
   /** Every other member. */
   readonly peers = new Map<MemberId, PeerHealth>();
   readonly #options: HealthOptions;
@@ -78,7 +78,7 @@ export class Health {
       ticks,
       disk: this.disk,
     });
-    this.doubts = new StateDoubts(ports);
+    this.stateCondition = new StateCondition(ports);
     // The reads so far may predate the new leader.
     ports.events.roleChanged.on(() => this.peers.forEach((peer) => (peer.reads = 0)));
   }
@@ -92,13 +92,13 @@ export class Health {
   /** The response to the peer request `health`. */
   get report(): Required<Omit<PeerReport, 'leadership' | 'summary'>> {
     const { raft, state } = this.#ports;
-    const { isInDoubt } = this.doubts;
+    const { rejectsClients } = this.stateCondition;
     // A ping can take two round trips, so distant members are briefly `isCutOff` without any fault.
     const isCutOff = this.self.silenceMs >= this.#options.electionTimeoutMs / 2;
     return {
-      waitMs: isInDoubt ? Infinity : this.disk.recentWaitMs,
+      waitMs: rejectsClients ? Infinity : this.disk.recentWaitMs,
       diskWaitMs: this.disk.recentWaitMs,
-      syncMs: isInDoubt ? Infinity : Math.max(0, ...this.disk.syncsMs),
+      syncMs: rejectsClients ? Infinity : Math.max(0, ...this.disk.syncsMs),
       syncedIndex: this.disk.stall !== undefined || isCutOff ? 0 : raft.persistedIndex,
       compactRevision: state().store.compactRevision,
     };

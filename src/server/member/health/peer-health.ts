@@ -42,7 +42,7 @@ export class PeerHealth {
   /** Its last known `--leader-priority`, which is kept while it is away. */
   priority = 0;
   /** Whether it rejected clients because of its state, when it last reported. */
-  isInDoubt = false;
+  rejectsClients = false;
   /** Whether it had synced what was due, by its last report; undefined if that does not say. */
   isSynced: boolean | undefined;
   /** The monotonic time since which it has been disconnected or silent. */
@@ -72,9 +72,9 @@ export class PeerHealth {
     );
   }
 
-  /** Up to version 0.7, a member whose state is in doubt does not report this. */
+  /** Up to version 0.7, a member that has the condition `state` does not report this. */
   get diskWaitMs(): number | undefined {
-    return this.report.diskWaitMs ?? (this.isInDoubt ? undefined : this.report.waitMs);
+    return this.report.diskWaitMs ?? (this.rejectsClients ? undefined : this.report.waitMs);
   }
 
   /** On a leader: how long the peer takes to acknowledge entries, which shows etcd's disk too. */
@@ -114,7 +114,7 @@ export class PeerHealth {
     this.report = report ?? {};
     this.reportTicks = 0;
     if (report === undefined) return;
-    this.isInDoubt = report.waitMs === Infinity;
+    this.rejectsClients = report.waitMs === Infinity;
     this.priority = report.leadership?.priority ?? 0;
   }
 

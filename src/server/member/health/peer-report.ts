@@ -19,7 +19,7 @@ export interface LeadershipReport {
 
 /** As JSON, in which `Infinity` is `null`. etcd reports nothing, and earlier versions the durations. */
 export interface PeerReport {
-  /** The longest recent wait for its disk. Infinity while its state is in doubt, as is `syncMs`. */
+  /** The longest recent wait for its disk. Infinity under the condition `state`, as is `syncMs`. */
   readonly waitMs?: number | undefined;
   /** The same wait, whatever its state. */
   readonly diskWaitMs?: number;

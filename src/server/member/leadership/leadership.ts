@@ -216,13 +216,13 @@ export class Leadership {
   #voter(id: MemberId): Voter {
     const { node, health, divergence, transport } = this.#ports;
     const peer = health.peers.get(id);
-    const isContested = divergence.isDiverged
+    const mayHaveDiverged = divergence.isDiverged
       ? !divergence.outvotedBy.includes(id)
       : divergence.differing.has(id);
-    const trust = isContested ? 'contested' : 'trusted';
+    const trust = mayHaveDiverged ? 'mayHaveDiverged' : 'trusted';
     return {
       id,
-      trust: peer?.isInDoubt === true ? 'doubted' : trust,
+      trust: peer?.rejectsClients === true ? 'rejectsClients' : trust,
       activeSince: transport.activeSince(id),
       isReplicating: node.status.progressOf(id)?.state === 'replicate',
       isSynced: health.isSynced(id),

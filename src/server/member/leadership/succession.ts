@@ -9,8 +9,8 @@ const FIT_TIMEOUTS = 10;
 /** What a leader knows about another voter. */
 export interface Voter {
   readonly id: MemberId;
-  /** `doubted`: it rejects clients. `contested`: it may be on the wrong side of a mismatch. */
-  readonly trust: 'trusted' | 'contested' | 'doubted';
+  /** `mayHaveDiverged`: it differs from the leader, or is not among those that outvoted the leader. */
+  readonly trust: 'trusted' | 'mayHaveDiverged' | 'rejectsClients';
   /** Undefined while it is disconnected. */
   readonly activeSince: number | undefined;
   /** It is neither probed nor in need of a snapshot. */
@@ -94,7 +94,7 @@ function canVote(voter: Voter, now: Situation): boolean {
 
 /** Whether the data of `voter` allows it to lead. A leader can overwrite its followers' data. */
 function mayLead({ trust }: Voter, urgency: Urgency): boolean {
-  return trust === 'trusted' || (trust === 'contested' && urgency !== 'optional');
+  return trust === 'trusted' || (trust === 'mayHaveDiverged' && urgency !== 'optional');
 }
 
 /** A voter that reports no wait qualifies once the others have had time to respond. */

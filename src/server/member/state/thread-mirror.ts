@@ -147,7 +147,7 @@ export class ThreadMirror implements MemberStatus {
   }
 
   get isRepairing(): boolean {
-    return this.#member.health.doubts.isInDoubt;
+    return this.#member.health.stateCondition.rejectsClients;
   }
 
   hasSpaceFor(cost: number): boolean {

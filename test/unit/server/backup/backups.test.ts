@@ -307,18 +307,18 @@ describe('backups: storage failures', () => {
 describe('backups: content', () => {
   it('BACKUP-I7: with auto-repair -> no snapshot without a majority, and a new one after a repair', async () => {
     let isConfirmed = false;
-    const witness = {
+    const repair = {
       statesSent: 0,
       confirmState: async () => {
         if (!isConfirmed) throw new BackupError('BACKUP_REJECTED', 'no majority');
       },
     };
     const files: Files = new Map();
-    const member = await start(new SimMember(1), files, { witness, backupIntervalMs: YEAR_MS });
+    const member = await start(new SimMember(1), files, { repair, backupIntervalMs: YEAR_MS });
     assert.match(String(await member.idle()), /no majority/);
     isConfirmed = true;
     await member.step(2, 3);
-    witness.statesSent++;
+    repair.statesSent++;
     await member.step(4, 5);
     assert.deepEqual(snapshotsOf(files), [[2, 4]]);
   });

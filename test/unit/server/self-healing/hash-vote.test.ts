@@ -62,7 +62,7 @@ async function vote(
 }
 
 describe('hash vote', () => {
-  it('CARE-I13: the last deletion is compacted on one of two equal members -> no dispute', async (t) => {
+  it('CARE-I13: the last deletion is compacted on one of two equal members -> no tie', async (t) => {
     const [ahead, lagging] = [await open(t), await open(t)];
     await compact(ahead);
     for (const found of [await vote(ahead, [lagging]), await vote(lagging, [ahead])]) {
@@ -80,7 +80,7 @@ describe('hash vote', () => {
     assert.deepEqual([differing, outvotedBy], [[], []]);
   });
 
-  it('CARE-I14: equal hashes of an empty keyspace end a dispute', async (t) => {
+  it('CARE-I14: equal hashes of an empty keyspace end a tie', async (t) => {
     const { isConfirmed, agreeing } = await vote(await open(t), [await open(t)], ['2']);
     assert.deepEqual([isConfirmed, agreeing], [true, [2n]]);
   });
@@ -109,6 +109,6 @@ describe('hash vote', () => {
     const peer = await open(t, { keepsKey: true });
     await compact(own);
     await compact(peer);
-    assert.deepEqual((await vote(own, [peer])).dissenters, [2n]);
+    assert.deepEqual((await vote(own, [peer])).differingVoters, [2n]);
   });
 });

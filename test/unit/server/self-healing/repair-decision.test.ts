@@ -8,7 +8,13 @@ import {
 } from '../../../../src/server/self-healing/repair-decision.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 
-const OWN: OwnBallot = { ...REPORT, id: 1n, hash: 111, isComparable: true, isSuspect: false };
+const OWN: OwnBallot = {
+  ...REPORT,
+  id: 1n,
+  hash: 111,
+  isComparable: true,
+  isOutvotedOrTied: false,
+};
 
 function ballot(id: bigint, hash: number | undefined, report: Partial<MemberReport> = {}): Ballot {
   return { id, hash, report: { ...REPORT, ...report } };
@@ -22,8 +28,8 @@ describe('countBallots', () => {
   it('CARE-I1: two independent voters that agree on another hash become repair sources; one alone does not', () => {
     assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222)]).outvotedBy, [2n, 3n]);
     for (const third of [ballot(3n, 333), ballot(4n, 222)]) {
-      const { outvotedBy, dissenters, isConfirmed } = count([ballot(2n, 222), third]);
-      assert.deepEqual([outvotedBy, dissenters[0], isConfirmed], [[], 2n, false]);
+      const { outvotedBy, differingVoters, isConfirmed } = count([ballot(2n, 222), third]);
+      assert.deepEqual([outvotedBy, differingVoters[0], isConfirmed], [[], 2n, false]);
     }
   });
 
@@ -52,8 +58,11 @@ describe('countBallots', () => {
 
   it('CARE-I7: a majority with a lower applied index or revision is not used as a repair source', () => {
     for (const report of [{ appliedIndex: 9 }, { revision: 4 }]) {
-      const { outvotedBy, dissenters } = count([ballot(2n, 222, report), ballot(3n, 222, report)]);
-      assert.deepEqual([outvotedBy, dissenters], [[], [2n, 3n]]);
+      const { outvotedBy, differingVoters } = count([
+        ballot(2n, 222, report),
+        ballot(3n, 222, report),
+      ]);
+      assert.deepEqual([outvotedBy, differingVoters], [[], [2n, 3n]]);
     }
   });
 
@@ -77,14 +86,14 @@ describe('countBallots', () => {
   });
 
   it('CARE-I7: a peer with a lower revision counts as disagreeing, unless it merely lags', () => {
-    assert.deepEqual(count([ballot(2n, undefined, { revision: 4 })]).dissenters, [2n]);
+    assert.deepEqual(count([ballot(2n, undefined, { revision: 4 })]).differingVoters, [2n]);
     const lagging = ballot(2n, undefined, { revision: 4, appliedIndex: 9 });
-    assert.deepEqual(count([lagging]).dissenters, []);
-    assert.deepEqual(count([{ ...lagging, isPrefix: false }]).dissenters, [2n]);
+    assert.deepEqual(count([lagging]).differingVoters, []);
+    assert.deepEqual(count([{ ...lagging, isPrefix: false }]).differingVoters, [2n]);
   });
 
-  it('an already outvoted member does not count as a dissenter', () => {
-    const { differing, dissenters } = count([ballot(2n, 222, { isOutvoted: true })]);
-    assert.deepEqual([differing, dissenters], [[2n], []]);
+  it('an already outvoted member causes no tie', () => {
+    const { differing, differingVoters } = count([ballot(2n, 222, { isOutvoted: true })]);
+    assert.deepEqual([differing, differingVoters], [[2n], []]);
   });
 });

@@ -10,7 +10,7 @@ function fullMember() {
   const alarms = [{ memberID: 1n }];
   const logger = new RecordingLogger();
   const member = {
-    health: { doubts: { isInDoubt: false } },
+    health: { stateCondition: { rejectsClients: false } },
     conditions: { space: undefined },
     clock: { monotonicMs: () => 0 },
     raft: { id: 1n },

@@ -33,7 +33,7 @@ describe('DIVERGE-I4 a verdict', () => {
     await swap();
     await sim.pass(10_000);
     assert.equal(wrong.member?.store.keyDigest, right.member?.store.keyDigest);
-    assert.equal(trustOf(wrong, right), 'doubted,trusted');
+    assert.equal(trustOf(wrong, right), 'outvoted,trusted');
     await put('k');
     const { member } = right.process;
     const revision = member.store.currentRevision;
@@ -51,7 +51,7 @@ describe('DIVERGE-I4 a verdict', () => {
     const { sim, wrong, right, boot } = await outvoted();
     for (const machine of sim.machines) machine.crash('power');
     await boot(wrong, right);
-    assert.equal(trustOf(wrong, right), 'doubted,trusted');
+    assert.equal(trustOf(wrong, right), 'outvoted,trusted');
     right.crash('kill');
     for (const forceNewCluster of [true, false]) {
       wrong.crash('power');
@@ -71,13 +71,13 @@ describe('DIVERGE-I4 a verdict', () => {
         : create(path, bytes),
     );
     await boot(wrong);
-    assert.equal(trustOf(wrong), 'doubted');
+    assert.equal(trustOf(wrong), 'outvoted');
     assert.equal(lines('failed to write member/provenance.json'), 1);
     full.mock.restore();
     await sim.pass(3000);
     for (const machine of [wrong, third]) machine.crash('power');
     await boot(wrong);
-    assert.equal(trustOf(wrong), 'doubted');
+    assert.equal(trustOf(wrong), 'outvoted');
   });
 
   it('ends with its backend, even if provenance.json is left behind and a voter is down', async (t) => {
@@ -95,7 +95,7 @@ describe('DIVERGE-I4 a verdict', () => {
   it('ends if an earlier version has forced a new cluster', async (t) => {
     const { sim, wrong, boot } = await outvoted();
     for (const machine of sim.machines) machine.crash('kill');
-    t.mock.method(Provenance.prototype, 'acquit', async () => {});
+    t.mock.method(Provenance.prototype, 'clearFindings', async () => {});
     wrong.flags = { forceNewCluster: true };
     await boot(wrong);
     assert.equal(trustOf(wrong), 'trusted');
@@ -109,7 +109,7 @@ describe('DIVERGE-I4 a verdict', () => {
     await sim.settled(provenance.save());
     third.crash('kill');
     third.boot();
-    await sim.run(() => trustOf(third) === 'doubted', 5000, 'the stored verdict');
+    await sim.run(() => trustOf(third) === 'outvoted', 5000, 'the stored verdict');
     await boot(third);
     assert.equal(trustOf(right, third), 'trusted,trusted');
   });
@@ -123,14 +123,14 @@ describe('DIVERGE-I4 a verdict', () => {
   });
 });
 
-describe('DIVERGE-I6 an open mismatch', () => {
+describe('DIVERGE-I6 a tie', () => {
   for (const sendsOlderEntries of [true, false])
     it(`the third member gets entries, and decides; --snapshot-catchup-entries is ${sendsOlderEntries ? 'not ' : ''}set`, async () => {
       const { wrong, right, third, fill, lead, boot, lines } = await tied({ sendsOlderEntries });
       await fill();
       await lead(wrong);
       await boot(third);
-      assert.equal(trustOf(wrong, right, third), 'doubted,trusted,trusted');
+      assert.equal(trustOf(wrong, right, third), 'outvoted,trusted,trusted');
       assert.equal(lines('sending snapshot'), 0);
     });
 
@@ -139,10 +139,10 @@ describe('DIVERGE-I6 an open mismatch', () => {
     await swap();
     for (const machine of [wrong, right]) machine.crash('power');
     await boot(wrong, right);
-    assert.equal(trustOf(wrong, right), 'contested,contested');
+    assert.equal(trustOf(wrong, right), 'tied,tied');
     await boot(third);
     await sim.pass(10_000);
-    assert.equal(trustOf(wrong, right, third), 'doubted,trusted,trusted');
+    assert.equal(trustOf(wrong, right, third), 'outvoted,trusted,trusted');
   });
 
   it('a snapshot is withheld until the quorum needs the follower, whose copy outvotes nobody', async () => {
@@ -159,9 +159,9 @@ describe('DIVERGE-I6 an open mismatch', () => {
     right.crash('kill');
     await sim.run(() => third.isPublished, 20_000, 'a snapshot');
     await sim.pass(3000);
-    assert.equal(trustOf(third), 'contested');
+    assert.equal(trustOf(third), 'tied');
     await boot(right);
-    assert.equal(trustOf(wrong, right, third), 'contested,contested,contested');
+    assert.equal(trustOf(wrong, right, third), 'tied,tied,tied');
     assert.equal(isCopy(third), true);
   });
 
@@ -172,7 +172,7 @@ describe('DIVERGE-I6 an open mismatch', () => {
     await fill();
     right.crash('kill');
     await boot(third);
-    assert.equal(trustOf(wrong, third), 'doubted,trusted');
+    assert.equal(trustOf(wrong, third), 'outvoted,trusted');
     assert.equal(third.member?.raft.isLeader, true);
   });
 });

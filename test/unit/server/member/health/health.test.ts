@@ -166,9 +166,9 @@ describe('the list of alarms, which etcdctl endpoint health requests', () => {
 describe('the report of a peer', () => {
   const PEER = { id: 2n, name: '', peerURLs: [], clientURLs: [], isLearner: false };
 
-  it('a state in doubt -> infinite durations, also in the requests of earlier versions', async () => {
+  it('the condition `state` -> infinite durations, also in the requests of earlier versions', async () => {
     const { sim, leader, sick } = await start();
-    sick.process.member.health.doubts.set('hash', 'differs');
+    sick.process.member.health.stateCondition.set('hash', 'differs');
     await sim.pass(1500);
     const { report } = defined(
       leader.process.member.health.peers.get(sick.process.member.raft.id),

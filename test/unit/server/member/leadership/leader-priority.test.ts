@@ -173,8 +173,8 @@ describe('health outranks priority', () => {
   const FAULTS: Record<string, (on: Setting, isOn: boolean) => void> = {
     'its WAL hangs': ({ b }, isOn) => b.hangDisk(isOn),
     'its backend hangs': ({ b }, isOn) => b.hangBackend(isOn),
-    'its state is in doubt': ({ b }, isOn) =>
-      b.process.member.health.doubts.set('hash', isOn ? 'differs' : undefined),
+    'it rejects clients': ({ b }, isOn) =>
+      b.process.member.health.stateCondition.set('hash', isOn ? 'differs' : undefined),
     'it reaches only the leader': ({ sim, b, c }, isOn) =>
       isOn ? sim.network.cut(b.host, c.host, 'silent') : sim.network.heal(b.host, c.host),
   };

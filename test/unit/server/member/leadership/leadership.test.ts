@@ -13,7 +13,7 @@ interface Peer {
   /** Entries by which it follows a log that grows by one at each tick. */
   lag?: number;
   syncMs?: number;
-  isInDoubt?: boolean;
+  rejectsClients?: boolean;
   isEtcd?: boolean;
   isDown?: boolean;
   isLearner?: boolean;
@@ -74,9 +74,9 @@ function leaderOf(peers: Peer[]) {
       Object.assign(health.disk, { stall: stage && { stage, durationMs: nowMs } });
       leadership.tick();
       if (!isIdle) node.status.persistedIndex = 2;
-      for (const [at, { isEtcd, isInDoubt, syncMs, waitMs = 0 }] of peers.entries())
+      for (const [at, { isEtcd, rejectsClients, syncMs, waitMs = 0 }] of peers.entries())
         health.peers.set(BigInt(at + 2), {
-          isInDoubt,
+          rejectsClients,
           report: { syncMs },
           diskWaitMs: isEtcd === true ? undefined : waitMs,
         });
@@ -93,7 +93,7 @@ const attempts = (peers: Peer[], stage: Stage = 'WAL', isIdle = false) =>
 
 describe('a requested transfer', () => {
   it('moveLeader completes when the target leads, on a timeout, or on a stop', () => {
-    const { leadership, leaderIs, pass } = leaderOf([{}, {}, { isInDoubt: true }]);
+    const { leadership, leaderIs, pass } = leaderOf([{}, {}, { rejectsClients: true }]);
     const ends: string[] = [];
     const move = (to: bigint) =>
       leadership.moveLeader(to, (error) => ends.push(`${to} ${error?.code ?? 'leads'}`));

@@ -61,16 +61,16 @@ describe('succession', () => {
   });
 
   for (const [reason, situation] of Object.entries(REASONS))
-    it(`LEAD-I1: ${reason}: a doubted voter votes, but never leads; a contested one is the last resort`, () => {
-      const [doubted, contested] = [
-        { ...FIT, trust: 'doubted' },
-        { ...FIT, trust: 'contested' },
+    it(`LEAD-I1: ${reason}: a voter that rejects clients votes, but never leads; one that differs is the last resort`, () => {
+      const [rejecting, differing] = [
+        { ...FIT, trust: 'rejectsClients' },
+        { ...FIT, trust: 'mayHaveDiverged' },
       ] as const;
-      for (const other of [doubted, contested])
+      for (const other of [rejecting, differing])
         assert.equal(decide([other, FIT], situation, { canVote: false }), `${reason}: 3`);
       const isOptional = ['slow disk', 'priority'].includes(reason);
       assert.equal(
-        decide([doubted, contested], situation),
+        decide([rejecting, differing], situation),
         `${reason}: ${isOptional ? 'nobody' : 3}`,
       );
     });
