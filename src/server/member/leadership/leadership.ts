@@ -1,40 +1,37 @@
 /** Starts every leadership transfer of this member, as `succession.ts` decides. Uses no disk. */
 
 import { assert } from '../../../base/assert.ts';
-import { goDurationText } from '../../../base/go-duration.ts';
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
+import type { LogFields } from '../../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import { nameOf } from '../../cluster/member.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
 import { ServerError, serverStopped } from '../../cluster/server-error.ts';
-import { stallFields } from '../health/disk-health.ts';
 import {
   LeaderPriority,
   type LeaderPriorityOptions,
   type LeaderPriorityPorts,
 } from './leader-priority.ts';
 import {
-  type Decision,
   decideSuccession,
+  lagLimit,
   type Reason,
+  type Row,
   type Situation,
   type TransferRequest,
   type Voter,
-  WAIT_RATIO_MIN,
 } from './succession.ts';
 
 /** Election timeouts between attempts. Each blocks proposals, so the delay doubles. */
 const RETRY_TIMEOUTS_MIN = 2;
 const RETRY_TIMEOUTS_MAX = 32;
-/** If the leader's load is what slows a disk, leadership would otherwise circle. */
-const SLOW_DISK_COOLDOWN_MS = 60_000;
 
 /** Called once: with undefined when the target has become leader, or with an error. */
 export type TransferDone = (error: ServerError | undefined) => void;
 
 interface Transfer {
-  readonly reason: Reason;
+  readonly row: Row;
   readonly to: MemberId;
   /** The time by which a slow target should have the whole log. */
   readonly caughtUpMs: number;
@@ -96,7 +93,7 @@ export class Leadership {
   }
 
   isTransferring(reason: Reason, to?: MemberId): boolean {
-    return this.#pending.some((one) => one.reason === reason && one.to === (to ?? one.to));
+    return this.#pending.some((one) => one.row.reason === reason && one.to === (to ?? one.to));
   }
 
   lagMsOf(id: MemberId): number {
@@ -115,27 +112,13 @@ export class Leadership {
   /** To be called at each tick of raft, after those of `Health` and `Redirection`. */
   tick(): void {
     const { node, health } = this.#ports;
-    const { heartbeatIntervalMs, electionTicks } = this.#options;
-    const { id, transferee, persistedIndex } = node.status;
-    this.nowMs += heartbeatIntervalMs;
-    const isStalled = node.isLeader && health.disk.stall !== undefined;
-    this.#stalled = isStalled
-      ? (this.#stalled ?? { sinceMs: this.nowMs, persistedIndex })
-      : undefined;
-    const stalledTicks =
-      1 + (this.nowMs - (this.#stalled?.sinceMs ?? this.nowMs)) / heartbeatIntervalMs;
-    const length = this.#lastIndexes.push(node.lastIndex);
-    this.#lastIndexes.splice(0, length - electionTicks - (2 * stalledTicks) / WAIT_RATIO_MIN);
+    this.nowMs += this.#options.heartbeatIntervalMs;
+    if (node.isLeader && health.disk.stall !== undefined)
+      this.#stalled ??= { sinceMs: this.nowMs, persistedIndex: node.status.persistedIndex };
+    else this.#stalled = undefined;
+    this.#recordLastIndex();
     this.priority.tick();
-    const latest = this.#pending.at(-1);
-    // Restart it: raft would abort it after an election timeout, and accept entries again.
-    if (
-      isStalled &&
-      latest?.to === transferee &&
-      this.nowMs < latest.caughtUpMs &&
-      stalledTicks % (electionTicks >> 1) === 0
-    )
-      for (const to of [id, transferee]) node.transferLeadership(to);
+    if (this.#stalled !== undefined) this.#extendTransfer();
     this.#consider();
   }
 
@@ -169,19 +152,48 @@ export class Leadership {
     return this.phase === 'stopping' || this.phase === 'stopped';
   }
 
+  /** The ticks since this leader noticed its stall, counting the current one; 1 without a stall. */
+  get #stalledTicks(): number {
+    const stalledMs = this.nowMs - (this.#stalled?.sinceMs ?? this.nowMs);
+    return 1 + stalledMs / this.#options.heartbeatIntervalMs;
+  }
+
+  /** Keeps enough ticks for {@link lagMsOf} to measure any lag that a successor may have. */
+  #recordLastIndex(): void {
+    const keptTicks = lagLimit(this.#options.electionTicks, this.#stalledTicks);
+    const recordedTicks = this.#lastIndexes.push(this.#ports.node.lastIndex);
+    this.#lastIndexes.splice(0, recordedTicks - keptTicks);
+  }
+
+  /**
+   * Restarts the transfer while its target catches up. Raft would abort it after an election
+   * timeout, and accept entries again.
+   */
+  #extendTransfer(): void {
+    const { node } = this.#ports;
+    const { id, transferee } = node.status;
+    const latest = this.#pending.at(-1);
+    const isCatchingUp = latest?.to === transferee && this.nowMs < latest.caughtUpMs;
+    const restartIntervalTicks = Math.floor(this.#options.electionTicks / 2);
+    if (!isCatchingUp || this.#stalledTicks % restartIntervalTicks !== 0) return;
+    // Raft ignores a repeated request, but a transfer to the leader itself aborts the current one.
+    node.transferLeadership(id);
+    node.transferLeadership(transferee);
+  }
+
   /** Returns whether a transfer has begun. */
   #consider(request?: TransferRequest, done?: TransferDone): boolean {
     const decision = this.#ports.node.isLeader
       ? decideSuccession(this.#situation(request))
       : undefined;
-    this.blockedReason = decision?.to === undefined ? decision?.reason : undefined;
-    if (decision?.urgency !== 'needed') this.#attempts = undefined;
-    if (decision?.to === undefined || !this.#mayBegin(decision)) return false;
-    this.#begin(decision.reason, decision.to, done);
+    this.blockedReason = decision?.to === undefined ? decision?.row.reason : undefined;
+    if (decision?.row.urgency !== 'needed') this.#attempts = undefined;
+    if (decision?.to === undefined || !this.#mayBegin(decision.row)) return false;
+    this.#begin(decision.row, decision.to, done);
     return true;
   }
 
-  #mayBegin({ urgency }: Decision): boolean {
+  #mayBegin({ urgency }: Row): boolean {
     if (urgency === 'ordered') return true;
     if (this.#isLeaving || this.#ports.node.status.transferee !== NO_MEMBER) return false;
     if (urgency === 'needed') return this.nowMs >= (this.#attempts?.retryMs ?? 0);
@@ -189,17 +201,11 @@ export class Leadership {
   }
 
   #situation(request: TransferRequest | undefined): Situation {
-    const { node, state, health, divergence } = this.#ports;
+    const { node, health, divergence } = this.#ports;
     const [{ stall }, stalled] = [health.disk, this.#stalled];
-    const describeVoters = (): Voter[] =>
-      state.cluster.members
-        .filter(({ id, isLearner }) => !isLearner && id !== node.id)
-        .map(({ id }) => this.#voter(id));
     return {
       electionTimeoutMs: this.#options.electionTimeoutMs,
-      get voters() {
-        return describeVoters();
-      },
+      describeVoters: this.#describeVoters,
       hasPriorities: this.priority.isInUse,
       request,
       stall: stall && stalled && { ...stall, knownMs: this.nowMs - stalled.sinceMs },
@@ -212,6 +218,13 @@ export class Leadership {
       tried: this.#attempts?.tried ?? [],
     };
   }
+
+  readonly #describeVoters = (): Voter[] => {
+    const { node, state } = this.#ports;
+    return state.cluster.members
+      .filter(({ id, isLearner }) => !isLearner && id !== node.id)
+      .map(({ id }) => this.#voter(id));
+  };
 
   #voter(id: MemberId): Voter {
     const { node, health, divergence, transport } = this.#ports;
@@ -239,9 +252,9 @@ export class Leadership {
     };
   }
 
-  #begin(reason: Reason, to: Voter, done: TransferDone | undefined): void {
+  #begin(row: Row, to: Voter, done: TransferDone | undefined): void {
     const { node, scheduler } = this.#ports;
-    const { electionTimeoutMs, requestTimeoutMs } = this.#options;
+    const { electionTimeoutMs } = this.#options;
     assert(
       node.isLeader && to.id !== node.id,
       'a transfer must be from the leader to another member',
@@ -252,15 +265,14 @@ export class Leadership {
       tried: [...tried, to.id],
       retryMs: this.nowMs + timeouts * electionTimeoutMs,
     };
-    if (reason === 'slow disk') this.#cooldownUntilMs = this.nowMs + SLOW_DISK_COOLDOWN_MS;
-    const catchUpMs = reason === 'stall' ? 2 * (to.waitMs ?? 0) : 0;
+    if (row.cooldownMs !== undefined) this.#cooldownUntilMs = this.nowMs + row.cooldownMs;
+    const catchUpMs = row.catchUpMs?.(to) ?? 0;
     const text = 'request timed out, leader transfer took too long';
-    const timer = scheduler.after(
-      reason === 'stop' ? electionTimeoutMs : requestTimeoutMs + catchUpMs,
-      () => this.#finish(transfer, new ServerError('SERVER_TRANSFER_TIMEOUT', text)),
+    const timer = scheduler.after(this.#options[row.timeout] + catchUpMs, () =>
+      this.#finish(transfer, new ServerError('SERVER_TRANSFER_TIMEOUT', text)),
     );
     const transfer: Transfer = {
-      reason,
+      row,
       to: to.id,
       caughtUpMs: this.nowMs + catchUpMs,
       timer,
@@ -268,46 +280,31 @@ export class Leadership {
     };
     for (const one of this.#pending) one.isReplaced ||= one.to === node.status.transferee;
     this.#pending = [...this.#pending, transfer];
-    this.#announce(reason, to);
+    this.#announce(row, to);
     node.transferLeadership(to.id);
   }
 
-  #announce(reason: Reason, { id, syncMs = 0 }: Voter): void {
+  #announce(row: Row, to: Voter): void {
+    if (row.startLog === undefined) return;
     const { logger, health } = this.#ports;
-    const { stall, syncsMs } = health.disk;
-    const fields = this.#fields(reason, id);
-    const warn = (cause: string, more = {}): void =>
-      logger.warn(`transferring leadership, since ${cause}`, { ...fields, ...more });
-    const took = goDurationText(Math.round(syncsMs.at(-1) ?? 0));
-    if (reason === 'stall') warn('this member is stalled', stall && stallFields(stall));
-    if (reason === 'divergence' || reason === 'repair') warn('this member has diverged');
-    if (reason === 'slow disk')
-      warn('WAL fsync is slow on this member', { took, 'takes-there': goDurationText(syncMs) });
-    if (reason === 'priority')
-      logger.info('transferring leadership to a voter with a higher priority', fields);
+    const { level, message, fields } = row.startLog;
+    logger[level](message, { ...this.#logFields(row, to.id), ...fields?.(health.disk, to) });
   }
 
-  #fields(reason: Reason, id: MemberId) {
+  #logFields(row: Row, id: MemberId): LogFields {
     const to = nameOf(this.#ports.state.cluster.member(id) ?? { id, name: '' });
-    if (reason !== 'priority') return { to };
-    return { to, priority: this.priority.priority, 'to-priority': this.priority.priorityOf(id) };
+    return { to, ...row.logFields?.(this.priority, id) };
   }
 
   #finish(transfer: Transfer, error?: ServerError): void {
-    const { reason, to, timer, done } = transfer;
+    const { row, to, timer, done } = transfer;
     timer.cancel();
     this.#pending = this.#pending.filter((one) => one !== transfer);
-    if (error === undefined) {
-      if (reason === 'stall' || reason === 'slow disk') this.diskTransfers++;
-      if (reason === 'priority') this.priority.transfers.completed++;
-      if (reason === 'operator') this.priority.noteRequested();
-    } else if (!this.#isLeaving && transfer.isReplaced !== true && reason !== 'operator') {
-      if (reason === 'priority') this.priority.noteFailure(to);
-      const suffix = reason === 'slow disk' ? ' away from a slow disk' : '';
-      this.#ports.logger.warn(`failed to transfer leadership${suffix}`, {
-        ...this.#fields(reason, to),
-        error,
-      });
+    if (error === undefined) row.onCompleted?.(this);
+    else if (!this.#isLeaving && transfer.isReplaced !== true) {
+      row.onFailed?.(this, to);
+      if (row.failureLog !== undefined)
+        this.#ports.logger.warn(row.failureLog, { ...this.#logFields(row, to), error });
     }
     done?.(error);
   }

@@ -1,8 +1,17 @@
-/** Decides whether a leader transfers leadership, and to whom. Pure. Times are in milliseconds. */
+/**
+ * The policy of leadership transfers: whether a leader goes, to whom, and how the transfer is timed,
+ * logged and counted. It keeps no state. Times are in milliseconds.
+ */
+import { goDurationText } from '../../../base/go-duration.ts';
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
+import type { LogFields } from '../../../base/ports/logger.ts';
+import { type DiskHealth, stallFields } from '../health/disk-health.ts';
+import type { LeaderPriority } from './leader-priority.ts';
 
 /** A voter is healthier than a stalled leader if the stall is this many times its own disk wait. */
-export const WAIT_RATIO_MIN = 4;
+const WAIT_RATIO_MIN = 4;
+/** An entry waits for two syncs of a voter: the one in flight, and its own. */
+const SYNCS_PER_ENTRY = 2;
 /** Election timeouts for which a voter with a higher priority must be fit without a break. */
 const FIT_TIMEOUTS = 10;
 
@@ -42,9 +51,9 @@ export type TransferRequest =
 
 export interface Situation {
   readonly electionTimeoutMs: number;
-  /** Costly to describe, and not needed at the ticks at which no row applies. */
-  readonly voters: readonly Voter[];
-  readonly hasPriorities?: boolean;
+  /** Costly, and not needed at the ticks at which no row applies. */
+  readonly describeVoters: () => readonly Voter[];
+  readonly hasPriorities: boolean;
   readonly request?: TransferRequest | undefined;
   /** `knownMs` is the time since this leader noticed the stall. */
   readonly stall?: { readonly durationMs: number; readonly knownMs: number } | undefined;
@@ -68,7 +77,13 @@ export type Reason = TransferRequest['reason'] | 'stall' | 'divergence' | 'slow 
  */
 export type Urgency = 'ordered' | 'needed' | 'optional';
 
-interface Row {
+/** Where the results of transfers are counted. */
+interface Counters {
+  diskTransfers: number;
+  readonly priority: LeaderPriority;
+}
+
+export interface Row {
   readonly reason: Reason;
   readonly urgency: Urgency;
   /** Omitted for a {@link TransferRequest}. */
@@ -80,6 +95,31 @@ interface Row {
   readonly cost: (voter: Voter, now: Situation) => number;
   /** If false of the best voter, the leader waits for it. */
   readonly isDue?: (voter: Voter, now: Situation) => boolean;
+
+  /** The option that says when the transfer has failed. `catchUpMs` is added to it. */
+  readonly timeout: 'electionTimeoutMs' | 'requestTimeoutMs';
+  /** The time that a slow successor needs to get the whole log. */
+  readonly catchUpMs?: (to: Voter) => number;
+  /** For this long after the start, the member makes no transfer because of a slow disk. */
+  readonly cooldownMs?: number;
+
+  readonly startLog?: {
+    readonly level: 'info' | 'warn';
+    readonly message: string;
+    readonly fields?: (disk: DiskHealth, to: Voter) => LogFields | undefined;
+  };
+  /** Omitted if the caller reports the failure. */
+  readonly failureLog?: string;
+  /** Added to both messages. */
+  readonly logFields?: (priority: LeaderPriority, to: MemberId) => LogFields;
+
+  readonly onCompleted?: (counters: Counters) => void;
+  readonly onFailed?: (counters: Counters, to: MemberId) => void;
+}
+
+/** The lag at which a voter no longer keeps up with a stalled leader, in the arguments' unit. */
+export function lagLimit(electionTimeout: number, stalledFor: number): number {
+  return electionTimeout + (SYNCS_PER_ENTRY * stalledFor) / WAIT_RATIO_MIN;
 }
 
 /** Whether an election can count on the vote of `voter`. Its data does not matter for that. */
@@ -87,8 +127,7 @@ function canVote(voter: Voter, now: Situation): boolean {
   const { stall, electionTimeoutMs } = now;
   if (voter.activeSince === undefined) return false;
   if (stall === undefined) return voter.isSynced;
-  // An entry waits for two syncs of a voter: the one in flight, and its own.
-  const keepsUp = voter.lagMs < electionTimeoutMs + (2 * stall.knownMs) / WAIT_RATIO_MIN;
+  const keepsUp = voter.lagMs < lagLimit(electionTimeoutMs, stall.knownMs);
   return keepsUp && waitMsOf(voter, now) <= stall.durationMs / WAIT_RATIO_MIN;
 }
 
@@ -108,10 +147,27 @@ const isConnected = ({ activeSince }: Voter): boolean => activeSince !== undefin
 const isNamed = ({ id }: Voter, { request }: Situation): boolean =>
   request !== undefined && 'among' in request && request.among.includes(id);
 
+const FAILED = 'failed to transfer leadership';
+const DIVERGED = 'transferring leadership, since this member has diverged';
+
 /** In order of precedence. A member that has found corrupt data stops. */
 const ROWS: readonly Row[] = [
-  { reason: 'stop', urgency: 'ordered', accepts: isConnected, cost: byRank },
-  { reason: 'operator', urgency: 'ordered', accepts: isNamed, cost: byRank },
+  {
+    reason: 'stop',
+    urgency: 'ordered',
+    accepts: isConnected,
+    cost: byRank,
+    timeout: 'electionTimeoutMs',
+    failureLog: FAILED,
+  },
+  {
+    reason: 'operator',
+    urgency: 'ordered',
+    accepts: isNamed,
+    cost: byRank,
+    timeout: 'requestTimeoutMs',
+    onCompleted: ({ priority }) => priority.noteRequested(),
+  },
   {
     reason: 'stall',
     urgency: 'needed',
@@ -119,12 +175,24 @@ const ROWS: readonly Row[] = [
     accepts: canVote,
     needsQuorum: true,
     cost: waitMsOf,
+    timeout: 'requestTimeoutMs',
+    catchUpMs: ({ waitMs = 0 }) => SYNCS_PER_ENTRY * waitMs,
+    startLog: {
+      level: 'warn',
+      message: 'transferring leadership, since this member is stalled',
+      fields: ({ stall }) => stall && stallFields(stall),
+    },
+    failureLog: FAILED,
+    onCompleted: (counters) => counters.diskTransfers++,
   },
   {
     reason: 'repair',
     urgency: 'needed',
     accepts: (voter, now) => isConnected(voter) && isNamed(voter, now),
     cost: byRank,
+    timeout: 'requestTimeoutMs',
+    startLog: { level: 'warn', message: DIVERGED },
+    failureLog: FAILED,
   },
   {
     reason: 'divergence',
@@ -133,6 +201,9 @@ const ROWS: readonly Row[] = [
     // A transfer to a voter that is still catching up would fail, and block writes meanwhile.
     accepts: (voter) => isConnected(voter) && voter.isReplicating,
     cost: byRank,
+    timeout: 'requestTimeoutMs',
+    startLog: { level: 'warn', message: DIVERGED },
+    failureLog: FAILED,
   },
   {
     reason: 'slow disk',
@@ -143,20 +214,46 @@ const ROWS: readonly Row[] = [
       canVote(voter, now) && (voter.syncMs ?? Infinity) < (now.slowThresholdMs ?? 0) / 2,
     needsQuorum: true,
     cost: ({ syncMs = 0 }) => syncMs,
+    timeout: 'requestTimeoutMs',
+    // If the leader's load is what slows a disk, leadership would otherwise circle.
+    cooldownMs: 60_000,
+    startLog: {
+      level: 'warn',
+      message: 'transferring leadership, since WAL fsync is slow on this member',
+      fields: ({ syncsMs }, { syncMs = 0 }) => ({
+        took: goDurationText(Math.round(syncsMs.at(-1) ?? 0)),
+        'takes-there': goDurationText(syncMs),
+      }),
+    },
+    failureLog: 'failed to transfer leadership away from a slow disk',
+    onCompleted: (counters) => counters.diskTransfers++,
   },
   {
     reason: 'priority',
     urgency: 'optional',
-    applies: (now) => now.hasPriorities !== false && now.voters.some(({ fitMs }) => fitMs > 0),
+    applies: (now) => now.hasPriorities && now.describeVoters().some(({ fitMs }) => fitMs > 0),
     // Waiting for a better voter that is halfway there saves a second transfer.
     accepts: ({ fitMs }, now) => fitMs >= (FIT_TIMEOUTS * now.electionTimeoutMs) / 2,
     needsQuorum: true,
     cost: ({ priority }) => -priority,
     isDue: ({ fitMs, isFresh }, now) => isFresh && fitMs >= FIT_TIMEOUTS * now.electionTimeoutMs,
+    timeout: 'requestTimeoutMs',
+    startLog: {
+      level: 'info',
+      message: 'transferring leadership to a voter with a higher priority',
+    },
+    failureLog: FAILED,
+    logFields: (priority, to) => ({
+      priority: priority.priority,
+      'to-priority': priority.priorityOf(to),
+    }),
+    onCompleted: ({ priority }) => priority.transfers.completed++,
+    onFailed: ({ priority }, to) => priority.noteFailure(to),
   },
 ];
 
-export interface Decision extends Pick<Row, 'reason' | 'urgency'> {
+export interface Decision {
+  readonly row: Row;
   /** Undefined if no voter qualifies. */
   readonly to: Voter | undefined;
 }
@@ -165,25 +262,34 @@ export interface Decision extends Pick<Row, 'reason' | 'urgency'> {
 export function decideSuccession(now: Situation): Decision | undefined {
   const decisions = ROWS.filter(
     ({ reason, applies }) => applies?.(now) ?? reason === now.request?.reason,
-  ).map((row) => ({ reason: row.reason, urgency: row.urgency, to: chooseSuccessor(row, now) }));
+  ).map((row) => ({ row, to: chooseSuccessor(row, now) }));
   return (
-    decisions.find(({ urgency, to }) => urgency !== 'optional' || to !== undefined) ?? decisions[0]
+    decisions.find(({ row, to }) => row.urgency !== 'optional' || to !== undefined) ?? decisions[0]
   );
 }
 
 function chooseSuccessor(row: Row, now: Situation): Voter | undefined {
-  const { voters, tried, transferee } = now;
+  const { tried, transferee } = now;
+  const voters = now.describeVoters();
   const votes = voters.filter((voter) => canVote(voter, now)).length + Number(now.canVote);
   if (row.needsQuorum === true && 2 * votes <= voters.length + 1) return undefined;
+  // The first key in which two voters differ decides. The lower value wins, and false is lower.
   const keys: readonly ((voter: Voter) => number | boolean)[] = [
+    // A failed attempt may fail again, so the voters take turns, starting with the untried ones.
     ({ id }) => tried.lastIndexOf(id),
+    // Writes are blocked until the successor has caught up, which a probe or a snapshot delays.
     ({ isReplicating }) => !isReplicating,
+    // A frozen process or a hung disk cannot campaign, although its connections are open.
     ({ waitMs = 0, isSilent }) => isSilent || waitMs >= now.electionTimeoutMs,
+    // A diverged leader could overwrite its followers' data.
     ({ trust }) => trust !== 'trusted',
     // Two transferees would campaign in the same term, and split the vote.
     (voter) => voter.id !== transferee || voter.lagMs > 0,
+    // Among voters that are equally safe, the reason for the transfer decides.
     (voter) => row.cost(voter, now),
+    // The longest log has the least to catch up.
     ({ match }) => -match,
+    // The oldest connection is the most stable one. etcd chooses by this alone.
     ({ activeSince = 0 }) => activeSince,
   ];
   const [best] = voters

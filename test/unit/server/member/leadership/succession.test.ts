@@ -41,14 +41,15 @@ function decide(peers: Partial<Voter>[], ...more: (Partial<Situation> | undefine
   const voters = peers.map((peer, at) => ({ ...VOTER, id: BigInt(at + 2), ...peer }));
   const calm = {
     electionTimeoutMs: 1000,
-    voters,
+    describeVoters: () => voters,
+    hasPriorities: true,
     canVote: true,
     isDiverged: false,
     transferee: 0n,
     tried: [],
   };
   const decision = decideSuccession(Object.assign(calm, ...more));
-  return `${decision?.reason ?? 'stays'}: ${decision?.to?.id ?? 'nobody'}`;
+  return `${decision?.row.reason ?? 'stays'}: ${decision?.to?.id ?? 'nobody'}`;
 }
 
 describe('succession', () => {
