@@ -294,9 +294,6 @@ function bannedWords(files: readonly SourceFile[]): string[] {
 
 const VAGUE_NAMES = /(^|\/)(utils?|helpers?|common|types|misc)\.ts$/;
 
-/** Modules that are built before what uses them: no longer to be listed once something does. */
-const AWAITED: readonly string[] = [];
-
 const ENTRY_POINTS = ['src/console/main.tsx', 'src/library/index.ts', 'src/library/entry.ts'];
 
 /** Files that no other file of the product imports, entry points aside. */
@@ -370,7 +367,7 @@ describe('tidy: the tree', () => {
   });
 
   it('no dead files', () => {
-    assert.deepEqual(deadFiles(SOURCES), AWAITED);
+    assert.deepEqual(deadFiles(SOURCES), []);
   });
 
   it('every invariant ID in a README appears in a test, and vice versa', () => {

@@ -376,10 +376,7 @@ export class KeyIndex {
     );
     const found = this.#table.find(this.#slabs.view(this.#keyRef(slot))) ?? slot;
     assert(found === slot, 'index: each key must be in the hash table');
-    assert(
-      live === this.isLive(slot),
-      'index: the tree and the columns must agree on whether a key is live',
-    );
+    assert(live === this.isLive(slot), 'index: tree and columns must agree on live keys');
     const main = this.modMain(slot);
     if (live) {
       assert(
