@@ -6,9 +6,15 @@ import type { StartServer } from '../src/server/cli/member-or-proxy.ts';
 import { DRY_RUN, runEtcd } from '../src/server/cli/run-etcd.ts';
 import type { MemoryPlan } from '../src/server/config/memory-plan.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
-import { keepHeapSmall, letHeapGrow } from '../src/server/platform/heap-growth.ts';
+import {
+  CAN_DISABLE_REDUCER,
+  disableMemoryReducer,
+  keepHeapSmall,
+  letHeapGrow,
+} from '../src/server/platform/heap-growth.ts';
 import { collectNearLimit, setMemoryLimit } from '../src/server/platform/limit-collector.ts';
 import {
+  avoidHugePages,
   collectGarbagePeriodically,
   MAIN_THREAD_GARBAGE_BYTES,
   releaseStartMemory,
@@ -34,20 +40,21 @@ nameProcess('etcd');
 const proxyFlagsTimer = setTimeout(letHeapGrow, PROXY_FLAGS_DELAY_MS).unref();
 
 const startMember: StartServer = async (config, logger) => {
+  avoidHugePages();
   if (!useHardwareCrc()) logger.info('no hardware CRC-32C on this platform; using JavaScript');
   clearTimeout(proxyFlagsTimer);
   // Once a V8 flag has changed, Node compiles its own modules from source, in every new thread. A
   // member with data cannot wait for the WAL thread: it needs the flags to load that data.
   const isNew = !existsSync(`${config.dataDir}/member`);
   const flagsDue = isNew ? firstThreadOnline() : Promise.resolve();
-  void flagsDue.then(letHeapGrow);
+  void flagsDue.then(letHeapGrow).then(disableMemoryReducer);
   limitYoungGeneration(config.memory.shares.youngGeneration, flagsDue);
   let server: Server | undefined;
   collectGarbagePeriodically(MAIN_THREAD_GARBAGE_BYTES, () => server?.liveBytes ?? 0);
   setMemoryLimit(config.memory.limitBytes);
   collectNearLimit();
   server = await Server.start(config, logger);
-  releaseStartMemory();
+  if (!CAN_DISABLE_REDUCER) releaseStartMemory();
   if (!trimMallocPeriodically()) logger.debug('no malloc_trim on this platform');
   return server;
 };

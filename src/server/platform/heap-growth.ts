@@ -14,11 +14,22 @@ const SMALL_HEAP_GROWTH_PERCENT = 50;
 /** Buffers of this size in total indicate large values, for as many checks as `linger`. */
 const LARGE_VALUES = { bufferBytes: 16 * 1024 * 1024, checkMs: 500, linger: 10 } as const;
 
+export const CAN_DISABLE_REDUCER: boolean = Number.parseInt(process.versions.node, 10) >= 22;
+
 let growthPercent = HEAP_GROWTH_PERCENT;
 
 /** Applies to all threads. Call it early, while the heap is small. */
 export function letHeapGrow(): void {
   setHeapGrowth(HEAP_GROWTH_PERCENT);
+}
+
+/**
+ * Turns off the collections that V8 starts once a process is idle, where Node.js can. They drop the
+ * hidden classes of short-lived objects, and with them the optimized code, which a light load takes
+ * minutes to regain. `memory-release.ts` collects garbage without that loss.
+ */
+export function disableMemoryReducer(): void {
+  if (CAN_DISABLE_REDUCER) setFlagsFromString('--memory-reducer-gc-count=0');
 }
 
 /**

@@ -38,6 +38,14 @@ export function releaseStartMemory(): void {
   vm.runInNewContext('');
 }
 
+/**
+ * The checksum addon's allocator would take a huge page for a few bytes. To be called before the addon
+ * loads, which then turns transparent huge pages off for the process.
+ */
+export function avoidHugePages(): void {
+  process.env['MIMALLOC_ALLOW_THP'] ??= '0';
+}
+
 /** To be called once in each thread that serves requests. See `ThreadMemory` for `liveBytes`. */
 export function collectGarbagePeriodically(
   urgentBytes: number = GARBAGE_BYTES_MIN,
