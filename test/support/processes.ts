@@ -195,12 +195,7 @@ export class MemberProcess {
       `--initial-cluster=${options.initialCluster ?? `${name}=${peer}`}`,
       ...(options.flags ?? []),
     ];
-    const line = [
-      ...(options.place?.command ?? []),
-      ...syncDelayPrefix(options.syncDelayMs ?? SYNC_DELAY_MS),
-      ...(options.command ?? serverCommand(options.kind)),
-      ...flags,
-    ];
+    const line = [...commandOf(options), ...flags];
     const member = new MemberProcess(line, folder, { client, secure: secure[0], peer });
     member.spawn();
     return member;
@@ -291,4 +286,12 @@ export class MemberProcess {
     await this.kill();
     rmSync(this.folder, { recursive: true, force: true });
   }
+}
+
+function commandOf(options: MemberOptions): string[] {
+  return [
+    ...(options.place?.command ?? []),
+    ...syncDelayPrefix(options.syncDelayMs ?? SYNC_DELAY_MS),
+    ...(options.command ?? serverCommand(options.kind)),
+  ];
 }

@@ -1,8 +1,7 @@
 /** Preloaded into a member. Prints what its main thread has done in each period of 5 s. */
-const { createHook } = require('node:async_hooks') as typeof import('node:async_hooks');
-const { subscribe } =
-  require('node:diagnostics_channel') as typeof import('node:diagnostics_channel');
-const { isMainThread } = require('node:worker_threads') as typeof import('node:worker_threads');
+const { createHook } = process.getBuiltinModule('node:async_hooks');
+const { subscribe } = process.getBuiltinModule('node:diagnostics_channel');
+const { isMainThread } = process.getBuiltinModule('node:worker_threads');
 
 if (isMainThread) {
   const types = new Map<number, string>();

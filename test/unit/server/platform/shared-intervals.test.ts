@@ -1,8 +1,12 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { shareInterval } from '../../../../src/server/platform/shared-intervals.ts';
+import type * as SharedIntervals from '../../../../src/server/platform/shared-intervals.ts';
 
-it('tasks of several periods -> each keeps its rate, all run at the same ticks, and none after its cancel', (t) => {
+/** A separate instance: other tests in this process have started the module's real timer. */
+const MODULE = '../../../../src/server/platform/shared-intervals.js?mocked';
+
+it('tasks of several periods -> each keeps its rate, all run at the same ticks, and none after its cancel', async (t) => {
+  const { shareInterval } = (await import(MODULE)) as typeof SharedIntervals;
   let nowMs = 0;
   t.mock.timers.enable({ apis: ['setInterval'] });
   t.mock.method(performance, 'now', () => nowMs);

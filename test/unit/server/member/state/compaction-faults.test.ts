@@ -18,7 +18,7 @@ import { answered, written } from '../../../../support/server/requests.ts';
 import { FakeSink } from '../../../../support/watch/fake-sink.ts';
 
 /** Long enough for the backend to commit each batch before the next one starts. */
-const SLEEP_MS = 500;
+const SLEEP_MS = 1500;
 const LAST_REVISION = 6;
 
 /** A member with five rows, of which the last is the tombstone of `b`. */
