@@ -18,6 +18,8 @@ import { MemoryRecord, probeEnvironment } from './memory-record.ts';
 
 /** The goal of 220 MiB, plus a tenth. */
 const PLATEAU_MIB_MAX = 242;
+/** From the second third of the run to the last. */
+const GROWTH_MAX = 1.05;
 const OPERATIONS_PER_MINUTE_MIN = 500;
 /** 35 MB, where the value cache has 16 MiB. */
 const DATA_KEYS = 10_000;
@@ -91,7 +93,12 @@ async function soak(): Promise<void> {
   const plateauMib = Math.max(...records.map((record) => record.thirds()[2]?.['rssAnon'] ?? 0));
   const peakMib = Math.max(...records.map((record) => record.peakMib));
   console.log(`RssAnon of ${kind}: plateau ${plateauMib} MiB, peak ${peakMib}`);
-  assert.ok(kind === 'etcd' || plateauMib <= PLATEAU_MIB_MAX, `above ${PLATEAU_MIB_MAX} MiB`);
+  if (kind === 'etcd') return;
+  assert.ok(plateauMib <= PLATEAU_MIB_MAX, `above ${PLATEAU_MIB_MAX} MiB`);
+  for (const record of records) {
+    const [, second = 0, last = 0] = record.thirds().map((third) => third['rssAnon']);
+    assert.ok(last <= GROWTH_MAX * second, `RssAnon still rises: from ${second} to ${last} MiB`);
+  }
 }
 
 function startMaintenance(): void {
