@@ -1,4 +1,3 @@
-// run: long
 /**
  * Continuous backup to a directory: shutdowns, restore drills, multi-member restores, encryption,
  * and older backup formats.

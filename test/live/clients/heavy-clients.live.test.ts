@@ -1,4 +1,4 @@
-// run: long, with and without threads
+// run: with and without threads
 
 /**
  * Heavy, stalled and cancelling clients. Those that keep reading get the same results as in etcd.

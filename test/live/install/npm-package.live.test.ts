@@ -1,4 +1,3 @@
-// run: long
 /**
  * Installs the output of `npm pack` in an empty directory, and runs the `package.json` scripts that
  * start members. Needs the npm registry, for dependencies.

@@ -1,4 +1,3 @@
-// run: long
 /** `etcdutl-ts usage` on running members and on files, and its estimates against what then happens. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
