@@ -33,9 +33,16 @@ export interface Remains {
   readonly lives: number;
 }
 
+/** The scripts are short. At the default interval, few of their crash points would be in a commit. */
+const FREQUENT_COMMITS = { backendBatchIntervalMs: 100 };
+
 /** A machine with these disks; they stay as they are. */
 export function bootedOn(remains: Remains, options: Operation['options'] = {}): ScriptedClient {
-  const sim = new SimMember(SEED, options, remains.disks.afterProcessDeath());
+  const sim = new SimMember(
+    SEED,
+    { ...FREQUENT_COMMITS, ...options },
+    remains.disks.afterProcessDeath(),
+  );
   sim.scheduler.skip(remains.lives * BETWEEN_LIVES_MS);
   return new ScriptedClient(sim, new Knowledge(remains.knowledge));
 }
