@@ -9,7 +9,7 @@ export interface Stops {
   readonly syncMs: number | undefined;
 }
 
-/** Between two looks of Node's monitor, which counts them in. */
+/** What the metric reports for no delay. */
 const MONITOR_MS = 10;
 const LOOP_MAX = /^nodejs_eventloop_lag_max_seconds (\S+)$/m;
 const SYNC_BUCKET = /^etcd_disk_wal_fsync_duration_seconds_bucket\{le="([^"]+)"\} (\d+)$/gm;
