@@ -8,6 +8,7 @@ const LAZY = ['child_process', 'crypto', 'http2', 'os', 'stream/promises', 'zlib
 /** Rolldown's form of named imports, which it then reads as properties of that variable. */
 const IMPORT = new RegExp(`^let ([\\w$]+) = (require\\("node:(?:${LAZY.join('|')})"\\));$`, 'gm');
 
+/** Names are final when this runs, and a chunk may have a `Proxy` of its own. */
 export const LAZY_BUILT_INS: Plugin = {
   name: 'lazy-built-ins',
   renderChunk: (code) => ({
@@ -15,7 +16,7 @@ export const LAZY_BUILT_INS: Plugin = {
       // A namespace or default import copies the module's properties at once.
       code.includes(`__toESM(${name}`)
         ? line
-        : `let ${name} = new Proxy({}, { get: (_, key) => (${name} = ${load})[key] });`,
+        : `let ${name} = new globalThis.Proxy({}, { get: (_, key) => (${name} = ${load})[key] });`,
     ),
     // No line has moved.
     map: null,
