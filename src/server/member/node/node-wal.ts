@@ -82,8 +82,9 @@ export class NodeWal {
     const state = this.#unwrittenHardState;
     if (state === undefined || clock.monotonicMs() < this.#unwrittenSinceMs + COMMIT_WAIT_MS)
       return;
-    // A sole voter commits its whole WAL at a start, and the backend's index proves a commit too.
-    this.writeCommit(!raft.isSoleVoter && state.commit > this.#backendIndex);
+    // A single member always keeps its whole WAL, and the backend's index proves a commit too.
+    const isAlone = raft.isSoleVoter && raft.confState.learners.length === 0;
+    this.writeCommit(!isAlone && state.commit > this.#backendIndex);
   }
 
   /** Writes a commit index that no entries have carried to the WAL. */

@@ -6,18 +6,22 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { WriteBuffer } from '../../../../src/mvcc/index.ts';
-import { PutRequest } from '../../../../src/pb/index.ts';
+import { MemberAddRequest, PutRequest } from '../../../../src/pb/index.ts';
 import { propose } from '../../../../src/server/member/tasks/async-calls.ts';
 import { messageTypeName } from '../../../../src/server/peer/peer.ts';
 import { Appender } from '../../../../src/wal/appender.ts';
+import { call } from '../../../sim/planned/episodes.ts';
 import { OPTIONS_DEFAULT } from '../../../sim/sim-member.ts';
 import { start } from '../../../support/server/sick-member.ts';
 
-async function counting(t: TestContext) {
-  const { sim, leader } = await start({
-    backendBatchLimit: 10_000,
-    snapshots: { ...OPTIONS_DEFAULT.snapshots, snapshotCount: 10_000, logBytesMax: 64 << 20 },
-  });
+async function counting(t: TestContext, founders = 3) {
+  const { sim, leader } = await start(
+    {
+      backendBatchLimit: 10_000,
+      snapshots: { ...OPTIONS_DEFAULT.snapshots, snapshotCount: 10_000, logBytesMax: 64 << 20 },
+    },
+    { founders },
+  );
   await sim.pass(5000);
   const messages: Record<string, number> = {};
   const count = (name: string) => (messages[name] = (messages[name] ?? 0) + 1);
@@ -40,7 +44,7 @@ async function counting(t: TestContext) {
     leader,
     messages,
     /** WAL syncs and backend commits, for each member. */
-    disk: () => mocks.map(({ mock }) => mock.callCount() / 3),
+    disk: () => mocks.map(({ mock }) => mock.callCount() / founders),
     put: (bytes = 1000) =>
       propose(
         leader.process.member,
@@ -101,4 +105,19 @@ it('NODE-I21: power is lost before the backend has a put -> a member without a q
     assert.equal(machine.member?.store.currentRevision, currentRevision);
     machine.crash('kill');
   }
+});
+
+it('NODE-I21: a sole voter with a learner loses power -> --force-new-cluster keeps the last put', async (t) => {
+  const { sim, put, leader } = await counting(t, 1);
+  const learner = { peerURLs: ['http://learner:2380'], isLearner: true };
+  await sim.settled(call(leader, 'Cluster/MemberAdd', MemberAddRequest, learner));
+  await sim.pass(200);
+  await sim.settled(put());
+  await sim.pass(500);
+  const { currentRevision } = leader.process.member.store;
+  leader.crash('power');
+  leader.flags = { forceNewCluster: true };
+  leader.boot();
+  await sim.pass(2000);
+  assert.equal(leader.member?.store.currentRevision, currentRevision);
 });
