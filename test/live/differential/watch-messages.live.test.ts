@@ -119,7 +119,7 @@ describe('watch responses of etcd and etcd-ts', { skip: liveSkipReason('etcd') }
     };
   });
   after(async () => {
-    for (const client of Object.values(clients)) client.close();
+    for (const client of Object.values(clients ?? {})) client.close();
     for (const process of processes) await process.dispose();
   });
 

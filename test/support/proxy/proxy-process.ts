@@ -56,7 +56,7 @@ export class ProxyProcess {
 
   async #untilServing(): Promise<void> {
     const until = Date.now() + SERVING_MS_MAX;
-    while (Date.now() < until) {
+    while (Date.now() < until && this.#child.exitCode === null) {
       const answer = await fetch(`http://${this.endpoint}/health`).catch(() => undefined);
       if (answer?.ok === true) return;
       await new Promise((resolve) => setTimeout(resolve, 25));
