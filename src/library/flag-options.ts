@@ -29,7 +29,7 @@ export interface FlagOptions {
   readonly maxWals?: number | undefined;
   /** `--quota-backend-bytes`: Database size in bytes at which the NOSPACE alarm is raised and puts are rejected. 0 means 2 GiB; a negative value disables the quota. */
   readonly quotaBackendBytes?: number | undefined;
-  /** `--backend-batch-interval`: Maximum time before applied writes are committed to the backend. They are already durable in the WAL. 0 means 1s. */
+  /** `--backend-batch-interval`: Maximum time before applied writes are committed to the backend. They are already durable in the WAL. 0 means 1s, or 100ms with --wal-dir. */
   readonly backendBatchInterval?: string | undefined;
   /** `--backend-batch-limit`: Number of buffered operations at which they are committed to the backend. 0 means 10000. */
   readonly backendBatchLimit?: number | undefined;

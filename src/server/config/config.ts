@@ -343,7 +343,8 @@ function storage({ values, given }: Settings) {
       !given.has('snapshot-catchup-entries') || values['snapshot-catchup-entries'] === 0,
     maxWals: values['max-wals'],
     maxSnapshots: values['max-snapshots'],
-    backendBatchIntervalMs: values['backend-batch-interval'] || 1000,
+    // A separate WAL says nothing about the backend's disk, and `hashkv` and `usage` cannot find it.
+    backendBatchIntervalMs: values['backend-batch-interval'] || (values['wal-dir'] ? 100 : 1000),
     backendBatchLimit: values['backend-batch-limit'] || 10_000,
     quotaBackendBytes: values['quota-backend-bytes'] || QUOTA_BYTES_DEFAULT,
     unsafeNoFsync: values['unsafe-no-fsync'],

@@ -88,7 +88,7 @@ export const MEMBER_FLAGS = {
   'backend-batch-interval': flag(
     duration,
     0,
-    'Maximum time before applied writes are committed to the backend. They are already durable in the WAL. 0 means 1s.',
+    'Maximum time before applied writes are committed to the backend. They are already durable in the WAL. 0 means 1s, or 100ms with --wal-dir.',
   ),
   'backend-batch-limit': flag(
     int,

@@ -15,6 +15,13 @@ describe('config', () => {
     assert.equal(await sends('--snapshot-catchup-entries=0'), true);
   });
 
+  it('--wal-dir -> the backend commits as often as in etcd, unless an interval is set', async () => {
+    const intervalMs = async (...argv: string[]) =>
+      (await load({ argv })).config.backendBatchIntervalMs;
+    assert.equal(await intervalMs('--wal-dir=/wal'), 100);
+    assert.equal(await intervalMs('--wal-dir=/wal', '--backend-batch-interval=2s'), 2000);
+  });
+
   it('CFG-I5: without flags, uses the effective defaults of etcd 3.6', async () => {
     const { config, notices } = await load({});
     assert.deepEqual(config, {
