@@ -64,7 +64,7 @@ describe('the npm package', () => {
 
   it('contains only the runtime files, docs and contrib', () => {
     const known =
-      /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.(js|d\.ts)|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/program\/)?package\.json|.*\.md|examples\/grpc-client\.js|LICENSE|exec\.cmd)$/;
+      /^((dist\/(bin|program|tools\/console)|tools\/commands)\/.*\.(js|d\.ts)|dist\/console\/[^/]*|(contrib|docs)\/.*|(dist\/(bin|program)\/|tools\/commands\/)?package\.json|.*\.md|examples\/grpc-client\.js|LICENSE|exec\.cmd)$/;
     assert.deepEqual(
       packed.files.map(({ path }) => path).filter((path) => !known.test(path)),
       [],
