@@ -1,6 +1,6 @@
 /**
  * The latest rows of recently read keys, in shared memory that other threads read while the store
- * writes it. The size is fixed: rows are stored in a ring buffer, and a hash table has their
+ * writes it. The size is bounded: rows are stored in a ring buffer, and a hash table has their
  * offsets.
  *
  * A seqlock guards it: the counter is odd from the first change of a revision to its commit. A
@@ -10,11 +10,17 @@
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
+import type { Clock } from '../base/ports/clock.ts';
 import { hashOf } from './index/slot-table.ts';
 
 /** Maximum combined size of a key and its row. */
 export const SHARED_ROW_BYTES_MAX = 16_384;
-const RING_BYTES = 64 * 1024 * 1024;
+/**
+ * A page of the ring is resident once it has been written, and even a trickle would in time write them
+ * all. So the ring wraps early, until misses are frequent enough to burden the main thread.
+ */
+const FIRST_LAP_BYTES = 4 * 1024 * 1024;
+const GROWTH_MISSES_PER_SECOND = 200;
 const RING_BYTES_PER_BUCKET = 512;
 /** Cells per bucket: a hash and an offset for each of four rows. */
 const BUCKET_CELLS = 8;
@@ -76,15 +82,24 @@ class SharedRows {
 export class SharedRowsWriter extends SharedRows {
   #nextOffset = HEAD_BYTES;
   #isChanging = false;
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  /** The part of the ring that is in use. */
+  #lapBytes: number;
+  /** Calls of {@link set} since the end of that part was last reached. */
+  #misses = 0;
+  #missesSinceMs: number;
 
   /** `ringBytes` is a power of two. */
-  constructor(ringBytes: number = RING_BYTES) {
+  constructor(ringBytes: number, clock: Pick<Clock, 'monotonicMs'>) {
     super({
       header: new SharedArrayBuffer(64),
       buckets: new SharedArrayBuffer((ringBytes / RING_BYTES_PER_BUCKET) * BUCKET_CELLS * 8),
       ring: new SharedArrayBuffer(ringBytes),
     });
     assert(Number.isInteger(Math.log2(ringBytes)), 'shared rows: ringBytes must be a power of two');
+    this.#clock = clock;
+    this.#lapBytes = Math.min(ringBytes, FIRST_LAP_BYTES);
+    this.#missesSinceMs = clock.monotonicMs();
   }
 
   /** Invalidates all rows, because another store takes over. */
@@ -100,6 +115,7 @@ export class SharedRowsWriter extends SharedRows {
   set(key: Uint8Array, row: Uint8Array): void {
     this.#begin();
     const hash = hashOf(key);
+    this.#misses++;
     this.#store(this.cellFor(hash), hash, key, row);
   }
 
@@ -138,8 +154,9 @@ export class SharedRowsWriter extends SharedRows {
   #append(key: Uint8Array, row: Uint8Array): number {
     const { bytes, words, header } = this;
     const size = HEAD_BYTES + alignedLength(key) + alignedLength(row);
-    const left = bytes.length - (this.#nextOffset & (bytes.length - 1));
-    const offset = this.#nextOffset + (size > left ? left : 0);
+    const used = this.#nextOffset & (bytes.length - 1);
+    if (used + size > this.#lapBytes) this.#growIfBusy();
+    const offset = this.#nextOffset + (used + size > this.#lapBytes ? bytes.length - used : 0);
     const at = offset & (bytes.length - 1);
     words[at >> 2] = key.length;
     words[(at >> 2) + 1] = row.length;
@@ -149,6 +166,14 @@ export class SharedRowsWriter extends SharedRows {
     const oldest = header[Cell.OLDEST_OFFSET] as number;
     header[Cell.OLDEST_OFFSET] = Math.max(oldest, this.#nextOffset - bytes.length);
     return offset;
+  }
+
+  #growIfBusy(): void {
+    const nowMs = this.#clock.monotonicMs();
+    if (1000 * this.#misses > GROWTH_MISSES_PER_SECOND * (nowMs - this.#missesSinceMs))
+      this.#lapBytes = Math.min(2 * this.#lapBytes, this.bytes.length);
+    this.#misses = 0;
+    this.#missesSinceMs = nowMs;
   }
 }
 

@@ -15,7 +15,7 @@ const KEY = utf8Bytes('k');
 const WRITER = `
   const { parentPort, workerData } = require('node:worker_threads');
   import(workerData).then(({ SharedRowsWriter }) => {
-    const writer = new SharedRowsWriter(4096);
+    const writer = new SharedRowsWriter(4096, { monotonicMs: () => 0 });
     writer.reset(0);
     parentPort.postMessage(writer.memory);
     for (let revision = 1; ; revision++) {
@@ -27,7 +27,7 @@ const WRITER = `
 describe('shared rows', () => {
   it('MVCC-I9: evictions, hash collisions, resets -> the newest row or none, never an older one', () => {
     const random = new SeededRandom(1);
-    const writer = new SharedRowsWriter(8192);
+    const writer = new SharedRowsWriter(8192, { monotonicMs: () => 0 });
     const reader = new SharedRowsReader(writer.memory);
     // Only the last 256 bytes of a key are hashed.
     const keys = Array.from({ length: 40 }, (_, at) =>
@@ -55,8 +55,37 @@ describe('shared rows', () => {
     assert.ok(hits > 5000 && hits < 15_000, `${hits}`);
   });
 
+  it('rare misses -> the ring stays at 4 MiB; frequent misses -> it grows to its size; no row is ever wrong', () => {
+    const MIB = 1 << 20;
+    let [nowMs, revision] = [0, 0];
+    const writer = new SharedRowsWriter(16 * MIB, { monotonicMs: () => nowMs });
+    const reader = new SharedRowsReader(writer.memory);
+    writer.reset(0);
+    const rowOf = (id: number) => new Uint8Array(7000 + (id % 2000)).fill(1 + (id % 255));
+    for (const [intervalMs, mib] of [
+      [10, 4],
+      [1, 16],
+    ] as const) {
+      for (let count = 0; count < 5000; count++) {
+        nowMs += intervalMs;
+        writer.set(utf8Bytes(`${++revision}`), rowOf(revision));
+        writer.commit(revision);
+      }
+      let readableBytes = 0;
+      for (let id = 1; id <= revision; id++) {
+        const row = reader.read(utf8Bytes(`${id}`));
+        if (row === undefined) continue;
+        assert.deepEqual(row, rowOf(id));
+        readableBytes += row.length;
+      }
+      assert.equal(Math.round(readableBytes / MIB), mib);
+      const writtenWords = new Int32Array(writer.memory.ring).findLastIndex((word) => word !== 0);
+      assert.equal(Math.ceil((4 * writtenWords) / MIB), mib);
+    }
+  });
+
   it('a row beyond SHARED_ROW_BYTES_MAX -> the key is not shared any more', () => {
-    const writer = new SharedRowsWriter(1 << 20);
+    const writer = new SharedRowsWriter(1 << 20, { monotonicMs: () => 0 });
     writer.reset(1);
     const lengths = [SHARED_ROW_BYTES_MAX - 1, SHARED_ROW_BYTES_MAX].map((length) => {
       writer.set(KEY, new Uint8Array(length));

@@ -107,7 +107,7 @@ for (const [name, deletion] of Object.entries(DELETIONS)) {
     it('MVCC-I13: flushes, compares and connection threads wait for the last slice', async () => {
       const harness = await filled();
       const { store, buffer } = harness.now;
-      const rows = new SharedRowsWriter(1 << 16);
+      const rows = new SharedRowsWriter(1 << 16, { monotonicMs: () => 0 });
       const reader = new SharedRowsReader(rows.memory);
       store.shareRows(rows);
       const steps = deletion(store);

@@ -164,9 +164,9 @@ export class ThreadMirror implements MemberStatus {
   }
 
   /** Returns the shared memory for a thread. The first call allocates the ring buffer of rows. */
-  open(ringBytes?: number): SharedMember {
+  open(ringBytes: number): SharedMember {
     if (this.#rows === undefined) {
-      this.#rows = new SharedRowsWriter(ringBytes);
+      this.#rows = new SharedRowsWriter(ringBytes, this.#member.clock);
       this.#replaced();
     }
     const { id: clusterId, localId: memberId } = this.#member.cluster;
