@@ -23,6 +23,7 @@ export class GarbageEstimate {
   readonly #urgentBytes: number;
   #lowestBytes = Infinity;
   #lowestSinceGcBytes = Infinity;
+  #lowestBeforeGcBytes = Infinity;
   #quietChecks = 0;
 
   constructor(urgentBytes: number) {
@@ -39,8 +40,11 @@ export class GarbageEstimate {
     const grownBytes = bytes - this.#lowestSinceGcBytes;
     // Memory also becomes garbage without any growth, as when a stalled client leaves.
     const unexplainedBytes = isLate ? bytes - this.#lowestBytes - WARM_UP_BYTES : 0;
+    // The response that caused the last collection may still have been in flight.
+    const survivedBytes = isLate ? 0 : this.#lowestSinceGcBytes - this.#lowestBeforeGcBytes;
     const bytesMin = Math.max(isLate ? GARBAGE_BYTES_MIN : this.#urgentBytes, heapBytes / 2);
-    if (Math.max(grownBytes, unexplainedBytes) < bytesMin) return false;
+    if (Math.max(grownBytes, unexplainedBytes, survivedBytes) < bytesMin) return false;
+    this.#lowestBeforeGcBytes = this.#lowestSinceGcBytes;
     this.#lowestSinceGcBytes = Infinity;
     this.#quietChecks = 0;
     return true;

@@ -28,7 +28,7 @@ it('GarbageEstimate: data that grows causes no collection, and a warm-up only on
   );
 });
 
-it('FLOW-I8: memory is collected when a cache releases it, and while its use is unknown', () => {
+it('FLOW-I8: memory is collected when a cache releases it, and while its use is unknown: soon again, then rarely', () => {
   assert.equal(collections((second) => [100, second < 200 ? 100 : 0])[0], 200);
-  assert.deepEqual(collections(() => [100, 0]).slice(0, 4), [3, 33, 63, 93]);
+  assert.deepEqual(collections(() => [100, 0]).slice(0, 4), [3, 7, 37, 67]);
 });
