@@ -1,25 +1,18 @@
-/**
- * Reuses the pages of long responses. V8 collects its whole heap for every 64 MiB of new buffers,
- * which took a quarter of the CPU time of a list.
- *
- * Free pages are held weakly, so they are garbage like any other: the next full collection takes
- * them, and they need no limit.
- */
+/** Reuses the pages of long responses. Collecting new ones would take a quarter of a list's CPU time. */
+import { BufferPool } from './spare-buffers.ts';
 
 /** Below malloc's mmap threshold, so that pages are not mapped and unmapped each time. */
 export const PAGE_BYTES = 65_536;
 
 export class ResponsePages {
-  readonly #free: WeakRef<ArrayBuffer>[] = [];
+  readonly #pool = new BufferPool();
   readonly #taken = new WeakSet<ArrayBufferLike>();
 
   /** A page with arbitrary content. It must be filled from its start, for one response. */
   take(): Uint8Array {
-    let buffer: ArrayBuffer | undefined;
-    while (buffer === undefined && this.#free.length > 0) buffer = this.#free.pop()?.deref();
-    buffer ??= new ArrayBuffer(PAGE_BYTES);
-    this.#taken.add(buffer);
-    return new Uint8Array(buffer);
+    const page = this.#pool.take(PAGE_BYTES);
+    this.#taken.add(page.buffer);
+    return page;
   }
 
   /** Whether `chunk` is the last part of a page of this pool. */
@@ -31,7 +24,7 @@ export class ResponsePages {
   release(chunk: Uint8Array): void {
     if (!this.endsPage(chunk)) return;
     this.#taken.delete(chunk.buffer);
-    this.#free.push(new WeakRef(chunk.buffer as ArrayBuffer));
+    this.#pool.release(chunk);
   }
 }
 

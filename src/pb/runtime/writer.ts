@@ -7,21 +7,16 @@ import { assert } from '../../base/assert.ts';
 import { briefBytes } from '../../base/byte-arena.ts';
 import { writeU32Be, writeU64Be } from '../../base/bytes.ts';
 import { highHalf, lowHalf } from '../../base/halves.ts';
+import { ScratchBuffer, SHORT_BYTES_MAX } from '../../base/spare-buffers.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 
 const INITIAL_BYTES = 1024;
 
 /**
- * The largest buffer that is reused for the next message. Allocating a buffer for each large
- * message costs more than filling it.
- */
-export const RETAINED_BYTES_MAX: number = 2 * 1024 * 1024;
-
-/**
  * Messages up to this size, in bytes, are copied out of the buffer. A larger one may go to the
  * caller in the buffer it was written in.
  */
-export const COPIED_BYTES_MAX = 65536;
+export const COPIED_BYTES_MAX: number = SHORT_BYTES_MAX;
 
 /** `finish` returns a large message without copying if at most 1/16 of its size is wasted. */
 const SPARE_PART_MAX = 16;
@@ -31,8 +26,9 @@ const ON_HEAP_BYTES = 64;
 
 /** Encodes one message at a time: call `reset`, write the fields, then call `finish` or `view`. */
 export class Writer {
-  #memory = new ArrayBuffer(INITIAL_BYTES);
-  #buffer = new Uint8Array(this.#memory);
+  readonly #scratch = new ScratchBuffer();
+  #buffer = this.#scratch.grow(INITIAL_BYTES);
+  #memory = this.#buffer.buffer;
   /** The message so far is buffer[at, buffer.length). */
   #at: number = INITIAL_BYTES;
 
@@ -42,7 +38,7 @@ export class Writer {
   }
 
   reset(): void {
-    if (this.#buffer.length > RETAINED_BYTES_MAX) this.#replaceBuffer(INITIAL_BYTES);
+    if (this.#buffer.length > SHORT_BYTES_MAX) this.#use(this.#scratch.short);
     this.#at = this.#buffer.length;
   }
 
@@ -57,8 +53,9 @@ export class Writer {
     const message = this.view();
     // A view keeps the whole buffer alive, so copy the message if much of the buffer is unused.
     const isCopied = this.#at > message.length / SPARE_PART_MAX;
+    if (!isCopied) this.#scratch.forgetLong();
     // An idle writer must not keep a large buffer until its next reset.
-    if (!isCopied || this.#buffer.length > RETAINED_BYTES_MAX) this.#replaceBuffer(INITIAL_BYTES);
+    this.reset();
     return isCopied ? new Uint8Array(message) : message;
   }
 
@@ -210,14 +207,15 @@ export class Writer {
   #grow(size: number): void {
     const written = this.view();
     // The headroom keeps the tags and lengths before a long value from doubling the buffer again.
-    this.#replaceBuffer(Math.max(this.#buffer.length * 2, written.length + size + INITIAL_BYTES));
+    const length = Math.max(this.#buffer.length * 2, written.length + size + INITIAL_BYTES);
+    this.#use(this.#scratch.grow(length));
     this.fields(written);
   }
 
-  #replaceBuffer(size: number): void {
-    this.#memory = new ArrayBuffer(size);
-    this.#buffer = new Uint8Array(this.#memory);
-    this.#at = size;
+  #use(buffer: Uint8Array): void {
+    this.#buffer = buffer;
+    this.#memory = buffer.buffer;
+    this.#at = buffer.length;
   }
 }
 

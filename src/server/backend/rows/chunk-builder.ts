@@ -1,6 +1,7 @@
 /** Packs rows into chunks, and chunks into pages: buffers that are written to disk unchanged. */
 import { assert } from '../../../base/assert.ts';
 import type { BackendRow } from '../../../base/ports/backend.ts';
+import { BufferPool } from '../../../base/spare-buffers.ts';
 import { firstKey, KEY_BYTES_MAX, rowBytes, writeRow } from './chunk.ts';
 
 /**
@@ -9,12 +10,6 @@ import { firstKey, KEY_BYTES_MAX, rowBytes, writeRow } from './chunk.ts';
  */
 export const CHUNK_BYTES = 8192;
 export const PAGE_BYTES: number = 256 * 1024;
-/** How many unused pages are kept for later builders. */
-const SPARE_PAGES_MAX = 32;
-/** How many unused pages for long rows are kept; they are larger than {@link PAGE_BYTES}. */
-const LONG_PAGES_MAX = 8;
-/** Pages above this size are not kept. */
-const LONG_PAGE_BYTES_MAX = 2 * 1024 * 1024;
 
 /** A buffer of consecutive chunks, which are written together. */
 export interface Page {
@@ -34,31 +29,21 @@ export interface WrittenChunk {
 
 /** Reuses pages. With new pages for each batch, V8 would run a full GC several times a second. */
 export class PagePool {
-  readonly #spare: Uint8Array[] = [];
-  readonly #long: Uint8Array[] = [];
+  readonly #regular = new BufferPool();
+  readonly #long = new BufferPool();
 
   /** Returns an empty page with a capacity of at least `bytes`, and at least {@link PAGE_BYTES}. */
   take(bytes: number): Page {
-    const spare = bytes > PAGE_BYTES ? this.#takeLong(bytes) : this.#spare.pop();
-    return { bytes: spare ?? new Uint8Array(PAGE_BYTES), used: 0 };
+    return { bytes: this.#poolFor(bytes).take(Math.max(bytes, PAGE_BYTES)), used: 0 };
   }
 
   /** Returns a page to the pool. Its bytes must no longer be in use. */
   release({ bytes }: Page): void {
-    if (bytes.length > PAGE_BYTES) this.#keepLong(bytes);
-    else if (this.#spare.length < SPARE_PAGES_MAX) this.#spare.push(bytes);
+    this.#poolFor(bytes.length).release(bytes);
   }
 
-  #takeLong(bytes: number): Uint8Array {
-    const at = this.#long.findIndex(({ length }) => length >= bytes);
-    return this.#long.splice(at, at < 0 ? 0 : 1)[0] ?? new Uint8Array(bytes);
-  }
-
-  /** Pools an oversized page. Evicts the oldest, since recent row sizes best predict the next. */
-  #keepLong(bytes: Uint8Array): void {
-    if (bytes.length > LONG_PAGE_BYTES_MAX) return;
-    this.#long.push(bytes);
-    if (this.#long.length > LONG_PAGES_MAX) this.#long.shift();
+  #poolFor(bytes: number): BufferPool {
+    return bytes > PAGE_BYTES ? this.#long : this.#regular;
   }
 }
 

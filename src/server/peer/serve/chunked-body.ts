@@ -5,6 +5,7 @@
  */
 import type { ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
+import { ScratchBuffer } from '../../../base/spare-buffers.ts';
 import type { StreamSink } from '../stream-writer.ts';
 
 const HEX_DIGITS = '0123456789abcdef';
@@ -21,11 +22,9 @@ class ChunkedBody implements StreamSink {
   readonly #response: ServerResponse;
   /** Null if the body has no chunks, as in HTTP/1.0. Node then writes it. */
   readonly #socket: Socket | null;
-  /**
-   * Reused for chunks, since every 40 MB of new buffers cost a full garbage collection. Its first
-   * `#lentBytes` belong to the socket until that has no write pending.
-   */
-  #buffer = Buffer.alloc(0);
+  readonly #scratch = new ScratchBuffer();
+  /** Its first `#lentBytes` belong to the socket until that has no write pending. */
+  #buffer = this.#scratch.short;
   #lentBytes = 0;
 
   constructor(response: ServerResponse) {
@@ -42,7 +41,7 @@ class ChunkedBody implements StreamSink {
     // Let Node report the error of writing to a finished or destroyed response.
     const isOpen = !response.writableEnded && !response.destroyed;
     if (socket === null || !isOpen) return response.write(Buffer.from(bytes));
-    if (socket.writableLength === 0) this.#lentBytes = 0;
+    if (socket.writableLength === 0) this.#use(this.#scratch.short);
     const digits = Math.max(1, (35 - Math.clz32(bytes.length)) >> 2);
     const chunk = this.#lend(digits + bytes.length + 4);
     for (let at = 0; at < digits; at++)
@@ -54,15 +53,21 @@ class ChunkedBody implements StreamSink {
   }
 
   /** Returns `length` bytes that no pending write refers to. */
-  #lend(length: number): Buffer {
+  #lend(length: number): Uint8Array {
     if (length > RETAINED_BYTES_MAX) return Buffer.allocUnsafeSlow(length);
     if (this.#lentBytes + length > this.#buffer.length) {
       const wanted = Math.max(INITIAL_BYTES, 2 * (this.#lentBytes + length));
-      this.#buffer = Buffer.allocUnsafeSlow(Math.min(wanted, RETAINED_BYTES_MAX));
-      this.#lentBytes = 0;
+      // The socket still needs the buffer that is full.
+      if (this.#buffer !== this.#scratch.short) this.#scratch.forgetLong();
+      this.#use(this.#scratch.grow(Math.min(wanted, RETAINED_BYTES_MAX)));
     }
     this.#lentBytes += length;
     return this.#buffer.subarray(this.#lentBytes - length, this.#lentBytes);
+  }
+
+  #use(buffer: Uint8Array): void {
+    this.#buffer = buffer;
+    this.#lentBytes = 0;
   }
 
   end(): void {

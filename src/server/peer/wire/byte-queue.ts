@@ -5,16 +5,16 @@
 import { assert } from '../../../base/assert.ts';
 import { ByteArena } from '../../../base/byte-arena.ts';
 import { readU64Be } from '../../../base/bytes.ts';
+import { ScratchBuffer } from '../../../base/spare-buffers.ts';
 
 const INITIAL_BYTES = 4096;
-/** A larger buffer is replaced by a small one as soon as it is empty. */
-const KEPT_BYTES_MAX = 1 << 20;
 
 /** For received entries, which stay in the raft log, and leave it in this order. */
 const entryBytes = new ByteArena();
 
 export class ByteQueue {
-  #buffer: Uint8Array = new Uint8Array(INITIAL_BYTES);
+  readonly #scratch = new ScratchBuffer();
+  #buffer: Uint8Array = this.#scratch.grow(INITIAL_BYTES);
   /** The queued bytes are `buffer[start, end)`. */
   #start = 0;
   #end = 0;
@@ -48,7 +48,7 @@ export class ByteQueue {
     if (this.#start < this.#end) return;
     this.#start = 0;
     this.#end = 0;
-    if (this.#buffer.length > KEPT_BYTES_MAX) this.#buffer = new Uint8Array(INITIAL_BYTES);
+    this.#buffer = this.#scratch.short;
   }
 
   /** Removes the next `count` bytes, and returns a copy of them. */
@@ -70,7 +70,7 @@ export class ByteQueue {
     const canReuse = needed * 2 <= this.#buffer.length;
     const grown = canReuse
       ? this.#buffer
-      : new Uint8Array(Math.max(needed, Math.min(this.#buffer.length * 2, 2 * needed)));
+      : this.#scratch.grow(Math.max(needed, Math.min(this.#buffer.length * 2, 2 * needed)));
     grown.set(this.#buffer.subarray(this.#start, this.#end));
     this.#end = this.length;
     this.#start = 0;

@@ -1,11 +1,11 @@
 /** Concatenates the frames of a stream, so that they are sent in one write. */
 import { EMPTY_BYTES, writeU64Be } from '../../../base/bytes.ts';
+import { ScratchBuffer } from '../../../base/spare-buffers.ts';
 
 const INITIAL_BYTES = 16_384;
-/** A buffer that has grown beyond this size is not reused. */
-const RETAINED_BYTES_MAX = 4 * 1024 * 1024;
 
 export class FrameBuffer {
+  readonly #scratch = new ScratchBuffer();
   #buffer: Uint8Array = EMPTY_BYTES;
   #length = 0;
 
@@ -41,7 +41,7 @@ export class FrameBuffer {
   /** Removes and returns the buffered frames. The next frame overwrites the returned bytes. */
   take(): Uint8Array {
     const written = this.#buffer.subarray(0, this.#length);
-    if (this.#buffer.length > RETAINED_BYTES_MAX) this.#buffer = EMPTY_BYTES;
+    this.#buffer = this.#scratch.short;
     this.#length = 0;
     return written;
   }
@@ -50,7 +50,7 @@ export class FrameBuffer {
     const needed = this.#length + count;
     if (needed <= this.#buffer.length) return;
     // A long frame gets space for the few bytes that follow it, which would double the buffer.
-    const grown = new Uint8Array(Math.max(needed + INITIAL_BYTES, this.#buffer.length * 2));
+    const grown = this.#scratch.grow(Math.max(needed + INITIAL_BYTES, this.#buffer.length * 2));
     grown.set(this.#buffer.subarray(0, this.#length));
     this.#buffer = grown;
   }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvariantError } from '../../../../src/base/assert.ts';
+import { REUSED_BYTES_MAX } from '../../../../src/base/spare-buffers.ts';
 import { PutRequest, Reader, Writer } from '../../../../src/pb/index.ts';
-import { COPIED_BYTES_MAX, RETAINED_BYTES_MAX } from '../../../../src/pb/runtime/writer.ts';
+import { COPIED_BYTES_MAX } from '../../../../src/pb/runtime/writer.ts';
 
 function written(write: (writer: Writer) => void): Uint8Array {
   const writer = new Writer();
@@ -67,8 +68,8 @@ describe('Writer', () => {
     assert.equal(reader.string(), 'end');
   });
 
-  it('PB-I3: results survive reuse, also above COPIED_BYTES_MAX and RETAINED_BYTES_MAX', () => {
-    for (const size of [10, COPIED_BYTES_MAX + 1, RETAINED_BYTES_MAX + 1]) {
+  it('PB-I3: results survive reuse, also above COPIED_BYTES_MAX and REUSED_BYTES_MAX', () => {
+    for (const size of [10, COPIED_BYTES_MAX + 1, REUSED_BYTES_MAX + 1]) {
       const writer = new Writer();
       writer.expect(size);
       writer.bytes(new Uint8Array(size).fill(1));
