@@ -49,7 +49,12 @@ export function forceNewCluster(
  * Whether neither the WAL nor the backend lists another member. A single member commits every entry
  * that it has on disk, so none may be dropped.
  */
-export function isAlone({ confState, entries, meta, member }: OpenedStorage): boolean {
+export function isAlone({
+  confState,
+  entries,
+  meta,
+  member,
+}: Pick<OpenedStorage, 'confState' | 'entries' | 'meta' | 'member'>): boolean {
   const { voters, learners } = confState;
   const changed = changesOf(entries, meta.consistentIndex).map(({ nodeId }) => nodeId);
   const known = [...voters, ...learners, ...changed];

@@ -381,7 +381,7 @@ function readLog(
   }
 }
 
-function confStateOf(meta: BackendMeta, snapshot: Snapshot | undefined): ConfState {
+export function confStateOf(meta: BackendMeta, snapshot: Snapshot | undefined): ConfState {
   if (meta.confState !== undefined) return parseConfState(meta.confState);
   return snapshot?.metadata.confState ?? ConfState.create({});
 }

@@ -7,16 +7,25 @@
 
 import { dirname } from 'node:path';
 import { utf8Bytes, utf8Text } from '../../../base/utf8.ts';
-import { ConfState, type Entry, EntryType, SnapshotMetadata } from '../../../pb/index.ts';
+import { loadMeta } from '../../../mvcc/index.ts';
+import {
+  ConfState,
+  type Entry,
+  EntryType,
+  type HardState,
+  SnapshotMetadata,
+} from '../../../pb/index.ts';
 import { decodeRequest } from '../../apply/entry-data.ts';
 import { type ClusterMember, goJson } from '../../cluster/member.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 import type { DatabaseSource } from '../../snapshot/backend-source.ts';
 import { type DatabaseEdits, writeDatabase } from '../../snapshot/write-database.ts';
+import { isAlone } from '../../storage/force-new-cluster.ts';
+import { confStateOf } from '../../storage/open-storage.ts';
 import { walIdentity } from '../../storage/wal-checks.ts';
 import { appliedIndexRows, membershipEdits } from '../database-edits.ts';
 import { OfflineError } from '../errors.ts';
-import { type DataDirPaths, openStoppedState } from '../open-data-dir.ts';
+import { type DataDirPaths, openStoppedState, type StoppedState } from '../open-data-dir.ts';
 import { readOnlyPorts } from '../read-only.ts';
 import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';
 import { checkDestinationEmpty, writeDataDir } from '../write-data-dir.ts';
@@ -62,7 +71,7 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
         walDir,
         member,
         cluster,
-        hardState: log.hardState,
+        hardState: await hardStateOfCopy(state, log),
         entries: log.entries.map((entry) => (isKept(entry, withV3) ? entry : toNoOp(entry))),
         database: (file) => writeDatabase(source, edits, file),
       },
@@ -71,6 +80,22 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
   } finally {
     await state.close();
   }
+}
+
+/**
+ * A single member of etcd-ts does not sync its commit index, since it keeps its whole WAL (NODE-I21).
+ * The copy lists another member, so `--force-new-cluster` would drop the entries after that index.
+ */
+async function hardStateOfCopy(state: StoppedState, log: StoppedLog): Promise<HardState> {
+  const { hardState, entries } = log;
+  const last = entries.at(-1);
+  if (state.layout === 'etcd' || last === undefined) return hardState;
+  const meta = await loadMeta(state.backend);
+  const confState = confStateOf(meta, log.snapshot);
+  const member = walIdentity(log.metadata).nodeID;
+  return isAlone({ confState, entries, meta, member })
+    ? { ...hardState, commit: last.index }
+    : hardState;
 }
 
 /** The only member of the copy, with etcd's placeholder name and peer URL. */

@@ -61,7 +61,7 @@ describe('backup', () => {
     );
     const log = readStoppedLog(COPY, disks.files);
     assert.equal(WalMetadata.decode(log.metadata).nodeID, FOUNDER.id);
-    assert.deepEqual(log.hardState, source.hardState);
+    assert.deepEqual(log.hardState, { ...source.hardState, commit: source.entries.at(-1)?.index });
     assert.equal(log.entries.length, source.entries.length);
     assert.deepEqual(log.entries.at(-1), source.entries.at(-1));
     assert.deepEqual(log.snapshot?.metadata.confState.voters, [PLACEHOLDER_ID]);
@@ -69,6 +69,18 @@ describe('backup', () => {
     assert.match(document, /use-flag--force-new-cluster:2080/);
     assert.doesNotMatch(document, new RegExp(FOUNDER.id.toString(16)));
     assert.deepEqual(await rowsOf(disks), before);
+  });
+
+  it("MIGRATE-I5: a single member's last write is committed in the copy, even after a power loss", async () => {
+    const sim = await busyMember(4);
+    sim.holdsCommits = true;
+    await written(sim, 'last', 'acknowledged');
+    sim.crash('power');
+    const source = readStoppedLog(PATHS, sim.files);
+    const last = source.entries.at(-1)?.index ?? 0;
+    assert.ok(source.hardState.commit < last);
+    await copy(sim.disks);
+    assert.equal(readStoppedLog(COPY, sim.files).hardState.commit, last);
   });
 
   it('MIGRATE-I5: without a snapshot, copies the whole WAL except membership changes', async () => {
