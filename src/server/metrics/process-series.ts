@@ -1,5 +1,10 @@
 /** Process metrics from the operating system and from Node. */
-import { createHistogram, type Histogram } from 'node:perf_hooks';
+import {
+  createHistogram,
+  type Histogram,
+  performance,
+  type RecordableHistogram,
+} from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
 import { type ProcessFacts, readProcessFacts, residentBytes } from '../platform/process-facts.ts';
 import { shareInterval } from '../platform/shared-intervals.ts';
@@ -75,13 +80,30 @@ const BASE_DELAY_MS = 10;
 function monitorLoopDelay(): Histogram {
   const histogram = createHistogram();
   let dueMs = Infinity;
+  let countedIdleMs = performance.nodeTiming.idleTime;
   const sample = (): void => {
     const nowMs = performance.now();
-    histogram.record(Math.round(1e6 * (BASE_DELAY_MS + Math.max(0, nowMs - dueMs))));
+    const { idleTime } = performance.nodeTiming;
+    recordLoopDelay(histogram, nowMs - dueMs, idleTime - countedIdleMs);
     dueMs = nowMs + SAMPLE_MS;
+    countedIdleMs = idleTime;
   };
   shareInterval(SAMPLE_MS, sample, { ref: false });
   return histogram;
+}
+
+/**
+ * Also records the samples without delay that prom-client would have taken while the loop was idle.
+ * Otherwise a rare pause would weigh ten times as much in the percentiles.
+ */
+export function recordLoopDelay(
+  histogram: RecordableHistogram,
+  lateMs: number,
+  idleMs: number,
+): void {
+  histogram.record(Math.round(1e6 * (BASE_DELAY_MS + Math.max(0, lateMs))));
+  for (let ms = BASE_DELAY_MS; ms < Math.min(idleMs, SAMPLE_MS); ms += BASE_DELAY_MS)
+    histogram.record(1e6 * BASE_DELAY_MS);
 }
 
 /**

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
+import { createHistogram } from 'node:perf_hooks';
 import { describe, it, mock } from 'node:test';
 import { MetricsPage } from '../../../../src/server/metrics/metrics-page.ts';
-import { processSeries } from '../../../../src/server/metrics/process-series.ts';
+import { processSeries, recordLoopDelay } from '../../../../src/server/metrics/process-series.ts';
 
 describe('processSeries', () => {
   it('reading the RSS fails with EMFILE -> only that metric is omitted', async () => {
@@ -14,5 +15,17 @@ describe('processSeries', () => {
     rss.mock.restore();
     assert.doesNotMatch(text, /process_resident_memory_bytes/);
     assert.match(text, /^process_cpu_seconds_total /m);
+  });
+});
+
+describe('the event loop lag', () => {
+  it('pauses of 200 ms in an idle loop -> as in prom-client, only frequent ones raise the p99', () => {
+    const p99Ms = (samplesPerPause: number) => {
+      const histogram = createHistogram();
+      for (let sample = 1; sample <= 150; sample++)
+        recordLoopDelay(histogram, sample % samplesPerPause === 0 ? 200 : 0, 95);
+      return Math.round(histogram.percentile(99) / 1e6);
+    };
+    assert.deepEqual([p99Ms(30), p99Ms(5)], [10, 210]);
   });
 });
