@@ -15,6 +15,7 @@ import { checkSpaceAsync, freeBytesAsync } from '../platform/disk-space.ts';
 import { growingFiles } from '../platform/growing-file.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
+import { pinReaderScript } from '../platform/reader-thread/reader-thread.ts';
 import { realClock, realRandom, realScheduler } from '../platform/real-ports.ts';
 import { SpoolFiles } from '../platform/spool-files.ts';
 import { DatabaseFile } from '../storage/database-file.ts';
@@ -32,6 +33,7 @@ export interface Joined extends Stored {
 /** Resolves in the turn in which raft starts, so the member has not applied any entry yet. */
 export async function startMember(stored: Stored): Promise<Joined> {
   const { config, storage, attempt, logger } = stored;
+  pinReaderScript();
   const provenance = new Provenance(new NodeFileSystem(config), resolve(config.dataDir, 'member'));
   attempt.stack.push(() => provenance.settled());
   if (provenance.wasMalformed)

@@ -15,15 +15,23 @@ import {
 } from './read-batch.ts';
 import { type FileRead, ReadQueue } from './read-queue.ts';
 
-const findScript = () => new WorkerScript(new URL('./reader-thread-worker.js', import.meta.url));
-/** Other threads seldom read in batches, and the script's digest would make each load `node:crypto`. */
-const SCRIPT = isMainThread ? findScript() : undefined;
 /** The thread reads the next batches while the results of the first are used. */
 const BATCHES = 4;
 /** Fewer than libuv's four threads, since reads can hang. */
 const POOL_READS_MAX = { urgent: 1, other: 2 };
 /** While the thread has several batches, as of a list, this many reads may pass it through the pool. */
 const PASSING_READS_MAX = 16;
+
+let pinnedScript: WorkerScript | undefined;
+
+/** Notes the script's digest. A thread that runs a member calls this before an upgrade can replace the script. */
+export function pinReaderScript(): WorkerScript {
+  pinnedScript ??= new WorkerScript(new URL('./reader-thread-worker.js', import.meta.url));
+  return pinnedScript;
+}
+
+// Other threads seldom read in batches, and the digest would make each load `node:crypto`.
+if (isMainThread) pinReaderScript();
 
 export class ReaderThread {
   #script: Pick<WorkerScript, 'start' | 'findChange'> | undefined;
@@ -35,7 +43,7 @@ export class ReaderThread {
   /** The reads that the thread has, by batch number. */
   readonly #sent = new Map<number, FileRead[]>();
 
-  constructor(script: Pick<WorkerScript, 'start' | 'findChange'> | undefined = SCRIPT) {
+  constructor(script?: Pick<WorkerScript, 'start' | 'findChange'>) {
     this.#script = script;
   }
 
@@ -130,7 +138,7 @@ export class ReaderThread {
 
   async #start(): Promise<void> {
     this.#batches = Array.from({ length: BATCHES }, createBatch);
-    this.#script ??= findScript();
+    this.#script ??= pinReaderScript();
     const worker = await this.#script.start({
       name: 'reader',
       workerData: this.#batches,
