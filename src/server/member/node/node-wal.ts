@@ -35,6 +35,8 @@ export class NodeWal {
   #unwrittenSinceMs = 0;
   /** The last entry of the newest backend commit, which may still be in flight. */
   #backendIndex: LogIndex = 0;
+  /** An index at or shortly after the last committed membership change. */
+  #membershipIndex: LogIndex = 0;
   /** The index that {@link drain} has synced. Raft learns of no write after the node has stopped. */
   #drainedIndex: LogIndex = 0;
   #failure: Error | undefined;
@@ -56,7 +58,7 @@ export class NodeWal {
   /**
    * Starts the write of `ready`, and calls `done` when it is durable. Without `mustSync` only the
    * commit index changed, which raft relearns after a crash: nothing is written, and `done` is not
-   * called. `isForced` syncs even a commit index alone.
+   * called. `isForced`, for the commit of a membership change, syncs even a commit index alone.
    */
   write(ready: Ready, isForced: boolean, done: LogDone): void {
     const { log, fatal } = this.#ports;
@@ -68,6 +70,7 @@ export class NodeWal {
     if (this.#unwrittenHardState === undefined && ready.hardState !== undefined)
       this.#unwrittenSinceMs = this.#ports.clock.monotonicMs();
     this.#unwrittenHardState = ready.hardState ?? this.#unwrittenHardState;
+    if (isForced) this.#membershipIndex = ready.committedEntries.at(-1)?.index ?? 0;
     if (!ready.mustSync && !isForced) return;
     const batch = this.#takeBatch(ready.entries);
     log.append(isForced ? { ...batch, mustSync: true } : batch, done);
@@ -82,8 +85,11 @@ export class NodeWal {
     const state = this.#unwrittenHardState;
     if (state === undefined || clock.monotonicMs() < this.#unwrittenSinceMs + COMMIT_WAIT_MS)
       return;
-    // A single member always keeps its whole WAL, and the backend's index proves a commit too.
-    const isAlone = raft.isSoleVoter && raft.confState.learners.length === 0;
+    // A member keeps its whole WAL once its backend lists no other. The backend's index proves a commit too.
+    const isAlone =
+      raft.isSoleVoter &&
+      raft.confState.learners.length === 0 &&
+      this.#backendIndex >= this.#membershipIndex;
     this.writeCommit(!isAlone && state.commit > this.#backendIndex);
   }
 

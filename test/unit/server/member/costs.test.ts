@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { WriteBuffer } from '../../../../src/mvcc/index.ts';
-import { MemberAddRequest, PutRequest } from '../../../../src/pb/index.ts';
+import { MemberAddRequest, MemberRemoveRequest, PutRequest } from '../../../../src/pb/index.ts';
 import { propose } from '../../../../src/server/member/tasks/async-calls.ts';
 import { messageTypeName } from '../../../../src/server/peer/peer.ts';
 import { Appender } from '../../../../src/wal/appender.ts';
@@ -107,17 +107,21 @@ it('NODE-I21: power is lost before the backend has a put -> a member without a q
   }
 });
 
-it('NODE-I21: a sole voter with a learner loses power -> --force-new-cluster keeps the last put', async (t) => {
-  const { sim, put, leader } = await counting(t, 1);
-  const learner = { peerURLs: ['http://learner:2380'], isLearner: true };
-  await sim.settled(call(leader, 'Cluster/MemberAdd', MemberAddRequest, learner));
-  await sim.pass(200);
-  await sim.settled(put());
-  await sim.pass(500);
-  const { currentRevision } = leader.process.member.store;
-  leader.crash('power');
-  leader.flags = { forceNewCluster: true };
-  leader.boot();
-  await sim.pass(2000);
-  assert.equal(leader.member?.store.currentRevision, currentRevision);
-});
+for (const change of ['added', 'removed'])
+  it(`NODE-I21: a sole voter has just ${change} a learner, and loses power -> --force-new-cluster keeps the last put`, async (t) => {
+    const { sim, put, leader } = await counting(t, 1);
+    const learner = { peerURLs: ['http://learner:2380'], isLearner: true };
+    await sim.settled(call(leader, 'Cluster/MemberAdd', MemberAddRequest, learner));
+    await sim.pass(200);
+    const ID = leader.process.member.cluster.members.find(({ isLearner }) => isLearner)?.id ?? 0n;
+    if (change === 'removed')
+      await sim.settled(call(leader, 'Cluster/MemberRemove', MemberRemoveRequest, { ID }));
+    await sim.settled(put());
+    await sim.pass(500);
+    const { currentRevision } = leader.process.member.store;
+    leader.crash('power');
+    leader.flags = { forceNewCluster: true };
+    leader.boot();
+    await sim.pass(2000);
+    assert.equal(leader.member?.store.currentRevision, currentRevision);
+  });
