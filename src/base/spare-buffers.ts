@@ -31,30 +31,25 @@ export class BufferPool {
   }
 }
 
-/** For an owner that uses one buffer at a time, and returns to {@link short} between messages. */
+/** For an owner that uses one buffer at a time, and returns to a short one between messages. */
 export class ScratchBuffer {
   #short: Uint8Array = EMPTY_BYTES;
-  #long: WeakRef<Uint8Array> | undefined;
+  readonly #long = new BufferPool();
 
   get short(): Uint8Array {
     return this.#short;
   }
 
-  /** A whole buffer of at least `length` bytes. It may be the last long one again. */
+  /** A whole buffer of at least `length` bytes. A long one belongs to the caller until it is released. */
   grow(length: number): Uint8Array {
-    if (length <= SHORT_BYTES_MAX) {
-      this.#short = new Uint8Array(length);
-      return this.#short;
-    }
-    const spare = this.#long?.deref();
-    if (spare !== undefined && spare.length >= length) return spare;
-    const long = new Uint8Array(length);
-    if (length <= REUSED_BYTES_MAX) this.#long = new WeakRef(long);
-    return long;
+    if (length > SHORT_BYTES_MAX) return this.#long.take(length);
+    this.#short = new Uint8Array(length);
+    return this.#short;
   }
 
-  /** To be called when the owner gives a long buffer away. */
-  forgetLong(): void {
-    this.#long = undefined;
+  /** Lets `grow` return `buffer` again. Returns the short buffer. */
+  release(buffer: Uint8Array): Uint8Array {
+    if (buffer.length > SHORT_BYTES_MAX) this.#long.release(buffer);
+    return this.#short;
   }
 }

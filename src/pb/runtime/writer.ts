@@ -38,7 +38,7 @@ export class Writer {
   }
 
   reset(): void {
-    if (this.#buffer.length > SHORT_BYTES_MAX) this.#use(this.#scratch.short);
+    if (this.#buffer.length > SHORT_BYTES_MAX) this.#use(this.#scratch.release(this.#buffer));
     this.#at = this.#buffer.length;
   }
 
@@ -53,9 +53,8 @@ export class Writer {
     const message = this.view();
     // A view keeps the whole buffer alive, so copy the message if much of the buffer is unused.
     const isCopied = this.#at > message.length / SPARE_PART_MAX;
-    if (!isCopied) this.#scratch.forgetLong();
     // An idle writer must not keep a large buffer until its next reset.
-    this.reset();
+    this.#use(isCopied ? this.#scratch.release(this.#buffer) : this.#scratch.short);
     return isCopied ? new Uint8Array(message) : message;
   }
 

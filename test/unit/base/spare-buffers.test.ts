@@ -35,20 +35,19 @@ describe('spare buffers', () => {
     assert.equal(pool.take(101).length, 101);
   });
 
-  it('a long scratch buffer -> is reused until it is given away', () => {
+  it('a long scratch buffer -> is reused only after its release', () => {
     const scratch = new ScratchBuffer();
     const short = scratch.grow(SHORT_BYTES_MAX);
     const long = scratch.grow(LONG);
-    assert.equal(scratch.short, short);
-    assert.equal(scratch.grow(SHORT_BYTES_MAX + 1), long);
-    scratch.forgetLong();
-    assert.notEqual(scratch.grow(LONG), long);
+    assert.equal(scratch.release(long), short);
+    assert.equal(scratch.grow(SHORT_BYTES_MAX + 1).buffer, long.buffer);
+    assert.notEqual(scratch.grow(LONG).buffer, long.buffer);
   });
 
   it('a buffer above REUSED_BYTES_MAX -> is not reused', () => {
     const [pool, scratch] = [new BufferPool(), new ScratchBuffer()];
     pool.release(pool.take(REUSED_BYTES_MAX + 1));
-    scratch.grow(REUSED_BYTES_MAX + 1);
+    scratch.release(scratch.grow(REUSED_BYTES_MAX + 1));
     assert.deepEqual([pool.take(LONG).length, scratch.grow(LONG).length], [LONG, LONG]);
   });
 

@@ -41,7 +41,7 @@ class ChunkedBody implements StreamSink {
     // Let Node report the error of writing to a finished or destroyed response.
     const isOpen = !response.writableEnded && !response.destroyed;
     if (socket === null || !isOpen) return response.write(Buffer.from(bytes));
-    if (socket.writableLength === 0) this.#use(this.#scratch.short);
+    if (socket.writableLength === 0) this.#use(this.#scratch.release(this.#buffer));
     const digits = Math.max(1, (35 - Math.clz32(bytes.length)) >> 2);
     const chunk = this.#lend(digits + bytes.length + 4);
     for (let at = 0; at < digits; at++)
@@ -57,8 +57,6 @@ class ChunkedBody implements StreamSink {
     if (length > RETAINED_BYTES_MAX) return Buffer.allocUnsafeSlow(length);
     if (this.#lentBytes + length > this.#buffer.length) {
       const wanted = Math.max(INITIAL_BYTES, 2 * (this.#lentBytes + length));
-      // The socket still needs the buffer that is full.
-      if (this.#buffer !== this.#scratch.short) this.#scratch.forgetLong();
       this.#use(this.#scratch.grow(Math.min(wanted, RETAINED_BYTES_MAX)));
     }
     this.#lentBytes += length;

@@ -48,7 +48,7 @@ export class ByteQueue {
     if (this.#start < this.#end) return;
     this.#start = 0;
     this.#end = 0;
-    this.#buffer = this.#scratch.short;
+    this.#buffer = this.#scratch.release(this.#buffer);
   }
 
   /** Removes the next `count` bytes, and returns a copy of them. */

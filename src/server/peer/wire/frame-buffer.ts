@@ -41,7 +41,7 @@ export class FrameBuffer {
   /** Removes and returns the buffered frames. The next frame overwrites the returned bytes. */
   take(): Uint8Array {
     const written = this.#buffer.subarray(0, this.#length);
-    this.#buffer = this.#scratch.short;
+    this.#buffer = this.#scratch.release(this.#buffer);
     this.#length = 0;
     return written;
   }
