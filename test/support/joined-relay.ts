@@ -38,7 +38,7 @@ export function joinedRelay(table: ServiceTable, ports: JoinedRelayPorts): CallF
   const busy = failureOf('SERVER_TOO_MANY_REQUESTS');
   const thread = new CallForwarder(
     core.plan,
-    way((batch) => core.receive(batch)),
+    { ...way((batch) => core.receive(batch)), openConnections: () => 1 },
     busy,
   );
   return thread;

@@ -104,14 +104,14 @@ export class CallForwarder {
   /** New calls fail with the status `busy` while the in-flight calls add up to `bytesMax`. */
   constructor(
     { methods, metadata, shared }: RelayPlan,
-    port: RelayPort,
+    port: RelayPort & { readonly openConnections: () => number },
     busy: RpcFailure,
     bytesMax: number = FORWARDED_BYTES_MAX,
   ) {
     assert(methods.length <= 256, "a method's number must fit in a byte");
     this.#scheduler = port.scheduler;
     this.#out = new BatchWriter(port);
-    this.#callers = new CallerSlots(metadata, this.#out);
+    this.#callers = new CallerSlots(metadata, this.#out, port.openConnections);
     this.#shared = new SharedMessagesReader(shared);
     this.#busy = busy;
     this.#bytesMax = bytesMax;

@@ -9,7 +9,11 @@ import { jsonBytes } from '../../base/json-bytes.ts';
 import type { Call } from '../call.ts';
 import { type BatchWriter, Relayed } from './batch.ts';
 
-/** Slots per thread. Closing a connection frees no slot; when all are in use, all are cleared. */
+/**
+ * Closing a connection frees no slot; when all are in use, all are cleared. A thread has two slots for
+ * each open connection, within these bounds, so that closed connections do not pile up.
+ */
+export const CALLER_SLOTS_MIN = 256;
 export const CALLER_SLOTS_MAX = 16_384;
 /** A `RelayedCaller` whose JSON exceeds this is not cached, but sent with every call, in slot 0. */
 const KEPT_CALLER_BYTES = 2048;
@@ -29,15 +33,17 @@ export interface RelayedCaller {
 export class CallerSlots {
   readonly #names: readonly string[];
   readonly #out: BatchWriter;
+  readonly #openConnections: () => number;
   /** By connection: its slot, and the caller that the main thread has in that slot. */
   readonly #sent = new Map<string, { readonly slot: number; readonly caller: RelayedCaller }>();
   /** Generated names of Unix socket connections, by `Call.origin`. */
   readonly #unnamed = new WeakMap<object, string>();
   #unnamedCount = 0;
 
-  constructor(names: readonly string[], out: BatchWriter) {
+  constructor(names: readonly string[], out: BatchWriter, openConnections: () => number) {
     this.#names = names;
     this.#out = out;
+    this.#openConnections = openConnections;
   }
 
   /** Returns the caller's slot for the next OPEN, after writing a CALLER record if one is needed. */
@@ -51,12 +57,16 @@ export class CallerSlots {
     const body = jsonBytes(caller);
     let slot = 0;
     if (body.length <= KEPT_CALLER_BYTES) {
-      if (sent === undefined && this.#sent.size === CALLER_SLOTS_MAX) this.#sent.clear();
+      if (sent === undefined && this.#sent.size >= this.#slotCount()) this.#sent.clear();
       slot = sent?.slot ?? this.#sent.size + 1;
       this.#sent.set(connection, { slot, caller });
     }
     this.#out.write(Relayed.CALLER, 0, slot, body);
     return slot;
+  }
+
+  #slotCount(): number {
+    return Math.min(CALLER_SLOTS_MAX, Math.max(CALLER_SLOTS_MIN, 2 * this.#openConnections()));
   }
 
   /** The client's address, with a serial number appended for a Unix socket connection. */

@@ -58,7 +58,11 @@ const records = openRequestLog(config, {
 });
 const main = new CallForwarder(
   data.plan,
-  { scheduler, post: (batch) => postBatch(parent, batch) },
+  {
+    scheduler,
+    post: (batch) => postBatch(parent, batch),
+    openConnections: () => Atomics.load(data.connections, 0),
+  },
   failureOf('SERVER_TOO_MANY_REQUESTS'),
   config.memory.shares.requestQueue,
 );

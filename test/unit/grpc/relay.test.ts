@@ -41,7 +41,11 @@ function relayTo(method: ServiceMethod, shared = new SharedMessages(200_000)) {
     onHandlerError: (error) => seen.errors.push(error),
   });
   const post = (batch: Uint8Array) => void queues[2]?.push(() => main.receive(batch));
-  const thread = new CallForwarder(main.plan, { scheduler, post }, BUSY);
+  const thread = new CallForwarder(
+    main.plan,
+    { scheduler, post, openConnections: () => CALLER_SLOTS_MAX },
+    BUSY,
+  );
   return {
     seen,
     step: (queue: number) => queues[queue]?.shift()?.(),
