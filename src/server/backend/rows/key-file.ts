@@ -9,6 +9,7 @@
  * checksum that the table names, so a key file that is stale or belongs to other data is harmless.
  */
 
+import { ByteArena } from '../../../base/byte-arena.ts';
 import { EMPTY_BYTES, readU32Le } from '../../../base/bytes.ts';
 import type { KeyRow } from '../../../base/ports/backend.ts';
 import { KeyValue, WireError } from '../../../pb/index.ts';
@@ -25,6 +26,9 @@ const RECORD_SHARE = 1 / 4;
 /** Chunks whose average row is shorter cannot meet RECORD_SHARE, so they are not decoded. */
 const ROW_BYTES_MIN = 384;
 
+/** Records live for minutes. In Node's pool, each could keep a buffer of short-lived bytes alive. */
+const recordBytes = new ByteArena();
+
 export interface KeyRecord {
   readonly address: ChunkAddress;
   readonly bytes: Uint8Array;
@@ -37,7 +41,7 @@ export function recordOf(chunk: Uint8Array): Uint8Array | undefined {
     const short = rowsOf(chunk).map(({ key, value }) => ({ key, value: withoutValue(value) }));
     const length = short.reduce((sum, { key, value }) => sum + rowBytes(key, value), 0);
     if (length > RECORD_SHARE * chunk.length) return undefined;
-    const record = Buffer.allocUnsafe(length);
+    const record = recordBytes.take(length);
     short.reduce((at, row) => writeRow(record, at, row), 0);
     return record;
   } catch (error) {

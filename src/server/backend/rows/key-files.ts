@@ -23,6 +23,8 @@ const STEP_BYTES = 512 * 1024;
 const STEP_PAUSE_MS = 1;
 /** The delay before the next attempt to write a key file, after a failure or a lack of space. */
 const RETRY_MS = 60_000;
+/** A row file that fills more slowly is read back, rather than have its records pile up for days. */
+export const COLLECT_MS_MAX = 300_000;
 
 export interface KeyFilesPorts {
   readonly directory: ChunkDirectory;
@@ -43,6 +45,7 @@ export class KeyFiles {
    * it until its key file is written, if this process created them. Other row files are read back.
    */
   readonly #collected = new Map<number, KeyRecord[]>();
+  #collectUntilMs = 0;
   /** The key files that a scan has open. Windows cannot remove them until it ends. */
   readonly #scanned = new Map<number, RowFile>();
   readonly #removals = new SerialQueue();
@@ -93,7 +96,12 @@ export class KeyFiles {
   onAppended(address: ChunkAddress, chunk: Uint8Array): void {
     if (this.#ports.onKeyFileError === undefined) return;
     const { file, offset } = address;
-    if (offset === 0 && !this.#collected.has(file)) this.#collected.set(file, []);
+    const nowMs = this.#machine.clock.monotonicMs();
+    if (offset === 0 && !this.#collected.has(file)) {
+      this.#collected.set(file, []);
+      this.#collectUntilMs = nowMs + COLLECT_MS_MAX;
+    }
+    if (nowMs > this.#collectUntilMs) this.#collected.delete(file);
     this.#collected.delete(file - 2);
     assert(!this.has(file), 'a row file that has a key file must not get more chunks');
     const records = this.#collected.get(file);

@@ -9,11 +9,13 @@ import { Bucket } from '../../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
 import { revisionKey } from '../../../../../src/mvcc/index.ts';
 import { KeyValue } from '../../../../../src/pb/index.ts';
+import { COLLECT_MS_MAX } from '../../../../../src/server/backend/rows/key-files.ts';
 import {
   PackedBackend,
   type PackedBackendOptions,
 } from '../../../../../src/server/backend/rows/packed-backend.ts';
 import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
+import { realClock } from '../../../../../src/server/platform/real-ports.ts';
 
 const BATCHES = 5;
 const BATCH_ROWS = 20;
@@ -114,6 +116,23 @@ describe('key files', () => {
     const reads = t.mock.method(RowFile.prototype, 'read');
     await fill(backend, () => 5000);
     assert.equal(reads.mock.callCount(), 0);
+    assert.equal(await omittedValues(backend), 4 * BATCH_ROWS);
+    await backend.close();
+  });
+
+  it('ROWS-I8: a row file that fills slowly keeps no records in memory, and is read back for its key file', async (t) => {
+    const directory = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-keys-'));
+    t.after(() => fs.rmSync(directory, { recursive: true, force: true }));
+    await (await PackedBackend.open(directory, 'create')).close();
+    let nowMs = realClock.monotonicMs();
+    t.mock.method(realClock, 'monotonicMs', () => nowMs);
+    const backend = await open(directory, { ...MEMBER, rowFileBytes: 150_000 });
+    const reads = t.mock.method(RowFile.prototype, 'read');
+    await fill(backend, () => {
+      nowMs += COLLECT_MS_MAX;
+      return 5000;
+    });
+    assert.ok(reads.mock.callCount() > 0);
     assert.equal(await omittedValues(backend), 4 * BATCH_ROWS);
     await backend.close();
   });
