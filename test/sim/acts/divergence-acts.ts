@@ -133,7 +133,9 @@ async function writeVictim(run: Run): Promise<Victim> {
   await run.until('every running member has the put', () =>
     cluster.machines.every(({ member }) => (member?.raft.appliedIndex ?? written) >= written),
   );
-  await cluster.pass(1000);
+  // Time for the put's last repetition, and then for a backend commit. Otherwise only an older revision
+  // would be altered, where the operator does not look.
+  await cluster.pass(2000);
   return victim;
 }
 
