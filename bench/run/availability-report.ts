@@ -52,10 +52,11 @@ export function faultsLoadText({ rounds }: BenchOptions): string {
 export function allEndpointsLoadText(options: BenchOptions): string {
   const { objectBytes = ALL_ENDPOINTS_VALUE_BYTES, faultMs, rounds, parallel } = options;
   const route = options.proxy ? "behind each server's gRPC proxy" : 'with all endpoints';
+  const concurrent = parallel === 1 ? 'one' : `${Math.min(parallel, rounds)} of each server`;
   return [
     `etcd's Go client ${route}: 20 puts of ${objectBytes} bytes and 20 linearizable gets per`,
     `second, 6 watches and 3 leases, through a fault of ${faultMs / 1000} s; ${rounds} trials,`,
-    `${Math.min(parallel, rounds)} of each server at a time. Medians (least-greatest).`,
+    `${concurrent} at a time. Medians (least-greatest).`,
   ].join(' ');
 }
 

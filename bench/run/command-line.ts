@@ -80,7 +80,7 @@ export function parseCommandLine(argv: readonly string[]) {
       parallel: {
         type: 'number',
         default: 1,
-        describe: 'concurrent trials per server in all-endpoints',
+        describe: 'concurrent trials per server in all-endpoints; with 1, the servers take turns',
       },
       proxy: {
         type: 'boolean',

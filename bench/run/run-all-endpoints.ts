@@ -8,7 +8,7 @@ import { ProxyProcess } from '../../test/support/proxy/proxy-process.ts';
 import { type Outcome, SteadyGoClient } from '../../test/support/steady-go-client.ts';
 import { BenchError } from '../bench-error.ts';
 import type { FaultName } from './faults.ts';
-import { batchedRounds } from './interleaved-rounds.ts';
+import { batchedRounds, separateRounds } from './interleaved-rounds.ts';
 import { parseEndpoint, type Server } from './servers.ts';
 import type { ServerRounds } from './table.ts';
 
@@ -37,7 +37,7 @@ export interface AllEndpointsOptions {
   /** The one of `scenarios` that a step of the plan measures. */
   readonly scenario?: Scenario;
   readonly faultMs: number;
-  /** Trials of each server that run at the same time. */
+  /** Trials of each server that run at the same time. With 1, the servers take turns. */
   readonly parallel: number;
   /** Whether the client's only endpoint is the server's own gRPC proxy, which lists all members. */
   readonly proxy: boolean;
@@ -84,7 +84,9 @@ export async function runAllEndpoints(
   const program = await (builtClient ??= buildClient());
   const measure = (server: Server) => runTrial(server, program, { ...options, scenario });
   const wrapped = options.proxy ? starts.map((start) => () => start().then(addProxy)) : starts;
-  const servers = await batchedRounds(wrapped, { rounds, parallel, measure });
+  const servers = await (parallel === 1
+    ? separateRounds(wrapped, { rounds, measure })
+    : batchedRounds(wrapped, { rounds, parallel, measure }));
   return { workload: 'all-endpoints', scenario, servers };
 }
 
