@@ -39,6 +39,12 @@ function retriedContexts(member: MemberProcess): Uint8Array[] {
   return [...retries].map(([, id = '']) => u64BeBytes(BigInt(id)));
 }
 
+/** Whether `member` has opened both streams to the peer `id`, and both from it. */
+function hasStreams(member: MemberProcess, id: string): boolean {
+  const opened = `established TCP streaming .*"remote-peer-id":"${BigInt(id).toString(16)}"`;
+  return [...member.log.matchAll(new RegExp(opened, 'g'))].length >= 4;
+}
+
 /** Resolves to the value, or to the error of a read that the server has rejected. */
 async function read(cluster: LiveCluster, member: MemberProcess): Promise<string | undefined> {
   return KV.get(cluster.client(member), KEY).catch((error: CallError) => {
@@ -52,6 +58,8 @@ async function readOnDeposedLeader(cluster: LiveCluster, links: PeerLinks): Prom
   await cluster.moveLeader(old);
   const [slowLink, nextLink] = [links.between(slow, old), links.between(next, old)];
   const [{ id: oldId }, { id: nextId }] = [await cluster.status(old), await cluster.status(next)];
+  // A held link also holds the request that opens the opposite stream, and so blocks both directions.
+  await until('the streams are open', () => hasStreams(slow, oldId) && hasStreams(next, oldId));
 
   // The first request arrives, and `next` confirms it. The retry stays in the network, followed by
   // the response of `slow` to that heartbeat.
