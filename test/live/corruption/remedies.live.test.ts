@@ -180,7 +180,10 @@ describe('remedies', { skip: liveSkipReason('etcd', 'etcdctl', 'etcdutl'), concu
     await comes(/withholding a snapshot/, () => second.log);
     await comes(/rejecting member remove.*move-leader/, () => remove(0).then(() => right.log));
     await cluster.moveLeader(right, [...wrong, right]);
-    for (const at of [0, 1]) await comes(/removed from cluster/, () => remove(at));
+    await comes(/removed from cluster/, () => remove(0));
+    // The quorum now needs a member that waits for a snapshot, which can outlast a request.
+    await comes(/^OK$/m, () => ctl(right, 'put', 'between', 'v'));
+    await comes(/removed from cluster/, () => remove(1));
     await allServe(RIGHT, right, ...waiting);
   });
 
