@@ -31,7 +31,6 @@ async function underLoad(
     .map((member) => cluster.client(member));
   const writers = new SteadyWriters(clients, 'load/');
   await writers.untilResumed(performance.now());
-  // Several backend commits, so that keys of the load are in the middle of the files.
   await sleep(1000);
   await mishap();
   await writers.untilResumed(performance.now());
@@ -39,6 +38,14 @@ async function underLoad(
   await cluster.equalHash();
   for (const member of cluster.members) await writers.checkNoneLost(cluster.client(member));
   t.diagnostic(writers.figures);
+}
+
+/** Waits for several backend commits, so that keys of the load are in the middle of the files. */
+async function untilCommitted(member: MemberProcess): Promise<void> {
+  const count = /^etcd_disk_backend_commit_duration_seconds_count (\d+)$/m;
+  const commits = async () => Number(count.exec(await page(member, '/metrics'))?.[1]);
+  const before = await commits();
+  await until('three backend commits', async () => (await commits()) >= before + 3);
 }
 
 async function untilCompacted(member: MemberProcess, revision: number): Promise<void> {
@@ -170,6 +177,7 @@ describe('self-healing', { skip: liveSkipReason('etcdctl') }, () => {
       const victim = await cluster.leader();
       const { id } = await cluster.status(victim);
       await underLoad(t, cluster, victim, async () => {
+        await untilCommitted(victim);
         await victim.kill();
         harm(victim);
         await victim.restart();

@@ -4,7 +4,6 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { call, type Fields, type GrpcClient, grpcClient } from '../../support/grpc-client.ts';
 import {
   freePort,
@@ -21,6 +20,7 @@ const KILLS = 3;
 /** With a pause after every 1000 rows, the compaction takes far longer than all kills together. */
 const SLOW = ['--compaction-sleep-interval=500ms'];
 const REMOVED_ROWS = 'etcd_debugging_mvcc_db_compaction_keys_total';
+const COMMITS = 'etcd_disk_backend_commit_duration_seconds_count';
 const BATCHES = 'etcd_debugging_mvcc_db_compaction_pause_duration_milliseconds_count';
 
 /** Puts to all keys in turn, and now and then the deletion of some. */
@@ -82,7 +82,8 @@ describe('compaction: killed', { skip: liveSkipReason('etcd') }, () => {
         if (kill > 0) await slow.restart();
         await until('the compaction runs', async () => (await metric(slow, BATCHES)) >= 2);
         // Lets the backend commit some of the removals.
-        await sleep(700);
+        const commits = await metric(slow, COMMITS);
+        await until('a commit', async () => (await metric(slow, COMMITS)) > commits);
         await slow.kill();
       }
       const fast = await MemberProcess.start({ kind: 'etcd-ts', ...ports, folder: slow.folder });
