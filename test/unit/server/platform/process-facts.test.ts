@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
-import { readdirSync } from 'node:fs';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, statSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import {
   parseBytes,
@@ -47,9 +49,21 @@ describe('process facts', () => {
 
   it('reads this process from /proc on Linux', { skip: process.platform !== 'linux' }, () => {
     const facts = readProcessFacts();
-    const open = readdirSync('/proc/self/fd').length - 1;
-    assert.ok(Math.abs((facts.openFiles ?? 0) - open) < 5, `${facts.openFiles} of ${open}`);
-    assert.ok((facts.openFilesLimit ?? 0) >= open);
+    assert.ok((facts.openFiles ?? 0) >= 3);
+    assert.ok((facts.openFilesLimit ?? 0) >= (facts.openFiles ?? 0));
     assert.ok((facts.virtualBytes ?? 0) > process.memoryUsage.rss());
+  });
+
+  it('counts open files exactly on Linux', { skip: process.platform !== 'linux' }, async (t) => {
+    // This process will not do, because other tests' threads open and close its files.
+    const idle = spawn('cat');
+    t.after(() => idle.kill());
+    idle.stdin.write('started');
+    await once(idle.stdout, 'data');
+    const procDir = `/proc/${idle.pid}`;
+    const listed = readdirSync(`${procDir}/fd`).length;
+    // Before Linux 6.2, the count comes from a listing, less the descriptor that it needs itself.
+    const expected = statSync(`${procDir}/fd`).size === 0 ? listed - 1 : listed;
+    assert.equal(readProcessFacts(procDir).openFiles, expected);
   });
 });
