@@ -123,6 +123,8 @@ export class WatchClient extends SimClient {
         // After its own cancel request, it resumes on the same stream.
         if (response.compactRevision === 0 && !message.created) this.#create();
         else this.#end();
+        // By its next act, seconds away under a light load, this revision may be compacted too.
+        if (this.isPatient && response.compactRevision > 0) this.#open();
         return;
       case 'bookmark':
         this.syncedRevision = response.revision;
