@@ -22,6 +22,8 @@ export interface CompactorOptions {
   readonly sliceKeysMax: number;
   /** The size of bucket `key`. */
   readonly rowBytes: () => number;
+  /** The part of it that holds the current values of keys. */
+  readonly liveRowBytes: () => number;
   /** Whether a read at a revision below `compactRev` is still in progress. */
   readonly hasReadBelow: (compactRev: Revision) => boolean;
 }
@@ -53,6 +55,10 @@ export class Compactor {
   /** The rows that the last compaction of this store has kept. */
   #stretches: Stretches | undefined;
   #removedBytes = 0;
+  /** `buffer.rowBytesWritten` minus the live rows, when the last compaction was queued. */
+  #supersededBytes = 0;
+  /** `buffer.bytesWritten` after the last removal of the last finished compaction. */
+  #removalsEnd = 0;
   #isClosed = false;
   #isStalled = false;
   /** Wake the callers of {@link settled} when a compaction begins to wait for disk space. */
@@ -70,6 +76,16 @@ export class Compactor {
   /** Total size, keys and values, of the rows that compactions have removed from bucket `key`. */
   get removedBytes(): number {
     return this.#removedBytes;
+  }
+
+  /**
+   * A lower bound of the size of bucket `key` once the queued compactions have finished: it leaves
+   * out the history that they keep. Undefined if all their removals are on disk.
+   */
+  get bytesAfterCompaction(): number | undefined {
+    const { buffer } = this.#ports;
+    if (this.#jobs.length === 0 && buffer.bytesFlushed >= this.#removalsEnd) return undefined;
+    return buffer.rowBytesWritten - this.#supersededBytes;
   }
 
   get task(): StoreTask | undefined {
@@ -97,6 +113,7 @@ export class Compactor {
       last === undefined || last.compactRev < compactRev,
       'the compact revision must increase',
     );
+    this.#supersededBytes = this.#ports.buffer.rowBytesWritten - this.#options.liveRowBytes();
     // One pass at the higher revision removes the same rows as two, so no backlog builds up.
     if (last !== undefined && this.#jobs.length > 1) {
       last.compactRev = compactRev;
@@ -206,6 +223,7 @@ export class Compactor {
     if (!(await pass.run())) return;
     this.#stretches = pass.stretches;
     buffer.put(Bucket.meta, MetaKey.finishedCompactRev, revisionKey(compactRev, 0));
+    this.#removalsEnd = buffer.bytesWritten;
     const { hash, isComparable } = pass;
     // As in etcd, a compaction's hash is comparable only if the previous compaction had finished.
     if (!isLate) this.#hashes.addCompactionHash({ ...span, hash, isComparable });

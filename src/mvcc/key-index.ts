@@ -75,6 +75,7 @@ export class KeyIndex {
   /** While true, the tree is empty, and keys are found only by the hash table. */
   #isLoading = false;
   #liveDigest = 0;
+  #liveRowBytes = 0;
 
   constructor(options: KeyIndexOptions = {}) {
     this.#slabs = new ByteSlabs({
@@ -231,7 +232,14 @@ export class KeyIndex {
     return this.#columns.page(slot).rowBytes(rowOf(slot));
   }
 
+  /** The sum of {@link rowBytes} over the live keys. */
+  get liveRowBytes(): number {
+    return this.#liveRowBytes;
+  }
+
+  /** To be called once for each revision, after it is added. */
   setRowBytes(slot: Slot, bytes: number): void {
+    if (this.isLive(slot)) this.#liveRowBytes += bytes;
     this.#columns.page(slot).setRowBytes(rowOf(slot), bytes);
   }
 
@@ -350,10 +358,11 @@ export class KeyIndex {
   checkInvariants(): void {
     this.#slabs.checkInvariants();
     this.#table.checkInvariants();
-    const count = { held: 0, live: 0, older: 0, digest: 0 };
+    const count = { held: 0, live: 0, older: 0, digest: 0, liveBytes: 0 };
     this.#tree.checkInvariants((slot, live) => {
       count.held++;
       if (live) count.live++;
+      if (live) count.liveBytes += this.rowBytes(slot);
       count.older += this.#checkSlot(slot, live);
       const page = this.#columns.page(slot);
       count.digest += digestOf(
@@ -364,6 +373,7 @@ export class KeyIndex {
     });
     assert(count.held === this.#columns.used, 'index: the tree must have each allocated slot once');
     assert(count.live === this.liveKeys, 'index: liveKeys must match the tree');
+    assert(count.liveBytes === this.#liveRowBytes, 'index: liveRowBytes must match the live keys');
     assert(count.digest >>> 0 === this.liveDigest, 'index: liveDigest must match the live keys');
     assert(count.older === this.#history.used, 'index: every older revision must belong to a key');
   }
@@ -429,6 +439,7 @@ export class KeyIndex {
     const isNewer = main > before || (main === before && subOf(tag) > subOf(beforeTag));
     assert(isNewer, 'index: the revisions of a key must ascend');
     page.setOlder(row, this.#history.push(page.older(row), before, beforeTag, page.rowBytes(row)));
+    if (!isTombstone(beforeTag)) this.#liveRowBytes -= page.rowBytes(row);
     page.setModMain(row, main);
     page.setModTag(row, tag);
     const hash = page.hash(row);

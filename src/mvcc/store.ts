@@ -25,7 +25,7 @@ import {
   type TxnResponse,
 } from '../pb/index.ts';
 import { MetaKey } from './backend/meta.ts';
-import { revisionKey } from './backend/revision-key.ts';
+import { REVISION_KEY_BYTES, revisionKey } from './backend/revision-key.ts';
 import { Compactor } from './compactor.ts';
 import { Defragmenter } from './defragmenter.ts';
 import { MvccError, type OrMvccError } from './errors.ts';
@@ -119,6 +119,7 @@ export class Store implements History {
         batchLimit: options.compactionBatchLimit,
         sliceKeysMax: options.sliceKeysMax,
         rowBytes: () => this.rowBytes,
+        liveRowBytes: () => ports.index.liveRowBytes + REVISION_KEY_BYTES * this.keyCount,
         hasReadBelow: (compactRev) =>
           [this.ranges, this.#hashes].some((one) => one.hasReadBelow(compactRev)),
       },
@@ -441,6 +442,11 @@ export class Store implements History {
   get memoryBytes(): Readonly<Record<'index' | 'valueCache' | 'writeBuffer', number>> {
     const { index, values, buffer } = this.#ports;
     return { index: index.bytesUsed, valueCache: values.bytesUsed, writeBuffer: buffer.bytesUsed };
+  }
+
+  /** See {@link Compactor.bytesAfterCompaction}. */
+  get bytesAfterCompaction(): number | undefined {
+    return this.#compactor.bytesAfterCompaction;
   }
 
   /** Bytes of the rows of bucket `key`, keys included, without those compactions have removed. */

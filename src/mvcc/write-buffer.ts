@@ -94,6 +94,7 @@ export class WriteBuffer implements BucketWriter {
   #bytesWritten = 0;
   /** The value of `bytesWritten` when the current batch started. */
   #bytesCut = 0;
+  #operationsCut = 0;
   #bytesFlushed = 0;
   #rowBytesWritten = 0;
   #committing: Generation | undefined;
@@ -225,6 +226,16 @@ export class WriteBuffer implements BucketWriter {
   /** Operations in the generation being filled. */
   get operations(): number {
     return this.#batch.operations;
+  }
+
+  /** Operations since the start, flushed or not. */
+  get operationsWritten(): number {
+    return this.#operationsCut + this.operations;
+  }
+
+  /** Whether the operations since {@link operationsWritten} was `before` would fill a batch. */
+  hasWrittenBatchSince(before: number): boolean {
+    return this.operationsWritten - before >= this.#bounds.backendBatchLimit;
   }
 
   /** Operations of both generations. */
@@ -371,6 +382,7 @@ export class WriteBuffer implements BucketWriter {
       bytesEnd,
     };
     this.#committing = generation;
+    this.#operationsCut += generation.operations;
     this.#batch = this.#backend.batch();
     this.#bytesCut = bytesEnd;
     this.#rows.cut();

@@ -36,6 +36,14 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
     test: inCluster('overwrites'),
   },
   {
+    name: 'response-before-commit-sync',
+    file: 'src/server/member/node/commit-saver.ts',
+    text: 'this.#waiters.push({ index, done });',
+    replacement: 'done();',
+    breaks: 'a forced cluster undoes an acknowledged `auth enable`',
+    test: { file: 'unit/server/member/node/commit-saver', pattern: 'auth enable' },
+  },
+  {
     name: 'resync-ahead-of-wal',
     file: 'src/server/member/node/state-resync.ts',
     text: 'if (raft.persistedIndex < target.index) return;',

@@ -20,7 +20,7 @@ import { applyRequest } from './dispatch.ts';
 import { decodeEntry } from './entry-data.ts';
 import { decodeEntryWith } from './entry-errors.ts';
 import type { ReplicatedState } from './replicated-state.ts';
-import type { LoggedRequest, Outcome } from './requests.ts';
+import { type LoggedRequest, mustBeDurable, type Outcome } from './requests.ts';
 import { type SpaceCheck, spaceCost } from './space-cost.ts';
 
 /** Callbacks through which the applier reports what it has applied. */
@@ -34,6 +34,11 @@ export interface ApplyEvents {
   applied(request: LoggedRequest, outcome: Outcome, sinceMs: number): void;
   /** Delivers the outcome of an applied request, whichever member proposed it. */
   settled(request: LoggedRequest, outcome: Outcome): void;
+  /**
+   * Called instead of `settled` if etcd commits its backend before it responds to the request, which
+   * is in the entry `index`.
+   */
+  settledDurably(request: LoggedRequest, outcome: Outcome, index: LogIndex): void;
   /**
    * Called instead of `settled` when the request was applied but exceeds this member's backend
    * quota. The member raises the NOSPACE alarm, then returns a NoSpace error to a waiting caller.
@@ -58,13 +63,14 @@ export interface ApplierPorts {
   readonly logger: Logger;
 }
 
-/** A request being applied, with the quota check and cluster version from before it started. */
+/** A request being applied, with the quota check and other facts from before it started. */
 interface RequestInProgress {
   readonly request: LoggedRequest;
   readonly entry: Entry;
   readonly nowMs: number;
   readonly fitsQuota: boolean;
   readonly version: string | undefined;
+  readonly operationsBefore: number;
 }
 
 export class Applier {
@@ -100,9 +106,11 @@ export class Applier {
   }
 
   #applyNormal(request: LoggedRequest, entry: Entry, nowMs: number): Steps | undefined {
-    const { state, quota, events } = this.#ports;
+    const { state, buffer, quota, events } = this.#ports;
     const fitsQuota = quota.hasRoomFor(spaceCost(request));
-    const inProgress = { request, entry, nowMs, fitsQuota, version: state.cluster.version };
+    const { version } = state.cluster;
+    const operationsBefore = buffer.operationsWritten;
+    const inProgress = { request, entry, nowMs, fitsQuota, version, operationsBefore };
     const isAwaited = events.isAwaited(request);
     const result = applyRequest(request, state, { index: entry.index, nowMs, isAwaited });
     if ('next' in result) {
@@ -118,14 +126,17 @@ export class Applier {
   }
 
   #finish(
-    { request, entry, nowMs, fitsQuota, version }: RequestInProgress,
+    { request, entry, nowMs, fitsQuota, version, operationsBefore }: RequestInProgress,
     outcome: Outcome,
   ): void {
     const { buffer, events } = this.#ports;
     events.applied(request, outcome, nowMs);
     if (request.kind === 'clusterVersionSet') events.versionSet(version);
-    if (fitsQuota || outcome.error !== undefined) events.settled(request, outcome);
-    else events.quotaExceeded(request);
+    if (outcome.error !== undefined) events.settled(request, outcome);
+    else if (!fitsQuota) events.quotaExceeded(request);
+    else if (mustBeDurable(request) || buffer.hasWrittenBatchSince(operationsBefore))
+      events.settledDurably(request, outcome, entry.index);
+    else events.settled(request, outcome);
     buffer.setApplied(entry.index, entry.term);
   }
 

@@ -57,6 +57,7 @@ import type {
   TxnRequest,
   TxnResponse,
 } from '../../pb/index.ts';
+import { AlarmAction } from '../../pb/index.ts';
 
 /** Requests about users and roles, by their field in InternalRaftRequest. */
 export interface AuthRequestOf {
@@ -166,4 +167,29 @@ const DATA_WRITES: ReadonlySet<RequestKind> = new Set<RequestKind>([
 /** Whether a request changes only keys and leases, and so no input to the admission of calls. */
 export function isDataWrite({ kind }: AnyRequest): boolean {
   return DATA_WRITES.has(kind);
+}
+
+/**
+ * etcd commits its backend in every change of users and roles, when it schedules a compaction, and
+ * whenever it deletes a row, as a revocation does.
+ */
+const DURABLE_KINDS: ReadonlySet<RequestKind> = new Set<RequestKind>([
+  'compaction',
+  'leaseRevoke',
+  'authEnable',
+  'authDisable',
+  'authUserAdd',
+  'authUserDelete',
+  'authUserChangePassword',
+  'authUserGrantRole',
+  'authUserRevokeRole',
+  'authRoleAdd',
+  'authRoleDelete',
+  'authRoleGrantPermission',
+  'authRoleRevokePermission',
+]);
+
+/** Whether etcd commits its backend before it responds to this request, however small it is. */
+export function mustBeDurable({ kind, request }: AnyRequest): boolean {
+  return kind === 'alarm' ? request.action === AlarmAction.DEACTIVATE : DURABLE_KINDS.has(kind);
 }

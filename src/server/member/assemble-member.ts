@@ -135,13 +135,13 @@ export function assembleMember(
     meters,
     clock,
     isCutOff: () => health.self.isCutOff || isLeaderRemoved(),
+    saveCommit: (index, done) => node.wal.commits.require(index, done),
   });
   const quota: Quota = new Quota(options.quotaBackendBytes, {
     writes,
     logger,
     state: () => state,
-    isLeader: () => raft.role === 'leader',
-    isCompacting: () => data().store.tasks.some(({ kind }) => kind === 'compaction'),
+    bytesAfterCompaction: () => data().store.bytesAfterCompaction,
   });
   const removal = new Removal(options, {
     scheduler,

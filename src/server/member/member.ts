@@ -365,7 +365,7 @@ export class Member implements MemberView {
     writeDbAtStopTimeoutMs = 0,
   }: Partial<Pick<Closing, 'writeDbAtStopTimeoutMs'>> = {}): Promise<void> {
     if (!this.#isStopped) {
-      this.raft.wal.writeCommit();
+      this.raft.wal.commits.writeLast();
       this.#halt();
     }
     this.responses.close();

@@ -4,7 +4,7 @@ import type { PeerActivity } from '../cluster/peer-activity.ts';
 import type { MemberParts } from './assemble-member.ts';
 import { EXPIRY_LOOP_MS } from './leases/lease-expiry.ts';
 import type { MemberOptions } from './member-options.ts';
-import { COMMIT_CHECK_MS } from './node/node-wal.ts';
+import { COMMIT_CHECK_MS } from './node/commit-saver.ts';
 import type { PeriodicTasks } from './periodic-tasks.ts';
 
 /** Interval between searches for requests and reads that have timed out. */
@@ -48,7 +48,7 @@ export function startTimers(
     node.sweep();
     writes.sweep((startMs) => peers.timeoutError(startMs));
   });
-  every(COMMIT_CHECK_MS, 'save the commit index', () => node.wal.saveCommit());
+  every(COMMIT_CHECK_MS, 'save the commit index', () => node.wal.commits.tick());
   every(EXPIRY_LOOP_MS, 'expire leases', () => leases.expire());
   every(PURGE_MS, 'purge files', () => state.machine.purge());
   every(TRIM_MS, 'trim the raft log in memory', () => state.machine.trimLog());

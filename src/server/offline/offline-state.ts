@@ -41,6 +41,7 @@ const IGNORED_EVENTS: ApplyEvents = {
   isAwaited: () => false,
   applied: noop,
   settled: noop,
+  settledDurably: noop,
   quotaExceeded: noop,
   termStarted: noop,
   reconfigured: noop,

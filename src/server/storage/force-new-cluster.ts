@@ -11,6 +11,7 @@ import { ConfChange, ConfChangeType, type Entry, EntryType } from '../../pb/inde
 import { encodeBatch, type LogWriter } from '../../wal/index.ts';
 import { decodeEntryWith } from '../apply/entry-errors.ts';
 import { memberJson, promoteJson } from '../cluster/member.ts';
+import { withLastRemovalCommitted } from './last-voter.ts';
 import type { OpenedStorage } from './open-storage.ts';
 
 const { ConfChangeAddNode, ConfChangeAddLearnerNode, ConfChangeRemoveNode } = ConfChangeType;
@@ -24,10 +25,8 @@ export function forceNewCluster(
   peerURLs: readonly string[],
   log: LogWriter,
 ): Promise<OpenedStorage> {
-  if (isAlone(storage)) return Promise.resolve(storage);
-  const { hardState, meta, member } = storage;
-  // The stored commit index may lag, since it is not synced by itself. Applied implies committed.
-  const commit = Math.max(hardState.commit, meta.consistentIndex);
+  const { hardState, member } = storage;
+  const commit = provenCommit(storage);
   const kept = storage.entries.filter(({ index }) => index <= commit);
   const changes = changesToSingleMember(configurationOf(storage, kept), member, peerURLs);
   const added = changes.map((change, at): Entry => {
@@ -45,20 +44,23 @@ export function forceNewCluster(
   });
 }
 
+type Stored = Pick<OpenedStorage, 'confState' | 'entries' | 'hardState' | 'meta' | 'member'>;
+
 /**
- * Whether neither the WAL nor the backend lists another member. A single member commits every entry
- * that it has on disk, so none may be dropped.
+ * The last entry that a stopped member can prove to be committed. The stored commit index may lag,
+ * but applied implies committed, and a sole voter commits every entry that it has on disk.
  */
-export function isAlone({
-  confState,
-  entries,
-  meta,
-  member,
-}: Pick<OpenedStorage, 'confState' | 'entries' | 'meta' | 'member'>): boolean {
-  const { voters, learners } = confState;
-  const changed = changesOf(entries, meta.consistentIndex).map(({ nodeId }) => nodeId);
-  const known = [...voters, ...learners, ...changed];
-  return known.length > 0 && known.every((id) => id === member);
+export function provenCommit(stored: Stored): LogIndex {
+  const { entries, meta, member } = stored;
+  const { commit } = withLastRemovalCommitted(stored, meta.consistentIndex);
+  const known = Math.max(commit, meta.consistentIndex);
+  const roles = configurationOf(
+    stored,
+    entries.filter(({ index }) => index <= known),
+  );
+  const voters = [...roles].filter(([, role]) => role === 'voter');
+  const isSoleVoter = voters.length === 1 && roles.get(member) === 'voter';
+  return isSoleVoter ? Math.max(known, entries.at(-1)?.index ?? 0) : known;
 }
 
 type Role = 'voter' | 'learner';
@@ -68,7 +70,7 @@ type Role = 'voter' | 'learner';
  * effect, even one that apply would reject.
  */
 function configurationOf(
-  { confState, meta }: OpenedStorage,
+  { confState, meta }: Stored,
   entries: readonly Entry[],
 ): Map<MemberId, Role> {
   const roles = new Map<MemberId, Role>();

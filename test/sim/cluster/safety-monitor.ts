@@ -186,7 +186,8 @@ export class SafetyMonitor {
 
   /** A leader begins no change of members before the one before it is applied (Raft §6). */
   #checkOneChange({ machine, member: { raft }, log }: Watched, { index, term }: LogEntry): void {
-    if (!raft.isLeader || raft.term !== term) return;
+    // A start with --force-new-cluster logs its changes before the new process has a member.
+    if (machine.member?.raft !== raft || !raft.isLeader || raft.term !== term) return;
     for (let before = raft.appliedIndex + 1; before < index; before++) {
       if (log.get(before)?.isReconfiguration !== true) continue;
       this.#events.failed(

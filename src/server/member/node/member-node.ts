@@ -161,10 +161,14 @@ export class MemberNode {
     return this.#afterPersist.writingAfter;
   }
 
-  /** Whether more than half of what lets raft receive and apply entries ahead of the WAL is used. */
+  /**
+   * Whether more than half of what lets raft receive and apply entries ahead of the WAL is used, or
+   * a request already waits for the WAL.
+   */
   get isNearAheadLimit(): boolean {
     const { raft, transport } = this.#ports;
-    if (raft.isNearAheadLimit || this.#membership.isSyncing) return true;
+    if (raft.isNearAheadLimit || this.#membership.isSyncing || this.wal.commits.isAwaited)
+      return true;
     if (this.isLeader || transport.supportsFailover(raft.leader)) return false;
     // etcd ignores receipts, and stops at its limit of in-flight appends. Each may hold one entry.
     return 2 * (raft.lastIndex - raft.persistedIndex) > RAFT_DEFAULTS.inflightMessagesMax;
@@ -307,6 +311,7 @@ export class MemberNode {
   stop(): void {
     this.#isStopped = true;
     this.#quickElection.stop();
+    this.wal.commits.stop();
     const error = serverStopped();
     this.#reads.failWhere(() => true, error);
     this.#appliedReads.failAll(error);
@@ -359,6 +364,7 @@ export class MemberNode {
       if (volatile.committedEntries.length > 0) this.wake();
     }
     this.#applySlice();
+    this.wal.commits.writeDue();
     this.resync.check();
     this.#campaignIfSoleVoter();
   }

@@ -5,17 +5,13 @@
  * defragmentation all work from committed batches, and so inherit the rule.
  */
 import type { LogIndex } from '../../../base/ids.ts';
-import type { Entry, HardState } from '../../../pb/index.ts';
 import type { Ready } from '../../../raft/index.ts';
-import { encodeBatch, LOG_COMMANDS_MAX, type LogDone, type WalBatch } from '../../../wal/index.ts';
+import { encodeBatch, LOG_COMMANDS_MAX, type LogDone } from '../../../wal/index.ts';
+import { CommitSaver } from './commit-saver.ts';
+import { guarded } from './guarded.ts';
 import type { MemberNodePorts } from './ports.ts';
 
 type NodeWalPorts = Pick<MemberNodePorts, 'raft' | 'log' | 'clock' | 'fatal'>;
-
-/** The interval between calls of {@link NodeWal.saveCommit}: that of etcd's backend commits. */
-export const COMMIT_CHECK_MS = 100;
-/** How long a new commit index waits for entries, whose write and sync it can share. */
-const COMMIT_WAIT_MS = 70;
 
 interface Waiter {
   readonly index: LogIndex;
@@ -24,15 +20,10 @@ interface Waiter {
 }
 
 export class NodeWal {
+  readonly commits: CommitSaver;
   readonly #ports: NodeWalPorts;
   /** At most one for each write buffer. */
   readonly #waiters: Waiter[] = [];
-  /**
-   * A HardState in which only the commit index changed, held for the next entries. Writing
-   * each one at once would double the WAL writes and the wake-ups of both threads.
-   */
-  #unwrittenHardState: HardState | undefined;
-  #unwrittenSinceMs = 0;
   /** The last entry of the newest backend commit, which may still be in flight. */
   #backendIndex: LogIndex = 0;
   /** An index at or shortly after the last committed membership change. */
@@ -43,6 +34,24 @@ export class NodeWal {
 
   constructor(ports: NodeWalPorts) {
     this.#ports = ports;
+    this.commits = new CommitSaver({
+      log: ports.log,
+      clock: ports.clock,
+      fatal: ports.fatal,
+      hasRoom: () => this.hasRoom,
+      isAlone: () => this.#isAlone,
+      backendIndex: () => this.#backendIndex,
+    });
+  }
+
+  /** Whether both raft and the backend list no other member. */
+  get #isAlone(): boolean {
+    const { raft } = this.#ports;
+    return (
+      raft.isSoleVoter &&
+      raft.confState.learners.length === 0 &&
+      this.#backendIndex >= this.#membershipIndex
+    );
   }
 
   /** Backpressure: false while the WAL writer's queue is half full. */
@@ -57,7 +66,7 @@ export class NodeWal {
 
   /**
    * Starts the write of `ready`, and calls `done` when it is durable. Without `mustSync` only the
-   * commit index changed, which raft relearns after a crash: nothing is written, and `done` is not
+   * commit index changed, which {@link commits} writes later, and `done` is not
    * called. `isForced`, for the commit of a membership change, syncs even a commit index alone.
    */
   write(ready: Ready, isForced: boolean, done: LogDone): void {
@@ -67,38 +76,14 @@ export class NodeWal {
         if (error !== undefined) fatal(error);
       });
     }
-    if (this.#unwrittenHardState === undefined && ready.hardState !== undefined)
-      this.#unwrittenSinceMs = this.#ports.clock.monotonicMs();
-    this.#unwrittenHardState = ready.hardState ?? this.#unwrittenHardState;
+    if (ready.hardState !== undefined) this.commits.changed(ready.hardState);
     if (isForced) this.#membershipIndex = ready.committedEntries.at(-1)?.index ?? 0;
     if (!ready.mustSync && !isForced) return;
-    const batch = this.#takeBatch(ready.entries);
-    log.append(isForced ? { ...batch, mustSync: true } : batch, done);
-  }
-
-  /**
-   * Makes the commit index durable when writes pause (NODE-I21). A member that restarts without a
-   * quorum, or is forced into a new cluster, keeps only the entries that it knows to be committed.
-   */
-  saveCommit(): void {
-    const { raft, clock } = this.#ports;
-    const state = this.#unwrittenHardState;
-    if (state === undefined || clock.monotonicMs() < this.#unwrittenSinceMs + COMMIT_WAIT_MS)
-      return;
-    // A member keeps its whole WAL once its backend lists no other. The backend's index proves a commit too.
-    const isAlone =
-      raft.isSoleVoter &&
-      raft.confState.learners.length === 0 &&
-      this.#backendIndex >= this.#membershipIndex;
-    this.writeCommit(!isAlone && state.commit > this.#backendIndex);
-  }
-
-  /** Writes a commit index that no entries have carried to the WAL. */
-  writeCommit(mustSync = false): void {
-    const { log, fatal } = this.#ports;
-    if (this.#unwrittenHardState === undefined || !this.hasRoom) return;
-    log.append({ ...this.#takeBatch([]), mustSync }, (error) => {
-      if (error !== undefined) fatal(error);
+    const { state, commit } = this.commits.takeForSync();
+    const batch = encodeBatch(ready.entries, state);
+    log.append(isForced ? { ...batch, mustSync: true } : batch, (error) => {
+      if (error === undefined) guarded(() => this.commits.synced(commit), fatal);
+      done(error);
     });
   }
 
@@ -135,12 +120,5 @@ export class NodeWal {
   abort(error: Error): void {
     this.#failure = error;
     for (const { reject } of this.#waiters.splice(0)) reject(error);
-  }
-
-  /** Encodes `entries` together with the unwritten HardState, which the caller must now write. */
-  #takeBatch(entries: readonly Entry[]): WalBatch {
-    const state = this.#unwrittenHardState;
-    this.#unwrittenHardState = undefined;
-    return encodeBatch(entries, state);
   }
 }

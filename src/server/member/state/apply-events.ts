@@ -27,9 +27,9 @@ export function applyEvents(ports: ApplyEventsPorts): ApplyEvents {
       events.requestApplied.emit(request);
     },
     settled: ({ id }, outcome) => writes.applied(id)?.(outcome),
+    settledDurably: ({ id }, outcome, index) => writes.appliedDurably(id, outcome, index),
     quotaExceeded: ({ id }) => {
       const respond = writes.applied(id);
-      if (respond === undefined && quota.excusesReplay()) return;
       quota.raiseAlarmAfterApply(() =>
         respond?.({ error: new ServerError('SERVER_NO_SPACE', 'database space exceeded') }),
       );

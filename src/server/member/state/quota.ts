@@ -17,8 +17,8 @@ const QUOTA_BYTES_RECOMMENDED = 8 * 1024 ** 3;
  * once, whereas the backend frees their space during later commits. The limit protects the disk.
  */
 const GARBAGE_QUOTA_SHARE = 1 / 4;
-/** A member that has replayed writes faster than it compacts may reach this multiple of the quota. */
-const REPLAY_QUOTA_FACTOR = 2;
+/** Writes that outrun a compaction may take the files to this multiple of the quota. */
+const COMPACTING_QUOTA_FACTOR = 2;
 
 export interface QuotaPorts {
   readonly state: () => {
@@ -26,8 +26,8 @@ export interface QuotaPorts {
     readonly size: { readonly totalBytes: number; readonly inUseBytes: number };
     readonly alarms: Pick<Alarms, 'has'>;
   };
-  readonly isCompacting: () => boolean;
-  readonly isLeader: () => boolean;
+  /** See `Store.bytesAfterCompaction`. */
+  readonly bytesAfterCompaction: () => number | undefined;
   readonly writes: Pick<Writes, 'propose'>;
   readonly logger: Logger;
 }
@@ -36,8 +36,8 @@ export class Quota implements SpaceCheck {
   /** Negative for no quota. A reload may change it. */
   bytes: number;
   readonly #ports: QuotaPorts;
-  /** Whether other members' writes have taken it beyond the quota while it was compacting. */
-  #hasOutrunCompaction = false;
+  /** From a write during a compaction, until the garbage is back within its share. */
+  #isReclaiming = false;
 
   /** Also logs the quota, or that there is none. */
   constructor(bytes: number, ports: QuotaPorts) {
@@ -46,30 +46,24 @@ export class Quota implements SpaceCheck {
     logQuota(bytes, ports.logger);
   }
 
-  /** Whether a request that adds `cost` bytes fits within the quota. */
+  /**
+   * Whether a request that adds `cost` bytes fits within the quota. Rows that a committed compaction
+   * is about to remove do not count: that takes a while, and a follower that catches up applies the
+   * next writes at once.
+   */
   hasRoomFor(cost: number): boolean {
     if (cost === 0) return true;
-    const fits = cost < this.freeBytes;
-    this.#hasOutrunCompaction &&= !fits && this.#mayFitSoon(cost);
-    return fits || this.#hasOutrunCompaction;
-  }
-
-  /**
-   * Whether a write that another member has admitted may exceed the quota here. A follower that
-   * catches up applies writes at once, but their compactions only in the background. A leader does
-   * not catch up, and so enforces the quota for the cluster. One that was elected beyond the quota
-   * stays excused while it compacts, or its election would raise NOSPACE.
-   */
-  excusesReplay(): boolean {
-    const { isLeader, isCompacting } = this.#ports;
-    this.#hasOutrunCompaction = !isLeader() && isCompacting() && this.#mayFitSoon(0);
-    return this.#hasOutrunCompaction;
-  }
-
-  #mayFitSoon(cost: number): boolean {
     const { totalBytes, inUseBytes } = this.#ports.state().size;
-    if (totalBytes + cost >= REPLAY_QUOTA_FACTOR * this.bytes) return false;
-    return this.#ports.isCompacting() || inUseBytes + cost < this.bytes;
+    const remainingBytes = this.#ports.bytesAfterCompaction();
+    this.#isReclaiming =
+      remainingBytes !== undefined ||
+      (this.#isReclaiming && totalBytes - inUseBytes > GARBAGE_QUOTA_SHARE * this.bytes);
+    if (cost < this.freeBytes) return true;
+    return (
+      this.#isReclaiming &&
+      totalBytes + cost < COMPACTING_QUOTA_FACTOR * this.bytes &&
+      Math.min(inUseBytes, remainingBytes ?? Infinity) + cost < this.bytes
+    );
   }
 
   /** What is left of the quota. Negative beyond it, and Infinity without one. */

@@ -10,16 +10,18 @@ import { Waiter } from './waiters.ts';
  * - `proposed`: raft has accepted it, and it can commit only in {@link Write.term}.
  * - `unprovable`: it may commit in any term, or may be in a snapshot. It is never proposed again.
  * - `lost`: it was proposed, can no longer commit, and waits to be proposed again.
+ * - `syncing`: it is applied, and its response waits until the WAL has synced its commit.
  * - `done`: its outcome is decided.
  */
-export type WriteState = 'queued' | 'proposed' | 'unprovable' | 'lost' | 'done';
+export type WriteState = 'queued' | 'proposed' | 'unprovable' | 'lost' | 'syncing' | 'done';
 
 /** Only `queued` and `lost` lead to a proposal, so at most one copy of a write can commit. */
 const TRANSITIONS: Readonly<Record<WriteState, readonly WriteState[]>> = {
   queued: ['proposed', 'unprovable', 'done'],
-  proposed: ['lost', 'unprovable', 'done'],
-  unprovable: ['done'],
+  proposed: ['lost', 'unprovable', 'syncing', 'done'],
+  unprovable: ['syncing', 'done'],
   lost: ['proposed', 'unprovable', 'done'],
+  syncing: ['done'],
   done: [],
 };
 

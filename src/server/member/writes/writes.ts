@@ -6,7 +6,7 @@ import { type Identity, NOBODY } from '../../../auth/index.ts';
 import { assert } from '../../../base/assert.ts';
 import { ByteArena } from '../../../base/byte-arena.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
-import type { MemberId, Term } from '../../../base/ids.ts';
+import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { ConfChange } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
@@ -77,6 +77,8 @@ export interface WritesPorts {
   readonly supportsFailover: (peer: MemberId) => boolean;
   /** While true, writes stay in the queue, where it is certain that they have had no effect. */
   readonly isCutOff: () => boolean;
+  /** See `CommitSaver.require`. */
+  readonly saveCommit: (index: LogIndex, done?: () => void) => void;
   readonly events: MemberEvents;
   /** Schedules a turn of the Ready loop. */
   readonly wake: () => void;
@@ -204,6 +206,26 @@ export class Writes {
     const write = this.#waiters.find(id);
     if (write !== undefined) this.#finish(write, this.#ports.meters.applies.endedMs);
     return write?.done;
+  }
+
+  /**
+   * Takes the place of {@link applied} for a request that no crash may undo once a client has its
+   * response (NODE-I46). The member's own writes do not wait, so lease expiries need no further sync.
+   */
+  appliedDurably(id: bigint, outcome: Outcome, index: LogIndex): void {
+    const { saveCommit, clock } = this.#ports;
+    const write = this.#waiters.find(id);
+    if (write?.call === undefined) {
+      saveCommit(index);
+      return this.applied(id)?.(outcome);
+    }
+    write.enter('syncing');
+    saveCommit(index, () => {
+      // It may have timed out.
+      if (write.state !== 'syncing') return;
+      this.#finish(write, clock.monotonicMs());
+      write.done(outcome);
+    });
   }
 
   /**

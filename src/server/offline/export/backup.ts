@@ -20,7 +20,7 @@ import { type ClusterMember, goJson } from '../../cluster/member.ts';
 import { v2StoreJson } from '../../cluster/v2-store-json.ts';
 import type { DatabaseSource } from '../../snapshot/backend-source.ts';
 import { type DatabaseEdits, writeDatabase } from '../../snapshot/write-database.ts';
-import { isAlone } from '../../storage/force-new-cluster.ts';
+import { provenCommit } from '../../storage/force-new-cluster.ts';
 import { confStateOf } from '../../storage/open-storage.ts';
 import { walIdentity } from '../../storage/wal-checks.ts';
 import { appliedIndexRows, membershipEdits } from '../database-edits.ts';
@@ -88,14 +88,11 @@ export async function backup(options: BackupOptions, ports: MigratePorts): Promi
  */
 async function hardStateOfCopy(state: StoppedState, log: StoppedLog): Promise<HardState> {
   const { hardState, entries } = log;
-  const last = entries.at(-1);
-  if (state.layout === 'etcd' || last === undefined) return hardState;
+  if (state.layout === 'etcd' || entries.length === 0) return hardState;
   const meta = await loadMeta(state.backend);
   const confState = confStateOf(meta, log.snapshot);
   const member = walIdentity(log.metadata).nodeID;
-  return isAlone({ confState, entries, meta, member })
-    ? { ...hardState, commit: last.index }
-    : hardState;
+  return { ...hardState, commit: provenCommit({ confState, entries, hardState, meta, member }) };
 }
 
 /** The only member of the copy, with etcd's placeholder name and peer URL. */

@@ -6,7 +6,7 @@
 
 import { loadMeta } from '../../../mvcc/index.ts';
 import type { ConfState, Entry, SnapshotMetadata } from '../../../pb/index.ts';
-import { isAlone } from '../../storage/force-new-cluster.ts';
+import { provenCommit } from '../../storage/force-new-cluster.ts';
 import type { OpenedStorage } from '../../storage/open-storage.ts';
 import { OfflineError } from '../errors.ts';
 import { OfflineState, type OfflineStatePorts } from '../offline-state.ts';
@@ -21,15 +21,13 @@ export interface CaughtUp {
 }
 
 /**
- * Applies all committed entries: the whole WAL in a single-member cluster, otherwise up to the hard
- * state's commit index. Rejects with OFFLINE_REFUSED if the member has no data yet, or with any
- * startup error.
+ * Applies all entries that the member can prove to be committed. Rejects with OFFLINE_REFUSED if
+ * the member has no data yet, or with any startup error.
  */
 export async function catchUp(storage: OpenedStorage, ports: OfflineStatePorts): Promise<CaughtUp> {
   if (storage.isNew) throw new OfflineError('OFFLINE_REFUSED', 'the member has no data yet');
-  const { hardState, entries, meta, confState } = storage;
-  const last = storage.snapshot.index + entries.length;
-  const committed = isAlone(storage) ? last : Math.max(hardState.commit, meta.consistentIndex);
+  const { entries, meta, confState } = storage;
+  const committed = provenCommit(storage);
   const pending = entries.filter(({ index }) => index > meta.consistentIndex && index <= committed);
   const voting = pending.length === 0 ? confState : await applyPending(storage, pending, ports);
   const { consistentIndex: index, term } = await loadMeta(storage.backend);

@@ -78,7 +78,7 @@ it('a lone put: three messages for each follower, one WAL sync, and a prompt bac
 
 for (const [bytes, commits] of [
   [1000, 2],
-  [300_000, 20],
+  [600_000, 20],
 ] as const)
   it(`two seconds of 20 puts of ${bytes} bytes per second: one WAL sync each, and ${commits} backend commits`, async (t) => {
     const { sim, disk, put } = await counting(t);

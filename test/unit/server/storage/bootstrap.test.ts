@@ -2,7 +2,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Text } from '../../../../src/base/utf8.ts';
-import { ConfChange, MemberAddRequest, MemberAddResponse } from '../../../../src/pb/index.ts';
+import {
+  ConfChange,
+  MemberAddRequest,
+  MemberAddResponse,
+  MemberRemoveRequest,
+} from '../../../../src/pb/index.ts';
 import type { ClusterMember } from '../../../../src/server/cluster/member.ts';
 import { bootstrap } from '../../../../src/server/storage/bootstrap.ts';
 import { forceNewCluster } from '../../../../src/server/storage/force-new-cluster.ts';
@@ -116,6 +121,26 @@ describe('force-new-cluster', () => {
     await forceOn(sim);
     await sim.until(() => sim.member.store.currentRevision === 5);
   });
+
+  for (const change of ['has', 'has just removed'])
+    it(`STORAGE-I8: a sole voter ${change} a learner, and is killed -> no entry is dropped`, async () => {
+      const sim = new SimMember(1);
+      sim.holdsCommits = true;
+      await sim.start();
+      const ID = await addedVoter(sim, true);
+      if (change !== 'has') {
+        const removal = sim.unary('/etcdserverpb.Cluster/MemberRemove', MemberRemoveRequest, {
+          ID,
+        });
+        await sim.until(() => removal.response !== undefined);
+      }
+      assert.equal(await written(sim, 'a', '1'), 2);
+      sim.crash('kill');
+      sim.holdsCommits = false;
+      await forceOn(sim);
+      assert.equal(await written(sim, 'a', '2'), 3);
+      assert.equal(sim.member.cluster.isRemoved(ID), true);
+    });
 
   it('a lost member is a learner -> it is removed', async () => {
     const sim = new SimMember(1);

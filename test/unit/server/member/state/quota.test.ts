@@ -65,43 +65,70 @@ const alarm = (sim: SimMember, action: number, memberID: bigint): Promise<AlarmR
     AlarmResponse,
   );
 
-describe('quota: a follower that replays writes faster than it compacts', () => {
-  function replaying(isLeader = false) {
-    const state = { totalBytes: 1.5 * QUOTA, inUseBytes: 1.5 * QUOTA, isCompacting: true };
+describe('quota: writes that outrun a compaction', () => {
+  function compacting() {
+    const size = { totalBytes: 1.5 * QUOTA, inUseBytes: 1.5 * QUOTA };
+    const state: typeof size & { remaining?: number | undefined } = {
+      ...size,
+      remaining: QUOTA / 2,
+    };
     const quota = new Quota(QUOTA, {
       state: () => ({ cluster: { localId: 1n }, size: state, alarms: { has: () => false } }),
-      isCompacting: () => state.isCompacting,
-      isLeader: () => isLeader,
+      bytesAfterCompaction: () => state.remaining,
       writes: { propose: () => assert.fail('unexpected alarm') },
       logger: new RecordingLogger(),
     });
-    assert.deepEqual(
-      [quota.hasRoomFor(1), quota.excusesReplay(), quota.hasRoomFor(1)],
-      [false, !isLeader, !isLeader],
-    );
+    assert.ok(quota.hasRoomFor(1));
     return { state, quota };
   }
 
-  it('has room until its garbage is collected, and then the quota applies again', () => {
-    const { state, quota } = replaying();
-    Object.assign(state, { inUseBytes: QUOTA / 2, isCompacting: false });
-    assert.ok(quota.hasRoomFor(1));
+  it('have room until the garbage is collected, and then the quota applies again', () => {
+    const { state, quota } = compacting();
+    Object.assign(state, { inUseBytes: QUOTA / 2, remaining: undefined });
+    // Admission first tries an upper bound of the cost.
+    assert.deepEqual([quota.hasRoomFor(QUOTA), quota.hasRoomFor(1)], [false, true]);
     state.totalBytes = QUOTA / 2;
     assert.ok(quota.hasRoomFor(1));
-    Object.assign(state, { totalBytes: QUOTA, inUseBytes: QUOTA, isCompacting: true });
+    state.totalBytes = 1.5 * QUOTA;
     assert.ok(!quota.hasRoomFor(1));
   });
 
-  it('is no excuse for the leader', () => {
-    assert.ok(!replaying(true).quota.hasRoomFor(1));
+  it('have none if the compaction frees too little, or at twice the quota', () => {
+    for (const change of [
+      { remaining: QUOTA },
+      { remaining: undefined },
+      { totalBytes: 2 * QUOTA },
+    ]) {
+      const { state, quota } = compacting();
+      Object.assign(state, change);
+      assert.ok(!quota.hasRoomFor(1));
+    }
   });
 
-  it('has none if the compaction frees too little, or at twice the quota', () => {
-    for (const change of [{ isCompacting: false }, { totalBytes: 2 * QUOTA }]) {
-      const { state, quota } = replaying();
-      Object.assign(state, change);
-      assert.deepEqual([quota.hasRoomFor(1), quota.excusesReplay()], [false, false]);
-    }
+  it('NODE-I8: a slow compaction of deleted keys -> new keys may fill the quota, and no more', async () => {
+    const sim = new SimMember(1, {
+      quotaBackendBytes: QUOTA,
+      compactionBatchLimit: 1,
+      compactionSleepIntervalMs: 60_000,
+    });
+    await sim.start();
+    for (let n = 0; n < 7; n++) await written(sim, `old${n}`, LARGE);
+    const all = { key: utf8Bytes('old'), rangeEnd: utf8Bytes('olf') };
+    const deleting = sim.unary('/etcdserverpb.KV/DeleteRange', DeleteRangeRequest, all);
+    await answered(sim, deleting, DeleteRangeResponse);
+    const revision = await written(sim, 'done', '');
+    const compaction = sim.unary('/etcdserverpb.KV/Compact', CompactionRequest, {
+      revision,
+      physical: false,
+    });
+    await answered(sim, compaction, CompactionResponse);
+    assert.equal(await fillQuota(sim), 9);
+    assert.equal(sim.member.store.tasks.length, 1);
+    sim.crash('kill');
+    await sim.start();
+    // The resumed compaction counts only the live keys.
+    const remaining = sim.member.store.bytesAfterCompaction ?? 0;
+    assert.ok(remaining > LARGE.length && remaining < QUOTA, `${remaining} bytes`);
   });
 });
 
@@ -109,7 +136,8 @@ describe('quota: before a request is proposed', () => {
   it('removed rows whose space is not freed yet -> they do not count, up to a quarter of the quota', () => {
     const hasRoom = (totalBytes: number, inUseBytes: number): boolean => {
       const state = () => ({ size: { totalBytes, inUseBytes } });
-      return new Quota(1000, { state, logger: new RecordingLogger() } as never).hasRoomFor(10);
+      const ports = { state, bytesAfterCompaction: () => undefined, logger: new RecordingLogger() };
+      return new Quota(1000, ports as never).hasRoomFor(10);
     };
     assert.deepEqual([hasRoom(989, 989), hasRoom(990, 990)], [true, false]);
     assert.deepEqual([hasRoom(1100, 989), hasRoom(1100, 990)], [true, false]);

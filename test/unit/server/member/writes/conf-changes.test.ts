@@ -36,6 +36,7 @@ function setUp() {
       events,
       wake: () => void wakes++,
       isCutOff: () => false,
+      saveCommit: () => assert.fail('a membership change syncs its own commit'),
       supportsFailover: () => true,
       meters: Object.freeze({}) as never,
     },

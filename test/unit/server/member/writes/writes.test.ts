@@ -56,6 +56,7 @@ function setUp(options: Partial<WritesOptions> = {}, canBind = true) {
       wake: () => undefined,
       isCutOff: () => raft.isCutOff,
       supportsFailover: () => canBind,
+      saveCommit: (_, done) => done?.(),
       ids: new RequestIds(0xabcdn, 1),
       clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
       meters: meters as never,

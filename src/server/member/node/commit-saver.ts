@@ -1,0 +1,146 @@
+/**
+ * Decides when a new commit index reaches the WAL (NODE-I21). A member that restarts without a
+ * quorum, or is forced into a new cluster, keeps only the entries that it knows to be committed.
+ *
+ * The index normally travels with the next entries: writing each one at once would double the WAL
+ * writes and the wake-ups of both threads.
+ */
+import type { LogIndex } from '../../../base/ids.ts';
+import type { HardState } from '../../../pb/index.ts';
+import { encodeBatch } from '../../../wal/index.ts';
+import { guarded } from './guarded.ts';
+import type { MemberNodePorts } from './ports.ts';
+
+/** The interval between calls of {@link CommitSaver.tick}: that of etcd's backend commits. */
+export const COMMIT_CHECK_MS = 100;
+/** How long a new commit index waits for entries, whose sync it can share. */
+const SYNC_WAIT_MS = 70;
+
+interface CommitSaverPorts extends Pick<MemberNodePorts, 'log' | 'clock' | 'fatal'> {
+  readonly hasRoom: () => boolean;
+  /** Whether this member would keep its whole WAL, whatever its commit index says. */
+  readonly isAlone: () => boolean;
+  /** The last entry of the newest backend commit, which proves a commit too. */
+  readonly backendIndex: () => LogIndex;
+}
+
+interface Waiter {
+  readonly index: LogIndex;
+  readonly done: () => void;
+}
+
+export class CommitSaver {
+  readonly #ports: CommitSaverPorts;
+  /** By ascending index. */
+  readonly #waiters: Waiter[] = [];
+  /** The newest HardState, until it is given to the WAL. */
+  #unwritten: HardState | undefined;
+  /** The newest commit index: from raft, given to the WAL, in a write that syncs, and on disk. */
+  #known: LogIndex = 0;
+  #written: LogIndex = 0;
+  #syncing: LogIndex = 0;
+  #synced: LogIndex = 0;
+  /** When `#known` last moved beyond `#syncing`. */
+  #unsyncedSinceMs = 0;
+  /** The indexes up to which the commit is to be written, and synced, without further delay. */
+  #writeDue: LogIndex = 0;
+  #syncDue: LogIndex = 0;
+  /** One write of the index alone is in flight at a time. All that falls due meanwhile shares the next. */
+  #isWriting = false;
+  #isStopped = false;
+
+  constructor(ports: CommitSaverPorts) {
+    this.#ports = ports;
+  }
+
+  /** Whether a response waits for the WAL. */
+  get isAwaited(): boolean {
+    return this.#waiters.length > 0;
+  }
+
+  /** To be called with each HardState from raft. */
+  changed(state: HardState): void {
+    if (this.#known <= this.#syncing) this.#unsyncedSinceMs = this.#ports.clock.monotonicMs();
+    this.#unwritten = state;
+    this.#known = state.commit;
+  }
+
+  /**
+   * For a write that syncs: returns the HardState to include, and the index to pass to
+   * {@link synced} afterwards.
+   */
+  takeForSync(): { readonly state: HardState | undefined; readonly commit: LogIndex } {
+    this.#syncing = this.#known;
+    return { state: this.#take(), commit: this.#known };
+  }
+
+  synced(commit: LogIndex): void {
+    this.#synced = commit;
+    if (this.#waiters.length === 0) return;
+    const end = this.#waiters.findLastIndex(({ index }) => index <= commit) + 1;
+    for (const { done } of this.#waiters.splice(0, end)) done();
+  }
+
+  /**
+   * Has the commit of the applied entry `index` written in this turn, so that it survives a kill.
+   * With `done`, it is also synced, and `done` is then called.
+   */
+  require(index: LogIndex, done?: () => void): void {
+    if (index <= this.#synced || this.#ports.isAlone()) return done?.();
+    this.#writeDue = Math.max(this.#writeDue, index);
+    if (done === undefined) return;
+    this.#syncDue = Math.max(this.#syncDue, index);
+    this.#waiters.push({ index, done });
+  }
+
+  /** Writes the commit index, so that a kill loses no more than in etcd, and syncs it if writes have paused. */
+  tick(): void {
+    const { clock, isAlone, backendIndex } = this.#ports;
+    this.#writeDue = Math.max(this.#writeDue, this.#known);
+    const hasPaused = clock.monotonicMs() >= this.#unsyncedSinceMs + SYNC_WAIT_MS;
+    if (hasPaused && this.#known > backendIndex() && !isAlone())
+      this.#syncDue = Math.max(this.#syncDue, this.#known);
+    this.writeDue();
+  }
+
+  /** Starts the write that is due, if any. To be called after the Readys of a turn are taken. */
+  writeDue(): void {
+    const mustSync = Math.min(this.#syncDue, this.#known) > this.#syncing;
+    const mustWrite = Math.min(this.#writeDue, this.#known) > this.#written;
+    if ((mustSync || mustWrite) && !this.#isWriting) this.#write(mustSync);
+  }
+
+  /** Writes the last commit index at a clean stop. Closing the WAL syncs it. */
+  writeLast(): void {
+    if (this.#unwritten !== undefined) this.#write(false);
+  }
+
+  /** Nothing is written after this, and no waiter is called. */
+  stop(): void {
+    this.#isStopped = true;
+    this.#waiters.length = 0;
+  }
+
+  #take(): HardState | undefined {
+    const state = this.#unwritten;
+    this.#unwritten = undefined;
+    this.#written = this.#known;
+    return state;
+  }
+
+  #write(mustSync: boolean): void {
+    const { log, fatal, hasRoom } = this.#ports;
+    if (this.#isStopped || !hasRoom()) return;
+    const commit = this.#known;
+    if (mustSync) this.#syncing = commit;
+    this.#isWriting = true;
+    log.append({ ...encodeBatch([], this.#take()), mustSync }, (error) => {
+      if (error !== undefined) return fatal(error);
+      this.#isWriting = false;
+      guarded(() => {
+        if (mustSync) this.synced(commit);
+        this.writeDue();
+      }, fatal);
+    });
+  }
+}
