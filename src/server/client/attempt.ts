@@ -27,6 +27,8 @@ export interface CallEvents {
   onDrain?(): void;
   /** Another member would serve this stream better. Repeated about every second while that holds. */
   onAvoided?(): void;
+  /** The stream's member has no leader. Repeated about every second while that holds. */
+  onLeaderless?(): void;
   /** The call has completed. `failure` is undefined for status OK. */
   onEnd(failure: CallFailure | undefined): void;
 }
@@ -111,6 +113,10 @@ export class Attempt implements StreamOwner {
 
   avoid(): void {
     this.#events?.onAvoided?.();
+  }
+
+  reportLeaderless(): void {
+    this.#events?.onLeaderless?.();
   }
 
   #listen(stream: ClientHttp2Stream): void {

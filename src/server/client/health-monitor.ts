@@ -139,6 +139,9 @@ export class HealthMonitor {
       const state = isServing ? stateAfter(failure) : 'not-serving';
       subchannel.health.noteProbe(state, clock.monotonicMs() - sentMs);
       this.#attractCalls(subchannel);
+      if (state !== 'no-leader') return;
+      for (const owner of subchannel.transports.flatMap(({ owners }) => owners))
+        owner.reportLeaderless();
     };
     const request = { path, metadata: METADATA[kind], messageBytesMax: RESPONSE_BYTES_MAX };
     const attempt = new Attempt({ subchannel, transport }, request, { onMessage, onEnd });

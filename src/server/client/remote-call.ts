@@ -202,6 +202,10 @@ export class RemoteCall implements Expiring, RoutedCall, CallEvents {
     balancer.route(this);
   }
 
+  onLeaderless(): void {
+    this.#events.onLeaderless?.();
+  }
+
   onEnd(failure: CallFailure | undefined): void {
     this.#attempt = undefined;
     if (failure === undefined) return this.#finish(undefined);

@@ -35,6 +35,8 @@ export interface StreamOwner {
   slot: number;
   /** Another endpoint would serve this stream better. */
   avoid(): void;
+  /** A probe has found that the member has no leader. */
+  reportLeaderless(): void;
 }
 
 /** The HTTP/2 flow-control windows for responses. */

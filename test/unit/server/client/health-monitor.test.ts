@@ -84,6 +84,28 @@ describe('CLIENT-I4: the health of endpoints', () => {
     assert.deepEqual([await write, ...seen], ['a', 'message', 'advice']);
   });
 
+  it('a member without a leader -> its streams are notified, although no other is better', async (t) => {
+    const channel = await ScriptedChannel.start(t, PROXY);
+    const { a, b, client } = channel;
+    const seen = new Set<string>();
+    a.onCall = (stream) => send(stream, '');
+    client.open(
+      PATH,
+      { stayAt: a.endpoint },
+      {
+        onMessage: () => seen.add('message'),
+        onLeaderless: () => seen.add('no leader'),
+        onEnd: () => seen.add('end'),
+      },
+    );
+    await until('the stream', () => seen.has('message'));
+    await channel.pass(2000);
+    assert.deepEqual([...seen], ['message']);
+    for (const member of [a, b]) member.onProbe = NO_LEADER;
+    await channel.passUntil('the notification', () => seen.has('no leader'));
+    assert.deepEqual([...seen], ['message', 'no leader']);
+  });
+
   it('all members pause alike -> no call fails', async (t) => {
     const channel = await ScriptedChannel.start(t, PROXY);
     const { a, b } = channel;
