@@ -2,14 +2,14 @@
  * The proxy's LeaseKeepAlive service. All clients of one user share one upstream stream, and
  * concurrent keep-alives for the same lease are coalesced.
  */
-import { copyBytes } from '../../base/bytes.ts';
-import type { LeaseId } from '../../base/ids.ts';
+import type { LeaseId, Revision } from '../../base/ids.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, LeaseService } from '../../pb/index.ts';
 import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
 import { KEEP_ALIVES_WAITING_MAX } from '../api/lease.ts';
 import type { OpenCalls } from '../api/open-calls.ts';
+import { Handover } from './handover.ts';
 import { metadataOf, type Upstream, type UpstreamCall } from './upstream.ts';
 
 /**
@@ -43,6 +43,8 @@ class KeepAliveCall {
   readonly #call: BidiCall;
   readonly #stream: SharedStream;
   #waiting = 0;
+  /** The highest revision that it has been sent. The next member may lag behind the previous one. */
+  #revision: Revision = 0;
   #isFull = false;
   #isHalfClosed = false;
 
@@ -65,10 +67,13 @@ class KeepAliveCall {
     });
   }
 
-  respond(ID: LeaseId, response: Uint8Array): void {
-    this.pendingLeases.delete(ID);
+  respond(response: LeaseKeepAliveResponse): void {
+    this.pendingLeases.delete(response.ID);
     this.#waiting--;
-    if (!this.#call.send(response)) this.#isFull = true;
+    this.#revision = Math.max(this.#revision, response.header?.revision ?? 0);
+    const header = response.header && { ...response.header, revision: this.#revision };
+    if (!this.#call.send(LeaseKeepAliveResponse.encode({ ...response, header })))
+      this.#isFull = true;
     this.#updateBackpressure();
     this.#endWhenDone();
   }
@@ -113,11 +118,12 @@ class SharedStream {
   readonly #calls = new Set<KeepAliveCall>();
   /** Calls waiting for a response, by lease. A call appears once per request. */
   readonly #pending = new Map<LeaseId, KeepAliveCall[]>();
-  #remote: UpstreamCall | undefined = undefined;
-  /** Replaces `#remote` if it responds first. Its failure is ignored. */
-  #hedge: UpstreamCall | undefined = undefined;
+  /** Of two streams, the one that responds first is kept. */
+  readonly #remotes = new Handover<UpstreamCall>((remote) => remote.cancel());
   #hedgeTimer: Timer | undefined = undefined;
   #hasResponded = false;
+  /** Another member is healthier, so the next keep-alive is sent on a second stream too. */
+  #isAvoided = false;
 
   constructor(ports: SharedStreamPorts) {
     this.#ports = ports;
@@ -135,7 +141,8 @@ class SharedStream {
       if (others !== undefined) this.#pending.set(ID, others);
     }
     if (this.#calls.size > 0) return;
-    this.#keepOnly(undefined);
+    this.#remotes.close();
+    this.#cancelHedge();
     this.#ports.onIdle();
   }
 
@@ -146,77 +153,70 @@ class SharedStream {
       return;
     }
     this.#pending.set(ID, [call]);
-    if (this.#remote === undefined) return this.#reopen();
-    for (const remote of [this.#remote, this.#hedge])
-      remote?.send(LeaseKeepAliveRequest.encode({ ID }));
-    this.#planHedge();
+    const { current, candidate } = this.#remotes;
+    for (const remote of [current, candidate]) remote?.send(LeaseKeepAliveRequest.encode({ ID }));
+    if (current === undefined || (this.#isAvoided && candidate === undefined)) this.#open();
+    else this.#planHedge();
   }
 
   /** Opens a stream, and sends the pending keep-alives on it. */
-  #open(): UpstreamCall {
+  #open(): void {
     const { upstream, metadata } = this.#ports;
     const remote = upstream.open(
       LeaseService.methods.LeaseKeepAlive.path,
       { metadata, isRepeatable: true },
       {
-        onMessage: (message) => {
-          this.#keepOnly(remote);
-          this.#onResponse(copyBytes(message));
-          this.#planHedge();
-        },
-        onAvoided: () => {
-          if (remote === this.#remote) this.#reopen();
-        },
-        onEnd: (failure) => {
-          if (remote === this.#remote) this.#onStreamEnd(failure ?? ENDED);
-        },
+        onMessage: (message) => this.#onResponse(remote, message),
+        onAvoided: () => this.#onAvoided(remote),
+        onEnd: (failure) => this.#onStreamEnd(remote, failure ?? ENDED),
       },
     );
+    if (this.#remotes.current === undefined) this.#hasResponded = false;
+    this.#isAvoided = false;
+    this.#remotes.propose(remote);
     for (const ID of this.#pending.keys()) remote.send(LeaseKeepAliveRequest.encode({ ID }));
-    return remote;
-  }
-
-  #reopen(): void {
-    this.#hasResponded = false;
-    this.#keepOnly(this.#pending.size === 0 ? undefined : this.#open());
+    this.#cancelHedge();
     this.#planHedge();
   }
 
-  #keepOnly(kept: UpstreamCall | undefined): void {
-    for (const remote of [this.#remote, this.#hedge]) if (remote !== kept) remote?.cancel();
-    this.#remote = kept;
-    this.#hedge = undefined;
+  #onAvoided(remote: UpstreamCall): void {
+    if (remote !== this.#remotes.current || this.#remotes.candidate !== undefined) return;
+    if (this.#pending.size > 0) this.#open();
+    else this.#isAvoided = true;
+  }
+
+  #planHedge(): void {
+    if (this.#remotes.current === undefined || this.#pending.size === 0) return;
+    this.#hedgeTimer ??= this.#ports.scheduler.after(HEDGE_MS, () => this.#open());
+  }
+
+  #cancelHedge(): void {
     this.#hedgeTimer?.cancel();
     this.#hedgeTimer = undefined;
   }
 
-  #planHedge(): void {
-    if (this.#remote === undefined || this.#pending.size === 0) return;
-    this.#hedgeTimer ??= this.#ports.scheduler.after(HEDGE_MS, () => {
-      this.#hedgeTimer = undefined;
-      this.#hedge?.cancel();
-      this.#hedge = this.#open();
-      this.#planHedge();
-    });
-  }
-
-  #onResponse(bytes: Uint8Array): void {
+  #onResponse(remote: UpstreamCall, bytes: Uint8Array): void {
     const response = decoded(LeaseKeepAliveResponse, bytes, 'stream');
-    if (response instanceof RpcError) return this.#onStreamEnd(response);
+    if (response instanceof RpcError) return this.#onStreamEnd(remote, response);
+    this.#remotes.accept(remote);
     this.#hasResponded = true;
+    this.#cancelHedge();
     const calls = this.#pending.get(response.ID) ?? [];
     this.#pending.delete(response.ID);
-    for (const call of calls) call.respond(response.ID, bytes);
+    for (const call of calls) call.respond(response);
+    this.#planHedge();
   }
 
   /**
-   * If a stream that had worked ends with Unavailable, resends the pending keep-alives on a new
-   * stream. Otherwise fails the waiting calls.
+   * Only the end of the last stream concerns the clients. If a stream had worked and the code is
+   * Unavailable, the pending keep-alives are sent again. Otherwise the waiting calls fail.
    */
-  #onStreamEnd(failure: RpcFailure): void {
-    this.#keepOnly(undefined);
+  #onStreamEnd(remote: UpstreamCall, failure: RpcFailure): void {
+    this.#remotes.drop(remote);
+    if (this.#remotes.current !== undefined) return;
+    this.#cancelHedge();
     if (this.#pending.size === 0) return;
-    if (this.#hasResponded && failure.code === 'Unavailable') return this.#reopen();
+    if (this.#hasResponded && failure.code === 'Unavailable') return this.#open();
     const calls = new Set([...this.#pending.values()].flat());
     this.#pending.clear();
     for (const call of calls) call.fail(failure);

@@ -59,6 +59,7 @@ class Namespaced implements Upstream {
       },
       onDrain: () => events.onDrain?.(),
       onAvoided: () => events.onAvoided?.(),
+      onLeaderless: () => events.onLeaderless?.(),
       onEnd: (failure) => events.onEnd(failure),
     });
     return {

@@ -31,6 +31,7 @@ export class PrefixFollower implements Follower {
   at = 0;
   next: Revision = 0;
   readonly metadata: Readonly<Record<string, string>> = {};
+  readonly client: object = this;
   readonly #range: { readonly key: Uint8Array; readonly rangeEnd: Uint8Array };
   readonly #ports: PrefixFollowerPorts;
   readonly #listener: PrefixListener;

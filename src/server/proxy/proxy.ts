@@ -65,10 +65,12 @@ export class Proxy {
     const inside = namespaced(ports.upstream, namespace);
     const direct = isOrdered ? new Ordered(inside) : inside;
     this.cache = new RangeCache(clock, { bytesMax: options.cacheBytesMax });
+    const backlogs = new BacklogMemory(() => options.backlogBytesMax);
     this.watches = new SharedWatches({
       upstream: direct,
       clock,
       scheduler,
+      backlogs,
       onEvent: (event) => this.#invalidateForEvent(event),
     });
     const { cache, cacheCounters: counters, watches } = this;
@@ -92,7 +94,8 @@ export class Proxy {
         upstream: direct,
         watches,
         calls: this.#calls,
-        backlogs: new BacklogMemory(() => options.backlogBytesMax),
+        backlogs,
+        scheduler,
       }),
       keepAliveService(upstream, this.#calls, scheduler),
       ...(address === '' ? [] : [memberListService(proxies)]),

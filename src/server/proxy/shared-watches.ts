@@ -1,6 +1,7 @@
 /** Coalesces identical client watches into one upstream watcher. */
 import { latin1 } from '../../base/bytes.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
+import type { BacklogMemory } from '../../mvcc/index.ts';
 import { WatchCreateRequest } from '../../pb/index.ts';
 import { type FeedPorts, type Follower, WatchFeed } from './watch-feed.ts';
 import type { StreamUse } from './watch-stream.ts';
@@ -10,6 +11,7 @@ import { WatchStreams, type WatchStreamsPorts } from './watch-streams.ts';
 const MERGE_INTERVAL_MS = 250;
 
 export interface SharedWatchesPorts extends WatchStreamsPorts {
+  readonly backlogs: BacklogMemory;
   /** Called with each event, encoded, before any client gets it. */
   readonly onEvent: (event: Uint8Array) => void;
 }
@@ -36,19 +38,22 @@ export class SharedWatches {
    * Subscribes `follower` to the events that match `request`, starting at revision `follower.next`.
    * `request.startRevision` is ignored. `use` says whether the cluster has reached that revision.
    */
-  follow(request: WatchCreateRequest, follower: Follower, use: 'live' | 'history' = 'live'): void {
+  follow(request: WatchCreateRequest, follower: Follower, use: StreamUse = 'live'): void {
     const normalized = { ...request, startRevision: 0, watchId: 0n, progressNotify: false };
     const id = latin1(WatchCreateRequest.encode(normalized));
     let group = this.#groups.get(id);
     if (group === undefined) {
-      const { scheduler, onEvent } = this.#ports;
+      const { scheduler, backlogs, onEvent } = this.#ports;
       group = new WatchGroup(normalized, {
         streams: this.#streams,
         scheduler,
+        backlogs,
         onUpdate: ({ events }, { followers }) => {
           this.sharedEvents += events.length * (followers.size - 1);
           for (const event of events) onEvent(event);
         },
+        // The follower's group may have been closed with its last feed.
+        onEvicted: (evicted, newUse) => this.follow(normalized, evicted, newUse),
         onEmpty: () => this.#groups.delete(id),
       });
       this.#groups.set(id, group);
@@ -57,7 +62,7 @@ export class SharedWatches {
   }
 }
 
-interface GroupPorts extends Pick<FeedPorts, 'streams' | 'onUpdate'> {
+interface GroupPorts extends Pick<FeedPorts, 'streams' | 'backlogs' | 'onUpdate' | 'onEvicted'> {
   readonly scheduler: SharedWatchesPorts['scheduler'];
   readonly onEmpty: () => void;
 }
@@ -79,33 +84,37 @@ class WatchGroup {
     this.#feedPorts = {
       streams: ports.streams,
       scheduler: ports.scheduler,
+      backlogs: ports.backlogs,
       onUpdate: ports.onUpdate,
+      onOpen: (feed) => this.#add(feed),
       onDrained: (feed) => this.#tryMerge(feed),
-      onEvicted: (follower) => this.attach(follower, 'history'),
+      onEvicted: ports.onEvicted,
       onEmpty: (feed) => this.#remove(feed),
     };
   }
 
   attach(follower: Follower, use: StreamUse): void {
     const feed = this.feeds.find((each) => each.canServeFrom(follower.next));
-    if (feed !== undefined) {
-      feed.add(follower);
-      return;
-    }
-    this.feeds.push(new WatchFeed(this.#request, follower, use, this.#feedPorts));
-    if (this.feeds.length === 1) return;
+    if (feed === undefined) WatchFeed.open(this.#request, follower, use, this.#feedPorts);
+    else feed.add(follower);
+  }
+
+  #add(feed: WatchFeed): void {
+    if (this.feeds.push(feed) === 1) return;
     this.#mergeTimer ??= this.#ports.scheduler.every(MERGE_INTERVAL_MS, () => {
       for (const behind of this.feeds.slice(1)) behind.requestProgress();
     });
   }
 
   /**
-   * Called when `feed` has delivered all its updates. Moves its watchers to the main feed, unless
-   * the main feed is ahead.
+   * Called when `feed` has delivered all its updates. Moves its watchers to an older feed that is
+   * not ahead, and that a member has accepted.
    */
   #tryMerge(feed: WatchFeed): void {
-    const [first] = this.feeds;
-    if (first === undefined || first === feed || !first.canServeFrom(feed.next)) return;
+    const first = this.feeds.find(
+      (each) => each === feed || (each.isAccepted && each.canServeFrom(feed.next)),
+    );
+    if (first === undefined || first === feed) return;
     for (const follower of feed.followers) {
       feed.remove(follower);
       first.add(follower);

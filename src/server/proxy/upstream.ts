@@ -20,6 +20,8 @@ export interface UpstreamEvents {
   onDrain?(): void;
   /** Another member would serve this stream better. Repeated about every second while that holds. */
   onAvoided?(): void;
+  /** The stream's member has no leader. Repeated about every second while that holds. */
+  onLeaderless?(): void;
   /** The call has ended, with status OK when `failure` is undefined. */
   onEnd(failure: RpcFailure | undefined): void;
 }
@@ -54,6 +56,10 @@ export function metadataOf(call: Call): Metadata {
     if (value !== undefined) metadata[name] = value;
   }
   return metadata;
+}
+
+export function hasToken(metadata: Metadata): boolean {
+  return 'token' in metadata || 'authorization' in metadata;
 }
 
 /** Options for an upstream call on behalf of a client's `call`: its metadata, timeout and cancellation. */

@@ -1,35 +1,39 @@
 /**
  * A feed is one upstream watcher shared by many client watchers, its followers.
  *
- * Updates are buffered until every follower has received them. When the buffer is full and all
- * followers are slow, the feed gets a stream of its own, and pauses it. As soon as one has caught
- * up, the slowest are evicted and continue on a separate feed.
+ * Updates are buffered until every follower has received them. A feed whose buffer is full takes the
+ * first of these steps that is possible:
+ *
+ * 1. It pauses its stream, if that delays only the slow clients.
+ * 2. It requests a watcher on a new stream for the slow followers, and keeps buffering until a
+ *    member has created it, or the memory for backlogs is used up.
+ * 3. It evicts the slow followers, which then need tokens that are still valid.
  */
 import { defined } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import type { RpcFailure } from '../../grpc/index.ts';
+import type { BacklogMemory } from '../../mvcc/index.ts';
 import type { WatchCreateRequest, WatchResponse } from '../../pb/index.ts';
-import { UpstreamWatcher, type WatcherOwner } from './upstream-watcher.ts';
+import { FeedBuffer, type Reader } from './feed-buffer.ts';
+import { Handover } from './handover.ts';
+import { hasToken } from './upstream.ts';
+import { type Opener, UpstreamWatcher, type WatcherOwner } from './upstream-watcher.ts';
 import type { StreamUse, WatchStream } from './watch-stream.ts';
 import type { WatchStreams } from './watch-streams.ts';
 import { boundedResponses, WatchUpdate } from './watch-update.ts';
 
-/** High-water mark of a feed's buffer. An update that crosses it is kept, and pauses the stream. */
-export const FEED_BYTES_MAX = 256 * 1024;
-/** How long the watcher stays open while its stream is paused. */
+/** How long a watcher that needs no token stays open while its stream is paused. */
 const PAUSE_MS_MAX = 1000;
+/** The pause after a replacement was denied, before the next follower's token is tried. */
+const DENIED_RETRY_MS = 1000;
 
 /** A watcher of a client, or of the proxy itself. */
-export interface Follower {
+export interface Follower extends Reader, Opener {
   /** The feed that serves this watcher. Set by the feed. */
   feed: WatchFeed | undefined;
-  /** Sequence number of the next update to deliver. Set by the feed. */
-  at: number;
   /** The next revision that this watcher needs. Older events are skipped. */
   next: Revision;
-  /** The call's metadata, including the auth token, for opening the upstream watcher. */
-  readonly metadata: Readonly<Record<string, string>>;
   /** False on backpressure. The follower then calls {@link WatchFeed.serve} once it has drained. */
   isWritable(): boolean;
   /** Receives an update, and advances `next` past it. */
@@ -38,68 +42,91 @@ export interface Follower {
   cancelled(by: WatchResponse): void;
   /** The cluster denied the watch to this follower's user. */
   onDenied(reason: string): void;
-  /** No member has a leader. No updates arrive until one has. */
+  /** No member that can serve the watch has a leader. No updates arrive until one has. */
   leaderLost(failure: RpcFailure): void;
 }
 
 export interface FeedPorts {
   readonly streams: WatchStreams;
   readonly scheduler: Pick<Scheduler, 'after'>;
+  readonly backlogs: BacklogMemory;
   /** Called with each update before it is delivered. */
   readonly onUpdate: (update: WatchUpdate, feed: WatchFeed) => void;
   /** Called when all buffered updates have been delivered to all followers. */
   readonly onDrained: (feed: WatchFeed) => void;
-  /** Called when a follower needs another feed, as when it is too slow for this one. */
-  readonly onEvicted: (follower: Follower) => void;
+  /** Called with each new feed, also one that has taken over the slow followers of another. */
+  readonly onOpen: (feed: WatchFeed) => void;
+  /** Called when a follower needs another feed. */
+  readonly onEvicted: (follower: Follower, use: StreamUse) => void;
   /** Called when the last follower has left, and the feed is closed. */
   readonly onEmpty: (feed: WatchFeed) => void;
 }
 
-interface Entry {
-  readonly update: WatchUpdate;
-  /** The number of followers that have not received the update yet. */
-  waiting: number;
-}
-
 export class WatchFeed implements WatcherOwner {
-  readonly followers: Set<Follower> = new Set();
   readonly request: WatchCreateRequest;
+  wantsProgress = false;
   readonly #ports: FeedPorts;
+  readonly #buffer: FeedBuffer<Follower>;
+  /** Has no current watcher after a long pause. */
+  readonly #watchers: Handover<UpstreamWatcher>;
   /** The revision after the last received update. */
   #next: Revision;
-  /** Updates not yet delivered to every follower. Their sequence numbers are `[#start, #end)`. */
-  readonly #buffer: Entry[] = [];
-  #end = 0;
-  #bytes = 0;
-  readonly #watcher = new UpstreamWatcher(this);
-  /** The follower whose credentials opened the upstream watcher. */
-  #opener: Follower | undefined = undefined;
-  #isPaused = false;
-  /** Closes the watcher when the stream has been paused for too long. */
   #pauseTimer: Timer | undefined = undefined;
+  /** Set while no replacement is requested, because one was denied. */
+  #deniedTimer: Timer | undefined = undefined;
+  #denials = 0;
 
   /** Opens an upstream watcher for `request`, starting at revision `first.next`. */
-  constructor(request: WatchCreateRequest, first: Follower, use: StreamUse, ports: FeedPorts) {
+  static open(
+    request: WatchCreateRequest,
+    first: Follower,
+    use: StreamUse,
+    ports: FeedPorts,
+  ): void {
+    const buffer = new FeedBuffer<Follower>(ports.backlogs);
+    buffer.add(first);
+    new WatchFeed(request, first.next, buffer, ports).#open(use);
+  }
+
+  private constructor(
+    request: WatchCreateRequest,
+    next: Revision,
+    buffer: FeedBuffer<Follower>,
+    ports: FeedPorts,
+  ) {
     this.request = request;
-    this.#next = first.next;
+    this.#next = next;
+    this.#buffer = buffer;
     this.#ports = ports;
-    this.#attach(first);
-    this.#open(use);
+    this.#watchers = new Handover((watcher) => ports.streams.remove(watcher));
+    for (const follower of buffer.readers) follower.feed = this;
+    ports.onOpen(this);
+  }
+
+  get followers(): ReadonlySet<Follower> {
+    return this.#buffer.readers;
   }
 
   get next(): Revision {
     return this.#next;
   }
 
+  /** Whether a member has created its watcher, which then needs no token any more. */
+  get isAccepted(): boolean {
+    return this.#watchers.current?.createdAt !== undefined;
+  }
+
   /** Whether a follower that needs `next` as its next revision can join without missing events. */
   canServeFrom(next: Revision): boolean {
-    // A new follower has no reason to wait for a sick member.
-    return next >= this.#next && this.#stream?.isHeld !== true;
+    const stream = this.#stream;
+    // A new follower has no reason to wait for a sick member, or for a slow client.
+    const isDelayed = !this.#buffer.isEmpty || stream?.isHeld === true || stream?.isPaused === true;
+    return next >= this.#next && !isDelayed;
   }
 
   add(follower: Follower): void {
-    this.#attach(follower);
-    this.#updateBackpressure();
+    follower.feed = this;
+    this.#buffer.add(follower);
   }
 
   remove(follower: Follower): void {
@@ -111,15 +138,36 @@ export class WatchFeed implements WatcherOwner {
 
   /** Delivers buffered updates to `follower` until it applies backpressure. */
   serve(follower: Follower): void {
-    this.#deliver(follower);
-    this.#updateBackpressure();
-    this.#notifyIfDrained();
+    this.#buffer.deliver([follower]);
+    this.#afterDelivery();
   }
 
-  /** Asks the member which revision the watcher has reached. */
-  requestProgress(): void {
-    this.#watcher.wantsProgress = true;
-    this.#stream?.requestProgress();
+  /** Asks the member which revision the watcher has reached. `isUrgent`: events wait for that. */
+  requestProgress(isUrgent = false): void {
+    this.wantsProgress = true;
+    this.#stream?.requestProgress(isUrgent);
+  }
+
+  replace(watcher: UpstreamWatcher, opener: Opener = watcher.opener): UpstreamWatcher | undefined {
+    if (this.#watchers.candidate !== undefined) return undefined;
+    const candidate = watcher.successor(opener);
+    this.#watchers.propose(candidate);
+    return candidate;
+  }
+
+  onCreated(watcher: UpstreamWatcher): void {
+    if (watcher !== this.#watchers.candidate) return;
+    if (this.#buffer.isFull && this.#buffer.hasCaughtUpReader) {
+      this.#watchers.release(watcher);
+      const slow = this.#buffer.splitOffSlowest();
+      const feed = new WatchFeed(this.request, this.#next, slow, this.#ports);
+      watcher.owner = feed;
+      feed.#watchers.propose(watcher);
+      feed.#updateBackpressure();
+    } else {
+      this.#watchers.accept(watcher);
+      this.#updateBackpressure();
+    }
   }
 
   onResponses(responses: readonly WatchResponse[]): void {
@@ -128,7 +176,8 @@ export class WatchFeed implements WatcherOwner {
       this.#publish(new WatchUpdate(part, isFragmented));
   }
 
-  onCancelled(response: WatchResponse): void {
+  onCancelled(watcher: UpstreamWatcher, response: WatchResponse): void {
+    if (watcher === this.#watchers.candidate) return this.#abandon(watcher);
     const followers = [...this.followers];
     for (const follower of followers) this.#detach(follower);
     this.#close();
@@ -136,147 +185,121 @@ export class WatchFeed implements WatcherOwner {
       // A follower that has joined late may need none of the compacted revisions.
       const isUnaffected =
         response.compactRevision > this.#next && follower.next > response.compactRevision;
-      if (isUnaffected) this.#ports.onEvicted(follower);
+      if (isUnaffected) this.#ports.onEvicted(follower, 'history');
       else follower.cancelled(response);
     }
   }
 
   /**
-   * The cluster denied the watch to the user who opened it. Other users may still have permission,
-   * so it is reopened with the next follower's credentials.
+   * If the feed has no other watcher, the opener's watch fails. Other users may still have
+   * permission, so the watcher is reopened with the next follower's credentials.
    */
-  onDenied(reason: string): void {
-    const opener = defined(this.#opener, 'a denied feed must have a follower that opened it');
-    const isAttached = this.followers.has(opener);
-    if (isAttached) this.#detach(opener);
+  onDenied(watcher: UpstreamWatcher, reason: string): void {
+    if (this.#watchers.candidate !== undefined) return this.#abandon(watcher);
+    this.#watchers.drop(watcher);
+    const opener = [...this.followers].find((follower) => follower === watcher.opener);
+    if (opener !== undefined) this.#detach(opener);
     if (this.followers.size === 0) this.#close();
-    else this.#open(this.#isPaused ? 'exclusive' : 'history');
-    if (isAttached) opener.onDenied(reason);
+    else if (this.#buffer.isFull) this.#updateBackpressure();
+    else this.#open('history');
+    opener?.onDenied(reason);
+  }
+
+  onMoveDenied({ opener }: UpstreamWatcher): void {
+    const others = [...this.followers].filter(({ client }) => client !== opener.client);
+    this.#requestReplacement(others, 'history');
   }
 
   onLeaderLost(failure: RpcFailure): void {
     for (const follower of this.followers) follower.leaderLost(failure);
   }
 
-  /** Undefined after a long pause. */
   get #stream(): WatchStream | undefined {
-    return this.#ports.streams.streamOf(this.#watcher);
-  }
-
-  get #start(): number {
-    return this.#end - this.#buffer.length;
-  }
-
-  #attach(follower: Follower): void {
-    follower.feed = this;
-    follower.at = this.#end;
-    this.followers.add(follower);
+    const { current } = this.#watchers;
+    return current && this.#ports.streams.streamOf(current);
   }
 
   #detach(follower: Follower): void {
-    for (const entry of this.#buffer.slice(follower.at - this.#start)) entry.waiting--;
     follower.feed = undefined;
-    this.followers.delete(follower);
+    this.#buffer.remove(follower);
   }
 
   #open(use: StreamUse): void {
     const [opener] = this.followers;
-    this.#opener = defined(opener, 'an open feed must have a follower');
-    this.#ports.streams.add(this.#watcher, this.#opener.metadata, use);
-    if (this.#isPaused) this.#stream?.pause();
+    const watcher = new UpstreamWatcher(this, defined(opener, 'an open feed must have a follower'));
+    this.#watchers.propose(watcher);
+    this.#ports.streams.add(watcher, use);
   }
 
-  #leaveStream(): void {
-    this.#ports.streams.remove(this.#watcher);
+  #requestReplacement(openers: readonly Opener[], use: StreamUse): void {
+    const { current } = this.#watchers;
+    const opener = openers[this.#denials % openers.length];
+    if (current === undefined || opener === undefined || this.#deniedTimer !== undefined) return;
+    const candidate = this.replace(current, opener);
+    if (candidate !== undefined) this.#ports.streams.add(candidate, use);
+  }
+
+  #abandon(watcher: UpstreamWatcher): void {
+    this.#watchers.drop(watcher);
+    this.#denials++;
+    this.#deniedTimer ??= this.#ports.scheduler.after(DENIED_RETRY_MS, () => {
+      this.#deniedTimer = undefined;
+      this.#updateBackpressure();
+    });
   }
 
   #close(): void {
-    this.#leaveStream();
     this.#pauseTimer?.cancel();
+    this.#deniedTimer?.cancel();
+    this.#watchers.close();
     this.#ports.onEmpty(this);
   }
 
   #publish(update: WatchUpdate): void {
-    if (update.last + 1 < this.#next) return;
+    if (update.last + 1 < this.#next || this.followers.size === 0) return;
     this.#next = update.last + 1;
     this.#ports.onUpdate(update, this);
-    this.#buffer.push({ update, waiting: this.followers.size });
-    this.#end++;
-    this.#bytes += update.bytes;
-    for (const follower of this.followers) this.#deliver(follower);
+    this.#buffer.push(update);
+    this.#afterDelivery();
+  }
+
+  #afterDelivery(): void {
     this.#updateBackpressure();
-    this.#notifyIfDrained();
+    if (this.#buffer.isEmpty && this.followers.size > 0) this.#ports.onDrained(this);
   }
 
-  #deliver(follower: Follower): void {
-    while (follower.at < this.#end && follower.isWritable()) {
-      const entry = defined(
-        this.#buffer[follower.at - this.#start],
-        "a follower's next entry must be in the buffer",
-      );
-      follower.at++;
-      entry.waiting--;
-      follower.onUpdate(entry.update);
-    }
-  }
-
-  /** Drops delivered updates, evicts slow followers, and pauses or resumes the upstream stream. */
   #updateBackpressure(): void {
     if (this.followers.size === 0) return;
-    this.#trim();
-    if (this.#bytes >= FEED_BYTES_MAX && this.#hasCaughtUpFollower) this.#evictSlowest();
-    const isFull = this.#bytes >= FEED_BYTES_MAX;
-    if (isFull === this.#isPaused) return;
-    this.#isPaused = isFull;
-    if (isFull) this.#pause();
-    else this.#resume();
+    const { isFull, hasCaughtUpReader } = this.#buffer;
+    if (isFull && !hasCaughtUpReader && this.#tryToPause()) return;
+    if (isFull && !this.#ports.backlogs.hasRoom) this.#evictSlowest();
+    else if (isFull) this.#requestReplacement([...this.followers], 'exclusive');
+    if (this.followers.size > 0) this.#resume();
   }
 
-  /**
-   * Pauses the stream. The member keeps filling network buffers meanwhile, so after `PAUSE_MS_MAX`
-   * the upstream watcher is closed. `#resume` reopens it.
-   */
-  #pause(): void {
-    if (this.#stream?.watchers.size === 1) {
-      this.#stream.use = 'exclusive';
-      this.#stream.pause();
-    } else {
-      this.#open('exclusive');
-    }
-    this.#pauseTimer = this.#ports.scheduler.after(PAUSE_MS_MAX, () => this.#leaveStream());
+  /** The member keeps filling network buffers, so a watcher that can be reopened is closed later. */
+  #tryToPause(): boolean {
+    const { current } = this.#watchers;
+    if (current === undefined) return true;
+    if (this.#stream?.tryToPause(current) !== true) return false;
+    if (!hasToken(current.opener.metadata))
+      this.#pauseTimer ??= this.#ports.scheduler.after(PAUSE_MS_MAX, () => this.#watchers.close());
+    return true;
   }
 
   #resume(): void {
     this.#pauseTimer?.cancel();
-    if (this.#stream === undefined) this.#open('exclusive');
-    else this.#stream.resume();
-  }
-
-  #notifyIfDrained(): void {
-    if (this.#buffer.length === 0) this.#ports.onDrained(this);
-  }
-
-  #trim(): void {
-    let count = 0;
-    for (const { update, waiting } of this.#buffer) {
-      if (waiting > 0) break;
-      this.#bytes -= update.bytes;
-      count++;
-    }
-    this.#buffer.splice(0, count);
-  }
-
-  /** Whether some follower has received every buffered update. */
-  get #hasCaughtUpFollower(): boolean {
-    return (this.#buffer.at(-1)?.waiting ?? 0) < this.followers.size;
+    this.#pauseTimer = undefined;
+    const { current } = this.#watchers;
+    if (current === undefined) this.#open('exclusive');
+    else this.#stream?.resume(current);
   }
 
   #evictSlowest(): void {
-    while (this.#bytes >= FEED_BYTES_MAX) {
-      const slow = [...this.followers].filter(({ at }) => at === this.#start);
-      for (const follower of slow) this.#detach(follower);
-      this.#trim();
-      for (const follower of slow) this.#ports.onEvicted(follower);
-    }
+    const slow = this.#buffer.splitOffSlowest();
+    const followers = [...slow.readers];
+    for (const follower of followers) slow.remove(follower);
+    if (this.followers.size === 0) this.#close();
+    for (const follower of followers) this.#ports.onEvicted(follower, 'exclusive');
   }
 }

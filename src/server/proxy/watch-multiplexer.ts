@@ -3,9 +3,8 @@ import type { Revision } from '../../base/ids.ts';
 import { WatchProgressRequest, WatchRequest, type WatchResponse } from '../../pb/index.ts';
 import type { UpstreamCall } from './upstream.ts';
 import type { UpstreamWatcher } from './upstream-watcher.ts';
+import { NO_WATCHER } from './watch-update.ts';
 
-/** The watch ID of a failed create, or of a progress notification for the whole stream. */
-export const NO_WATCHER = -1n;
 /** Progress requests in a row that new watchers may cause the member to drop. */
 const STARVED_REQUESTS_MAX = 5;
 
@@ -64,9 +63,9 @@ export class WatchMultiplexer {
     if (watchId === NO_WATCHER) this.#onProgress(response, revision);
     else if (!canceled) watcher?.receive(response);
     // A watcher that has started early may have lost only revisions that it does not need.
-    else if (watcher?.start === 'current' && compactRevision > 0 && compactRevision <= watcher.next)
+    else if (watcher !== undefined && compactRevision > 0 && compactRevision <= watcher.next)
       this.#recreate(watcher, 'explicit');
-    else watcher?.owner.onCancelled(response);
+    else watcher?.owner.onCancelled(watcher, response);
     return true;
   }
 
@@ -90,8 +89,8 @@ export class WatchMultiplexer {
     const watcher = this.#watchers.get(id);
     if (canceled) {
       this.#watchers.delete(id);
-      if (compactRevision > 0) watcher?.owner.onCancelled(response);
-      else watcher?.owner.onDenied(cancelReason);
+      if (compactRevision > 0) watcher?.owner.onCancelled(watcher, response);
+      else watcher?.owner.onDenied(watcher, cancelReason);
     } else if (watcher === undefined) {
       this.#sendCancel(id);
     } else {
@@ -104,11 +103,10 @@ export class WatchMultiplexer {
     // The highest revision so far only grows, so a watcher is created three times at most.
     const start = revision === 0 ? 'explicit' : watcher.startAt(this.#revision);
     if (start !== watcher.start) return this.#recreate(watcher, start);
-    watcher.createdAt = revision;
-    watcher.isEstablished = true;
     this.#hasNewWatcher = true;
     // Shows early whether this server reports progress at all.
     if (this.#progressRequests === 0) this.requestProgress();
+    watcher.confirm(revision);
   }
 
   /**

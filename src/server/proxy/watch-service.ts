@@ -1,6 +1,7 @@
 /** The proxy's Watch service. Identical client watchers share one upstream `WatchFeed`. */
 import { compareBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { joinUnspooled } from '../../base/spool.ts';
 import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { type BacklogMemory, ResponseBacklog } from '../../mvcc/index.ts';
@@ -18,17 +19,25 @@ import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
 import type { OpenCalls } from '../api/open-calls.ts';
 import { failureOf } from '../api/rpc-errors.ts';
 import { rejectionOf } from '../client/retry-rules.ts';
+import { type NotifiedWatcher, ProgressNotifier } from './progress-notifier.ts';
 import type { SharedWatches } from './shared-watches.ts';
-import { ask, asRpcFailure, type Metadata, metadataOf, type Upstream } from './upstream.ts';
+import {
+  ask,
+  asRpcFailure,
+  hasToken,
+  type Metadata,
+  metadataOf,
+  type Upstream,
+} from './upstream.ts';
 import type { Follower, WatchFeed } from './watch-feed.ts';
-import { NO_WATCHER } from './watch-multiplexer.ts';
-import type { WatchUpdate } from './watch-update.ts';
+import { NO_WATCHER, type WatchUpdate } from './watch-update.ts';
 
 export interface WatchPorts {
   readonly upstream: Upstream;
   readonly watches: SharedWatches;
   readonly calls: OpenCalls;
   readonly backlogs: BacklogMemory;
+  readonly scheduler: Pick<Scheduler, 'after'>;
 }
 
 export function watchService(ports: WatchPorts): ServiceEntry {
@@ -54,6 +63,7 @@ const REJECTION_CODES: ReadonlySet<RpcFailure['code']> = new Set([
 
 class WatchCall {
   readonly metadata: Readonly<Record<string, string>>;
+  readonly progress: ProgressNotifier;
   readonly #call: BidiCall;
   readonly #ports: WatchPorts;
   readonly #backlog: ResponseBacklog;
@@ -67,8 +77,6 @@ class WatchCall {
   #cancelCheck: (() => void) | undefined = undefined;
   /** Watchers whose updates are blocked by backpressure, in round-robin order. */
   readonly #waiting = new Set<ClientWatcher>();
-  /** Watchers that have had no progress notification since the client's progress request. */
-  #awaitingProgress = new Set<ClientWatcher>();
   #header: ResponseHeader | undefined = undefined;
 
   constructor(call: BidiCall, ports: WatchPorts) {
@@ -79,6 +87,13 @@ class WatchCall {
       { send: (response) => call.send(joinUnspooled(response)) },
       ports.backlogs,
     );
+    this.progress = new ProgressNotifier({
+      watchers: this.#watchers,
+      scheduler: ports.scheduler,
+      send: (message) => this.#send(message),
+      notify: (watchId, revision) =>
+        this.#send(WatchResponse.create({ header: { ...this.#lastHeader, revision }, watchId })),
+    });
   }
 
   serve(): void {
@@ -100,7 +115,7 @@ class WatchCall {
     return !this.#isFull;
   }
 
-  send(response: WatchResponse | Uint8Array): void {
+  #send(response: WatchResponse | Uint8Array): void {
     const bytes = response instanceof Uint8Array ? response : WatchResponse.encode(response);
     if (this.#isClosed) return;
     this.#backlog.send(bytes);
@@ -118,23 +133,11 @@ class WatchCall {
     this.#watchers.delete(watcher.id);
     this.#waiting.delete(watcher);
     this.#respond({ ...reason, watchId: watcher.id, canceled: true });
-    this.confirmProgress(watcher);
+    this.progress.onCancelled(watcher);
   }
 
   recordHeader(update: WatchUpdate): void {
     this.#header = update.header;
-  }
-
-  /**
-   * Records that `watcher` has caught up with the progress request, or was cancelled. After the
-   * last such watcher, sends the progress notification.
-   */
-  confirmProgress(watcher: ClientWatcher): void {
-    if (!this.#awaitingProgress.delete(watcher) || this.#awaitingProgress.size > 0) return;
-    const nexts = [...this.#watchers.values()].map(({ next }) => next);
-    if (nexts.length === 0 || this.#isFull) return;
-    const header = { ...this.#lastHeader, revision: Math.min(...nexts) - 1 };
-    this.#respond({ header, watchId: NO_WATCHER });
   }
 
   #accept(bytes: Uint8Array): void {
@@ -143,7 +146,7 @@ class WatchCall {
     const { createRequest, cancelRequest, progressRequest } = request;
     if (createRequest !== undefined) this.#create(createRequest);
     else if (cancelRequest !== undefined) this.#cancel(cancelRequest.watchId);
-    else if (progressRequest !== undefined) this.#requestProgress();
+    else if (progressRequest !== undefined) this.progress.request();
   }
 
   #create(request: WatchCreateRequest): void {
@@ -159,7 +162,7 @@ class WatchCall {
   #checkAccess(watch: WatchCreateRequest): void {
     const { key, rangeEnd } = watch;
     // Without a token only the revision is needed, and counting a single key is cheaper.
-    const end = 'token' in this.metadata || 'authorization' in this.metadata ? { rangeEnd } : {};
+    const end = hasToken(this.metadata) ? { rangeEnd } : {};
     const range = { key, ...end, serializable: true, countOnly: true, limit: 1 };
     this.#isCheckingAccess = true;
     this.#call.pause();
@@ -205,15 +208,13 @@ class WatchCall {
     if (this.#isClosed) return;
     this.#header = header;
     const id = watch.watchId === 0n ? this.#freeId() : watch.watchId;
-    const next = watch.startRevision === 0 ? this.#lastHeader.revision + 1 : watch.startRevision;
-    const watcher = new ClientWatcher(this, { id, next, wantsProgress: watch.progressNotify });
+    // The member that has checked the access may lag behind those that feed the stream.
+    const revision = this.progress.advanceTo(this.#lastHeader.revision);
+    const watcher = new ClientWatcher(this, { id, watch, revision });
     this.#watchers.set(id, watcher);
     this.#respond({ watchId: id, created: true });
-    this.#ports.watches.follow(
-      watch,
-      watcher,
-      next > this.#lastHeader.revision ? 'live' : 'history',
-    );
+    this.#ports.watches.follow(watch, watcher, watcher.next > revision ? 'live' : 'history');
+    this.progress.onCreated(watcher);
   }
 
   #freeId(): bigint {
@@ -232,13 +233,9 @@ class WatchCall {
     this.end(watcher, {});
   }
 
-  #requestProgress(): void {
-    this.#awaitingProgress = new Set(this.#watchers.values());
-    for (const { feed } of this.#awaitingProgress) feed?.requestProgress();
-  }
-
   #respond(fields: Partial<WatchResponse>): void {
-    this.send(WatchResponse.create({ header: this.#lastHeader, ...fields }));
+    const revision = this.progress.advanceTo(this.#lastHeader.revision);
+    this.#send(WatchResponse.create({ header: { ...this.#lastHeader, revision }, ...fields }));
   }
 
   get #lastHeader(): ResponseHeader {
@@ -265,6 +262,7 @@ class WatchCall {
     this.#isClosed = true;
     this.#cancelCheck?.();
     this.#backlog.close();
+    this.progress.close();
     for (const watcher of this.#watchers.values()) watcher.feed?.remove(watcher);
     this.#watchers.clear();
     this.#waiting.clear();
@@ -272,51 +270,61 @@ class WatchCall {
 }
 
 /** One watcher in a client's stream. */
-class ClientWatcher implements Follower {
+class ClientWatcher implements Follower, NotifiedWatcher {
   feed: WatchFeed | undefined = undefined;
   at = 0;
   next: Revision;
   readonly id: bigint;
-  readonly #wantsProgress: boolean;
-  readonly #call: WatchCall;
+  readonly startRevision: Revision;
+  readonly wantsProgress: boolean;
+  readonly client: WatchCall;
 
+  /** `revision` is the one in the header of its `created` response. */
   constructor(
-    call: WatchCall,
-    options: { readonly id: bigint; readonly next: Revision; readonly wantsProgress: boolean },
+    client: WatchCall,
+    options: {
+      readonly id: bigint;
+      readonly watch: WatchCreateRequest;
+      readonly revision: Revision;
+    },
   ) {
-    this.#call = call;
+    const { startRevision, progressNotify } = options.watch;
+    this.client = client;
     this.id = options.id;
-    this.next = options.next;
-    this.#wantsProgress = options.wantsProgress;
+    this.startRevision = startRevision;
+    this.next = startRevision === 0 ? options.revision + 1 : startRevision;
+    this.wantsProgress = progressNotify;
   }
 
-  get metadata(): Readonly<Record<string, string>> {
-    return this.#call.metadata;
+  get metadata(): Metadata {
+    return this.client.metadata;
   }
 
   isWritable(): boolean {
-    return this.#call.isWritableFor(this);
+    return this.client.isWritableFor(this);
   }
 
   onUpdate(update: WatchUpdate): void {
-    this.#call.recordHeader(update);
-    if (!update.isProgress || this.#wantsProgress) {
-      for (const message of update.messages(this.id, this.next)) this.#call.send(message);
-    }
-    this.next = Math.max(this.next, update.last + 1);
-    if (update.isProgress) this.#call.confirmProgress(this);
+    const { client, next: from } = this;
+    // Older updates include all progress before a future start, which a member does not report.
+    if (update.last + 1 < from) return;
+    const isNews = update.last >= from;
+    this.next = update.last + 1;
+    client.recordHeader(update);
+    if (update.isProgress) client.progress.onProgress(this, update, isNews);
+    else if (isNews) client.progress.onEvents(this, update, update.messages(this.id, from));
   }
 
   cancelled({ header, compactRevision, cancelReason }: WatchResponse): void {
-    this.#call.end(this, { header, compactRevision, cancelReason });
+    this.client.end(this, { header, compactRevision, cancelReason });
   }
 
   onDenied(message: string): void {
-    this.#call.fail({ code: 'Unavailable', message });
+    this.client.fail({ code: 'Unavailable', message });
   }
 
   leaderLost(failure: RpcFailure): void {
-    if (this.metadata['hasleader'] === 'true') this.#call.fail(failure);
+    if (this.metadata['hasleader'] === 'true') this.client.fail(failure);
   }
 }
 

@@ -9,8 +9,8 @@ import { failureOf } from '../api/rpc-errors.ts';
 import { retain } from '../client/attempt.ts';
 import { rejectionOf } from '../client/retry-rules.ts';
 import { findMovable, findObstacle, isDenial, type Obstacle } from './resumption-check.ts';
-import type { Metadata, Upstream } from './upstream.ts';
-import type { UpstreamWatcher } from './upstream-watcher.ts';
+import { hasToken, type Metadata, type Upstream } from './upstream.ts';
+import type { Opener, UpstreamWatcher } from './upstream-watcher.ts';
 import { WatchMultiplexer } from './watch-multiplexer.ts';
 
 /** The pause before a failed call is opened again, or an obstacle is checked again. */
@@ -21,12 +21,14 @@ const PROGRESS_MS = 100;
 const LEADERLESS_MS_MAX = 4000;
 /** How long watchers wait for a sick member rather than be cancelled by a healthy one. */
 export const HOLD_MS_MAX = 30_000;
+/** How long they wait if the others deny them. Their clients must then log in again. */
+export const DENIED_HOLD_MS_MAX = 120_000;
 
 /**
  * - `live`: shared by watchers that are up to date.
  * - `history`: its watchers began at past revisions. A member sends their events in bulk, which
  *   would delay the events and progress notifications of any other watcher on the stream.
- * - `exclusive`: it takes no further watchers. A feed that has it to itself may pause it.
+ * - `exclusive`: it takes no further watchers, as after it has been paused.
  */
 export type StreamUse = 'live' | 'history' | 'exclusive';
 
@@ -34,25 +36,22 @@ export interface WatchStreamPorts {
   readonly upstream: Upstream;
   readonly clock: Pick<Clock, 'monotonicMs'>;
   readonly scheduler: Pick<Scheduler, 'after'>;
-  /** Moves some of the stream's watchers, never all, to a new stream. */
-  readonly split: (watchers: readonly UpstreamWatcher[], use: StreamUse) => void;
+  /** Moves watchers to a new stream. Each stays on this one until a member has accepted it there. */
+  readonly move: (watchers: readonly UpstreamWatcher[], use: StreamUse) => void;
   /** Called when the last watcher has left, and the stream is closed. */
   readonly onEmpty: (stream: WatchStream) => void;
 }
 
 /**
- * - `following`: the call requires a leader and may be redirected, so a sick member ends it.
+ * - `following`: the call requires a leader and may be redirected, so a sick member ends it. A call
+ *   with a token might not be accepted again, so it requires no leader, and members keep it open.
  * - `parked`: the member has done so, and the call was opened there again without those conditions.
  *   A member that recovers applies the missed writes and compactions at once, and only a watcher
  *   that is open by then gets the events. The stream follows again as soon as that loses nothing.
  */
 type Placement =
   | { readonly state: 'following' }
-  | {
-      readonly state: 'parked';
-      readonly endpoint: string | undefined;
-      readonly leaderDueMs: number;
-    };
+  | { readonly state: 'parked'; readonly endpoint: string | undefined };
 
 const FOLLOWING: Placement = { state: 'following' };
 
@@ -66,10 +65,15 @@ export class WatchStream {
   #multiplexer: WatchMultiplexer | undefined = undefined;
   /** The call for which a move is being checked. */
   #checked: WatchMultiplexer | undefined = undefined;
-  /** Since when a move would have cancelled a watcher. */
+  /** Since when it has tried to leave a sick member, while another has a leader. */
   #heldSinceMs: number | undefined = undefined;
+  /** When the owners are notified that no member can serve them with a leader. */
+  #leaderDueMs: number | undefined = undefined;
+  #leaderlessMs = -Infinity;
   #reopenedMs = -Infinity;
-  #isPaused = false;
+  /** The number of watchers that keep it paused. */
+  #pauses = 0;
+  #isUrgentProgressSent = false;
   #retry: Timer | undefined = undefined;
   #progress: Timer | undefined = undefined;
 
@@ -80,9 +84,13 @@ export class WatchStream {
     this.#open(FOLLOWING);
   }
 
-  /** Whether it stays at a sick member, because the others would cancel or deny a watcher. */
+  /** Whether it is at a sick member, which its watchers are leaving or cannot leave. */
   get isHeld(): boolean {
     return this.#heldSinceMs !== undefined;
+  }
+
+  get isPaused(): boolean {
+    return this.#pauses > 0;
   }
 
   get acceptsWatchers(): boolean {
@@ -93,60 +101,106 @@ export class WatchStream {
   add(watcher: UpstreamWatcher): void {
     this.watchers.add(watcher);
     this.#multiplexer?.create(watcher);
+    if (watcher.isPaused) this.#pause();
   }
 
   remove(watcher: UpstreamWatcher): void {
     if (!this.watchers.delete(watcher)) return;
-    if (this.watchers.size > 0) return this.#multiplexer?.cancel(watcher);
+    if (this.watchers.size > 0) {
+      this.#multiplexer?.cancel(watcher);
+      if (watcher.isPaused) this.#resume();
+      return;
+    }
     this.#closeCall();
     this.#progress?.cancel();
     this.#ports.onEmpty(this);
   }
 
-  pause(): void {
-    this.#isPaused = true;
-    this.#multiplexer?.call.pause();
+  /** Pauses the stream for a watcher whose clients are all slow, unless that delays another client. */
+  tryToPause(watcher: UpstreamWatcher): boolean {
+    if (this.watchers.size > 1 && !this.#servesOnly(watcher.owner.followers)) return false;
+    if (!watcher.isPaused) this.#pause();
+    watcher.isPaused = true;
+    return true;
   }
 
-  resume(): void {
-    this.#isPaused = false;
-    this.#multiplexer?.call.resume();
+  resume(watcher: UpstreamWatcher): void {
+    if (!watcher.isPaused) return;
+    watcher.isPaused = false;
+    this.#resume();
   }
 
-  /** Asks which revision the watchers have reached, until all that want to know have been notified. */
-  requestProgress(): void {
-    if (this.#progress !== undefined) return;
-    if (!this.#isPaused) this.#multiplexer?.requestProgress();
-    this.#progress = this.#ports.scheduler.after(PROGRESS_MS, () => {
+  /**
+   * Asks which revision the watchers have reached, until all that want to know have been notified.
+   * One urgent request in each interval is sent at once.
+   */
+  requestProgress(isUrgent = false): void {
+    const isDue = this.#progress === undefined;
+    if (!isDue && (!isUrgent || this.#isUrgentProgressSent)) return;
+    this.#isUrgentProgressSent = isUrgent;
+    if (!this.isPaused) this.#multiplexer?.requestProgress();
+    this.#progress ??= this.#ports.scheduler.after(PROGRESS_MS, () => {
       this.#progress = undefined;
-      if ([...this.watchers].some(({ wantsProgress }) => wantsProgress)) this.requestProgress();
+      if ([...this.watchers].some(({ owner }) => owner.wantsProgress)) this.requestProgress();
     });
+  }
+
+  #servesOnly(followers: Iterable<Opener>): boolean {
+    const clients = new Set([...followers].map(({ client }) => client));
+    for (const { owner } of this.watchers)
+      for (const { client } of owner.followers) if (!clients.has(client)) return false;
+    return true;
+  }
+
+  #pause(): void {
+    this.use = 'exclusive';
+    if (this.#pauses++ === 0) this.#multiplexer?.call.pause();
+  }
+
+  #resume(): void {
+    if (--this.#pauses === 0) this.#multiplexer?.call.resume();
   }
 
   #open(placement: Placement): void {
     this.#closeCall();
     this.#placement = placement;
+    const { credentials } = this;
+    const metadata = hasToken(credentials) ? credentials : { ...credentials, hasleader: 'true' };
     const options =
       placement.state === 'parked'
-        ? { metadata: this.credentials, stayAt: placement.endpoint }
-        : { metadata: { ...this.credentials, hasleader: 'true' }, isRepeatable: true };
+        ? { metadata: credentials, stayAt: placement.endpoint }
+        : { metadata, isRepeatable: true };
     const multiplexer: WatchMultiplexer = new WatchMultiplexer(
       this.#ports.upstream.open(WatchService.methods.Watch.path, options, {
         onMessage: (bytes) => this.#receive(multiplexer, bytes),
         onAvoided: () => void this.#tryToMove(),
+        onLeaderless: () => this.#onLeaderless(),
         onEnd: (failure) => this.#onEnd(multiplexer, failure),
       }),
     );
     this.#multiplexer = multiplexer;
     for (const watcher of this.watchers) multiplexer.create(watcher);
-    if (this.#isPaused) multiplexer.call.pause();
+    if (this.isPaused) multiplexer.call.pause();
   }
 
   #closeCall(): void {
     this.#retry?.cancel();
     this.#multiplexer?.call.cancel();
     this.#multiplexer = undefined;
+    for (const watcher of this.watchers) watcher.createdAt = undefined;
+    this.#forgetSickness();
+  }
+
+  #forgetSickness(): void {
     this.#heldSinceMs = undefined;
+    this.#leaderDueMs = undefined;
+  }
+
+  /** The member itself ends a call without a token, after it has reported its last progress. */
+  #onLeaderless(): void {
+    if (!hasToken(this.credentials)) return;
+    this.#leaderlessMs = this.#ports.clock.monotonicMs();
+    void this.#tryToMove();
   }
 
   #receive(multiplexer: WatchMultiplexer, bytes: Uint8Array): void {
@@ -160,7 +214,7 @@ export class WatchStream {
     if (failure !== undefined && isDenial(failure)) {
       // The owners may open new watchers meanwhile, which must get another stream.
       this.use = 'exclusive';
-      for (const { owner } of this.watchers) owner.onDenied(failure.message);
+      for (const watcher of this.watchers) watcher.owner.onDenied(watcher, failure.message);
       return;
     }
     if (failure?.message.includes('larger than max') === true) this.#halve();
@@ -171,9 +225,9 @@ export class WatchStream {
     const isMemberSick = rejection === 'redirect' || rejection === 'no-leader';
     if (!isMemberSick || this.#placement.state === 'parked')
       return this.#retryAfter(pauseMs, () => this.#open(FOLLOWING));
+    this.#open({ state: 'parked', endpoint: call.endpoint });
     // A member ends an open stream for lack of a leader only after it has waited for one itself.
-    const leaderDueMs = nowMs + (isAccepted && rejection === 'no-leader' ? 0 : LEADERLESS_MS_MAX);
-    this.#open({ state: 'parked', endpoint: call.endpoint, leaderDueMs });
+    this.#leaderDueMs = nowMs + (isAccepted && rejection === 'no-leader' ? 0 : LEADERLESS_MS_MAX);
     this.#retryAfter(pauseMs, () => void this.#tryToMove());
   }
 
@@ -184,7 +238,7 @@ export class WatchStream {
   #halve(): void {
     this.use = 'exclusive';
     const half = [...this.watchers].slice(Math.ceil(this.watchers.size / 2));
-    if (half.length > 0) this.#ports.split(half, 'exclusive');
+    if (half.length > 0) this.#ports.move(half, 'exclusive');
   }
 
   #retryAfter(pauseMs: number, task: () => void): void {
@@ -192,40 +246,47 @@ export class WatchStream {
     this.#retry = this.#ports.scheduler.after(pauseMs, task);
   }
 
-  /** Replaces the call by one at the healthiest member. Watchers that would be lost there stay. */
+  /** Moves the watchers to the healthiest member. Those that would be lost there stay. */
   async #tryToMove(): Promise<void> {
     const multiplexer = this.#multiplexer;
     if (multiplexer === undefined || multiplexer === this.#checked) return;
     this.#checked = multiplexer;
-    const { upstream, split } = this.#ports;
+    const { upstream, move } = this.#ports;
     const obstacle = await findObstacle(upstream, this.watchers, this.credentials);
     const movable =
       obstacle === 'compacted' ? await findMovable(upstream, this.watchers, this.credentials) : [];
     if (multiplexer !== this.#multiplexer) return;
     this.#checked = undefined;
-    const leaving = movable.filter((watcher) => this.watchers.has(watcher));
-    if (obstacle === undefined || leaving.length === this.watchers.size || !this.#mayStay(obstacle))
-      return this.#open(FOLLOWING);
-    if (leaving.length > 0) split(leaving, this.use);
-    const placement = this.#placement;
-    if (placement.state === 'parked') {
-      this.#retryAfter(RETRY_MS, () => void this.#tryToMove());
-      if (obstacle === 'no-leader' && this.#ports.clock.monotonicMs() >= placement.leaderDueMs)
-        for (const { owner } of this.watchers) owner.onLeaderLost(failureOf('SERVER_NO_LEADER'));
-    } else if (obstacle === 'no-leader') {
-      // The member may be frozen, and would then never report the loss of the leader.
-      this.#onEnd(multiplexer, failureOf('SERVER_REDIRECTED'));
-    } else {
-      // If the advice to move is not repeated, the member has recovered.
-      this.#retryAfter(LEADERLESS_MS_MAX, () => {
-        this.#heldSinceMs = undefined;
-      });
-    }
+    if (!this.#mayStay(obstacle)) return this.#open(FOLLOWING);
+    const leaving = [...(obstacle === undefined ? this.watchers : movable)];
+    move(
+      leaving.filter((watcher) => this.watchers.has(watcher)),
+      this.use,
+    );
+    if (obstacle === 'denied') for (const one of this.watchers) one.owner.onMoveDenied(one);
+    if (this.watchers.size > 0) this.#stay(multiplexer, obstacle);
   }
 
-  #mayStay(obstacle: Obstacle): boolean {
-    if (obstacle !== 'compacted' && obstacle !== 'denied') return true;
+  #stay(multiplexer: WatchMultiplexer, obstacle: Obstacle | undefined): void {
     const nowMs = this.#ports.clock.monotonicMs();
-    return nowMs - (this.#heldSinceMs ??= nowMs) < HOLD_MS_MAX;
+    const isParked = this.#placement.state === 'parked';
+    // The member may be frozen, and would then never report the loss of the leader.
+    if (obstacle === 'no-leader' && !isParked && !hasToken(this.credentials))
+      return this.#onEnd(multiplexer, failureOf('SERVER_REDIRECTED'));
+    if (isParked) this.#retryAfter(RETRY_MS, () => void this.#tryToMove());
+    // If the advice to move is not repeated, the member has recovered.
+    else this.#retryAfter(LEADERLESS_MS_MAX, () => this.#forgetSickness());
+    const isCutOff = obstacle === 'denied' && nowMs - this.#leaderlessMs < LEADERLESS_MS_MAX / 2;
+    if (obstacle !== 'no-leader' && !isCutOff) return;
+    if (nowMs < (this.#leaderDueMs ??= nowMs + LEADERLESS_MS_MAX)) return;
+    for (const { owner } of this.watchers) owner.onLeaderLost(failureOf('SERVER_NO_LEADER'));
+  }
+
+  /** Without an obstacle it stays too, until the successors of its watchers have been accepted. */
+  #mayStay(obstacle: Obstacle | undefined): boolean {
+    if (obstacle === 'no-leader' || obstacle === 'unknown') return true;
+    const nowMs = this.#ports.clock.monotonicMs();
+    const heldMs = nowMs - (this.#heldSinceMs ??= nowMs);
+    return heldMs < (obstacle === 'compacted' ? HOLD_MS_MAX : DENIED_HOLD_MS_MAX);
   }
 }

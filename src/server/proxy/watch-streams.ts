@@ -1,8 +1,8 @@
 /** The proxy's Watch streams to the cluster, and which watchers share one. */
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { findObstacle } from './resumption-check.ts';
-import type { Metadata } from './upstream.ts';
-import type { UpstreamWatcher } from './upstream-watcher.ts';
+import { hasToken } from './upstream.ts';
+import type { Opener, UpstreamWatcher } from './upstream-watcher.ts';
 import { type StreamUse, WatchStream, type WatchStreamPorts } from './watch-stream.ts';
 
 /**
@@ -10,18 +10,26 @@ import { type StreamUse, WatchStream, type WatchStreamPorts } from './watch-stre
  * can then resume at a recent revision, although its last event has been compacted.
  */
 const REFRESH = { intervalMs: 1000, streamsMax: 100 } as const;
-/** A token's watchers read history on a stream each. Beyond this number they share the newest. */
+/** A pool's watchers read history on a stream each. Beyond this number they share the newest. */
 export const HISTORY_STREAMS_MAX = 32;
-/** Beyond this number of a token's live streams, one that has caught up is merged into another. */
+/** Beyond this number of a pool's live streams, one that has caught up is merged into another. */
 export const LIVE_STREAMS_MAX = 8;
 
 export interface WatchStreamsPorts extends Pick<WatchStreamPorts, 'upstream' | 'clock'> {
   readonly scheduler: Pick<Scheduler, 'after' | 'every'>;
 }
 
+/**
+ * Only watchers of one pool share a stream. A watcher cannot leave its stream once its token has
+ * expired, so it shares one only with watchers of the same client, for which it can be paused.
+ */
+function poolOf({ client, metadata }: Opener): object | undefined {
+  return hasToken(metadata) ? client : undefined;
+}
+
 export class WatchStreams {
   readonly #ports: WatchStreamsPorts;
-  readonly #byCredentials = new Map<string, Set<WatchStream>>();
+  readonly #byPool = new Map<object | undefined, Set<WatchStream>>();
   /** All streams, the one that was refreshed longest ago first. */
   readonly #all = new Set<WatchStream>();
   readonly #byWatcher = new Map<UpstreamWatcher, WatchStream>();
@@ -35,51 +43,57 @@ export class WatchStreams {
     return this.#byWatcher.get(watcher);
   }
 
-  /** Opens the watcher, or opens it again, with the credentials in `metadata`. */
-  add(watcher: UpstreamWatcher, metadata: Metadata, use: StreamUse): void {
-    const { hasleader: _, ...credentials } = metadata;
-    this.remove(watcher);
-    const shared = this.#accepting(credentials, use)[
-      use === 'history' ? HISTORY_STREAMS_MAX - 1 : 0
-    ];
-    this.#move([watcher], shared ?? this.#open(credentials, use));
+  add(watcher: UpstreamWatcher, use: StreamUse): void {
+    const { opener } = watcher;
+    const shared = this.#accepting(opener, use)[use === 'history' ? HISTORY_STREAMS_MAX - 1 : 0];
+    this.#place(watcher, shared ?? this.#open(opener, use));
   }
 
   remove(watcher: UpstreamWatcher): void {
-    this.#byWatcher.get(watcher)?.remove(watcher);
+    const stream = this.#byWatcher.get(watcher);
     this.#byWatcher.delete(watcher);
+    stream?.remove(watcher);
   }
 
-  #move(watchers: readonly UpstreamWatcher[], stream: WatchStream): void {
+  #place(watcher: UpstreamWatcher, stream: WatchStream): void {
+    this.remove(watcher);
+    this.#byWatcher.set(watcher, stream);
+    stream.add(watcher);
+  }
+
+  /** A watcher that a member serves stays open until its successor has been created. */
+  #move(watchers: readonly UpstreamWatcher[], target: () => WatchStream): void {
+    let stream: WatchStream | undefined;
     for (const watcher of watchers) {
-      this.remove(watcher);
-      this.#byWatcher.set(watcher, stream);
-      stream.add(watcher);
+      if (!this.#byWatcher.has(watcher)) continue;
+      const moved = watcher.createdAt === undefined ? watcher : watcher.owner.replace(watcher);
+      if (moved !== undefined) this.#place(moved, (stream ??= target()));
     }
   }
 
   /** Oldest first. */
-  #accepting(credentials: Metadata, use: StreamUse): WatchStream[] {
-    const streams = this.#byCredentials.get(JSON.stringify(credentials)) ?? [];
+  #accepting(opener: Opener, use: StreamUse): WatchStream[] {
+    const streams = this.#byPool.get(poolOf(opener)) ?? [];
     return [...streams].filter((stream) => stream.use === use && stream.acceptsWatchers);
   }
 
   /** The caller must add a watcher to the stream. */
-  #open(credentials: Metadata, use: StreamUse): WatchStream {
-    const id = JSON.stringify(credentials);
-    const streams = this.#byCredentials.get(id) ?? new Set();
+  #open(opener: Opener, use: StreamUse): WatchStream {
+    const pool = poolOf(opener);
+    const { hasleader: _, ...credentials } = opener.metadata;
+    const streams = this.#byPool.get(pool) ?? new Set();
     const onEmpty = (empty: WatchStream): void => {
       streams.delete(empty);
       this.#all.delete(empty);
-      if (streams.size === 0) this.#byCredentials.delete(id);
+      if (streams.size === 0) this.#byPool.delete(pool);
       if (this.#all.size === 0) this.#timer?.cancel();
     };
     const stream = new WatchStream(credentials, use, {
       ...this.#ports,
       onEmpty,
-      split: (watchers, newUse) => this.#move(watchers, this.#open(credentials, newUse)),
+      move: (watchers, newUse) => this.#move(watchers, () => this.#open(opener, newUse)),
     });
-    this.#byCredentials.set(id, streams.add(stream));
+    this.#byPool.set(pool, streams.add(stream));
     if (this.#all.add(stream).size === 1)
       this.#timer = this.#ports.scheduler.every(REFRESH.intervalMs, () => this.#refresh());
     return stream;
@@ -97,20 +111,20 @@ export class WatchStreams {
 
   /** A merge is optional, so it relies only on the events that the owners have received. */
   async #makeLive(stream: WatchStream): Promise<void> {
-    const { credentials } = stream;
-    stream.use = 'live';
-    if (this.#accepting(credentials, 'live').length <= LIVE_STREAMS_MAX) return;
     const watchers = [...stream.watchers];
+    const opener = watchers[0]?.opener;
+    stream.use = 'live';
+    if (opener === undefined || this.#accepting(opener, 'live').length <= LIVE_STREAMS_MAX) return;
     const positions = watchers.map(({ owner }) => ({
       owner,
       next: owner.next,
       isEstablished: true,
     }));
-    const obstacle = await findObstacle(this.#ports.upstream, positions, credentials);
-    const [target = stream] = this.#accepting(credentials, 'live');
+    const obstacle = await findObstacle(this.#ports.upstream, positions, stream.credentials);
+    const [target = stream] = this.#accepting(opener, 'live');
     if (obstacle !== undefined || target === stream || !stream.acceptsWatchers) return;
     const remaining = watchers.filter((watcher) => stream.watchers.has(watcher));
     for (const watcher of remaining) watcher.distrustProgress();
-    this.#move(remaining, target);
+    this.#move(remaining, () => target);
   }
 }

@@ -6,6 +6,9 @@ import type { Revision } from '../../base/ids.ts';
 import { EVENT_ENVELOPE_BYTES, RESPONSE_BYTES_MAX } from '../../mvcc/index.ts';
 import { Event, KeyValue, type ResponseHeader, WatchResponse } from '../../pb/index.ts';
 
+/** The watch ID of a failed create, or of a progress notification for the whole stream. */
+export const NO_WATCHER = -1n;
+
 export class WatchUpdate {
   readonly #responses: readonly WatchResponse[];
   /** The first revision covered. For a progress notification, the revision in its header. */
@@ -43,6 +46,11 @@ export class WatchUpdate {
     return this.#responses.at(-1)?.header ?? NO_HEADER;
   }
 
+  /** Whether a progress notification is one of the member's interval, and not a requested one. */
+  get isPeriodic(): boolean {
+    return this.#responses.at(-1)?.watchId !== NO_WATCHER;
+  }
+
   /** All events, encoded. */
   get events(): readonly Uint8Array[] {
     return this.#responses.flatMap(({ events }) => events);
@@ -61,6 +69,7 @@ export class WatchUpdate {
           watchId,
           events: response.events.filter((event) => revisionOf(event) >= from),
         }))
+        .filter(({ events }) => events.length > 0)
         .map((response) => WatchResponse.encode(response));
     }
     if (this.#encodedId !== watchId) {

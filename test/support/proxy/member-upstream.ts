@@ -6,7 +6,7 @@
 import assert from 'node:assert/strict';
 import type { MaybeChunked } from '../../../src/base/chunks.ts';
 import { RpcError, type RpcFailure } from '../../../src/grpc/index.ts';
-import { WatchRequest, WatchService } from '../../../src/pb/index.ts';
+import { WatchRequest, WatchResponse, WatchService } from '../../../src/pb/index.ts';
 import type {
   Upstream,
   UpstreamCall,
@@ -16,7 +16,20 @@ import type {
 import type { SimMember } from '../../sim/sim-member.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../server/fake-calls.ts';
 
+const WATCH = WatchService.methods.Watch.path;
 const LOST: RpcFailure = { code: 'Unavailable', message: 'error reading from server: EOF' };
+const INVALID_TOKEN: RpcFailure = {
+  code: 'Unauthenticated',
+  message: 'etcdserver: invalid auth token',
+};
+const DENIAL = WatchResponse.encode(
+  WatchResponse.create({
+    watchId: -1n,
+    created: true,
+    canceled: true,
+    cancelReason: INVALID_TOKEN.message,
+  }),
+);
 
 export class MemberUpstream implements Upstream {
   readonly sim: SimMember;
@@ -25,6 +38,8 @@ export class MemberUpstream implements Upstream {
   readonly streams: Set<RemoteStream> = new Set();
   /** Nothing answers. */
   isDown = false;
+  /** They open no stream and create no watcher. The member accepts all other tokens. */
+  readonly expiredTokens: Set<string | undefined> = new Set();
 
   constructor(sim: SimMember) {
     this.sim = sim;
@@ -33,6 +48,8 @@ export class MemberUpstream implements Upstream {
   async call(path: string, request: Uint8Array, options: UpstreamOptions): Promise<Uint8Array> {
     this.calls.push(path);
     if (this.isDown) throw new RpcError(LOST.code, LOST.message);
+    if (this.expiredTokens.has(options.metadata?.['token']))
+      throw new RpcError(INVALID_TOKEN.code, INVALID_TOKEN.message);
     const method = this.sim.services.get(path);
     assert.ok(method?.kind === 'unary', `${path} is no unary method`);
     const { handler } = method;
@@ -49,6 +66,8 @@ export class MemberUpstream implements Upstream {
     const stream = new RemoteStream(this, path, options, events);
     this.streams.add(stream);
     if (this.isDown) stream.lose();
+    else if (path !== WATCH && this.expiredTokens.has(options.metadata?.['token']))
+      stream.lose(INVALID_TOKEN);
     return stream;
   }
 
@@ -99,8 +118,12 @@ export class RemoteStream implements UpstreamCall {
 
   send(message: Uint8Array): boolean {
     this.messages++;
-    if (this.path === WatchService.methods.Watch.path) {
+    if (this.path === WATCH) {
       const { createRequest, cancelRequest } = WatchRequest.decode(message);
+      if (createRequest && this.#member.expiredTokens.has(this.#call.headers?.['token'])) {
+        this.#soon(() => this.#call.send(DENIAL));
+        return true;
+      }
       this.watchers += Number(createRequest !== undefined) - Number(cancelRequest !== undefined);
     }
     const bytes = message.slice();
@@ -126,12 +149,27 @@ export class RemoteStream implements UpstreamCall {
     this.#soon(() => this.#call.cancel());
   }
 
-  /** The connection is gone. */
-  lose(): void {
+  /** Delivers a message that the member has not sent. */
+  inject(message: Uint8Array): void {
+    this.#events.onMessage(message);
+  }
+
+  /** Discards the first message that waits during a pause. */
+  dropOne(): void {
+    this.#call.takeOne();
+  }
+
+  /** Reports that another member is healthier. */
+  avoid(): void {
+    this.#events.onAvoided?.();
+  }
+
+  /** By default, the connection is gone. */
+  lose(failure: RpcFailure = LOST): void {
     this.#soon(() => {
       if (this.#isOver) return;
       this.#end();
-      this.#events.onEnd(LOST);
+      this.#events.onEnd(failure);
     });
     this.#soon(() => this.#call.cancel());
   }

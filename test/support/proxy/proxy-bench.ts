@@ -86,6 +86,11 @@ export class ProxyBench {
     return new WatchClient(this, this.open(WATCH, headers));
   }
 
+  /** Unlike `sim.pass`, which runs until the member's next timer, this takes exactly `ms`. */
+  async wait(ms: number): Promise<void> {
+    await this.sim.settled(new Promise<void>((done) => this.sim.scheduler.after(ms, done)));
+  }
+
   /** Watchers that the member has for the proxy. */
   get upstreamWatchers(): number {
     return this.upstream.streamsOf(WATCH).reduce((sum, { watchers }) => sum + watchers, 0);

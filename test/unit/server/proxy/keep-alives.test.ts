@@ -4,6 +4,7 @@ import {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   LeaseService,
+  ResponseHeader,
 } from '../../../../src/pb/index.ts';
 import { KEEP_ALIVES_WAITING_MAX } from '../../../../src/server/api/lease.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
@@ -89,6 +90,47 @@ describe('proxy: keep-alives', () => {
     assert.deepEqual(
       streamsOf(bench).map((one) => one === stuck),
       [false],
+    );
+  });
+
+  for (const isPending of [true, false]) {
+    for (const isAccepted of [true, false]) {
+      it(`PROXY-I13 advised to move ${isPending ? 'during' : 'before'} a keep-alive, and the token is ${isAccepted ? 'valid' : 'unknown'} elsewhere -> ${isAccepted ? 'moves' : 'stays'}`, async () => {
+        const bench = await ProxyBench.start();
+        const lease = await grant(bench);
+        const call = bench.open(LeaseKeepAlive.path, { token: 't' });
+        call.receive(keepAlive(lease));
+        await bench.sim.until(() => call.sent.length === 1);
+        if (!isAccepted) bench.upstream.expiredTokens.add('t');
+        const [frozen] = streamsOf(bench);
+        frozen?.pause();
+        if (!isPending) frozen?.avoid();
+        call.receive(keepAlive(lease));
+        if (isPending) frozen?.avoid();
+        await bench.wait(500);
+        assert.equal(call.sent.length, isAccepted ? 2 : 1);
+        await bench.wait(2000);
+        frozen?.resume();
+        await bench.wait(10);
+        assert.deepEqual(
+          [call.isOver, call.sent.length, streamsOf(bench).map((one) => one === frozen)],
+          [false, 2, [!isAccepted]],
+        );
+      });
+    }
+  }
+
+  it('PROXY-I14 a member responds with an older revision -> the client gets the newest so far', async () => {
+    const bench = await ProxyBench.start();
+    const call = bench.open(LeaseKeepAlive.path);
+    for (const revision of [7, 5, 8]) {
+      call.receive(keepAlive(1n));
+      const header = ResponseHeader.create({ revision });
+      streamsOf(bench)[0]?.inject(LeaseKeepAliveResponse.encode({ header, ID: 1n, TTL: 60 }));
+    }
+    assert.deepEqual(
+      call.take().map((bytes) => LeaseKeepAliveResponse.decode(bytes).header?.revision),
+      [7, 7, 8],
     );
   });
 

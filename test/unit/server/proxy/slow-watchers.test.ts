@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FEED_BYTES_MAX } from '../../../../src/server/proxy/watch-feed.ts';
-import { ProxyBench, type WatchClient } from '../../../support/proxy/proxy-bench.ts';
+import { BACKLOG_RESPONSES_MAX } from '../../../../src/mvcc/watch/response-backlog.ts';
+import { FEED_BYTES_MAX } from '../../../../src/server/proxy/feed-buffer.ts';
+import { ProxyBench, WATCH, type WatchClient } from '../../../support/proxy/proxy-bench.ts';
 import { written } from '../../../support/server/requests.ts';
 
 const VALUE = 'x'.repeat(FEED_BYTES_MAX / 8);
 
-async function watcher(bench: ProxyBench, isSlow: boolean): Promise<WatchClient> {
-  const client = bench.watcher();
+async function watcher(bench: ProxyBench, isSlow: boolean, token?: string): Promise<WatchClient> {
+  const client = bench.watcher(token === undefined ? {} : { token });
   await client.watch('a');
   if (isSlow) client.call.sendMax = 1;
   return client;
@@ -18,8 +19,7 @@ async function flood(bench: ProxyBench, follow: () => void = () => undefined): P
   const events: string[] = [];
   for (let count = 0; count < 40; count++) {
     events.push(`a@${await written(bench.sim, 'a', VALUE)}`);
-    // `pass` would run until the member's next timer, and a feed waits only for a second.
-    await bench.sim.settled(new Promise<void>((done) => bench.sim.scheduler.after(10, done)));
+    await bench.wait(10);
     follow();
   }
   return events;
@@ -137,5 +137,86 @@ describe('proxy: slow watchers', () => {
     const received = keys.map((_, id) => client.events(BigInt(id)).length);
     assert.ok(Math.min(...received) >= 1, `every watcher got an event: ${received.join()}`);
     assert.ok(Math.max(...received) <= 3, `no watcher got all its events: ${received.join()}`);
+  });
+});
+
+describe('PROXY-I13: slow watchers whose token has expired', () => {
+  async function readAll(bench: ProxyBench, client: WatchClient, events: string[]): Promise<void> {
+    await bench.sim.until(() => {
+      client.read();
+      return client.call.isOver || client.events().length >= events.length;
+    });
+    assert.deepEqual([client.call.failure, client.events()], [undefined, events]);
+  }
+
+  /** Fills the backlogs of slow clients first, so that the flood stays in the feed. */
+  async function overflow(bench: ProxyBench, fast: WatchClient): Promise<string[]> {
+    const events: string[] = [];
+    for (let count = 0; count < BACKLOG_RESPONSES_MAX + 5; count++) {
+      events.push(`a@${await written(bench.sim, 'a', '')}`);
+      await bench.wait(5);
+      fast.read();
+    }
+    return [...events, ...(await flood(bench, () => fast.read()))];
+  }
+
+  it("a long stall beside the user's other watches -> needs no memory, and blocks no other stream", async () => {
+    const bench = await ProxyBench.start({ backlogBytesMax: 0 });
+    const [slow, other] = [await watcher(bench, true, 't'), bench.watcher({ token: 't' })];
+    slow.call.sendMax = Infinity;
+    await slow.watch('b');
+    slow.call.sendMax = 1;
+    await other.watch('c');
+    await bench.wait(10);
+    bench.upstream.expiredTokens.add('t');
+    const events = await flood(bench);
+    await bench.sim.pass(10_000);
+    await readAll(bench, other, [`c@${await written(bench.sim, 'c', '')}`]);
+    await readAll(bench, slow, events);
+  });
+
+  for (const [name, expired, upstreamWatchers] of [
+    ['is kept in the buffer', ['slow', 'fast'], 1],
+    ["gets a feed with the other user's token", ['slow'], 2],
+  ] as const) {
+    it(`it shares its feed with a fast watcher -> ${name}`, async () => {
+      const bench = await ProxyBench.start({ backlogBytesMax: Infinity });
+      const [slow, fast] = [
+        await watcher(bench, true, 'slow'),
+        await watcher(bench, false, 'fast'),
+      ];
+      await bench.wait(10);
+      for (const token of expired) bench.upstream.expiredTokens.add(token);
+      const events = await overflow(bench, fast);
+      assert.deepEqual(fast.events(), events);
+      await bench.sim.pass(3000);
+      assert.equal(bench.upstreamWatchers, upstreamWatchers);
+      events.push(...(await flood(bench, () => fast.read())));
+      assert.deepEqual(fast.events(), events);
+      await readAll(bench, slow, events);
+    });
+  }
+
+  it('PROXY-I2 the memory for backlogs is used up -> only the slow stream fails', async () => {
+    const bench = await ProxyBench.start({ backlogBytesMax: 2 * FEED_BYTES_MAX });
+    const [slow, fast] = [await watcher(bench, true, 't'), await watcher(bench, false, 't')];
+    await bench.wait(10);
+    bench.upstream.expiredTokens.add('t');
+    await readAll(bench, fast, await overflow(bench, fast));
+    assert.equal(slow.call.failure?.code, 'Unavailable');
+  });
+
+  it('a new watcher of the same key does not wait for it, and does not displace it', async () => {
+    const bench = await ProxyBench.start({ backlogBytesMax: 0 });
+    const slow = await watcher(bench, true, 'old');
+    await bench.wait(10);
+    bench.upstream.expiredTokens.add('old');
+    const before = await flood(bench);
+    const fast = await watcher(bench, false, 'new');
+    const after = await flood(bench, () => fast.read());
+    assert.deepEqual(fast.events(), after);
+    assert.equal(bench.upstream.streamsOf(WATCH).length, 2);
+    fast.call.cancel();
+    await readAll(bench, slow, [...before, ...after]);
   });
 });

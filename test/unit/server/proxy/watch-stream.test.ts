@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { RpcError, type RpcFailure } from '../../../../src/grpc/index.ts';
+import { BacklogMemory } from '../../../../src/mvcc/index.ts';
 import {
   RangeRequest,
   ResponseHeader,
@@ -19,7 +20,7 @@ import type {
   UpstreamOptions,
 } from '../../../../src/server/proxy/upstream.ts';
 import type { Follower } from '../../../../src/server/proxy/watch-feed.ts';
-import { HOLD_MS_MAX } from '../../../../src/server/proxy/watch-stream.ts';
+import { DENIED_HOLD_MS_MAX, HOLD_MS_MAX } from '../../../../src/server/proxy/watch-stream.ts';
 import {
   HISTORY_STREAMS_MAX,
   LIVE_STREAMS_MAX,
@@ -28,6 +29,10 @@ import { ManualTime } from '../../../support/peer/manual-time.ts';
 
 const NO_LEADER = failureOf('SERVER_NO_LEADER');
 const REDIRECTED = failureOf('SERVER_REDIRECTED');
+const INVALID_TOKEN: RpcFailure = {
+  code: 'Unauthenticated',
+  message: 'etcdserver: invalid auth token',
+};
 const ignore = (): void => undefined;
 
 class PlayedCall implements UpstreamCall {
@@ -97,6 +102,7 @@ class PlayedCluster implements Upstream {
     upstream: this,
     clock: this.time,
     scheduler: this.time,
+    backlogs: new BacklogMemory(() => Infinity),
     onEvent: ignore,
   });
   readonly first = this.follow('a', 5);
@@ -136,6 +142,7 @@ class PlayedCluster implements Upstream {
       at: 0,
       next,
       metadata,
+      client: metadata,
       isWritable: () => true,
       onUpdate: ({ last }) => tell(`at ${last}`),
       cancelled: () => tell(`from ${next} cancelled`),
@@ -184,6 +191,7 @@ describe('PROXY-I11: a watch stream whose member is sick', () => {
         [cluster.last.starts, cluster.last.isParked, cluster.told.size],
         [[10], false, 0],
       );
+      cluster.last.accept(10);
       assert.equal(cluster.calls.filter(({ isOpen }) => isOpen).length, 1);
     });
 
@@ -203,6 +211,7 @@ describe('PROXY-I11: a watch stream whose member is sick', () => {
           await cluster.pass(1000);
           if (held.isOpen) held.events.onAvoided?.();
           await turn();
+          if (recovers && heldMs === 5000) cluster.last.accept(10);
         }
         assert.deepEqual(
           [heldMs, cluster.last.starts],
@@ -237,10 +246,7 @@ describe('PROXY-I11: a watch stream whose member is sick', () => {
     });
   }
 
-  for (const failure of [
-    failureOf('API_NOT_FOR_LEARNER'),
-    { code: 'Unauthenticated', message: 'etcdserver: invalid auth token' } as const,
-  ]) {
+  for (const failure of [failureOf('API_NOT_FOR_LEARNER'), INVALID_TOKEN]) {
     it(`the check fails with "${failure.message}" -> keeps its watchers`, async () => {
       const cluster = new PlayedCluster();
       cluster.readFailure = failure;
@@ -258,6 +264,75 @@ describe('PROXY-I11: a watch stream whose member is sick', () => {
     await turn();
     assert.deepEqual([cluster.calls.some(({ isOpen }) => isOpen), cluster.time.timers], [false, 0]);
   });
+});
+
+describe('PROXY-I13: a watch stream with a token', () => {
+  /** Its member has created a watcher of `t` from revision 5 on. */
+  function withToken(): [PlayedCluster, PlayedCall] {
+    const cluster = new PlayedCluster();
+    cluster.follow('t', 5, { token: 'old', hasleader: 'true' });
+    cluster.last.accept(4);
+    return [cluster, cluster.last];
+  }
+
+  async function repeat(cluster: PlayedCluster, ms: number, sign: () => void): Promise<void> {
+    for (let passed = 0; passed < ms; passed += 1000) {
+      sign();
+      await turn();
+      await cluster.pass(1000);
+    }
+  }
+
+  it('one member accepts the check, and another denies the watcher -> stays, and moves later', async () => {
+    const [cluster, sick] = withToken();
+    await cluster.advise();
+    cluster.last.respond(4, { created: true, canceled: true });
+    assert.deepEqual([sick.isOpen, cluster.last.isOpen, cluster.told.size], [true, false, 0]);
+    await repeat(cluster, 1000, () => sick.events.onAvoided?.());
+    assert.equal(sick.isOpen, true);
+    cluster.last.accept(5);
+    assert.deepEqual([sick.isOpen, cluster.last.starts], [false, [5]]);
+  });
+
+  it('the old member delivers more meanwhile -> the successor is created once', async () => {
+    const [cluster, sick] = withToken();
+    await cluster.advise();
+    sick.respond(9, { watchId: 0n });
+    cluster.last.accept(6);
+    assert.deepEqual([sick.isOpen, cluster.last.starts], [false, [5]]);
+  });
+
+  it('the others reject the token -> stays for two minutes', async () => {
+    const [cluster, sick] = withToken();
+    cluster.readFailure = INVALID_TOKEN;
+    await repeat(cluster, DENIED_HOLD_MS_MAX, () => sick.events.onAvoided?.());
+    assert.deepEqual([sick.isOpen, cluster.last === sick, cluster.told.size], [true, true, 0]);
+    await cluster.advise();
+    assert.equal(sick.isOpen, false);
+  });
+
+  it("the others reject the token -> moves with another follower's", async () => {
+    const [cluster, sick] = withToken();
+    cluster.follow('t', 5, { token: 'new' });
+    cluster.readFailure = INVALID_TOKEN;
+    await cluster.advise();
+    cluster.last.accept(5);
+    assert.deepEqual([sick.isOpen, cluster.last.options.metadata], [false, { token: 'new' }]);
+  });
+
+  for (const failure of [NO_LEADER, INVALID_TOKEN]) {
+    it(`no leader, and the check fails with "${failure.message}" -> tells the clients, and keeps its call`, async () => {
+      const [cluster, sick] = withToken();
+      assert.deepEqual(sick.options.metadata, { token: 'old' });
+      cluster.readFailure = failure;
+      await repeat(cluster, 4000, () => sick.events.onLeaderless?.());
+      assert.equal(cluster.told.size, 0);
+      await repeat(cluster, 1000, () => sick.events.onLeaderless?.());
+      assert.deepEqual([...cluster.told], ['t no leader']);
+      await cluster.pass(2 * DENIED_HOLD_MS_MAX);
+      assert.deepEqual([sick.isOpen, cluster.last === sick], [true, true]);
+    });
+  }
 });
 
 describe('PROXY-I2: watchers that read history', () => {
@@ -281,6 +356,8 @@ describe('PROXY-I2: watchers that read history', () => {
     const [cluster, calls] = await withReaders();
     for (const call of calls) call.respond(5);
     await cluster.pass(1000);
+    assert.ok(calls.every(({ isOpen }) => isOpen));
+    cluster.calls[0]?.accept(5);
     assert.equal(cluster.calls.filter(({ isOpen }) => isOpen).length, LIVE_STREAMS_MAX);
     assert.deepEqual(cluster.calls[0]?.starts, [0, ...Array(51 - LIVE_STREAMS_MAX).fill(2)]);
   });
@@ -295,10 +372,12 @@ describe('PROXY-I2: watchers that read history', () => {
 });
 
 describe('PROXY-I12: watchers that share a stream', () => {
-  it('there is one stream for each token', () => {
+  it('there is one stream for all clients without a token, and one for each client with a token', () => {
     const cluster = new PlayedCluster();
     cluster.follow('b', 5, { hasleader: 'true' });
-    for (const key of 'cde') cluster.follow(key, 5, { token: 't' });
+    const client = { token: 't' };
+    for (const key of 'cde') cluster.follow(key, 5, client);
+    cluster.follow('f', 5, { token: 't' });
     const streams = cluster.calls.map(({ options, starts }) => [
       options.metadata?.['token'],
       starts.length,
@@ -306,6 +385,7 @@ describe('PROXY-I12: watchers that share a stream', () => {
     assert.deepEqual(streams, [
       [undefined, 2],
       ['t', 3],
+      ['t', 1],
     ]);
   });
 
