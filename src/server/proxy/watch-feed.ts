@@ -184,7 +184,7 @@ export class WatchFeed implements WatcherOwner {
     for (const follower of followers) {
       // A follower that has joined late may need none of the compacted revisions.
       const isUnaffected =
-        response.compactRevision > this.#next && follower.next > response.compactRevision;
+        response.compactRevision > this.#next && follower.next >= response.compactRevision;
       if (isUnaffected) this.#ports.onEvicted(follower, 'history');
       else follower.cancelled(response);
     }

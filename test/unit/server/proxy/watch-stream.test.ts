@@ -411,6 +411,14 @@ describe('PROXY-I12: watchers that share a stream', () => {
     );
   });
 
+  it('a feed is compacted -> a follower that starts at the compact revision gets a new one', () => {
+    const cluster = new PlayedCluster();
+    for (const next of [1, 3]) cluster.follow('c', next, {}, 'history');
+    cluster.last.respond(4, { created: true, canceled: true, compactRevision: 3 });
+    cluster.last.accept(4);
+    assert.deepEqual([...cluster.told, cluster.last.starts], ['c from 1 cancelled', [0, 3]]);
+  });
+
   it('a message of one watcher is too large -> the others continue without that watcher', async () => {
     const cluster = new PlayedCluster();
     for (const key of 'bcdefgh') cluster.follow(key, 5);
