@@ -1,6 +1,7 @@
 /** Runs the load and the watchers at a steady pace, and completes the history for the checker. */
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Span } from '../../sim/check/history.ts';
 import { ALL_KEYS } from '../../sim/check/span.ts';
 import type { SeededRandom } from '../../sim/seeded-random.ts';
 import { until } from '../../support/until.ts';
@@ -30,7 +31,7 @@ export class Clients {
   readonly #options: ClientOptions;
   /** Watches all keys. Its events are the timeline, so no compaction may overtake it. */
   readonly #witness: Watcher;
-  readonly #watchers: readonly Watcher[];
+  readonly #watchers: Watcher[];
   readonly #loops: Promise<void>[] = [];
   readonly #stop = new AbortController();
   readonly #errors: unknown[] = [];
@@ -78,6 +79,14 @@ export class Clients {
   repeat(name: string, intervalMs: number, act: (member: number) => Promise<unknown>): void {
     const { members } = this.#testbed;
     for (const member of members) this.#loop(name, intervalMs * members.length, () => act(member));
+  }
+
+  /** A watcher for the caller to run. `verify` completes and checks its history. */
+  addWatcher(span: Span): Watcher {
+    const watcher = new Watcher(span, false, this.recording);
+    watcher.next = this.recording.revision;
+    this.#watchers.push(watcher);
+    return watcher;
   }
 
   /** Throws the first error of a client that no fault explains. */

@@ -71,12 +71,13 @@ export class Testbed {
       places: this.members.map((member) => this.#place(member)),
       folders: [this.device.folder],
     });
-    if (this.options.hasAuth) await this.#enableAuth();
     if (this.options.hasProxy === true) {
       this.#direct = this.members.map((member) => this.connect(member));
       const endpoints = this.#cluster.members.map(({ endpoint }) => endpoint);
       this.#proxy = await ProxyProcess.start({ kind: 'etcd-ts', endpoints });
     }
+    // A proxy fails its health check once auth is enabled, as etcd's does.
+    if (this.options.hasAuth) await this.#enableAuth();
     this.sessions.push(...this.members.map((member) => this.connect(member)));
   }
 
