@@ -2,11 +2,11 @@
 import type { ClientDuplexStream } from '@grpc/grpc-js';
 import { decodeResponse, encodeRequest, type Fields } from '../../support/grpc-client.ts';
 import type { Session } from './session.ts';
-import { RECOVERY_MS_MAX } from './testbed.ts';
 import { PROGRESS_REQUEST, WATCH, type Watcher } from './watcher.ts';
 
 const KEEP_ALIVE = 'etcdserverpb.Lease/LeaseKeepAlive';
 const REQUEST_INTERVAL_MS = 120;
+const STREAM_MS_MAX = 900_000;
 
 type Duplex = ClientDuplexStream<Buffer, Buffer>;
 
@@ -44,7 +44,7 @@ export class LastingStream {
 }
 
 export async function keepAlive(session: Session, ID: unknown): Promise<LastingStream> {
-  const duplex = await session.open(KEEP_ALIVE, RECOVERY_MS_MAX);
+  const duplex = await session.open(KEEP_ALIVE, STREAM_MS_MAX);
   return new LastingStream(duplex, encodeRequest(`/${KEEP_ALIVE}`, { ID }), () => undefined);
 }
 
@@ -60,7 +60,7 @@ export async function watchAll(
   session: Session,
   watchers: readonly Watcher[],
 ): Promise<WatchStream> {
-  const duplex = await session.open(WATCH, RECOVERY_MS_MAX);
+  const duplex = await session.open(WATCH, STREAM_MS_MAX);
   const creating = [...watchers];
   const open = new Map<unknown, Watcher>();
   const notifications: number[] = [];

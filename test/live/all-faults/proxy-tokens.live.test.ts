@@ -20,7 +20,8 @@ import { DATA, HOT } from './load.ts';
 import { type Session, SLOW_CALL_MS_MAX } from './session.ts';
 import { RECOVERY_MS_MAX, Testbed, testbedSkipReason, untilCalled } from './testbed.ts';
 
-const TOKEN_TTL_S = 8;
+/** A busy machine must be able to open a client's streams within this time of its login. */
+const TOKEN_TTL_S = 20;
 const ELECTION_MS = 5000;
 /** The proxy avoids a member that pauses for so long, but the cluster elects no other leader. */
 const PAUSE_MS = 2500;
@@ -158,7 +159,11 @@ class Run {
     const watchers = spans.map((span) => this.clients.addWatcher(span));
     const watch = await watchAll(session, watchers);
     this.#streams.push(watch.stream);
-    await until('a first notification', () => watch.notifications.length > 0);
+    const { stream, open, notifications } = watch;
+    await until(
+      () => `a first notification, with ${open.size} open watchers ${stream.problems.join()}`,
+      () => notifications.length > 0,
+    );
     return watch;
   }
 
