@@ -2,8 +2,10 @@
  * The server side of one HTTP/2 connection (RFC 9113) over any byte stream. It has no timers or
  * promises: the socket's owner drives it through `receive` and `tick`.
  */
+
 import { assert } from '../base/assert.ts';
 import { EMPTY_BYTES } from '../base/bytes.ts';
+import { runningMsSince } from '../base/running-time.ts';
 import type { ByteSink } from './byte-sink.ts';
 import { CONTROL_BYTES_MAX, CONTROL_BYTES_PER_STREAM, ControlQueue } from './control-queue.ts';
 import { DataReceiver } from './data-receiver.ts';
@@ -162,21 +164,22 @@ export class Http2Connection implements Flushable {
 
   /** To be called about every second; `nowMs` is the clock's monotonic time. */
   tick(nowMs: number): void {
+    const { clock } = this.#shared;
     if (this.isClosed) {
-      if (nowMs - this.#closedAtMs >= LINGER_MS_MAX) this.#sink.destroy();
+      if (runningMsSince(clock, this.#closedAtMs) >= LINGER_MS_MAX) this.#sink.destroy();
       return;
     }
     this.#checkTimeLimits(nowMs);
     if (this.isClosed) return;
     this.#table.tick();
-    const action = this.#keepalive.tick(nowMs);
+    const action = this.#keepalive.tick(nowMs, clock);
     if (action === 'close') {
       this.#close();
       this.#sink.destroy();
     }
     if (action === 'ping') this.#control.ping(KEEPALIVE_MARK);
     const drainingSinceMs = this.#drainingSinceMs ?? nowMs;
-    if (nowMs - drainingSinceMs >= DRAIN_PING_MS_MAX) this.#rejectNewStreams();
+    if (runningMsSince(clock, drainingSinceMs) >= DRAIN_PING_MS_MAX) this.#rejectNewStreams();
     this.#afterInput();
   }
 
@@ -277,7 +280,8 @@ export class Http2Connection implements Flushable {
   }
 
   #checkTimeLimits(nowMs: number): void {
-    if (!this.#dispatcher.hasSettings && nowMs - this.#openedAtMs >= SETUP_MS_MAX) {
+    const { clock } = this.#shared;
+    if (!this.#dispatcher.hasSettings && runningMsSince(clock, this.#openedAtMs) >= SETUP_MS_MAX) {
       this.abort(ErrorCode.SETTINGS_TIMEOUT, 'timed out waiting for SETTINGS');
       return;
     }
@@ -286,7 +290,7 @@ export class Http2Connection implements Flushable {
     if (unfinished !== this.#unfinished) {
       this.#unfinished = unfinished;
       this.#unfinishedSinceMs = nowMs;
-    } else if (unfinished !== 0 && nowMs - this.#unfinishedSinceMs >= FRAME_MS_MAX) {
+    } else if (unfinished !== 0 && runningMsSince(clock, this.#unfinishedSinceMs) >= FRAME_MS_MAX) {
       this.abort(ErrorCode.ENHANCE_YOUR_CALM, 'timed out waiting for the rest of a frame');
     }
   }

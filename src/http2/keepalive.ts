@@ -1,4 +1,5 @@
 /** Detects dead peers: pings an idle connection, and closes it if nothing arrives in time. */
+import { type RunningClock, runningMsSince } from '../base/running-time.ts';
 export interface KeepaliveOptions {
   /** Time without input after which a PING is sent. */
   readonly keepaliveIntervalMs: number;
@@ -23,7 +24,7 @@ export class Keepalive {
   }
 
   /** Call about once a second. Returns the action that the connection must take. */
-  tick(nowMs: number): 'nothing' | 'ping' | 'close' {
+  tick(nowMs: number, clock: RunningClock): 'nothing' | 'ping' | 'close' {
     if (this.#hasRead) {
       this.#hasRead = false;
       this.#lastReadAtMs = nowMs;
@@ -31,7 +32,9 @@ export class Keepalive {
       return 'nothing';
     }
     if (this.#pingedAtMs !== undefined) {
-      return nowMs - this.#pingedAtMs < this.#options.keepaliveTimeoutMs ? 'nothing' : 'close';
+      return runningMsSince(clock, this.#pingedAtMs) < this.#options.keepaliveTimeoutMs
+        ? 'nothing'
+        : 'close';
     }
     if (nowMs - this.#lastReadAtMs < this.#options.keepaliveIntervalMs) return 'nothing';
     this.#pingedAtMs = nowMs;

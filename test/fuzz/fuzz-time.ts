@@ -17,6 +17,10 @@ export class FuzzTime implements Clock, Scheduler {
     return this.#nowMs;
   }
 
+  pausedMsSince(): number {
+    return 0;
+  }
+
   wallMs(): number {
     return this.#nowMs;
   }

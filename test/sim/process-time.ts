@@ -2,6 +2,7 @@
  * The clock and the scheduler of one simulated process: its share of the common time, which runs a
  * little faster or slower here. It can be paused, and forgets its tasks when the process ends.
  */
+import { PauseDetector } from '../../src/base/pause-detector.ts';
 import type { Clock } from '../../src/base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../src/base/ports/scheduler.ts';
 import type { SimTask, SimTime, TaskOwner } from './sim-time.ts';
@@ -22,9 +23,13 @@ const RANKS = 8;
 /** Far below any network delay, so that new input does not overtake buffered input. */
 const RANK_MS = 1e-7;
 
+/** The period at which a member looks for pauses. Here timers are late only during a pause, so none runs. */
+const SHARED_TIMER_MS = 100;
+
 export class ProcessTime implements Scheduler, Clock, TaskOwner {
   readonly time: SimTime;
   readonly skew: ClockSkew;
+  readonly #pauses = new PauseDetector({ monotonicMs: () => this.monotonicMs(), cpuMs: () => 0 });
   #life = 0;
   #size = 0;
   #nextDeferMs = 0;
@@ -38,6 +43,10 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
 
   monotonicMs(): number {
     return this.time.nowMs * this.skew.rate;
+  }
+
+  pausedMsSince(sinceMs: number): number {
+    return this.#pauses.pausedMsSince(sinceMs);
   }
 
   wallMs(): number {
@@ -88,6 +97,7 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
   /** Nothing runs here until {@link resume}; time goes on. */
   pause(): void {
     this.#held ??= [];
+    this.#pauses.tick(SHARED_TIMER_MS);
   }
 
   /**
@@ -99,6 +109,7 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
     const { time } = this;
     const held = this.#held ?? [];
     this.#held = undefined;
+    this.#pauses.tick(Infinity);
     const ranks = new Map(held.map((task) => [queueOf(task), time.draw() % RANKS]));
     const draws = held.map(() => time.draw()).sort((a, b) => a - b);
     for (const [at, task] of held.entries()) {
@@ -113,6 +124,7 @@ export class ProcessTime implements Scheduler, Clock, TaskOwner {
     this.#life++;
     this.#size = 0;
     this.#held = undefined;
+    this.#pauses.tick(Infinity);
   }
 
   due(task: SimTask): void {
@@ -171,6 +183,10 @@ export class LifeTime implements Scheduler, Clock {
 
   monotonicMs(): number {
     return this.#process.monotonicMs();
+  }
+
+  pausedMsSince(sinceMs: number): number {
+    return this.#process.pausedMsSince(sinceMs);
   }
 
   wallMs(): number {

@@ -45,7 +45,7 @@ export async function withRestored<T>(
     backup,
     identities: wish.identities ?? [],
     logger: new RecordingLogger(),
-    clock: { monotonicMs: () => 0, wallMs: () => 0 },
+    clock: { monotonicMs: () => 0, pausedMsSince: () => 0, wallMs: () => 0 },
     yieldTurn: () => Promise.resolve(),
   }).lend('/work', async (state, moment) => void results.push(await use(state, plan, moment)));
   assert.equal(disks.files.stat('/work'), undefined);

@@ -2104,6 +2104,8 @@ export interface MemberFacts {
   synced: number;
   conditions: ActiveCondition[];
   leaderPriority: number;
+  /** Pauses of the process explain its slowest fsyncs, so sync_p99_us says nothing about the disk. */
+  isStarved: boolean;
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -2128,8 +2130,9 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'synced', name: 'synced', number: 17, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'conditions', name: 'conditions', number: 18, kind: 'message', presence: 'repeated', message: () => ActiveCondition },
     { protoName: 'leader_priority', name: 'leaderPriority', number: 19, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'is_starved', name: 'isStarved', number: 20, kind: 'bool', presence: 'implicit' },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [], productVersion: given.productVersion ?? '', synced: given.synced ?? 0, conditions: given.conditions ?? [], leaderPriority: given.leaderPriority ?? 0 }),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [], productVersion: given.productVersion ?? '', synced: given.synced ?? 0, conditions: given.conditions ?? [], leaderPriority: given.leaderPriority ?? 0, isStarved: given.isStarved ?? false }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -2145,10 +2148,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [], productVersion: '', synced: 0, conditions: [], leaderPriority: 0 };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [], productVersion: '', synced: 0, conditions: [], leaderPriority: 0, isStarved: false };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -2248,6 +2251,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         m.leaderPriority = r.int64Counter();
         break;
       }
+      case 160: {
+        m.isStarved = r.bool();
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -2255,6 +2262,10 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  if (m.isStarved) {
+    w.bool(m.isStarved);
+    w.tag(160);
+  }
   if (m.leaderPriority !== 0) {
     w.int64Counter(m.leaderPriority);
     w.tag(152);

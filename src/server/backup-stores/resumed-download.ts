@@ -3,10 +3,13 @@
  * retries only until it has response headers, so one dropped connection would fail a large
  * snapshot.
  */
+
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { GetObjectCommandInput, GetObjectCommandOutput } from '@aws-sdk/client-s3';
+import { Timeout } from '../../base/running-time.ts';
 import { BackupError } from '../backup/backup-error.ts';
+import { realClock, realScheduler } from '../platform/real-ports.ts';
 
 /** The download fails after this many consecutive failures without a new byte in between. */
 const ATTEMPTS = 5;
@@ -62,18 +65,17 @@ export async function* download(
 /** Fails `body` if it sends nothing for `silenceMs`. Time spent in the consumer does not count. */
 async function* chunksOf(body: Readable, silenceMs: number): AsyncIterable<Uint8Array> {
   const arm = () =>
-    setTimeout(
-      () => body.destroy(new BackupError('BACKUP_STORE', `no data received for ${silenceMs} ms`)),
-      silenceMs,
+    new Timeout({ clock: realClock, scheduler: realScheduler }, silenceMs, () =>
+      body.destroy(new BackupError('BACKUP_STORE', `no data received for ${silenceMs} ms`)),
     );
   let timer = arm();
   try {
     for await (const chunk of body) {
-      clearTimeout(timer);
+      timer.cancel();
       yield chunk as Uint8Array;
       timer = arm();
     }
   } finally {
-    clearTimeout(timer);
+    timer.cancel();
   }
 }

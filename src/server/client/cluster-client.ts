@@ -1,7 +1,8 @@
 /** A gRPC channel to another etcd cluster. */
-import type { Clock } from '../../base/ports/clock.ts';
+
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
+import type { RunningClock } from '../../base/running-time.ts';
 import { type Call, Deadlines, RpcError } from '../../grpc/index.ts';
 import { type CallEvents, retain } from './attempt.ts';
 import { Balancer, type BalancerRules } from './balancer.ts';
@@ -16,7 +17,7 @@ export interface ClusterClientOptions extends BalancerRules {
 }
 
 export interface ClusterClientPorts {
-  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly clock: RunningClock;
   readonly scheduler: Pick<Scheduler, 'after' | 'defer' | 'every'>;
   /** Gets the failed dials, and the changes of an endpoint's health. */
   readonly logger?: Logger;

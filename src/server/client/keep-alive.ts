@@ -1,8 +1,10 @@
 /**
  * gRPC keepalive: pings a silent server, since calls to a dead host would otherwise hang forever.
  */
+
 import type { ClientHttp2Session } from 'node:http2';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { type RunningClock, runningMsSince } from '../../base/running-time.ts';
 
 export interface KeepAliveRules {
   /** How long the server may be silent, while calls are open, before it is pinged. */
@@ -14,6 +16,7 @@ export interface KeepAliveRules {
 }
 
 export interface KeepAlivePorts {
+  readonly clock: RunningClock;
   readonly scheduler: Pick<Scheduler, 'every'>;
   readonly hasCalls: () => boolean;
   readonly onTimeout: () => void;
@@ -22,7 +25,6 @@ export interface KeepAlivePorts {
 /** The minimum ping interval, as in grpc-go. Servers disconnect clients that ping too often. */
 const TIME_MS_MIN = 10_000;
 const TIMEOUT_MS_DEFAULT = 20_000;
-/** Time is counted in ticks, so that a pause of this process is not taken for the server's. */
 const TICK_MS = 500;
 
 /** The rules for the next connection to a server that has reported too many pings. */
@@ -34,16 +36,17 @@ export function withFewerPings(rules: KeepAliveRules): KeepAliveRules {
 export function keepAlive(
   session: ClientHttp2Session,
   { timeMs, timeoutMs, withoutCalls = false }: KeepAliveRules,
-  { scheduler, hasCalls, onTimeout }: KeepAlivePorts,
+  { clock, scheduler, hasCalls, onTimeout }: KeepAlivePorts,
 ): Timer {
   let lastBytesRead = session.socket.bytesRead;
-  let silentMs = 0;
+  let heardMs = clock.monotonicMs();
   let limitMs = Infinity;
   return scheduler.every(TICK_MS, () => {
     if (session.destroyed) return;
     const { bytesRead } = session.socket;
-    silentMs += TICK_MS;
-    if (bytesRead !== lastBytesRead) [lastBytesRead, silentMs, limitMs] = [bytesRead, 0, Infinity];
+    if (bytesRead !== lastBytesRead)
+      [lastBytesRead, heardMs, limitMs] = [bytesRead, clock.monotonicMs(), Infinity];
+    const silentMs = runningMsSince(clock, heardMs);
     if (silentMs > limitMs) return onTimeout();
     const isDue = limitMs === Infinity && silentMs >= Math.max(timeMs, TIME_MS_MIN);
     if (!isDue || !(withoutCalls || hasCalls())) return;

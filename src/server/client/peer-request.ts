@@ -1,4 +1,5 @@
 /** Sends one HTTP request to a member's peer port, and buffers the whole response. */
+
 import {
   type ClientRequest,
   type IncomingHttpHeaders,
@@ -7,8 +8,9 @@ import {
 } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { Timeout } from '../../base/running-time.ts';
 import { parseMemberUrl } from '../config/member-url.ts';
-import { realScheduler } from '../platform/real-ports.ts';
+import { realClock, realScheduler, socketTimeout } from '../platform/real-ports.ts';
 import { ClientError } from './errors.ts';
 import type { PeerAgents } from './peer-agents.ts';
 
@@ -60,11 +62,11 @@ function openRequest(options: PeerRequest, agents: PeerAgents): ClientRequest {
   const request = startRequest({ ...target, path, method, headers });
   // Not `AbortSignal.timeout`: its timer outlives the request, and lease renewals make thousands of
   // requests per second.
-  const timer = setTimeout(() => {
+  const timer = socketTimeout(timeoutMs, () => {
     request.destroy(new ClientError('CLIENT_TIMEOUT', `no response within ${timeoutMs} ms`));
-  }, timeoutMs).unref();
+  });
   if (options.dialTimeoutMs !== undefined) limitDial(request, options.dialTimeoutMs, realScheduler);
-  return request.once('close', () => clearTimeout(timer));
+  return request.once('close', () => timer.cancel());
 }
 
 /** Fails the request with CLIENT_TIMEOUT unless its connection, with TLS, is established in time. */
@@ -83,7 +85,7 @@ export function limitConnect(
   scheduler: Scheduler,
   fail: (error: ClientError) => void,
 ): Timer {
-  const timer = scheduler.after(timeoutMs, () => {
+  const timer = new Timeout({ clock: realClock, scheduler }, timeoutMs, () => {
     fail(new ClientError('CLIENT_TIMEOUT', `dial timed out after ${timeoutMs} ms`));
   });
   socket.once('encrypted' in socket ? 'secureConnect' : 'connect', () => timer.cancel());

@@ -23,7 +23,7 @@ export interface ConnectionRules extends TransportRules {
   readonly tls?: DialTls | undefined;
 }
 
-export interface SubchannelPorts extends Pick<TransportPorts, 'scheduler'> {
+export interface SubchannelPorts extends Pick<TransportPorts, 'clock' | 'scheduler'> {
   readonly logger?: Logger | undefined;
   /** Waiting calls may now be able to begin, to dial, or to fail. */
   readonly onChange: () => void;
@@ -105,9 +105,10 @@ export class Subchannel {
 
   #dialNow(): void {
     if (this.#dialState !== 'dialling') return;
-    const { scheduler, onChange } = this.#ports;
+    const { clock, scheduler, onChange } = this.#ports;
     try {
       const transport = new Transport(this.#connect(), this.#rules, {
+        clock,
         scheduler,
         onCapacity: onChange,
         onState: (changed, previous) => this.#onState(changed, previous),

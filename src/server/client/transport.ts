@@ -1,4 +1,5 @@
 /** One HTTP/2 connection, and the streams on it. */
+
 import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
@@ -9,6 +10,7 @@ import {
 import type { Socket } from 'node:net';
 import { messageOf } from '../../base/error-text.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { type RunningClock, Timeout } from '../../base/running-time.ts';
 import { HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
 import { ClientError } from './errors.ts';
 import { type KeepAliveRules, keepAlive } from './keep-alive.ts';
@@ -23,6 +25,7 @@ export interface TransportRules {
 }
 
 export interface TransportPorts {
+  readonly clock: RunningClock;
   readonly scheduler: Pick<Scheduler, 'after' | 'defer' | 'every'>;
   readonly onState: (transport: Transport, previous: TransportState) => void;
   /** A stream has closed, or the server's limit has changed. */
@@ -70,7 +73,6 @@ export class Transport {
   #timer: Timer;
 
   constructor(socket: Socket, rules: TransportRules, ports: TransportPorts) {
-    const { scheduler } = ports;
     const session = connect('http://server', {
       createConnection: () => socket,
       maxSessionMemory: SESSION_MEMORY_MB,
@@ -81,7 +83,7 @@ export class Transport {
     this.#socket = socket;
     this.#session = session;
     this.#ports = ports;
-    this.#timer = scheduler.after(rules.dialTimeoutMs, () =>
+    this.#timer = new Timeout(ports, rules.dialTimeoutMs, () =>
       this.#timeOut(`no response within ${rules.dialTimeoutMs} ms`),
     );
     // The first SETTINGS frame is the server's connection preface, and proves that it speaks HTTP/2.
@@ -176,6 +178,7 @@ export class Transport {
     this.#session.setLocalWindowSize(CONNECTION_WINDOW_BYTES);
     if (rules.keepAlive !== undefined) {
       this.#timer = keepAlive(this.#session, rules.keepAlive, {
+        clock: this.#ports.clock,
         scheduler: this.#ports.scheduler,
         hasCalls: () => this.owners.length > 0,
         onTimeout: () => this.#timeOut('keepalive ping failed to receive ACK'),

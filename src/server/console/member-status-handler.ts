@@ -20,11 +20,10 @@ import type { Member } from '../member/member.ts';
 import type { MemberView } from '../member/member-view.ts';
 import { transferLeadership } from '../member/tasks/async-calls.ts';
 import type { MemberTasks } from '../member/tasks/member-tasks.ts';
-import { DISK_BOUNDS_S } from '../meters/disk-meters.ts';
-import { deltaQuantile } from '../meters/histogram-delta.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
 import type { CertificateExpiry } from '../net/tls/certificate-expiry.ts';
 import { auditedChange } from './audit-search.ts';
+import { RecentSyncs } from './recent-syncs.ts';
 import type { RecordedSeries } from './recorded-series.ts';
 import { shownConditions } from './shown-conditions.ts';
 
@@ -34,9 +33,6 @@ import { shownConditions } from './shown-conditions.ts';
  * `hand-over` a leadership transfer.
  */
 export type StatusRpc = 'facts' | 'series' | 'origin' | 'slow' | 'defragment' | 'hand-over';
-
-/** While a console keeps polling, the fsync p99 covers the last one to two of these periods. */
-const DISK_PERIOD_MS = 60_000;
 
 export interface MemberStatusPorts {
   readonly member: MemberView &
@@ -54,8 +50,7 @@ export class MemberStatusHandler {
   readonly #config: Config;
   readonly #ports: MemberStatusPorts;
   readonly #member: MemberStatusPorts['member'];
-  /** Two readings of the WAL fsync histogram, and when the newer one was taken. */
-  #syncs = { older: [] as number[], newer: [] as number[], sinceMs: -Infinity };
+  readonly #syncs = new RecentSyncs();
 
   constructor(config: Config, ports: MemberStatusPorts) {
     this.#config = config;
@@ -88,9 +83,6 @@ export class MemberStatusHandler {
   #facts(): MemberFacts {
     const { size, quota, raft, store, clock, conditions, divergence, health } = this.#member;
     const counts = this.#ports.disk.wal.syncSeconds.cumulativeCounts();
-    if (clock.monotonicMs() >= this.#syncs.sinceMs + DISK_PERIOD_MS) {
-      this.#syncs = { older: this.#syncs.newer, newer: counts, sinceMs: clock.monotonicMs() };
-    }
     return {
       version: ETCD_VERSION,
       productVersion: PRODUCT_VERSION,
@@ -102,7 +94,7 @@ export class MemberStatusHandler {
       synced: raft.status.persistedIndex,
       conditions: shownConditions(conditions),
       leaderPriority: this.#member.leaderPriority.priority,
-      syncP99Us: Math.round(1e6 * deltaQuantile(0.99, DISK_BOUNDS_S, this.#syncs.older, counts)),
+      ...this.#syncs.facts(counts, clock),
       tasks: [...store.tasks, ...this.downloads],
       isRepairing: health.stateCondition.rejectsClients,
       isDiverged: divergence.isDiverged,

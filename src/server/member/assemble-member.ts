@@ -288,6 +288,7 @@ export function assembleMember(
     redirection,
     divergence,
     events,
+    clock,
     scheduler,
     logger,
   });

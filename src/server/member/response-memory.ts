@@ -7,8 +7,10 @@
  * read. The transport resets stalled streams within seconds, so buffers that stay full for longer
  * belong to slow readers. These must not block other clients, so the limit is raised temporarily.
  */
+
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
+import { runningMsSince } from '../../base/running-time.ts';
 import { Spool, type SpoolFile, type SpoolPorts } from '../../base/spool.ts';
 import { BacklogMemory, RangeBudget, type ResponseRoom } from '../../mvcc/index.ts';
 import type { ResponseShares } from '../config/memory-plan.ts';
@@ -126,7 +128,7 @@ export class ResponseMemory implements ResponseRoom {
   #poll(): void {
     const { clock, scheduler } = this.#ports;
     const nowMs = clock.monotonicMs();
-    if (nowMs - this.#closedSinceMs >= FULL_WAIT_MS_MAX) this.#limitBytes = Infinity;
+    if (runningMsSince(clock, this.#closedSinceMs) >= FULL_WAIT_MS_MAX) this.#limitBytes = Infinity;
     let { room, headroom } = this.#measure();
     if (room > 0) this.#closedSinceMs = nowMs;
     for (const waiting of this.#waiting) {

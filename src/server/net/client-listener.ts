@@ -2,12 +2,15 @@
  * Accepts connections and dispatches each to the HTTP/2 or HTTP/1 server. The protocol is detected
  * by ALPN with TLS, and otherwise by peeking at the first bytes.
  */
+
 import type { Server as HttpServer, IncomingMessage } from 'node:http';
 import type { AddressInfo, Server, Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { assert, defined } from '../../base/assert.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import { type Timer } from '../../base/ports/scheduler.ts';
 import type { ListenPoint, Traffic } from '../config/listen-points.ts';
+import { socketTimeout } from '../platform/real-ports.ts';
 import { type ConnectionOrigin, remoteAddress, setOrigin } from './connection-origin.ts';
 import type { CallerKind } from './file-reserve.ts';
 import {
@@ -84,7 +87,7 @@ export class ClientListener {
   /** All open sockets. A TLS connection has two entries: the raw socket and the TLS socket. */
   readonly #sockets = new Set<Socket>();
   /** Connections whose first request header is incomplete, each with its timeout timer. */
-  readonly #deadlines = new Map<Socket, NodeJS.Timeout>();
+  readonly #deadlines = new Map<Socket, Timer>();
   /** Connections accepted before {@link serve}, from which nothing has been read yet. */
   readonly #early = new Map<Socket, Port>();
   /** Set by {@link serve}. */
@@ -328,15 +331,15 @@ export class ClientListener {
 
   /** Calls `onTimeout` unless the deadline is cleared in time. Replaces an earlier deadline. */
   #setDeadline(socket: Socket, limitMs: number, onTimeout: () => void): void {
-    clearTimeout(this.#deadlines.get(socket));
-    this.#deadlines.set(socket, setTimeout(onTimeout, limitMs));
+    this.#deadlines.get(socket)?.cancel();
+    this.#deadlines.set(socket, socketTimeout(limitMs, onTimeout));
   }
 
   /**
    * Call when the first header has arrived, or when the TLS or HTTP/2 layer's timeout takes over.
    */
   #clearDeadline(socket: Socket): void {
-    clearTimeout(this.#deadlines.get(socket));
+    this.#deadlines.get(socket)?.cancel();
     this.#deadlines.delete(socket);
   }
 }

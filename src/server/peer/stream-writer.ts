@@ -2,9 +2,11 @@
  * Writes one message stream to one peer, as the long-lived response to that peer's GET. The
  * messages of one turn are sent in one write. Under backpressure they are queued here.
  */
+
 import { assert } from '../../base/assert.ts';
 import { BoundedLog } from '../../base/bounded-log.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
+import { runningMsSince } from '../../base/running-time.ts';
 import type { Message } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
 import type { PeerContext, PeerView } from './peer-context.ts';
@@ -164,7 +166,7 @@ export class StreamWriter {
       if (!connection.hasSent) connection.encoder.heartbeat(frames);
       connection.hasSent = false;
       this.#write(connection);
-    } else if (this.#context.clock.monotonicMs() - blockedSinceMs >= STREAM_WRITE_TIMEOUT_MS) {
+    } else if (runningMsSince(this.#context.clock, blockedSinceMs) >= STREAM_WRITE_TIMEOUT_MS) {
       this.#onConnectionLost(connection, 'write timed out');
     }
   }

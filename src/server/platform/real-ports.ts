@@ -1,4 +1,5 @@
 /** The production implementations of Clock, Scheduler and Random. */
+
 import { randomInt } from 'node:crypto';
 // The global `performance` is a getter that costs as much as the clock read itself.
 import { performance } from 'node:perf_hooks';
@@ -6,7 +7,8 @@ import { assert } from '../../base/assert.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import { isSharedPeriod, shareInterval } from './shared-intervals.ts';
+import { Timeout, type TimeoutPorts } from '../../base/running-time.ts';
+import { isSharedPeriod, shareInterval, threadPauses } from './shared-intervals.ts';
 
 /** The longest delay of a Node timer, 24 days; a longer one would fire at once. */
 export const TIMER_DELAY_MS_MAX = 2 ** 31 - 1;
@@ -40,8 +42,24 @@ function checkedDelayMs(delayMs: number): number {
 
 export const realClock: Clock = {
   monotonicMs: () => performance.now(),
+  pausedMsSince: (sinceMs) => threadPauses.pausedMsSince(sinceMs),
   wallMs: () => Date.now(),
 };
+
+const UNREFERENCED_TIME: TimeoutPorts = {
+  clock: realClock,
+  scheduler: {
+    after(delayMs, task) {
+      const timer = setTimeout(task, Math.ceil(delayMs)).unref();
+      return { cancel: () => clearTimeout(timer) };
+    },
+  },
+};
+
+/** A {@link Timeout} for an exchange on a socket. It does not keep the process alive. */
+export function socketTimeout(limitMs: number, onTimeout: () => void): Timer {
+  return new Timeout(UNREFERENCED_TIME, limitMs, onTimeout);
+}
 
 /** Cryptographic randomness. Values are independent, so all callers can share one instance. */
 export const realRandom: Random = {

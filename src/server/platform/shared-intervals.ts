@@ -2,7 +2,9 @@
  * Runs the frequent periodic tasks of a thread from one timer. Waking a sleeping thread costs more
  * than most of these tasks do.
  */
+
 import { performance } from 'node:perf_hooks';
+import { PauseDetector } from '../../base/pause-detector.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
 
 /** The default heartbeat interval, at which a member wakes anyway. */
@@ -15,6 +17,15 @@ interface Interval {
   readonly periodMs: number;
   dueMs: number;
 }
+
+/** Has no timer of its own, so a thread without shared intervals notices no pause. */
+export const threadPauses = new PauseDetector({
+  monotonicMs: () => performance.now(),
+  cpuMs: () => {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1000;
+  },
+});
 
 const intervals = new Set<Interval>();
 let referenced = 0;
@@ -46,12 +57,14 @@ function setTimer(periodMs: number): void {
     clearInterval(timer);
     timer = periodMs === 0 ? undefined : setInterval(runDueTasks, periodMs);
     timerPeriodMs = periodMs;
+    threadPauses.tick(periodMs === 0 ? Infinity : periodMs);
   }
   if (referenced > 0) timer?.ref();
   else timer?.unref();
 }
 
 function runDueTasks(): void {
+  threadPauses.tick(timerPeriodMs);
   const nowMs = performance.now();
   for (const interval of intervals) {
     if (nowMs < interval.dueMs - STEP_MS / 2) continue;

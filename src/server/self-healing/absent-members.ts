@@ -3,7 +3,9 @@
  * disconnected for too long. It only reports. Whether a member is gone for good is for the operator
  * to decide, so no member is removed here.
  */
+
 import { goDurationText } from '../../base/go-duration.ts';
+import { runningMsSince } from '../../base/running-time.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
 import { CONDITIONS } from '../member/health/conditions.ts';
 import type { PeriodicTask } from '../member/periodic-tasks.ts';
@@ -13,7 +15,7 @@ export interface Absence {
   readonly member: ClusterMember;
   /** Whether the member has ever published its client URLs. */
   readonly hasStarted: boolean;
-  /** Time since this process first saw the member disconnected. */
+  /** Running time since this process first saw the member disconnected. */
   readonly ms: number;
 }
 
@@ -43,7 +45,7 @@ export class AbsentMembers implements PeriodicTask {
       .map((member) => ({
         member,
         hasStarted: member.clientURLs.length > 0,
-        ms: nowMs - (health.peers.get(member.id)?.awaySinceMs ?? nowMs),
+        ms: runningMsSince(clock, health.peers.get(member.id)?.awaySinceMs ?? nowMs),
       }))
       .filter(({ ms }) => ms >= this.#absentMemberTimeMs);
     conditions.members = this.absent.map(textOf).join('; ') || undefined;

@@ -265,7 +265,8 @@ export class StateRepair implements PeriodicTask {
       .map(hexId);
     const nowMs = member.clock.monotonicMs();
     this.#tieSinceMs = tiedWith.length === 0 ? undefined : (this.#tieSinceMs ?? nowMs);
-    const graceEndMs = (this.#tieSinceMs ?? Infinity) + TIE_GRACE_MS;
+    const sinceMs = this.#tieSinceMs ?? Infinity;
+    const graceEndMs = sinceMs + member.clock.pausedMsSince(sinceMs) + TIE_GRACE_MS;
     const isLasting = nowMs >= graceEndMs;
     if (!isLasting) this.#dueMs = Math.min(this.#dueMs, graceEndMs);
     if (vote.differingVoters.length > 0)

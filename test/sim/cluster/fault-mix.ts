@@ -15,6 +15,7 @@ export const FAULT_KINDS = [
   'full-quota',
   'stop',
   'pause',
+  'pause-all',
   'isolate',
   'split',
   'one-way',

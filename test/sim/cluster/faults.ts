@@ -189,6 +189,11 @@ export class Faults {
       const machine = this.#upMachine();
       if (machine !== undefined) this.#pause(machine);
     },
+    'pause-all': () => {
+      const paused = this.#cluster.inUse.filter(({ isUp }) => isUp).map(({ host }) => host.time);
+      for (const time of paused) time.pause();
+      this.#later(() => paused.forEach((time) => time.resume()));
+    },
     isolate: () => this.#isolate(this.#upMachine() ?? this.#machine()),
     split: () => {
       const some = this.#cluster.hosts.filter(() => this.#random.below(2) === 0);

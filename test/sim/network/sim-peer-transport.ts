@@ -2,6 +2,7 @@
  * The transport of one simulated member. Peers greet each other now and then: who was heard from
  * lately is reachable. Messages cross as bytes, so that members share nothing.
  */
+
 import type { ClusterId, MemberId } from '../../../src/base/ids.ts';
 import type {
   PeerEvents,
@@ -10,8 +11,12 @@ import type {
   SnapshotFormat,
 } from '../../../src/base/ports/peer-transport.ts';
 import type { Timer } from '../../../src/base/ports/scheduler.ts';
+import { Timeout } from '../../../src/base/running-time.ts';
 import { Message, MessageType } from '../../../src/pb/index.ts';
-import { DIAL_RETRY_MS } from '../../../src/server/peer/dial/stream-reader.ts';
+import {
+  DIAL_RETRY_MS,
+  STREAM_READ_TIMEOUT_MS,
+} from '../../../src/server/peer/dial/stream-reader.ts';
 import { isBoundProposal } from '../../../src/server/peer/wire/bound-proposals.ts';
 import type { Host, SimNetwork } from './sim-network.ts';
 import { SimStreams, STREAM_SIDES, type StreamSide } from './sim-streams.ts';
@@ -37,7 +42,8 @@ interface Peer {
   host: Host | undefined;
   /** Undefined while it is not reachable. */
   activeSinceMs: number | undefined;
-  heardMs: number;
+  /** Runs while it is reachable. */
+  silence: Timeout | undefined;
   greetedMs: number;
   readonly streams: SimStreams;
   /** As announced on the latest stream, which may be that of an earlier process. */
@@ -47,8 +53,6 @@ interface Peer {
 const LOOK_MS = 250;
 /** Between two greetings of a peer that is reachable. */
 const GREETING_MS = 1500;
-/** After that long a silence a peer is not reachable. */
-const SILENCE_MS = 5000;
 /** How long it may take to find out that a message was lost. */
 const TOLD_MS = 50;
 /** How often a loss is found out at all. */
@@ -150,7 +154,7 @@ export class SimPeerTransport implements PeerTransport<Message> {
     const peer: Peer = {
       host,
       activeSinceMs: undefined,
-      heardMs: 0,
+      silence: undefined,
       greetedMs: 0,
       streams: new SimStreams(id, this.#ports.host.time, () => this.#reportGone(id)),
       supportsFailover: false,
@@ -171,11 +175,12 @@ export class SimPeerTransport implements PeerTransport<Message> {
   }
 
   removePeer(id: MemberId): void {
+    this.#peers.get(id)?.silence?.cancel();
     this.#peers.delete(id);
   }
 
   removeAllPeers(): void {
-    this.#peers.clear();
+    for (const id of this.#peers.keys()) this.removePeer(id);
   }
 
   stop(): Promise<void> {
@@ -265,10 +270,6 @@ export class SimPeerTransport implements PeerTransport<Message> {
   #look(): void {
     const nowMs = this.#ports.host.time.monotonicMs();
     for (const [id, peer] of this.#peers) {
-      if (peer.activeSinceMs !== undefined && nowMs - peer.heardMs >= SILENCE_MS) {
-        peer.activeSinceMs = undefined;
-        for (const side of STREAM_SIDES) peer.streams.close(side);
-      }
       if (peer.streams.isRedialling) this.#redial(id, peer);
       const isDue = peer.activeSinceMs === undefined || nowMs - peer.greetedMs >= GREETING_MS;
       if (isDue) this.#greet(peer);
@@ -288,8 +289,8 @@ export class SimPeerTransport implements PeerTransport<Message> {
       this.#remotes.set(id, host);
       return false;
     }
-    const nowMs = this.#ports.host.time.monotonicMs();
-    peer.heardMs = nowMs;
+    const { time } = this.#ports.host;
+    peer.silence?.touch();
     if (host.transport !== undefined) {
       const { network, host: own } = this.#ports;
       if (!network.refusesDials(own, host)) peer.streams.open('dialled');
@@ -298,7 +299,11 @@ export class SimPeerTransport implements PeerTransport<Message> {
       if (peer.supportsFailover) this.#announcers.add(id);
     }
     if (peer.activeSinceMs === undefined) {
-      peer.activeSinceMs = nowMs;
+      peer.activeSinceMs = time.monotonicMs();
+      peer.silence = new Timeout({ clock: time, scheduler: time }, STREAM_READ_TIMEOUT_MS, () => {
+        peer.activeSinceMs = undefined;
+        for (const side of STREAM_SIDES) peer.streams.close(side);
+      });
       this.#ports.events.becameActive(id);
     }
     return true;

@@ -1,4 +1,5 @@
 /** A preset weights the episodes and the traits of a run. Each name is a flag of `npm run sim`. */
+
 import { BACKUP_ACTS } from '../acts/backup-acts.ts';
 import { DISK_ACTS } from '../acts/disk-acts.ts';
 import { DIVERGENCE_ACTS } from '../acts/divergence-acts.ts';
@@ -7,6 +8,7 @@ import { IDENTITY_ACTS } from '../acts/identity-acts.ts';
 import { UNDO_ACT } from '../acts/undo-act.ts';
 import { DISASTER, TIE } from '../disaster/episode.ts';
 import { FAILOVERS } from '../failover/episode.ts';
+import { ALL_PAUSED } from '../liveness/all-paused.ts';
 import { LIVENESS_EPISODES } from '../liveness/episodes.ts';
 import { PLANNED_CHANGES } from '../planned/episodes.ts';
 import { REDIRECT_EPISODES } from '../redirect/episodes.ts';
@@ -31,6 +33,7 @@ const ANY = [
   BACKUP_ACTS,
   HEALING_ACTS,
   LIVENESS_EPISODES,
+  [ALL_PAUSED],
   [FAILOVERS],
   REDIRECT_EPISODES,
   PLANNED_CHANGES,
@@ -70,6 +73,7 @@ export const PRESETS = {
     traits: BACKED_UP,
   },
   liveness: { episodes: [[LIVENESS_EPISODES]], traits: BARE },
+  paused: { episodes: [[[ALL_PAUSED]]], traits: BARE },
   failover: {
     episodes: [[[FAILOVERS]]],
     traits: {

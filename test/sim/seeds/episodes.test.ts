@@ -38,6 +38,10 @@ describe('simulated episodes', () => {
       assert.ok(figures.of(name) > 20, name);
   });
 
+  it('all members pause -> no call fails, and no stream, disk, leader or lease is given up', async () => {
+    await runSeeds({ preset: 'paused' }, [1, 12]);
+  });
+
   it('API-I23: all endpoints -> puts are applied once, watches stay in order, and calls are served in time', async () => {
     const figures = await runSeeds({ preset: 'redirect' }, [1, 2 * REDIRECT_EPISODES.length]);
     assert.ok(figures.of('redirected calls') > 500);

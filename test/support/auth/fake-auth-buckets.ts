@@ -15,6 +15,10 @@ export class FakeAuthBuckets {
     return this.nowMs;
   }
 
+  pausedMsSince(): number {
+    return 0;
+  }
+
   wallMs(): number {
     return this.nowMs;
   }

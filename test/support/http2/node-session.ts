@@ -61,7 +61,7 @@ export function nodeSession(acceptor: StreamAcceptor, settings: Settings): NodeS
     end: (): void => void wire.push(null),
     destroy: (): void => void wire.destroy(),
   };
-  const clock = { monotonicMs: () => performance.now(), wallMs: () => 0 };
+  const clock = { monotonicMs: () => performance.now(), pausedMsSince: () => 0, wallMs: () => 0 };
   const shared = new Http2Shared(HTTP2_OPTIONS, {
     clock,
     scheduler: { defer: (task) => void setImmediate(task) },

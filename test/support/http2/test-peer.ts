@@ -53,7 +53,7 @@ export class TestPeer {
   /** `beside`: another connection of the same server, whose time and turns are shared. */
   constructor(options: Partial<Http2Options> = {}, beside?: TestPeer) {
     this.#tasks = beside === undefined ? [] : beside.#tasks;
-    const clock = { monotonicMs: () => this.nowMs, wallMs: () => 0 };
+    const clock = { monotonicMs: () => this.nowMs, pausedMsSince: () => 0, wallMs: () => 0 };
     const scheduler = { defer: (task: () => void) => void this.#tasks.push(task) };
     const shared =
       beside?.shared ?? new Http2Shared({ ...HTTP2_OPTIONS, ...options }, { clock, scheduler });

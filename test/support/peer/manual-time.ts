@@ -1,5 +1,6 @@
 /** Time that moves only when a test says so, and turns of the real event loop. */
 
+import { PauseDetector } from '../../../src/base/pause-detector.ts';
 import type { Clock } from '../../../src/base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../../src/base/ports/scheduler.ts';
 
@@ -11,10 +12,24 @@ interface Task {
 
 export class ManualTime implements Clock, Scheduler {
   #nowMs = 0;
+  readonly #pauses = new PauseDetector({ monotonicMs: () => this.#nowMs, cpuMs: () => 0 });
   readonly #tasks = new Set<Task>();
 
   monotonicMs(): number {
     return this.#nowMs;
+  }
+
+  pausedMsSince(sinceMs: number): number {
+    return this.#pauses.pausedMsSince(sinceMs);
+  }
+
+  /** Lets time pass in a pause of the process, and then runs the timers that are overdue. */
+  pause(ms: number): void {
+    this.#pauses.tick(0);
+    this.#nowMs += ms;
+    this.#pauses.tick(Infinity);
+    for (const task of this.#tasks) task.dueMs = Math.max(task.dueMs, this.#nowMs);
+    this.advance(0);
   }
 
   wallMs(): number {

@@ -36,7 +36,7 @@ export async function run(
         services: () => assert.fail(),
         pause: () => assert.fail(),
       },
-      clock: { monotonicMs: () => 0, wallMs: () => 0 },
+      clock: { monotonicMs: () => 0, pausedMsSince: () => 0, wallMs: () => 0 },
       ...ports,
     },
   );

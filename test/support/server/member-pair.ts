@@ -100,6 +100,10 @@ class LifeTime implements Scheduler, Clock {
     return this.#time.monotonicMs();
   }
 
+  pausedMsSince(): number {
+    return 0;
+  }
+
   wallMs(): number {
     return this.#time.wallMs();
   }

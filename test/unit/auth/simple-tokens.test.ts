@@ -4,7 +4,7 @@ import { indexOfToken, SimpleTokens, simpleToken, TOKENS_MAX } from '../../../sr
 
 function setUp(tokensMax?: number) {
   const time = { nowMs: 0 };
-  const clock = { monotonicMs: () => time.nowMs, wallMs: () => 0 };
+  const clock = { monotonicMs: () => time.nowMs, pausedMsSince: () => 0, wallMs: () => 0 };
   const tokens = new SimpleTokens(
     tokensMax === undefined ? { ttlMs: 100 } : { ttlMs: 100, tokensMax },
     clock,

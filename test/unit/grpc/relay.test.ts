@@ -33,7 +33,7 @@ function relayTo(method: ServiceMethod, shared = new SharedMessages(200_000)) {
   const main: RelayServer = new RelayServer(new Map([['m', method]]), ['token'], {
     scheduler,
     shared,
-    clock: { monotonicMs: () => seen.nowMs, wallMs: () => 0 },
+    clock: { monotonicMs: () => seen.nowMs, pausedMsSince: () => 0, wallMs: () => 0 },
     post: (batch) => {
       seen.bytesBack += batch.length;
       queues[1]?.push(() => thread.receive(batch));

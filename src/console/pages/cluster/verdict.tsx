@@ -157,7 +157,7 @@ function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding
       member.error !== '' && warn([...t.findings.noNewConnections(name), member.error]),
       behind,
     ];
-  const { size, quota, syncP99Us } = member.facts;
+  const { size, quota, syncP99Us, isStarved } = member.facts;
   const rollbackShare = member.facts.rollbackSize / quota;
   return [
     ...member.facts.expiring.map(({ file, subject, notAfterMs }): Finding => {
@@ -173,7 +173,8 @@ function memberFindings(member: ShownMember, { alarms }: ClusterFacts): (Finding
       rollbackShare > NEARLY_FULL &&
       warn(t.findings.nearlyFullOnEtcd(name, rollbackShare), reclaim()),
     behind,
-    syncP99Us > SLOW_SYNC_US && warn(t.findings.slowDisk(name, syncP99Us / 1000), charts),
+    syncP99Us > SLOW_SYNC_US &&
+      warn(t.findings[isStarved ? 'starved' : 'slowDisk'](name, syncP99Us / 1000), charts),
   ];
 }
 

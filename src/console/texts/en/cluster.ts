@@ -104,6 +104,10 @@ export const cluster = {
       `The backup is failing on ${name}`,
       'Recent writes may not be restorable.',
     ],
+    starved: (name: string, ms: number) => [
+      `${name} was paused, or lacks CPU time: WAL fsync p99 is ${millis(ms)}`,
+      'This delays writes, and can cause elections. Check the load of its host, and its CPU limit.',
+    ],
     slowDisk: (name: string, ms: number) => [
       `Slow disk on ${name}: WAL fsync p99 is ${millis(ms)}`,
       'This delays writes, and can cause elections. Give the member a dedicated SSD.',

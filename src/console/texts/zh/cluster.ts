@@ -91,6 +91,10 @@ export const cluster: typeof english = {
     ],
     repairing: (name) => [`${name} 正在修复不一致的数据`, '修复完成之前，它会拒绝客户端请求。'],
     noBackup: (name) => [`${name} 上的备份失败`, '最近的写入可能无法恢复。'],
+    starved: (name, ms) => [
+      `${name} 曾被暂停或 CPU 时间不足：WAL fsync p99 为 ${millis(ms)}`,
+      '写入会因此变慢，还可能引发选举。请检查其主机的负载和 CPU 限额。',
+    ],
     slowDisk: (name, ms) => [
       `${name} 的磁盘较慢：WAL fsync p99 为 ${millis(ms)}`,
       '写入会因此变慢，还可能引发选举。请为该成员配备独立的 SSD。',

@@ -2,9 +2,11 @@
  * Keeps a leader that is outvoted, or in a tie, from overwriting a follower's state, which may be
  * the correct one.
  */
+
 import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
+import { runningMsSince } from '../../../base/running-time.ts';
 import { hexId } from '../../cluster/member.ts';
 
 /** Election timeouts for which the quorum must lack the follower. Another voter may be restarting. */
@@ -57,7 +59,7 @@ export class SnapshotHold {
     if (trust === 'trusted') return 'send';
     const nowMs = clock.monotonicMs();
     this.#neededSinceMs = isNeeded(this.#to) ? (this.#neededSinceMs ?? nowMs) : undefined;
-    const neededMs = nowMs - (this.#neededSinceMs ?? nowMs);
+    const neededMs = runningMsSince(clock, this.#neededSinceMs ?? nowMs);
     if (trust === 'tied' && neededMs >= NEEDED_TIMEOUTS * electionTimeoutMs) return 'send';
     if (nowMs < (this.#retryMs ?? 0)) return 'withhold';
     this.#retryMs = nowMs + HOLD_RETRY_MS;

@@ -2,8 +2,10 @@
  * Gives a leader's raft the entries that it has dropped from memory, by reading them from the WAL.
  * Decides when a follower gets a snapshot instead; `README.md` has the rules.
  */
+
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
+import { runningMsSince } from '../../../base/running-time.ts';
 import type { Entry } from '../../../pb/index.ts';
 import type { CompactedLog, EntryId, Raft } from '../../../raft/index.ts';
 import { StoredLog, type StoredLogSource, WalError } from '../../../wal/index.ts';
@@ -143,7 +145,7 @@ export class WalCatchUp implements CompactedLog {
   #load(feed: Feed, index: LogIndex, read: () => Read): 'loading' | undefined {
     const { clock, onLoaded, logger, fatal } = this.#ports;
     if (this.#readingSinceMs !== undefined)
-      return clock.monotonicMs() < this.#readingSinceMs + WAL_READ_TIMEOUT_MS
+      return runningMsSince(clock, this.#readingSinceMs) < WAL_READ_TIMEOUT_MS
         ? 'loading'
         : undefined;
     this.#readingSinceMs = clock.monotonicMs();

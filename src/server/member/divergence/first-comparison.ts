@@ -2,8 +2,10 @@
  * Holds the calls that reach a started member before its first comparison (DIVERGE-I3). That
  * comparison needs a quorum, so each wait has a limit.
  */
+
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { Timeout } from '../../../base/running-time.ts';
 
 /** Election timeouts from the start. With a quorum, an election and the comparison fit into them. */
 const LOCAL_WAIT_TIMEOUTS = 3;
@@ -48,7 +50,7 @@ export class FirstComparison {
       next();
     };
     const timer = needsQuorum
-      ? scheduler.after(this.#requestTimeoutMs, () => release(timeOut))
+      ? new Timeout(this.#ports, this.#requestTimeoutMs, () => release(timeOut))
       : scheduler.after(Math.max(0, this.#localDeadlineMs - clock.monotonicMs()), release);
     this.#waiting.add(release);
     return cancel;

@@ -61,7 +61,7 @@ export class DiskHealth {
   readonly #waits = new Map<Stage | 'backlog', { position: StagePosition; since: Moment }>();
   /** The longest wait at each of the recent ticks. */
   readonly #recentMs: number[] = [];
-  #sampled: SyncTotals & { readonly at: Moment };
+  #sampled: SyncTotals & { readonly at: Moment; readonly previousAt: Moment };
   #logged: Moment | undefined;
 
   constructor(
@@ -71,7 +71,7 @@ export class DiskHealth {
     this.#electionTicks = options.electionTicks;
     this.#electionTimeoutMs = options.electionTimeoutMs;
     this.#ports = ports;
-    this.#sampled = { count: 0, sum: 0, at: ports.ticks.now };
+    this.#sampled = { count: 0, sum: 0, at: ports.ticks.now, previousAt: ports.ticks.now };
   }
 
   /** For how long the slowest stage has made no progress. */
@@ -113,10 +113,13 @@ export class DiskHealth {
   /** A hung fsync never shows in the totals, so the WAL's wait stands in for it. */
   #sampleSyncs(walWaitMs: number): void {
     const { ticks, syncs } = this.#ports;
-    const { count, sum, at } = this.#sampled;
+    const { count, sum, at, previousAt } = this.#sampled;
     if (ticks.msSince(at) < SYNC_SAMPLE_MS) return;
-    this.#sampled = { count: syncs.count, sum: syncs.sum, at: ticks.now };
-    if (syncs.count > count) this.syncsMs.push((1000 * (syncs.sum - sum)) / (syncs.count - count));
+    this.#sampled = { count: syncs.count, sum: syncs.sum, at: ticks.now, previousAt: at };
+    const totalMs = 1000 * (syncs.sum - sum);
+    // An fsync that spans a pause measures the pause, and may complete one sample later.
+    if (syncs.count > count && ticks.pausedMsSince(previousAt) > totalMs / 2) return;
+    if (syncs.count > count) this.syncsMs.push(totalMs / (syncs.count - count));
     else if (walWaitMs >= SYNC_SAMPLE_MS) this.syncsMs.push(walWaitMs);
     if (this.syncsMs.length > SYNC_SAMPLES_MAX) this.syncsMs.shift();
   }

@@ -1,5 +1,5 @@
 /** Measures how long something has waited, at the ticks of raft. */
-import type { Clock } from '../../../base/ports/clock.ts';
+import type { RunningClock } from '../../../base/running-time.ts';
 
 export interface Moment {
   readonly tick: number;
@@ -9,10 +9,10 @@ export interface Moment {
 export class TickClock {
   now: Moment;
   readonly #intervalMs: number;
-  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #clock: RunningClock;
   #previousMs = 0;
 
-  constructor(intervalMs: number, clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(intervalMs: number, clock: RunningClock) {
     this.#intervalMs = intervalMs;
     this.#clock = clock;
     this.now = { tick: 0, ms: clock.monotonicMs() };
@@ -24,10 +24,16 @@ export class TickClock {
   }
 
   /**
-   * A starved process has too few ticks, so the clock counts too, but only up to the previous tick:
-   * after a pause, timers run before the completions that have arrived meanwhile.
+   * A busy process has too few ticks, so its running time counts too, but only up to the previous
+   * tick: after a long turn, timers run before the completions that have arrived meanwhile.
    */
   msSince({ tick, ms }: Moment): number {
-    return Math.max((this.now.tick - tick) * this.#intervalMs, Math.floor(this.#previousMs - ms));
+    const pausedMs = this.#clock.pausedMsSince(ms) - this.#clock.pausedMsSince(this.#previousMs);
+    const runningMs = Math.floor(this.#previousMs - ms - pausedMs);
+    return Math.max((this.now.tick - tick) * this.#intervalMs, runningMs);
+  }
+
+  pausedMsSince({ ms }: Moment): number {
+    return this.#clock.pausedMsSince(ms);
   }
 }

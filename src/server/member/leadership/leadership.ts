@@ -4,6 +4,7 @@ import { assert } from '../../../base/assert.ts';
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { LogFields } from '../../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import { type RunningClock, Timeout } from '../../../base/running-time.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import { nameOf } from '../../cluster/member.ts';
 import type { PeerActivity } from '../../cluster/peer-activity.ts';
@@ -43,6 +44,7 @@ interface Transfer {
 
 export interface LeadershipPorts extends Omit<LeaderPriorityPorts, 'leadership'> {
   readonly transport: Pick<PeerActivity, 'activeSince'>;
+  readonly clock: RunningClock;
   readonly scheduler: Scheduler;
 }
 
@@ -253,7 +255,7 @@ export class Leadership {
   }
 
   #begin(row: Row, to: Voter, done: TransferDone | undefined): void {
-    const { node, scheduler } = this.#ports;
+    const { node } = this.#ports;
     const { electionTimeoutMs } = this.#options;
     assert(
       node.isLeader && to.id !== node.id,
@@ -268,7 +270,7 @@ export class Leadership {
     if (row.cooldownMs !== undefined) this.#cooldownUntilMs = this.nowMs + row.cooldownMs;
     const catchUpMs = row.catchUpMs?.(to) ?? 0;
     const text = 'request timed out, leader transfer took too long';
-    const timer = scheduler.after(this.#options[row.timeout] + catchUpMs, () =>
+    const timer = new Timeout(this.#ports, this.#options[row.timeout] + catchUpMs, () =>
       this.#finish(transfer, new ServerError('SERVER_TRANSFER_TIMEOUT', text)),
     );
     const transfer: Transfer = {

@@ -131,7 +131,8 @@ export class MemberNode {
     // A tick can lose the leader before a Ready reports it.
     const lostMs =
       this.#knownLeader === NO_MEMBER ? this.#leaderLostMs : this.#ports.clock.monotonicMs();
-    return Math.max(lostMs + this.#options.electionTimeoutMs, this.#quickElection.untilMs);
+    const untilMs = Math.max(lostMs + this.#options.electionTimeoutMs, this.#quickElection.untilMs);
+    return untilMs + this.#ports.clock.pausedMsSince(lostMs);
   }
 
   get committedIndex(): LogIndex {
@@ -282,11 +283,11 @@ export class MemberNode {
 
   /** Times out reads, and retries an overdue ReadIndex. To be called periodically. */
   sweep(): void {
-    const nowMs = this.#ports.clock.monotonicMs();
-    this.#appliedReads.expire(nowMs);
+    const { clock } = this.#ports;
+    this.#appliedReads.expire(clock);
     if (!this.#reads.hasReads) return;
-    this.#reads.expire(nowMs);
-    this.#reads.retryIfOverdue(nowMs);
+    this.#reads.expire(clock);
+    this.#reads.retryIfOverdue(clock.monotonicMs());
     this.wake();
   }
 

@@ -8,12 +8,14 @@
  * joins a round that has started, because that round's index may predate a write that the read must
  * see. Unlike etcd's, rounds overlap.
  */
+
 import { assert, defined } from '../../../base/assert.ts';
 import { readU32Be, u64BeBytes } from '../../../base/bytes.ts';
 import { goDurationText } from '../../../base/go-duration.ts';
 import { uint64Of } from '../../../base/halves.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
+import { type RunningClock, runningMsSince } from '../../../base/running-time.ts';
 import type { Call } from '../../../grpc/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import { RoundPacer, type RoundPacerPorts } from './round-pacer.ts';
@@ -51,7 +53,8 @@ interface Round {
    */
   readonly requestIds: bigint[];
   readonly startMs: number;
-  deadlineMs: number;
+  /** When its timeout began. */
+  waitingSinceMs: number;
   reads: readonly WaitingRead[];
   /** How many of `reads` have run. A large round can take several turns. */
   ran: number;
@@ -111,7 +114,7 @@ export class LinearizableReads {
     this.#unconfirmed.push({
       requestIds: [this.#ports.requestReadIndex()],
       startMs: nowMs,
-      deadlineMs: nowMs + this.#timeoutMs,
+      waitingSinceMs: nowMs,
       reads,
       ran: 0,
       sentMs: nowMs,
@@ -182,12 +185,14 @@ export class LinearizableReads {
    * Fails the remaining reads of every round that is past its deadline. If that round is
    * unconfirmed, the reads of all later ones are queued for a new round.
    */
-  expire(nowMs: number): void {
-    const expired = this.#confirmed.filter((round) => round.deadlineMs <= nowMs);
-    this.#confirmed = this.#confirmed.filter((round) => round.deadlineMs > nowMs);
+  expire(clock: RunningClock): void {
+    const isOverdue = (round: Round): boolean =>
+      runningMsSince(clock, round.waitingSinceMs) >= this.#timeoutMs;
+    const expired = this.#confirmed.filter(isOverdue);
+    this.#confirmed = this.#confirmed.filter((round) => !expired.includes(round));
     const [oldest, ...later] = this.#unconfirmed;
-    for (const round of later) round.deadlineMs = nowMs + this.#timeoutMs;
-    if (oldest !== undefined && oldest.deadlineMs <= nowMs) {
+    for (const round of later) round.waitingSinceMs = clock.monotonicMs();
+    if (oldest !== undefined && isOverdue(oldest)) {
       this.#unconfirmed = [];
       this.#nextRound = later.flatMap((round) => round.reads).concat(this.#nextRound);
       this.#timedOut(oldest);
@@ -281,7 +286,7 @@ const APPLIED_TIMEOUT_MS = 1000;
 interface Waiting {
   /** The commit index when the read arrived. */
   readonly index: LogIndex;
-  readonly deadlineMs: number;
+  readonly sinceMs: number;
   readonly read: WaitingRead;
 }
 
@@ -306,7 +311,7 @@ export class AppliedReads {
     } else if (this.#waiting.size >= READS_WAITING_MAX) {
       read.fail(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
     } else {
-      this.#waiting.add({ index, deadlineMs: nowMs + APPLIED_TIMEOUT_MS, read });
+      this.#waiting.add({ index, sinceMs: nowMs, read });
     }
   }
 
@@ -320,9 +325,9 @@ export class AppliedReads {
   }
 
   /** Fails the reads that have waited for {@link APPLIED_TIMEOUT_MS}. */
-  expire(nowMs: number): void {
+  expire(clock: RunningClock): void {
     for (const waiting of this.#waiting) {
-      if (waiting.deadlineMs > nowMs) return;
+      if (runningMsSince(clock, waiting.sinceMs) < APPLIED_TIMEOUT_MS) return;
       this.#waiting.delete(waiting);
       waiting.read.fail(
         new ServerError(

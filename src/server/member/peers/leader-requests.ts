@@ -2,10 +2,12 @@
  * Requests that only the leader can serve, such as a lease's remaining TTL. A leader serves them
  * locally. A follower forwards them over the peer port, and retries until the request timeout.
  */
+
 import { CodedError } from '../../../base/coded-error.ts';
 import type { LeaseId, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { runningMsSince } from '../../../base/running-time.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
 import type { Caller } from '../../../mvcc/index.ts';
 import { NO_MEMBER, type TermProof } from '../../../raft/index.ts';
@@ -90,8 +92,8 @@ export class LeaderRequestHandler {
    * SERVER_TIMEOUT.
    */
   ask<T>(request: LeaderRequest<T>, done: LeaderDone<T>): void {
-    const deadlineMs = this.#ports.clock.monotonicMs() + this.#timeoutMs;
-    this.#try(request, done, { deadlineMs, wasForwarded: false });
+    const startMs = this.#ports.clock.monotonicMs();
+    this.#try(request, done, { startMs, wasForwarded: false });
   }
 
   /**
@@ -113,11 +115,11 @@ export class LeaderRequestHandler {
   #try<T>(
     request: LeaderRequest<T>,
     done: LeaderDone<T>,
-    { deadlineMs, wasForwarded }: Progress,
+    { startMs, wasForwarded }: Progress,
   ): void {
     const { node, clock, scheduler } = this.#ports;
     const retry = (isForwarded = false): void => {
-      const progress = { deadlineMs, wasForwarded: isForwarded };
+      const progress = { startMs, wasForwarded: isForwarded };
       scheduler.after(RETRY_MS, () => {
         if (request.caller?.cancelled === true) done({ error: callCancelled() });
         else this.#try(request, done, progress);
@@ -128,7 +130,7 @@ export class LeaderRequestHandler {
       done({ error: serverStopped() });
       return;
     }
-    if (clock.monotonicMs() >= deadlineMs) {
+    if (runningMsSince(clock, startMs) >= this.#timeoutMs) {
       done({ error: this.#timeoutError(wasForwarded) });
     } else if (node.isLeader && here !== undefined) {
       here((result) => {
@@ -169,7 +171,7 @@ export class LeaderRequestHandler {
 
 /** The retry state of a pending request. */
 interface Progress {
-  readonly deadlineMs: number;
+  readonly startMs: number;
   /** Whether the last attempt was forwarded, and got no response. */
   readonly wasForwarded: boolean;
 }

@@ -1,9 +1,11 @@
 /**
  * Lets calls that require a leader wait for an election that has just begun, instead of failing.
  */
+
 import type { MemberId } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import { Timeout } from '../../../base/running-time.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 
 export interface LeaderWaitPorts {
@@ -27,7 +29,7 @@ export class LeaderWait {
   add(done: () => void): void {
     if (this.#remainingMs === 0) return done();
     this.#waiting.push(done);
-    this.#timer ??= this.#ports.scheduler.after(this.#remainingMs, () => this.release());
+    this.#timer ??= new Timeout(this.#ports, this.#remainingMs, () => this.release());
   }
 
   /**

@@ -2,12 +2,14 @@
  * Owns each write and membership change from its admission to its response, like etcd's
  * `processInternalRaftRequestOnce`. Only this class changes the state of a write (`write.ts`).
  */
+
 import { type Identity, NOBODY } from '../../../auth/index.ts';
 import { assert } from '../../../base/assert.ts';
 import { ByteArena } from '../../../base/byte-arena.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import type { LogIndex, MemberId, Term } from '../../../base/ids.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
+import { runningMsSince } from '../../../base/running-time.ts';
 import type { ConfChange } from '../../../pb/index.ts';
 import type { Raft } from '../../../raft/index.ts';
 import { encodeEntryData } from '../../apply/entry-data.ts';
@@ -233,9 +235,8 @@ export class Writes {
    * explains the timeout of a write that raft has accepted. To be called periodically.
    */
   sweep(timeoutError: (startMs: number) => ServerError): void {
-    const dueMs = this.#ports.clock.monotonicMs() - this.#options.requestTimeoutMs;
     for (let write = this.#waiters.oldest; write !== undefined; write = this.#waiters.oldest) {
-      if (write.startMs > dueMs) break;
+      if (runningMsSince(this.#ports.clock, write.startMs) < this.#options.requestTimeoutMs) break;
       // A write that was held back fails as it would have in the dead link, which is etcd's error.
       const isNeverTaken = write.state === 'queued' && write.startMs > this.#heldMs;
       this.#fail(write, isNeverTaken ? neverTaken() : timeoutError(write.startMs));

@@ -2,10 +2,12 @@
  * Performs the TLS handshake on accepted sockets. Client certificates are requested during the
  * handshake but verified after it, since only then can the rejected client's identity be logged.
  */
+
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
 import { messageOf } from '../../../base/error-text.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
+import { socketTimeout } from '../../platform/real-ports.ts';
 import { remoteAddress } from '../connection-origin.ts';
 import { checkAddress, type Hosts, identifyClient, systemHosts } from './client-certificate.ts';
 import type { Credentials } from './credentials.ts';
@@ -122,15 +124,15 @@ export class TlsAcceptor {
     const { handshakeTimeoutMs, onSecure } = this.#options;
     // The connection has no error listener yet, so an error would be uncaught.
     connection.on('error', () => connection.destroy());
-    const timer = setTimeout(() => this.#reject(connection, TIMED_OUT), handshakeTimeoutMs);
-    connection.once('close', () => clearTimeout(timer));
+    const timer = socketTimeout(handshakeTimeoutMs, () => this.#reject(connection, TIMED_OUT));
+    connection.once('close', () => timer.cancel());
     try {
       await lookup;
       if (!connection.destroyed) onSecure(connection, commonName);
     } catch (error) {
       if (!connection.destroyed) this.#rejectWithError(connection, error);
     } finally {
-      clearTimeout(timer);
+      timer.cancel();
     }
   }
 

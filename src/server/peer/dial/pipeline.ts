@@ -1,6 +1,8 @@
 /** rafthttp's pipeline: sends each message in its own POST, to a peer that has no open stream. */
+
 import type { ClientRequest } from 'node:http';
 import { reasonOf } from '../../../base/error-text.ts';
+import { Timeout } from '../../../base/running-time.ts';
 import { Message } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import { type PeerContext, type PeerView, requestHeaders } from '../peer-context.ts';
@@ -47,7 +49,7 @@ export class Pipeline {
   }
 
   #post(message: Message): void {
-    const { client, identity, scheduler } = this.#context;
+    const { client, identity } = this.#context;
     const bytes = Message.encode(message);
     const url = this.#picker.pick();
     const request = client.open({
@@ -61,7 +63,7 @@ export class Pipeline {
       },
       connection: 'pooled',
     });
-    const timer = scheduler.after(POST_TIMEOUT_MS, () => {
+    const timer = new Timeout(this.#context, POST_TIMEOUT_MS, () => {
       request.destroy(new PeerError('PEER_UNREACHABLE', 'post timed out'));
     });
     this.#posts.add(request);

@@ -1,7 +1,9 @@
 /** Probes a peer every few seconds, to measure the round-trip time and the clock drift. */
+
 import type { ClientRequest } from 'node:http';
 import { reasonOf } from '../../../base/error-text.ts';
 import type { Timer } from '../../../base/ports/scheduler.ts';
+import { Timeout } from '../../../base/running-time.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
 import type { PeerContext, PeerView } from '../peer-context.ts';
@@ -59,11 +61,7 @@ export class Prober {
   }
 
   #sendProbe(): void {
-    // The previous probe is still in flight. Fail it, and send the next one a period later.
-    if (this.#probe !== undefined) {
-      this.#probe.destroy(new PeerError('PEER_UNREACHABLE', 'probe timed out'));
-      return;
-    }
+    if (this.#probe !== undefined) return;
     const startMs = this.#context.clock.monotonicMs();
     this.#requests
       .call('probe', '', () => this.#probeByHttp())
@@ -83,8 +81,12 @@ export class Prober {
       connection: 'pooled',
     });
     this.#probe = probe;
+    const timeout = new Timeout(this.#context, PROBE_PERIOD_MS, () =>
+      probe.destroy(new PeerError('PEER_UNREACHABLE', 'probe timed out')),
+    );
     probe.end();
     return readProbe(probe).finally(() => {
+      timeout.cancel();
       this.#probe = undefined;
     });
   }
@@ -92,11 +94,13 @@ export class Prober {
   #recordProbe(startMs: number, peerNowMs: number): void {
     const { clock } = this.#context;
     const roundTripMs = clock.monotonicMs() - startMs;
+    this.#error = undefined;
+    // The response has waited in the socket, so it shows neither the latency nor the peer's clock.
+    if (clock.pausedMsSince(startMs) >= CLOCK_DIFFERENCE_MS_MAX) return;
     this.#peer.counters.latency.observe(roundTripMs);
     const beforeMs = this.#smoothedMs ?? roundTripMs;
     this.#smoothedMs = (1 - SMOOTHING) * beforeMs + SMOOTHING * roundTripMs;
     this.#clockDifferenceMs = clock.wallMs() - peerNowMs - this.#smoothedMs / 2;
-    this.#error = undefined;
   }
 
   #scheduleReport(delayMs: number): Timer {

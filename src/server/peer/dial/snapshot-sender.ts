@@ -1,12 +1,13 @@
 /** Sends snapshots to one peer. The POST body is a length-prefixed MsgSnap, then the database. */
+
 import type { ClientRequest } from 'node:http';
 import { reasonOf } from '../../../base/error-text.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { OutgoingSnapshot, SnapshotFormat } from '../../../base/ports/peer-transport.ts';
+import { Timeout } from '../../../base/running-time.ts';
 import type { Message } from '../../../pb/index.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
-import { IdleTimer } from '../idle-timer.ts';
 import { type PeerContext, type PeerView, requestHeaders } from '../peer-context.ts';
 import { PeerError } from '../peer-error.ts';
 import { FrameBuffer } from '../wire/frame-buffer.ts';
@@ -99,7 +100,7 @@ export class SnapshotSender {
   /** The row stream if the peer accepts it. etcd and older versions of etcd-ts do not. */
   async #negotiate(url: MemberUrl, stop: AbortSignal): Promise<SnapshotFormat> {
     const request = this.#open({ url, method: 'GET', path: SNAPSHOT_PATH.rows }, stop);
-    const stalled = new IdleTimer(this.#context, NEGOTIATION_TIMEOUT_MS, () => {
+    const stalled = new Timeout(this.#context, NEGOTIATION_TIMEOUT_MS, () => {
       request.destroy(new PeerError('PEER_UNREACHABLE', 'read timed out'));
     });
     try {
@@ -161,7 +162,7 @@ export class SnapshotSender {
 
   async #waitForDrain(request: ClientRequest): Promise<void> {
     if (request.destroyed) throw new PeerError('PEER_UNREACHABLE', 'connection closed');
-    const stalled = new IdleTimer(this.#context, SNAPSHOT_STALL_MS, () => {
+    const stalled = new Timeout(this.#context, SNAPSHOT_STALL_MS, () => {
       request.destroy(new PeerError('PEER_UNREACHABLE', 'write timed out'));
     });
     await new Promise<void>((resolve) => {

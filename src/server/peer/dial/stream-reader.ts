@@ -7,11 +7,11 @@ import { BoundedLog } from '../../../base/bounded-log.ts';
 import { latin1 } from '../../../base/bytes.ts';
 import { reasonOf } from '../../../base/error-text.ts';
 import type { Timer } from '../../../base/ports/scheduler.ts';
+import { Timeout } from '../../../base/running-time.ts';
 import type { Message } from '../../../pb/index.ts';
 import { ClientError } from '../../client/errors.ts';
 import { hexId } from '../../cluster/member.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
-import { IdleTimer } from '../idle-timer.ts';
 import { type PeerContext, type PeerView, requestHeaders } from '../peer-context.ts';
 import { PeerError } from '../peer-error.ts';
 import { REQUESTS_HEADER, type StreamRequests } from '../stream-requests.ts';
@@ -103,7 +103,7 @@ export class StreamReader {
       'X-Raft-To': hexId(this.#peer.id),
       [FAILOVER_HEADER]: '1',
     };
-    const idle = new IdleTimer(this.#context, STREAM_READ_TIMEOUT_MS, () => {
+    const idle = new Timeout(this.#context, STREAM_READ_TIMEOUT_MS, () => {
       this.#connection?.close(new PeerError('PEER_UNREACHABLE', 'read timed out'));
     });
     let body: BodyReader | undefined;
@@ -201,7 +201,7 @@ export class StreamReader {
     this.#dialLater();
   }
 
-  #readMessages(head: ResponseHead, idle: IdleTimer): BodyReader {
+  #readMessages(head: ResponseHead, idle: Timeout): BodyReader {
     const { status, counters } = this.#peer;
     const decoder = this.#newDecoder();
     const requests = this.#kind === 'message' ? this.#requests : undefined;

@@ -2,7 +2,9 @@
  * Forwards to the leader's peer port the requests that only the leader can serve: lease renewal,
  * lease TTL and learner promotion. Paths and status codes are etcd's.
  */
+
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
+import { runningMsSince } from '../../../base/running-time.ts';
 import { LeaseError, type LeaseInfo } from '../../../lease/index.ts';
 import {
   LeaseInternalRequest,
@@ -18,6 +20,7 @@ import { type ClusterMember, parseMembers } from '../../cluster/member.ts';
 import { MembershipError } from '../../cluster/membership-error.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { LeaderRequests } from '../../member/peers/leader-requests.ts';
+import { realClock } from '../../platform/real-ports.ts';
 import { termProofHeaders } from '../wire/term-proof.ts';
 import { CONNECTIONS_MAX, ConnectionSlots } from './connection-slots.ts';
 import { type LeaderTimeouts, RENEW_PATH, RenewalPipelines } from './renewal-pipelines.ts';
@@ -131,7 +134,7 @@ export class HttpLeaderRequests implements LeaderRequests {
   ): Promise<PeerResponse> {
     const headers = { ...POST.headers, ...content.headers };
     return this.#slots.run(() => {
-      const timeoutMs = Math.ceil(this.#timeouts.requestMs - (performance.now() - queuedMs));
+      const timeoutMs = Math.ceil(this.#timeouts.requestMs - runningMsSince(realClock, queuedMs));
       return this.#firstResponse(peerURLs, (to) => {
         if (aborts !== this.#aborts) throw leaderError('has changed');
         if (timeoutMs <= 0) throw leaderError('did not respond in time');

@@ -5,7 +5,10 @@
  * It handles only the usual case. On anything else, such as a response without `Content-Length` or a
  * late response, it closes and rejects all pending requests, which the caller can then repeat.
  */
+
 import type { Socket } from 'node:net';
+import { runningMsSince } from '../../../base/running-time.ts';
+import { realClock } from '../../platform/real-ports.ts';
 import { PeerError } from '../peer-error.ts';
 
 /**
@@ -119,9 +122,9 @@ export class PipelinedConnection {
   #closeWhenLate(limitMs: () => number): void {
     clearTimeout(this.#timer);
     if (!this.isOpen) return;
-    const leftMs = (this.#sentAtMs[0] ?? this.#usedAtMs) + limitMs() - performance.now();
+    const leftMs = limitMs() - runningMsSince(realClock, this.#sentAtMs[0] ?? this.#usedAtMs);
     if (leftMs <= 0) return this.close();
-    // Poll the socket once more before the check, since this process may have been the one stalled.
+    // Poll the socket once more before the check, since a long turn may have kept a response unread.
     const check = (): void => void setImmediate(() => this.#closeWhenLate(limitMs));
     this.#timer = setTimeout(check, leftMs).unref();
   }

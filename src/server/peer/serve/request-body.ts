@@ -1,9 +1,10 @@
 /** Reads the bodies of peer requests, with a size limit and a read timeout. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { Timeout } from '../../../base/running-time.ts';
 import { sendText } from '../../http/responses.ts';
-import { IdleTimer } from '../idle-timer.ts';
 import { PeerError } from '../peer-error.ts';
 import { ByteQueue } from '../wire/byte-queue.ts';
 import type { PeerCall } from './peer-call.ts';
@@ -37,7 +38,7 @@ async function withReadTimeout<T>(
   ports: BodyPorts,
   awaited: Promise<T>,
 ): Promise<T> {
-  const idle = new IdleTimer(ports, BODY_READ_TIMEOUT_MS, () => {
+  const idle = new Timeout(ports, BODY_READ_TIMEOUT_MS, () => {
     request.destroy(new PeerError('PEER_UNREACHABLE', 'read timed out'));
   });
   try {

@@ -283,7 +283,12 @@ describe('leader watch', () => {
     };
     const requiringLeader = stream(PATHS.watch, { hasleader: 'true' });
     const other = stream(PATHS.watch);
-    const time = { nowMs: 0, monotonicMs: () => time.nowMs, wallMs: () => 0 };
+    const time = {
+      nowMs: 0,
+      monotonicMs: () => time.nowMs,
+      pausedMsSince: () => 0,
+      wallMs: () => 0,
+    };
     const options = { electionTimeoutMs: 1000 };
     const leaderWait = new LeaderWait(options, {
       node: Object.assign(raft, { leaderExpectedUntilMs: 1500 }),

@@ -127,6 +127,7 @@ describe('reads in a connection thread', () => {
     const cache = new PermissionCache(() => fetches++, {
       wallMs: () => 5000,
       monotonicMs: () => 0,
+      pausedMsSince: () => 0,
     });
     for (let at = 0; at < 4 * CACHED_CALLERS_MAX; at++) {
       cache.allows(new FakeUnaryCall({ token: `${at >> 1}` }), RangeRequest.create(), 1);

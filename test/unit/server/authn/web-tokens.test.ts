@@ -20,6 +20,7 @@ const USER: Identity = { username: 'ü', revision: 7 };
 class FakeClock {
   nowMs = 1_800_000_000_000;
   monotonicMs = (): number => this.nowMs;
+  pausedMsSince = (): number => 0;
   wallMs = (): number => this.nowMs;
 }
 

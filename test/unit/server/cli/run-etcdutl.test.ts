@@ -188,7 +188,7 @@ describe('run etcdutl: commands', () => {
       const { code, err } = await run(`hashkv ${flag}/db`, {
         files,
         locks: { lockedByOthers: (paths) => (nowMs < busyMs ? [...paths] : []) },
-        clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
+        clock: { monotonicMs: () => nowMs, pausedMsSince: () => 0, wallMs: () => 0 },
         pause: async (ms) => void (nowMs += ms),
       });
       return [code, nowMs, err];

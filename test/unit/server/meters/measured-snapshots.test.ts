@@ -15,7 +15,7 @@ async function* body(): AsyncGenerator<Uint8Array, void, undefined> {
 
 describe('measured snapshots', () => {
   let nowMs = 0;
-  const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
+  const clock = { monotonicMs: () => nowMs, pausedMsSince: () => 0, wallMs: () => 0 };
   const options = { clock, warningApplyDurationMs: 100, onSlowApply: () => undefined };
   const takes = (ms: number): Promise<void> => {
     nowMs += ms;

@@ -5,7 +5,7 @@ import { OperationMeters } from '../../../../src/server/meters/operation-meters.
 describe('OperationMeters', () => {
   it('counts in-flight operations, times successes, and rethrows failures', async () => {
     let nowMs = 0;
-    const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
+    const clock = { monotonicMs: () => nowMs, pausedMsSince: () => 0, wallMs: () => 0 };
     const meters = new OperationMeters([1, 2], clock);
     let finish = (): void => undefined;
     const result = meters.measured(

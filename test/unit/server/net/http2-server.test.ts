@@ -241,7 +241,7 @@ describe('Http2Server: connections', () => {
       tick = task;
       return { cancel: () => undefined };
     };
-    const clock = { monotonicMs: () => nowMs, wallMs: () => nowMs };
+    const clock = { monotonicMs: () => nowMs, pausedMsSince: () => 0, wallMs: () => nowMs };
     const time = { clock, scheduler: { ...realScheduler, every } };
     const http2 = { keepaliveIntervalMs: 60_000, keepaliveTimeoutMs: 10_000 };
     await withServer({ handler: echo, http2, time }, async ({ port, session, endpoint }) => {

@@ -35,7 +35,7 @@ function run(
 ): Promise<RecordingLogger> {
   const logger = new RecordingLogger();
   let nowMs = 0;
-  const clock = { monotonicMs: () => (nowMs += 7), wallMs: () => 0 };
+  const clock = { monotonicMs: () => (nowMs += 7), pausedMsSince: () => 0, wallMs: () => 0 };
   const openBackend = () => (backend === undefined ? assert.fail() : Promise.resolve(backend));
   const yieldTurn = () => Promise.resolve();
   const ports = { files, locks, clock, openBackend, yieldTurn, logger };

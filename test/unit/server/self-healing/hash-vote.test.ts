@@ -56,7 +56,7 @@ async function vote(
     callPeer: () => Promise.resolve(JSON.stringify(report)),
     provenance: { record: { copyIndex: 0, isOutvoted: false, dissenters } },
   } as unknown as HashVotePorts;
-  const clock = { monotonicMs: () => 0, wallMs: () => 0 };
+  const clock = { monotonicMs: () => 0, pausedMsSince: () => 0, wallMs: () => 0 };
   const state = { store: own.store, cluster: clusterOf(3), appliedIndex: 9, clock };
   return (await holdHashVote(state, ports)) ?? assert.fail('no comparison');
 }

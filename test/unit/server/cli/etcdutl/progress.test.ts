@@ -11,6 +11,7 @@ describe('progress', () => {
     let shown = '';
     const progress = new ProgressLine((text) => void (shown += text), {
       monotonicMs: () => nowMs,
+      pausedMsSince: () => 0,
       wallMs: () => 0,
     });
     const file = progress.counting(new MemoryFileSystem()).open('/f', 'create');
@@ -29,7 +30,7 @@ describe('progress', () => {
   it('progress is shown only on a terminal, and is erased at the end', async () => {
     for (const hasTerminal of [true, false]) {
       let nowMs = 0;
-      const clock = { monotonicMs: () => (nowMs += 1000), wallMs: () => 0 };
+      const clock = { monotonicMs: () => (nowMs += 1000), pausedMsSince: () => 0, wallMs: () => 0 };
       const files = new MemoryFileSystem();
       files.open('/db', 'create').write(writtenInPlace({ key: {}, meta: {} }), 0);
       const { code, err } = await run('snapshot status /db', { files, clock }, hasTerminal);

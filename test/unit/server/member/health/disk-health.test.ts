@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { PauseDetector } from '../../../../../src/base/pause-detector.ts';
 import type { HealthConditions } from '../../../../../src/server/member/health/conditions.ts';
 import { DiskHealth } from '../../../../../src/server/member/health/disk-health.ts';
 import { TickClock } from '../../../../../src/server/member/health/tick-clock.ts';
@@ -11,17 +12,26 @@ function setUp(backlogPosition: () => number | undefined = () => 1) {
   const conditions: HealthConditions = {};
   const logger = new RecordingLogger();
   const syncs = { count: 0, sum: 0 };
-  const ticks = new TickClock(100, { monotonicMs: () => nowMs });
+  let cpuMs = 0;
+  const monotonicMs = () => nowMs;
+  const pauses = new PauseDetector({ monotonicMs, cpuMs: () => cpuMs });
+  pauses.tick(100);
+  const ticks = new TickClock(100, {
+    monotonicMs,
+    pausedMsSince: (ms) => pauses.pausedMsSince(ms),
+  });
   const idle = { WAL: undefined, apply: undefined, backend: undefined, read: undefined };
   const positions = () => ({ ...idle, backlog: backlogPosition(), ...busy });
   const detector = new DiskHealth(
     { electionTimeoutMs: 1000, electionTicks: 10 },
     { positions, syncs, ticks, conditions, logger },
   );
-  const tick = (count: number, stages = {}, intervalMs = 100) => {
+  const tick = (count: number, stages = {}, intervalMs = 100, cpuShare = 0) => {
     busy = stages;
     for (let i = 0; i < count; i++) {
       nowMs += intervalMs;
+      cpuMs += cpuShare * intervalMs;
+      pauses.tick(100);
       ticks.tick();
       detector.tick();
     }
@@ -79,17 +89,33 @@ describe('disk health', () => {
     assert.equal(detector.recentWaitMs, 0);
   });
 
-  it('HEALTH-I1: a pause is no stall if the work completes before the second tick after it', () => {
+  it('HEALTH-I1: a pause is no stall, and the disk keeps the rest of its time', () => {
     const { tick } = setUp();
     tick(5, { WAL: 1 });
     assert.equal(tick(1, { WAL: 1 }, 60_000), undefined);
-    assert.equal(tick(5, { WAL: 2 }), undefined);
+    assert.equal(tick(4, { WAL: 1 }), undefined);
+    assert.equal(tick(1, { WAL: 1 }), 'WAL has made no progress for 1s');
   });
 
-  it('HEALTH-I1: a starved process notices a stall after two ticks, not ten', () => {
+  it('HEALTH-I1: a process that gets almost no CPU time does not blame its disk', () => {
+    assert.equal(setUp().tick(7, { WAL: 1 }, 1500, 0.002), undefined);
+  });
+
+  it('HEALTH-I1: an fsync that spans a pause is no sample', () => {
+    const { detector, syncs, tick } = setUp();
+    tick(4);
+    tick(1, {}, 13_000);
+    Object.assign(syncs, { count: 2, sum: 13 });
+    tick(5);
+    Object.assign(syncs, { count: 3, sum: 13.125 });
+    tick(5);
+    assert.deepEqual(detector.syncsMs, [125]);
+  });
+
+  it('HEALTH-I1: a busy process notices a stall after two ticks, not ten', () => {
     const { tick } = setUp();
-    assert.equal(tick(2, { WAL: 1 }, 1500), undefined);
-    assert.equal(tick(1, { WAL: 1 }, 1500), 'WAL has made no progress for 1.5s');
+    assert.equal(tick(2, { WAL: 1 }, 1500, 0.25), undefined);
+    assert.equal(tick(1, { WAL: 1 }, 1500, 0.25), 'WAL has made no progress for 1.5s');
   });
 
   it('samples the mean fsync latency, or the wait for one that hangs, for ten seconds of writing', () => {

@@ -61,6 +61,7 @@ function leaderOf(peers: Peer[]) {
       state: { cluster: { members, member: () => undefined } },
       divergence: { isDiverged: false, differing: new Set() },
       transport: { activeSince: (id: bigint) => (peer(id).isDown === true ? undefined : 0) },
+      clock: time,
       scheduler: time,
       logger: new RecordingLogger(),
     } as never,

@@ -24,7 +24,7 @@ function setUp(leases: number) {
   const waiting: { checkpoints: LeaseCheckpoint[]; settle: (error?: Error) => void }[] = [];
   const checkpoints = new LeaseCheckpoints({
     state: { lessor },
-    clock: { monotonicMs: () => INTERVAL_MS, wallMs: () => 0 },
+    clock: { monotonicMs: () => INTERVAL_MS, pausedMsSince: () => 0, wallMs: () => 0 },
     writes: {
       proposeAsLeader: (_, request, done) => {
         const proposed = (request as { checkpoints: LeaseCheckpoint[] }).checkpoints;

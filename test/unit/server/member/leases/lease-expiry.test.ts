@@ -17,7 +17,7 @@ function setUp(leases: number) {
   const waiting: { lease: bigint; done: () => void }[] = [];
   const expiry = new LeaseExpiry({
     state: { lessor },
-    clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
+    clock: { monotonicMs: () => nowMs, pausedMsSince: () => 0, wallMs: () => 0 },
     revoke: (lease, done) => waiting.push({ lease, done }),
   });
   /** Applies all revocations, and those that follow them; returns their number. */

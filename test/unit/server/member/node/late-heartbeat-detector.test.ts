@@ -7,7 +7,7 @@ import { RecordingLogger } from '../../../../support/recording-logger.ts';
 function setUp() {
   let nowMs = 0;
   const logger = new RecordingLogger();
-  const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
+  const clock = { monotonicMs: () => nowMs, pausedMsSince: () => 0, wallMs: () => 0 };
   const detector = new LateHeartbeatDetector(100, { clock, logger });
   const sendAt = (ms: number, type: MessageType, ...members: bigint[]): void => {
     nowMs = ms;

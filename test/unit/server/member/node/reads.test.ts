@@ -23,6 +23,11 @@ class ReadRecorder {
   }
 }
 
+const clockAt = (nowMs: number, pausedMs = 0) => ({
+  monotonicMs: () => nowMs,
+  pausedMsSince: () => pausedMs,
+});
+
 describe('linearizable reads', () => {
   it('NODE-I2: queued reads share a ReadIndex round; later reads wait for the next round', () => {
     const { seen, reads, read } = withReads();
@@ -64,21 +69,21 @@ describe('linearizable reads', () => {
 
   it('NODE-I2: the oldest round times out -> the later ones get a full timeout together, as in etcd', () => {
     const { seen, reads } = withThreeRounds();
-    reads.expire(1100);
+    reads.expire(clockAt(1100));
     reads.startRound(1100);
-    reads.expire(2099);
+    reads.expire(clockAt(2099));
     assert.deepEqual(seen, ['a: SERVER_TIMEOUT']);
-    reads.expire(2100);
+    reads.expire(clockAt(2100));
     assert.deepEqual([seen.length, reads.slowRounds], [3, 2]);
   });
 
   it('NODE-I2: the oldest round is confirmed late -> the timeouts of the later ones start then', () => {
     const { seen, reads } = withThreeRounds();
-    reads.expire(900);
+    reads.expire(clockAt(900));
     reads.confirmed(2n, 5);
-    reads.expire(1899);
+    reads.expire(clockAt(1899));
     assert.deepEqual(seen, ['a: SERVER_TIMEOUT']);
-    reads.expire(1900);
+    reads.expire(clockAt(1900));
     assert.equal(seen.length, 3);
   });
 
@@ -88,7 +93,7 @@ describe('linearizable reads', () => {
     reads.startRound(0);
     reads.retryIfOverdue(499);
     reads.retryIfOverdue(500);
-    reads.expire(1000);
+    reads.expire(clockAt(1000));
     reads.confirmed(6n, 1);
     reads.confirmed(2n, 1);
     assert.deepEqual(
@@ -124,7 +129,7 @@ describe('linearizable reads', () => {
       reads.applied(5, () => seen.length === 8),
       true,
     );
-    reads.expire(1000);
+    reads.expire(clockAt(1000));
     assert.equal(
       reads.applied(5, () => true),
       false,
@@ -148,14 +153,14 @@ describe('linearizable reads', () => {
     reads.add(read('asked'));
     reads.startRound(0);
     reads.add(read('forming'));
-    reads.expire(999);
+    reads.expire(clockAt(999));
     assert.deepEqual(seen, []);
-    reads.expire(1000);
+    reads.expire(clockAt(1000));
     assert.deepEqual(seen, ['asked: SERVER_TIMEOUT']);
     reads.startRound(1000);
-    reads.expire(1999);
+    reads.expire(clockAt(1999));
     assert.equal(seen.length, 1);
-    reads.expire(2000);
+    reads.expire(clockAt(2000));
     assert.deepEqual(seen, ['asked: SERVER_TIMEOUT', 'forming: SERVER_TIMEOUT']);
     reads.confirmed(1n, 1);
     reads.applied(1);
@@ -243,9 +248,9 @@ describe('applied reads', () => {
     const reads = new AppliedReads();
     reads.add(recorder.read('a'), { index: 5, applied: 3, nowMs: 0 });
     reads.add(recorder.read('b'), { index: 5, applied: 3, nowMs: 1 });
-    reads.expire(999);
+    reads.expire(clockAt(999));
     assert.deepEqual(recorder.seen, []);
-    reads.expire(1000);
+    reads.expire(clockAt(1000));
     assert.deepEqual(recorder.seen, ['a: SERVER_TIMEOUT_WAIT_APPLIED']);
   });
 

@@ -15,7 +15,7 @@ const PENDING: ProposeOutcome = { kind: 'dropped', reason: 'conf-change-pending'
 
 function setUp() {
   let nowMs = 0;
-  const clock = { monotonicMs: () => nowMs, wallMs: () => 0 };
+  const clock = { monotonicMs: () => nowMs, pausedMsSince: () => 0, wallMs: () => 0 };
   const offered: ConfChange[] = [];
   const raft = {
     outcome: APPENDED,

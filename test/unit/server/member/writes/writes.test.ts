@@ -58,7 +58,7 @@ function setUp(options: Partial<WritesOptions> = {}, canBind = true) {
       supportsFailover: () => canBind,
       saveCommit: (_, done) => done?.(),
       ids: new RequestIds(0xabcdn, 1),
-      clock: { monotonicMs: () => nowMs, wallMs: () => 0 },
+      clock: { monotonicMs: () => nowMs, pausedMsSince: () => 0, wallMs: () => 0 },
       meters: meters as never,
     },
   );
