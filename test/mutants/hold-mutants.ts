@@ -34,4 +34,12 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
     breaks: 'a tie remains after the differing member has been removed',
     preset: 'tie',
   },
+  {
+    name: 'tie-outlives-state',
+    file: 'src/server/member/divergence/tied-states.ts',
+    text: ' || log.lastIndex < state.syncedIndex',
+    replacement: '',
+    breaks: 'a leader withholds its snapshot from a member that was emptied or restored',
+    preset: 'tie',
+  },
 ];

@@ -5,6 +5,7 @@
  *
  * The "vote" is local: it is no raft election, and each member holds its own about its own state.
  */
+
 import type { LogIndex, MemberId, Revision } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import { MvccError, type Store } from '../../mvcc/index.ts';
@@ -20,6 +21,7 @@ import {
 } from '../member/divergence/hash-round.ts';
 import type { Verdict } from '../member/divergence/judge.ts';
 import type { Provenance } from '../member/divergence/provenance.ts';
+import { type Sighting } from '../member/divergence/tied-states.ts';
 import type { CallPeer } from '../member/peers/call-peer.ts';
 import { type ReportOutcome, requestReport } from './member-report.ts';
 import { type Ballot, countBallots, type OwnBallot } from './repair-decision.ts';
@@ -44,6 +46,8 @@ export interface HashVote extends Verdict {
   readonly appliedIndex: LogIndex;
   /** KV hashes by member, including this one. A peer's hash is omitted if it is inconclusive. */
   readonly hashes: ReadonlyMap<MemberId, number>;
+  /** The peers that have sent a report, by their IDs in hex. */
+  readonly sightings: ReadonlyMap<string, Sighting>;
 }
 
 /**
@@ -102,7 +106,14 @@ export async function holdHashVote(
   for (const { id: of, hash } of [own, ...ballots]) {
     if (hash !== undefined && (own.isComparable || hash === own.hash)) hashes.set(of, hash);
   }
-  return { ...countBallots(own, ballots, voters), revision, appliedIndex, hashes };
+  const verdict = countBallots(own, ballots, voters);
+  const sightings = new Map<string, Sighting>();
+  for (const { id: of, report } of ballots) {
+    if (typeof report !== 'object') continue;
+    const differs = verdict.differing.includes(of);
+    sightings.set(hexId(of), { appliedIndex: report.appliedIndex, log: report.log, differs });
+  }
+  return { ...verdict, revision, appliedIndex, hashes, sightings };
 }
 
 /**

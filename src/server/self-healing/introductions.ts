@@ -3,6 +3,7 @@
  * points with each peer. A peer that later starts without data reads its own mount points from the
  * reports, to distinguish an unmounted volume from lost data.
  */
+
 import type { MemberId } from '../../base/ids.ts';
 import { hexId } from '../cluster/member.ts';
 import type { Provenance } from '../member/divergence/provenance.ts';
@@ -67,6 +68,7 @@ export class Introductions implements PeriodicTask {
       term: member.raft.term,
       appliedIndex: member.raft.appliedIndex,
       revision: member.store.currentRevision,
+      log: member.divergence.logExtent,
     } satisfies MemberReport);
   }
 }

@@ -6,11 +6,13 @@
  * {@link MemberReport}, a member that waits without data with an {@link EmptyReport}. All three are
  * JSON, so their field names are part of the wire format.
  */
+
 import type { LogIndex, Revision, Term } from '../../base/ids.ts';
 import { parseLike } from '../../base/parse-like.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
 import type { ProvenanceRecord } from '../member/divergence/provenance.ts';
+import { type LogExtent } from '../member/divergence/tied-states.ts';
 import type { CallPeer } from '../member/peers/call-peer.ts';
 
 /** The response of a running member. The inherited fields come from its provenance record. */
@@ -31,6 +33,8 @@ export interface MemberReport
   readonly term: Term;
   readonly appliedIndex: LogIndex;
   readonly revision: Revision;
+  /** Versions up to 0.9 omit it. */
+  readonly log?: LogExtent;
   /** Always empty. Earlier versions require the field. */
   readonly nonces: readonly string[];
 }

@@ -2,12 +2,20 @@
  * What a member with auto-rejoin checks before it joins raft. Afterwards it would be too late: a
  * leader could overwrite its log or its state, which may be the only correct one.
  */
+
 import type { MemberId } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { type Entry, EntryType } from '../../pb/index.ts';
 import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { type ComparedState, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
+import { remainingTies, statesOf } from '../member/divergence/tied-states.ts';
+import {
+  type ComparedState,
+  type HashVote,
+  type HashVotePorts,
+  holdHashVote,
+  voteFields,
+} from './hash-vote.ts';
 import { requestReport } from './member-report.ts';
 
 export interface StartCheckPorts extends HashVotePorts {
@@ -73,7 +81,7 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
     // If the majority may lack writes of the WAL, a later comparison by `StateRepair` decides.
     const isOutvoted = unapplied.length === 0 || provenance.coveredRevision !== undefined;
     if (isOutvoted) provenance.update({ isOutvoted, dissenters: [] });
-    else recordTie(ports, vote.outvotedBy);
+    else recordTie(ports, vote, vote.outvotedBy);
     return true;
   }
   if (vote.differingVoters.length > 0) {
@@ -81,12 +89,19 @@ export async function checkStart(state: ComparedState, ports: StartCheckPorts): 
       'KV hashes differ between members, and no majority agrees on one; cannot repair automatically',
       voteFields(vote),
     );
-    recordTie(ports, vote.differingVoters);
+    recordTie(ports, vote, vote.differingVoters);
   }
   return false;
 }
 
-function recordTie({ provenance }: StartCheckPorts, ids: readonly MemberId[]): void {
-  const tiedWith = [...provenance.record.dissenters, ...ids.map(hexId)];
-  provenance.update({ dissenters: [...new Set(tiedWith)] });
+function recordTie(
+  { provenance }: StartCheckPorts,
+  vote: HashVote,
+  ids: readonly MemberId[],
+): void {
+  const { dissenters: earlier, dissenterStates } = provenance.record;
+  const dissenters = [...new Set([...earlier, ...ids.map(hexId)])];
+  const known = statesOf(earlier, dissenterStates);
+  const found = remainingTies(ids.map(hexId), known, vote.sightings);
+  provenance.update({ dissenters, dissenterStates: { ...known, ...found } });
 }

@@ -13,9 +13,11 @@
  * In every case the member keeps its ID, its WAL and its vote, so the quorum does not shrink.
  * `member/node/state-resync.ts` installs the snapshot.
  */
+
 import type { MemberId } from '../../base/ids.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../pb/index.ts';
 import { hexId } from '../cluster/member.ts';
+import { remainingTies, statesOf } from '../member/divergence/tied-states.ts';
 import type { PeriodicTask } from '../member/periodic-tasks.ts';
 import type { TaskPorts } from '../member/task-ports.ts';
 import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
@@ -252,17 +254,19 @@ export class StateRepair implements PeriodicTask {
 
   /**
    * Handles a comparison in which no hash has a majority, by recording the tie. A voter
-   * stays in that record until its hash matches or it leaves the cluster. If unreachable voters
-   * were dropped, stopping the correct member would let the diverged one serve again.
+   * stays in that record until its hash matches, its state is gone, or it leaves the cluster. If
+   * unreachable voters were dropped, stopping the correct member would let the diverged one serve again.
    */
   #handleUndecided(vote: HashVote): void {
     const { member, provenance, logger } = this.#ports;
-    const { isOutvoted, dissenters: earlier } = provenance.record;
-    const tiedWith = member.cluster.members
+    const { isOutvoted, dissenters: earlier, dissenterStates } = provenance.record;
+    const open = member.cluster.members
       .map(({ id }) => id)
       .filter((id) => vote.differingVoters.includes(id) || earlier.includes(hexId(id)))
       .filter((id) => !vote.agreeing.includes(id))
       .map(hexId);
+    const states = remainingTies(open, statesOf(earlier, dissenterStates), vote.sightings);
+    const tiedWith = open.filter((id) => id in states);
     const nowMs = member.clock.monotonicMs();
     this.#tieSinceMs = tiedWith.length === 0 ? undefined : (this.#tieSinceMs ?? nowMs);
     const sinceMs = this.#tieSinceMs ?? Infinity;
@@ -278,7 +282,7 @@ export class StateRepair implements PeriodicTask {
       );
     // Within `TIE_GRACE_MS`, a member whose hash has matched the majority's before keeps serving.
     if (!isLasting && this.comparisons.same > 0 && !this.isRepairing) return;
-    provenance.update({ dissenters: tiedWith });
+    provenance.update({ dissenters: tiedWith, dissenterStates: states });
     this.#updateServing();
     // CORRUPT stops writes on the whole cluster. An outvoted member or a learner does not raise it:
     // its state says nothing about the other voters.

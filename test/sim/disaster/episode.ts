@@ -2,6 +2,7 @@
  * An operator improvises after a disaster.
  * Data may be lost and members may exit, but no difference between members may go unnoticed.
  */
+
 import { defined } from '../../../src/base/assert.ts';
 import { recovered } from '../run/convergence.ts';
 import type { Episode } from '../run/episode.ts';
@@ -9,6 +10,7 @@ import { USUAL_LIMITS } from '../run/traits.ts';
 import { REPORT_MS } from './agreement-rules.ts';
 import { checkAvailability } from './availability-rule.ts';
 import { type DisasterAct, DisasterContext } from './disaster-context.ts';
+import { discardState } from './discard-state.ts';
 import { FORCE_ACT } from './force-act.ts';
 import { improvise } from './improvise.ts';
 import { applyRemedy } from './remedy.ts';
@@ -64,8 +66,10 @@ export const TIE: Episode = {
   async run(run) {
     const context = new DisasterContext(run);
     await begin(context);
-    await causeTie(context);
+    context.copyVolumes();
+    const sides = await causeTie(context);
     await context.disturb();
+    if (context.random.chance(500) && (await discardState(context, sides))) return;
     await applyRemedy(context);
   },
 };

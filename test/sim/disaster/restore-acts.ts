@@ -6,7 +6,7 @@ import type { DisasterAct, DisasterContext } from './disaster-context.ts';
 import { restoredDisks } from './snapshot-files.ts';
 
 /** Time for every member to purge its WAL once. */
-const WAL_PURGE_MS = 31_000;
+export const WAL_PURGE_MS = 31_000;
 const USUAL_TOKEN = 'etcd-cluster';
 
 /** Most often leaves a member that a quorum contradicts. */
@@ -30,19 +30,15 @@ export async function restoreCorrectly(context: DisasterContext): Promise<void> 
   await context.start(machines);
 }
 
-/** One of three members is restored alone while another is down, so that no quorum can decide. */
-export async function causeTie(context: DisasterContext): Promise<void> {
+/** One of three members is restored alone while another is down, so that no quorum can decide. Resolves to the two sides. */
+export async function causeTie(context: DisasterContext): Promise<SimMachine[]> {
   const { random, members, cluster } = context;
   const [restored, absent, sound] = random.shuffle(members) as [SimMachine, SimMachine, SimMachine];
   await context.moveLeader(restored);
   context.stop(restored);
   await context.wait(() => cluster.leaders.length > 0);
   await context.saveSnapshot();
-  const disks = await restoredDisks(random.pick(context.snapshots), restored, {
-    machines: members,
-    token: USUAL_TOKEN,
-  });
-  context.attach(restored, disks, flagsOf(members, USUAL_TOKEN));
+  await attachRestored(context, restored, context.snapshots);
   context.stop(absent);
   await context.start([restored]);
   await context.moveLeader(random.pick([restored, sound]));
@@ -53,6 +49,21 @@ export async function causeTie(context: DisasterContext): Promise<void> {
     await cluster.pass(WAL_PURGE_MS);
   }
   if (random.chance(800)) await context.start([absent]);
+  return [restored, sound];
+}
+
+/** Restores one member from one of `snapshots`, with the flags that it has always had. */
+export async function attachRestored(
+  context: DisasterContext,
+  machine: SimMachine,
+  snapshots: readonly Uint8Array[],
+): Promise<void> {
+  const { random, members: machines } = context;
+  const disks = await restoredDisks(random.pick(snapshots), machine, {
+    machines,
+    token: USUAL_TOKEN,
+  });
+  context.attach(machine, disks, flagsOf(machines, USUAL_TOKEN));
 }
 
 /** The others keep running. A leader that knew the lost log would make the member exit. */
@@ -137,7 +148,7 @@ function attachEmpty(context: DisasterContext, machine: SimMachine, flags = mach
   context.attach(machine, new SimDisks(), { ...flags, initialClusterState });
 }
 
-function attachOlder(context: DisasterContext, machine: SimMachine): void {
+export function attachOlder(context: DisasterContext, machine: SimMachine): void {
   const copies = context.copies.filter((copy) => copy.machine === machine);
   if (copies.length === 0) return;
   const { disks, history } = context.random.pick(copies);

@@ -38,4 +38,6 @@ export const TIE_SITUATIONS = [
   'snapshots withheld',
   'act: remedy: remove a lost member',
   'act: remedy: remove a differing member',
+  'act: remedy: empty a differing member',
+  'act: remedy: restore a differing member',
 ];

@@ -26,6 +26,7 @@ import type { Provenance, ProvenanceRecord } from './provenance.ts';
 import { SummaryHistory } from './summary-history.ts';
 import { SummaryRound, type SummaryRoundPorts } from './summary-round.ts';
 import type { SummaryResponse } from './summary-rpc.ts';
+import { type LogExtent, remainingTies, statesOf } from './tied-states.ts';
 import { storedFindings, writeVerdictMark } from './verdict-mark.ts';
 
 /** The time between two comparisons. */
@@ -37,7 +38,7 @@ const REMEDY =
 
 export interface DivergenceCheckPorts extends SummaryRoundPorts, HashReviewPorts {
   readonly provenance: Provenance;
-  readonly raft: Pick<Raft, 'id' | 'lastIndex' | 'avoidLeadership'>;
+  readonly raft: Pick<Raft, 'id' | 'lastIndex' | 'persistedIndex' | 'avoidLeadership'>;
   readonly state: StateMachineHolder;
   readonly stateCondition: StateCondition;
   readonly peerHealth: ReadonlyMap<MemberId, PeerHealth>;
@@ -121,6 +122,15 @@ export class DivergenceCheck implements PeriodicTask {
     return [index, summary.revision, summary.keys, summary.digest].join();
   }
 
+  get logExtent(): LogExtent {
+    const { lastIndex, persistedIndex: syncedIndex } = this.#ports.raft;
+    return {
+      lastIndex,
+      syncedIndex,
+      installedIndex: this.#ports.provenance.record.installedIndex ?? 0,
+    };
+  }
+
   get #isUnanimous(): boolean {
     const own = this.settledSummary;
     const peers = [...this.#ports.peerHealth.values()];
@@ -197,7 +207,8 @@ export class DivergenceCheck implements PeriodicTask {
   /** Serves the peer request `summary`. Undefined if the check is off, so that peers skip it. */
   respond(request: string): string | undefined {
     if (!this.#isEnabled) return undefined;
-    const { id, lastIndex } = this.#ports.raft;
+    const { raft, provenance } = this.#ports;
+    const { id, lastIndex } = raft;
     return JSON.stringify({
       id: hexId(id),
       summary: this.#history.at(Number(request)),
@@ -206,6 +217,8 @@ export class DivergenceCheck implements PeriodicTask {
       isDiverged: this.isDiverged,
       isCopy: this.#isCopy,
       undecided: this.#findings.undecided.map(hexId),
+      undecidedStates: provenance.record.undecidedStates,
+      log: this.logExtent,
     } satisfies SummaryResponse);
   }
 
@@ -224,11 +237,13 @@ export class DivergenceCheck implements PeriodicTask {
 
   /** What was found about the previous state says nothing about the leader's snapshot. */
   #stateReplaced(): void {
+    const { appliedIndex } = this.#ports.state.machine.state.buffer;
     this.#history.clear();
-    this.#remember(this.#ports.state.machine.state.buffer.appliedIndex);
+    this.#remember(appliedIndex);
     this.#dueMs = -Infinity;
     this.#unequal.clear();
     this.#record(NO_FINDINGS);
+    this.#save({ installedIndex: appliedIndex });
   }
 
   /** To be called after each response of a round. */
@@ -247,7 +262,25 @@ export class DivergenceCheck implements PeriodicTask {
     // Silence decides nothing, but a removal does, and so does a peer's own verdict.
     const isOpen = (id: MemberId): boolean =>
       own.voters.includes(id) && responses.get(id)?.isDiverged !== true;
-    this.#record({ outvotedBy, undecided: undecided.filter(isOpen) }, fieldsOf(round, outvotedBy));
+    const open = undecided.filter(isOpen);
+    const known = { ...round.inheritedStates, ...this.#ports.provenance.record.undecidedStates };
+    const states = remainingTies(open.map(hexId), known, round.sightings);
+    const remains = (id: MemberId): boolean => hexId(id) in states;
+    for (const id of open) if (!remains(id)) this.#forget(id);
+    this.#record(
+      { outvotedBy, undecided: open.filter(remains) },
+      fieldsOf(round, outvotedBy),
+      states,
+    );
+  }
+
+  /** The peer's state that has differed is gone. */
+  #forget(id: MemberId): void {
+    this.#unequal.delete(id);
+    if (this.#findings.undecided.includes(id))
+      this.#ports.logger.info('a tie has ended, since the data of the other member was replaced', {
+        member: hexId(id),
+      });
   }
 
   #finish({ own, responses, verdict }: SummaryRound): void {
@@ -265,12 +298,17 @@ export class DivergenceCheck implements PeriodicTask {
       this.#save({ confirmedCopyIndex: copyIndex });
   }
 
-  #record(findings: Findings, evidence: LogFields = {}): void {
+  #record(
+    findings: Findings,
+    evidence: LogFields = {},
+    states = this.#ports.provenance.record.undecidedStates,
+  ): void {
     const { outvotedBy, undecided } = findings;
     if (countOf(findings) + countOf(this.#ports.provenance.findings) > 0)
       this.#save({
         outvotedBy: outvotedBy.map(hexId).sort(),
         undecided: undecided.map(hexId).sort(),
+        undecidedStates: statesOf(undecided.map(hexId), states),
         ...(outvotedBy.length === 0 && { hasVerdictMark: false }),
       });
     // The next periodic commit reports a failure of the backend.

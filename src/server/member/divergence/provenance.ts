@@ -13,6 +13,7 @@ import { parseLike } from '../../../base/parse-like.ts';
 import type { FileSystem } from '../../../base/ports/file-system.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import { countOf, type Findings } from './findings.ts';
+import { type TiedStates } from './tied-states.ts';
 
 /** The content of the file. The field names are its JSON keys, and member IDs are in hex. */
 export interface ProvenanceRecord {
@@ -41,6 +42,11 @@ export interface ProvenanceRecord {
   /** The {@link Findings} of the divergence check. Earlier versions keep them, and ignore them. */
   readonly outvotedBy?: readonly string[];
   readonly undecided?: readonly string[];
+  /** The states with which this member is in a tie, for `undecided` and for `dissenters`. */
+  readonly undecidedStates?: TiedStates;
+  readonly dissenterStates?: TiedStates;
+  /** The index of the last snapshot that was installed. `copyIndex` is set before the install. */
+  readonly installedIndex?: LogIndex;
   /** Whether the backend that `outvotedBy` is about has been given its mark (`verdict-mark.ts`). */
   readonly hasVerdictMark?: boolean;
 }
@@ -115,7 +121,7 @@ export class Provenance {
    */
   async clearFindings(): Promise<void> {
     if (countOf(this.findings) === 0) return;
-    this.update({ outvotedBy: [], undecided: [], hasVerdictMark: false });
+    this.update({ outvotedBy: [], undecided: [], undecidedStates: {}, hasVerdictMark: false });
     await this.save().catch(() => undefined);
   }
 

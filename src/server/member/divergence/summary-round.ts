@@ -1,4 +1,5 @@
 /** Collects the peers' summaries at one applied index. */
+
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { type ClusterMember, hexId } from '../../cluster/member.ts';
@@ -6,6 +7,7 @@ import type { CallPeer } from '../peers/call-peer.ts';
 import { type Evidence, judge, type Party, type Verdict } from './judge.ts';
 import type { Summary } from './summary-history.ts';
 import { type PeerSummary, requestSummary } from './summary-rpc.ts';
+import { type Sighting, type TiedStates } from './tied-states.ts';
 
 /** A peer that has not applied the index is asked again after each of these delays. */
 const RETRY_DELAYS_MS = [5, 20, 75, 200, 700, 2000, 4000];
@@ -60,6 +62,23 @@ export class SummaryRound {
     const named = agreeing.flatMap((id) => this.responses.get(id)?.undecided ?? []);
     const others = this.own.voters.filter((id) => id !== this.own.id && !agreeing.includes(id));
     return isConfirmed ? [] : others.filter((id) => named.includes(hexId(id)));
+  }
+
+  /** What the peers that have this member's state know about the other sides of their ties. */
+  get inheritedStates(): TiedStates {
+    const known = this.verdict.agreeing.map((id) => this.responses.get(id)?.undecidedStates);
+    return Object.assign({}, ...known);
+  }
+
+  /** By the peer's ID in hex. */
+  get sightings(): Map<string, Sighting> {
+    const { differing } = this.verdict;
+    return new Map(
+      [...this.responses.values()].map(({ id, appliedIndex, log, undecided = [] }) => {
+        const reportsTie = undecided.includes(hexId(this.own.id));
+        return [hexId(id), { appliedIndex, log, differs: differing.includes(id), reportsTie }];
+      }),
+    );
   }
 
   get #evidence(): Evidence[] {

@@ -1,10 +1,12 @@
 /** The peer request `summary`. Its body is an applied index, and its response is JSON. */
+
 import type { LogIndex, MemberId } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
 import { type ClusterMember, hexId } from '../../cluster/member.ts';
 import type { CallPeer } from '../peers/call-peer.ts';
 import { type Standing, standingOf } from './judge.ts';
 import type { Summary } from './summary-history.ts';
+import { type LogExtent, type TiedStates } from './tied-states.ts';
 
 export interface SummaryResponse {
   /** The responder's ID in hex. Another member can respond if an address is reused. */
@@ -23,6 +25,9 @@ export interface SummaryResponse {
   readonly isCopy?: boolean;
   /** The voters, in hex, with which it is in a tie. */
   readonly undecided?: readonly string[];
+  /** Their states, and the responder's own log. Versions up to 0.9 omit both. */
+  readonly undecidedStates?: TiedStates | undefined;
+  readonly log?: LogExtent;
 }
 
 export interface PeerSummary extends Omit<SummaryResponse, 'id'> {

@@ -1,4 +1,5 @@
 /** What follows a mismatch, in a simulated cluster of which one member is restored alone. */
+
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../../src/base/bytes.ts';
@@ -8,6 +9,7 @@ import { CompactionRequest, RangeRequest } from '../../../../../src/pb/index.ts'
 import { Provenance } from '../../../../../src/server/member/divergence/provenance.ts';
 import { propose } from '../../../../../src/server/member/tasks/async-calls.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
+import { SimDisks } from '../../../../sim/sim-disks.ts';
 import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 import { outvoted, restoredAlone, tied } from '../../../../support/server/restored-alone.ts';
 
@@ -25,6 +27,20 @@ function withoutProof({ host }: SimMachine): void {
       services = next;
     },
   });
+}
+
+/** `wrong` is down, and `third` has a copy of the state of `right`. Only snapshots can bring either back. */
+async function tiedWithCopy() {
+  const cluster = await tied();
+  const { sim, wrong, right, third, fill, lead } = cluster;
+  await fill();
+  await lead(right);
+  for (const machine of [wrong, third]) withoutProof(machine);
+  third.boot();
+  await sim.pass(3000);
+  wrong.crash('kill');
+  await sim.run(() => trustOf(third) === 'tied', 30_000, 'a snapshot');
+  return cluster;
 }
 
 describe('DIVERGE-I4 a verdict', () => {
@@ -163,6 +179,30 @@ describe('DIVERGE-I6 a tie', () => {
     await boot(right);
     assert.equal(trustOf(wrong, right, third), 'tied,tied,tied');
     assert.equal(isCopy(third), true);
+  });
+
+  it('outlasts a power loss of the peer, and a lag for which it needs a snapshot', async () => {
+    const { sim, wrong, right, third, fill, boot, lines } = await tiedWithCopy();
+    wrong.crash('power');
+    await fill();
+    await boot(third);
+    wrong.boot();
+    await sim.pass(25_000);
+    assert.equal(trustOf(wrong, right, third), 'tied,tied,tied');
+    assert.equal(lines('a tie has ended'), 0);
+  });
+
+  it('ends when the peer is emptied, also for a member that has restarted or inherited it', async () => {
+    const { sim, wrong, right, third, fill, boot } = await tiedWithCopy();
+    await fill();
+    for (const machine of [right, third]) machine.crash('power');
+    await boot(right, third);
+    assert.equal(trustOf(right, third), 'tied,tied');
+    wrong.disks = new SimDisks();
+    wrong.flags = { initialClusterState: 'existing' };
+    await boot(wrong);
+    await sim.pass(10_000);
+    assert.equal(trustOf(wrong, right, third), 'trusted,trusted,trusted');
   });
 
   it('an outvoted member that must lead sends its log', async () => {

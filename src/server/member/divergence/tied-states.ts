@@ -1,0 +1,79 @@
+/**
+ * A tie is between two states, so it ends when the peer's is gone. This decides that from the
+ * peer's raft log, for the divergence check and for auto-repair. Pure.
+ *
+ * A log never loses a committed entry that it has synced. If it ends before such an entry, the
+ * peer was emptied, restored, or given an older volume. A silent or lagging peer proves nothing.
+ */
+import type { LogIndex } from '../../../base/ids.ts';
+
+/** What a member reports of its raft log. The field names are on the wire. */
+export interface LogExtent {
+  readonly lastIndex: LogIndex;
+  readonly syncedIndex: LogIndex;
+  /** Of the last snapshot that has replaced its state; 0 if there was none. */
+  readonly installedIndex: LogIndex;
+}
+
+/** The peer's side of a tie. The field names are on the wire, and in `provenance.json`. */
+export interface TiedState {
+  /** The peer's applied index when the tie was found. */
+  readonly appliedIndex: LogIndex;
+  /** How far towards that index the peer is known to have synced its log. */
+  readonly syncedIndex: LogIndex;
+}
+
+/** By the peer's ID in hex. A tie that 0.9 or earlier has recorded may have no entry. */
+export type TiedStates = Readonly<Record<string, TiedState | undefined>>;
+
+/** What one comparison has shown of a peer. */
+export interface Sighting {
+  readonly appliedIndex: LogIndex;
+  /** Versions up to 0.9 omit it. */
+  readonly log?: LogExtent | undefined;
+  readonly differs: boolean;
+  /** The peer reports a tie with this member, so a state that it has received is no better. */
+  readonly reportsTie?: boolean;
+}
+
+/** Drops the states of ties that have ended. */
+export function statesOf(ids: readonly string[], states: TiedStates | undefined): TiedStates {
+  return Object.fromEntries(Object.entries(states ?? {}).filter(([id]) => ids.includes(id)));
+}
+
+/** Of the ties with the peers `ids`, those that remain. Each has a key in the result. */
+export function remainingTies(
+  ids: readonly string[],
+  states: TiedStates | undefined,
+  sightings: ReadonlyMap<string, Sighting>,
+): TiedStates {
+  const remaining: Record<string, TiedState | undefined> = {};
+  for (const id of ids) {
+    const [state, peer] = [states?.[id] ?? undefined, sightings.get(id)];
+    const isReplaced = peer !== undefined && isGone(state, peer);
+    if (peer?.differs === true) remaining[id] = stateOf(isReplaced ? undefined : state, peer);
+    else if (!isReplaced) remaining[id] = state;
+  }
+  return remaining;
+}
+
+function isGone(state: TiedState | undefined, peer: Sighting): boolean {
+  const log = validLog(peer);
+  // After a crash, the applied index can go back. It proves only that a member is empty.
+  if (log === undefined) return peer.appliedIndex === 0;
+  if (state === undefined) return log.lastIndex === 0;
+  const hasInstalled = log.installedIndex > state.appliedIndex && peer.reportsTie !== true;
+  return hasInstalled || log.lastIndex < state.syncedIndex;
+}
+
+function stateOf(known: TiedState | undefined, peer: Sighting): TiedState | undefined {
+  const log = validLog(peer);
+  if (log === undefined) return known;
+  const appliedIndex = known?.appliedIndex ?? peer.appliedIndex;
+  return { appliedIndex, syncedIndex: Math.min(appliedIndex, log.syncedIndex) };
+}
+
+function validLog({ log }: Sighting): LogExtent | undefined {
+  const indexes = [log?.lastIndex, log?.syncedIndex, log?.installedIndex];
+  return indexes.every(Number.isInteger) ? log : undefined;
+}
