@@ -148,8 +148,8 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
   {
     name: 'waits-for-hung-read',
     file: CATCH_UP,
-    text: 'this.#readingSinceMs + WAL_READ_TIMEOUT_MS',
-    replacement: 'Infinity',
+    text: '< WAL_READ_TIMEOUT_MS',
+    replacement: '< Infinity',
     breaks: 'leaves a follower behind for as long as a read hangs',
     test: inPair('hangs'),
   },

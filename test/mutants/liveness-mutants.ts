@@ -1,7 +1,6 @@
 /** Safeguards that keep a cluster serving, and its leases correct, while a member is sick. */
 import type { Edit, Mutant } from './mutant.ts';
 
-const RUNNING_TIME = 'src/base/running-time.ts';
 const TIMERS = 'src/server/member/timers.ts';
 const LEASES = 'src/server/member/leases/leases.ts';
 const CONFIRMATION = 'src/server/member/leases/leader-confirmation.ts';
@@ -30,22 +29,6 @@ const NO_EXTENSION: Edit = {
 };
 
 const MUTANTS: readonly Mutant[] = [
-  {
-    name: 'pause-times-out-streams',
-    file: RUNNING_TIME,
-    text: ' + clock.pausedMsSince(this.#touchedMs)',
-    replacement: '',
-    breaks: "a member takes its own pause for its peers' silence, and closes their streams",
-    preset: 'paused',
-  },
-  {
-    name: 'pause-times-out-requests',
-    file: RUNNING_TIME,
-    text: ' - clock.pausedMsSince(sinceMs)',
-    replacement: '',
-    breaks: 'the requests that were in flight at a pause time out',
-    preset: 'paused',
-  },
   {
     name: 'hung-leader-revokes',
     ...NO_TRANSFER,

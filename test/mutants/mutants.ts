@@ -8,6 +8,7 @@ import { HOLD_MUTANTS } from './hold-mutants.ts';
 import { LIVE_MUTANTS } from './live-mutants.ts';
 import { LIVENESS_MUTANTS } from './liveness-mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { PAUSE_MUTANTS } from './pause-mutants.ts';
 import { PLANNED_CHANGE_MUTANTS } from './planned-change-mutants.ts';
 import { PRIORITY_MUTANTS } from './priority-mutants.ts';
 import { RAFT_MUTANTS } from './raft-mutants.ts';
@@ -30,6 +31,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...STATE_MUTANTS,
   ...REQUEST_MUTANTS,
   ...HOLD_MUTANTS,
+  ...PAUSE_MUTANTS,
   ...LIVE_MUTANTS,
   ...REPAIR_MUTANTS,
   ...UNDO_MUTANTS,
