@@ -100,9 +100,7 @@ class LifeTime implements Scheduler, Clock {
     return this.#time.monotonicMs();
   }
 
-  pausedMsSince(): number {
-    return 0;
-  }
+  readonly pausedMsSince = (): number => 0;
 
   wallMs(): number {
     return this.#time.wallMs();
