@@ -31,6 +31,8 @@ COPY --from=build /image /
 # Without --data-dir the data is in <name>.etcd here, with a configuration file, too.
 WORKDIR /var/lib/etcd
 VOLUME /var/lib/etcd
+# The default seccomp profiles of container runtimes allow mincore and preadv2.
+ENV ETCDTS_MINCORE_ALLOWED=1
 EXPOSE 2379 2380
 STOPSIGNAL SIGTERM
 # Whether the process lives. A member without a quorum does; to start it again would not help.

@@ -1,8 +1,7 @@
 /** `npm run bench:small-cluster`: what a small cluster costs. All servers run at once, and take short turns. */
 import { parseArgs } from 'node:util';
 import { chosen, positive } from './run/chosen.ts';
-import { tableText } from './run/table.ts';
-import { SmallCluster } from './small-cluster/cluster.ts';
+import { printRounds } from './small-cluster/rounds.ts';
 import { measureRound, SCENARIOS } from './small-cluster/scenarios.ts';
 
 const { values } = parseArgs({
@@ -30,22 +29,6 @@ const options = {
   syncDelayMs: Number(values['sync-delay']),
   hasTls: values.tls,
 };
-const servers = values.servers
-  .split(',')
-  .map((server) => ({ server, version: undefined, rounds: [] as Map<string, number>[] }));
-for (let round = 0; round < positive(values.rounds); round++) {
-  const clusters = servers.map(({ server }) => new SmallCluster(server, options));
-  try {
-    for (const cluster of clusters) await cluster.start();
-    await measureRound(clusters, options);
-    clusters.forEach(({ results }, at) => servers[at]?.rounds.push(results));
-  } finally {
-    await Promise.all(clusters.map((cluster) => cluster.dispose()));
-  }
-}
-const figures = [...(servers[0]?.rounds[0]?.keys() ?? [])].map((title) => ({
-  title,
-  digits: 2,
-  of: (round: Map<string, number>) => round.get(title),
-}));
-console.log(tableText('lower is better', servers, figures));
+await printRounds(values.servers, positive(values.rounds), options, (clusters) =>
+  measureRound(clusters, options),
+);

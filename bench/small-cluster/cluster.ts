@@ -8,8 +8,8 @@ import { Authority } from '../../test/support/tls/certificates.ts';
 import { TlsFiles } from '../../test/support/tls/tls-files.ts';
 import { until } from '../../test/support/until.ts';
 import { BenchError } from '../bench-error.ts';
-import { type Call, createCaller } from '../existing-values/client.ts';
-import { DataSet } from '../existing-values/data-set.ts';
+import { type Call, createCaller } from '../large-database/client.ts';
+import { DataSet } from '../large-database/data-set.ts';
 import { ConnectionGroup } from '../load/connection-group.ts';
 import { anonymousBytes, threadRunNs } from '../run/process-metrics.ts';
 import { parseEndpoint } from '../run/servers.ts';
@@ -95,6 +95,13 @@ export class SmallCluster {
     }));
     this.#group = new ConnectionGroup(endpoints, members);
     this.#term = await this.#readTerm();
+  }
+
+  /** Only without TLS. */
+  async leaderFirst(): Promise<ReturnType<typeof parseEndpoint>[]> {
+    const leader = await this.#live.leader();
+    const members = [leader, ...this.#live.members.filter((member) => member !== leader)];
+    return members.map(({ endpoint }) => parseEndpoint(endpoint));
   }
 
   async fill(): Promise<void> {

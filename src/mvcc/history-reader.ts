@@ -1,14 +1,14 @@
-import { briefBytes, retained } from '../base/byte-arena.ts';
+import { retained } from '../base/byte-arena.ts';
 import type { Revision } from '../base/ids.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
 import { readRevisionKey, revisionKey } from './backend/revision-key.ts';
 import { type KeySpan, NO_SLOT, type RevisionPair, type Slot } from './key-index.ts';
 import { type HistoryRow, LONG_REVISION_ROWS } from './ports.ts';
-
+import { RowSlice } from './range/row-slice.ts';
 import type { RevisionState } from './revision-state.ts';
 import type { StorePorts } from './store-ports.ts';
-import type { Miss, StoredValues } from './stored-values.ts';
+import type { StoredValues } from './stored-values.ts';
 
 /** Rows per backend read. */
 const SCAN_ROWS = 256;
@@ -24,8 +24,6 @@ export class HistoryReader {
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
   readonly #revisions: RevisionState;
-  /** Reads that wait for the disk. */
-  readonly #open = new Set<Promise<unknown>>();
 
   constructor(ports: StorePorts, values: StoredValues, revisions: RevisionState) {
     this.#ports = ports;
@@ -41,8 +39,7 @@ export class HistoryReader {
   ): HistoryRow[] | Promise<HistoryRow[]> {
     this.#ports.buffer.noteHistoryRead();
     const collector = new RowCollector(bytesMax);
-    if (from.main < this.#ports.buffer.memoryFrom)
-      return this.#track(this.#fromDisk(from, to, collector));
+    if (from.main < this.#ports.buffer.memoryFrom) return this.#fromDisk(from, to, collector);
     return this.#fromMemory(from, to, collector);
   }
 
@@ -124,65 +121,22 @@ export class HistoryReader {
     lookups: readonly ValueLookup[],
     bytesMax: number,
   ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]> {
+    const { index } = this.#ports;
     const found: (Uint8Array | undefined)[] = [];
-    const misses: RevisionPair[] = [];
-    const missIndexes: number[] = [];
-    let bytes = 0;
-    for (const lookup of lookups) {
-      if (bytes >= bytesMax) break;
-      const value = this.#valueInMemory(lookup);
-      if (value === undefined || value instanceof Uint8Array) {
-        found.push(value);
-        bytes += value?.length ?? 0;
-        continue;
-      }
-      missIndexes.push(found.length);
-      misses.push(value);
-      bytes += this.#values.bytesOnDisk(value.slot, value);
-      found.push(undefined);
+    const slice = new RowSlice({ index, values: this.#values });
+    slice.begin(bytesMax);
+    for (const { key, revision } of lookups) {
+      if (slice.isFull) break;
+      const slot = revision < this.#revisions.compact ? NO_SLOT : index.find(key);
+      const put = slot === NO_SLOT ? undefined : this.#values.putAt(slot, revision);
+      const at = found.push(undefined) - 1;
+      if (put !== undefined) slice.read(put, (row) => (found[at] = retained(row)), false);
     }
-    if (misses.length === 0) return found;
-    return this.#track(this.#addMisses(found, misses, missIndexes));
-  }
-
-  /** Resolves when nothing is being read. */
-  async ended(): Promise<void> {
-    await Promise.allSettled(this.#open);
-  }
-
-  #track<T>(read: Promise<T>): Promise<T> {
-    const forget = (): void => void this.#open.delete(read);
-    this.#open.add(read);
-    read.then(forget, forget);
-    return read;
-  }
-
-  /**
-   * An owned copy of the value; its revision if it is not in memory; undefined if there is none.
-   */
-  #valueInMemory({ key, revision }: ValueLookup): Uint8Array | Miss | undefined {
-    if (revision < this.#revisions.compact) return undefined;
-    const { index, buffer } = this.#ports;
-    const slot = index.find(key);
-    const at = slot === NO_SLOT ? undefined : index.at(slot, revision);
-    if (at === undefined) return undefined;
-    const value = this.#values.inMemory(slot, at, buffer);
-    return value === undefined ? { slot, main: at.main, sub: at.sub } : briefBytes.copy(value);
-  }
-
-  async #addMisses(
-    found: (Uint8Array | undefined)[],
-    misses: readonly RevisionPair[],
-    indexes: readonly number[],
-  ): Promise<(Uint8Array | undefined)[]> {
-    const pinned = this.#ports.buffer.pin();
-    try {
-      const keep = (at: number, row: Uint8Array) => (found[indexes[at] as number] = retained(row));
-      await this.#values.fromBackend(misses, keep, pinned.view);
+    if (!slice.isWaiting) return found;
+    return this.#values.fetch(slice.misses).then((rows) => {
+      slice.settle(rows);
       return found;
-    } finally {
-      await pinned.close();
-    }
+    });
   }
 }
 

@@ -232,6 +232,16 @@ export class KeyIndex {
     return this.#columns.page(slot).rowBytes(rowOf(slot));
   }
 
+  /** The same for the key's revision `main`, which the index must have. */
+  rowBytesAt(slot: Slot, main: Revision): number {
+    let bytes = 0;
+    this.everyRevision(slot, main, (_main, _isTombstone, rowBytes) => {
+      bytes = rowBytes;
+      return false;
+    });
+    return bytes;
+  }
+
   /** The sum of {@link rowBytes} over the live keys. */
   get liveRowBytes(): number {
     return this.#liveRowBytes;

@@ -37,6 +37,7 @@ import { Pauses } from './pauses.ts';
 import type { Caller, History } from './ports.ts';
 import { RangeReader, type RangeResult } from './range/range-reader.ts';
 import type { RangePart } from './range/range-scan.ts';
+import { SHORT_RESPONSE_BYTES } from './range/row-pages.ts';
 import { type RestoredState, restoreState, type StoreStart } from './restore.ts';
 import {
   COMPACT_NONE,
@@ -50,14 +51,12 @@ import { SLICE_BYTES_MAX } from './slice-size.ts';
 import { StoreCounters } from './store-counters.ts';
 import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
-import { CompareEvaluator } from './txn/compare-evaluator.ts';
-import { NeededValues } from './txn/needed-values.ts';
-import { PreviousValues } from './txn/previous-values.ts';
+import { type NamedKey, PreviousValues } from './txn/previous-values.ts';
 import { SlicedTxn } from './txn/sliced-txn.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
 import { isReadTxn } from './txn/txn-request.ts';
 import { oldestRevision, TxnScan } from './txn/txn-scan.ts';
-import { WriteTxn } from './txn/write-txn.ts';
+import { MISS, WriteTxn } from './txn/write-txn.ts';
 import { type UsageScope, type VisitUsage, walkUsage } from './usage/key-usage.ts';
 import { type VerifiedRows, verifyRows } from './verify-rows.ts';
 
@@ -65,7 +64,7 @@ export class Store implements History {
   readonly counters: StoreCounters;
   readonly browser: KeyBrowser;
   readonly ranges: RangeReader;
-  readonly previous: PreviousValues;
+  readonly #previous: PreviousValues;
   readonly #ports: StorePorts;
   readonly #revisions: RevisionState;
   readonly #values: StoredValues;
@@ -77,7 +76,7 @@ export class Store implements History {
   readonly #defragmenter: Defragmenter;
   readonly #pauses: Pauses;
   readonly #sliceKeysMax: number;
-  /** Background reads in progress, other than ranges, hashes and history. */
+  /** Background reads in progress, other than ranges and hashes. */
   readonly #reads = new Set<Promise<unknown>>();
   readonly #restoredBytes: number;
   #shared: SharedRowsWriter | undefined;
@@ -100,12 +99,11 @@ export class Store implements History {
       slices,
       sliceKeysMax: options.sliceKeysMax,
     });
-    const previous = (this.previous = new PreviousValues(ports, this.#values, revisions));
+    const previous = (this.#previous = new PreviousValues(ports, this.#values, revisions));
     this.#executor = new TxnExecutor({
       previous,
       index: ports.index,
       leases: ports.leases,
-      compares: new CompareEvaluator(ports.index, this.#values, previous, this.counters),
       ranges: this.ranges,
       revisions,
       counters: this.counters,
@@ -216,40 +214,38 @@ export class Store implements History {
   }
 
   /**
-   * The encoded KeyValue of `key` at the current revision, valid until the next write; empty if the
-   * key does not exist. Undefined on a cache miss, for which the caller must use `range`.
+   * The lent KeyValue of `key` at the current revision; empty if the key does not exist. Undefined if
+   * the row is a miss or long, for which the caller must use `range`.
    */
   cachedRow(key: Uint8Array): Uint8Array | undefined {
     if (this.#isClosed || this.#revisions.isIndexAhead === true) return undefined;
     this.#slices.shortCalls++;
     const { index } = this.#ports;
     const slot = index.find(key);
-    return slot !== NO_SLOT && index.isLive(slot) ? this.#values.cached(slot) : EMPTY_BYTES;
+    const put = slot === NO_SLOT ? undefined : this.#values.putAt(slot, Infinity);
+    if (put === undefined) return EMPTY_BYTES;
+    return index.rowBytes(slot) > SHORT_RESPONSE_BYTES ? undefined : this.#values.read(put, true);
   }
 
-  /** Adds a key to the shared rows, unless its value would have to be read from the disk. */
+  /** Adds a key to the shared rows, if it does not exist or its value is cached. */
   shareRow(key: Uint8Array): void {
-    const row = this.cachedRow(key);
+    if (this.#isClosed || this.#revisions.isIndexAhead === true) return;
+    const { index, values } = this.#ports;
+    const slot = index.find(key);
+    const row = slot !== NO_SLOT && index.isLive(slot) ? values.view(slot) : EMPTY_BYTES;
     if (row === undefined) return;
     this.#shared?.set(key, row);
     this.#shared?.commit(this.#revisions.current);
   }
 
-  /**
-   * Reads the values that `predict` names into the cache, off the main thread, so that the next
-   * writes need not wait. Undefined if all are in memory. Rejects with BackendError.
-   */
-  prefetch(predict: (needed: NeededValues) => void): Promise<void> | undefined {
-    const needed = new NeededValues(this.#ports, this.#revisions.compact);
-    predict(needed);
-    const fetching = this.#values.prefetch(needed, () => !this.#isClosed);
-    return fetching && this.#track(fetching);
+  /** See {@link PreviousValues.prefetch}. Rejects with BackendError. */
+  prefetch(keys: Iterable<NamedKey>): Promise<void> | undefined {
+    return this.#track(this.#previous.prefetch(keys));
   }
 
   /** To be awaited between the steps of a write, which otherwise block. Rejects with BackendError. */
   fetchWanted(): Promise<unknown> | undefined {
-    const fetching = this.#values.fetchWanted();
-    return fetching && this.#track(fetching);
+    return this.#track(this.#values.fetchWanted());
   }
 
   /** Whether a range, a write or a watcher waits for values from the disk. */
@@ -257,13 +253,19 @@ export class Store implements History {
     return this.#values.fetches > 0;
   }
 
-  /** Applies a validated put, after the steps of `previous.forPut`. header.revision is the new revision. */
-  put(request: PutRequest, isAwaited = true): OrMvccError<PutResponse> {
+  /**
+   * Applies a validated put: at once, unless it has to fetch the previous value. header.revision is the
+   * new revision.
+   */
+  put(request: PutRequest, isAwaited = true): OrMvccError<PutResponse> | Steps<PutResponse> {
     const error = this.#executor.checkPut(request);
     if (error !== undefined) return error;
     const txn = this.#begin(isAwaited);
     const response = this.#executor.put(request, txn);
-    this.#commit(txn);
+    if (response === MISS)
+      return new SlicedTxn(this.#executor, txn, this.#sliceKeysMax).put(request);
+    this.counters.end();
+    txn.commit();
     return response;
   }
 
@@ -272,13 +274,7 @@ export class Store implements History {
    * may start before the last step.
    */
   *deleteRange(request: DeleteRangeRequest, isAwaited = true): Steps<DeleteRangeResponse> {
-    if (request.rangeEnd.length > 0)
-      return yield* this.#beginSliced(isAwaited).deleteRange(request);
-    yield* this.previous.forKey(request.key, request.prevKv && isAwaited) ?? [];
-    const txn = this.#begin(isAwaited);
-    const response = this.#executor.deleteKey(request, txn);
-    this.#commit(txn);
-    return response;
+    return yield* this.#beginSliced(isAwaited).deleteRange(request);
   }
 
   /**
@@ -306,14 +302,9 @@ export class Store implements History {
     assert(this.#revisions.isIndexAhead !== true, 'write txns must not overlap');
     this.#slices.shortCalls++;
     this.counters.begin();
-    const txn = new WriteTxn(this.#ports, this.#values, this.#revisions, this.#shared);
+    const txn = new WriteTxn(this.#ports, this.#previous, this.#revisions, this.#shared);
     txn.isAwaited = isAwaited;
     return txn;
-  }
-
-  #commit(txn: WriteTxn): Revision {
-    this.counters.end();
-    return txn.commit();
   }
 
   /**
@@ -428,14 +419,13 @@ export class Store implements History {
     return this.#track(verifyRows(this.#ports.backend, from, last, visit));
   }
 
-  /** Makes {@link close} wait for `read`. */
-  async #track<T>(read: Promise<T>): Promise<T> {
+  /** Makes {@link close} wait for `read`, if that is a promise. */
+  #track<T>(read: T): T {
+    if (!(read instanceof Promise)) return read;
+    const forget = (): boolean => this.#reads.delete(read);
     this.#reads.add(read);
-    try {
-      return await read;
-    } finally {
-      this.#reads.delete(read);
-    }
+    read.then(forget, forget);
+    return read;
   }
 
   /** Memory usage by component. */
@@ -459,14 +449,14 @@ export class Store implements History {
   }
 
   changes(from: Revision, to: Revision, bytesMax: number, sub = 0): ReturnType<History['changes']> {
-    return this.#history.changes({ main: from, sub }, to, bytesMax);
+    return this.#track(this.#history.changes({ main: from, sub }, to, bytesMax));
   }
 
   valuesAt(
     lookups: readonly ValueLookup[],
     bytesMax: number = Infinity,
   ): ReturnType<History['valuesAt']> {
-    return this.#history.valuesAt(lookups, bytesMax);
+    return this.#track(this.#history.valuesAt(lookups, bytesMax));
   }
 
   yieldTurn(): Promise<void> {
@@ -483,7 +473,6 @@ export class Store implements History {
     await Promise.all([
       this.#compactor.close(),
       this.ranges.ended(),
-      this.#history.ended(),
       this.#hashes.close(),
       this.#defragmenter.close(),
       Promise.allSettled(this.#reads),

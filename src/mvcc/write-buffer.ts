@@ -11,13 +11,7 @@
 import { assert } from '../base/assert.ts';
 import { u64BeBytes } from '../base/bytes.ts';
 import type { LogIndex, Revision, Term } from '../base/ids.ts';
-import {
-  type Backend,
-  type BackendBatch,
-  BackendError,
-  type BackendView,
-  Bucket,
-} from '../base/ports/backend.ts';
+import { type Backend, type BackendBatch, BackendError, Bucket } from '../base/ports/backend.ts';
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
 import { BatchMarker } from './backend/batch-marker.ts';
 import { type BackendMeta, MetaKey } from './backend/meta.ts';
@@ -55,23 +49,6 @@ export type WriteBufferStart = Pick<
   BackendMeta,
   'consistentIndex' | 'term' | 'currentRevision' | 'batch'
 >;
-
-/**
- * A point-in-time view of the unflushed rows and the backend. Must be closed.
- *
- * A commit that was in flight may or may not be visible in `view`. To see each row exactly once, a
- * scan reads revisions below `unflushedFrom` from `view`, and the rest from `unflushed`.
- */
-export interface PinnedState {
-  readonly view: BackendView;
-  /** Lowest main revision with unflushed rows (current + 1 when there are none). */
-  readonly unflushedFrom: Revision;
-  /** The unflushed row; undefined if it has to be read from `view`. */
-  row(main: Revision, sub: number): HistoryRow | undefined;
-  /** Unflushed rows with main in [from, to], in order. */
-  unflushed(from: Revision, to: Revision): HistoryRow[];
-  close(): Promise<void>;
-}
 
 /** A batch, and the raft index of its last entry. */
 interface Generation {
@@ -183,22 +160,6 @@ export class WriteBuffer implements BucketWriter {
   /** Keeps flushed rows in memory for watchers, until `keptBytesMax` are written without a call. */
   noteHistoryRead(): void {
     this.#rows.noteHistoryRead();
-  }
-
-  /** Pins the unflushed rows and a view of the backend in one turn. */
-  pin(): PinnedState {
-    const view = this.#backend.view();
-    const unflushed = this.#rows.pinUnflushed();
-    return {
-      view,
-      unflushedFrom: unflushed.from,
-      row: (main, sub) => unflushed.find(main, sub),
-      unflushed: (from, to) => unflushed.between(from, to),
-      close: () => {
-        unflushed.release();
-        return view.close();
-      },
-    };
   }
 
   /** Called after each applied entry: the batch includes all entries up to `index`. */

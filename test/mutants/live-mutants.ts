@@ -7,11 +7,11 @@ const test: MutantTest = { file: 'live/all-faults/all-faults.live', pattern: '^t
 export const LIVE_MUTANTS: readonly Mutant[] = [
   {
     name: 'reader-wrong-byte',
-    file: 'src/server/platform/reader-thread/reader-thread-worker.ts',
-    text: 'if (!isValid) batch.lengths[at] = -1;',
-    replacement: 'if (length > 6000 && at === 20) batch.bytes[start + length - 1] ^= 1;',
-    breaks:
-      'one read in a long batch of the reader thread has a wrong last byte, which no checksum finds',
+    file: 'src/server/backend/rows/row-files.ts',
+    text: 'this.#meters.residentChunks++;',
+    replacement:
+      'if (length > 6000 && ++this.#meters.residentChunks % 20 === 0) chunk[length - 1] ^= 1;',
+    breaks: 'some chunks from the page cache have a wrong last byte, which no checksum finds',
     test,
   },
   {

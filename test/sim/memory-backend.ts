@@ -3,7 +3,6 @@
  * that take long, fail or are lost in a crash, and batches that vanish from a damaged log.
  */
 import { assert, defined } from '../../src/base/assert.ts';
-import { isLasting } from '../../src/base/byte-slabs.ts';
 import { copyBytes, fromLatin1, latin1 } from '../../src/base/bytes.ts';
 import {
   type Backend,
@@ -15,10 +14,7 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
-  type KeyList,
   type ScanOptions,
-  type ValueVisitor,
-  visitWithGetMany,
 } from '../../src/base/ports/backend.ts';
 import { ReadProgress } from '../../src/server/backend/rows/read-progress.ts';
 
@@ -78,6 +74,8 @@ export class MemoryBackend implements Backend {
   onHeld: () => void = () => undefined;
   /** If it returns a promise, a read of values waits for it. */
   delayRead: () => Promise<void> | undefined = () => undefined;
+  /** Asked for each read: whether its pages are in the page cache. */
+  isResident: () => boolean = () => false;
   /** Calls of `getSync` on bucket `key`, which would have blocked the main thread. */
   blockingReads = 0;
   /** Views that are not closed. */
@@ -88,6 +86,7 @@ export class MemoryBackend implements Backend {
   readonly #progress = new ReadProgress();
   #rows: Rows = new Map();
   #rowsAreShared = false;
+  #lent: Uint8Array | undefined;
   /** Bytes of removed and replaced rows by their row key, until {@link compact}. */
   readonly #garbage = new Map<string, number>();
   #isClosed = false;
@@ -150,31 +149,23 @@ export class MemoryBackend implements Backend {
     return ownedCopy(this.#rows.get(rowKey(bucket, key)));
   }
 
-  valueBytesMax(key: Uint8Array): number {
-    return this.#rows.get(rowKey(Bucket.key, key))?.length ?? 0;
+  /** As unkind as the contract allows: the previous row is overwritten. */
+  residentRow(key: Uint8Array): Uint8Array | undefined {
+    const isAtHand = this.isResident() && !this.#isClosed;
+    const value = isAtHand ? this.#rows.get(rowKey(Bucket.key, key)) : undefined;
+    this.#lent?.fill(0xee);
+    // As in a chunk, the value does not have its buffer to itself.
+    this.#lent = value && new Uint8Array(value.length + 22).subarray(22);
+    if (value !== undefined) this.#lent?.set(value);
+    return this.#lent;
   }
 
-  async getMany(
-    bucket: Bucket,
-    keys: readonly Uint8Array[],
-    view?: BackendView,
-  ): Promise<(Uint8Array | undefined)[]> {
+  async getMany(bucket: Bucket, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     this.#assertOpen();
-    const rows = view === undefined ? this.#rows : rowsOf(view);
-    const values = keys.map((key) => ownedCopy(rows.get(rowKey(bucket, key))));
+    const values = keys.map((key) => ownedCopy(this.#rows.get(rowKey(bucket, key))));
     const delay = this.delayRead();
     if (delay !== undefined) await this.#progress.follow(() => delay);
     return values;
-  }
-
-  /** As unkind as the contract allows: the odd rows come first, and each is overwritten after its visit. */
-  async visitRows(keys: KeyList, visit: ValueVisitor, view?: BackendView): Promise<void> {
-    const found: [number, Uint8Array][] = [];
-    await visitWithGetMany(this, keys, (at, value) => found.push([at, value]), view);
-    for (const [at, value] of found.sort(([a], [b]) => (b % 2) - (a % 2))) {
-      visit(at, value);
-      if (!isLasting(value)) value.fill(0xee);
-    }
   }
 
   get readPosition(): number | undefined {

@@ -10,6 +10,8 @@ import { until } from './until.ts';
 /** A path argument, or the path of a descriptor. Other strings are empty, with `-s 0`. */
 const PATH = /"([^"]+)"(?=[,)])|\d<(\/[^>]*)>/g;
 const IN_MEMORY = /^\/(proc|sys|dev)\//;
+/** The calls of `page-cache.ts`, which never wait. */
+const NON_BLOCKING = /^preadv2\(.*RWF_NOWAIT\)|^fcntl\(.*F_SETFL, [\w|]*O_NOATIME\)/;
 
 /** Starts the trace. The result ends it, and resolves to each distinct call with its path. */
 export async function traceDiskCalls({
@@ -48,6 +50,7 @@ export async function traceDiskCalls({
 }
 
 function callsIn(line: string): (readonly [name: string, path: string])[] {
+  if (NON_BLOCKING.test(line)) return [];
   const name = line.slice(0, line.indexOf('('));
   const paths = line.replaceAll('""', '').matchAll(PATH);
   return [...paths].map(([, argument, opened]) => [name, argument ?? opened ?? '']);

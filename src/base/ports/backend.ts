@@ -141,30 +141,20 @@ export interface BackendQuota {
   readonly bytes: number;
 }
 
-/** A key is valid until the next call of `at`, so that a long list needs no object for each key. */
-export type KeyList = Pick<readonly Uint8Array[], 'length' | 'at'>;
-
-/** `at` is the position of the value's key. `value` is valid only during the call, unless it `isLasting`. */
-export type ValueVisitor = (at: number, value: Uint8Array) => void;
-
 export interface Backend {
   /** Reads one row, and blocks. For startup, shutdown and offline tools. */
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
-  /** Reads rows off the main thread; the result is in the order of `keys`. */
+  /** Reads rows off the main thread, in the order of `keys`. An urgent read passes those that wait. */
   getMany(
     bucket: Bucket,
     keys: readonly Uint8Array[],
-    view?: BackendView,
+    isUrgent?: boolean,
   ): Promise<(Uint8Array | undefined)[]>;
   /**
-   * Reads rows of bucket `key` off the main thread, and visits each that exists once, mostly in order.
-   * Reads without a view, as of apply, go first. Rejects with what `visit` throws.
+   * A row of bucket `key`, if it can be read without waiting for the disk. It is lent until the next
+   * call. Never throws: {@link getMany} finds out whether another row is absent or corrupt.
    */
-  visitRows(keys: KeyList, visit: ValueVisitor, view?: BackendView): Promise<void>;
-  /**
-   * An upper bound on the length of a value in bucket `key`, for budgeting memory before a read.
-   */
-  valueBytesMax(key: Uint8Array): number;
+  residentRow(key: Uint8Array): Uint8Array | undefined;
   /** Changes whenever the oldest read of bucket `key` makes progress; undefined if there is none. */
   readonly readPosition?: number | undefined;
   batch(): BackendBatch;
@@ -206,16 +196,4 @@ export interface Backend {
   /** Whether the rows take so much of the quota that compacted history must be removed at once. */
   readonly isNearQuota?: boolean;
   close(): Promise<void>;
-}
-
-/** `visitRows` for a backend that has no cheaper way than `getMany`. */
-export async function visitWithGetMany(
-  backend: Pick<Backend, 'getMany'>,
-  keys: KeyList,
-  visit: ValueVisitor,
-  view?: BackendView,
-): Promise<void> {
-  const copies = Array.from({ length: keys.length }, (_, at) => new Uint8Array(keys.at(at) ?? []));
-  for (const [at, value] of (await backend.getMany(Bucket.key, copies, view)).entries())
-    if (value !== undefined) visit(at, value);
 }

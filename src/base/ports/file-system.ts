@@ -61,12 +61,12 @@ export type OpenMode = 'read' | 'write' | 'create';
 
 /** A read of a short extent. One of its methods is called, once, in a later task, and must not throw. */
 export interface BatchedRead {
-  /** `crc` is the expected CRC-32. */
-  readonly address: { readonly offset: number; readonly length: number; readonly crc: number };
+  readonly offset: number;
+  readonly length: number;
   /** Passes the reads that are waiting. */
   readonly isUrgent?: boolean | undefined;
-  /** `bytes` are valid during the call. Unless it `isVerified`, they may be too few, or corrupt. */
-  done(bytes: Uint8Array, isVerified: boolean): void;
+  /** `bytes` are valid during the call, may be shared memory, and are fewer if the file ends. */
+  done(bytes: Uint8Array): void;
   fail(error: unknown): void;
 }
 
@@ -79,6 +79,10 @@ export interface BackgroundFile {
   /** Much cheaper than {@link read} if many are requested in a row. They complete in any order, each after `onEnd`. */
   readBatched?(read: BatchedRead, onEnd: () => void): void;
   readSync(target: Uint8Array, position: number): number;
+  /** Lets {@link readResident} succeed, where the platform allows it. Never rejects. */
+  enableResidentReads?(): Promise<void>;
+  /** Fills `target` from the page cache. Returns false instead of waiting for the disk, or failing. */
+  readResident?(target: Uint8Array, position: number): boolean;
   /** Writes all `parts` in sequence. After a failure, any prefix of them may be in the file. */
   write(parts: readonly Uint8Array[], position: number): Promise<void>;
   truncate(sizeBytes: number): Promise<void>;

@@ -14,8 +14,6 @@ export interface RowsPart {
   readonly rowsMax: number;
 }
 
-const ALL_ROWS: RowsPart = { fromSub: 0, rowsMax: Infinity };
-
 export class RecentRows {
   readonly #keptBytesMax: number;
   /** The generations that are on disk, in ascending order; none is empty. */
@@ -64,7 +62,11 @@ export class RecentRows {
   }
 
   /** Rows with main in [from, to], in order; from >= this.from. */
-  between(from: Revision, to: Revision, { fromSub, rowsMax }: RowsPart = ALL_ROWS): HistoryRow[] {
+  between(
+    from: Revision,
+    to: Revision,
+    { fromSub = 0, rowsMax = Infinity }: Partial<RowsPart> = {},
+  ): HistoryRow[] {
     assert(from >= this.#from, 'the requested rows must be in memory');
     const span = { from, to, fromSub, rowsMax };
     const rows: HistoryRow[] = [];
@@ -100,14 +102,6 @@ export class RecentRows {
   /** Called when a watcher reads history. Without such reads, durable rows are not retained. */
   noteHistoryRead(): void {
     this.#unreadBytes = 0;
-  }
-
-  /** A point-in-time view of the rows that are not yet known to be on disk. */
-  pinUnflushed(): PinnedRows {
-    const generations = [];
-    if (this.#committing !== undefined) generations.push(this.#committing);
-    if (this.#filling.length > 0) generations.push(this.#filling);
-    return new PinnedRows(generations, this.#last + 1);
   }
 
   #dropOldest(): void {
@@ -159,40 +153,6 @@ export class RecentRows {
     for (const generation of this.#kept) keptBytes += generation.bytesUsed;
     assert(keptBytes === this.#keptBytes, 'keptBytes must match the kept generations');
     assert(keptBytes <= this.#keptBytesMax, 'keptBytes must not exceed keptBytesMax');
-  }
-}
-
-/** A point-in-time view of the unflushed rows. Rows appended later are not visible. */
-class PinnedRows {
-  readonly from: Revision;
-  readonly #end: Revision;
-  #generations: readonly RevisionRows[];
-
-  constructor(generations: readonly RevisionRows[], end: Revision) {
-    this.#generations = generations;
-    this.#end = end;
-    this.from = generations[0]?.mainAt(0) ?? end;
-  }
-
-  find(main: Revision, sub: number): HistoryRow | undefined {
-    if (main >= this.#end) return undefined;
-    for (const generation of this.#generations) {
-      const row = generation.find(main, sub);
-      if (row !== undefined) return row;
-    }
-    return undefined;
-  }
-
-  between(from: Revision, to: Revision): HistoryRow[] {
-    const rows: HistoryRow[] = [];
-    const span = { from, to: Math.min(to, this.#end - 1), ...ALL_ROWS };
-    for (const generation of this.#generations) collect(generation, span, rows);
-    return rows;
-  }
-
-  /** Releases the rows. Later lookups find nothing. */
-  release(): void {
-    this.#generations = [];
   }
 }
 

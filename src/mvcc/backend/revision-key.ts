@@ -5,7 +5,7 @@
 import { assert } from '../../base/assert.ts';
 import { readU64Be, writeU64Be } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
-import { BackendError, type KeyList } from '../../base/ports/backend.ts';
+import { BackendError } from '../../base/ports/backend.ts';
 import { SUBS_MAX } from '../index/revision-tag.ts';
 
 /** Length of a put's revision key. A tombstone's is one byte longer. */
@@ -26,20 +26,6 @@ export function revisionKey(main: Revision, sub: number, tombstone = false): Uin
   const bytes = new Uint8Array(tombstone ? REVISION_KEY_BYTES + 1 : REVISION_KEY_BYTES);
   writeRevisionKey(bytes, main, sub);
   return bytes;
-}
-
-const scratchKey = new Uint8Array(REVISION_KEY_BYTES);
-
-/** The keys of these puts, each encoded when it is needed. */
-export function revisionKeys(puts: readonly Omit<RevisionKey, 'tombstone'>[]): KeyList {
-  return {
-    length: puts.length,
-    at: (at) => {
-      const put = puts[at];
-      if (put !== undefined) writeRevisionKey(scratchKey, put.main, put.sub);
-      return put && scratchKey;
-    },
-  };
 }
 
 /** Fills `target`, whose length (17 or 18 bytes) says whether the key is that of a tombstone. */

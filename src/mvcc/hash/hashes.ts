@@ -4,13 +4,15 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
+import { Bucket } from '../../base/ports/backend.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
+import { readRevisionKey, revisionKey } from '../backend/revision-key.ts';
 import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
 import type { Caller } from '../ports.ts';
 import { checkReadable, type RevisionState } from '../revision-state.ts';
 import type { StorePorts } from '../store-ports.ts';
 import { KeptRows } from './kept-rows.ts';
-import { type HashSpan, type KeyRow, KvHash } from './kv-hash.ts';
+import { type HashSpan, KvHash } from './kv-hash.ts';
 import { scanRows } from './row-scan.ts';
 import { hashState } from './state-hash.ts';
 
@@ -45,8 +47,8 @@ export class Hashes {
   readonly #revisions: RevisionState;
   /** Hashes of the last compactions, by ascending revision. */
   readonly #compactionHashes: LocalHash[] = [];
-  /** Scans in progress. */
-  readonly #open = new Set<HashSpan>();
+  /** Compactions above this revision wait for the scan in progress. */
+  #readRevision = Infinity;
   /** For each queued or running request: whether it should continue. */
   readonly #requests = new Set<() => boolean>();
   readonly #queue = new SerialQueue();
@@ -71,17 +73,17 @@ export class Hashes {
   async byScan(revision: Revision, caller?: Caller): Promise<OrMvccError<StoreHash>> {
     return (
       this.#checkRevision(revision) ??
-      this.#enqueue(caller, (shouldContinue) => this.#hashAt(revision, shouldContinue))
+      this.#enqueue(caller, (nextSlice) => this.#hashAt(revision, nextSlice))
     );
   }
 
   /** The hash of all buckets, including everything applied so far. */
   async ofState(caller?: Caller): Promise<OrMvccError<number>> {
-    return this.#enqueue(caller, async (shouldContinue) => {
+    return this.#enqueue(caller, async (nextSlice) => {
       await this.#ports.buffer.flush();
       const view = this.#ports.backend.view();
       try {
-        return await hashState(this.#ports, view, shouldContinue);
+        return await hashState(this.#ports.backend, view, nextSlice);
       } finally {
         await view.close();
       }
@@ -100,8 +102,7 @@ export class Hashes {
 
   /** Whether a scan at a revision below `compactRev` is in progress. No new one can start. */
   hasReadBelow(compactRev: Revision): boolean {
-    for (const { revision } of this.#open) if (revision < compactRev) return true;
-    return false;
+    return this.#readRevision < compactRev;
   }
 
   /** Fails all requests with MVCC_CLOSED, a running scan after its slice, and waits for them. */
@@ -112,42 +113,35 @@ export class Hashes {
 
   async #hashAt(
     revision: Revision,
-    shouldContinue: () => boolean,
+    nextSlice: () => Promise<boolean>,
   ): Promise<OrMvccError<StoreHash> | undefined> {
-    // After the flush, rows that a compaction has deleted are gone from the backend too.
-    await this.#ports.buffer.flush();
     // A compaction may have been applied while the request was queued.
     const error = this.#checkRevision(revision);
     if (error !== undefined) return error;
+    const { backend, buffer, index } = this.#ports;
     const { current, compact } = this.#revisions;
     const span = { compactRevision: compact, revision: revision === 0 ? current : revision };
-    const kept = new KeptRows(this.#ports.index, span.revision);
+    const kept = new KeptRows(index, span.revision);
     const hash = new KvHash(span);
-    const isComplete = await this.#scan(span, shouldContinue, (row) =>
-      hash.add(row, () => kept.isLive(row)),
-    );
-    if (!isComplete) return undefined;
+    try {
+      // No later compaction may remove a row before the cursor has its view.
+      this.#readRevision = compact;
+      // The backend then has the whole span, and no row that a compaction has deleted.
+      await buffer.flush();
+      const to = revisionKey(Math.max(0, span.revision + 1), 0);
+      const cursor = backend.scan({ bucket: Bucket.key, to, isTransient: true });
+      this.#readRevision = span.revision;
+      const isComplete = await scanRows(cursor, nextSlice, ({ key: rowKey, value }) => {
+        const { main, sub, tombstone } = readRevisionKey(rowKey);
+        const row = { main, sub, tombstone, rowKey, value };
+        hash.add(row, () => kept.isLive(row));
+      });
+      if (!isComplete) return undefined;
+    } finally {
+      this.#readRevision = Infinity;
+    }
     const { value, isComparable } = hash;
     return { ...span, hash: value, currentRevision: current, isComparable };
-  }
-
-  /**
-   * Visits the rows of the span as they are in this turn. False if it was stopped.
-   */
-  async #scan(
-    span: HashSpan,
-    shouldContinue: () => boolean,
-    visit: (row: KeyRow) => void,
-  ): Promise<boolean> {
-    const pinned = this.#ports.buffer.pin();
-    this.#open.add(span);
-    try {
-      const options = { to: span.revision, shouldContinue, visit };
-      return await scanRows(this.#ports, pinned, options);
-    } finally {
-      this.#open.delete(span);
-      await pinned.close();
-    }
   }
 
   /** The error if `revision` cannot be hashed. As in etcd, negative revisions are accepted. */
@@ -159,7 +153,7 @@ export class Hashes {
   /** Runs requests one at a time, to limit their disk load. `work` yields undefined if it stops early. */
   async #enqueue<T>(
     caller: Caller | undefined,
-    work: (shouldContinue: () => boolean) => Promise<OrMvccError<T> | undefined>,
+    work: (nextSlice: () => Promise<boolean>) => Promise<OrMvccError<T> | undefined>,
   ): Promise<OrMvccError<T>> {
     for (const request of this.#requests) if (!request()) this.#requests.delete(request);
     if (this.#requests.size >= HASH_REQUESTS_MAX) {
@@ -168,7 +162,8 @@ export class Hashes {
     const shouldContinue = (): boolean => !this.#isClosed && caller?.cancelled !== true;
     const forget = (): boolean => this.#requests.delete(shouldContinue);
     this.#requests.add(shouldContinue);
-    const result = this.#queue.run(() => (shouldContinue() ? work(shouldContinue) : undefined));
+    const nextSlice = (): Promise<boolean> => this.#ports.yieldTurn().then(shouldContinue);
+    const result = this.#queue.run(() => (shouldContinue() ? work(nextSlice) : undefined));
     result.then(forget, forget);
     return (await result) ?? (this.#isClosed ? closing() : cancelled());
   }

@@ -1,7 +1,7 @@
-/** Serves ranges and read-only txns: synchronously if all rows are in memory, else in slices with async disk reads. */
+/** Serves ranges and read-only txns: synchronously if they fit into one slice without a miss. */
 import type { Revision } from '../../base/ids.ts';
 import type { Spool } from '../../base/spool.ts';
-import { runInTurns, runSteps, type Steps } from '../../base/steps.ts';
+import { runInTurns, runSteps } from '../../base/steps.ts';
 import { cancelled, MvccError, type OrMvccError } from '../errors.ts';
 import type { Caller } from '../ports.ts';
 import { type ResponseRoom, unlimitedRoom } from '../response-room.ts';
@@ -10,12 +10,11 @@ import type { SliceRunner } from '../slice-runner.ts';
 import { SLICE_BYTES_MAX } from '../slice-size.ts';
 import type { StorePorts } from '../store-ports.ts';
 import type { StoredValues } from '../stored-values.ts';
-import type { TxnSlice } from '../txn/txn-slice.ts';
-import type { PinnedState } from '../write-buffer.ts';
 import type { RangeBudget, RangeTicket } from './range-budget.ts';
 import type { EncodedRangeResponse } from './range-response.ts';
 import { type RangeQuery, RangeScan, type RangeSources } from './range-scan.ts';
 import { SHORT_RESPONSE_BYTES } from './row-pages.ts';
+import { RowSlice } from './row-slice.ts';
 import type { Scan, ScanPart } from './scan.ts';
 
 /**
@@ -33,12 +32,10 @@ export const PAGE_ROWS_MAX = 1024;
 /** `revision` is the oldest that is read. */
 type Reading = Pick<RangeQuery, 'revision' | 'caller' | 'spool'>;
 
-interface OpenRead {
-  readonly scan: ScanPart;
-  readonly query: Reading;
-  readonly pinned: PinnedState;
-  readonly budget: RangeBudget;
-  readonly ticket: RangeTicket;
+/** A scan, and its current slice. */
+interface Progress<T> {
+  readonly scan: Scan<T>;
+  readonly slice: RowSlice;
 }
 
 export interface RangeReaderParts {
@@ -56,7 +53,6 @@ export class RangeReader {
   readonly #ports: StorePorts;
   readonly #values: StoredValues;
   readonly sources: RangeSources;
-  readonly #revisions: RevisionState;
   readonly #room: ResponseRoom;
   readonly #slices: SliceRunner;
   /** Reads that have yielded their turn and are not complete yet. */
@@ -74,7 +70,6 @@ export class RangeReader {
     this.#ports = ports;
     this.#values = values;
     this.sources = { index: ports.index, leases: ports.leases, values, revisions, sliceKeysMax };
-    this.#revisions = revisions;
     this.#room = ports.responses ?? unlimitedRoom();
     this.#slices = slices;
   }
@@ -91,14 +86,18 @@ export class RangeReader {
     return this.serve(query, () => new RangeScan(this.sources, query));
   }
 
-  /** Runs the scan of one request, with one ticket and one pin if it has to wait. */
+  /** Runs the scan of one request, with one ticket if it has to wait. Compactions then spare its revision. */
   serve<T>(query: Reading, createScan: () => Scan<T>): OrMvccError<T> | Promise<OrMvccError<T>> {
-    const scan = createScan();
-    scan.collect(this.#ports.buffer, SLICE_BYTES_MAX);
-    const isReady = scan.isDone && !needsFile(scan, query) && !this.#mustWait(scan, query);
-    if (isReady) return runSteps(scan.respond());
+    const begin = (): Progress<T> => ({ scan: createScan(), slice: new RowSlice(this.sources) });
+    const progress = begin();
+    const { scan, slice } = progress;
+    scan.collect(slice);
+    const isDone = scan.isDone && !slice.isWaiting;
+    if (isDone && !needsFile(scan, query) && !this.#mustWait(scan, query))
+      return runSteps(scan.respond());
     const { isPoint } = scan;
-    const budget = isPoint || scan.rowsMax <= PAGE_ROWS_MAX ? this.#room.pages : this.#room.lists;
+    const isPage = isPoint || scan.rowsMax <= PAGE_ROWS_MAX;
+    const budget = isPage ? this.#room.pages : this.#room.lists;
     const ticket = budget.enter();
     if (ticket === undefined) {
       return new MvccError(
@@ -107,39 +106,17 @@ export class RangeReader {
       );
     }
     if (isPoint && this.#pointReads < POINT_READS_AHEAD) {
-      const weight = 1 + Math.floor((scan.bytes + scan.sliceBytes) / POINT_READ_BYTES);
+      const weight = 1 + Math.floor(slice.bytes / POINT_READ_BYTES);
       this.#pointReads += weight;
-      return this.#continueRead(scan, query, { budget, ticket, isAhead: true }).finally(
+      return this.#continueRead(progress, query, { budget, ticket, isAhead: true }).finally(
         () => (this.#pointReads -= weight),
       );
     }
     const isCostlyWait = this.#slices.isLong && scan.bytesHeld >= SLICE_BYTES_MAX;
-    if (budget.hasRoom && !isCostlyWait) return this.#continueRead(scan, query, { budget, ticket });
+    if (budget.hasRoom && !isCostlyWait)
+      return this.#continueRead(progress, query, { budget, ticket });
     // A range must not hold memory during a long wait, so this one starts from scratch after it.
-    return this.#continueRead(createScan(), query, { budget, ticket });
-  }
-
-  /**
-   * Reads a range for apply, in the slices of its txn.
-   * Nothing is pinned: no write or new compaction comes between the slices.
-   */
-  *readInSlices(query: RangeQuery, slice: TxnSlice): Steps<EncodedRangeResponse> {
-    // A txn reads its own writes, so the index is never ahead of it.
-    const revisions = { ...this.#revisions, current: query.current, isIndexAhead: false };
-    const { index, leases, values, sliceKeysMax } = this.sources;
-    const scan = new RangeScan({ index, leases, values, revisions, sliceKeysMax }, query);
-    for (;;) {
-      scan.collect(this.#ports.buffer, SLICE_BYTES_MAX);
-      const { misses } = scan;
-      const rows = misses.length > 0 ? yield* slice.run(this.#values.read(misses)) : [];
-      for (const [at, row] of rows.entries()) scan.settle(at, row);
-      if (scan.isDone) break;
-      scan.offerRows();
-      if (rows.length === 0) yield* slice.pause();
-    }
-    const response = yield* slice.run(scan.respond());
-    slice.add(response.count, scan.bytes);
-    return response;
+    return this.#continueRead(begin(), query, { budget, ticket });
   }
 
   /**
@@ -181,34 +158,31 @@ export class RangeReader {
   }
 
   async #continueRead<T>(
-    scan: Scan<T>,
+    { scan, slice }: Progress<T>,
     query: Reading,
-    {
-      budget,
-      ticket,
-      isAhead = false,
-    }: Pick<OpenRead, 'budget' | 'ticket'> & { isAhead?: boolean },
+    { budget, ticket, isAhead }: { budget: RangeBudget; ticket: RangeTicket; isAhead?: boolean },
   ): Promise<OrMvccError<T>> {
     this.#open.add(query);
-    const pinned = this.#ports.buffer.pin();
     const nextSlice = this.#slices.join();
     const sliceBytes = this.#slices.sizer();
-    const read = { scan, query, pinned, budget, ticket };
-    budget.hold(ticket, scan.bytesHeld);
     try {
-      if (scan.misses.length > 0) await this.#fetchMisses(read);
-      while (!scan.isDone && !isCancelled(query)) {
+      while (!isCancelled(query)) {
+        if (slice.isWaiting) {
+          budget.hold(ticket, scan.bytesHeld + slice.bytes);
+          slice.settle(await this.#values.fetch(slice.misses));
+        }
+        budget.hold(ticket, scan.bytesHeld);
+        if (scan.isDone || isCancelled(query)) break;
         scan.offerRows();
         if (query.spool?.written !== undefined) await query.spool.written;
         budget.hold(ticket, scan.bytesHeld);
         // The gets of a small txn follow its compares without a wait.
-        if (!isAhead || scan.bytes > 0)
+        if (isAhead !== true || scan.bytes > 0)
           await budget.reserve(ticket, scan.bytesHeld + SLICE_BYTES_MAX);
         if (isCancelled(query)) break;
         await nextSlice();
-        scan.collect(pinned, sliceBytes());
-        if (scan.misses.length > 0) await this.#fetchMisses(read);
-        else budget.hold(ticket, scan.bytesHeld);
+        slice.begin(sliceBytes());
+        scan.collect(slice);
       }
       if (isCancelled(query)) return cancelled();
       const response = await runInTurns(scan.respond(), nextSlice);
@@ -222,7 +196,7 @@ export class RangeReader {
     } finally {
       closeUnwantedSpool(query);
       budget.leave(ticket);
-      await pinned.close().finally(() => this.#forget(query));
+      this.#forget(query);
     }
   }
 
@@ -230,14 +204,6 @@ export class RangeReader {
   #mustWait(scan: ScanPart, { caller }: Reading): boolean {
     const isPaced = scan.bytesHeld > SHORT_RESPONSE_BYTES && caller !== undefined;
     return isPaced && !this.#room.hasRoomFor(scan.bytesHeld);
-  }
-
-  /** Reads the slice's cache misses from the backend. Skips `settle` if the caller cancels. */
-  async #fetchMisses({ scan, query, pinned, budget, ticket }: OpenRead): Promise<void> {
-    if (isCancelled(query)) return;
-    budget.hold(ticket, scan.bytesHeld + scan.sliceBytes);
-    await this.#values.fromBackend(scan.misses, (at, row) => scan.settle(at, row), pinned.view);
-    budget.hold(ticket, scan.bytesHeld);
   }
 
   checkInvariants(): void {

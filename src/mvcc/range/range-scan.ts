@@ -1,26 +1,18 @@
 /**
  * Evaluates one range in etcd's order: fetch in key order at one revision, filter, sort, apply the
- * limit, and strip values for `keys_only`. It works in synchronous slices and never reads the
- * backend: the caller supplies the values that are not in memory.
+ * limit, and strip values for `keys_only`. It works in synchronous slices.
  */
 import { assert, defined } from '../../base/assert.ts';
-import { retained } from '../../base/byte-arena.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
 import { copyBytes, keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Spool } from '../../base/spool.ts';
 import { KeyValue, type RangeRequest, SortTarget } from '../../pb/index.ts';
-import {
-  type KeyIndex,
-  type KeySpan,
-  NO_SLOT,
-  type RevisionPair,
-  type Slot,
-} from '../key-index.ts';
+import { type KeyIndex, type KeySpan, NO_SLOT, type Slot } from '../key-index.ts';
 import type { Caller, LeaseAttacher } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
 import { SLICE_BYTES_MAX } from '../slice-size.ts';
-import type { Miss, RowSource, StoredValues } from '../stored-values.ts';
+import type { Put, StoredValues } from '../stored-values.ts';
 import { type KeyOrSpan, keyOrSpan } from './key-or-span.ts';
 import {
   hasRevisionFilter,
@@ -33,7 +25,7 @@ import {
 } from './range-order.ts';
 import { EncodedRangeResponse } from './range-response.ts';
 import { RowPages } from './row-pages.ts';
-import { RowSequence } from './row-sequence.ts';
+import type { RowSlice } from './row-slice.ts';
 import type { Scan } from './scan.ts';
 import { valueStart, withoutValue } from './value-field.ts';
 
@@ -114,12 +106,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   /** The scan stops when its rows reach this size. */
   readonly #bytesMax: number;
 
-  readonly #slice = new RowSequence(
-    (row) => this.#settleRow(row),
-    (row) => (this.#isIndexOnly ? withoutValue(row) : retained(row)),
-  );
-  #sliceBytes = 0;
-  #sliceBytesMax = SLICE_BYTES_MAX;
+  readonly #use = (row: Uint8Array): void => this.#useRow(row);
 
   constructor({ index, leases, values, revisions, sliceKeysMax }: RangeSources, query: RangeQuery) {
     const { request, part } = query;
@@ -149,15 +136,8 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   }
 
   get isDone(): boolean {
-    return this.#rest === undefined && this.#sortedKeys === undefined && this.misses.length === 0;
-  }
-
-  get misses(): readonly RevisionPair[] {
-    return this.#slice.misses;
-  }
-
-  get sliceBytes(): number {
-    return this.#sliceBytes;
+    const hasRest = this.#rest !== undefined && this.bytes < this.#bytesMax;
+    return !hasRest && this.#sortedKeys === undefined;
   }
 
   get bytes(): number {
@@ -173,17 +153,14 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
     this.#rows.offerTo(this.#query.spool);
   }
 
-  collect(rows: RowSource, bytesMax: number): void {
+  collect(slice: RowSlice): void {
     const { current, isIndexAhead } = this.#revisions;
     const isNow = current === this.#query.current && isIndexAhead !== true;
-    this.#sliceBytesMax = bytesMax;
-    assert(this.misses.length === 0, 'the misses of the previous slice must be settled');
     const rest = this.#rest;
-    if (rest === undefined) this.#collectSorted(rows);
-    else if (rest.kind === 'key') this.#collectKey(rest.key, rows);
-    else if (isNow && this.#isNewest) this.#collectLive(rest.span, rows);
-    else this.#collectHistory(rest.span, rows);
-    if (this.misses.length === 0) this.#endSlice();
+    if (rest === undefined) this.#collectSorted(slice);
+    else if (rest.kind === 'key') this.#collectKey(rest.key, slice);
+    else if (isNow && this.#isNewest) this.#collectLive(rest.span, slice);
+    else this.#collectHistory(rest.span, slice);
   }
 
   /** The part of a row that the response needs, copied unless it is safe to retain. */
@@ -193,39 +170,36 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   }
 
   /** Runs one step of a long sort or, once it is done, collects the next rows in sorted order. */
-  #collectSorted(rows: RowSource): void {
+  #collectSorted(slice: RowSlice): void {
     const keys = defined(this.#sortedKeys, 'a sort must be in progress');
-    for (let left = this.#sliceKeysMax; left > 0 && !this.#isSliceFull; left--) {
+    for (let left = this.#sliceKeysMax; left > 0 && !this.#isFull(slice); left--) {
       const { done, value: key } = keys.next();
       if (done === true) [this.#sortedKeys, this.#unsortedBytes] = [undefined, 0];
       if (key === undefined) return;
       this.#unsorted = undefined;
       this.#isIndexOnly = false;
-      const slot = this.#index.find(key);
-      const at = this.#index.at(slot, this.#query.revision);
-      this.#take(slot, defined(at, "a sorted key must exist at the range's revision"), rows);
+      const put = this.#values.putAt(this.#index.find(key), this.#query.revision);
+      this.#take(defined(put, "a sorted key must exist at the range's revision"), slice);
     }
   }
 
-  #collectKey(key: Uint8Array, rows: RowSource): void {
+  #collectKey(key: Uint8Array, slice: RowSlice): void {
     this.#rest = undefined;
     const slot = this.#index.find(key);
-    if (slot !== NO_SLOT) this.#visit(slot, rows);
+    if (slot !== NO_SLOT) this.#visit(slot, slice);
   }
 
   /**
    * Collects at the current revision, where the index can skip any number of tombstones at once.
    */
-  #collectLive(span: KeySpan, rows: RowSource): void {
+  #collectLive(span: KeySpan, slice: RowSlice): void {
     const index = this.#index;
     const slotsMax = Math.min(this.rowsMax - this.#rowsTaken, this.#sliceKeysMax);
     const slots = slotsMax === 0 ? [] : index.liveSlots(span, slotsMax);
     this.#rest = undefined;
     for (const slot of slots) {
-      if (this.#isSliceFull) return this.#continueFrom(index.key(slot), span);
-      const cached = this.#values.cached(slot);
-      if (cached !== undefined) this.#takeRow(cached);
-      else this.#take(slot, { main: index.modMain(slot), sub: index.modSub(slot) }, rows);
+      if (this.#isFull(slice)) return this.#continueFrom(index.key(slot), span);
+      this.#take({ slot, main: index.modMain(slot), sub: index.modSub(slot) }, slice);
     }
     const last = slots.at(-1);
     if (last !== undefined && this.#wantsRows) {
@@ -234,25 +208,25 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   }
 
   /** Collects at a past revision, including one that was current when the scan started. */
-  #collectHistory(span: KeySpan, rows: RowSource): void {
+  #collectHistory(span: KeySpan, slice: RowSlice): void {
     let next: Uint8Array | undefined = span.start;
     let keysLeft = this.#sliceKeysMax;
-    while (next !== undefined && keysLeft > 0 && !this.#isSliceFull && this.#wantsKeys) {
+    while (next !== undefined && keysLeft > 0 && !this.#isFull(slice) && this.#wantsKeys) {
       const keysMax = Math.min(keysLeft, this.#keysToVisit);
       keysLeft -= keysMax;
-      next = this.#walk({ start: next, end: span.end }, keysMax, rows);
+      next = this.#walk({ start: next, end: span.end }, keysMax, slice);
     }
     this.#rest = undefined;
     if (next !== undefined && this.#wantsKeys) this.#continueFrom(next, span);
   }
 
   /** Visits up to `keysMax` keys or until the slice is full; returns the key to resume at. */
-  #walk(span: KeySpan, keysMax: number, rows: RowSource): Uint8Array | undefined {
+  #walk(span: KeySpan, keysMax: number, slice: RowSlice): Uint8Array | undefined {
     let fullAt: Uint8Array | undefined;
     const next = this.#index.walk(span, keysMax, (slot) => {
       if (fullAt !== undefined) return;
-      if (this.#isSliceFull) fullAt = this.#index.key(slot);
-      else this.#visit(slot, rows);
+      if (this.#isFull(slice)) fullAt = this.#index.key(slot);
+      else this.#visit(slot, slice);
     });
     return fullAt ?? next;
   }
@@ -276,59 +250,38 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
     return this.#countsKeys ? this.#sliceKeysMax : Math.max(this.rowsMax - this.#rowsTaken, 16);
   }
 
-  get #isSliceFull(): boolean {
-    if (this.#sliceBytes >= this.#sliceBytesMax) return true;
-    return this.misses.length > 0 && this.#sliceBytes >= this.#bytesMax;
+  #isFull(slice: RowSlice): boolean {
+    return slice.isFull || (slice.isWaiting && slice.bytes >= this.#bytesMax);
   }
 
-  #visit(slot: Slot, rows: RowSource): void {
-    const at = this.#index.at(slot, this.#query.revision);
-    if (at === undefined) return;
+  #visit(slot: Slot, slice: RowSlice): void {
+    const put = this.#values.putAt(slot, this.#query.revision);
+    if (put === undefined) return;
     if (this.#countsKeys) this.#count++;
-    if (this.#wantsRows) this.#take(slot, at, rows);
+    if (this.#wantsRows) this.#take(put, slice);
   }
 
-  #take(slot: Slot, at: RevisionPair, rows: RowSource): void {
-    const encoded = this.#values.inMemory(slot, at, rows) ?? this.#fromIndex(slot, at);
-    if (encoded !== undefined) return this.#takeRow(encoded);
+  #take(put: Put, slice: RowSlice): void {
     this.#rowsTaken++;
-    this.#slice.addMiss({ slot, main: at.main, sub: at.sub });
-    this.#sliceBytes += this.#values.bytesOnDisk(slot, at);
+    const head = this.#isIndexOnly
+      ? (this.#values.inMemory(put) ?? this.#fromIndex(put))
+      : undefined;
+    if (head === undefined) slice.read(put, this.#use, this.isPoint);
+    else slice.add(head, this.#use, valueStart(head));
   }
 
   /** Builds a keys-only row from the index. That works only for the key's newest revision. */
-  #fromIndex(slot: Slot, { main, sub }: RevisionPair): Uint8Array | undefined {
-    const index = this.#index;
-    if (!this.#isIndexOnly || index.modMain(slot) !== main || index.modSub(slot) !== sub) {
-      return undefined;
-    }
+  #fromIndex(put: Put): Uint8Array | undefined {
+    if (!this.#values.isNewest(put)) return undefined;
+    const [index, { slot, main: modRevision }] = [this.#index, put];
     const createRevision = index.createMain(slot);
     const version = index.version(slot);
     const key = index.key(slot);
     const lease = this.#leases.leaseOf(slot);
-    return KeyValue.encode(
-      KeyValue.create({ key, createRevision, modRevision: main, version, lease }),
-    );
+    return KeyValue.encode(KeyValue.create({ key, createRevision, modRevision, version, lease }));
   }
 
-  #takeRow(encoded: Uint8Array): void {
-    this.#rowsTaken++;
-    this.#sliceBytes += this.#isIndexOnly ? valueStart(encoded) : encoded.length;
-    this.#slice.add(encoded);
-  }
-
-  settle(at: number, row: Uint8Array): void {
-    this.#values.keep(this.#slice.misses[at] as Miss, row, this.isPoint);
-    this.#slice.settle(at, row);
-    if (this.misses.length === 0) this.#endSlice();
-  }
-
-  #endSlice(): void {
-    this.#sliceBytes = 0;
-    if (this.bytes >= this.#bytesMax) this.#rest = undefined;
-  }
-
-  #settleRow(row: Uint8Array): void {
+  #useRow(row: Uint8Array): void {
     if (this.#hasFilter && !passesRevisionFilter(row, this.#query.request)) return;
     if (this.#unsorted === undefined) this.#addToResponse(row, this.#rowsToFollow);
     else this.#hold(row, this.#unsorted);

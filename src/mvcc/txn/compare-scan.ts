@@ -1,4 +1,4 @@
-/** The compares of a read-only txn. */
+/** The compares of a txn. */
 
 import { keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -6,24 +6,18 @@ import { type Compare, KeyValue } from '../../pb/index.ts';
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
 import type { RangeSources } from '../range/range-scan.ts';
+import type { RowSlice } from '../range/row-slice.ts';
 import type { ScanPart } from '../range/scan.ts';
-import type { Miss, RowSource } from '../stored-values.ts';
-import { holdsForRow, holdsInIndex, readsRow } from './compare-evaluator.ts';
-import { HOT_MISSES_MAX } from './get-scan.ts';
-
-/** `compare` is the position of the compare that needs the row. */
-type ComparedMiss = Miss & { readonly compare: number };
+import { holdsForRow, holdsInIndex, readsRow } from './compare.ts';
 
 /** Evaluates compares at one revision, each as soon as its row is at hand, up to the slice in which one fails. */
 export class CompareScan implements ScanPart {
   /** The position of the first compare that does not hold. */
   failed: number = Infinity;
-  misses: ComparedMiss[] = [];
-  sliceBytes = 0;
+  visitedKeys = 0;
   readonly bytes = 0;
   readonly bytesHeld = 0;
   readonly #sources: RangeSources;
-  #settled = 0;
   readonly #compares: readonly Compare[];
   readonly #revision: Revision;
   #next = 0;
@@ -38,24 +32,25 @@ export class CompareScan implements ScanPart {
   }
 
   get isDone(): boolean {
-    return !this.#hasMore && this.misses.length === 0;
+    return this.#next === this.#compares.length || this.failed < Infinity;
   }
 
-  get #hasMore(): boolean {
-    return this.#next < this.#compares.length && this.failed === Infinity;
+  /** The compares up to the first that fails. Each counts as a range. */
+  get evaluated(): number {
+    return Math.min(this.failed + 1, this.#compares.length);
   }
 
-  collect(rows: RowSource, bytesMax: number): void {
+  collect(slice: RowSlice): void {
     const { index, sliceKeysMax } = this.#sources;
-    this.sliceBytes = 0;
-    for (let keysLeft = sliceKeysMax; keysLeft > 0 && this.#hasMore; ) {
+    for (let keysLeft = sliceKeysMax; keysLeft > 0 && !this.isDone; ) {
       const compare = this.#compares[this.#next] as Compare;
       for (const slot of this.#nextSlots(compare, keysLeft)) {
-        if (this.sliceBytes >= bytesMax) {
+        if (slice.isFull) {
           this.#from = index.key(slot);
           return;
         }
-        this.#visit(compare, slot, rows);
+        this.#visit(compare, slot, slice);
+        this.visitedKeys++;
         if (compare.rangeEnd.length > 0) keysLeft--;
       }
       if (this.#from !== undefined) return;
@@ -85,31 +80,17 @@ export class CompareScan implements ScanPart {
     return slots;
   }
 
-  #visit(compare: Compare, slot: Slot, rows: RowSource): void {
+  #visit(compare: Compare, slot: Slot, slice: RowSlice): void {
     const { index, values } = this.#sources;
-    const at = index.at(slot, this.#revision);
-    if (at === undefined) return;
+    const [at, put] = [this.#next, values.putAt(slot, this.#revision)];
+    if (put === undefined) return;
     this.#hasKeys = true;
-    if (!readsRow(compare) && index.modMain(slot) <= this.#revision)
-      return this.#note(this.#next, holdsInIndex(compare, index, slot));
-    const row = values.inMemory(slot, at, rows);
-    this.sliceBytes += row?.length ?? values.bytesOnDisk(slot, at);
-    if (row !== undefined) this.#evaluate(this.#next, row);
-    else this.misses.push({ slot, main: at.main, sub: at.sub, compare: this.#next });
-  }
-
-  settle(at: number, row: Uint8Array): void {
-    const miss = this.misses[at] as ComparedMiss;
-    this.#sources.values.keep(miss, row, at < HOT_MISSES_MAX);
-    this.#evaluate(miss.compare, row);
-    if (++this.#settled === this.misses.length) [this.misses, this.#settled] = [[], 0];
+    if (!readsRow(compare) && values.isNewest(put))
+      this.#note(at, holdsInIndex(compare, index, slot));
+    else slice.read(put, (row) => this.#note(at, holdsForRow(compare, KeyValue.decode(row))), true);
   }
 
   offerRows(): void {}
-
-  #evaluate(at: number, row: Uint8Array): void {
-    this.#note(at, holdsForRow(this.#compares[at] as Compare, KeyValue.decode(row)));
-  }
 
   #note(at: number, holds: boolean): void {
     if (!holds) this.failed = Math.min(this.failed, at);

@@ -1,6 +1,5 @@
 /** Consecutive plain gets of a read-only txn, which need less than a `RangeScan` each. */
 
-import { retained } from '../../base/byte-arena.ts';
 import { isLasting } from '../../base/byte-slabs.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
@@ -9,13 +8,9 @@ import { RangeResponse, ResponseHeader, Writer } from '../../pb/index.ts';
 import { NO_SLOT } from '../key-index.ts';
 import type { RangeSources } from '../range/range-scan.ts';
 import { RowPages } from '../range/row-pages.ts';
-import { RowSequence } from '../range/row-sequence.ts';
+import type { RowSlice } from '../range/row-slice.ts';
 import type { ScanPart } from '../range/scan.ts';
-import type { Miss, RowSource } from '../stored-values.ts';
 import { OP_RANGE_TAG, RESPONSES_TAG } from './long-responses.ts';
-
-/** Of each batch. A txn that is repeated is soon cached, and others cause few evictions. */
-export const HOT_MISSES_MAX = 8;
 
 /** What follows the row in a RangeResponse. */
 const COUNT_OF_ONE = RangeResponse.encode(RangeResponse.create({ count: 1 }));
@@ -27,14 +22,13 @@ const writer = new Writer();
 /** Encodes each row into the response when it arrives, which is its only copy. */
 export class GetScan implements ScanPart {
   readonly keys: Uint8Array[] = [];
-  sliceBytes = 0;
   readonly #sources: RangeSources;
   readonly #revision: Revision;
   readonly #spool: Spool | undefined;
   /** What precedes the row in a RangeResponse. */
   readonly #header: Uint8Array;
   readonly #pages = new RowPages();
-  readonly #slice = new RowSequence((row) => this.#encode(row), retained);
+  readonly #use = (row: Uint8Array): void => this.#encode(row);
   #collected = 0;
   #encoded = 0;
 
@@ -47,11 +41,7 @@ export class GetScan implements ScanPart {
   }
 
   get isDone(): boolean {
-    return this.#encoded === this.keys.length;
-  }
-
-  get misses(): readonly Miss[] {
-    return this.#slice.misses;
+    return this.#collected === this.keys.length;
   }
 
   get bytes(): number {
@@ -62,27 +52,14 @@ export class GetScan implements ScanPart {
     return this.bytes - (this.#spool?.freesMemory === true ? this.#pages.spooledBytes : 0);
   }
 
-  collect(rows: RowSource, bytesMax: number): void {
+  collect(slice: RowSlice): void {
     const { index, values } = this.#sources;
-    for (this.sliceBytes = 0; this.sliceBytes < bytesMax; this.#collected++) {
-      const key = this.keys[this.#collected];
-      if (key === undefined) return;
-      const slot = index.find(key);
-      const at = slot === NO_SLOT ? undefined : index.at(slot, this.#revision);
-      if (at === undefined) {
-        this.#slice.add(EMPTY_BYTES);
-        continue;
-      }
-      const row = values.inMemory(slot, at, rows);
-      this.sliceBytes += row?.length ?? values.bytesOnDisk(slot, at);
-      if (row !== undefined) this.#slice.add(row);
-      else this.#slice.addMiss({ slot, main: at.main, sub: at.sub });
+    for (; !this.isDone && !slice.isFull; this.#collected++) {
+      const slot = index.find(this.keys[this.#collected] as Uint8Array);
+      const put = slot === NO_SLOT ? undefined : values.putAt(slot, this.#revision);
+      if (put === undefined) slice.add(EMPTY_BYTES, this.#use);
+      else slice.read(put, this.#use, true);
     }
-  }
-
-  settle(at: number, row: Uint8Array): void {
-    this.#sources.values.keep(this.misses[at] as Miss, row, at < HOT_MISSES_MAX);
-    this.#slice.settle(at, row);
   }
 
   offerRows(): void {

@@ -24,11 +24,16 @@ import {
 import type { OrMvccError } from '../errors.ts';
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
+import { RangeScan } from '../range/range-scan.ts';
 import { SHORT_RESPONSE_BYTES } from '../range/row-pages.ts';
+import { RowSlice } from '../range/row-slice.ts';
+import type { ScanPart } from '../range/scan.ts';
+import { SLICE_BYTES_MAX } from '../slice-size.ts';
+import { CompareScan } from './compare-scan.ts';
 import { PrevKvResponse, PrevKvsResponse } from './long-responses.ts';
 import type { DecidedTxn, ExecutorParts, TxnExecutor } from './txn-executor.ts';
 import { TxnSlice } from './txn-slice.ts';
-import type { WriteTxn } from './write-txn.ts';
+import { MISS, type WriteTxn } from './write-txn.ts';
 
 /** An entry is always applied completely, even if its client cancels. */
 const WAITING_CLIENT = { cancelled: false };
@@ -57,6 +62,12 @@ export class SlicedTxn {
     counters.begin();
     const response = yield* this.#execute(decided);
     response.header = this.#commit();
+    return response;
+  }
+
+  *put(request: PutRequest): Steps<PutResponse> {
+    const response = yield* this.#put(request);
+    this.#commit();
     return response;
   }
 
@@ -94,7 +105,13 @@ export class SlicedTxn {
   }
 
   *#decide({ compare, success, failure }: TxnRequest): Steps<DecidedTxn> {
-    const succeeded = yield* this.#parts.compares.holdAll(compare, this.#slice);
+    const { counters, ranges } = this.#parts;
+    if (this.#slice.isFull) yield* this.#slice.pause();
+    const compares = new CompareScan(ranges.sources, compare);
+    yield* this.#scan(compares);
+    this.#slice.add(Math.max(compares.evaluated, compares.visitedKeys));
+    counters.ranges += compares.evaluated;
+    const succeeded = compares.failed === Infinity;
     const ops = succeeded ? success : failure;
     const nested: (DecidedTxn | undefined)[] = [];
     for (const { requestTxn } of ops) {
@@ -115,9 +132,7 @@ export class SlicedTxn {
       else if (requestRange !== undefined) {
         if (this.#txn.isAwaited) response.responseRange = yield* this.#range(requestRange);
       } else if (requestPut !== undefined) {
-        const loading = this.#parts.previous.forPut(requestPut, this.#txn.isAwaited);
-        if (loading !== undefined) yield* this.#slice.run(loading);
-        response.responsePut = this.#put(requestPut);
+        response.responsePut = this.#spooledIfLong(yield* this.#put(requestPut));
       } else if (requestDeleteRange !== undefined) {
         response.responseDeleteRange = yield* this.#deleteRange(requestDeleteRange);
       }
@@ -127,26 +142,54 @@ export class SlicedTxn {
     return TxnResponse.create({ header: ResponseHeader.create(), succeeded, responses });
   }
 
-  #range(request: RangeRequest): Steps<RangeResponse> {
+  *#range(request: RangeRequest): Steps<RangeResponse> {
     const { counters, ranges } = this.#parts;
     counters.ranges++;
     const current = this.#txn.revision;
     const revision = request.revision > 0 ? request.revision : current;
     const query = { request, revision, current, part: undefined, spool: this.#spoolOfResponse() };
-    return ranges.readInSlices(query, this.#slice);
+    // A txn reads its own writes, so the index is never ahead of it.
+    const revisions = { ...ranges.sources.revisions, current, isIndexAhead: false };
+    const scan = new RangeScan({ ...ranges.sources, revisions }, query);
+    yield* this.#scan(scan);
+    const response = yield* this.#slice.run(scan.respond());
+    this.#slice.add(response.count);
+    return response;
   }
 
-  #put(request: PutRequest): PutResponse {
-    const response = this.#executor.put(request, this.#txn);
+  /** Runs a scan in the slices of this txn, between which there is no write and no new compaction. */
+  *#scan(scan: ScanPart): Steps {
+    const { sources } = this.#parts.ranges;
+    const rows = new RowSlice(sources);
+    for (;;) {
+      scan.collect(rows);
+      this.#slice.add(0, rows.bytes);
+      const hasWaited = rows.isWaiting;
+      if (hasWaited) rows.settle(yield* this.#slice.run(sources.values.fetchForWrite(rows.misses)));
+      if (scan.isDone) return;
+      scan.offerRows();
+      if (!hasWaited) yield* this.#slice.pause();
+      rows.begin(SLICE_BYTES_MAX);
+    }
+  }
+
+  *#put(request: PutRequest): Steps<PutResponse> {
+    let response: PutResponse | typeof MISS;
+    while ((response = this.#executor.put(request, this.#txn)) === MISS)
+      yield* this.#slice.run(this.#parts.previous.fetchKey(request.key));
+    return response;
+  }
+
+  #spooledIfLong(response: PutResponse): PutResponse {
     const { header, prevKv } = response;
     if (prevKv === undefined || prevKv.length <= SHORT_RESPONSE_BYTES) return response;
     return new PrevKvResponse(header, prevKv, this.#spoolOfResponse());
   }
 
   *#deleteKey(request: DeleteRangeRequest): Steps<DeleteRangeResponse> {
-    const loading = this.#parts.previous.forKey(request.key, request.prevKv && this.#txn.isAwaited);
-    if (loading !== undefined) yield* this.#slice.run(loading);
-    const response = this.#executor.deleteKey(request, this.#txn);
+    let response: DeleteRangeResponse | typeof MISS;
+    while ((response = this.#executor.deleteKey(request, this.#txn)) === MISS)
+      yield* this.#slice.run(this.#parts.previous.fetchKey(request.key));
     const [prevKv] = response.prevKvs;
     if (prevKv === undefined || prevKv.length <= SHORT_RESPONSE_BYTES) return response;
     const long = new PrevKvsResponse(this.#spoolOfResponse());
@@ -158,12 +201,16 @@ export class SlicedTxn {
   /** Deletes the keys of live slots. `following` more will be added to `prevKvs` after them. */
   *#deleteSlots(slots: readonly Slot[], prevKvs?: PrevKvsResponse, following = 0): Steps {
     const [txn, slice] = [this.#txn, this.#slice];
-    for (const [at, slot] of slots.entries()) {
+    for (let at = 0; at < slots.length; ) {
       if (slice.isFull) yield* slice.pause();
-      const loading = this.#parts.previous.forSlots(slots, at, prevKvs !== undefined);
-      if (loading !== undefined) yield* slice.run(loading);
-      prevKvs?.add(txn.value(slot), following + slots.length - at - 1);
-      txn.delete(slot);
+      const slot = slots[at] as Slot;
+      const prevKv = prevKvs && txn.value(slot);
+      if (prevKv === MISS || txn.delete(slot) === MISS) {
+        yield* slice.run(this.#parts.previous.fetch(slots.slice(at), prevKvs !== undefined));
+        continue;
+      }
+      at++;
+      if (prevKv !== undefined) prevKvs?.add(prevKv, following + slots.length - at);
       slice.add(1);
     }
   }

@@ -19,9 +19,8 @@ import type { LeaseAttacher } from '../ports.ts';
 import type { RangeReader } from '../range/range-reader.ts';
 import { checkReadable, type RevisionState } from '../revision-state.ts';
 import type { StoreCounters } from '../store-counters.ts';
-import type { CompareEvaluator } from './compare-evaluator.ts';
-import type { PreviousValues } from './previous-values.ts';
-import type { WriteTxn } from './write-txn.ts';
+import { type PreviousValues, readsPrevious } from './previous-values.ts';
+import { MISS, type WriteTxn } from './write-txn.ts';
 
 /** A txn whose compares are evaluated: the branch to run, and the same for each nested txn. */
 export interface DecidedTxn {
@@ -34,7 +33,6 @@ export interface DecidedTxn {
 export interface ExecutorParts {
   readonly index: KeyIndex;
   readonly leases: LeaseAttacher;
-  readonly compares: CompareEvaluator;
   readonly previous: PreviousValues;
   readonly ranges: RangeReader;
   readonly revisions: RevisionState;
@@ -90,36 +88,35 @@ export class TxnExecutor {
   }
 
   /** Runs a validated put. */
-  put(request: PutRequest, txn: WriteTxn): PutResponse {
+  put(request: PutRequest, txn: WriteTxn): PutResponse | typeof MISS {
     const { key, ignoreValue, ignoreLease } = request;
     const { counters } = this.parts;
-    const wantsPrevKv = request.prevKv && txn.isAwaited;
-    const needsPrev = ignoreValue || ignoreLease || wantsPrevKv;
+    const needsPrev = readsPrevious(request, txn.isAwaited);
+    const slot = needsPrev ? this.#liveSlot(key) : NO_SLOT;
+    const prevKv = slot === NO_SLOT ? undefined : txn.value(slot);
+    if (prevKv === MISS) return MISS;
+    const prev = KeyValue.decode(prevKv ?? EMPTY_BYTES);
+    const value = ignoreValue ? prev.value : request.value;
+    if (txn.put({ key, value, lease: ignoreLease ? prev.lease : request.lease }) === MISS)
+      return MISS;
     if (needsPrev) counters.ranges++;
     counters.puts++;
     counters.putBytes += key.length + request.value.length;
-    const slot = needsPrev ? this.#liveSlot(key) : NO_SLOT;
-    const prevKv = slot === NO_SLOT ? undefined : txn.value(slot);
-    const prev = KeyValue.decode(prevKv ?? EMPTY_BYTES);
-    txn.put({
-      key,
-      value: ignoreValue ? prev.value : request.value,
-      lease: ignoreLease ? prev.lease : request.lease,
-    });
     // An object literal, because `create` would take 2 % of a put's time.
     return {
       header: { clusterId: 0n, memberId: 0n, revision: txn.revision, raftTerm: 0 },
-      prevKv: wantsPrevKv ? prevKv : undefined,
+      prevKv: request.prevKv && txn.isAwaited ? prevKv : undefined,
     };
   }
 
   /** Runs a delete without a range end. */
-  deleteKey(request: DeleteRangeRequest, txn: WriteTxn): DeleteRangeResponse {
-    this.countDelete(request);
+  deleteKey(request: DeleteRangeRequest, txn: WriteTxn): DeleteRangeResponse | typeof MISS {
     const slot = this.#liveSlot(request.key);
     const exists = slot !== NO_SLOT;
-    const prevKvs = exists && request.prevKv && txn.isAwaited ? [txn.value(slot)] : [];
-    if (exists) txn.delete(slot);
+    const prevKv = exists && request.prevKv && txn.isAwaited ? txn.value(slot) : undefined;
+    if (prevKv === MISS || (exists && txn.delete(slot) === MISS)) return MISS;
+    this.countDelete(request);
+    const prevKvs = prevKv === undefined ? [] : [prevKv];
     const header = ResponseHeader.create({ revision: txn.revision });
     return DeleteRangeResponse.create({ header, deleted: Number(exists), prevKvs });
   }

@@ -8,14 +8,13 @@ import type { RangeRequest, RequestOp, TxnRequest, TxnResponse } from '../../pb/
 import { ResponseHeader } from '../../pb/index.ts';
 import { isPlainGet } from '../check-request.ts';
 import type { MvccError, OrMvccError } from '../errors.ts';
-import type { RevisionPair } from '../key-index.ts';
 import { keyOrSpan } from '../range/key-or-span.ts';
 import type { RangeQuery } from '../range/range-scan.ts';
 import { RangeScan, rowsToFetch } from '../range/range-scan.ts';
+import type { RowSlice } from '../range/row-slice.ts';
 import type { Scan, ScanPart } from '../range/scan.ts';
 import type { RevisionState } from '../revision-state.ts';
 import { SLICE_BYTES_MAX } from '../slice-size.ts';
-import type { RowSource } from '../stored-values.ts';
 import { CompareScan } from './compare-scan.ts';
 import { GetScan } from './get-scan.ts';
 import { ReadTxnResponse, rangeOpParts } from './long-responses.ts';
@@ -26,16 +25,8 @@ const POINT_KEYS_MAX = 16;
 
 type Reading = Pick<RangeQuery, 'caller' | 'spool'>;
 
-/** A part that has misses, and the position of its first among those of the txn. */
-interface Fetching {
-  readonly part: ScanPart;
-  readonly start: number;
-}
-
 export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
   readonly isPoint: boolean;
-  misses: readonly RevisionPair[] = [];
-  sliceBytes = 0;
   readonly #executor: TxnExecutor;
   readonly #request: TxnRequest;
   readonly #reading: Reading;
@@ -44,9 +35,8 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
   readonly #errors: Readonly<Record<'success' | 'failure', MvccError | undefined>>;
   readonly #compares: CompareScan;
   #parts: ScanPart[];
-  #fetching: Fetching[] = [];
-  /** How many of the misses are settled. */
-  #settled = 0;
+  /** Whether it has so many bytes that it counts as a list. */
+  #isList = false;
   /** Undefined until the compares are evaluated. */
   #results: (GetScan | RangeScan)[] | undefined;
 
@@ -80,8 +70,7 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
   }
 
   get rowsMax(): number {
-    // With so many bytes, it counts as a list.
-    if (this.sliceBytes >= SLICE_BYTES_MAX) return Infinity;
+    if (this.#isList) return Infinity;
     const { index } = this.#executor.parts;
     return rangesOf(this.#request).reduce((sum, request) => {
       const range = keyOrSpan(request.key, request.rangeEnd);
@@ -100,25 +89,20 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
     return this.#compares.failed === Infinity ? 'success' : 'failure';
   }
 
-  collect(rows: RowSource, bytesMax: number): void {
-    this.#collectParts(rows, bytesMax);
-    if (this.#results !== undefined || !this.#compares.isDone) return;
-    this.#beginBranch();
-    this.#collectParts(rows, bytesMax);
+  collect(slice: RowSlice): void {
+    this.#collectParts(slice);
+    if (this.#results === undefined && this.#compares.isDone && !slice.isWaiting) {
+      this.#beginBranch();
+      this.#collectParts(slice);
+    }
+    this.#isList ||= slice.bytes >= SLICE_BYTES_MAX;
   }
 
-  #collectParts(rows: RowSource, bytesMax: number): void {
-    this.sliceBytes = 0;
+  #collectParts(slice: RowSlice): void {
     for (const part of this.#parts) {
-      if (part.isDone) continue;
-      const { bytes } = part;
-      part.collect(rows, bytesMax - this.sliceBytes);
-      this.sliceBytes += Math.max(part.sliceBytes, part.bytes - bytes);
-      if (part.misses.length > 0) {
-        this.#fetching.push({ part, start: this.misses.length });
-        this.misses = this.misses.concat(part.misses);
-      } else if (!part.isDone) return; // It has visited a whole slice of keys.
-      if (this.sliceBytes >= bytesMax) return;
+      if (!part.isDone) part.collect(slice);
+      // An unfinished part has filled the slice with bytes, or with keys.
+      if (slice.isFull || !part.isDone) return;
     }
   }
 
@@ -142,13 +126,6 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
     this.#parts = this.#results = results;
   }
 
-  settle(at: number, row: Uint8Array): void {
-    const { part, start } = this.#fetching.findLast((one) => one.start <= at) as Fetching;
-    part.settle(at - start, row);
-    if (++this.#settled === this.misses.length)
-      [this.misses, this.#fetching, this.#settled] = [[], [], 0];
-  }
-
   offerRows(): void {
     for (const part of this.#parts) part.offerRows();
   }
@@ -156,10 +133,10 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
   *respond(): Steps<OrMvccError<TxnResponse>> {
     const { counters } = this.#executor.parts;
     const results = defined(this.#results, 'the compares must have been evaluated');
-    const { compare, [this.#branch]: ops } = this.#request;
+    const ops = this.#request[this.#branch];
     const error = this.#errors[this.#branch];
     counters.begin();
-    counters.ranges += Math.min(this.#compares.failed + 1, compare.length);
+    counters.ranges += this.#compares.evaluated;
     counters.ranges += error === undefined ? ops.length : 0;
     counters.end();
     const responses: (readonly Part[])[] = [];

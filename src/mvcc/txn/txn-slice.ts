@@ -22,10 +22,6 @@ export class TxnSlice {
     return this.#keys >= this.keysMax || this.#txn.bytesRead - this.#bytesBefore >= SLICE_BYTES_MAX;
   }
 
-  get keysLeft(): number {
-    return this.keysMax - this.#keys;
-  }
-
   /** Counts work. `bytes` are those of values that were not read through the txn. */
   add(keys: number, bytes = 0): void {
     this.#keys += keys;

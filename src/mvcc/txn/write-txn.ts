@@ -3,17 +3,17 @@
  * 0, 1, 2… in order. Each is visible in the index as soon as it is made; the store's revision
  * moves at the end, so that no reader ever sees half of it.
  */
-import { assert } from '../../base/assert.ts';
-import { briefBytes } from '../../base/byte-arena.ts';
-import { copyBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { assert, defined } from '../../base/assert.ts';
+import { briefBytes, retained } from '../../base/byte-arena.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { LeaseId, Revision } from '../../base/ids.ts';
-import { KeyValue, Writer } from '../../pb/index.ts';
+import { encodeBrief, KeyValue, Writer } from '../../pb/index.ts';
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import type { Change } from '../ports.ts';
 import type { RevisionState } from '../revision-state.ts';
 import type { SharedRowsWriter } from '../shared-rows.ts';
 import type { StorePorts } from '../store-ports.ts';
-import type { StoredValues } from '../stored-values.ts';
+import type { PreviousValues } from './previous-values.ts';
 
 /** A put, as it will be stored. */
 export interface NewValue {
@@ -21,6 +21,9 @@ export interface NewValue {
   readonly value: Uint8Array;
   readonly lease: LeaseId;
 }
+
+/** The result of an operation that needs a value from the disk, and so has changed nothing. */
+export const MISS: unique symbol = Symbol('miss');
 
 const writer = new Writer();
 
@@ -39,7 +42,7 @@ export class WriteTxn {
   /** Whether a client waits for the response. If not, nothing is read for it. */
   isAwaited = true;
   readonly #ports: StorePorts;
-  readonly #values: StoredValues;
+  readonly #previous: PreviousValues;
   readonly #revisions: RevisionState;
   readonly #shared: SharedRowsWriter | undefined;
   readonly #main: Revision;
@@ -48,13 +51,13 @@ export class WriteTxn {
 
   constructor(
     ports: StorePorts,
-    values: StoredValues,
+    previous: PreviousValues,
     revisions: RevisionState,
     shared?: SharedRowsWriter,
   ) {
     this.#shared = shared;
     this.#ports = ports;
-    this.#values = values;
+    this.#previous = previous;
     this.#revisions = revisions;
     this.#main = revisions.current + 1;
   }
@@ -65,14 +68,14 @@ export class WriteTxn {
   }
 
   /** Stores a put and attaches the key to its lease, if that still exists. */
-  put(next: NewValue): void {
+  put(next: NewValue): typeof MISS | undefined {
     const { index, sink, values, buffer, leases } = this.#ports;
     const { key, lease } = next;
     const prevSlot = index.find(key);
     const existed = prevSlot !== NO_SLOT && index.isLive(prevSlot);
     const interest = sink.interest(key);
     const before = existed && interest === 'event-with-prev' ? this.#before(prevSlot) : undefined;
-    this.bytesRead += before?.length ?? 0;
+    if (before === MISS) return MISS;
     const sub = this.#nextSub++;
     const slot = index.put(key, this.#main, sub);
     const createRevision = index.createMain(slot);
@@ -95,16 +98,17 @@ export class WriteTxn {
       const prevKv = createRevision < this.#main ? before : undefined;
       this.#changes.push({ type: 'put', key, kv: briefBytes.copy(kv), prevKv });
     }
+    return undefined;
   }
 
   /** Deletes the key of a live slot. */
-  delete(slot: Slot): void {
+  delete(slot: Slot): typeof MISS | undefined {
     const { index, sink, values, buffer, leases } = this.#ports;
     assert(index.isLive(slot), 'the key to delete must be live');
     const key = index.key(slot);
     const interest = sink.interest(key);
     const prevKv = interest === 'event-with-prev' ? this.#before(slot) : undefined;
-    this.bytesRead += prevKv?.length ?? 0;
+    if (prevKv === MISS) return MISS;
     const sub = this.#nextSub++;
     index.tombstone(slot, this.#main, sub);
     values.remove(slot);
@@ -114,27 +118,32 @@ export class WriteTxn {
     buffer.putRevision({ main: this.#main, sub, tombstone: true, kv });
     leases.detach(slot);
     if (interest !== 'none') {
-      const event = KeyValue.encode(KeyValue.create({ key, modRevision: this.#main }));
+      const event = encodeBrief(KeyValue, KeyValue.create({ key, modRevision: this.#main }));
       this.#changes.push({ type: 'delete', key, kv: event, prevKv });
     }
+    return undefined;
   }
 
   /**
-   * A copy of the value before this txn, for an event's `prev_kv`. Earlier changes to the key in
-   * the same txn are ignored.
+   * The value before this txn, for an event's `prev_kv`. Earlier changes to the key in the same txn
+   * are ignored.
    */
-  #before(slot: Slot): Uint8Array | undefined {
-    const at = this.#ports.index.at(slot, this.#main - 1);
-    if (at === undefined) return undefined;
-    const inMemory = this.#values.inMemory(slot, at, this.#ports.buffer);
-    return inMemory === undefined ? this.#values.fromDisk(slot, at) : briefBytes.copy(inMemory);
+  #before(slot: Slot): Uint8Array | undefined | typeof MISS {
+    return this.#read(slot, this.#main - 1);
   }
 
-  /** Owned copy of the newest value of a live slot. */
-  value(slot: Slot): Uint8Array {
-    const value = copyBytes(this.#values.newest(slot));
-    this.bytesRead += value.length;
-    return value;
+  /** The newest value of a live slot. */
+  value(slot: Slot): Uint8Array | typeof MISS {
+    return defined(this.#read(slot, this.#main), 'the key must be live');
+  }
+
+  /** The key's row as of `revision`, if it has one. It stays valid. */
+  #read(slot: Slot, revision: Revision): Uint8Array | undefined | typeof MISS {
+    const at = this.#ports.index.at(slot, revision);
+    if (at === undefined) return undefined;
+    const row = this.#previous.row({ slot, main: at.main, sub: at.sub });
+    this.bytesRead += row?.length ?? 0;
+    return row === undefined ? MISS : retained(row);
   }
 
   /**

@@ -40,8 +40,6 @@ export class EncodedEvents {
     if (this.count === 0) this.firstRevision = events[0]?.revision ?? 0;
     this.count += events.length;
     writer.reset();
-    // Growing to megabytes by doubling would copy the events twice more.
-    writer.expect(events.reduce((sum, event) => sum + event.bytesMax(this.#withPrevKv), 0));
     writeEvents(writer, events, this.#withPrevKv);
     const encoded = writer.finishBrief();
     this.#lengths.push(Uint32Array.from(eventLengths(encoded)));

@@ -76,9 +76,13 @@ export class EventBatch {
 
 /** Tag of WatchResponse.events, its last field. */
 const EVENTS_TAG = (11 << 3) | 2;
+/** The header and the watch ID, which precede the events. */
+const HEAD_BYTES_MAX = 64;
 
 /** Writes the `events` fields, which are the tail of a WatchResponse. */
 export function writeEvents(to: Writer, events: readonly WatchEvent[], withPrevKv: boolean): void {
+  // Growing to megabytes by doubling would copy the events twice more.
+  to.expect(events.reduce((sum, event) => sum + event.bytesMax(withPrevKv), HEAD_BYTES_MAX));
   for (let i = events.length - 1; i >= 0; i--) {
     const mark = to.length;
     events[i]?.write(to, withPrevKv);

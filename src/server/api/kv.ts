@@ -87,7 +87,6 @@ class KvService {
   range(call: UnaryCall, request: RangeRequest): void {
     if (rejectIfInvalid(call, checkRangeRequest(request))) return;
     call.reads = 'range';
-    if (!request.serializable && isPlainGet(request)) this.#prefetch(request.key);
     this.#whenReadable(call, request.serializable, (identity) => {
       const operation = { kind: 'range', request } as const;
       if (this.#rejectIfDenied(call, operation, identity)) return;
@@ -186,16 +185,6 @@ class KvService {
     const authorize = (identity: Identity): AuthError | undefined =>
       keyDenial(request, identity, this.#member);
     this.#callers.admit(call, authorize, propose);
-  }
-
-  /** A lone get reads its value during its ReadIndex round. Concurrent gets share a batch instead. */
-  #prefetch(key: Uint8Array): void {
-    const { raft, store, health, auth } = this.#member;
-    // The permission is checked only after the round.
-    if (auth.isEnabled || raft.hasReads || store.isFetching || health.peers.size === 0) return;
-    // The range reports a failure, since it then reads the value itself.
-    if (store.cachedRow(key) === undefined)
-      store.prefetch((needed) => needed.addKey(key))?.catch(() => undefined);
   }
 
   /** Runs a serializable read immediately, and a linearizable read after a ReadIndex. */

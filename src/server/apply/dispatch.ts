@@ -14,7 +14,6 @@ import {
   LeaseGrantResponse,
   type LeaseRevokeRequest,
   LeaseRevokeResponse,
-  type PutRequest,
   ResponseHeader,
 } from '../../pb/index.ts';
 import type { Cluster } from '../cluster/cluster.ts';
@@ -49,8 +48,10 @@ export function applyRequest(
   if (rejection !== undefined) return { error: rejection };
   const { store } = state;
   switch (logged.kind) {
-    case 'put':
-      return applyPut(logged.request, state, isAwaited);
+    case 'put': {
+      const result = store.put(logged.request, isAwaited);
+      return 'next' in result ? slicedOutcome(result) : outcomeOf(result);
+    }
     case 'txn':
       return slicedOutcome(store.txn(logged.request, isAwaited));
     case 'deleteRange':
@@ -74,21 +75,6 @@ export function applyRequest(
     default:
       return applyAuth(logged, state, index);
   }
-}
-
-function applyPut(
-  request: PutRequest,
-  { store }: ReplicatedState,
-  isAwaited: boolean,
-): Outcome | Steps<Outcome> {
-  const loading = store.previous.forPut(request, isAwaited);
-  if (loading === undefined) return outcomeOf(store.put(request, isAwaited));
-  return outcomeAfter(loading, () => store.put(request, isAwaited));
-}
-
-function* outcomeAfter(steps: Steps, apply: () => StoreResult): Steps<Outcome> {
-  yield* steps;
-  return outcomeOf(apply());
 }
 
 /** Requests that are rejected while a CORRUPT alarm is active. */

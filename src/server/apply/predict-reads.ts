@@ -1,24 +1,41 @@
-/** Tells the store which values a committed entry will read, before the entry is applied. */
+/** Names the keys of committed entries before they are applied. A wrong guess only costs time. */
 import type { Lessor } from '../../lease/index.ts';
-import type { NeededValues } from '../../mvcc/index.ts';
-import { type Entry, EntryType, WireError } from '../../pb/index.ts';
+import { type NamedKey, readsPrevious, readsRow } from '../../mvcc/index.ts';
+import { type Entry, EntryType, type TxnRequest, WireError } from '../../pb/index.ts';
 import { decodeEntry } from './entry-data.ts';
 import { UnsupportedEntryError } from './entry-errors.ts';
 import type { LoggedRequest } from './requests.ts';
 
-export function predictReads(
-  entry: Entry,
+export function* predictReads(
+  entries: readonly Entry[],
   lessor: Lessor,
-  needed: NeededValues,
   isAwaited: (request: LoggedRequest) => boolean,
-): void {
-  const logged = loggedRequestOf(entry);
-  needed.isAwaited = logged !== undefined && isAwaited(logged);
-  if (logged?.kind === 'put') needed.put(logged.request);
-  else if (logged?.kind === 'txn') needed.txn(logged.request);
-  else if (logged?.kind === 'deleteRange') needed.deleteRange(logged.request);
-  else if (logged?.kind === 'leaseRevoke' && lessor.exists(logged.request.ID)) {
-    needed.deleteKeys(lessor.unsortedKeys(logged.request.ID));
+): Iterable<NamedKey> {
+  for (const entry of entries) {
+    const logged = loggedRequestOf(entry);
+    if (logged?.kind === 'put')
+      yield [logged.request.key, readsPrevious(logged.request, isAwaited(logged))];
+    else if (logged?.kind === 'txn') yield* keysOfTxn(logged.request, isAwaited(logged));
+    else if (logged?.kind === 'deleteRange')
+      yield [logged.request.key, logged.request.prevKv && isAwaited(logged)];
+    else if (logged?.kind === 'leaseRevoke' && lessor.exists(logged.request.ID))
+      for (const key of lessor.unsortedKeys(logged.request.ID)) yield [key, false];
+  }
+}
+
+/** Both branches. An operation on a range fetches its rows together anyway. */
+function* keysOfTxn(
+  { compare, success, failure }: TxnRequest,
+  isAwaited: boolean,
+): Iterable<NamedKey> {
+  for (const one of compare) if (readsRow(one)) yield [one.key, true];
+  for (const op of [...success, ...failure]) {
+    const { requestPut, requestDeleteRange: deletion, requestRange: range, requestTxn } = op;
+    if (requestPut !== undefined) yield [requestPut.key, readsPrevious(requestPut, isAwaited)];
+    else if (deletion !== undefined) yield [deletion.key, deletion.prevKv && isAwaited];
+    else if (requestTxn !== undefined) yield* keysOfTxn(requestTxn, isAwaited);
+    else if (range !== undefined && isAwaited && !range.countOnly && !range.keysOnly)
+      yield [range.key, true];
   }
 }
 

@@ -20,10 +20,7 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
-  type KeyList,
   type ScanOptions,
-  type ValueVisitor,
-  visitWithGetMany,
 } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BackendMeters } from '../meters/disk-meters.ts';
@@ -151,20 +148,15 @@ export class LevelBackend implements Backend, SharedStore {
     });
   }
 
-  valueBytesMax(key: Uint8Array): number {
-    return this.getSync(Bucket.key, key)?.length ?? 0;
+  residentRow(): undefined {
+    return undefined;
   }
 
-  getMany(
-    bucket: Bucket,
-    keys: readonly Uint8Array[],
-    view?: BackendView,
-  ): Promise<(Uint8Array | undefined)[]> {
+  getMany(bucket: Bucket, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     const rowKeys = keys.map((key) => rowKey(bucket, key));
     return translateErrorsAsync('read', async () => {
       await this.#views.unlocked();
-      const options = view === undefined ? {} : { snapshot: levelView(view).pin() };
-      const values = await this.#db.getMany(rowKeys, options);
+      const values = await this.#db.getMany(rowKeys);
       return values.map((value, at) =>
         value === undefined ? undefined : unsealed(rowKeys[at] as Uint8Array, value),
       );
@@ -180,10 +172,6 @@ export class LevelBackend implements Backend, SharedStore {
         digests: this.#digests,
       });
     });
-  }
-
-  visitRows(keys: KeyList, visit: ValueVisitor, view?: BackendView): Promise<void> {
-    return visitWithGetMany(this, keys, visit, view);
   }
 
   view(): BackendView {

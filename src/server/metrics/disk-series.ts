@@ -2,6 +2,7 @@
 import type { Histogram } from '../../base/histogram.ts';
 import type { BackendMeters, WalMeters } from '../meters/disk-meters.ts';
 import {
+  counter,
   gauge,
   type HistogramSeries,
   histogram,
@@ -61,6 +62,16 @@ export function diskSeries({ wal, backend }: DiskMeters): SeriesGroup {
         'etcd_mvcc_db_open_read_transactions',
         'The number of currently open read transactions',
         () => backend.openViews,
+      ),
+      counter(
+        'etcd_ts_backend_resident_reads_total',
+        'The number of reads of uncached values that the main thread served from the page cache.',
+        () => backend.residentChunks,
+      ),
+      counter(
+        'etcd_ts_backend_fetched_reads_total',
+        'The number of reads of uncached values that were handed to another thread.',
+        () => backend.fetchedChunks,
       ),
       histogram(
         'etcd_snap_fsync_duration_seconds',

@@ -17,6 +17,7 @@ import {
 import { BlockFreeing } from './block-freeing.ts';
 import { tryFallocate } from './fallocate.ts';
 import { CAN_SYNC_DIRECTORIES } from './file-rules.ts';
+import { PageCache } from './page-cache.ts';
 import { ReaderThread } from './reader-thread/reader-thread.ts';
 
 export const FILE_MODE = 0o600;
@@ -300,6 +301,7 @@ class NodeBackgroundFile implements BackgroundFile {
   readonly initialBytes: number;
   readonly #handle: NodeFileHandle;
   readonly #descriptor: number;
+  #pageCache: PageCache | undefined;
 
   constructor(path: string, descriptor: number, syncs: boolean, initialBytes: number) {
     this.#handle = new NodeFileHandle(path, descriptor, syncs);
@@ -330,6 +332,14 @@ class NodeBackgroundFile implements BackgroundFile {
     return this.#handle.read(target, position);
   }
 
+  async enableResidentReads(): Promise<void> {
+    this.#pageCache = await PageCache.open(this.#descriptor, this.initialBytes);
+  }
+
+  readResident(target: Uint8Array, position: number): boolean {
+    return this.#pageCache?.read(target, position) === true;
+  }
+
   write(parts: readonly Uint8Array[], position: number): Promise<void> {
     return attemptAsync('write', this.#handle.path, async () => {
       for (let [left, at] = [parts, position]; left.length > 0; ) {
@@ -352,6 +362,8 @@ class NodeBackgroundFile implements BackgroundFile {
   }
 
   close(): Promise<void> {
+    this.#pageCache?.close();
+    this.#pageCache = undefined;
     return attemptAsync('close', this.#handle.path, () => closeAsync(this.#descriptor));
   }
 }

@@ -1,11 +1,12 @@
 /** Creates a snapshot from a pinned view of a backend, on the calling thread. */
 import { createHash } from 'node:crypto';
 import { assert, defined } from '../../base/assert.ts';
+import { equalBytes } from '../../base/bytes.ts';
 import { type Backend, type BackendView, Bucket, NAMED_BUCKETS } from '../../base/ports/backend.ts';
 import type { SnapshotFormat } from '../../base/ports/peer-transport.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { type BboltPlan, BboltWriter } from '../../bbolt/index.ts';
-import { type Membership, storedMembership } from '../cluster/stored-membership.ts';
+import { allRows, type Membership, storedMembership } from '../cluster/stored-membership.ts';
 import { backendSource } from './backend-source.ts';
 import { freshChunk, inChunks, type NewChunk } from './chunks.ts';
 import { encodeRows, RowChecksum } from './row-stream.ts';
@@ -60,7 +61,9 @@ export class BackendSnapshot implements StateSnapshot {
     const { backend } = ports;
     const view = backend.view();
     try {
-      const facts = readFacts(await backend.getMany(Bucket.meta, FACT_KEYS, view));
+      const meta = await allRows(backend, Bucket.meta, view);
+      const valueOf = (key: Uint8Array) => meta.find((row) => equalBytes(row.key, key))?.value;
+      const facts = readFacts(FACT_KEYS.map(valueOf));
       const membership = await storedMembership(backend, view);
       const plan = format === 'bbolt' ? await measureLayout(ports, view) : undefined;
       return new BackendSnapshot(ports, { view, facts, membership, plan });

@@ -1,6 +1,6 @@
 /**
  * The write buffer on the fake backend against a list of all rows ever written, with flushes,
- * commits, pins and crashes at random moments: reads see every applied write exactly once, and a
+ * commits and crashes at random moments: reads see every applied write exactly once, and a
  * crash leaves whole entries up to consistent_index.
  */
 import assert from 'node:assert/strict';
@@ -11,7 +11,7 @@ import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import { RevisionGaps } from '../../../src/mvcc/backend/revision-gaps.ts';
 import { readRevisionKey, revisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import type { HistoryRow } from '../../../src/mvcc/ports.ts';
-import { type PinnedState, WriteBuffer } from '../../../src/mvcc/write-buffer.ts';
+import { WriteBuffer } from '../../../src/mvcc/write-buffer.ts';
 import { MemoryBackend } from '../../sim/memory-backend.ts';
 
 /** Small, so that most test runs drop retained generations. */
@@ -23,8 +23,6 @@ const command = fc.oneof(
   { weight: 3, arbitrary: fc.record({ kind: fc.constant('answer') }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('show') }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('remove'), pick: fc.nat(1000) }) },
-  { weight: 2, arbitrary: fc.record({ kind: fc.constant('pin') }) },
-  { weight: 1, arbitrary: fc.record({ kind: fc.constant('unpin') }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('crash') }) },
 );
 
@@ -47,7 +45,6 @@ class Run {
   #rows: ModelRow[] = [];
   #index = 0;
   #main = 1;
-  #pins: { pin: PinnedState; expected: string[]; mayShow: Set<string> }[] = [];
 
   static async start(): Promise<Run> {
     const backend = await MemoryBackend.open();
@@ -66,8 +63,6 @@ class Run {
     if (next.kind === 'show' && this.#backend.heldCommits > 0) this.#backend.showCommit();
     if (next.kind === 'answer' && this.#backend.heldCommits > 0) this.#backend.answerCommit();
     if (next.kind === 'remove') this.#remove(next.pick ?? 0);
-    if (next.kind === 'pin') this.#pins.push(this.#pin());
-    if (next.kind === 'unpin') await this.#pins.shift()?.pin.close();
     if (next.kind === 'crash') await this.#crash();
     await new Promise((resolve) => setImmediate(resolve));
   }
@@ -75,16 +70,14 @@ class Run {
   async check(): Promise<void> {
     this.#buffer.checkInvariants();
     this.#checkMemory();
-    const now = this.#pin();
-    for (const { pin, expected, mayShow } of [...this.#pins, now]) {
-      const seen = await this.#readAll(pin);
-      assert.equal(new Set(seen).size, seen.length, 'a row shows twice');
-      assert.deepEqual(
-        seen.filter((name) => !mayShow.has(name)),
-        expected,
-      );
-    }
-    await now.pin.close();
+    const seen = await this.#readAll();
+    const removed = new Set(
+      this.#rows.filter((each) => each.isRemoved).map(({ row }) => nameOf(row)),
+    );
+    assert.deepEqual(
+      seen.filter((name) => !removed.has(name)),
+      this.#rows.filter((each) => !each.isRemoved).map(({ row }) => nameOf(row)),
+    );
   }
 
   #applyEntry(rows: number): void {
@@ -106,24 +99,16 @@ class Run {
     this.#buffer.removeRevision(chosen.row);
   }
 
-  #pin() {
-    return {
-      pin: this.#buffer.pin(),
-      expected: this.#rows.filter((each) => !each.isRemoved).map((each) => nameOf(each.row)),
-      mayShow: new Set(this.#rows.filter((each) => each.isRemoved).map((each) => nameOf(each.row))),
-    };
-  }
-
-  /** All rows, read through a pin as a scan does. */
-  async #readAll(pin: PinnedState): Promise<string[]> {
-    const to = revisionKey(pin.unflushedFrom, 0);
-    const cursor = this.#backend.scan({ bucket: Bucket.key, to, view: pin.view });
+  /** All rows, read as a watcher does: from the backend up to `memoryFrom`, then from memory. */
+  async #readAll(): Promise<string[]> {
+    const from = this.#buffer.memoryFrom;
+    const cursor = this.#backend.scan({ bucket: Bucket.key, to: revisionKey(from, 0) });
     const stored = await cursor.next(100_000);
     await cursor.close();
-    const unflushed = pin.unflushed(0, Number.MAX_SAFE_INTEGER);
-    for (const row of unflushed) assert.deepEqual(pin.row(row.main, row.sub), row);
-    const fromView = stored.map(({ key, value }) => ({ ...readRevisionKey(key), kv: value }));
-    return [...fromView, ...unflushed].map(nameOf);
+    const held = this.#buffer.rowsInMemory(from, Number.MAX_SAFE_INTEGER);
+    for (const row of held) assert.deepEqual(this.#buffer.row(row.main, row.sub), row);
+    const onDisk = stored.map(({ key, value }) => ({ ...readRevisionKey(key), kv: value }));
+    return [...onDisk, ...held].map(nameOf);
   }
 
   #checkMemory(): void {
@@ -141,8 +126,6 @@ class Run {
 
   async #crash(): Promise<void> {
     const { durableIndex } = this.#buffer;
-    for (const { pin } of this.#pins) await pin.close();
-    this.#pins = [];
     this.#backend = await MemoryBackend.open(this.#backend.crash());
     this.#backend.holdCommits = true;
     this.#buffer = await bufferOn(this.#backend);
@@ -173,7 +156,7 @@ function seed(): number {
   return Number(process.env['SEED'] ?? 20_251_120);
 }
 
-test('write buffer: any order of writes, flushes, pins and crashes -> each row exactly once', async () => {
+test('write buffer: any order of writes, flushes and crashes -> each row exactly once', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(command, { maxLength: 60, size: 'max' }), async (commands) => {
       const run = await Run.start();

@@ -163,12 +163,12 @@ class Run {
     const expected = await rowsOf(this.#model, withView(options, pin?.model));
     const found = await rowsOf(this.#packed, withView(options, pin?.packed));
     assert.deepEqual(found.map(summary), expected.map(summary));
-    // Some that were removed, or came later than the view, are among them.
+    // Some that were removed are among them.
     const keys = Array.from({ length: 40 }, (_, at) => keyOf((at * this.#added) / 40));
-    assert.deepEqual(
-      await this.#packed.getMany(bucket, keys, pin?.packed),
-      await this.#model.getMany(bucket, keys, pin?.model),
-    );
+    const values = await this.#model.getMany(bucket, keys);
+    assert.deepEqual(await this.#packed.getMany(bucket, keys), values);
+    for (const [at, key] of keys.entries())
+      assert.deepEqual(this.#packed.residentRow(key) ?? values[at], values[at]);
   }
 }
 

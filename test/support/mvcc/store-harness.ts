@@ -146,6 +146,8 @@ export interface HarnessOptions {
   readonly store?: Partial<StoreOptions>;
   /** Bytes of the cache of newest values. */
   readonly valueBytesMax?: number;
+  /** See `MemoryBackend.isResident`. */
+  readonly isResident?: () => boolean;
   readonly buffer?: WriteBufferBounds;
   readonly compactionObserver?: CompactionObserver;
   readonly responses?: Partial<ResponseRoom>;
@@ -209,6 +211,7 @@ export class StoreHarness {
     const backend = await MemoryBackend.open(disk);
     const meta = await loadMeta(backend);
     const options = this.#options;
+    backend.isResident = options.isResident ?? backend.isResident;
     const buffer = new WriteBuffer(meta, backend, options.buffer);
     const index = new KeyIndex({ slabBytes: 1024 });
     const values = new ValueCache({
@@ -316,8 +319,8 @@ export class StoreHarness {
 
 function* stepsOf(store: Store, entry: Entry): Steps<EntryOutcome> {
   if ('put' in entry) {
-    yield* store.previous.forPut(entry.put, true) ?? [];
-    return store.put(entry.put);
+    const result = store.put(entry.put);
+    return 'next' in result ? yield* result : result;
   }
   if ('deleteRange' in entry) return yield* store.deleteRange(entry.deleteRange);
   if ('txn' in entry) return yield* store.txn(entry.txn);

@@ -1,9 +1,17 @@
 /** Which values get into the cache, and that a prefetch keeps apply from blocking. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import { NEEDED_VALUES_MAX, type NeededValues } from '../../../src/mvcc/txn/needed-values.ts';
+import type { Store } from '../../../src/mvcc/index.ts';
+import { PREFETCH_KEYS_MAX } from '../../../src/mvcc/txn/previous-values.ts';
 import { SHORT_BYTES_MAX } from '../../../src/mvcc/value-cache.ts';
-import { CompareTarget, type TxnResponse } from '../../../src/pb/index.ts';
+import {
+  CompareTarget,
+  Entry,
+  InternalRaftRequest,
+  RequestHeader,
+  type TxnResponse,
+} from '../../../src/pb/index.ts';
+import { predictReads } from '../../../src/server/apply/predict-reads.ts';
 import {
   b,
   compareOf,
@@ -55,6 +63,23 @@ describe('MVCC-I11 the cache holds the hot set', () => {
     assert.deepEqual(cached(), before);
   });
 
+  it('values in the page cache -> a key that is read again and again is cached, and a list evicts nothing', async (t) => {
+    const { harness, store, values, isCached } = await restarted(t);
+    harness.now.backend.isResident = () => true;
+    const offered = values.values;
+    assert.equal(rowsOf(await store.range(rangeOf('k', 'l'))).length, 200);
+    assert.equal(values.values, offered);
+    const reads = Array.from({ length: 8 }, () => [
+      store.cachedRow(b(key(150)))?.length,
+      isCached(150),
+    ]);
+    assert.deepEqual(
+      reads.map(([, cached]) => cached),
+      [...Array(7).fill(false), true],
+    );
+    assert.ok(reads.every(([length]) => Number(length) > LONG.length));
+  });
+
   it('a short write, or a long one to a cached key -> cached', async (t) => {
     const { harness, store, isCached } = await restarted(t);
     await store.range(rangeOf(key(150)));
@@ -76,27 +101,32 @@ describe('MVCC-I11 the cache holds the hot set', () => {
 });
 
 describe('MVCC-I12 prefetch', () => {
-  const isAt = (number: number, modRevision: number) =>
-    compareOf(key(number), { target: CompareTarget.MOD, modRevision });
+  const prefetch = (store: Store, ...requests: Partial<InternalRaftRequest>[]) => {
+    const entries = requests.map((fields) => {
+      const request = InternalRaftRequest.create({
+        header: RequestHeader.create({ ID: 1n }),
+        ...fields,
+      });
+      return Entry.create({ data: InternalRaftRequest.encode(request) });
+    });
+    const lessor = { exists: () => true, unsortedKeys: () => [b(key(130))] };
+    return store.prefetch(predictReads(entries, lessor as never, () => true));
+  };
 
-  it('prev_kv of watchers and requests, compares and ranges -> apply does not block', async (t) => {
+  it('prev_kv of watchers and requests, compares and gets -> apply does not block', async (t) => {
     const { harness, store, blocking } = await restarted(t);
     harness.now.sink.interests.set(key(101), 'none');
     const txn = txnOf(
       [
         putOp(key(100), 'watched'),
         putOp(key(101), 'asked', { prevKv: true }),
-        txnOp([rangeOp(key(110), key(113))]),
+        txnOp([rangeOp(key(110))]),
       ],
       [],
       [compareOf(key(102), { target: CompareTarget.VALUE, value: b(LONG) })],
     );
-    const deleteRange = deleteOf(key(120), key(123));
-    await store.prefetch((needed) => {
-      needed.txn(txn);
-      needed.deleteRange(deleteRange);
-      needed.deleteKeys([b(key(130))]);
-    });
+    const deleteRange = deleteOf(key(120));
+    await prefetch(store, { txn }, { deleteRange }, { leaseRevoke: { ID: 1n } });
     harness.apply({ txn });
     harness.apply({ deleteRange });
     harness.apply({ deleteKeys: [b(key(130))] });
@@ -126,25 +156,18 @@ describe('MVCC-I12 prefetch', () => {
   it('the previous value is not needed -> nothing is read', async (t) => {
     const { harness, store } = await restarted(t);
     harness.now.sink.interests.set(key(100), 'event');
-    const update = (revision: number) => (needed: NeededValues) => {
-      needed.put(putOf(key(100)));
-      needed.txn(txnOf([putOp(key(100))], [rangeOp(key(100))], [isAt(100, revision)]));
-    };
-    assert.equal(store.prefetch(update(102)), undefined);
-    // The compare will fail, and Kubernetes then reads the key.
-    const fetching = store.prefetch(update(101));
-    assert.notEqual(fetching, undefined);
-    await fetching;
+    assert.equal(prefetch(store, { put: putOf(key(100)) }), undefined);
   });
 
-  it('a huge delete -> at most NEEDED_VALUES_MAX keys are listed, and a part of the cache filled', async (t) => {
-    const { store, values } = await restarted(t, NEEDED_VALUES_MAX + 500, 'v'.repeat(40));
+  it('endless keys -> at most PREFETCH_KEYS_MAX are examined, and a part of the cache filled', async (t) => {
+    const { store, values } = await restarted(t, PREFETCH_KEYS_MAX + 500, 'v'.repeat(40));
     const { mock } = t.mock.method(values, 'set');
-    await store.prefetch((needed) => {
-      needed.deleteRange({ ...deleteOf('k', 'l'), prevKv: true });
-      needed.put(putOf(key(NEEDED_VALUES_MAX + 100)));
-      assert.equal(needed.slots.size, NEEDED_VALUES_MAX);
-    });
+    let examined = 0;
+    function* keys() {
+      for (;;) yield [b(key(examined++)), true] as const;
+    }
+    await store.prefetch(keys());
+    assert.equal(examined, PREFETCH_KEYS_MAX);
     const bytes = mock.calls.reduce((sum, call) => sum + call.arguments[1].length, 0);
     assert.ok(bytes >= CACHE_BYTES / 4 && bytes < CACHE_BYTES / 3, `${bytes} bytes`);
   });

@@ -343,13 +343,12 @@ describe('txn: read-only', () => {
     await harness.close();
   });
 
-  it('200 txns of uncached values -> each has one pin, one batch for its compares, and one for its gets', async (t) => {
+  it('200 txns of uncached values -> each has one batch for its compares, and one for its gets', async (t) => {
     const harness = await StoreHarness.open({ valueBytesMax: VALUE_BYTES_TINY });
     for (const key of ['a', 'b', 'c']) harness.put(key, 'v'.repeat(400));
     await harness.now.buffer.flush();
     await harness.restart();
-    const { mock } = t.mock.method(StoredValues.prototype, 'fromBackend');
-    const pins = t.mock.method(harness.now.buffer, 'pin').mock;
+    const { mock } = t.mock.method(StoredValues.prototype, 'fetch');
     const success = Array.from({ length: 128 }, (_, at) =>
       RequestOp.create({ requestRange: RangeRequest.create({ key: b('abc'.charAt(at % 3)) }) }),
     );
@@ -365,7 +364,6 @@ describe('txn: read-only', () => {
         128,
       );
     assert.equal(mock.callCount(), 400);
-    assert.equal(pins.callCount(), 200);
     await harness.close();
   });
 

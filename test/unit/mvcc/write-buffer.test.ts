@@ -294,47 +294,6 @@ describe('write buffer: rows in memory', () => {
   });
 });
 
-describe('write buffer: pin', () => {
-  test('a pin keeps its unflushed rows after their commit, and does not see later rows (WB-I5)', async () => {
-    const { backend, buffer } = await opened();
-    apply(buffer, 1, 2);
-    await buffer.flush();
-    backend.holdCommits = true;
-    apply(buffer, 2, 3);
-    const committing = buffer.flush();
-    await settle();
-    apply(buffer, 3, 4);
-    const pin = buffer.pin();
-    apply(buffer, 4, 5);
-    backend.answerCommit();
-    backend.holdCommits = false;
-    await committing;
-    await buffer.flush();
-    assert.equal(pin.unflushedFrom, 3);
-    assert.deepEqual(pin.unflushed(0, 99), [row(3), row(4)]);
-    assert.deepEqual(pin.unflushed(4, 4), [row(4)]);
-    assert.deepEqual(pin.row(3, 0), row(3));
-    assert.equal(pin.row(2, 0), undefined);
-    assert.equal(pin.row(5, 0), undefined);
-    const keys = [revisionKey(2, 0), revisionKey(3, 0), revisionKey(5, 0)];
-    const stored = await backend.getMany(Bucket.key, keys, pin.view);
-    assert.deepEqual(stored, [b('v2/0'), undefined, undefined]);
-    await pin.close();
-    assert.equal(pin.row(3, 0), undefined);
-  });
-
-  test('everything is flushed -> all rows are in the view', async () => {
-    const { backend, buffer } = await opened();
-    apply(buffer, 1, 2);
-    await buffer.flush();
-    const pin = buffer.pin();
-    assert.equal(pin.unflushedFrom, 3);
-    assert.deepEqual(pin.unflushed(0, 99), []);
-    assert.deepEqual(await backend.getMany(Bucket.key, [revisionKey(2, 0)], pin.view), [b('v2/0')]);
-    await pin.close();
-  });
-});
-
 describe('write buffer: bounds', () => {
   const bounds = { backendBatchLimit: 3, batchBytesMax: 1000, keptBytesMax: KEPT_BYTES_MAX };
 

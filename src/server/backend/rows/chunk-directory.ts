@@ -182,13 +182,15 @@ export class ChunkDirectory {
     const pages = this.#pages;
     const last = pages.at(-1);
     const rank = rankOf(key);
-    const isUpTo = (page: DirectoryPage, at: number): boolean => page.compare(at, key, rank) <= 0;
     // Fast path: loading at startup and nearly all commits only append.
-    if (last === undefined || isUpTo(last, last.count - 1)) return this.size - 1;
-    const index = lastWhere(pages.length, (i) => isUpTo(pages[i] as DirectoryPage, 0));
-    const page = pages[index];
-    if (page === undefined) return -1;
-    return index * this.#pageChunks + lastWhere(page.count, (at) => isUpTo(page, at));
+    if (last === undefined || last.compare(last.count - 1, key, rank) <= 0) return this.size - 1;
+    let low = 0;
+    for (let high = pages.length; high - low > 1; ) {
+      const middle = (low + high) >>> 1;
+      if ((pages[middle] as DirectoryPage).compare(0, key, rank) <= 0) low = middle;
+      else high = middle;
+    }
+    return low * this.#pageChunks + (pages[low] as DirectoryPage).lastUpTo(key, rank);
   }
 
   #chunksOf(file: number): number[] {
@@ -244,15 +246,4 @@ export class ChunkDirectory {
     }
     this.#pages.splice(start, end - start, ...packed);
   }
-}
-
-/** The last of 0 … `count` - 1 for which `holds`, which must be true only for a prefix; else -1. */
-function lastWhere(count: number, holds: (at: number) => boolean): number {
-  let low = 0;
-  for (let high = count; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (holds(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
 }

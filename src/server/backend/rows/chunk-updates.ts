@@ -8,6 +8,7 @@ import { rowBytes, rowsOf } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { CHUNK_BYTES, ChunkBuilder, type Page, type PagePool } from './chunk-builder.ts';
 import type { ChunkDirectory, PlacedChunk } from './chunk-directory.ts';
+import { READ_BUFFER_BYTES } from './extent-reader.ts';
 import { changedRows, type RowChange } from './row-changes.ts';
 import type { RowFiles } from './row-files.ts';
 
@@ -84,7 +85,7 @@ export class ChunkUpdates {
   async move(numbers: readonly number[]): Promise<void> {
     const directory = this.#directory;
     const { mark } = directory;
-    const chunks = await this.#files.readEach(numbers.map((number) => directory.addressAt(number)));
+    const chunks = await this.#files.read(numbers.map((number) => directory.addressAt(number)));
     assert(directory.hasOnlyGrown(mark), 'chunks must keep their numbers while they move');
     const groups: { key: Uint8Array; parts: Uint8Array[]; bytes: number; next: number }[] = [];
     for (const [at, number] of numbers.entries()) {
@@ -185,9 +186,12 @@ export class ChunkUpdates {
     splits: boolean,
   ): Promise<void> {
     const files = this.#files;
-    const buffer = files.buffers.take();
-    const addresses = targets.map((target) => this.#addressOf(target));
-    const chunks = await files.readEach(addresses, buffer);
+    const buffer = files.buffers.take(READ_BUFFER_BYTES);
+    // A target lacks an address only while there is no chunk at all.
+    const chunks = await files.read(
+      targets.flatMap((one) => this.#addressOf(one) ?? []),
+      buffer,
+    );
     for (const [i, target] of targets.entries())
       this.#changeChunk(target, chunks[i], builder, splits);
     files.buffers.release(buffer);

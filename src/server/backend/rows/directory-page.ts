@@ -83,6 +83,17 @@ export class DirectoryPage {
     return length - key.length;
   }
 
+  /** The last entry whose key is at most `key`, or -1. */
+  lastUpTo(key: Uint8Array, rank: number): number {
+    let low = 0;
+    for (let high = this.count; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (this.compare(middle, key, rank) <= 0) low = middle + 1;
+      else high = middle;
+    }
+    return low - 1;
+  }
+
   /** The page must not be full. */
   insert(at: number, key: Uint8Array, address: ChunkAddress): void {
     const entries = this.#entries;

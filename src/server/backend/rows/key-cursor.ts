@@ -6,7 +6,7 @@ import { crc32 } from '../../platform/hardware-crc.ts';
 import { rowsOf } from './chunk.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import type { ChunkDirectory, DirectoryMark } from './chunk-directory.ts';
-import { readScattered } from './extent-reader.ts';
+import { readExtents } from './extent-reader.ts';
 import { addKeyRows, HEADER_BYTES, KeyTable, tableBytes } from './key-file.ts';
 import type { KeyFiles } from './key-files.ts';
 import type { RowFile } from './row-file.ts';
@@ -117,7 +117,7 @@ export class KeyCursor implements BackendCursor<KeyRow> {
   async #readRecords(sources: readonly Source[]): Promise<(Uint8Array | undefined)[]> {
     const addresses = sources.map(({ record }) => record).filter((record) => record !== undefined);
     const fileOf = (number: number): RowFile => (this.#opened.get(number) as OpenKeyFile).file;
-    const read = await readScattered(addresses, fileOf).catch((): Uint8Array[] => []);
+    const read = await readExtents(addresses, fileOf).catch((): Uint8Array[] => []);
     let next = 0;
     return sources.map(({ record }) => {
       if (record === undefined) return undefined;

@@ -3,7 +3,7 @@
  * files ({@link PackedRows}); all other buckets are in LevelDB.
  */
 import { assert } from '../../../base/assert.ts';
-import { copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import {
   type Backend,
   type BackendBatch,
@@ -13,10 +13,8 @@ import {
   type BackendSpan,
   type BackendView,
   Bucket,
-  type KeyList,
   type KeyRow,
   type ScanOptions,
-  type ValueVisitor,
 } from '../../../base/ports/backend.ts';
 import { BackendMeters } from '../../meters/disk-meters.ts';
 import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
@@ -83,6 +81,7 @@ export class PackedBackend implements Backend, SharedStore {
     const quotaBytes = (): number => this.#quotaBytes;
     const files = new RowFiles(dirPath, {
       machine,
+      meters,
       quotaBytes,
       fileBytes: options.rowFileBytes,
       onRemove: (number) => this.#keyFiles.discard(number),
@@ -154,28 +153,20 @@ export class PackedBackend implements Backend, SharedStore {
   async getMany(
     bucket: Bucket,
     keys: readonly Uint8Array[],
-    view?: BackendView,
+    isUrgent = false,
   ): Promise<(Uint8Array | undefined)[]> {
-    if (bucket !== PACKED)
-      return this.#entries.getMany(bucket, keys, view && openView(view).entries);
-    const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
-    await this.visitRows(keys, (at, value) => (values[at] = copyBytes(value)), view);
-    return values;
-  }
-
-  async visitRows(keys: KeyList, visit: ValueVisitor, view?: BackendView): Promise<void> {
-    const pinned = view && openView(view);
+    if (bucket !== PACKED) return this.#entries.getMany(bucket, keys);
     this.#assertUsable();
     const read = this.#files.reads.begin();
     try {
-      await this.#rows.visit(keys, visit, pinned);
+      return await this.#rows.getMany(keys, isUrgent);
     } finally {
       this.#files.reads.end(read);
     }
   }
 
-  valueBytesMax(key: Uint8Array): number {
-    return this.#rows.chunkBytes(key);
+  residentRow(key: Uint8Array): Uint8Array | undefined {
+    return this.#isClosed ? undefined : this.#rows.resident(key);
   }
 
   get readPosition(): number | undefined {

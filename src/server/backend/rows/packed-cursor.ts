@@ -11,7 +11,7 @@ import {
 import { rowsOf, rowsWithin } from './chunk.ts';
 import { type ChunkAddress, readAddress } from './chunk-address.ts';
 import type { ChunkSpan } from './chunk-directory.ts';
-import { READ_BUFFER_BYTES } from './read-buffers.ts';
+import { READ_BUFFER_BYTES } from './extent-reader.ts';
 import type { RowFiles } from './row-files.ts';
 
 /** Chunks are read ahead only if `next` is asked for at least this many rows. */
@@ -102,7 +102,7 @@ export class PackedCursor implements BackendCursor {
       this.#addresses = entries.map(({ value }) => readAddress(value));
     }
     const buffer = this.#scan.isTransient
-      ? (this.#buffer ?? this.#files.buffers.take())
+      ? (this.#buffer ?? this.#files.buffers.take(READ_BUFFER_BYTES))
       : undefined;
     this.#buffer = undefined;
     this.#chunks = await this.#files.read(this.#takeAddresses(), buffer);
@@ -136,20 +136,11 @@ export class PackedCursor implements BackendCursor {
   async #floorOf(key: Uint8Array | undefined): Promise<Uint8Array | undefined> {
     if (key === undefined) return undefined;
     const { bucket, view } = this.#scan;
-    return (await floorEntry(this.#entries, { bucket, key, view }))?.key ?? key;
-  }
-}
-
-/** Returns the LevelDB entry of the only chunk that can contain `key`. */
-export async function floorEntry(
-  entries: Backend,
-  { bucket, key, view }: { bucket: Bucket; key: Uint8Array; view: BackendView },
-): Promise<BackendRow | undefined> {
-  const cursor = entries.scan({ bucket, to: keySuccessor(key), reverse: true, view });
-  try {
-    const [entry] = await cursor.next(1);
-    return entry;
-  } finally {
-    await cursor.close();
+    const cursor = this.#entries.scan({ bucket, to: keySuccessor(key), reverse: true, view });
+    try {
+      return (await cursor.next(1))[0]?.key ?? key;
+    } finally {
+      await cursor.close();
+    }
   }
 }

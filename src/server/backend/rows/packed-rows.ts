@@ -5,6 +5,7 @@
  */
 
 import { assert, defined } from '../../../base/assert.ts';
+import { briefBytes } from '../../../base/byte-arena.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
 import {
   type Backend,
@@ -12,8 +13,6 @@ import {
   BackendError,
   type BackendView,
   type Bucket,
-  type KeyList,
-  type ValueVisitor,
 } from '../../../base/ports/backend.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import type { BackendMeters } from '../../meters/disk-meters.ts';
@@ -28,10 +27,9 @@ import { type Page, PagePool } from './chunk-builder.ts';
 import type { ChunkDirectory, ChunkSpan, DirectoryMark } from './chunk-directory.ts';
 import { ChunkUpdates } from './chunk-updates.ts';
 import { GarbageCollector } from './garbage-collector.ts';
-import { floorEntry } from './packed-cursor.ts';
-import { valuesOf } from './read-values.ts';
 import { isReclaimError } from './reclaim-error.ts';
 import { RowChanges } from './row-changes.ts';
+import { throwBackendError } from './row-file.ts';
 import type { RowFiles } from './row-files.ts';
 
 /** How many of LevelDB's entries are read at once, when the store is opened. */
@@ -64,10 +62,6 @@ export interface PackedView {
 }
 
 export interface RowsMark extends DirectoryMark {
-  /** Increases with each commit that overwrites a row, or inserts one out of order. */
-  readonly rewrites: number;
-  /** The key of the last chunk. All rows that are appended later have greater keys. */
-  readonly lastChunkKey: Uint8Array;
   /** Whether chunks were being moved: some in the directory may already be merged in LevelDB. */
   readonly isMoving: boolean;
 }
@@ -80,7 +74,6 @@ export class PackedRows {
   /** The highest row key, including uncommitted batches. */
   #lastKey: Uint8Array = EMPTY_BYTES;
   #isEmpty = true;
-  #rewrites = 0;
   /** The bytes of all new rows that were committed since the store was opened. */
   #addedBytes = 0;
   /** Commits and the garbage collector's steps must not overlap. */
@@ -132,8 +125,7 @@ export class PackedRows {
   /** The mark for a {@link PackedView}. Take it in the same event loop turn as the LevelDB view. */
   get mark(): RowsMark {
     const { replaced, size } = this.#directory.mark;
-    const lastChunkKey = size === 0 ? EMPTY_BYTES : copyBytes(this.#directory.keyAt(size - 1));
-    return { replaced, size, rewrites: this.#rewrites, lastChunkKey, isMoving: this.#isMoving };
+    return { replaced, size, isMoving: this.#isMoving };
   }
 
   /** See `Backend.reclaimedBytes`. */
@@ -175,12 +167,8 @@ export class PackedRows {
       await this.#collector.addStep(updates);
       await space.prepareWrite(updates.bytes);
       const movedMs = clock.monotonicMs();
-      // Incremented before and after: a view that is opened during the write may see either state.
-      const isRewrite = others.some(({ value }) => value !== undefined);
-      if (isRewrite) this.#rewrites++;
       await this.#write(updates, batch);
       this.#addedBytes += addedBytes;
-      if (isRewrite) this.#rewrites++;
       const endMs = clock.monotonicMs();
       meters.rebalanceSeconds.observe((mergedMs - startMs + movedMs - laidOutMs) / 1000);
       meters.spillSeconds.observe((laidOutMs - mergedMs) / 1000);
@@ -196,47 +184,42 @@ export class PackedRows {
   }
 
   getSync(key: Uint8Array): Uint8Array | undefined {
-    const address = this.#addressFor(key, this.#directory.size);
+    const address = this.#addressFor(key);
     return address && valueIn(this.#ports.files.readSync(address), key)?.slice();
   }
 
-  /** Visits the values of `keys` in `view`, or the current values if there is no view. */
-  visit(keys: KeyList, visit: ValueVisitor, view: PackedView | undefined): Promise<void> {
-    if (view !== undefined && !this.#directory.hasOnlyGrown(view.mark))
-      return this.#visitInOldView(keys, visit, view);
-    const end = view?.mark.size ?? this.#directory.size;
-    const addresses = mapKeys(keys, (key) => this.#addressFor(key, end));
-    return this.#ports.files.visit(addresses, valuesOf(keys, visit), view === undefined);
+  /** See `Backend.residentRow`. */
+  resident(key: Uint8Array): Uint8Array | undefined {
+    const address = this.#addressFor(key);
+    const chunk = address && this.#ports.files.resident(address);
+    return chunk && valueIn(chunk, key);
   }
 
-  /**
-   * Looking up an address in the view costs a LevelDB iterator, so this tries the directory first. It
-   * still finds rows that have only moved, or whose neighbours were removed.
-   */
-  async #visitInOldView(keys: KeyList, visit: ValueVisitor, view: PackedView): Promise<void> {
-    const { files, entries, bucket } = this.#ports;
-    const { rewrites, lastChunkKey } = view.mark;
-    const isFound = new Uint8Array(keys.length);
-    const visitChunk = valuesOf(keys, (at, value) => {
-      isFound[at] = 1;
-      visit(at, value);
-    });
-    const current = mapKeys(keys, (key) => {
-      const isUnchanged = rewrites === this.#rewrites && compareBytes(key, lastChunkKey) < 0;
-      return isUnchanged ? this.#addressFor(key, this.#directory.size) : undefined;
-    });
-    await files.visit(current, visitChunk, false);
-    const inView = mapKeys(keys, async (key, at) => {
-      if (isFound[at] === 1) return undefined;
-      const entry = await floorEntry(entries, { bucket, key: copyBytes(key), view: view.entries });
-      return entry && readAddress(entry.value);
-    });
-    await files.visit(await Promise.all(inView), visitChunk, false);
-  }
-
-  /** The length of the chunk that has the row; nothing is read. */
-  chunkBytes(key: Uint8Array): number {
-    return this.#addressFor(key, this.#directory.size)?.length ?? 0;
+  async getMany(
+    keys: readonly Uint8Array[],
+    isUrgent: boolean,
+  ): Promise<(Uint8Array | undefined)[]> {
+    const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
+    const { files } = this.#ports;
+    const keysOfChunks = new Map<number, number[]>();
+    for (const [at, key] of keys.entries()) {
+      const number = this.#directory.floor(key);
+      if (keysOfChunks.get(number)?.push(at) === undefined) keysOfChunks.set(number, [at]);
+    }
+    keysOfChunks.delete(-1);
+    const fetch = (number: number, positions: number[], step: () => void): Promise<void> =>
+      files.fetch(this.#directory.addressAt(number), isUrgent, (chunk) => {
+        step();
+        for (const at of positions) values[at] = ownCopy(valueIn(chunk, keys[at] as Uint8Array));
+      });
+    // In key order, which is mostly the order in the files.
+    const chunks = [...keysOfChunks].sort(([a], [b]) => a - b);
+    await files.progress
+      .follow((step) =>
+        Promise.all(chunks.map(([number, positions]) => fetch(number, positions, step))),
+      )
+      .catch(throwBackendError);
+    return values;
   }
 
   /** The key of the chunk that contains `key` in the view; undefined if LevelDB must be queried. */
@@ -269,10 +252,10 @@ export class PackedRows {
     files.checkInvariants(chunks);
   }
 
-  /** The address of the chunk that can contain `key`, if that chunk's number is below `end`. */
-  #addressFor(key: Uint8Array, end: number): ChunkAddress | undefined {
+  /** The address of the chunk that can contain `key`. */
+  #addressFor(key: Uint8Array): ChunkAddress | undefined {
     const number = this.#directory.floor(key);
-    return number < 0 || number >= end ? undefined : this.#directory.addressAt(number);
+    return number < 0 ? undefined : this.#directory.addressAt(number);
   }
 
   async #scanEntries(visit: RowVisitor): Promise<void> {
@@ -296,7 +279,7 @@ export class PackedRows {
     const [last] = await cursor.next(1);
     await cursor.close();
     if (last === undefined) return;
-    const [chunk] = await files.readEach([readAddress(last.value)]);
+    const [chunk] = await files.read([readAddress(last.value)]);
     this.#setLastKey(
       defined(
         rowsOf(defined(chunk, 'the chunk must have been read')).at(-1),
@@ -401,8 +384,10 @@ export class PackedRows {
   }
 }
 
-function mapKeys<T>(keys: KeyList, convert: (key: Uint8Array, at: number) => T): T[] {
-  const results: T[] = [];
-  for (let at = 0; at < keys.length; at++) results.push(convert(keys.at(at) as Uint8Array, at));
-  return results;
+/** V8 copies from shared memory byte by byte, unless both sides are aligned alike. */
+function ownCopy(value: Uint8Array | undefined): Uint8Array | undefined {
+  if (value === undefined) return undefined;
+  const copy = briefBytes.take(value.length, value.byteOffset % 8);
+  copy.set(value);
+  return copy;
 }

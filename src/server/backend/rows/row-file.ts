@@ -9,9 +9,13 @@ import {
 } from '../../../base/ports/file-system.ts';
 import type { Machine } from './machine.ts';
 
+/** Copying this much from the page cache costs about as much as a handoff to libuv's pool. */
+const RESIDENT_BYTES_MAX = 64 * 1024;
+
 export class RowFile {
   readonly path: string;
   readonly #file: BackgroundFile;
+  readonly #scheduler: Machine['scheduler'];
   #sizeBytes: number;
   #isResizing = false;
   /** The number of calls in progress. */
@@ -19,14 +23,28 @@ export class RowFile {
   /** Set by {@link close}; called when the last call has completed. */
   #onIdle: (() => void) | undefined;
 
-  private constructor(path: string, file: BackgroundFile) {
+  private constructor(path: string, file: BackgroundFile, scheduler: Machine['scheduler']) {
     this.path = path;
+    this.#scheduler = scheduler;
     this.#file = file;
     this.#sizeBytes = file.initialBytes;
   }
 
-  static async open({ disk }: Machine, path: string, mode: OpenMode): Promise<RowFile> {
-    return new RowFile(path, await disk.background.open(path, mode).catch(throwBackendError));
+  static async open({ disk, scheduler }: Machine, path: string, mode: OpenMode): Promise<RowFile> {
+    return new RowFile(
+      path,
+      await disk.background.open(path, mode).catch(throwBackendError),
+      scheduler,
+    );
+  }
+
+  async enableResidentReads(): Promise<void> {
+    await this.#file.enableResidentReads?.();
+  }
+
+  /** See `BackgroundFile.readResident`. */
+  readResident(offset: number, bytes: Uint8Array): boolean {
+    return this.#onIdle === undefined && this.#file.readResident?.(bytes, offset) === true;
   }
 
   /** Excludes the bytes that a failed append may have left. */
@@ -51,22 +69,22 @@ export class RowFile {
 
   /** Reads into `bytes` from `offset`. Returns the filled part, which is shorter at end of file. */
   async read(offset: number, bytes: Uint8Array): Promise<Uint8Array> {
+    if (bytes.length <= RESIDENT_BYTES_MAX && this.readResident(offset, bytes)) {
+      // The caller's next reads belong to another turn.
+      return new Promise((resolve) => this.#scheduler.defer(() => resolve(bytes)));
+    }
     const count = await this.#use(() => this.#file.read(bytes, offset));
     return count === bytes.length ? bytes : bytes.subarray(0, count);
   }
 
   /** See `BackgroundFile.readBatched`. Fails with a FileError or a BackendError. */
   readBatched(read: BatchedRead): void {
-    if (this.#file.readBatched === undefined || this.#onIdle !== undefined)
-      return this.#readAlone(read);
-    this.#pendingCalls++;
-    this.#file.readBatched(read, this.#endCall);
-  }
-
-  #readAlone(read: BatchedRead): void {
-    const { offset, length } = read.address;
-    this.read(offset, new Uint8Array(length)).then(
-      (bytes) => read.done(bytes, false),
+    if (this.#file.readBatched !== undefined && this.#onIdle === undefined) {
+      this.#pendingCalls++;
+      return this.#file.readBatched(read, this.#endCall);
+    }
+    this.read(read.offset, new Uint8Array(read.length)).then(
+      (bytes) => read.done(bytes),
       (error: unknown) => read.fail(error),
     );
   }

@@ -8,16 +8,16 @@ import { join } from 'node:path';
 import { assert, defined, InvariantError } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
 import type { OpenMode } from '../../../base/ports/file-system.ts';
+import { BufferPool, REUSED_BYTES_MAX } from '../../../base/spare-buffers.ts';
+import { BackendMeters } from '../../meters/disk-meters.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
 import type { ChunkAddress } from './chunk-address.ts';
-import { allocatorOf, readExtents, runsOf } from './extent-reader.ts';
+import { readExtents } from './extent-reader.ts';
 import type { Machine } from './machine.ts';
 import { OpenReads } from './open-reads.ts';
-import { ReadBuffers } from './read-buffers.ts';
 import { ReadProgress } from './read-progress.ts';
 import { reclaimError } from './reclaim-error.ts';
 import { RowFile, throwBackendError } from './row-file.ts';
-import { type ChunkVisitor, visitChunks } from './visit-chunks.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
 /** The size at which a new file is started. A file's last batch may exceed it. */
@@ -28,6 +28,7 @@ const FILE_BYTES_MIN = 1024 * 1024;
 
 export interface RowFilesOptions {
   readonly machine: Machine;
+  readonly meters?: BackendMeters;
   /** Overrides {@link FILE_BYTES}. */
   readonly fileBytes?: number | undefined;
   /** The backend quota; Infinity if there is none. */
@@ -37,12 +38,6 @@ export interface RowFilesOptions {
   /** Called with the number of a file from which a corrupt chunk was read. */
   readonly onCorrupt?: (number: number) => void;
 }
-
-/**
- * A commit makes this many reads one after another in libuv's pool. Only more scattered chunks are
- * worth starting the reader thread, which takes about 10 MiB.
- */
-const SERIAL_READS_MAX = 8;
 
 /** A row file, and how much of it is in use. */
 interface CountedFile {
@@ -64,7 +59,8 @@ export class RowFiles {
   readonly reads: OpenReads = new OpenReads(() => this.#free());
   readonly machine: Machine;
   readonly progress: ReadProgress = new ReadProgress();
-  readonly buffers: ReadBuffers = new ReadBuffers();
+  /** For brief reads. With a new buffer for each, a scan of 100 MB makes V8 collect its heap several times. */
+  readonly buffers: BufferPool = new BufferPool();
   readonly #folder: string;
   readonly #options: RowFilesOptions;
   readonly #files = new Map<number, CountedFile>();
@@ -78,11 +74,16 @@ export class RowFiles {
   /** The last sync of appended pages. */
   #syncing: Promise<void> = Promise.resolve();
   #defersSyncs = false;
+  readonly #meters: BackendMeters;
+  /** The last chunk of {@link resident}, and the buffer that holds it. */
+  #resident: { readonly address: ChunkAddress; readonly chunk: Uint8Array } | undefined;
+  #scratch = new Uint8Array(0);
 
   constructor(folder: string, options: RowFilesOptions) {
     this.#folder = folder;
     this.#options = options;
     this.machine = options.machine;
+    this.#meters = options.meters ?? new BackendMeters();
   }
 
   /** Opens all files for writing. A read-only thread skips this, and opens files on demand. */
@@ -283,41 +284,42 @@ export class RowFiles {
     this.retireEmpty();
   }
 
-  /** See {@link visitChunks}. Rejects with BACKEND_CORRUPT on a checksum mismatch. */
-  visit(
-    addresses: readonly (ChunkAddress | undefined)[],
-    visit: ChunkVisitor,
-    isUrgent: boolean,
-  ): Promise<void> {
-    return this.progress.follow((step) =>
-      visitChunks(addresses, visit, {
-        fileOf: (address) => this.#fileOf(address),
-        isUrgent,
-        verify: (address, bytes, isVerified) => {
-          step();
-          if (!isVerified) this.#verifyChunk(address, bytes);
-        },
-      }),
-    );
+  /**
+   * Reads a chunk off the main thread, batched with those requested in the same task. `use` may
+   * keep no view of it. Rejects with BACKEND_CORRUPT on a checksum mismatch.
+   */
+  fetch(address: ChunkAddress, isUrgent: boolean, use: (chunk: Uint8Array) => void): Promise<void> {
+    const { offset, length } = address;
+    this.#meters.fetchedChunks++;
+    return new Promise((resolve, reject) => {
+      const done = (bytes: Uint8Array): void => {
+        try {
+          resolve(use(this.#verifyChunk(address, bytes)));
+        } catch (error) {
+          reject(error);
+        }
+      };
+      this.#fileOf(address).readBatched({ offset, length, isUrgent, done, fail: reject });
+    });
   }
 
-  /** For commits. Like {@link visit}, but returns copies, which are views of `target` as far as they fit. */
-  async readEach(
-    addresses: readonly (ChunkAddress | undefined)[],
-    target?: Uint8Array,
-  ): Promise<(Uint8Array | undefined)[]> {
-    const allocate = allocatorOf(target);
-    const wanted = addresses.filter((address) => address !== undefined);
-    const runs = runsOf(wanted);
-    if (runs.length <= SERIAL_READS_MAX) {
-      const read: Uint8Array[][] = [];
-      for (const { parts, length } of runs) read.push(await this.read(parts, allocate(length)));
-      const found = read.flat().values();
-      return addresses.map((address) => address && found.next().value);
-    }
-    const chunks = addresses.map((address) => address && allocate(address.length));
-    await this.visit(addresses, (at, chunk) => chunks[at]?.set(chunk), true);
-    return chunks;
+  /** The chunk, lent until the next call, if it is in the page cache and intact. */
+  resident(address: ChunkAddress): Uint8Array | undefined {
+    const { file, offset, length, crc } = address;
+    // Keys that were written together are often read together.
+    const last = this.#resident;
+    if (last?.address.offset === offset && last.address.file === file && last.address.crc === crc)
+      return last.chunk;
+    this.#resident = undefined;
+    if (length > REUSED_BYTES_MAX) return undefined;
+    if (this.#scratch.length < length)
+      this.#scratch = new Uint8Array(Math.min(2 * length, REUSED_BYTES_MAX));
+    const chunk = this.#scratch.subarray(0, length);
+    if (!this.#fileOf(address).readResident(offset, chunk) || crc32(chunk) !== crc)
+      return undefined;
+    this.#meters.residentChunks++;
+    this.#resident = { address, chunk };
+    return chunk;
   }
 
   /**
@@ -418,6 +420,8 @@ export class RowFiles {
       cuts: [],
       isDraining: false,
     };
+    // Another thread that only reads may block.
+    if (mode !== 'read') await file.enableResidentReads();
     this.#files.set(number, added);
     return added;
   }

@@ -145,9 +145,7 @@ export class StateMachine implements EntrySink {
   #prefetch(next: readonly Entry[]): void {
     const { store, lessor } = this.state;
     const { events } = this.#ports;
-    const fetching = store.prefetch((needed) => {
-      for (const entry of next) predictReads(entry, lessor, needed, (one) => events.isAwaited(one));
-    });
+    const fetching = store.prefetch(predictReads(next, lessor, (one) => events.isAwaited(one)));
     if (fetching !== undefined) this.#await(fetching);
   }
 

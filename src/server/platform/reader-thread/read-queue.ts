@@ -1,6 +1,12 @@
 /** The waiting reads of one priority: batches for the thread, and single reads for the pool. */
 import type { BackgroundFile, BatchedRead } from '../../../base/ports/file-system.ts';
-import { aligned, BATCH_BYTES_MAX, BATCH_READS_MAX } from './read-batch.ts';
+
+export const BATCH_READS_MAX = 64;
+export const BATCH_BYTES_MAX: number = 768 * 1024;
+
+/** For the reader thread, which fills its buffer `batch` with these reads, one after the other. */
+export type BatchRequest = readonly [batch: number, reads: readonly ThreadRead[]];
+export type ThreadRead = readonly [descriptor: number, position: number, length: number];
 
 export interface FileRead {
   readonly file: Pick<BackgroundFile, 'read'>;
@@ -26,9 +32,9 @@ export class ReadQueue {
   distribute(fewMax: number = this.poolReadsMax): void {
     const isFew = this.poolReads + this.forPool.length + this.requested.length <= fewMax;
     let batch = this.batches.at(-1);
-    let bytes = batch?.reduce((sum, one) => sum + aligned(one.read.address.length), 0) ?? 0;
+    let bytes = batch?.reduce((sum, one) => sum + one.read.length, 0) ?? 0;
     for (const one of this.requested.splice(0)) {
-      const length = aligned(one.read.address.length);
+      const { length } = one.read;
       if (isFew || length > BATCH_BYTES_MAX) {
         this.forPool.push(one);
         continue;

@@ -1,9 +1,8 @@
 /** The script of the `reader` thread. */
 import { readSync } from 'node:fs';
 import { parentPort, workerData } from 'node:worker_threads';
-import { crc32 } from '../hardware-crc.ts';
 import { libcFunction } from '../libc.ts';
-import type { BatchRequest, ReadBatch } from './read-batch.ts';
+import type { BatchRequest, ThreadRead } from './read-queue.ts';
 
 const FADVISE = 'int posix_fadvise(int, int64_t, int64_t, int)';
 const WILLNEED = 3;
@@ -15,51 +14,48 @@ const LIST_READS_MIN = 32;
 /** On a network disk, which limits operations, reading this much costs little more than one page. */
 const LIST_BLOCK_BYTES = 64 * 1024;
 
-const batches = workerData as readonly ReadBatch[];
+const buffers = workerData as readonly Uint8Array[];
 
-function read({ descriptors, positions, lengths, starts, bytes }: ReadBatch, at: number): number {
+function read(
+  [descriptor, position, length]: ThreadRead,
+  buffer: Uint8Array,
+  start: number,
+): boolean {
   try {
-    const [descriptor, position] = [descriptors[at] as number, positions[at] as number];
-    return readSync(descriptor, bytes, starts[at] as number, lengths[at] as number, position);
+    return readSync(descriptor, buffer, start, length, position) === length;
   } catch {
     // The main thread repeats a failed read in the pool, which reports the error.
-    return 0;
+    return false;
   }
 }
 
-/** Lets the disk work on the remaining reads of a batch in parallel. */
-function readAhead({ descriptors, positions, lengths }: ReadBatch, from: number, reads: number) {
+/** Lets the disk work on the reads of a batch in parallel, from number `from` on. */
+function readAhead(reads: readonly ThreadRead[], from: number): void {
   const advise = libcFunction(FADVISE);
-  const blockBytes = reads < LIST_READS_MIN ? 1 : LIST_BLOCK_BYTES;
-  for (let at = from; at < reads; at++) {
-    const position = positions[at] as number;
+  const blockBytes = reads.length < LIST_READS_MIN ? 1 : LIST_BLOCK_BYTES;
+  for (const [descriptor, position, length] of reads.slice(from)) {
     const start = position - (position % blockBytes);
-    const end = Math.ceil((position + (lengths[at] as number)) / blockBytes) * blockBytes;
-    advise?.(descriptors[at] as number, start, end - start, WILLNEED);
+    const end = Math.ceil((position + length) / blockBytes) * blockBytes;
+    advise?.(descriptor, start, end - start, WILLNEED);
   }
 }
 
 /** Whether the previous batch has waited for the disk. */
 let wasCold = false;
 
-parentPort?.on('message', ([number, reads]: BatchRequest) => {
-  const batch = batches[number] as ReadBatch;
-  if (wasCold) readAhead(batch, 0, reads);
-  let isCold = false;
-  for (let at = 0; at < reads; at++) {
-    const startMs = performance.now();
-    const length = read(batch, at);
-    const tookMs = performance.now() - startMs;
-    const start = batch.starts[at] as number;
-    const isValid =
-      length === batch.lengths[at] &&
-      crc32(batch.bytes.subarray(start, start + length)) === batch.crcs[at];
-    if (!isValid) batch.lengths[at] = -1;
-    if (isCold || tookMs < CACHED_MS + length * CACHED_MS_PER_BYTE) continue;
-    isCold = true;
-    if (!wasCold) readAhead(batch, at + 1, reads);
-  }
+parentPort?.on('message', ([batch, reads]: BatchRequest) => {
+  if (wasCold) readAhead(reads, 0);
+  let [start, isCold] = [0, false];
+  const succeeded = reads.map((one, at) => {
+    const [startMs, length] = [performance.now(), one[2]];
+    const hasRead = read(one, buffers[batch] as Uint8Array, start);
+    start += length;
+    const isSlow = performance.now() - startMs >= CACHED_MS + length * CACHED_MS_PER_BYTE;
+    if (isSlow && !isCold && !wasCold) readAhead(reads, at + 1);
+    isCold ||= isSlow;
+    return hasRead;
+  });
   wasCold = isCold;
-  parentPort?.postMessage(number);
+  parentPort?.postMessage([batch, succeeded]);
 });
 parentPort?.postMessage('started');

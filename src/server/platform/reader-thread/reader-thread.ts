@@ -7,13 +7,12 @@ import { once } from 'node:events';
 import { isMainThread, type Worker } from 'node:worker_threads';
 import { WorkerScript } from '../worker-script.ts';
 import {
-  aligned,
+  BATCH_BYTES_MAX,
   BATCH_READS_MAX,
   type BatchRequest,
-  createBatch,
-  type ReadBatch,
-} from './read-batch.ts';
-import { type FileRead, ReadQueue } from './read-queue.ts';
+  type FileRead,
+  ReadQueue,
+} from './read-queue.ts';
 
 /** The thread reads the next batches while the results of the first are used. */
 const BATCHES = 4;
@@ -37,7 +36,8 @@ export class ReaderThread {
   #script: Pick<WorkerScript, 'start' | 'findChange'> | undefined;
   /** Set while the thread runs. It is started once, when it is first needed. */
   #worker: Worker | undefined;
-  #batches: readonly ReadBatch[] = [];
+  /** Shared with the thread, one for each batch. Its owner changes with each message that names it. */
+  #buffers: readonly Uint8Array[] = [];
   readonly #urgent = new ReadQueue(POOL_READS_MAX.urgent);
   readonly #other = new ReadQueue(POOL_READS_MAX.other);
   /** The reads that the thread has, by batch number. */
@@ -58,7 +58,7 @@ export class ReaderThread {
 
   #distribute(queue: ReadQueue): void {
     queue.distribute(queue === this.#other && this.#sent.size > 1 ? PASSING_READS_MAX : undefined);
-    if (queue.batches.length > 0 && this.#batches.length === 0)
+    if (queue.batches.length > 0 && this.#buffers.length === 0)
       this.#start().catch(() => undefined);
     this.#advance();
   }
@@ -92,13 +92,13 @@ export class ReaderThread {
   }
 
   async #readInPool({ file, read, onEnd }: FileRead, queue: ReadQueue): Promise<void> {
-    const bytes = new Uint8Array(read.address.length);
+    const bytes = new Uint8Array(read.length);
     queue.poolReads++;
     await file
-      .read(bytes, read.address.offset)
+      .read(bytes, read.offset)
       .finally(onEnd)
       .then(
-        (count) => read.done(bytes.subarray(0, count), false),
+        (count) => read.done(bytes.subarray(0, count)),
         (error: unknown) => read.fail(error),
       );
     queue.poolReads--;
@@ -106,30 +106,22 @@ export class ReaderThread {
   }
 
   #send(worker: Worker, number: number, reads: FileRead[]): void {
-    const { descriptors, positions, lengths, crcs, starts } = this.#batches[number] as ReadBatch;
-    let start = 0;
-    reads.forEach(({ descriptor, read: { address } }, at) => {
-      descriptors[at] = descriptor;
-      positions[at] = address.offset;
-      lengths[at] = address.length;
-      crcs[at] = address.crc;
-      starts[at] = start;
-      start += aligned(address.length);
-    });
     if (this.#sent.size === 0) worker.ref();
     this.#sent.set(number, reads);
-    worker.postMessage([number, reads.length] satisfies BatchRequest);
+    const extents = reads.map(
+      ({ descriptor, read }) => [descriptor, read.offset, read.length] as const,
+    );
+    worker.postMessage([number, extents] satisfies BatchRequest);
   }
 
-  #receive(number: number): void {
-    const { lengths, starts, bytes } = this.#batches[number] as ReadBatch;
-    const { buffer } = bytes;
+  #receive([number, succeeded]: readonly [number, readonly boolean[]]): void {
+    const buffer = this.#buffers[number] as Uint8Array;
+    let start = 0;
     this.#sent.get(number)?.forEach((one, at) => {
-      const { length } = one.read.address;
-      if (lengths[at] === length) {
-        one.onEnd();
-        one.read.done(new Uint8Array(buffer, starts[at], length), true);
-      } else this.#other.forPool.push(one);
+      const bytes = buffer.subarray(start, (start += one.read.length));
+      if (succeeded[at] !== true) return void this.#other.forPool.push(one);
+      one.onEnd();
+      one.read.done(bytes);
     });
     this.#sent.delete(number);
     this.#advance();
@@ -137,11 +129,14 @@ export class ReaderThread {
   }
 
   async #start(): Promise<void> {
-    this.#batches = Array.from({ length: BATCHES }, createBatch);
+    this.#buffers = Array.from(
+      { length: BATCHES },
+      () => new Uint8Array(new SharedArrayBuffer(BATCH_BYTES_MAX)),
+    );
     this.#script ??= pinReaderScript();
     const worker = await this.#script.start({
       name: 'reader',
-      workerData: this.#batches,
+      workerData: this.#buffers,
       resourceLimits: { maxYoungGenerationSizeMb: 1 },
     });
     let hasExited = false;
@@ -158,7 +153,7 @@ export class ReaderThread {
     await once(worker, 'message');
     if ((await this.#script.findChange()) !== undefined || hasExited)
       return void worker.terminate();
-    worker.on('message', (number: number) => this.#receive(number)).unref();
+    worker.on('message', (done: [number, boolean[]]) => this.#receive(done)).unref();
     this.#worker = worker;
     this.#advance();
   }

@@ -201,9 +201,9 @@ describe('a part of a range', () => {
     const { backend } = harness.now;
     const getMany = backend.getMany.bind(backend);
     let fetched = 0;
-    backend.getMany = (bucket, rows, view) => {
+    backend.getMany = (bucket, rows) => {
       fetched += rows.length;
-      return getMany(bucket, rows, view);
+      return getMany(bucket, rows);
     };
     const cached = harness.now.values.values;
     const rows = await first(harness, { rowsMax: 150, bytesMax: 20 * VALUE.length });

@@ -12,6 +12,7 @@ import { WriteBuffer } from '../../../../src/mvcc/write-buffer.ts';
 import { LevelBackend } from '../../../../src/server/backend/level-backend.ts';
 import type { Db } from '../../../../src/server/backend/level-views.ts';
 import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
+import { allRows } from '../../../../src/server/cluster/stored-membership.ts';
 import { BackendMeters } from '../../../../src/server/meters/disk-meters.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 
@@ -262,10 +263,7 @@ test('LevelDB holds its mutex -> views and scans wait without taking it, and see
   );
   unlock();
   await committed;
-  assert.deepEqual(
-    [await backend.getMany(Bucket.meta, [key], view), await cursor.next(1)],
-    [[undefined], []],
-  );
+  assert.deepEqual([await allRows(backend, Bucket.meta, view), await cursor.next(1)], [[], []]);
   await Promise.all([view.close(), cursor.close()]);
   await backend.close();
 });

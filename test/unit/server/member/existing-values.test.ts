@@ -179,9 +179,8 @@ describe('WATCH-I15: writes beside an unsynced watcher', () => {
 });
 
 describe('values on the disk', () => {
-  it('MVCC-I12: writes that get a past revision -> their values are read together', async (t) => {
+  it('MVCC-I12: writes that get a past revision -> no read blocks', async () => {
     const { sim } = await start(1 << 20);
-    const { mock } = t.mock.method(sim.backend, 'getMany');
     const writes = Array.from({ length: 20 }, (_, at) => {
       const success = [
         { requestRange: pb.RangeRequest.create({ key: keyOf(at), revision: 2 }) },
@@ -197,10 +196,7 @@ describe('values on the disk', () => {
         [[`k${at}`, 2]],
       );
     }
-    assert.deepEqual(
-      mock.calls.map((call) => call.arguments[1].length),
-      [1, 19],
-    );
+    assert.equal(sim.backend.blockingReads, 0);
   });
 
   it('a txn of many gets is repeated -> its values are soon cached', async (t) => {

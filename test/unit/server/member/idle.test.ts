@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { COMPARE_INTERVAL_MS } from '../../../../src/server/member/divergence/divergence-check.ts';
-import { get, start } from '../../../support/server/sick-member.ts';
+import { start } from '../../../support/server/sick-member.ts';
 
 it('DIVERGE-I7: idle members that report the same summary send no request for it', async (t) => {
   const { sim, leader } = await start();
@@ -14,17 +14,4 @@ it('DIVERGE-I7: idle members that report the same summary send no request for it
   t.mock.getter(leader.process.member.divergence, 'settledSummary', () => undefined);
   await sim.pass(COMPARE_INTERVAL_MS);
   assert.equal(mock.callCount(), 2, 'one from each peer');
-});
-
-it('with auth, a get reads no value before its permission is checked', async (t) => {
-  const { sim, leader } = await start();
-  const { store, auth } = leader.process.member;
-  t.mock.method(store, 'cachedRow', () => undefined);
-  const { mock } = t.mock.method(store, 'prefetch');
-  get(leader);
-  await sim.pass(100);
-  assert.equal(mock.callCount(), 1);
-  t.mock.getter(auth, 'isEnabled', () => true);
-  get(leader);
-  assert.equal(mock.callCount(), 1);
 });

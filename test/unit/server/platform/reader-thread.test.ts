@@ -5,14 +5,13 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Worker } from 'node:worker_threads';
-import { crc32 } from '../../../../src/server/platform/hardware-crc.ts';
-import { BATCH_BYTES_MAX } from '../../../../src/server/platform/reader-thread/read-batch.ts';
+import { BATCH_BYTES_MAX } from '../../../../src/server/platform/reader-thread/read-queue.ts';
 import { ReaderThread } from '../../../../src/server/platform/reader-thread/reader-thread.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
 import { until } from '../../../support/until.ts';
 
 const CONTENT = randomBytes(2 * BATCH_BYTES_MAX);
-type Extent = readonly [position: number, length: number, crc?: number];
+type Extent = readonly [position: number, length: number];
 const MANY = Array.from({ length: 1000 }, (_, at): Extent => [at * 997, 1 + at * 31]);
 
 async function start(t: TestContext, reader = new ReaderThread()) {
@@ -27,23 +26,14 @@ async function start(t: TestContext, reader = new ReaderThread()) {
     const reading = handle.read(target, 0, target.length, position);
     return (await reading.finally(() => pool.busy--)).bytesRead;
   };
-  const readOne = ([position, length, crc]: Extent, isUrgent = false) =>
+  const readOne = ([position, length]: Extent, isUrgent = false) =>
     new Promise<boolean>((resolve, fail) => {
       const done = (bytes: Uint8Array) =>
         resolve(CONTENT.subarray(position, position + length).equals(bytes));
       reader.add({
         file: { read },
         descriptor: handle.fd,
-        read: {
-          address: {
-            offset: position,
-            length,
-            crc: crc ?? crc32(CONTENT.subarray(position, position + length)),
-          },
-          isUrgent,
-          done,
-          fail,
-        },
+        read: { offset: position, length, isUrgent, done, fail },
         onEnd: () => undefined,
       });
     });
@@ -62,7 +52,6 @@ describe('ReaderThread', () => {
     await until('the thread runs', async () => (await check(MANY)) === 0);
     assert.equal(await check([[5, 100]]), 1);
     assert.equal(await check([...MANY, [3, BATCH_BYTES_MAX + 1], [CONTENT.length - 10, 100]]), 2);
-    assert.equal(await check([...MANY, [5, 100, 0]]), 1, 'a wrong checksum');
     assert.equal(pool.busyMax, 2);
     await handle.close();
     await assert.rejects(check(MANY), { code: 'EBADF' });

@@ -14,6 +14,7 @@ import { FileError } from '../../../../../src/base/ports/file-system.ts';
 import { BucketDigests } from '../../../../../src/server/backend/bucket-digests.ts';
 import { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
 import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
+import { allRows } from '../../../../../src/server/cluster/stored-membership.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import {
   keyOf,
@@ -296,18 +297,13 @@ describe('packed backend', () => {
     await backend.close();
   });
 
-  test('a view still reads and scans rows that were removed and reclaimed after it was opened', async (t) => {
+  test('a view still scans rows that were removed and reclaimed after it was opened', async (t) => {
     const backend = await PackedBackend.open(await temporaryDirectory(t), 'create');
     await write(backend, 0, 500);
     const view = backend.view();
     await remove(backend, upTo(400));
     await backend.compact({});
     await write(backend, 500, 600);
-    const found = await backend.getMany(Bucket.key, [keyOf(7), keyOf(450), keyOf(550)], view);
-    assert.deepEqual(
-      found.map((value) => value?.[0]),
-      [7, 450 % 256, undefined],
-    );
     const cursor = backend.scan({ bucket: Bucket.key, view, from: keyOf(100) });
     const rows = [...(await cursor.next(1000)), ...(await cursor.next(1000))];
     assert.equal(readU64Be(rows[0]?.key ?? keyOf(0), 0), 100);
@@ -452,8 +448,11 @@ describe('packed backend on a nearly full disk', () => {
     const { backend } = await createWithGarbage(t);
     const view = backend.view();
     await assert.rejects(backend.compact({}), hasCode('BACKEND_NO_SPACE'));
-    const values = await backend.getMany(Bucket.key, upTo(ROWS, isKept).map(keyOf), view);
-    assert.ok(values.every((value) => value?.length === VALUE_BYTES));
+    const lengths = (await allRows(backend, Bucket.key, view)).map(({ value }) => value.length);
+    assert.deepEqual(
+      lengths,
+      upTo(ROWS, isKept).map(() => VALUE_BYTES),
+    );
     await view.close();
     await backend.compact({});
     assert.equal(backend.garbageBytes, 0);

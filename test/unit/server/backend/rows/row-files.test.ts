@@ -7,7 +7,6 @@ import { crc32 } from 'node:zlib';
 import { BackendError, type BackendErrorCode } from '../../../../../src/base/ports/backend.ts';
 import type { ChunkAddress } from '../../../../../src/server/backend/rows/chunk-address.ts';
 import { realMachine } from '../../../../../src/server/backend/rows/machine.ts';
-import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
 import { RowFiles } from '../../../../../src/server/backend/rows/row-files.ts';
 
 function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
@@ -74,29 +73,15 @@ describe('row files', () => {
     files.checkInvariants(chunks);
   });
 
-  test('readEach: accepts unsorted, repeated and undefined addresses', async (t) => {
+  test('read: accepts unsorted and repeated addresses, beyond the size of its target', async (t) => {
     const { files } = await openRowFiles(t);
     const [a, b] = [await append(files, 1, 60), await append(files, 2, 60)];
-    const found = await files.readEach([b, undefined, a, b]);
+    const found = await files.read([b, a, a, b], new Uint8Array(150));
     assert.deepEqual(
-      found.map((bytes) => bytes?.[0]),
-      [2, undefined, 1, 2],
+      found.map((bytes) => bytes[0]),
+      [2, 1, 1, 2],
     );
     assert.deepEqual(files.readSync(b), found[0]);
-  });
-
-  test('readEach: only scattered chunks are read in batches, which start the reader thread', async (t) => {
-    const { files } = await openRowFiles(t, 1000);
-    const chunks: ChunkAddress[] = [];
-    for (let byte = 0; byte < 30; byte++) chunks.push(await append(files, byte, 60));
-    const { mock } = t.mock.method(RowFile.prototype, 'readBatched');
-    const read = async (addresses: readonly (ChunkAddress | undefined)[]) =>
-      (await files.readEach(addresses, new Uint8Array(1500))).map((bytes) => bytes?.[0]);
-    assert.deepEqual(await read(chunks), [...chunks.keys()]);
-    assert.equal(mock.callCount(), 0);
-    const scattered = [undefined, 7, ...chunks.keys()].reverse();
-    assert.deepEqual(await read(scattered.map((at) => chunks[at ?? -1])), scattered);
-    assert.equal(mock.callCount(), chunks.length);
   });
 
   test('ROWS-I4: a file without live chunks is removed once earlier reads complete, unless it is the last', async (t) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { BenchError } from '../../../bench/bench-error.ts';
-import { repeat } from '../../../bench/existing-values/client.ts';
+import { repeat } from '../../../bench/large-database/client.ts';
 
 describe('repeat', () => {
   it('waits for the calls in flight, and counts gRPC errors separately', async () => {

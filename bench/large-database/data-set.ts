@@ -72,9 +72,9 @@ export class DataSet {
     return this.#entry(randomInt(this.size)).key;
   }
 
-  randomGets(count: number, revision = 0): RequestOp[] {
+  randomGets(count: number): RequestOp[] {
     return Array.from({ length: count }, () =>
-      RequestOp.create({ requestRange: RangeRequest.create({ key: this.randomKey(), revision }) }),
+      RequestOp.create({ requestRange: RangeRequest.create({ key: this.randomKey() }) }),
     );
   }
 
@@ -105,9 +105,9 @@ export class DataSet {
   }
 
   /** Counts {@link events} until the connection closes. Resolves when the watcher is created. */
-  watch(connection: ClientConnection): Promise<void> {
+  watch(connection: ClientConnection, startRevision = 0): Promise<void> {
     const { path, request, response } = WatchService.methods.Watch;
-    const createRequest = WatchCreateRequest.create({ ...this.range, prevKv: true });
+    const createRequest = WatchCreateRequest.create({ ...this.range, prevKv: true, startRevision });
     const bytes = framedMessage(request.encode(request.create({ createRequest })));
     return new Promise((resolve) => {
       const stream = new ClientStream({
