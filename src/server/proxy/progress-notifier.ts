@@ -59,6 +59,10 @@ export class ProgressNotifier {
     this.#ports = ports;
   }
 
+  get revision(): Revision {
+    return this.#revision;
+  }
+
   /** Handles a progress request of the client. */
   request(): void {
     this.#isRequestedAgain = this.#due.has(NO_WATCHER);

@@ -61,6 +61,13 @@ const REJECTION_CODES: ReadonlySet<RpcFailure['code']> = new Set([
   'FailedPrecondition',
 ]);
 
+/** How long a new watch waits for the read that tells a lagging member from a restored cluster. */
+const RESTORE_CHECK_MS = 1000;
+const RESTORED: RpcFailure = {
+  code: 'Unavailable',
+  message: "the cluster's revision has decreased",
+};
+
 class WatchCall {
   readonly metadata: Readonly<Record<string, string>>;
   readonly progress: ProgressNotifier;
@@ -166,9 +173,15 @@ class WatchCall {
     const range = { key, ...end, serializable: true, countOnly: true, limit: 1 };
     this.#isCheckingAccess = true;
     this.#call.pause();
+    const sent = this.progress.revision;
     this.#askPreferringLeader(range)
       .then(
-        ({ header }) => this.#addWatcher(watch, header),
+        async ({ header }) => {
+          // After a restore, a watch that started at the stream's revision would miss events.
+          if ((header?.revision ?? sent) < sent && (await this.#isClusterBelow(sent, key)))
+            this.fail(RESTORED);
+          else this.#addWatcher(watch, header);
+        },
         (error: unknown) => this.#onCheckFailed(asRpcFailure(error)),
       )
       .finally(() => {
@@ -176,6 +189,21 @@ class WatchCall {
         this.#cancelCheck = undefined;
         this.#resumeReading();
       });
+  }
+
+  /** Whether the cluster has lost `revision`, as after a restore. False if that is unknown. */
+  #isClusterBelow(revision: Revision, key: Uint8Array): Promise<boolean> {
+    const metadata = { ...this.metadata, hasleader: 'true' };
+    const options = { metadata, timeoutMs: RESTORE_CHECK_MS, isRepeatable: true };
+    return ask(
+      this.#ports.upstream,
+      KVService.methods.Range,
+      { key, countOnly: true },
+      options,
+    ).then(
+      ({ header }) => !this.#isClosed && (header?.revision ?? revision) < revision,
+      () => false,
+    );
   }
 
   /** The revision of a member that is cut off may be one that the others have compacted. */

@@ -120,11 +120,23 @@ describe('PROXY-I14: the revisions on a client stream', () => {
     const revision = await written(bench.sim, 'a', '');
     await client.until(({ events }) => events.length > 0);
     const header = ResponseHeader.create({ revision: revision - 1 });
-    t.mock.method(bench.upstream, 'call', async () =>
-      RangeResponse.encode(RangeResponse.create({ header })),
-    );
+    const lagging = async () => RangeResponse.encode(RangeResponse.create({ header }));
+    t.mock.method(bench.upstream, 'call', lagging, { times: 1 });
     assert.equal((await client.watch('a')).header?.revision, revision);
     await bench.wait(100);
     assert.deepEqual(received(client), [`event ${revision}`]);
+  });
+
+  it('the cluster is restored to an earlier revision -> a new watch fails the stream', async (t) => {
+    const bench = await ProxyBench.start();
+    const client = bench.watcher();
+    const revision = await written(bench.sim, 'a', '');
+    await client.watch('a');
+    const header = ResponseHeader.create({ revision: revision - 1 });
+    t.mock.method(bench.upstream, 'call', async () =>
+      RangeResponse.encode(RangeResponse.create({ header })),
+    );
+    await assert.rejects(client.watch('b'), /revision has decreased/);
+    assert.equal(client.call.failure?.code, 'Unavailable');
   });
 });
