@@ -1,7 +1,8 @@
 /** The gRPC proxy's services and background tasks, without listeners or sockets. */
-import type { Clock } from '../../base/ports/clock.ts';
+
 import type { Logger } from '../../base/ports/logger.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
+import type { RunningClock } from '../../base/running-time.ts';
 import type { ServiceTable } from '../../grpc/index.ts';
 import { BacklogMemory } from '../../mvcc/index.ts';
 import { ClusterService, Event, KeyValue, Member, MemberListResponse } from '../../pb/index.ts';
@@ -44,7 +45,7 @@ export interface ProxyOptions {
 
 export interface ProxyPorts {
   readonly upstream: Upstream;
-  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly clock: RunningClock;
   readonly scheduler: Pick<Scheduler, 'after' | 'every'>;
   readonly logger: Logger;
 }

@@ -1,7 +1,7 @@
 /** Keeps the upstream watchers of one user open at a member that can serve them. */
 
-import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { type RunningClock, runningMsSince } from '../../base/running-time.ts';
 import { RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { WatchResponse, WatchService } from '../../pb/index.ts';
 import { decoded } from '../api/decoded-request.ts';
@@ -34,7 +34,7 @@ export type StreamUse = 'live' | 'history' | 'exclusive';
 
 export interface WatchStreamPorts {
   readonly upstream: Upstream;
-  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly clock: RunningClock;
   readonly scheduler: Pick<Scheduler, 'after'>;
   /** Moves watchers to a new stream. Each stays on this one until a member has accepted it there. */
   readonly move: (watchers: readonly UpstreamWatcher[], use: StreamUse) => void;
@@ -67,8 +67,8 @@ export class WatchStream {
   #checked: WatchMultiplexer | undefined = undefined;
   /** Since when it has tried to leave a sick member, while another has a leader. */
   #heldSinceMs: number | undefined = undefined;
-  /** When the owners are notified that no member can serve them with a leader. */
-  #leaderDueMs: number | undefined = undefined;
+  /** Since when it has waited for a member that can serve it with a leader. */
+  #leaderAwaitedSinceMs: number | undefined = undefined;
   #leaderlessMs = -Infinity;
   #reopenedMs = -Infinity;
   /** The number of watchers that keep it paused. */
@@ -193,7 +193,7 @@ export class WatchStream {
 
   #forgetSickness(): void {
     this.#heldSinceMs = undefined;
-    this.#leaderDueMs = undefined;
+    this.#leaderAwaitedSinceMs = undefined;
   }
 
   /** The member itself ends a call without a token, after it has reported its last progress. */
@@ -227,7 +227,7 @@ export class WatchStream {
       return this.#retryAfter(pauseMs, () => this.#open(FOLLOWING));
     this.#open({ state: 'parked', endpoint: call.endpoint });
     // A member ends an open stream for lack of a leader only after it has waited for one itself.
-    this.#leaderDueMs = nowMs + (isAccepted && rejection === 'no-leader' ? 0 : LEADERLESS_MS_MAX);
+    this.#leaderAwaitedSinceMs = isAccepted && rejection === 'no-leader' ? -Infinity : nowMs;
     this.#retryAfter(pauseMs, () => void this.#tryToMove());
   }
 
@@ -268,7 +268,8 @@ export class WatchStream {
   }
 
   #stay(multiplexer: WatchMultiplexer, obstacle: Obstacle | undefined): void {
-    const nowMs = this.#ports.clock.monotonicMs();
+    const { clock } = this.#ports;
+    const nowMs = clock.monotonicMs();
     const isParked = this.#placement.state === 'parked';
     // The member may be frozen, and would then never report the loss of the leader.
     if (obstacle === 'no-leader' && !isParked && !hasToken(this.credentials))
@@ -278,15 +279,15 @@ export class WatchStream {
     else this.#retryAfter(LEADERLESS_MS_MAX, () => this.#forgetSickness());
     const isCutOff = obstacle === 'denied' && nowMs - this.#leaderlessMs < LEADERLESS_MS_MAX / 2;
     if (obstacle !== 'no-leader' && !isCutOff) return;
-    if (nowMs < (this.#leaderDueMs ??= nowMs + LEADERLESS_MS_MAX)) return;
+    if (runningMsSince(clock, (this.#leaderAwaitedSinceMs ??= nowMs)) < LEADERLESS_MS_MAX) return;
     for (const { owner } of this.watchers) owner.onLeaderLost(failureOf('SERVER_NO_LEADER'));
   }
 
   /** Without an obstacle it stays too, until the successors of its watchers have been accepted. */
   #mayStay(obstacle: Obstacle | undefined): boolean {
     if (obstacle === 'no-leader' || obstacle === 'unknown') return true;
-    const nowMs = this.#ports.clock.monotonicMs();
-    const heldMs = nowMs - (this.#heldSinceMs ??= nowMs);
+    const { clock } = this.#ports;
+    const heldMs = runningMsSince(clock, (this.#heldSinceMs ??= clock.monotonicMs()));
     return heldMs < (obstacle === 'compacted' ? HOLD_MS_MAX : DENIED_HOLD_MS_MAX);
   }
 }

@@ -255,6 +255,26 @@ describe('PROXY-I11: a watch stream whose member is sick', () => {
     });
   }
 
+  it('the proxy pauses during an election -> the wait for a leader goes on afterwards', async () => {
+    const cluster = new PlayedCluster();
+    cluster.readFailure = NO_LEADER;
+    await cluster.end(REDIRECTED);
+    cluster.time.pause(13_000);
+    await cluster.pass(3000);
+    assert.equal(cluster.told.size, 0);
+    await cluster.pass(1500);
+    assert.deepEqual([...cluster.told], ['a no leader']);
+  });
+
+  it('the proxy pauses while a compaction holds a watcher -> the hold goes on afterwards', async () => {
+    const cluster = new PlayedCluster();
+    cluster.compactRevision = 9;
+    await cluster.end(REDIRECTED);
+    cluster.time.pause(HOLD_MS_MAX);
+    await cluster.pass(1000);
+    assert.equal(cluster.last.isParked, true);
+  });
+
   it('closed while it waits -> leaves no call and no timer', async () => {
     const cluster = new PlayedCluster();
     cluster.readFailure = NO_LEADER;
