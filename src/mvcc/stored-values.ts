@@ -101,6 +101,11 @@ export class StoredValues {
     return rows ?? puts.map((put) => backend.getSync(Bucket.key, keyOf(put)) ?? missing(put));
   }
 
+  /** What the suspended write waits for. */
+  get wanted(): readonly Put[] {
+    return this.#wanted?.puts ?? [];
+  }
+
   /** Fetches what the suspended write waits for; undefined if that is nothing. */
   fetchWanted(): Promise<unknown> | undefined {
     const wanted = this.#wanted;

@@ -267,7 +267,8 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
       ? (this.#values.inMemory(put) ?? this.#fromIndex(put))
       : undefined;
     if (head === undefined) slice.read(put, this.#use, this.isPoint);
-    else slice.add(head, this.#use, valueStart(head));
+    // A row that waits is copied, and the slice does not count its value.
+    else slice.add(slice.isWaiting ? withoutValue(head) : head, this.#use, valueStart(head));
   }
 
   /** Builds a keys-only row from the index. That works only for the key's newest revision. */

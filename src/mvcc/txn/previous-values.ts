@@ -72,6 +72,7 @@ export class PreviousValues {
       if (--keysLeft === 0) break;
     }
     slots.delete(NO_SLOT);
+    for (const { slot } of this.#values.wanted) slots.delete(slot);
     const misses = this.#misses(slots, PREFETCH_SHARE * this.#ports.values.bytesMax);
     if (misses.length === 0) return undefined;
     return this.#values.fetch(misses, true).then((rows) => {

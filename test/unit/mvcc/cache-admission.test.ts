@@ -1,6 +1,7 @@
 /** Which values get into the cache, and that a prefetch keeps apply from blocking. */
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
+import { briefBytes } from '../../../src/base/byte-arena.ts';
 import type { Store } from '../../../src/mvcc/index.ts';
 import { PREFETCH_KEYS_MAX } from '../../../src/mvcc/txn/previous-values.ts';
 import { SHORT_BYTES_MAX } from '../../../src/mvcc/value-cache.ts';
@@ -89,6 +90,18 @@ describe('MVCC-I11 the cache holds the hot set', () => {
     assert.deepEqual([150, 151, 152].map(isCached), [true, true, false]);
   });
 
+  it('a keys-only list meets a miss -> the values in memory after it are not copied', async (t) => {
+    const { harness, store } = await restarted(t);
+    for (let number = 200; number < 220; number++) harness.put(key(number), LONG);
+    const revision = store.currentRevision;
+    harness.put(key(199), 'newer');
+    const { mock } = t.mock.method(briefBytes, 'copy');
+    const listing = store.range(rangeOf(key(199), 'l', { keysOnly: true, revision }));
+    const bytes = mock.calls.reduce((sum, call) => sum + call.arguments[0].length, 0);
+    assert.deepEqual([store.isFetching, rowsOf(await listing).length], [true, 21]);
+    assert.ok(bytes < LONG.length, `${bytes} bytes`);
+  });
+
   it('a key is written or deleted while its value is being read -> the old one is not cached', async (t) => {
     const { harness, store, isCached } = await restarted(t);
     const reads = [150, 151].map(async (number) => store.range(rangeOf(key(number))));
@@ -151,6 +164,16 @@ describe('MVCC-I12 prefetch', () => {
     await harness.applyFetching({ deleteRange: deleteOf('k', 'l') });
     assert.deepEqual([blocking.callCount(), store.keyCount], [0, 0]);
     assert.ok(fetches.callCount() <= 8, `3 MB took ${fetches.callCount()} reads`);
+  });
+
+  it('a suspended write waits for a value -> its prefetch does not read that again', async (t) => {
+    const { store, blocking } = await restarted(t);
+    const txn = txnOf([putOp(key(100), 'v', { prevKv: true })]);
+    const steps = store.txn(txn);
+    assert.equal(steps.next().done, false);
+    const [fetching, prefetching] = [store.fetchWanted(), prefetch(store, { txn })];
+    await fetching;
+    assert.deepEqual([prefetching, steps.next().done, blocking.callCount()], [undefined, true, 0]);
   });
 
   it('the previous value is not needed -> nothing is read', async (t) => {
