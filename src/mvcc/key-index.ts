@@ -234,6 +234,7 @@ export class KeyIndex {
 
   /** The same for the key's revision `main`, which the index must have. */
   rowBytesAt(slot: Slot, main: Revision): number {
+    if (main === this.modMain(slot)) return this.rowBytes(slot);
     let bytes = 0;
     this.everyRevision(slot, main, (_main, _isTombstone, rowBytes) => {
       bytes = rowBytes;

@@ -61,7 +61,8 @@ export class StoredValues {
     const inMemory = this.inMemory(put);
     if (inMemory !== undefined) return inMemory;
     writeRevisionKey(scratchKey, put.main, put.sub);
-    const row = this.#ports.backend.residentRow(scratchKey);
+    const { backend, index } = this.#ports;
+    const row = backend.residentRow(scratchKey, index.rowBytesAt(put.slot, put.main));
     if (row !== undefined && isHot !== undefined)
       this.keep(put, row, isHot && ++this.#hotReads % ADMISSION_INTERVAL === 0);
     return row;

@@ -178,11 +178,11 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       const { backend } = await opened(t);
       for (const value of ['1', '2']) {
         await write(backend, { a: value, b: 'other' });
-        assert.deepEqual(backend.residentRow(b('a')) ?? b(value), b(value));
-        assert.equal(backend.residentRow(b('x')), undefined);
+        assert.deepEqual(backend.residentRow(b('a'), 1) ?? b(value), b(value));
+        assert.equal(backend.residentRow(b('x'), 1), undefined);
       }
       await backend.close();
-      assert.equal(backend.residentRow(b('a')), undefined);
+      assert.equal(backend.residentRow(b('a'), 1), undefined);
     });
 
     test('scan: [from, to), forward and in reverse', async (t) => {

@@ -151,10 +151,11 @@ export interface Backend {
     isUrgent?: boolean,
   ): Promise<(Uint8Array | undefined)[]>;
   /**
-   * A row of bucket `key`, if it can be read without waiting for the disk. It is lent until the next
-   * call. Never throws: {@link getMany} finds out whether another row is absent or corrupt.
+   * A row of bucket `key`, if it can be read without waiting for the disk, and for not much more than
+   * its `valueBytes`. It is lent until the next call, and never `isLasting`. Never throws:
+   * {@link getMany} finds out whether another row is absent or corrupt.
    */
-  residentRow(key: Uint8Array): Uint8Array | undefined;
+  residentRow(key: Uint8Array, valueBytes: number): Uint8Array | undefined;
   /** Changes whenever the oldest read of bucket `key` makes progress; undefined if there is none. */
   readonly readPosition?: number | undefined;
   batch(): BackendBatch;

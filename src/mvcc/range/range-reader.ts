@@ -51,7 +51,6 @@ export type RangeResult =
 
 export class RangeReader {
   readonly #ports: StorePorts;
-  readonly #values: StoredValues;
   readonly sources: RangeSources;
   readonly #room: ResponseRoom;
   readonly #slices: SliceRunner;
@@ -68,7 +67,6 @@ export class RangeReader {
     { revisions, sliceKeysMax, slices }: RangeReaderParts,
   ) {
     this.#ports = ports;
-    this.#values = values;
     this.sources = { index: ports.index, leases: ports.leases, values, revisions, sliceKeysMax };
     this.#room = ports.responses ?? unlimitedRoom();
     this.#slices = slices;
@@ -169,7 +167,7 @@ export class RangeReader {
       while (!isCancelled(query)) {
         if (slice.isWaiting) {
           budget.hold(ticket, scan.bytesHeld + slice.bytes);
-          slice.settle(await this.#values.fetch(slice.misses));
+          slice.settle(await this.sources.values.fetch(slice.misses));
         }
         budget.hold(ticket, scan.bytesHeld);
         if (scan.isDone || isCancelled(query)) break;

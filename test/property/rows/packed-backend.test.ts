@@ -168,7 +168,7 @@ class Run {
     const values = await this.#model.getMany(bucket, keys);
     assert.deepEqual(await this.#packed.getMany(bucket, keys), values);
     for (const [at, key] of keys.entries())
-      assert.deepEqual(this.#packed.residentRow(key) ?? values[at], values[at]);
+      assert.deepEqual(this.#packed.residentRow(key, Infinity) ?? values[at], values[at]);
   }
 }
 

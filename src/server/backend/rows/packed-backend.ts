@@ -165,8 +165,8 @@ export class PackedBackend implements Backend, SharedStore {
     }
   }
 
-  residentRow(key: Uint8Array): Uint8Array | undefined {
-    return this.#isClosed ? undefined : this.#rows.resident(key);
+  residentRow(key: Uint8Array, valueBytes: number): Uint8Array | undefined {
+    return this.#isClosed ? undefined : this.#rows.resident(key, valueBytes);
   }
 
   get readPosition(): number | undefined {

@@ -34,6 +34,8 @@ import type { RowFiles } from './row-files.ts';
 
 /** How many of LevelDB's entries are read at once, when the store is opened. */
 const ENTRIES_PER_READ = 1000;
+/** A slice counts only its own rows, so the main thread must not read a long one that ends their chunk. */
+const NEIGHBOUR_BYTES_MAX = 32 * 1024;
 
 /** LevelDB, or the simulator's model of it. */
 export type EntryStore = Backend & SharedStore & Pick<LevelBackend, 'tryVisitAll' | 'verify'>;
@@ -124,8 +126,7 @@ export class PackedRows {
 
   /** The mark for a {@link PackedView}. Take it in the same event loop turn as the LevelDB view. */
   get mark(): RowsMark {
-    const { replaced, size } = this.#directory.mark;
-    return { replaced, size, isMoving: this.#isMoving };
+    return { ...this.#directory.mark, isMoving: this.#isMoving };
   }
 
   /** See `Backend.reclaimedBytes`. */
@@ -189,9 +190,11 @@ export class PackedRows {
   }
 
   /** See `Backend.residentRow`. */
-  resident(key: Uint8Array): Uint8Array | undefined {
+  resident(key: Uint8Array, valueBytes: number): Uint8Array | undefined {
     const address = this.#addressFor(key);
-    const chunk = address && this.#ports.files.resident(address);
+    if (address === undefined || address.length > valueBytes + NEIGHBOUR_BYTES_MAX)
+      return undefined;
+    const chunk = this.#ports.files.resident(address);
     return chunk && valueIn(chunk, key);
   }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { GCProfiler, getHeapStatistics } from 'node:v8';
-import { Bucket } from '../../../../../src/base/ports/backend.ts';
+import { type Backend, Bucket } from '../../../../../src/base/ports/backend.ts';
 import { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
 import { realClock, realScheduler } from '../../../../../src/server/platform/real-ports.ts';
 import { MemoryBackend } from '../../../../sim/memory-backend.ts';
@@ -13,14 +13,18 @@ import { StoreHarness, VALUE_BYTES_TINY } from '../../../../support/mvcc/store-h
 const KEYS = 8000;
 const VALUE = 'v'.repeat(2500);
 
-/** A store whose values are all on the disk, in an order other than that of their keys. */
-async function filled(t: TestContext, isResident: boolean) {
+function fillScattered(harness: StoreHarness): void {
+  for (let at = 0; at < KEYS; at++) harness.put(`k${10_000 + ((at * 7919) % KEYS)}`, VALUE);
+}
+
+/** A store whose values are all on the disk. */
+async function filled(t: TestContext, isResident: boolean, fill = fillScattered) {
   const harness = await StoreHarness.open({
     valueBytesMax: VALUE_BYTES_TINY,
     buffer: { backendBatchLimit: 10_000, batchBytesMax: 1 << 30, keptBytesMax: 0 },
   });
   t.after(() => harness.close());
-  for (let at = 0; at < KEYS; at++) harness.put(`k${10_000 + ((at * 7919) % KEYS)}`, VALUE);
+  fill(harness);
   const { backend, buffer } = harness.now;
   await buffer.flush();
 
@@ -42,7 +46,7 @@ async function filled(t: TestContext, isResident: boolean) {
   for (const { key, value } of await cursor.next(KEYS)) batch.put(Bucket.key, key, value);
   await batch.commit();
   const counts = { fetches: 0 };
-  backend.residentRow = (key) => packed.residentRow(key);
+  (backend as Backend).residentRow = (key, bytes) => packed.residentRow(key, bytes);
   backend.getMany = (bucket, keys) => {
     counts.fetches++;
     return packed.getMany(bucket, keys);
@@ -91,3 +95,18 @@ for (const [name, heapBytesMax] of [
     assert.ok(counts.fetches >= 19 && counts.fetches <= 24, `${counts.fetches} fetches`);
   });
 }
+
+it('short rows whose chunks end with long ones -> another thread reads them', async (t) => {
+  const { harness, counts } = await filled(t, true, (store) => {
+    for (let at = 0; at < 10; at++)
+      for (const [key, times] of [
+        ['k', 1],
+        ['long', 40],
+      ] as const)
+        store.put(`${key}${at}`, VALUE.repeat(times));
+  });
+  await harness.store.range(rangeOf('long', 'm'));
+  assert.equal(counts.fetches, 0);
+  await harness.store.range(rangeOf('k', 'l'));
+  assert.equal(counts.fetches, 1);
+});
