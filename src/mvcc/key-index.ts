@@ -11,7 +11,7 @@ import { type Compaction, KeyCompactor, type RemovedRevision } from './index/key
 import { KeyTree } from './index/key-tree.ts';
 import type { VisitRevision } from './index/revision-history.ts';
 import { NO_NODE, RevisionHistory } from './index/revision-history.ts';
-import { isTombstone, type RevisionTag, SUBS_MAX, subOf, tagOf } from './index/revision-tag.ts';
+import { digestOf, isTombstone, type RevisionTag, subOf, tagOf } from './index/revision-tag.ts';
 import { isKeyOwner, keyOwner, ownerNumber } from './index/slab-owner.ts';
 import { NO_SLOT, type Slot } from './index/slot.ts';
 import { rowOf, SlotColumns } from './index/slot-columns.ts';
@@ -134,7 +134,7 @@ export class KeyIndex {
    */
   put(key: Uint8Array, main: Revision, sub: number): Slot {
     const slot = this.find(key);
-    const tag = checkedTag(sub, false);
+    const tag = tagOf(sub, false);
     if (slot === NO_SLOT) return this.#insert(key, { main, tag, createMain: main, version: 1 });
     const page = this.#columns.page(slot);
     const row = rowOf(slot);
@@ -157,7 +157,7 @@ export class KeyIndex {
     const row = rowOf(slot);
     page.setCreateMain(row, 0);
     page.setVersion(row, 0);
-    this.#setNewest(slot, main, checkedTag(sub, true));
+    this.#setNewest(slot, main, tagOf(sub, true));
   }
 
   /**
@@ -188,7 +188,7 @@ export class KeyIndex {
   /** Adds a revision read back from disk; called in ascending (main, sub) order. */
   restore(key: Uint8Array, revision: StoredRevision): Slot {
     const { main, tombstone } = revision;
-    const tag = checkedTag(revision.sub, tombstone);
+    const tag = tagOf(revision.sub, tombstone);
     const createMain = tombstone ? 0 : revision.createMain;
     const version = tombstone ? 0 : revision.version;
     const slot = this.find(key);
@@ -235,12 +235,8 @@ export class KeyIndex {
   /** The same for the key's revision `main`, which the index must have. */
   rowBytesAt(slot: Slot, main: Revision): number {
     if (main === this.modMain(slot)) return this.rowBytes(slot);
-    let bytes = 0;
-    this.everyRevision(slot, main, (_main, _isTombstone, rowBytes) => {
-      bytes = rowBytes;
-      return false;
-    });
-    return bytes;
+    const older = this.#columns.page(slot).older(rowOf(slot));
+    return this.#history.rowBytes(this.#history.find(older, main));
   }
 
   /** The sum of {@link rowBytes} over the live keys. */
@@ -303,13 +299,13 @@ export class KeyIndex {
 
   /** Live keys in the span, in O(log n). */
   countLive(span: KeySpan): number {
-    return Math.max(this.#endRank(span) - this.#startRank(span), 0);
+    return Math.max(this.#rank(span.end) - this.#rank(span.start), 0);
   }
 
   /** Up to `limit` live slots of the span in key order (limit 0 = all), after the first `skip`. */
   liveSlots(span: KeySpan, limit: number, skip = 0): Slot[] {
-    const start = this.#startRank(span) + skip;
-    const count = this.#endRank(span) - start;
+    const start = this.#rank(span.start) + skip;
+    const count = this.#rank(span.end) - start;
     if (count <= 0) return [];
     return this.#tree.liveSlots(start, limit > 0 ? Math.min(count, limit) : count);
   }
@@ -484,16 +480,10 @@ export class KeyIndex {
     return this.#tree.current();
   }
 
-  /** Live keys below the span's start. */
-  #startRank(span: KeySpan): number {
-    this.#tree.seek(span.start);
-    return this.#tree.rank();
-  }
-
-  /** Live keys below the span's end. */
-  #endRank(span: KeySpan): number {
-    if (span.end === undefined) return this.liveKeys;
-    this.#tree.seek(span.end);
+  /** Live keys below `key`; all if it is undefined. */
+  #rank(key: Uint8Array | undefined): number {
+    if (key === undefined) return this.liveKeys;
+    this.#tree.seek(key);
     return this.#tree.rank();
   }
 
@@ -506,16 +496,4 @@ export class KeyIndex {
       this.#tree.separatorMoved(owner, from, to);
     }
   }
-}
-
-/** A key's share of {@link KeyIndex.liveDigest}. */
-function digestOf(keyHash: number, main: Revision, tag: RevisionTag): number {
-  if (isTombstone(tag)) return 0;
-  const mixed = Math.imul(keyHash ^ Math.imul(main, 0x9e3779b1), 0x85ebca6b);
-  return mixed ^ (mixed >>> 15);
-}
-
-function checkedTag(sub: number, tombstone: boolean): RevisionTag {
-  assert(sub < SUBS_MAX, 'index: the sub-revision must be below SUBS_MAX');
-  return tagOf(sub, tombstone);
 }

@@ -109,11 +109,14 @@ export class RevisionHistory {
     return this.#page(node).next(node & ROW_MASK);
   }
 
+  rowBytes(node: HistoryNode): number {
+    return this.#page(node).rowBytes(node & ROW_MASK);
+  }
+
   /** See `KeyIndex.everyRevision`. */
   every(head: HistoryNode, revision: Revision, visit: VisitRevision): boolean {
     for (let node = this.find(head, revision); node !== NO_NODE; node = this.next(node)) {
-      const rowBytes = this.#page(node).rowBytes(node & ROW_MASK);
-      if (!visit(this.main(node), isTombstone(this.tag(node)), rowBytes)) return false;
+      if (!visit(this.main(node), isTombstone(this.tag(node)), this.rowBytes(node))) return false;
     }
     return true;
   }

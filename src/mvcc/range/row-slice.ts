@@ -21,7 +21,7 @@ export class RowSlice {
   readonly #index: KeyIndex;
   readonly #values: StoredValues;
   /** `row` is undefined for a miss. */
-  #waiting: { readonly use: UseRow; readonly row?: Uint8Array; readonly isHot?: boolean }[] = [];
+  readonly #waiting: Readonly<{ use: UseRow; row?: Uint8Array; isHot?: boolean }>[] = [];
   #bytesMax = SLICE_BYTES_MAX;
 
   constructor({ index, values }: { readonly index: KeyIndex; readonly values: StoredValues }) {

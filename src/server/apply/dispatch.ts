@@ -48,10 +48,8 @@ export function applyRequest(
   if (rejection !== undefined) return { error: rejection };
   const { store } = state;
   switch (logged.kind) {
-    case 'put': {
-      const result = store.put(logged.request, isAwaited);
-      return 'next' in result ? slicedOutcome(result) : outcomeOf(result);
-    }
+    case 'put':
+      return putOutcome(store.put(logged.request, isAwaited));
     case 'txn':
       return slicedOutcome(store.txn(logged.request, isAwaited));
     case 'deleteRange':
@@ -167,6 +165,10 @@ function* revoke(
   yield* state.store.deleteKeys(keys);
   state.lessor.revoke(request.ID);
   return { response: LeaseRevokeResponse.create({ header: headerOf(state) }) };
+}
+
+function putOutcome(result: StoreResult | Steps<StoreResult>): Outcome | Steps<Outcome> {
+  return 'next' in result ? slicedOutcome(result) : outcomeOf(result);
 }
 
 function* slicedOutcome(steps: Steps<StoreResult>): Steps<Outcome> {
