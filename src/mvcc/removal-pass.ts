@@ -41,7 +41,7 @@ export interface RemovalPassOptions {
   readonly batchLimit: number;
   /** The size of bucket `key`. */
   readonly rowBytes: number;
-  /** Whether the pass must take no long pauses, and each pause overlaps its batch. */
+  /** Whether the pass must take no long pauses. Checked before each. */
   readonly isUrgent: () => boolean;
   /** Checked once per turn. The pass stops if it returns false. */
   readonly shouldContinue: () => boolean;
@@ -120,8 +120,7 @@ export class RemovalPass {
     for (let from = revisionKey(start, 0); ; ) {
       if (!(await this.#hasAmpleSpace())) await this.#waitForSpace();
       if (!this.#options.shouldContinue()) return false;
-      const overlaps = this.#isUnthrottled || this.#options.isUrgent();
-      const pausing = overlaps ? this.#ports.compactionPause() : undefined;
+      const pausing = this.#isUnthrottled ? this.#ports.compactionPause() : undefined;
       const last = await this.#batch(from, to);
       if (!this.#options.shouldContinue()) return false;
       if (last === undefined) return true;

@@ -156,7 +156,7 @@ function seed(): number {
   return Number(process.env['SEED'] ?? 20_251_120);
 }
 
-test('write buffer: any order of writes, flushes and crashes -> each row exactly once', async () => {
+test('write buffer: any order of writes, flushes and crashes -> each row exactly once (WB-I5)', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(command, { maxLength: 60, size: 'max' }), async (commands) => {
       const run = await Run.start();

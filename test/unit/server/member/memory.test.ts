@@ -96,7 +96,7 @@ describe('member: values on the disk', () => {
       );
       const call = sim.unary('/etcdserverpb.KV/Txn', TxnRequest, txnOf([...success], [], compare));
       assert.ok((await answered(sim, call, TxnResponse)).succeeded);
-      assert.equal(mock.callCount(), 1 + success.length);
+      assert.equal(mock.callCount(), 1);
     }
     assert.equal(sim.backend.blockingReads, 0);
   });

@@ -1,14 +1,17 @@
-/** Counts what a list and a large delete cost on row files: reads in other threads, and allocated bytes. */
+/**
+ * Counts what a list and a large delete cost on row files: reads in other threads, and allocated bytes.
+ * It is not a unit test, since those share a process, and thus a heap.
+ */
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { GCProfiler, getHeapStatistics } from 'node:v8';
-import { type Backend, Bucket } from '../../../../../src/base/ports/backend.ts';
-import { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
-import { realClock, realScheduler } from '../../../../../src/server/platform/real-ports.ts';
-import { MemoryBackend } from '../../../../sim/memory-backend.ts';
-import { MemoryFileSystem } from '../../../../sim/memory-file-system.ts';
-import { deleteOf, rangeOf } from '../../../../support/mvcc/requests.ts';
-import { StoreHarness, VALUE_BYTES_TINY } from '../../../../support/mvcc/store-harness.ts';
+import { type Backend, Bucket } from '../../../src/base/ports/backend.ts';
+import { PackedBackend } from '../../../src/server/backend/rows/packed-backend.ts';
+import { realClock, realScheduler } from '../../../src/server/platform/real-ports.ts';
+import { MemoryBackend } from '../../sim/memory-backend.ts';
+import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
+import { deleteOf, rangeOf } from '../../support/mvcc/requests.ts';
+import { StoreHarness, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
 
 const KEYS = 8000;
 const VALUE = 'v'.repeat(2500);
