@@ -5,8 +5,8 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
   {
     name: 'cancelled-read-stays-pinned',
     file: 'src/mvcc/range/range-reader.ts',
-    text: '() => this.#forget(query)',
-    replacement: '() => isCancelled(query) || this.#forget(query)',
+    text: 'this.#forget(query);',
+    replacement: 'if (!isCancelled(query)) this.#forget(query);',
     breaks: 'compactions wait for ever for a read that its client has cancelled',
     preset: 'reads',
   },

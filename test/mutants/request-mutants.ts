@@ -31,8 +31,8 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   {
     name: 'previous-lost-at-compaction',
     file: 'src/mvcc/history-reader.ts',
-    text: 'if (revision < this.#revisions.compact)',
-    replacement: 'if (revision <= this.#revisions.compact)',
+    text: 'revision < this.#revisions.compact ?',
+    replacement: 'revision <= this.#revisions.compact ?',
     breaks: 'an event just after the compact revision lacks its prev_kv',
     preset: 'reads',
   },

@@ -465,6 +465,8 @@ export class SimMachine {
     // A joining member may start too early, or find no peer that responds.
     const isRefused = error.code === 'SERVER_START_REFUSED' || error.code === 'CONFIG_INVALID';
     if (isRefused && !(this.hasJoined && this.hasWal)) return true;
+    // An emptied member can create an empty WAL before a peer responds.
+    if (isRefused && error.message.endsWith('has already been bootstrapped')) return true;
     return this.hasFailingDisk && /^(WAL_IO|BACKEND_IO|FILE_)/.test(String(error.code));
   }
 

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { PauseDetector } from '../../../../../src/base/pause-detector.ts';
 import { PeerAgents } from '../../../../../src/server/client/peer-agents.ts';
 import { PIPELINE_DEPTH_MAX } from '../../../../../src/server/peer/rpc/pipelined-connection.ts';
 import {
@@ -48,6 +49,9 @@ async function setUp(t: TestContext, requestMs = 3_600_000) {
 function stopClock(t: TestContext): { nowMs: number } {
   const clock = { nowMs: performance.now() };
   t.mock.method(performance, 'now', () => clock.nowMs);
+  // Its jumps are no pauses of the process, whose timers other tests may have left running.
+  t.mock.method(PauseDetector.prototype, 'tick', () => undefined);
+  t.mock.method(PauseDetector.prototype, 'pausedMsSince', () => 0);
   return clock;
 }
 
