@@ -83,7 +83,10 @@ async function remove(context: DisasterContext, chosen: Replica, id: MemberId): 
       (error: unknown) => (cause = error),
     );
     await cluster.pass(RETRY_MS);
-    if (String(cause).includes('move-leader')) await context.moveLeader(chosen.machine);
+    const keepsFailing = endMs - cluster.time.nowMs < REMOVAL_MS_MAX / 2;
+    const isUnhealthy = keepsFailing && String(cause).includes('would be connected');
+    if (isUnhealthy || String(cause).includes('move-leader'))
+      await context.moveLeader(chosen.machine);
   }
 }
 
