@@ -462,11 +462,10 @@ export class SimMachine {
   #isExpected(error: unknown): boolean {
     if (error instanceof PowerLossError) return true;
     if (!(error instanceof CodedError)) return false;
-    // A joining member may start too early, or find no peer that responds.
+    // A joining member may start too early, or find no peer that responds and create an empty WAL.
     const isRefused = error.code === 'SERVER_START_REFUSED' || error.code === 'CONFIG_INVALID';
-    if (isRefused && !(this.hasJoined && this.hasWal)) return true;
-    // An emptied member can create an empty WAL before a peer responds.
-    if (isRefused && error.message.endsWith('has already been bootstrapped')) return true;
+    const wasEmptied = error.message.endsWith('has already been bootstrapped');
+    if (isRefused && (wasEmptied || !(this.hasJoined && this.hasWal))) return true;
     return this.hasFailingDisk && /^(WAL_IO|BACKEND_IO|FILE_)/.test(String(error.code));
   }
 
