@@ -131,10 +131,8 @@ it("each alert fires for its fault alone, with the release's namespace and job",
   ];
   writeFileSync(join(folder, 'rules.json'), JSON.stringify(spec));
   writeFileSync(join(folder, 'tests.json'), JSON.stringify({ rule_files: ['rules.json'], tests }));
-  const { code, stdout, stderr } = await run('promtool', [
-    'test',
-    'rules',
-    join(folder, 'tests.json'),
-  ]);
+  // promtool computes for a long time, and shares the CPUs with the chart's test.
+  const args = ['test', 'rules', join(folder, 'tests.json')];
+  const { code, stdout, stderr } = await run('promtool', args, { timeoutMs: 180_000 });
   assert.equal(code, 0, stdout + stderr);
 });
