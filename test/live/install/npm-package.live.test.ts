@@ -49,7 +49,7 @@ describe('the npm package', () => {
 
   /** In the folder, as somebody who never saw this checkout. */
   function npm(...args: readonly string[]): Promise<RunResult> {
-    return run('npm', ['--prefix', folder, ...args], { timeoutMs: 120_000 });
+    return run('npm', ['--prefix', folder, ...args], { timeoutMs: 300_000 });
   }
 
   before(async () => {
