@@ -18,7 +18,7 @@ const SLOW = [
   'server/backend/bucket-digests',
   'server/backend/level-files',
   'server/backend/rows/packed-backend',
-  'server/backend/snapshot-thread',
+  'server/backend/jobs',
   'server/backup-stores/stores',
   'server/cli/etcdutl/data-dir-commands',
   'server/member/crash',

@@ -6,4 +6,4 @@ export { BboltBucket, type BboltRow } from './bucket.ts';
 export { EtcdLayout } from './etcd-layout.ts';
 export { chooseMeta, encodeMetaPages } from './meta-page.ts';
 export { KEY_BYTES_MAX } from './page-format.ts';
-export { bytesSource, readAsync } from './page-source.ts';
+export { bytesSource, type PageSource, readAsync } from './page-source.ts';

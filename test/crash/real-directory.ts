@@ -136,7 +136,7 @@ async function writeDatabaseFile(directory: string): Promise<void> {
     files,
     logger: new RecordingLogger(),
     writeState: (state, { path }) => writeBackend(state, { path, unsafeNoFsync: true }),
-  }).write({ backend, buffer }, { stop: new AbortController().signal, isUrgent: true });
+  }).write({ backend, buffer }, { stop: new AbortController().signal, isAtStop: true });
   await backend.close();
 }
 

@@ -232,7 +232,7 @@ export class MemberProcess {
 
   #databaseFile({ snapshotDirectory }: OpenedStorage): DatabaseFile {
     const { disks, logger } = this.#ports;
-    const disk = { files: disks.files, checkSpace: () => undefined };
+    const disk = { files: disks.files.background, checkSpace: async () => undefined };
     return new DatabaseFile(snapshotDirectory, {
       files: disks.files,
       logger,

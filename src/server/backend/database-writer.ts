@@ -1,11 +1,11 @@
-/** Writes a backend to a database file, in the calling thread. */
+/** Writes a backend to a database file. The calling thread never waits for the disk. */
 
 import type { Backend } from '../../base/ports/backend.ts';
-import type { FileSystem } from '../../base/ports/file-system.ts';
-import { checkSpace } from '../platform/disk-space.ts';
+import type { BackgroundFiles } from '../../base/ports/file-system.ts';
+import { checkSpaceAsync } from '../platform/disk-space.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { backendSource } from '../snapshot/backend-source.ts';
-import { writeDatabase } from '../snapshot/write-database.ts';
+import { writeDatabaseAsync } from '../snapshot/write-database.ts';
 
 export interface DatabaseTarget {
   /** Path of the file to create. */
@@ -14,8 +14,8 @@ export interface DatabaseTarget {
 }
 
 export interface DatabaseDisk {
-  readonly files: FileSystem;
-  readonly checkSpace: typeof checkSpace;
+  readonly files: BackgroundFiles;
+  readonly checkSpace: typeof checkSpaceAsync;
 }
 
 /** Rejects before the disk is full, and when `stop` aborts. The caller then removes the file. */
@@ -23,23 +23,32 @@ export async function writeBackend(
   backend: Backend,
   { path, unsafeNoFsync }: DatabaseTarget,
   stop?: AbortSignal,
-  disk: DatabaseDisk = { files: new NodeFileSystem({ unsafeNoFsync }), checkSpace },
+  disk: DatabaseDisk = {
+    files: new NodeFileSystem({ unsafeNoFsync }).background,
+    checkSpace: checkSpaceAsync,
+  },
 ): Promise<void> {
-  const file = disk.files.open(path, 'create');
-  const write = (bytes: Uint8Array, position: number): void => {
+  const file = await disk.files.open(path, 'create');
+  /** One write runs while the next pages are encoded. */
+  let writing = Promise.resolve();
+  const write = async (parts: readonly Uint8Array[], position: number): Promise<void> => {
+    await writing;
     stop?.throwIfAborted();
-    disk.checkSpace(path, bytes.length);
-    file.write(bytes, position);
+    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    writing = disk.checkSpace(path, bytes).then(() => file.write(parts, position));
+    // The next write or sync reports a failure.
+    writing.catch(() => undefined);
   };
+  const target = { write, dataSync: () => writing.then(() => file.dataSync()) };
   try {
     const view = backend.view();
-    const target = { write, dataSyncAsync: () => file.dataSyncAsync() };
     try {
-      await writeDatabase(backendSource(backend, { view }), new Map(), target);
+      await writeDatabaseAsync(backendSource(backend, { view }), new Map(), target);
     } finally {
       await view.close();
     }
   } finally {
-    file.close();
+    await Promise.allSettled([writing]);
+    await file.close();
   }
 }

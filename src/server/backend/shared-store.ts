@@ -15,13 +15,3 @@ export interface SharedStore {
   addReader(reader: StoreReader): string;
   removeReader(reader: StoreReader): void;
 }
-
-/**
- * Messages from the main thread:
- *
- * - `taken`: acknowledges one message of `sendAhead`, and may return its buffer for reuse
- * - `close`: close the store and exit
- */
-export type ReaderCommand =
-  | { readonly kind: 'taken'; readonly buffer?: ArrayBuffer }
-  | { readonly kind: 'close' };

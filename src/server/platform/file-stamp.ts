@@ -1,11 +1,18 @@
-import { once } from 'node:events';
 import type { BigIntStats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Worker } from 'node:worker_threads';
+import { THREAD_LOADED } from './thread-port.ts';
+import { startThread, type ThreadScript } from './thread-start.ts';
 
+const STAT_SOURCE = `const { parentPort, workerData } = require('node:worker_threads');
+const stat = (path) => require('node:fs').statSync(path, { bigint: true });
+parentPort.once('message', () => parentPort.postMessage(workerData.map(stat)));
+parentPort.postMessage(${JSON.stringify(THREAD_LOADED)});`;
 /** Inline, because the check of a script file would need libuv's pool. */
-const STAT_SCRIPT = `const { parentPort, workerData } = require('node:worker_threads');
-parentPort.postMessage(workerData.map((path) => require('node:fs').statSync(path, { bigint: true })));`;
+const STAT_SCRIPT: ThreadScript = {
+  newWorker: (options) => new Worker(STAT_SOURCE, { ...options, eval: true }),
+  findChange: async () => undefined,
+};
 
 /** A fingerprint that changes when one of the files is modified or replaced. Never rejects. */
 export async function stampOf(paths: readonly string[]): Promise<string> {
@@ -16,14 +23,16 @@ export async function stampOf(paths: readonly string[]): Promise<string> {
 }
 
 /** Like {@link stampOf}, but works while the pool is full. Undefined after any failure. */
-export async function stampInThread(paths: readonly string[]): Promise<string | undefined> {
-  try {
-    const options = { eval: true, name: 'stat', workerData: paths, execArgv: [] };
-    const [found] = (await once(new Worker(STAT_SCRIPT, options), 'message')) as [BigIntStats[]];
-    return found.map(formatStamp).join();
-  } catch {
-    return undefined;
-  }
+export function stampInThread(paths: readonly string[]): Promise<string | undefined> {
+  const plan = { name: 'stat', workerData: paths, youngGenerationMb: 1 };
+  return new Promise((resolve) => {
+    const onExit = (): void => resolve(undefined);
+    const onMessage = (found: BigIntStats[]): void => resolve(found.map(formatStamp).join());
+    startThread(STAT_SCRIPT, plan, { onMessage, onExit }).then(
+      (worker) => worker.postMessage('stat'),
+      onExit,
+    );
+  });
 }
 
 function formatStamp({ dev, ino, size, mtimeNs, ctimeNs }: BigIntStats): string {

@@ -1,4 +1,5 @@
 /** Checksums by the CPU's instructions, from an addon that may have no build for this platform. */
+import { isMainThread } from 'node:worker_threads';
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import { accelerateCrc32c, type Crc32c } from '../../base/crc32c.ts';
 import { requirePackage } from './installed-files.ts';
@@ -8,13 +9,20 @@ interface CrcAddon {
   readonly crc32c: Crc32c;
 }
 
+/** Read when the addon is loaded. Its allocator would reserve 1 GiB for a few bytes per thread. */
+const ARENA_RESERVE = 'MIMALLOC_ARENA_RESERVE';
+
 let chosenCrc32: CrcAddon['crc32'] | undefined;
 
 function loadAddon(): CrcAddon | undefined {
+  const isSetHere = isMainThread && process.env[ARENA_RESERVE] === undefined;
+  if (isSetHere) process.env[ARENA_RESERVE] = '0';
   try {
     return requirePackage('@node-rs/crc32') as CrcAddon;
   } catch {
     return undefined;
+  } finally {
+    if (isSetHere) delete process.env[ARENA_RESERVE];
   }
 }
 

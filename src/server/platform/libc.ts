@@ -3,9 +3,11 @@ import { requirePackage } from './installed-files.ts';
 
 /** The part of Koffi's addon that is used here. */
 interface Koffi {
-  load(library: string): { func(declaration: string): LibcFunction };
+  load(library: string): { func(declaration: string): CFunction };
   address(bytes: Uint8Array): bigint;
 }
+
+type CFunction = (...args: unknown[]) => unknown;
 
 export interface LibcFunction {
   (...args: (number | ArrayBufferView)[]): number;
@@ -14,11 +16,16 @@ export interface LibcFunction {
 }
 
 let koffi: Koffi | undefined;
-const functions = new Map<string, LibcFunction | undefined>();
+const functions = new Map<string, CFunction | undefined>();
 
 /** The function with this C declaration; undefined if it, the library or the addon is missing. */
 export function libcFunction(declaration: string): LibcFunction | undefined {
-  if (!functions.has(declaration)) functions.set(declaration, load(declaration));
+  return libraryFunction('libc.so.6', declaration) as LibcFunction | undefined;
+}
+
+/** {@link libcFunction} for any library and signature. */
+export function libraryFunction(library: string, declaration: string): CFunction | undefined {
+  if (!functions.has(declaration)) functions.set(declaration, load(library, declaration));
   return functions.get(declaration);
 }
 
@@ -27,10 +34,10 @@ export function addressOf(bytes: Uint8Array): bigint {
   return (koffi as Koffi).address(bytes);
 }
 
-function load(declaration: string): LibcFunction | undefined {
+function load(library: string, declaration: string): CFunction | undefined {
   try {
     koffi ??= requirePackage('koffi') as Koffi;
-    return koffi.load('libc.so.6').func(declaration);
+    return koffi.load(library).func(declaration);
   } catch {
     return undefined;
   }

@@ -12,6 +12,11 @@ export type PasswordResult = string | boolean;
 export function runPasswordTask(task: PasswordTask): Promise<PasswordResult> {
   // No password matches a text that is not a hash.
   if (task.kind === 'check') return compare(task.password, task.hash).catch(() => false);
+  return hash(task.password, newSalt(task.cost));
+}
+
+/** The start of a new hash: the version, the cost and a random salt. */
+export function newSalt(cost: number): string {
   // Go writes `2a` where bcryptjs writes `2b`; both mean the same.
-  return hash(task.password, genSaltSync(task.cost).replace(/^\$2b/, '$2a'));
+  return genSaltSync(cost).replace(/^\$2b/, '$2a');
 }

@@ -10,6 +10,7 @@ import type { Caller } from '../../mvcc/index.ts';
 import { type Bcrypt, PASSWORDS_WAITING_MAX } from '../authn/passwords.ts';
 import { callCancelled, ServerError } from '../cluster/server-error.ts';
 import { type PasswordResult, type PasswordTask, runPasswordTask } from './password-tasks.ts';
+import { startThread } from './thread-start.ts';
 import { WorkerScript } from './worker-script.ts';
 
 const SCRIPT = new WorkerScript(new URL('./password-worker.js', import.meta.url));
@@ -37,7 +38,7 @@ interface Job {
 }
 
 interface Thread {
-  /** Undefined until the script has been checked. */
+  /** Undefined until the thread has started. */
   worker: Worker | undefined;
   job: Job | undefined;
 }
@@ -51,11 +52,16 @@ export class PasswordThreads implements Bcrypt {
   #hasThreadFailed = false;
   /** The job that the main thread is working on. */
   #localJob: Job | undefined;
-  #isClosed = false;
+  readonly #closed = new AbortController();
 
   constructor({ cost, logger }: PasswordOptions) {
     this.#logger = logger;
     this.#cost = isCost(cost) ? cost : COST_DEFAULT;
+  }
+
+  /** Starts a thread, which takes as long as a login, so that the first login need not wait for it. */
+  prepare(): void {
+    this.#run({ kind: 'check', password: '', hash: dummyHash(COST_MIN) }).catch(() => undefined);
   }
 
   async hash(password: string, caller?: Caller): Promise<string> {
@@ -73,7 +79,7 @@ export class PasswordThreads implements Bcrypt {
   /** Queues the task. A new thread is started only if all existing threads are busy. */
   #run(task: PasswordTask, caller?: Caller): Promise<PasswordResult> {
     return new Promise((resolve, reject) => {
-      if (this.#isClosed) {
+      if (this.#closed.signal.aborted) {
         reject(new ServerError('SERVER_STOPPED', 'server stopped'));
       } else if (this.#waiting.length >= PASSWORDS_WAITING_MAX) {
         reject(new ServerError('SERVER_TOO_MANY_REQUESTS', 'too many requests'));
@@ -120,20 +126,17 @@ export class PasswordThreads implements Bcrypt {
 
   /** Starts the worker, and runs the job that the thread has been given meanwhile. */
   async #start(thread: Thread): Promise<void> {
-    const worker = await SCRIPT.start({
-      name: 'passwords',
-      resourceLimits: { maxYoungGenerationSizeMb: 1 },
-    });
+    const worker = await startThread<PasswordResult>(
+      SCRIPT,
+      { name: 'passwords', youngGenerationMb: 1 },
+      {
+        onMessage: (result) => this.#complete(thread, result),
+        onExit: (cause) => this.#drop(thread, cause),
+        signal: this.#closed.signal,
+      },
+    );
     thread.worker = worker;
-    worker.unref();
-    worker.on('error', (error) => this.#drop(thread, error));
-    if (this.#isClosed) return void worker.terminate();
     worker.postMessage(thread.job?.task);
-    const first = await new Promise<PasswordResult>((resolve) => worker.once('message', resolve));
-    const change = await SCRIPT.findChange();
-    if (change !== undefined) throw change;
-    worker.on('message', (result: PasswordResult) => this.#complete(thread, result));
-    this.#complete(thread, first);
   }
 
   #complete(thread: Thread, result: PasswordResult): void {
@@ -142,14 +145,13 @@ export class PasswordThreads implements Bcrypt {
     this.#dispatch();
   }
 
-  /** Terminates a failed thread and puts its job at the front of the queue. */
+  /** Puts the job of a failed thread at the front of the queue. */
   #drop(thread: Thread, error: unknown): void {
-    if (this.#isClosed) return;
+    if (this.#closed.signal.aborted) return;
     this.#noteFailure(error);
     this.#threads.delete(thread);
     if (thread.job !== undefined) this.#waiting.unshift(thread.job);
     thread.job = undefined;
-    void thread.worker?.terminate();
     this.#dispatch();
   }
 
@@ -163,7 +165,7 @@ export class PasswordThreads implements Bcrypt {
 
   /** Terminates the threads. Unfinished jobs reject with SERVER_STOPPED. */
   async close(): Promise<void> {
-    this.#isClosed = true;
+    this.#closed.abort();
     const threads = [...this.#threads];
     const jobs = [...this.#waiting.splice(0), ...threads.map(({ job }) => job), this.#localJob];
     for (const job of jobs) job?.reject(new ServerError('SERVER_STOPPED', 'server stopped'));

@@ -1,10 +1,12 @@
 /** The script of a thread of {@link PasswordThreads}, which sends it one task at a time. */
-import { parentPort } from 'node:worker_threads';
-import { defined } from '../../base/assert.ts';
 import { type PasswordTask, runPasswordTask } from './password-tasks.ts';
+import { runWithSystemBcrypt } from './system-bcrypt.ts';
+import { reportLoaded, threadPort } from './thread-port.ts';
 
-const port = defined(parentPort ?? undefined, 'this file must run in a worker thread');
+const port = threadPort();
 
 port.on('message', (task: PasswordTask) => {
-  void runPasswordTask(task).then((result) => port.postMessage(result));
+  const done = Promise.resolve(runWithSystemBcrypt(task) ?? runPasswordTask(task));
+  void done.then((result) => port.postMessage(result));
 });
+reportLoaded();

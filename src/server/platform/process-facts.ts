@@ -50,8 +50,8 @@ export function parseLimit(limits: string, name: string): number | undefined {
   return soft === 'unlimited' ? UNLIMITED : numberOf(soft);
 }
 
-/** Parses a size such as `VmSize` from the text of `/proc/self/status`, in bytes. */
-export function parseBytes(status: string, name: `Vm${string}`): number | undefined {
+/** Parses a size such as `VmSize` from the text of `/proc/self/status` or `/proc/meminfo`, in bytes. */
+export function parseBytes(status: string, name: string): number | undefined {
   const kibibytes = numberOf(new RegExp(`^${name}:\\s+(\\d+) kB$`, 'm').exec(status)?.[1]);
   return kibibytes === undefined ? undefined : kibibytes * 1024;
 }
@@ -72,7 +72,7 @@ function countDescriptors(directory: string): number | undefined {
   }
 }
 
-function textOf(path: string): string {
+export function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {

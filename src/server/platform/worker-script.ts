@@ -27,22 +27,9 @@ export class WorkerScript {
     this.#digests = new Map(paths.map((path) => [path, digestOf(path)]));
   }
 
-  /**
-   * Rejects with the error of {@link findChange}, or if no thread can be created. Files can still
-   * change while the thread loads them: call `findChange` again at the thread's first message.
-   */
-  async start(options: WorkerOptions): Promise<Worker> {
-    const change = await this.findChange();
-    if (change !== undefined) throw change;
-    return this.#newWorker(options);
-  }
-
-  /** {@link start} for a member that does not serve yet. */
-  startSync(options: WorkerOptions): Worker {
-    for (const [path, digest] of this.#digests) {
-      if (digest === undefined || digestOf(path) !== digest) throw changeError(path);
-    }
-    return this.#newWorker(options);
+  /** For `thread-start.ts`, which checks the files. Throws if no thread can be created. */
+  newWorker(options: WorkerOptions): Worker {
+    return new Worker(this.#url, options);
   }
 
   /** Resolves to an error for the first file that is unreadable or has changed since process start. */
@@ -54,10 +41,11 @@ export class WorkerScript {
     return undefined;
   }
 
-  #newWorker(options: WorkerOptions): Worker {
-    // The options of a host program, such as `--input-type` or a loader, are not meant for this script.
-    const execArgv = process.execArgv.filter((option) => option === '--enable-source-maps');
-    return new Worker(this.#url, { ...options, execArgv });
+  /** {@link findChange} for a member that does not serve yet. */
+  findChangeSync(): FileError | undefined {
+    for (const [path, digest] of this.#digests)
+      if (digest === undefined || digestOf(path) !== digest) return changeError(path);
+    return undefined;
   }
 }
 

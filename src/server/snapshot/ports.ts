@@ -63,8 +63,8 @@ export interface KeptStates {
 export interface StateWriting {
   /** The file to create. It must not exist. */
   readonly path: string;
-  /** Whether a caller is waiting for the file. If not, it is written at low priority. */
-  readonly isUrgent: boolean;
+  /** Whether the member has stopped serving. If not, requests have priority. */
+  readonly isAtStop: boolean;
   /** Aborts the write. */
   readonly stop: AbortSignal;
 }

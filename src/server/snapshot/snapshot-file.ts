@@ -1,6 +1,5 @@
-import type { FileSystem } from '../../base/ports/file-system.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
-import { BboltError, BboltFile } from '../../bbolt/index.ts';
+import { BboltError, BboltFile, type PageSource } from '../../bbolt/index.ts';
 import { SnapshotError } from './snapshot-error.ts';
 import { FACT_KEYS, readAnyFacts, type SnapshotFacts } from './snapshot-facts.ts';
 
@@ -12,8 +11,13 @@ export interface OpenedSnapshot {
   close(): void;
 }
 
+/** A FileSystem, or a file that is in memory. */
+export interface SnapshotFiles {
+  open(path: string, mode: 'read'): PageSource & { close(): void };
+}
+
 /** Opens an etcd database; the caller closes it. Throws FileError, BboltError or SnapshotError. */
-export function openSnapshot(files: FileSystem, path: string): OpenedSnapshot {
+export function openSnapshot(files: SnapshotFiles, path: string): OpenedSnapshot {
   const handle = files.open(path, 'read');
   const close = (): void => handle.close();
   try {

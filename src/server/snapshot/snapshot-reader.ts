@@ -3,7 +3,7 @@ import type { FileSystem } from '../../base/ports/file-system.ts';
 import { BboltCheck } from '../../bbolt/index.ts';
 import type { Membership } from '../cluster/stored-membership.ts';
 import type { SnapshotFacts } from './snapshot-facts.ts';
-import { openSnapshot } from './snapshot-file.ts';
+import { openSnapshot, type SnapshotFiles } from './snapshot-file.ts';
 import { membershipIn } from './snapshot-membership.ts';
 import { rowsIn, type SnapshotRows } from './snapshot-rows.ts';
 
@@ -28,7 +28,10 @@ export interface SnapshotReader {
 export type OpenSnapshotReader = (files: FileSystem, path: string) => Promise<SnapshotReader>;
 
 /** A reader whose steps block the calling thread. */
-export const openBlockingReader: OpenSnapshotReader = async (files, path) => {
+export async function openBlockingReader(
+  files: SnapshotFiles,
+  path: string,
+): Promise<SnapshotReader> {
   const snapshot = openSnapshot(files, path);
   const { file, facts } = snapshot;
   let check: BboltCheck | undefined;
@@ -42,4 +45,4 @@ export const openBlockingReader: OpenSnapshotReader = async (files, path) => {
     membership: async () => membershipIn(file),
     close: async () => snapshot.close(),
   };
-};
+}

@@ -2,7 +2,7 @@
  * Writes an etcd database file from a source's rows, with edits, in one pass and bounded memory.
  */
 import { compareBytes, EMPTY_BYTES, fromLatin1, latin1 } from '../../base/bytes.ts';
-import type { FileHandle } from '../../base/ports/file-system.ts';
+import type { BackgroundFile, FileHandle } from '../../base/ports/file-system.ts';
 import { type BboltPlan, BboltWriter, encodeMetaPages } from '../../bbolt/index.ts';
 import type { DatabaseRow, DatabaseSource } from './backend-source.ts';
 
@@ -30,10 +30,26 @@ export type DatabaseEdits = ReadonlyMap<string, BucketEdit>;
  * Writes the database to the empty `file`, durably. Rejects with the source's error, FileError, or
  * BboltError for a row that bbolt cannot store; the file is then unusable.
  */
-export async function writeDatabase(
+export function writeDatabase(
   source: DatabaseSource,
   edits: DatabaseEdits,
   file: Pick<FileHandle, 'write' | 'dataSyncAsync'>,
+): Promise<BboltPlan> {
+  const write = async (parts: readonly Uint8Array[], position: number): Promise<void> => {
+    let at = position;
+    for (const part of parts) {
+      file.write(part, at);
+      at += part.length;
+    }
+  };
+  return writeDatabaseAsync(source, edits, { write, dataSync: () => file.dataSyncAsync() });
+}
+
+/** {@link writeDatabase} for a file with asynchronous writes, which may keep their parts. */
+export async function writeDatabaseAsync(
+  source: DatabaseSource,
+  edits: DatabaseEdits,
+  file: Pick<BackgroundFile, 'write' | 'dataSync'>,
 ): Promise<BboltPlan> {
   const writer = BboltWriter.forFile(PAGE_BYTES);
   // The two meta pages are written last: they refer to all others.
@@ -41,14 +57,13 @@ export async function writeDatabase(
   let syncedOffset = offset;
   let syncing = Promise.resolve();
   const writePages = async (): Promise<void> => {
-    for (const pages of writer.take()) {
-      file.write(pages, offset);
-      offset += pages.length;
-    }
+    const bytes = writer.pendingBytes;
+    await file.write(writer.take(), offset);
+    offset += bytes;
     if (offset - syncedOffset < SYNC_INTERVAL_BYTES) return;
     await syncing;
     syncedOffset = offset;
-    syncing = file.dataSyncAsync();
+    syncing = file.dataSync();
     // The next await reports a failure.
     syncing.catch(() => undefined);
   };
@@ -66,8 +81,8 @@ export async function writeDatabase(
     await writePages();
     // Linux reports a write error to one sync only, so the last sync does not cover this one.
     await syncing;
-    file.write(encodeMetaPages(plan), 0);
-    await file.dataSyncAsync();
+    await file.write([encodeMetaPages(plan)], 0);
+    await file.dataSync();
     return plan;
   } finally {
     // The caller closes the file next.

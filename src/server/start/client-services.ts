@@ -59,6 +59,8 @@ export class ClientServices {
     this.counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });
     this.requestLog = openRequestLog(config, { logger, meters, writeAudit });
     this.#bcrypt = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
+    // A restart invalidates simple tokens, so their clients log in at once.
+    if (member.auth.isEnabled) this.#bcrypt.prepare();
     this.passwords = new PasswordChecks(this.#bcrypt);
     const options: ServiceOptions = {
       ...config,

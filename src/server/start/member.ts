@@ -1,8 +1,8 @@
 /** Phase 5: reads the state into memory, checks it, and joins raft. */
 import { resolve } from 'node:path';
 import { defined } from '../../base/assert.ts';
-import { writeStateInThread } from '../backend/database-thread.ts';
-import { takeSnapshotInThread } from '../backend/snapshot-thread.ts';
+import { exportJobs } from '../backend/jobs/export-job.ts';
+import { snapshotJobs } from '../backend/jobs/snapshot-job.ts';
 import { type Config, requestTimeoutMs } from '../config/config.ts';
 import { Provenance } from '../member/divergence/provenance.ts';
 import { peerReadTimeoutMs } from '../member/health/health.ts';
@@ -105,11 +105,11 @@ function diskPorts({ config, storage, listeners, logger: serverLogger }: Stored)
       checkSpace: checkSpaceAsync,
       createFile: growingFiles({ unsafeNoFsync }),
     },
-    takeSnapshot: takeSnapshotInThread(logger),
+    takeSnapshot: snapshotJobs(logger),
     databaseFile: new DatabaseFile(storage.snapshotDirectory, {
       files: new NodeFileSystem({ unsafeNoFsync }),
       logger,
-      writeState: writeStateInThread(logger, { unsafeNoFsync }),
+      writeState: exportJobs(logger, { unsafeNoFsync }),
     }),
     responses: new ResponseMemory(config.memory.shares, {
       clock: realClock,

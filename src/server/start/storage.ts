@@ -4,6 +4,7 @@ import { resolve } from 'node:path';
 import { isCorruption } from '../../base/ports/backend.ts';
 import type { Entry } from '../../pb/index.ts';
 import type { LogWriter } from '../../wal/index.ts';
+import { importJobs } from '../backend/jobs/import-job.ts';
 import { leftoverLogs } from '../backend/leftover-logs.ts';
 import { PackedBackend } from '../backend/rows/packed-backend.ts';
 import { keptStates, type OpenBackend, openStateDir, stageState } from '../backend/state-dir.ts';
@@ -13,7 +14,6 @@ import type { Config } from '../config/config.ts';
 import { urlTexts } from '../config/member-url.ts';
 import { BackendMeters } from '../meters/disk-meters.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
-import { readSnapshotsInThread } from '../platform/import-thread/import-thread.ts';
 import { linuxFileLocks } from '../platform/linux-file-locks.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
@@ -109,7 +109,7 @@ function openFiles(
       logger,
       openBackend: (path) => openStateDir(path, files, openBackend),
       stageBackend: (path) => stageState(path, files, openBackend),
-      openSnapshotReader: readSnapshotsInThread(logger),
+      openSnapshotReader: importJobs(logger),
       keptStates: (path) => keptStates(path, files, openBackend),
       leftovers: (path) => leftoverLogs(path, files),
       locks: linuxFileLocks,

@@ -14,6 +14,7 @@ import { MemoryBudget } from '../../http2/index.ts';
 import { RELAYED_METADATA } from '../api/relayed/main-thread-methods.ts';
 import { setOrigin } from '../net/connection-origin.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { startThread } from '../platform/thread-start.ts';
 import { WorkerScript } from '../platform/worker-script.ts';
 import { PortSocket } from './port-socket.ts';
 import { SocketSender } from './socket-passing.ts';
@@ -72,7 +73,8 @@ export class ConnectionThread {
   readonly #sender = new SocketSender();
   readonly #connections = new Int32Array(new SharedArrayBuffer(4));
   readonly #relay: RelayServer;
-  /** Undefined until the script has been checked. */
+  readonly #closed = new AbortController();
+  /** Undefined until the thread has started. */
   #worker: Worker | undefined;
   /** Messages that were sent before there was a worker. */
   readonly #unsent: ToThread[] = [];
@@ -108,8 +110,9 @@ export class ConnectionThread {
       handoff: this.#sender.handoff,
       connections: this.#connections,
     };
-    this.#exited = this.#runWorker(workerData).catch((error: unknown) => this.#fail(error));
-    const connected = this.#sender.connected.then(
+    let onExit!: (cause: unknown) => void;
+    this.#exited = new Promise((resolve) => (onExit = resolve)).then((cause) => this.#fail(cause));
+    const connected = Promise.all([this.#start(workerData, onExit), this.#sender.connected]).then(
       () => this.#run(),
       (error: unknown) => this.#fail(error),
     );
@@ -154,6 +157,7 @@ export class ConnectionThread {
   async close(graceMs: number): Promise<void> {
     const isRunning = this.#phase === 'running';
     this.#phase = 'closed';
+    this.#closed.abort();
     if (isRunning) {
       this.send({ kind: 'close', graceMs });
       await this.#exited;
@@ -162,33 +166,25 @@ export class ConnectionThread {
     this.#relay.close();
   }
 
-  /** Resolves when the worker has exited; rejects if none was created. */
-  async #runWorker(workerData: ConnectionThreadData): Promise<void> {
-    const { youngGeneration } = workerData.config.memory.shares;
-    const worker = await SCRIPT.start({
-      workerData,
-      name: `connections ${this.number}`,
-      // V8's limit covers three semi-spaces rather than two: the third is for large objects.
-      resourceLimits: { maxYoungGenerationSizeMb: (1.5 * youngGeneration) / 2 ** 20 },
-    });
-    this.#worker = worker;
-    worker.on('message', (message: ArrayBuffer | FromThread) => {
+  async #start(workerData: ConnectionThreadData, onExit: (cause: Error) => void): Promise<void> {
+    // V8's limit covers three semi-spaces rather than two: the third is for large objects.
+    const youngGenerationMb = (1.5 * workerData.config.memory.shares.youngGeneration) / 2 ** 20;
+    const plan = { name: `connections ${this.number}`, workerData, youngGenerationMb };
+    const onMessage = (message: ArrayBuffer | FromThread): void => {
       if (message instanceof ArrayBuffer) this.#relay.receive(new Uint8Array(message));
       else this.#receive(message);
+    };
+    this.#worker = await startThread(SCRIPT, plan, {
+      onMessage,
+      onExit,
+      signal: this.#closed.signal,
     });
-    worker.on('error', (error) => this.#fail(error));
     for (const message of this.#unsent.splice(0)) this.send(message);
-    if (this.#phase === 'closed') void worker.terminate();
-    const code = await new Promise<number>((resolve) => worker.once('exit', resolve));
-    this.#fail(`it exited with code ${code}`);
   }
 
-  /** Called when the thread has connected to the handoff socket, and so has loaded its code. */
-  async #run(): Promise<void> {
-    // An upgrade may have replaced the script between the first check and the thread's read of it.
-    const change = await SCRIPT.findChange();
+  /** Called when the thread has started, and has connected to the handoff socket. */
+  #run(): void {
     if (this.#phase === 'closed') return;
-    if (change !== undefined) return this.#fail(change);
     this.#phase = 'running';
     this.#releaseSockets((socket, point) => this.take(socket, point));
   }

@@ -3,8 +3,8 @@
  * thread, but listens on nothing: its sockets are passed to it. Its service table consists of the
  * two fast paths and the relay to the main thread.
  */
-import { MessageChannel, parentPort, workerData } from 'node:worker_threads';
-import { defined, InvariantError } from '../../base/assert.ts';
+import { MessageChannel, workerData } from 'node:worker_threads';
+import { InvariantError } from '../../base/assert.ts';
 import { REPEATED_LINES_MAX } from '../../base/bounded-log.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
@@ -29,6 +29,7 @@ import { collectGarbagePeriodically } from '../platform/memory-release.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
 import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
+import { reportLoaded, threadPort } from '../platform/thread-port.ts';
 import { openRequestLog } from '../request-log/request-log.ts';
 import { PortSocket } from './port-socket.ts';
 import { receiveSockets } from './socket-passing.ts';
@@ -43,7 +44,7 @@ import {
 
 const data = workerData as ConnectionThreadData;
 const { config, member } = data;
-const parent = defined(parentPort ?? undefined, 'this file must run in a worker thread');
+const parent = threadPort();
 const logger = loggerOf('etcd-ts');
 
 const counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });
@@ -117,6 +118,7 @@ async function serve(): Promise<void> {
     main.receive(new Uint8Array(message));
     held.add(-message.byteLength, true);
   });
+  reportLoaded();
 }
 
 function handle(message: ToThread): void {

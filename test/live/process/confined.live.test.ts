@@ -20,6 +20,7 @@ import {
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { WebSocket } from 'ws';
+import { SMALL_JOB_BYTES } from '../../../src/server/backend/jobs/job-thread.ts';
 import { SPACE_MARGIN_BYTES } from '../../../src/server/platform/disk-space.ts';
 import { call, type GrpcClient, grpcClient, KV } from '../../support/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
@@ -258,6 +259,9 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
         '--bcrypt-cost=4',
       ]);
       await KV.put(client, Buffer.from('k'), Buffer.from('x'));
+      // A smaller snapshot needs no thread.
+      for (let bytes = 0; bytes <= SMALL_JOB_BYTES; bytes += 1e6)
+        await KV.put(client, Buffer.from('large'), randomBytes(1e6));
       const marker = join(disk.folder, 'other-version-ran');
       if (upgrade === 'removed') {
         for (const name of ['dist', 'node_modules'])
@@ -265,7 +269,7 @@ describe('a confined member', { skip: skip === false ? smallDiskSkipReason() : s
       } else {
         const other = join(disk.folder, 'other-version.js');
         writeFileSync(other, `require('node:fs').writeFileSync(${JSON.stringify(marker)}, '');`);
-        for (const name of ['snapshot-thread', 'database-thread', 'password']) {
+        for (const name of ['job', 'password']) {
           mountFor(member, '--bind', other, join(ROOT, `dist/program/${name}-worker.js`));
         }
       }

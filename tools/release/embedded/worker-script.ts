@@ -12,17 +12,17 @@ export class WorkerScript implements Pick<Installed.WorkerScript, keyof Installe
     this.#asset = `./${basename(url.pathname)}`;
   }
 
-  async start(options: WorkerOptions): Promise<Worker> {
-    return this.startSync(options);
-  }
-
-  startSync(options: WorkerOptions): Worker {
+  newWorker(options: WorkerOptions): Worker {
     extractAddons();
     return new Worker(getAsset('loader', 'utf8'), { ...options, eval: true, argv: [this.#asset] });
   }
 
   /** The kernel keeps the image of a running executable, even after an upgrade has replaced it. */
   async findChange(): Promise<undefined> {
+    return undefined;
+  }
+
+  findChangeSync(): undefined {
     return undefined;
   }
 }

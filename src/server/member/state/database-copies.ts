@@ -64,7 +64,7 @@ export class DatabaseCopies {
       if (pace.willMissDeadline(databaseFile.writtenBytes, clock.monotonicMs())) stop.abort();
     });
     try {
-      await databaseFile.write(state(), { isUrgent: true, stop: stop.signal });
+      await databaseFile.write(state(), { isAtStop: true, stop: stop.signal });
     } catch (error) {
       const advice = 'run `etcdutl-ts migrate` before you start etcd on this data directory';
       if (stop.signal.aborted) {
@@ -86,7 +86,7 @@ export class DatabaseCopies {
     const { signal } = this.#stop;
     const copied = state();
     this.#running = databaseFile
-      .write(copied, { isUrgent: false, stop: signal })
+      .write(copied, { isAtStop: false, stop: signal })
       .catch((error: unknown) => {
         if (signal.aborted) return;
         logger.error('could not refresh member/snap/db', { error });

@@ -3,9 +3,9 @@
  * freeze the member at its next line; in the thread pool, a hung data disk would hide the lines that
  * report it.
  */
-import { once } from 'node:events';
 import type { Worker } from 'node:worker_threads';
 import type { LogRotation } from '../../config/log-rotation.ts';
+import { startThread } from '../thread-start.ts';
 import { WorkerScript } from '../worker-script.ts';
 import { logTimers } from './last-lines.ts';
 import { PIPE_WAITING_BYTES_MAX } from './logger-outputs.ts';
@@ -22,25 +22,22 @@ export interface LogThreadData {
 
 export class LogThread {
   readonly #worker: Worker;
-  readonly #backlog = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+  readonly #backlog: Int32Array;
   #isFlushRegistered = false;
 
   /** Rejects if the thread cannot start, or cannot open an output. */
   static async start(outputs: readonly string[], rotation?: LogRotation): Promise<LogThread> {
-    const thread = new LogThread(outputs, rotation);
-    await once(thread.#worker, 'message');
-    // A logging failure must not crash the process, and the thread must not keep it alive.
-    thread.#worker.on('error', () => undefined).unref();
-    return thread;
+    const backlog = new Int32Array(new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT));
+    const script = new WorkerScript(new URL('./log-thread-worker.js', import.meta.url));
+    const workerData: LogThreadData = { outputs, rotation, backlog };
+    const worker = await startThread(script, { name: 'log', workerData, youngGenerationMb: 3 });
+    worker.unref();
+    return new LogThread(worker, backlog);
   }
 
-  private constructor(outputs: readonly string[], rotation: LogRotation | undefined) {
-    const script = new WorkerScript(new URL('./log-thread-worker.js', import.meta.url));
-    this.#worker = script.startSync({
-      name: 'log',
-      workerData: { outputs, rotation, backlog: this.#backlog } satisfies LogThreadData,
-      resourceLimits: { maxYoungGenerationSizeMb: 3 },
-    });
+  private constructor(worker: Worker, backlog: Int32Array) {
+    this.#worker = worker;
+    this.#backlog = backlog;
   }
 
   /** Drops the line if too many are waiting for the disk. */

@@ -1,7 +1,8 @@
 /** The script of the `reader` thread. */
 import { readSync } from 'node:fs';
-import { parentPort, workerData } from 'node:worker_threads';
+import { workerData } from 'node:worker_threads';
 import { libcFunction } from '../libc.ts';
+import { reportLoaded, threadPort } from '../thread-port.ts';
 import type { BatchRequest, ThreadRead } from './read-queue.ts';
 
 const FADVISE = 'int posix_fadvise(int, int64_t, int64_t, int)';
@@ -14,6 +15,7 @@ const LIST_READS_MIN = 32;
 /** On a network disk, which limits operations, reading this much costs little more than one page. */
 const LIST_BLOCK_BYTES = 64 * 1024;
 
+const port = threadPort();
 const buffers = workerData as readonly Uint8Array[];
 
 function read(
@@ -43,7 +45,7 @@ function readAhead(reads: readonly ThreadRead[], from: number): void {
 /** Whether the previous batch has waited for the disk. */
 let wasCold = false;
 
-parentPort?.on('message', ([batch, reads]: BatchRequest) => {
+port.on('message', ([batch, reads]: BatchRequest) => {
   if (wasCold) readAhead(reads, 0);
   let [start, isCold] = [0, false];
   const succeeded = reads.map((one, at) => {
@@ -56,6 +58,6 @@ parentPort?.on('message', ([batch, reads]: BatchRequest) => {
     return hasRead;
   });
   wasCold = isCold;
-  parentPort?.postMessage([batch, succeeded]);
+  port.postMessage([batch, succeeded]);
 });
-parentPort?.postMessage('started');
+reportLoaded();

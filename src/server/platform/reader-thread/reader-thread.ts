@@ -3,8 +3,8 @@
  * from the page cache, so reads that are requested together go to the `reader` thread in batches.
  * The pool takes the others, and all of them until that thread runs.
  */
-import { once } from 'node:events';
 import { isMainThread, type Worker } from 'node:worker_threads';
+import { startThread, type ThreadScript } from '../thread-start.ts';
 import { WorkerScript } from '../worker-script.ts';
 import {
   BATCH_BYTES_MAX,
@@ -33,7 +33,7 @@ export function pinReaderScript(): WorkerScript {
 if (isMainThread) pinReaderScript();
 
 export class ReaderThread {
-  #script: Pick<WorkerScript, 'start' | 'findChange'> | undefined;
+  #script: ThreadScript | undefined;
   /** Set while the thread runs. It is started once, when it is first needed. */
   #worker: Worker | undefined;
   /** Shared with the thread, one for each batch. Its owner changes with each message that names it. */
@@ -43,7 +43,7 @@ export class ReaderThread {
   /** The reads that the thread has, by batch number. */
   readonly #sent = new Map<number, FileRead[]>();
 
-  constructor(script?: Pick<WorkerScript, 'start' | 'findChange'>) {
+  constructor(script?: ThreadScript) {
     this.#script = script;
   }
 
@@ -134,27 +134,21 @@ export class ReaderThread {
       () => new Uint8Array(new SharedArrayBuffer(BATCH_BYTES_MAX)),
     );
     this.#script ??= pinReaderScript();
-    const worker = await this.#script.start({
-      name: 'reader',
-      workerData: this.#buffers,
-      resourceLimits: { maxYoungGenerationSizeMb: 1 },
-    });
-    let hasExited = false;
-    // 'exit' follows every error.
-    worker
-      .on('error', () => undefined)
-      .on('exit', () => {
-        hasExited = true;
-        this.#worker = undefined;
-        this.#other.batches.unshift(...this.#sent.values());
-        this.#sent.clear();
-        this.#advance();
-      });
-    await once(worker, 'message');
-    if ((await this.#script.findChange()) !== undefined || hasExited)
-      return void worker.terminate();
-    worker.on('message', (done: [number, boolean[]]) => this.#receive(done)).unref();
+    const worker = await startThread<[number, boolean[]]>(
+      this.#script,
+      { name: 'reader', workerData: this.#buffers, youngGenerationMb: 1 },
+      { onMessage: (done) => this.#receive(done), onExit: () => this.#takeBack() },
+    );
+    worker.unref();
     this.#worker = worker;
+    this.#advance();
+  }
+
+  /** Gives the pool the reads of a thread that has exited. */
+  #takeBack(): void {
+    this.#worker = undefined;
+    this.#other.batches.unshift(...this.#sent.values());
+    this.#sent.clear();
     this.#advance();
   }
 }

@@ -3,6 +3,7 @@
  * a member's start, so a process that starts many members can keep idle workers for them.
  */
 import type { Worker } from 'node:worker_threads';
+import { startRequiredThread } from '../thread-start.ts';
 import { WorkerScript } from '../worker-script.ts';
 import { CommandQueue } from './command-queue.ts';
 
@@ -51,11 +52,11 @@ export async function releaseWalWorker(worker: WalWorker): Promise<void> {
 
 function startWorker(): WalWorker {
   const queue = new CommandQueue();
-  const thread = SCRIPT.startSync({
+  const thread = startRequiredThread(SCRIPT, {
     workerData: queue.memory,
     name: 'wal',
     // Nothing in this thread outlives a batch, so a small young generation costs no time.
-    resourceLimits: { maxYoungGenerationSizeMb: 3 },
+    youngGenerationMb: 3,
   });
   const worker = { thread, queue };
   thread.on('error', () => forget(worker)).on('exit', () => forget(worker));

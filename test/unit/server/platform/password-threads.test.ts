@@ -3,11 +3,12 @@ import { after, describe, it } from 'node:test';
 import { PASSWORDS_WAITING_MAX } from '../../../../src/server/authn/passwords.ts';
 import { ServerError } from '../../../../src/server/cluster/server-error.ts';
 import { isCost, PasswordThreads } from '../../../../src/server/platform/password-threads.ts';
+import { runPasswordTask } from '../../../../src/server/platform/password-tasks.ts';
+import { runWithSystemBcrypt } from '../../../../src/server/platform/system-bcrypt.ts';
+import { RecordingLogger } from '../../../support/recording-logger.ts';
 
 /** The hash that etcd (golang.org/x/crypto/bcrypt) stored for the password `secret` at cost 4. */
 const GO_HASH = '$2a$04$Qpt.09.T36CO3NDD2o/4beaqqWxYFNhflmyG6a74doGypp8RVI6OK';
-
-import { RecordingLogger } from '../../../support/recording-logger.ts';
 
 const logger = new RecordingLogger();
 
@@ -69,5 +70,27 @@ describe('password threads', () => {
     await Promise.all(jobs);
     assert.equal(codes.get('SERVER_STOPPED'), PASSWORDS_WAITING_MAX + 10 - rejected);
     await assert.rejects(busy.hash('a'), { code: 'SERVER_STOPPED' });
+  });
+});
+
+describe("the system's bcrypt", () => {
+  it('agrees with bcryptjs in both directions, also at and beyond 72 bytes', async () => {
+    const long = [71, 72, 73, 255, 256, 300].map((length) => 'abcdefg'.repeat(50).slice(0, length));
+    for (const password of ['', 'a', 'pässwörd \u{1f600}', '\uffff', `x${'ä'.repeat(36)}`, ...long]) {
+      const task = { kind: 'hash', password, cost: 4 } as const;
+      const [native, script] = [runWithSystemBcrypt(task), await runPasswordTask(task)];
+      assert.equal(await runPasswordTask({ kind: 'check', password, hash: String(native) }), true);
+      const check = { kind: 'check', password, hash: String(script) } as const;
+      assert.equal(runWithSystemBcrypt(check), true);
+      assert.equal(runWithSystemBcrypt({ ...check, password: `!${password}` }), false);
+    }
+  });
+
+  it('leaves to bcryptjs what C would cut short, and what takes long', () => {
+    for (const password of ['secret\0more', '\ud800', 'x'.repeat(10_000)])
+      assert.equal(runWithSystemBcrypt({ kind: 'check', password, hash: GO_HASH }), undefined);
+    assert.equal(runWithSystemBcrypt({ kind: 'hash', password: 'a', cost: 13 }), undefined);
+    const otherMethod = '$6$'.padEnd(60, 'a');
+    assert.equal(runWithSystemBcrypt({ kind: 'check', password: '', hash: otherMethod }), undefined);
   });
 });

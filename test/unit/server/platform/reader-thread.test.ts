@@ -7,6 +7,7 @@ import { describe, it, type TestContext } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { BATCH_BYTES_MAX } from '../../../../src/server/platform/reader-thread/read-queue.ts';
 import { ReaderThread } from '../../../../src/server/platform/reader-thread/reader-thread.ts';
+import { THREAD_LOADED } from '../../../../src/server/platform/thread-port.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
 import { until } from '../../../support/until.ts';
 
@@ -70,10 +71,10 @@ describe('ReaderThread', () => {
 
   it('the thread exits with reads in flight -> the pool takes over', async (t) => {
     const source = `const { parentPort } = require('node:worker_threads');
-      parentPort.on('message', () => process.exit(1)).postMessage('started');`;
+      parentPort.on('message', () => process.exit(1)).postMessage(${JSON.stringify(THREAD_LOADED)});`;
     let hasExited = false;
     const script = {
-      start: async () => new Worker(source, { eval: true }).on('exit', () => (hasExited = true)),
+      newWorker: () => new Worker(source, { eval: true }).on('exit', () => (hasExited = true)),
       findChange: async () => undefined,
     };
     const { check } = await start(t, new ReaderThread(script));

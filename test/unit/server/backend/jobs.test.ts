@@ -1,21 +1,23 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { mkdtemp, rm, symlink, truncate } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, symlink, truncate } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { Worker } from 'node:worker_threads';
 import { BackendError, isCorruption } from '../../../../src/base/ports/backend.ts';
 import { WriteBuffer } from '../../../../src/mvcc/index.ts';
-import { writeStateInThread } from '../../../../src/server/backend/database-thread.ts';
-import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
-import { ThreadSnapshot } from '../../../../src/server/backend/snapshot-thread.ts';
+import { exportInThread, exportJobs } from '../../../../src/server/backend/jobs/export-job.ts';
+import { PART_BYTES } from '../../../../src/server/backend/jobs/job-messages.ts';
 import {
-  PART_BYTES,
+  JobThread,
   PARTS_AHEAD_MAX,
-  type SnapshotThreadMessage,
-} from '../../../../src/server/backend/snapshot-thread-messages.ts';
+  SMALL_JOB_BYTES,
+} from '../../../../src/server/backend/jobs/job-thread.ts';
+import {
+  snapshotInThread,
+  snapshotJobs,
+} from '../../../../src/server/backend/jobs/snapshot-job.ts';
+import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
 import { BackendMeters } from '../../../../src/server/meters/disk-meters.ts';
 import { BackendSnapshot } from '../../../../src/server/snapshot/backend-snapshot.ts';
 import { SnapshotError } from '../../../../src/server/snapshot/snapshot-error.ts';
@@ -76,7 +78,7 @@ describe('snapshot thread', () => {
     const local = await BackendSnapshot.open({ backend, yieldTurn: noPause });
     const expected = await digestOf(local);
     await local.close();
-    const snapshot = await ThreadSnapshot.open(backend);
+    const snapshot = await snapshotInThread(backend);
     assert.deepEqual(snapshot.facts, { ...PLACE, storageVersion: '3.6.0' });
     assert.deepEqual(snapshot.membership.members, [MEMBER]);
     assert.equal(snapshot.sizeBytes, local.sizeBytes);
@@ -89,7 +91,7 @@ describe('snapshot thread', () => {
 
   it('IMAGE-I11: a chunk stays valid until SNAPSHOT_CHUNKS_KEPT more have been requested', async (t) => {
     const { backend } = await createFixture(t);
-    const snapshot = await ThreadSnapshot.open(backend);
+    const snapshot = await snapshotInThread(backend);
     const digest = createHash('sha256');
     const kept: Uint8Array[] = [];
     for await (const chunk of snapshot.chunks()) {
@@ -104,7 +106,7 @@ describe('snapshot thread', () => {
   it('IMAGE-I3: writes during a snapshot succeed, and are not included in it', async (t) => {
     const { backend, buffer } = await createFixture(t);
     const local = await BackendSnapshot.open({ backend, yieldTurn: noPause });
-    const snapshot = await ThreadSnapshot.open(backend);
+    const snapshot = await snapshotInThread(backend);
     for (let n = 0; n < ROWS; n++) {
       const kv = new Uint8Array(VALUE_BYTES);
       buffer.putRevision({ main: ROWS + 2 + n, sub: 0, tombstone: false, kv });
@@ -118,7 +120,7 @@ describe('snapshot thread', () => {
 
   it('the backend is closed during a snapshot -> BACKEND_CLOSED, and the lock is released', async (t) => {
     const { directory, backend } = await createFixture(t);
-    const snapshot = await ThreadSnapshot.open(backend);
+    const snapshot = await snapshotInThread(backend);
     const chunks = snapshot.chunks()[Symbol.asyncIterator]();
     await chunks.next();
     await backend.close();
@@ -131,13 +133,13 @@ describe('snapshot thread', () => {
 
   it('the backend is closed while the snapshot is opening -> BACKEND_CLOSED', async (t) => {
     const { backend } = await createFixture(t);
-    const opening = ThreadSnapshot.open(backend);
+    const opening = snapshotInThread(backend);
     await Promise.all([assert.rejects(opening, isClosed), backend.close()]);
   });
 
   it('closing a partly read snapshot releases its view of the backend', async (t) => {
     const { backend, meters } = await createFixture(t);
-    const snapshot = await ThreadSnapshot.open(backend);
+    const snapshot = await snapshotInThread(backend);
     for await (const chunk of snapshot.chunks()) {
       assert.equal(chunk.length, SNAPSHOT_CHUNK_BYTES);
       break;
@@ -150,40 +152,69 @@ describe('snapshot thread', () => {
   it('a backend with no applied entry -> SNAPSHOT_NO_INDEX', async (t) => {
     const { backend, meters } = await createFixture(t, 0);
     await assert.rejects(
-      ThreadSnapshot.open(backend),
+      snapshotInThread(backend),
       (error) => error instanceof SnapshotError && error.code === 'SNAPSHOT_NO_INDEX',
     );
     assert.equal(meters.openViews, 0);
   });
 
-  it('backpressure: without acknowledgements, at most PARTS_AHEAD_MAX parts are sent', async (t) => {
-    const { directory } = await createFixture(t);
+  it('backpressure: a consumer that stops leaves PARTS_AHEAD_MAX parts requested', async (t) => {
+    const { backend } = await createFixture(t);
     assert.ok(ROWS * VALUE_BYTES > (PARTS_AHEAD_MAX + 2) * PART_BYTES);
-    const script = '../../../../src/server/backend/snapshot-thread-worker.js';
-    const worker = new Worker(new URL(script, import.meta.url), { workerData: { directory } });
-    let parts = 0;
-    const sent = new Promise<void>((resolve) => {
-      worker.on('message', ({ kind }: SnapshotThreadMessage) => {
-        if (kind === 'part') parts++;
-        if (parts === PARTS_AHEAD_MAX) resolve();
-      });
+    const thread = new JobThread(backend);
+    await thread.call('openSnapshot', thread.directory, 'bbolt');
+    const { mock } = t.mock.method(thread, 'call');
+    await thread.parts().next();
+    await Promise.all(mock.calls.map(({ result }) => result));
+    assert.equal(mock.callCount(), PARTS_AHEAD_MAX);
+    await thread.release();
+  });
+});
+
+describe('where a job runs', () => {
+  const logger = new RecordingLogger();
+  const stop = new AbortController().signal;
+  const LARGE_ROWS = Math.ceil(SMALL_JOB_BYTES / VALUE_BYTES);
+
+  for (const [size, rows, threads] of [
+    ['small', 60, 0],
+    ['large', LARGE_ROWS, 1],
+  ] as const) {
+    it(`a ${size} backend -> ${threads} threads for a snapshot or an export, and none at a stop`, async (t) => {
+      const { backend, directory } = await createFixture(t, rows);
+      const { mock } = t.mock.method(backend, 'addReader');
+      const snapshot = await snapshotJobs(logger)(backend, 'bbolt');
+      await digestOf(snapshot);
+      await snapshot.close();
+      assert.equal(mock.callCount(), threads);
+      const [periodic, last] = [join(directory, 'periodic'), join(directory, 'last')];
+      await exportJobs(logger)(backend, { path: periodic, isAtStop: false, stop });
+      await exportJobs(logger)(backend, { path: last, isAtStop: true, stop });
+      assert.equal(mock.callCount(), 2 * threads);
+      assert.ok((await readFile(periodic)).equals(await readFile(last)));
     });
-    await sent;
-    worker.postMessage({ kind: 'close' });
-    await once(worker, 'exit');
-    assert.equal(parts, PARTS_AHEAD_MAX);
+  }
+
+  it('an export in a thread is aborted -> rejects, and releases the backend', async (t) => {
+    const { backend, directory, meters } = await createFixture(t);
+    const aborted = new AbortController();
+    const target = { path: join(directory, 'db'), unsafeNoFsync: true };
+    const exported = exportInThread(backend, target, aborted.signal);
+    aborted.abort();
+    await assert.rejects(exported, isClosed);
+    assert.equal(meters.openViews, 0);
   });
 });
 
 describe('errors of a thread that reads the backend', () => {
   const readers: Record<string, (fixture: Fixture) => Promise<unknown>> = {
-    snapshot: ({ backend }) => ThreadSnapshot.open(backend),
+    snapshot: ({ backend }) => snapshotInThread(backend),
     database: ({ backend, directory }) =>
-      writeStateInThread(new RecordingLogger())(backend, {
-        path: join(directory, 'db'),
-        isUrgent: true,
-        stop: new AbortController().signal,
-      }),
+      exportInThread(
+        backend,
+        { path: join(directory, 'db'), unsafeNoFsync: true },
+        new AbortController().signal,
+      ),
   };
   for (const [name, read] of Object.entries(readers)) {
     for (const [fault, cause] of [
@@ -197,14 +228,14 @@ describe('errors of a thread that reads the backend', () => {
       });
     }
 
-    it(`MEMBER-I7: ${name} thread, a row file cannot be opened -> fails, but not with a BackendError`, async (t) => {
+    it(`MEMBER-I7: ${name} thread, a row file cannot be opened -> fails, but is not reported as corruption`, async (t) => {
       const fixture = await createFixture(t, 10);
       const path = join(fixture.directory, '1.rows');
       await rm(path);
       await symlink(path, path);
       await assert.rejects(
         read(fixture),
-        (error) => !(error instanceof BackendError) && /ELOOP/.test(String(error)),
+        (error) => !isCorruption(error) && /ELOOP/.test(String(error)),
       );
     });
   }

@@ -5,25 +5,23 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { FileError } from '../../../../src/base/ports/file-system.ts';
-import { readSnapshotsInThread } from '../../../../src/server/platform/import-thread/import-thread.ts';
+import { importInThread, importJobs } from '../../../../src/server/backend/jobs/import-job.ts';
+import { SMALL_JOB_BYTES } from '../../../../src/server/backend/jobs/job-thread.ts';
 import { NodeFileSystem } from '../../../../src/server/platform/node-file-system.ts';
+import { THREAD_LOADED } from '../../../../src/server/platform/thread-port.ts';
 import {
   type OpenSnapshotReader,
   openBlockingReader,
 } from '../../../../src/server/snapshot/snapshot-reader.ts';
-import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
 import { streamed } from '../../../support/bbolt/bbolt-files.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
 import { RecordingLogger } from '../../../support/recording-logger.ts';
 import { filledState, noPause, snapshotBytes } from '../../../support/server/snapshots.ts';
 
 const files = new NodeFileSystem();
-const logger = new RecordingLogger();
 const folder = temporaryFolder();
 const path = join(folder, 'db');
-/** The calling thread is given no access to the file. */
-const inThread: OpenSnapshotReader = () =>
-  readSnapshotsInThread(logger)(new MemoryFileSystem(), path);
+const inThread: OpenSnapshotReader = () => importInThread(path);
 /** Long enough that the buffers of the parts are reused. */
 let bytes: Uint8Array;
 
@@ -48,7 +46,7 @@ async function readAll(open: OpenSnapshotReader, afterSlice = noPause) {
   }
 }
 
-describe('readSnapshotsInThread', () => {
+describe('import job', () => {
   it('IMAGE-I14: returns what the blocking reader returns', async () => {
     writeFileSync(path, bytes);
     assert.deepEqual(await readAll(inThread), await readAll(openBlockingReader));
@@ -86,24 +84,36 @@ describe('readSnapshotsInThread', () => {
     );
   });
 
-  for (const [name, source, change] of [
-    ['exits at its start', '', undefined],
-    [
-      'has loaded another version',
-      "require('node:worker_threads').parentPort.postMessage(0)",
-      new FileError('FILE_NOT_FOUND', { path, message: 'changed' }),
-    ],
-  ] as const) {
-    it(`the thread ${name} -> the calling thread reads`, async () => {
-      writeFileSync(path, bytes);
-      const script = {
-        start: async () => new Worker(source, { eval: true }),
-        findChange: async () => change,
-      };
-      assert.deepEqual(
-        await readAll(readSnapshotsInThread(logger, script)),
-        await readAll(openBlockingReader),
-      );
-    });
-  }
+  it('IMAGE-I14: a small file needs neither a thread nor a blocking read', async () => {
+    writeFileSync(path, await snapshotBytes(await filledState(100, 1000)));
+    const logger = new RecordingLogger();
+    const script = { newWorker: () => assert.fail('no thread'), findChange: async () => undefined };
+    const backgroundOnly = { background: files.background } as NodeFileSystem;
+    assert.deepEqual(
+      await readAll(() => importJobs(logger, script)(backgroundOnly, path)),
+      await readAll(openBlockingReader),
+    );
+  });
+
+  const scriptOf = (source: string) => ({
+    newWorker: () => new Worker(source, { eval: true }),
+    findChange: async () => undefined,
+  });
+
+  it('the thread exits at its start -> the calling thread reads', async () => {
+    assert.ok(bytes.length > SMALL_JOB_BYTES);
+    writeFileSync(path, bytes);
+    const logger = new RecordingLogger();
+    assert.deepEqual(
+      await readAll(importJobs(logger, scriptOf(''))),
+      await readAll(openBlockingReader),
+    );
+    assert.match(JSON.stringify(logger.lines), /failed to start a thread/);
+  });
+
+  it('the thread exits with a request in flight -> FileError', async () => {
+    const source = `require('node:worker_threads').parentPort
+      .on('message', () => process.exit(3)).postMessage(${JSON.stringify(THREAD_LOADED)});`;
+    await assert.rejects(importInThread(path, scriptOf(source)), FileError);
+  });
 });
