@@ -4,6 +4,7 @@ import { chmodSync, copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import type { Assets } from './assets.ts';
+import { BUNDLE_PARAMETERS, CODE_CACHES } from './embedded/code-cache.ts';
 import { commandLine, evaluate, type Target } from './target.ts';
 
 /** The marker in Node's binary that postject switches on. */
@@ -40,6 +41,11 @@ export async function writeExecutable(
     assets[key] = `asset-${index}`;
     writeFileSync(join(scratch, assets[key]), content);
   }
+  for (const [bundle, key] of CODE_CACHES) {
+    const source = join(scratch, assets[bundle] ?? '');
+    assets[key] = `${assets[bundle]}.code`;
+    writeCompiledCode(source, join(scratch, assets[key]), target);
+  }
   // Paths are relative, since that of the main script is stored in the executable.
   const config = { main: assets['loader'], assets, disableExperimentalSEAWarning: true };
   const runNode = (flag: string, output: string): void => {
@@ -61,4 +67,11 @@ export async function writeExecutable(
     // This prints harmless warnings about the names of `.note` sections.
     await postject.inject(path, 'NODE_SEA_BLOB', blob, { sentinelFuse: FUSE });
   }
+}
+
+/** Compiled code is valid only for the V8 that has made it, so the target's Node.js does that. */
+function writeCompiledCode(source: string, path: string, target: Target): void {
+  const [from, to, parameters] = [source, path, BUNDLE_PARAMETERS].map((one) => JSON.stringify(one));
+  const compiled = `vm.compileFunction(fs.readFileSync(${from}, 'utf8'), ${parameters}, { produceCachedData: true })`;
+  evaluate(target, `fs.writeFileSync(${to}, ${compiled}.cachedData)`);
 }

@@ -49,7 +49,7 @@ const MIB = 1024 * 1024;
 const LEVEL_OPTIONS = {
   keyEncoding: 'view',
   valueEncoding: 'view',
-  // Snapshot threads open the same store.
+  // Job threads open the same store.
   multithreading: true,
 } as const;
 

@@ -74,7 +74,7 @@ export class BackendSnapshot implements StateSnapshot {
   }
 
   /**
-   * Yields the snapshot in chunks of `chunkBytes`, in buffers from `newChunk`. The snapshot thread
+   * Yields the snapshot in chunks of `chunkBytes`, in buffers from `newChunk`. A job thread
    * passes a larger size, and recycles its buffers.
    */
   async *chunks(

@@ -4,14 +4,14 @@
  */
 import { isBuiltin } from 'node:module';
 import { basename } from 'node:path';
-import { getAsset } from 'node:sea';
+import { getAsset, getRawAsset } from 'node:sea';
 import { compileFunction } from 'node:vm';
 import { isMainThread } from 'node:worker_threads';
 import { installSignalHandlers } from '../../../src/server/platform/signals.ts';
+import { BUNDLE_PARAMETERS, CODE_CACHES } from './code-cache.ts';
 
 /** Where stack traces say that the bundles are. */
 const DIRECTORY = '/etcd-ts';
-const PARAMETERS = ['exports', 'require', 'module', '__filename', '__dirname'];
 
 const modules = new Map<string, { exports: unknown }>();
 
@@ -21,7 +21,7 @@ function load(id: string): unknown {
   const loaded = modules.get(id);
   if (loaded !== undefined) return loaded.exports;
   const filename = `${DIRECTORY}/${basename(id)}`;
-  const run = compileFunction(getAsset(id, 'utf8'), PARAMETERS, { filename });
+  const run = compileFunction(getAsset(id, 'utf8'), BUNDLE_PARAMETERS, { filename, ...codeOf(id) });
   const module = { exports: {} };
   // Registered before it runs, since a chunk and the bundle that loads it require each other.
   modules.set(id, module);
@@ -32,6 +32,12 @@ function load(id: string): unknown {
     throw error;
   }
   return module.exports;
+}
+
+/** V8 compiles the source instead if it rejects the code, as with other flags in `NODE_OPTIONS`. */
+function codeOf(id: string): { cachedData?: Uint8Array } {
+  const key = CODE_CACHES.get(id);
+  return key === undefined ? {} : { cachedData: new Uint8Array(getRawAsset(key) as ArrayBuffer) };
 }
 
 if (isMainThread) {

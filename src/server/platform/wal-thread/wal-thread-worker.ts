@@ -1,13 +1,14 @@
 /** The script of the WAL thread, which writes and syncs the WAL off the main thread. */
 
-import { parentPort, receiveMessageOnPort, workerData } from 'node:worker_threads';
-import { assert, defined } from '../../../base/assert.ts';
+import { receiveMessageOnPort, workerData } from 'node:worker_threads';
+import { defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { type LogCommand, LogSession, WalError } from '../../../wal/index.ts';
 import { WalMeters } from '../../meters/disk-meters.ts';
 import { checkSpace } from '../disk-space.ts';
 import { useHardwareCrc } from '../hardware-crc.ts';
 import { NodeFileSystem } from '../node-file-system.ts';
+import { threadPort } from '../thread-port.ts';
 import { freeBuffer } from '../transfer-list.ts';
 import { CommandQueue } from './command-queue.ts';
 import { instrumentedFileSystem } from './instrumented-file-system.ts';
@@ -21,9 +22,8 @@ const GROUPS_PER_TURN = 64;
  */
 const IDLE_STEP_PAUSE_MS = 10;
 
-assert(parentPort !== null, 'this file must run in a worker thread');
 useHardwareCrc();
-const port = parentPort;
+const port = threadPort();
 const queue = new CommandQueue(workerData as SharedArrayBuffer);
 let hasFailed = false;
 let session: LogSession | undefined;
