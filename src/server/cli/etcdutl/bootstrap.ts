@@ -40,6 +40,8 @@ async function run(call: CommandCall): Promise<void> {
     // Repeated, since a member that restarts forgets the permission.
     const response =
       status === 503 ? await statusOf('POST', `${EXTENSION_PREFIX}bootstrap`) : status;
+    // A member that began to serve between the two requests no longer has that path.
+    if (response === 404 && (await statusOf('GET', '/version')) === 200) continue;
     if (response === logged) continue;
     logged = response;
     if (response === 200) logger.info('permitted the member to create a cluster');
