@@ -94,6 +94,22 @@ export function peerServerVersion(limit: string | undefined, cluster: string | u
   return reported !== undefined && isLower(reported, ETCD_VERSION) ? reported : ETCD_VERSION;
 }
 
+/** The oldest etcd that the data can be converted for. */
+const ROLLBACK_VERSION_MIN = '3.5.0';
+
+/** How to keep or regain a way back to etcd, for a cluster that is about to rise from `version`. */
+export function rollbackAdvice(version: string): string {
+  const old = minorText(version);
+  if (isLower(version, ROLLBACK_VERSION_MIN)) {
+    const oldest = minorText(ROLLBACK_VERSION_MIN);
+    return `only a snapshot that etcd ${old} has saved leads back to it; --max-cluster-version=${oldest} keeps a way back to etcd ${oldest}`;
+  }
+  return (
+    `set --max-cluster-version=${old} for a trial period; to go back after the rise, run ` +
+    `"etcdutl-ts downgrade ${old}", and then "etcdutl-ts migrate --target-version ${old}" on each stopped member`
+  );
+}
+
 function lowestOf(servers: readonly (string | undefined)[]): Version | undefined {
   let lowest: Version | undefined;
   for (const server of servers) {

@@ -4,7 +4,7 @@ import { messageOf } from '../../base/error-text.ts';
 import { readRootPassword } from '../authn/root-password.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
 import { CLUSTER_VERSION } from '../cluster/release.ts';
-import { isLower, minorText } from '../cluster/versions.ts';
+import { isLower, minorText, rollbackAdvice } from '../cluster/versions.ts';
 import type { Config } from '../config/config.ts';
 import type { RemoteCluster } from '../storage/remote-cluster.ts';
 import type { EtcdData } from './check-data.ts';
@@ -19,11 +19,11 @@ export function checkVersion(version: string | undefined, config: Config, report
   const limit = config.maxClusterVersion ?? CLUSTER_VERSION;
   const text = `version: the cluster is at ${minorText(version)}`;
   if (isLower(limit, version)) {
-    report.warn(`${text}, which max-cluster-version ${minorText(limit)} does not lower`);
+    report.warn(`${text}, which --max-cluster-version ${minorText(limit)} does not lower`);
   } else if (isLower(version, limit)) {
     report.warn(
       `${text}, and will rise to ${minorText(limit)} once all members have migrated. The old etcd ` +
-        'cannot start after that: set max-cluster-version for a trial period',
+        `cannot start after that: ${rollbackAdvice(version)}`,
     );
   } else report.ok(`${text}, and stays there`);
 }

@@ -189,7 +189,8 @@ describe('dry run', { skip: liveSkipReason('etcd') }, () => {
       output,
       /^0\n.*memory-mlock has no effect.*whole cluster: root-password-file sets/s,
     );
-    assert.equal(output.includes('will rise to 3.7'), etcdLine() !== '3.7');
+    const rise = /will rise to 3\.7.*--max-cluster-version=.*etcdutl-ts downgrade/;
+    assert.equal(rise.test(output), etcdLine() !== '3.7');
     assert.deepEqual(directoryDigests(etcd.folder), files);
   });
 

@@ -6,11 +6,13 @@ import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { checkServerVersion } from '../../cluster/check-version.ts';
 import { hexId } from '../../cluster/member.ts';
+import { CLUSTER_VERSION } from '../../cluster/release.ts';
 import {
   CLUSTER_VERSION_UNDECIDED,
   isLower,
   isSameMinor,
   minorText,
+  rollbackAdvice,
   versionText,
 } from '../../cluster/versions.ts';
 import type { FetchPeerVersions } from '../member-options.ts';
@@ -28,6 +30,10 @@ export interface MemberVersioningPorts {
   readonly onSettled: () => void;
   /** Takes a log snapshot, so that no server is sent entries that its version cannot apply. */
   readonly forceSnapshot: () => void;
+}
+
+function isDecided(version: string | undefined): boolean {
+  return isLower(versionText(CLUSTER_VERSION_UNDECIDED), version);
 }
 
 export class MemberVersioning {
@@ -63,6 +69,7 @@ export class MemberVersioning {
 
   start(): void {
     this.#checkLimit();
+    this.#warnOfRise();
     this.#monitor.start();
     this.#downgrades.start();
   }
@@ -84,8 +91,7 @@ export class MemberVersioning {
     this.#ports.onSettled();
     // After a downgrade, the log may hold entries that only newer servers can apply. After an
     // upgrade, it may hold 3.5's v2 entries, which crash a joining 3.7 server.
-    const isDecided = isLower(versionText(CLUSTER_VERSION_UNDECIDED), previous);
-    if (!isDecided || isSameMinor(version, previous)) return;
+    if (!isDecided(previous) || isSameMinor(version, previous)) return;
     const change = isLower(version, previous) ? 'downgrade' : 'upgrade';
     this.#ports.logger.info(`Cluster version ${change} detected, forcing snapshot`, {
       'prev-cluster-version': previous,
@@ -100,6 +106,17 @@ export class MemberVersioning {
     this.#ports.logger.warn(
       'the cluster version is above --max-cluster-version; lower it with etcdctl downgrade',
       { 'cluster-version': version, 'max-cluster-version': this.#maxClusterVersion },
+    );
+  }
+
+  /** Only at the start: a new member replays the versions of its cluster's past. */
+  #warnOfRise(): void {
+    const { version = '', downgradeTarget } = this.#owner.cluster;
+    const limit = this.#maxClusterVersion ?? CLUSTER_VERSION;
+    if (!isDecided(version) || !isLower(version, limit) || downgradeTarget !== undefined) return;
+    this.#ports.logger.warn(
+      'the cluster version will rise once all members allow it, and the old etcd cannot start after that',
+      { from: minorText(version), to: minorText(limit), advice: rollbackAdvice(version) },
     );
   }
 
