@@ -21,6 +21,7 @@ import {
   liveSkipReason,
   MemberProcess,
   type Place,
+  ROOT,
   run,
   temporaryFolder,
 } from '../support/processes.ts';
@@ -77,6 +78,12 @@ describe('the release archive', () => {
       const help = await run(join(RELEASE, name), ['--help']);
       assert.match(help.stdout + help.stderr, isEtcdutl ? /snapshot/ : /--listen-client-urls/);
     }
+  });
+
+  it('has the unit where the commands that install it expect it', () => {
+    const page = readFileSync(join(ROOT, 'contrib/systemd/README.md'), 'utf8');
+    const [, unit = ''] = /^install .* (\S+\.service) /m.exec(page) ?? assert.fail();
+    assert.match(readFileSync(join(RELEASE, unit), 'utf8'), /^ExecStart=etcd-ts$/m);
   });
 
   it('is not built if the executable fails to start', async (t) => {

@@ -43,7 +43,7 @@ const SKIPS: Readonly<Record<string, string | false>> = {
 // A guide spends most of its time waiting for elections, lease expiry and timeouts.
 describe('guides', { skip, concurrency: 3 }, () => {
   for (const name of readdirSync(FOLDER).filter((file) => file.endsWith('.md'))) {
-    // It needs three machines: see `procedures.live.test.ts`.
+    // It needs three machines: see `migration-guide.live.test.ts` and `procedures.live.test.ts`.
     if (name === 'migrate.md') continue;
     it(name, { skip: SKIPS[name] ?? false }, () => followGuide(join(FOLDER, name), OPTIONS[name]));
   }

@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ROOT } from '../../support/processes.ts';
+import { etcdLine, ROOT } from '../../support/processes.ts';
 import { SystemdContainer } from '../../support/systemd/systemd-container.ts';
 import { until } from '../../support/until.ts';
 
@@ -75,7 +75,7 @@ describe('a member under systemd', () => {
   after(() => box.dispose());
 
   it('is installed, serves, and stops cleanly', async () => {
-    await box.sh(block('useradd'));
+    await box.sh(`cd contrib/systemd\n${block('useradd')}${block('enable --now')}`);
     assert.equal(await box.sh('etcdctl put greeting hello'), 'OK');
     await box.sh('systemctl disable --now etcd-ts; test -e /var/lib/etcd/member/snap/db');
     assert.equal(await show('Result'), 'success');
@@ -85,16 +85,19 @@ describe('a member under systemd', () => {
 
   it("replaces etcd under etcd's own unit, and gives the data back", async () => {
     const start = `ExecStart=/usr/local/bin/etcd ${flags('a', '/var/lib/etcd')}`;
-    const unit = ['[Service]', 'Type=notify', 'User=etcd', 'NotifyAccess=all', start];
+    const unit = ['[Service]', 'Type=notify', 'User=etcd', start];
     await write('/etc/systemd/system/etcd.service', unit.join('\n'));
     await box.sh(`ln -s /opt/etcd/etcd /usr/local/bin/etcd
       systemd-run --unit b /opt/etcd/etcd ${flags('b', '/var/lib/b')}
       systemd-run --unit c /opt/etcd/etcd ${flags('c', '/var/lib/c')}
       systemctl start etcd`);
     await healthy();
-    await box.sh(block('ln -sf'));
+    const old = `old=${etcdLine()}`;
+    await box.sh(block('mv -n').replace('old=3.5', old));
     await healthy();
-    await box.sh('ln -sf /opt/etcd/etcd /usr/local/bin/etcd; systemctl restart etcd');
+    // The image need not have sudo.
+    const back = block('etcdutl-ts migrate').replace('sudo -u etcd', 'runuser -u etcd --');
+    await box.sh(`${old} program=/usr/local/bin/etcd\n${back}`);
     await healthy();
   });
 

@@ -31,7 +31,7 @@ mount -t tmpfs tmpfs /run
 for folder in /etc /usr/local/bin; do
   mkdir -p "/run/private$folder"
   cp -a "$folder/." "/run/private$folder"
-  [[ -d $1$folder ]] && cp -a "$1$folder/." "/run/private$folder"
+  [[ -d $1$folder ]] && cp -a --remove-destination "$1$folder/." "/run/private$folder"
   mount --bind "/run/private$folder" "$folder"
 done
 # The checkout and Node.js may be in a home directory, which units cannot read.

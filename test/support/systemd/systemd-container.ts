@@ -12,6 +12,7 @@ const BOOT = `set -e
   if [ -d $groups/systemd ]; then groups=$groups/systemd; fi
   mount -o remount,bind,rw $groups
   ln -s /opt/etcd-ts/tools/commands/etcd-ts.js /usr/local/bin/etcd-ts
+  ln -s /opt/etcd-ts/tools/commands/etcdutl-ts.js /usr/local/bin/etcdutl-ts
   ln -s /opt/etcd/etcdctl /usr/local/bin/etcdctl
   exec /lib/systemd/systemd --unit=multi-user.target`;
 

@@ -3,7 +3,8 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { skipWithout } from '../prerequisites.ts';
 import { ROOT, type RunResult, run, temporaryFolder } from '../processes.ts';
 
@@ -47,7 +48,7 @@ export class SystemdMachine {
       mkdirSync(dirname(target), { recursive: true });
       if (typeof content === 'string') writeFileSync(target, content);
       else if ('link' in content) symlinkSync(content.link, target);
-      else cpSync(join(ROOT, content.copy), target);
+      else cpSync(resolve(ROOT, content.copy), target, { dereference: true });
     }
     const child = spawn(BOOT, [folder, ROOT, process.execPath], {
       stdio: ['ignore', 'pipe', 'inherit'],
@@ -55,13 +56,18 @@ export class SystemdMachine {
     const [pid] = (await once(child.stdout, 'data')) as [Buffer];
     const machine = new SystemdMachine(folder, child, pid.toString().trim());
     while ((await machine.run('systemctl', 'is-system-running')).code !== 0) {
-      await new Promise((resolve) => setTimeout(resolve, 50));
+      await sleep(50);
     }
     return machine;
   }
 
+  /** The options with which `nsenter` runs a command in this machine. */
+  get entry(): string[] {
+    return ['-t', this.#pid, '--mount', '--pid', '--cgroup'];
+  }
+
   run(...command: readonly string[]): Promise<RunResult> {
-    return run('nsenter', ['-t', this.#pid, '--mount', '--pid', '--cgroup', ...command]);
+    return run('nsenter', [...this.entry, ...command]);
   }
 
   /** What systemd knows of a unit. */
