@@ -6,7 +6,7 @@ import type { PeerAgents } from '../../client/peer-agents.ts';
 import { limitConnect } from '../../client/peer-request.ts';
 import type { MemberUrl } from '../../config/member-url.ts';
 import { PeerError } from '../peer-error.ts';
-import { type ResponseListener, StreamResponseParser } from '../wire/stream-response.ts';
+import { type ResponseListener, ResponseParser } from '../wire/response-parser.ts';
 
 /** Shared by all streams: each read is decoded before the next begins. */
 const readBuffer = new Uint8Array(64 * 1024);
@@ -33,14 +33,14 @@ export interface StreamConnectionPorts {
 
 export class StreamConnection {
   readonly #listener: StreamListener;
-  readonly #parser: StreamResponseParser;
+  readonly #parser: ResponseParser;
   #socket: Socket | undefined;
   #dialTimer: Timer | undefined;
   #isClosed = false;
 
   constructor(request: StreamRequest, listener: StreamListener, ports: StreamConnectionPorts) {
     this.#listener = listener;
-    this.#parser = new StreamResponseParser(listener);
+    this.#parser = new ResponseParser(listener);
     this.#connect(request, ports).catch((error: unknown) => {
       if (error instanceof InvariantError) throw error;
       this.close(error);

@@ -7,9 +7,15 @@
  */
 
 import type { Socket } from 'node:net';
+import { defined } from '../../../base/assert.ts';
 import { runningMsSince } from '../../../base/running-time.ts';
 import { realClock } from '../../platform/real-ports.ts';
 import { PeerError } from '../peer-error.ts';
+import {
+  type ResponseHead,
+  type ResponseListener,
+  ResponseParser,
+} from '../wire/response-parser.ts';
 
 /**
  * Maximum requests in flight; more are sent as responses arrive. The server handles everything it
@@ -17,13 +23,8 @@ import { PeerError } from '../peer-error.ts';
  */
 export const PIPELINE_DEPTH_MAX = 256;
 const RESPONSE_BYTES_MAX = 16 * 1024;
-const HEAD = /^HTTP\/1\.1 ([2-5]\d\d) .*\r\ncontent-length: *(\d+)\r\n/is;
-const HEAD_END = '\r\n\r\n';
 
-export interface PipelinedResponse {
-  readonly status: number;
-  /** The status line and the header fields. */
-  readonly head: string;
+export interface PipelinedResponse extends ResponseHead {
   readonly body: Buffer;
 }
 
@@ -45,7 +46,9 @@ export class PipelinedConnection {
   readonly #unsent: Uint8Array[] = [];
   /** The send time of each request in flight: the head of `#pending`. */
   readonly #sentAtMs: number[] = [];
-  #unread: Buffer = Buffer.alloc(0);
+  /** The response that is being read. */
+  #head: ResponseHead | undefined;
+  readonly #body: Uint8Array[] = [];
   #usedAtMs = performance.now();
   #timer: NodeJS.Timeout | undefined;
   #hasConnected = false;
@@ -101,22 +104,36 @@ export class PipelinedConnection {
 
   #read(bytes: Buffer): void {
     this.#usedAtMs = performance.now();
-    let unread = this.#unread.length === 0 ? bytes : Buffer.concat([this.#unread, bytes]);
-    for (let at = unread.indexOf(HEAD_END); at >= 0; at = unread.indexOf(HEAD_END)) {
-      const start = at + HEAD_END.length;
-      const head = unread.toString('latin1', 0, start);
-      const [, status, length] = HEAD.exec(head) ?? [];
-      if (length === undefined || this.#sentAtMs.length === 0) return this.close();
-      const end = start + Number(length);
-      if (end > unread.length) break;
-      const body = unread.subarray(start, end);
-      this.#sentAtMs.shift();
-      this.#pending.shift()?.resolve({ status: Number(status), head, body });
-      unread = unread.subarray(end);
+    try {
+      for (let at = 0; at < bytes.length; ) {
+        if (this.#sentAtMs.length === 0) return this.close();
+        at = this.#parser.parse(bytes, bytes.length, at);
+        if (this.#parser.isComplete) this.#complete();
+      }
+    } catch (error) {
+      if (!(error instanceof PeerError)) throw error;
+      return this.close();
     }
-    this.#unread = unread;
-    if (unread.length > RESPONSE_BYTES_MAX) this.close();
     this.#flush();
+  }
+
+  readonly #listener: ResponseListener = {
+    onHead: (head) => {
+      const { 'content-length': length, 'transfer-encoding': coding } = head.headers;
+      if (coding !== undefined || !(Number(length) <= RESPONSE_BYTES_MAX))
+        throw new PeerError('PEER_MALFORMED', 'a pipelined response must state a short length');
+      this.#head = head;
+    },
+    // The socket does not reuse its buffers.
+    onBody: (part) => void this.#body.push(part),
+  };
+  #parser = new ResponseParser(this.#listener);
+
+  #complete(): void {
+    const { status, headers } = defined(this.#head, 'a complete response must have a head');
+    this.#parser = new ResponseParser(this.#listener);
+    this.#sentAtMs.shift();
+    this.#pending.shift()?.resolve({ status, headers, body: Buffer.concat(this.#body.splice(0)) });
   }
 
   #closeWhenLate(limitMs: () => number): void {

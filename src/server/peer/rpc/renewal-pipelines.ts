@@ -74,7 +74,7 @@ export class RenewalPipelines {
       if (isUnreachable) this.#failedAtMs.set(peerURL, performance.now());
       throw error;
     });
-    const neverBlocks = response.head.includes(PIPELINING_HEADER);
+    const neverBlocks = response.headers[PIPELINING_HEADER.toLowerCase()] !== undefined;
     if (neverBlocks) leader.timeouts.responseMs = this.#timeouts.requestMs;
     return response;
   }

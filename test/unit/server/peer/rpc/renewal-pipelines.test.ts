@@ -89,7 +89,7 @@ describe('pipelined lease renewals', () => {
 
   for (const [name, response] of Object.entries({
     'a chunked response': 'HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
-    'an interim response': 'HTTP/1.1 100 Continue\r\nContent-Length: 0\r\n\r\n',
+    'a response without a length': 'HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\n\r\n',
     'an oversized response header': 'x'.repeat(20_000),
   })) {
     it(`${name} rejects the request`, async (t) => {

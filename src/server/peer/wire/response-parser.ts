@@ -1,6 +1,7 @@
 /**
- * Parses the HTTP/1.1 response that carries a message stream. Node's client would allocate two
- * buffers for each read, and pass them through two streams, which costs more than raft's work.
+ * Parses an HTTP/1.1 response on a connection that Node's client cannot serve. That client cannot
+ * pipeline. For each read of a message stream, it would also allocate two buffers, and pass them
+ * through two streams, which costs more than raft's work.
  */
 import { PeerError } from '../peer-error.ts';
 
@@ -24,7 +25,7 @@ export interface ResponseListener {
 /** `size` is the line before a chunk, and `chunk end` the empty line after it. */
 type State = 'status' | 'headers' | 'size' | 'data' | 'chunk end' | 'complete';
 
-export class StreamResponseParser {
+export class ResponseParser {
   readonly #listener: ResponseListener;
   #state: State = 'status';
   #line = '';
@@ -32,6 +33,8 @@ export class StreamResponseParser {
   #lineBytes = 0;
   #status = 0;
   #headers: Record<string, string | undefined> = {};
+  /** Of the last header. */
+  #name = '';
   #isChunked = false;
   /** The rest of the chunk or the body. Infinity for a body that lasts until the connection closes. */
   #dataBytes = 0;
@@ -49,9 +52,13 @@ export class StreamResponseParser {
     return this.isComplete || this.#dataBytes === Infinity;
   }
 
-  /** Parses the first `length` of `bytes`. Throws PEER_MALFORMED, or what the listener throws. */
-  parse(bytes: Uint8Array, length: number): void {
-    for (let at = 0; at < length && !this.isComplete; ) {
+  /**
+   * Parses `bytes` from `start` to `length`, or to the end of the response, and returns that position.
+   * Throws PEER_MALFORMED, or what the listener throws.
+   */
+  parse(bytes: Uint8Array, length: number, start = 0): number {
+    let at = start;
+    while (at < length && !this.isComplete) {
       if (this.#state === 'data') {
         const count = Math.min(this.#dataBytes, length - at);
         this.#lineBytes = 0;
@@ -61,6 +68,7 @@ export class StreamResponseParser {
         at += count;
       } else this.#addToLine(bytes[at++] as number);
     }
+    return at;
   }
 
   #addToLine(byte: number): void {
@@ -78,11 +86,20 @@ export class StreamResponseParser {
       this.#state = 'size';
     } else if (this.#state === 'status') this.#beginHead(line);
     else if (line === '') this.#endHead();
-    else {
-      const colon = line.indexOf(':');
-      if (colon < 1) throw malformed('a header has no name');
-      this.#headers[line.slice(0, colon).toLowerCase()] = line.slice(colon + 1).trim();
-    }
+    else this.#addHeader(line);
+  }
+
+  /** A line that begins with white space continues the previous header. */
+  #addHeader(line: string): void {
+    const isFolded = line.startsWith(' ') || line.startsWith('\t');
+    const colon = isFolded ? -1 : line.indexOf(':');
+    if (!isFolded) this.#name = line.slice(0, Math.max(colon, 0)).toLowerCase();
+    if (this.#name === '') throw malformed('a header has no name');
+    const [earlier, value] = [this.#headers[this.#name], line.slice(colon + 1).trim()];
+    const isContinued = isFolded || (earlier !== undefined && this.#name === 'transfer-encoding');
+    this.#headers[this.#name] = isContinued
+      ? `${earlier}${isFolded ? '' : ','} ${value}`.trim()
+      : value;
   }
 
   #beginHead(line: string): void {
@@ -90,6 +107,7 @@ export class StreamResponseParser {
     if (status === undefined) throw malformed('it has no status line');
     this.#status = Number(status);
     this.#headers = {};
+    this.#name = '';
     this.#state = 'headers';
   }
 
@@ -99,7 +117,7 @@ export class StreamResponseParser {
     // The final response follows an informational one.
     if (status < 200) return;
     const length = headers['content-length'];
-    this.#isChunked = headers['transfer-encoding']?.toLowerCase() === 'chunked';
+    this.#isChunked = isChunked(headers['transfer-encoding'] ?? '');
     if (this.#isChunked) this.#state = 'size';
     else if (/^\d+$/.test(length ?? '0')) this.#beginData(Number(length ?? Infinity));
     else throw malformed('its Content-Length is not a number');
@@ -110,6 +128,17 @@ export class StreamResponseParser {
     this.#dataBytes = bytes;
     this.#state = bytes === 0 ? 'complete' : 'data';
   }
+}
+
+/** Throws for a coding that changes the body, which the request has not asked for. */
+function isChunked(transferEncoding: string): boolean {
+  const codings = transferEncoding
+    .toLowerCase()
+    .split(/[ \t,]+/)
+    .filter((coding) => coding !== '' && coding !== 'identity')
+    .join();
+  if (codings === '' || codings === 'chunked') return codings !== '';
+  throw malformed('its Transfer-Encoding is not supported');
 }
 
 /** Ignores chunk extensions. A loop, since `parseInt` calls into V8's runtime. */
