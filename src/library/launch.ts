@@ -44,21 +44,22 @@ export async function launchCluster(
 }
 
 /** Starts again with other ports if another process takes one between its probe and the listen. */
-async function startGroup(
+function startGroup(
   plan: (group: MemberGroup) => Promise<FlagOptions[]>,
   log: EtcdOptions['log'],
 ): Promise<{ etcd: Etcd; members: EmbeddedMember[] }> {
   useHardwareCrc();
-  for (let attempts = 1; ; attempts++) {
-    const group = new MemberGroup();
-    try {
-      return { etcd: await group.start(() => plan(group), log), members: group.members };
-    } catch (error) {
-      const { port = 0 } =
-        error instanceof ListenError ? ((error.cause as { port?: number } | undefined) ?? {}) : {};
-      if (!group.chosenPorts.has(port) || attempts === START_ATTEMPTS) throw error;
-    }
-  }
+  let group: MemberGroup;
+  const attempt = async () => {
+    group = new MemberGroup();
+    return { etcd: await group.start(() => plan(group), log), members: group.members };
+  };
+  const delayMs = (error: unknown, failures: number): number | undefined => {
+    const { port = 0 } =
+      error instanceof ListenError ? ((error.cause as { port?: number } | undefined) ?? {}) : {};
+    return group.chosenPorts.has(port) && failures < START_ATTEMPTS ? 0 : undefined;
+  };
+  return retry(attempt, { delayMs, pause: () => Promise.resolve() });
 }
 
 function checkCluster(size: number, options: object): void {

@@ -26,10 +26,11 @@ const LONG_PAUSES_MAX = 400;
 /** The length of a long pause, in compaction pauses. */
 const LONG_PAUSE_FACTOR = 3;
 /**
- * After this many batches a pass takes no more long pauses, and each pause overlaps its batch.
- * Otherwise millions of rows would not be removed before the next compaction is due.
+ * After this many batches a pass takes no more long pauses. Its short pause then runs during each
+ * batch, not after it, and only limits the batches per second. Otherwise millions of rows would not
+ * be removed before the next compaction is due.
  */
-const THROTTLED_BATCHES_MAX = 500;
+const LONG_PASS_BATCHES = 500;
 /** About a millisecond of work. */
 const STRETCHES_PER_TURN = 512;
 
@@ -120,7 +121,7 @@ export class RemovalPass {
     for (let from = revisionKey(start, 0); ; ) {
       if (!(await this.#hasAmpleSpace())) await this.#waitForSpace();
       if (!this.#options.shouldContinue()) return false;
-      const pausing = this.#isUnthrottled ? this.#ports.compactionPause() : undefined;
+      const pausing = this.#isLongPass ? this.#ports.compactionPause() : undefined;
       const last = await this.#batch(from, to);
       if (!this.#options.shouldContinue()) return false;
       if (last === undefined) return true;
@@ -130,12 +131,12 @@ export class RemovalPass {
     }
   }
 
-  get #isUnthrottled(): boolean {
-    return this.#rows >= THROTTLED_BATCHES_MAX * this.#options.batchLimit;
+  get #isLongPass(): boolean {
+    return this.#rows >= LONG_PASS_BATCHES * this.#options.batchLimit;
   }
 
   get #needsLongPause(): boolean {
-    if (this.#isUnthrottled) return false;
+    if (this.#isLongPass) return false;
     const { bytes, appliedIndex } = this.#sinceLongPause;
     if (bytes < Math.max(LONG_PAUSE_BYTES_MIN, this.#options.rowBytes / LONG_PAUSES_MAX))
       return false;

@@ -71,7 +71,9 @@ export async function writeExecutable(
 
 /** Compiled code is valid only for the V8 that has made it, so the target's Node.js does that. */
 function writeCompiledCode(source: string, path: string, target: Target): void {
-  const [from, to, parameters] = [source, path, BUNDLE_PARAMETERS].map((one) => JSON.stringify(one));
+  const [from, to, parameters] = [source, path, BUNDLE_PARAMETERS].map((one) =>
+    JSON.stringify(one),
+  );
   const compiled = `vm.compileFunction(fs.readFileSync(${from}, 'utf8'), ${parameters}, { produceCachedData: true })`;
   evaluate(target, `fs.writeFileSync(${to}, ${compiled}.cachedData)`);
 }

@@ -3,6 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../base/assert.ts';
 import type { FileHandle, OpenMode } from '../../base/ports/file-system.ts';
+import { retry } from '../../base/retry.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
 
 const ATTEMPTS = 5;
@@ -36,15 +37,11 @@ function withRepeatableReads(file: FileHandle): FileHandle {
 }
 
 /** A read that races with etcd's writes sees corrupt data. Only a failure that persists is real. */
-export async function readConsistently<T>(read: () => T): Promise<T> {
-  for (let attempt = 1; attempt < ATTEMPTS; attempt++) {
-    try {
-      return read();
-    } catch {
-      await sleep(RETRY_MS);
-    }
-  }
-  return read();
+export function readConsistently<T>(read: () => T): Promise<T> {
+  return retry(async () => read(), {
+    delayMs: (_, failures) => (failures < ATTEMPTS ? RETRY_MS : undefined),
+    pause: sleep,
+  });
 }
 
 /**

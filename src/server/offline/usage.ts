@@ -80,11 +80,11 @@ async function usageOfFile(file: BboltFile, index: RowIndex): Promise<UsageRepor
   }
   const neededBytes = keys.bytes + others.bytes + FIXED_PAGES * pageBytes;
   const report = index.report(file.sizeBytes, file.sizeBytes - neededBytes);
-  // A snapshot of etcd-ts is denser than etcd's layout.
-  const padding =
-    Math.max(index.rowBytes, keys.bytes - Math.max(0, neededBytes - file.sizeBytes)) /
-    Math.max(1, index.rowBytes);
-  return { ...report, compactableBytes: Math.round(report.compactableBytes * padding) };
+  // A snapshot of etcd-ts is denser than etcd's layout, and so lacks some of that layout's padding.
+  const absentPaddingBytes = Math.max(0, neededBytes - file.sizeBytes);
+  const keyPagesBytes = Math.max(index.rowBytes, keys.bytes - absentPaddingBytes);
+  const fileBytesPerRowByte = keyPagesBytes / Math.max(1, index.rowBytes);
+  return { ...report, compactableBytes: Math.round(report.compactableBytes * fileBytesPerRowByte) };
 }
 
 /** The index of the rows under a prefix. Unlike a start, it accepts a history with gaps. */
