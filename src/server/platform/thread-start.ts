@@ -6,6 +6,7 @@ import type { Worker, WorkerOptions } from 'node:worker_threads';
 import { messageOf } from '../../base/error-text.ts';
 import { humanBytes } from '../../base/human-bytes.ts';
 import { reservableMemory } from './reservable-memory.ts';
+import { ThreadError } from './thread-error.ts';
 import { THREAD_LOADED } from './thread-port.ts';
 import type { WorkerScript } from './worker-script.ts';
 
@@ -95,7 +96,7 @@ async function awaitLoaded<Message>(
       // 'exit' follows every error.
       worker.on('error', (error: Error) => (failure ??= error));
       worker.on('exit', (code) => {
-        failure ??= new Error(`it exited with code ${code}`);
+        failure ??= new ThreadError(`it exited with code ${code}`);
         if (hasStarted) onExit?.(failure);
         else reject(failure);
       });
@@ -124,7 +125,7 @@ function checkMemory(): void {
   const needed = (loadingThreads + 1) * THREAD_BYTES;
   if (bytes >= needed) return;
   const left = humanBytes(Math.max(bytes, 0));
-  throw new Error(`it needs to reserve ${humanBytes(needed)}, but ${limit} leaves ${left}`);
+  throw new ThreadError(`it needs to reserve ${humanBytes(needed)}, but ${limit} leaves ${left}`);
 }
 
 function optionsOf(plan: ThreadPlan): WorkerOptions {

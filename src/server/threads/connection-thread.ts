@@ -6,7 +6,6 @@ import type { Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Worker } from 'node:worker_threads';
 import { defined } from '../../base/assert.ts';
-import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { type RelayedTable, RelayServer, type SharedMessages } from '../../grpc/index.ts';
@@ -14,6 +13,7 @@ import { MemoryBudget } from '../../http2/index.ts';
 import { RELAYED_METADATA } from '../api/relayed/main-thread-methods.ts';
 import { setOrigin } from '../net/connection-origin.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { ThreadError } from '../platform/thread-error.ts';
 import { startThread } from '../platform/thread-start.ts';
 import { WorkerScript } from '../platform/worker-script.ts';
 import { PortSocket } from './port-socket.ts';
@@ -38,14 +38,6 @@ const START_WAIT_MS = 3000;
  * assigned none until it runs. A failure is fatal to the member only in `running`.
  */
 type Phase = 'starting' | 'late' | 'running' | 'closed';
-
-class ThreadError extends CodedError<'THREAD_FAILED'> {
-  override readonly name = 'ThreadError';
-
-  constructor(cause: unknown) {
-    super('THREAD_FAILED', `a connection thread failed: ${messageOf(cause)}`, { cause });
-  }
-}
 
 export interface ConnectionThreadPorts {
   /** etcd's services, and the internal methods of `MainThreadMethod`. */
@@ -222,7 +214,10 @@ export class ConnectionThread {
 
   #fail(cause: unknown): void {
     if (this.#phase === 'closed') return;
-    if (this.#phase === 'running') return this.#ports.fatal(new ThreadError(cause));
+    if (this.#phase === 'running')
+      return this.#ports.fatal(
+        new ThreadError(`a connection thread failed: ${messageOf(cause)}`, cause),
+      );
     void this.close(0);
     this.#ports.onStartFailure(cause);
     this.#releaseSockets(this.#ports.giveBack);

@@ -7,6 +7,7 @@ import { messageOf } from '../../../base/error-text.ts';
 import { FileError, type FileSystem } from '../../../base/ports/file-system.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { bytesSource } from '../../../bbolt/index.ts';
+import { ThreadError } from '../../platform/thread-error.ts';
 import { type ThreadScript, ThreadStartError } from '../../platform/thread-start.ts';
 import { RowStreamDecoder } from '../../snapshot/row-stream.ts';
 import {
@@ -37,7 +38,8 @@ export async function importInThread(path: string, script?: ThreadScript): Promi
   const thread = new JobThread(undefined, script);
   // A thread that dies fails the file, not the member.
   const fail = (error: unknown): never => {
-    if (error instanceof CodedError || error instanceof ThreadStartError) throw error;
+    const isOfFile = error instanceof CodedError && !(error instanceof ThreadError);
+    if (isOfFile || error instanceof ThreadStartError) throw error;
     throw new FileError('FILE_IO', {
       path,
       message: `failed to read ${path}: ${messageOf(error)}`,

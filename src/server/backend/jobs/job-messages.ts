@@ -5,6 +5,7 @@ import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
 import { BboltError } from '../../../bbolt/index.ts';
 import { MembershipError } from '../../cluster/membership-error.ts';
 import type { Membership } from '../../cluster/stored-membership.ts';
+import { ThreadError } from '../../platform/thread-error.ts';
 import { SnapshotError } from '../../snapshot/snapshot-error.ts';
 import type { SnapshotFacts } from '../../snapshot/snapshot-facts.ts';
 import {
@@ -61,6 +62,6 @@ export function errorOf({ name, message, code, path = '' }: JobFailure): Error {
     case 'MembershipError':
       return new MembershipError(code as MembershipError['code'], message);
     default:
-      return new Error(message);
+      return new ThreadError(message);
   }
 }
