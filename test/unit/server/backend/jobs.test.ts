@@ -165,7 +165,7 @@ describe('snapshot thread', () => {
     await thread.call('openSnapshot', thread.directory, 'bbolt');
     const { mock } = t.mock.method(thread, 'call');
     await thread.parts().next();
-    await Promise.all(mock.calls.map(({ result }) => result));
+    await Promise.all(mock.calls.map(async ({ result }) => result));
     assert.equal(mock.callCount(), PARTS_AHEAD_MAX);
     await thread.release();
   });
