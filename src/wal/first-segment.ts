@@ -19,7 +19,8 @@ export function writeZerosAhead(file: FileHandle, start: number, end: number): v
   const stepStart = end - (end % ZEROED_STEP_BYTES);
   if (start > 0 && start >= stepStart) return;
   const stepEnd = Math.min(stepStart + ZEROED_STEP_BYTES, file.sizeBytes());
-  if (end < stepEnd) file.writeZeros(end, stepEnd);
+  // Where blocks cannot be allocated without writing them, the whole segment has been written.
+  if (end < stepEnd && file.tryAllocate(end, stepEnd)) file.writeZeros(end, stepEnd);
 }
 
 /** Whether it is too early to prepare the second segment, which many members never need. */

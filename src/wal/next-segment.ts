@@ -2,7 +2,7 @@ import type { FileHandle, FileSystem } from '../base/ports/file-system.ts';
 
 /** Bytes written and synced per step; small, so that a step delays an append only briefly. */
 const FILL_STEP_BYTES = 256 * 1024;
-/** Reserving writes nothing, except on a file system without `fallocate`. */
+/** Reserving writes nothing. */
 const RESERVE_STEP_BYTES = 1024 * 1024;
 
 /**
@@ -17,6 +17,8 @@ export class NextSegment {
   #count = 0;
   #reservedBytes = 0;
   #filledBytes = 0;
+  /** False once the file system has failed to reserve. Filling the segment then allocates it. */
+  #canReserve = true;
   #file: FileHandle | undefined;
 
   constructor(options: { files: FileSystem; directory: string; segmentBytes: number }) {
@@ -26,22 +28,25 @@ export class NextSegment {
     for (const name of ['0.tmp', '1.tmp']) this.#removeIfExists(`${this.#directory}/${name}`);
   }
 
-  /** Bytes that are left to reserve. */
+  /** Bytes that are left to allocate. */
   get missingBytes(): number {
-    return this.#segmentBytes - this.#reservedBytes;
+    return this.#segmentBytes - Math.max(this.#reservedBytes, this.#filledBytes);
   }
 
   /** Whether {@link prepare} has work to do, if `zeroBytes` should be filled by now. */
   isDue(zeroBytes: number): boolean {
-    return this.missingBytes > 0 || this.#filledBytes < Math.min(zeroBytes, this.#segmentBytes);
+    return this.#isReserving || this.#filledBytes < Math.min(zeroBytes, this.#segmentBytes);
   }
 
   /** Reserves one more step. Once all is reserved, fills one more step with zeros. */
   prepare(): void {
     const file = this.#ensureOpen();
-    if (this.missingBytes > 0) {
+    if (this.#isReserving) {
+      const start = this.#reservedBytes;
       this.#reservedBytes += Math.min(RESERVE_STEP_BYTES, this.missingBytes);
-      file.preallocate(this.#reservedBytes);
+      this.#canReserve = file.tryAllocate(start, this.#reservedBytes);
+      // If a quota is exhausted, the backend needs the part that has been reserved.
+      if (!this.#canReserve) return this.discard();
     } else {
       const start = this.#filledBytes;
       this.#filledBytes = Math.min(start + FILL_STEP_BYTES, this.#segmentBytes);
@@ -51,14 +56,15 @@ export class NextSegment {
   }
 
   /**
-   * Returns the file, which the caller must rename and close. The part that is not reserved yet
-   * becomes a hole: appends are waiting, and reserving it could take seconds.
+   * Returns the file, which the caller must rename and close. The part that is not allocated yet
+   * becomes a hole: appends are waiting, and allocating it could take seconds.
    */
   take(): FileHandle {
     const file = this.#ensureOpen();
     if (this.missingBytes > 0) file.truncate(this.#segmentBytes);
     this.#forget();
     this.#count++;
+    this.#canReserve = true;
     return file;
   }
 
@@ -68,6 +74,10 @@ export class NextSegment {
     this.#file.close();
     this.#removeIfExists(this.#file.path);
     this.#forget();
+  }
+
+  get #isReserving(): boolean {
+    return this.#canReserve && this.missingBytes > 0;
   }
 
   #forget(): void {

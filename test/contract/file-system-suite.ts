@@ -118,6 +118,20 @@ export function fileSystemSuite(name: string, make: () => FileSystemUnderTest): 
     assert.deepEqual([...files.readFile(`${directory}/a`)], [1, 0, 3, 0, 0, 0]);
   });
 
+  check(
+    'tryAllocate -> the content stays, and on success the file is long enough',
+    (files, directory) => {
+      writeFile(files, `${directory}/a`, [1, 2]);
+      const file = files.open(`${directory}/a`, 'write');
+      if (file.tryAllocate(1, 10_000)) assert.equal(file.sizeBytes(), 10_000);
+      file.tryAllocate(0, 1);
+      file.close();
+      const bytes = files.readFile(`${directory}/a`);
+      assert.deepEqual([...bytes.subarray(0, 2)], [1, 2]);
+      assert.ok(bytes.subarray(2).every((byte) => byte === 0));
+    },
+  );
+
   check('preallocate -> longer and zero-filled, never shorter', (files, directory) => {
     writeFile(files, `${directory}/a`, [1, 2]);
     const file = files.open(`${directory}/a`, 'write');

@@ -358,6 +358,11 @@ class MemoryFileHandle implements FileHandle {
     if (sizeBytes > this.#file.sizeBytes) this.#file.resize(sizeBytes);
   }
 
+  tryAllocate(_start: number, end: number): boolean {
+    if (end > this.#file.sizeBytes) this.preallocate(end);
+    return true;
+  }
+
   writeZeros(start: number, end: number): void {
     const sizeBytes = this.#file.sizeBytes;
     this.preallocate(end);

@@ -40,6 +40,11 @@ export interface FileHandle {
   /** Extends the file with zeros to at least `sizeBytes`, and allocates its disk blocks. */
   preallocate(sizeBytes: number): void;
   /**
+   * Allocates the blocks from `start` to `end` without writing them, and extends the file if needed.
+   * Returns false if the file system cannot, or is full; a part may be allocated then.
+   */
+  tryAllocate(start: number, end: number): boolean;
+  /**
    * Writes zeros from `start` to `end`. Slower than {@link preallocate}, but the sync of a later
    * write to this range need not update the file's metadata.
    */

@@ -68,6 +68,7 @@ function dropFileWrites(path: string, file: FileHandle | undefined): FileHandle 
     write: skip,
     truncate: skip,
     preallocate: skip,
+    tryAllocate: () => true,
     writeZeros: skip,
     dataSync: skip,
     dataSyncAsync: skipAsync,

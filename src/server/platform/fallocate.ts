@@ -9,15 +9,14 @@ const FALLOCATE = 'int fallocate(int, int, int64_t, int64_t)';
 const BLOCK_BYTES = 512;
 
 /**
- * Extends a file from `start` to `end` with allocated blocks that read as zeros. Returns false if
- * that failed for any reason, possibly halfway. The caller must then write the range, which also
- * reports a full disk.
+ * Allocates the blocks from `start` to `end` of a file that has no hole before `start`. Its content
+ * stays, and new blocks read as zeros. Returns false if that failed for any reason, possibly halfway.
+ * Only writing the range then tells whether the disk is full.
  */
 export function tryFallocate(descriptor: number, start: number, end: number): boolean {
   const fallocate = libcFunction(FALLOCATE);
   return (
-    fallocate?.(descriptor, 0, start, end - start) === 0 &&
-    hasBlocks(fstatSync(descriptor), end - start)
+    fallocate?.(descriptor, 0, start, end - start) === 0 && hasBlocks(fstatSync(descriptor), end)
   );
 }
 

@@ -260,6 +260,10 @@ class NodeFileHandle implements FileHandle {
     });
   }
 
+  tryAllocate(start: number, end: number): boolean {
+    return attempt('preallocate', this.path, () => tryFallocate(this.#descriptor, start, end));
+  }
+
   writeZeros(start: number, end: number): void {
     attempt('preallocate', this.path, () => {
       for (let at = start; at < end; at += ZEROS.length) {

@@ -67,6 +67,7 @@ export class ProgressLine {
       },
       truncate: (sizeBytes) => file.truncate(sizeBytes),
       preallocate: (sizeBytes) => file.preallocate(sizeBytes),
+      tryAllocate: (start, end) => file.tryAllocate(start, end),
       writeZeros: (start, end) => file.writeZeros(start, end),
       dataSync: () => file.dataSync(),
       dataSyncAsync: () => file.dataSyncAsync(),

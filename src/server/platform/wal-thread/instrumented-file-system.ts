@@ -91,6 +91,7 @@ function delegateTo(file: FileHandle): FileHandle {
     write: (bytes, position) => file.write(bytes, position),
     truncate: (sizeBytes) => file.truncate(sizeBytes),
     preallocate: (sizeBytes) => file.preallocate(sizeBytes),
+    tryAllocate: (start, end) => file.tryAllocate(start, end),
     writeZeros: (start, end) => file.writeZeros(start, end),
     dataSync: () => file.dataSync(),
     dataSyncAsync: () => file.dataSyncAsync(),
