@@ -29,14 +29,17 @@ export async function startMemberOrProxy(
   checkDataDir(dataDir, files);
   const role = previousRole(directories, files, logger);
   if (role === 'proxy' || (role === undefined && v2Proxy.mode !== 'off')) {
-    return startV2Proxy(config, logger);
+    return (await loadV2Proxy()).start(config, logger);
   }
+  // Loaded now, since an upgrade may replace the installed files while discovery waits.
+  const mayFallBack = v2Proxy.isFallback && config.discovery !== undefined;
+  const fallback = mayFallBack ? await loadV2Proxy() : undefined;
   try {
     return await startMember(config, logger);
   } catch (error) {
-    if (!v2Proxy.isFallback || !isFull(error)) throw error;
+    if (fallback === undefined || !isFull(error)) throw error;
     logger.warn('discovery cluster is full, falling back to proxy', { error });
-    return startV2Proxy(config, logger);
+    return fallback.start(config, logger);
   }
 }
 
@@ -55,7 +58,6 @@ function isFull(error: unknown): boolean {
   return cause instanceof DiscoveryError && cause.code === 'DISCOVERY_FULL';
 }
 
-async function startV2Proxy(config: Config, logger: NamedLogger): Promise<RunningServer> {
-  const { V2ProxyServer } = await import('../proxy/http/v2-proxy-server.ts');
-  return V2ProxyServer.start(config, logger);
+async function loadV2Proxy(): Promise<{ readonly start: StartServer }> {
+  return (await import('../proxy/http/v2-proxy-server.ts')).V2ProxyServer;
 }

@@ -1,4 +1,5 @@
 /** Phase 1: reads the files that the flags name. It opens nothing that has to be closed. */
+import { assert } from '../../base/assert.ts';
 import { checkRecipients } from '../backup/encryption.ts';
 import type { DialTls } from '../client/peer-agents.ts';
 import type { Config } from '../config/config.ts';
@@ -26,6 +27,7 @@ export async function prepare(
   logger: NamedLogger,
   names: NameResolver,
 ): Promise<Prepared> {
+  const code = await loadOptionalCode(config);
   await checkRecipients(config.backup?.recipients ?? []);
   const peerTls = await PeerTls.open(config.peerTls, logger);
   const settings = await openLiveSettings(config, logger);
@@ -33,11 +35,10 @@ export async function prepare(
   const bootstrapPorts: BootstrapPorts = {
     names,
     remote: new HttpRemoteCluster(dialTls),
-    discover: async (service, own) => {
-      const { discover } = await import('../discovery/discover.ts');
-      return discover(service, own, logger.named('discovery'));
+    discover: (service, own) => {
+      assert(code.discovery !== undefined, 'discovery must be configured');
+      return code.discovery.discover(service, own, logger.named('discovery'));
     },
   };
-  const code = await loadOptionalCode(config);
   return { config, code, logger, settings, peerTls, dialTls, bootstrapPorts };
 }

@@ -32,14 +32,14 @@ export async function serve(joined: Joined): Promise<Served> {
   listeners.serveMetrics(handlers);
   // The console starts early, to show why a member has no quorum, unless that would bypass auth.
   const awaitsAuth = config.rootPasswordFile !== '' && !member.auth.isEnabled;
-  if (!awaitsAuth) await serving.openConsole(listeners);
+  if (!awaitsAuth) serving.openConsole(listeners);
   const wait = (step: Promise<unknown>): Promise<unknown> =>
     awaitPeers(joined, step, handlers.metricsHttp);
   await wait(member.published);
   await wait(selfHealing.start());
   backups?.start();
   if (config.rootPasswordFile !== '') await wait(serving.services.enableAuth());
-  if (awaitsAuth) await serving.openConsole(listeners);
+  if (awaitsAuth) serving.openConsole(listeners);
   await listeners.serveClients(handlers);
   attempt.throwIfFailed();
   isStarting = false;

@@ -57,12 +57,12 @@ export class Serving implements Reloadable {
     return this.services.use(settings);
   }
 
-  /** Serves the web console if it has a listen URL. Otherwise its code is not even loaded. */
-  async openConsole(ports: MemberListeners): Promise<void> {
-    if (this.#config.console.urls.length === 0) return;
-    const { WebConsole } = await import('../console/web-console.ts');
+  /** Serves the web console if it has a listen URL. */
+  openConsole(ports: MemberListeners): void {
+    const code = this.#parts.code.console;
+    if (code === undefined) return;
     const { table, counters, record, onHandlerError } = this.handlers;
-    this.#console = new WebConsole({
+    this.#console = new code.WebConsole({
       member: this.#parts.member,
       extensionRpc: this.#parts.extensionRpc,
       disk: this.#parts.disk,
