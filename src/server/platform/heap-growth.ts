@@ -6,7 +6,8 @@
  * heap: every few megabytes. At 500 puts of 3.5 KB per second, that would be two pauses per second
  * of up to 25 ms each.
  */
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapStatistics } from 'node:v8';
+import { setHeapGrowingPercent } from './v8-flags.ts';
 
 /** How far the heap may grow beyond its live size before a full GC. V8's default is lower. */
 const HEAP_GROWTH_PERCENT = 200;
@@ -14,22 +15,11 @@ const SMALL_HEAP_GROWTH_PERCENT = 50;
 /** Buffers of this size in total indicate large values, for as many checks as `linger`. */
 const LARGE_VALUES = { bufferBytes: 16 * 1024 * 1024, checkMs: 500, linger: 10 } as const;
 
-export const CAN_DISABLE_REDUCER: boolean = Number.parseInt(process.versions.node, 10) >= 22;
-
 let growthPercent = HEAP_GROWTH_PERCENT;
 
 /** Applies to all threads. Call it early, while the heap is small. */
 export function letHeapGrow(): void {
   setHeapGrowth(HEAP_GROWTH_PERCENT);
-}
-
-/**
- * Turns off the collections that V8 starts once a process is idle, where Node.js can. They drop the
- * hidden classes of short-lived objects, and with them the optimized code, which a light load takes
- * minutes to regain. `memory-release.ts` collects garbage without that loss.
- */
-export function disableMemoryReducer(): void {
-  if (CAN_DISABLE_REDUCER) setFlagsFromString('--memory-reducer-gc-count=0');
 }
 
 /**
@@ -50,7 +40,7 @@ export function keepHeapSmall(): void {
 
 function setHeapGrowth(percent: number): void {
   growthPercent = percent;
-  setFlagsFromString(`--heap-growing-percent=${percent}`);
+  setHeapGrowingPercent(percent);
 }
 
 export function heapGrowthPercent(): number {

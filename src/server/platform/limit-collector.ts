@@ -4,10 +4,10 @@
  * amount, so three threads can fill a small container with garbage alone.
  */
 import { openSync, readSync } from 'node:fs';
-import { getHeapStatistics, setFlagsFromString } from 'node:v8';
-import { runInNewContext } from 'node:vm';
+import { getHeapStatistics } from 'node:v8';
 import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
 import { libcFunction } from './libc.ts';
+import { exposeGc, type Gc } from './v8-flags.ts';
 
 const LIMIT_KEY = 'etcd-ts memory limit';
 const MIB = 1024 * 1024;
@@ -107,15 +107,6 @@ export function collectNearLimit(): void {
     collector.check();
   };
   afterTurn();
-}
-
-type Gc = (options?: { type: 'minor' }) => void;
-
-function exposeGc(): Gc {
-  setFlagsFromString('--expose-gc');
-  // Otherwise buffers would be freed, and no longer counted, only some time after their collection.
-  setFlagsFromString('--no-concurrent-array-buffer-sweeping');
-  return runInNewContext('globalThis.gc ?? (() => {})') as Gc;
 }
 
 /** The file stays open, so that reading it needs no free descriptor. */

@@ -6,7 +6,8 @@
  * any of our code runs. So growth is switched off whenever the limit has been reached.
  */
 import { PerformanceObserver } from 'node:perf_hooks';
-import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
+import { getHeapSpaceStatistics } from 'node:v8';
+import { allowYoungGrowth, setMinSemiSpaceSize } from './v8-flags.ts';
 
 const MIB = 1024 * 1024;
 
@@ -17,7 +18,7 @@ export function limitYoungGeneration(bytes: number, due: Promise<void> = Promise
     // V8 doubles the size, and shrinks it again in an idle process.
     const fits = 4 * semiSpaceBytes() <= bytes;
     // Disable growth repeatedly: on Node 20 and 22, starting any thread enables it again.
-    if (!fits || !mayGrow) setFlagsFromString(`--semi-space-growth-factor=${fits ? 2 : 1}`);
+    if (!fits || !mayGrow) allowYoungGrowth(fits);
     mayGrow = fits;
   };
   void due.then(() => {
@@ -31,7 +32,7 @@ export function limitYoungGeneration(bytes: number, due: Promise<void> = Promise
  * hold for all threads, so theirs could not grow while the main thread's is at its limit.
  */
 export function presizeYoungGenerations(bytes: number): void {
-  setFlagsFromString(`--min-semi-space-size=${Math.ceil(bytes / 2 / MIB)}`);
+  setMinSemiSpaceSize(Math.ceil(bytes / 2 / MIB));
 }
 
 function semiSpaceBytes(): number {
