@@ -6,7 +6,12 @@ import {
   type RecordableHistogram,
 } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
-import { type ProcessFacts, readProcessFacts, residentBytes } from '../platform/process-facts.ts';
+import {
+  cpuSeconds,
+  type ProcessFacts,
+  readProcessFacts,
+  residentBytes,
+} from '../platform/process-facts.ts';
 import { shareInterval } from '../platform/shared-intervals.ts';
 import { goProcessSeries } from './go-series.ts';
 import { counter, gauge, type Series, type SeriesGroup } from './series.ts';
@@ -61,11 +66,6 @@ export function processSeries(): SeriesGroup {
       ...goProcessSeries(() => facts),
     ],
   };
-}
-
-function cpuSeconds(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1e6;
 }
 
 const NANOSECONDS = 1e-9;

@@ -1,23 +1,30 @@
-/** Finds the address by which other machines most likely reach this one. */
+/** The name of this machine, and the address by which others most likely reach it. A sandbox may hide both. */
 import { readFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
+import { hostname, networkInterfaces } from 'node:os';
 
 const ROUTES = '/proc/net/route';
 
+/** Empty if the system does not tell it. */
+export function ownHostName(): string {
+  try {
+    return hostname();
+  } catch {
+    return '';
+  }
+}
+
 /**
- * The first IPv4 address of the default route's interface. Undefined if there is no default route
- * or the routing table cannot be read.
+ * The first IPv4 address of the default route's interface. Undefined if there is no default route,
+ * or if the routing table or the interfaces cannot be read. Listing those takes a netlink socket.
  */
 export function findDefaultHost(): string | undefined {
-  let routes: string;
   try {
-    routes = readFileSync(ROUTES, 'utf8');
+    const name = defaultInterface(readFileSync(ROUTES, 'utf8'));
+    if (name === undefined) return undefined;
+    return networkInterfaces()[name]?.find(({ family }) => family === 'IPv4')?.address;
   } catch {
     return undefined;
   }
-  const name = defaultInterface(routes);
-  if (name === undefined) return undefined;
-  return networkInterfaces()[name]?.find(({ family }) => family === 'IPv4')?.address;
 }
 
 /**

@@ -1,10 +1,10 @@
 /** The production {@link NameResolver}: resolves host names and SRV records. */
 import { lookup, Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { messageOf } from '../../base/error-text.ts';
 import { ConfigError } from '../config/errors.ts';
 import type { NameResolver } from '../config/name-resolver.ts';
+import { ownHostName } from './default-host.ts';
 
 const RESOLV_CONF = '/etc/resolv.conf';
 
@@ -54,7 +54,7 @@ const NAME_LENGTH_MAX = 254;
  */
 export function searchedNames(name: string, settings: string): string[] {
   if (name.endsWith('.')) return [name];
-  let domains = [hostname().replace(/^[^.]*\.?/, '')];
+  let domains = [ownHostName().replace(/^[^.]*\.?/, '')];
   let ndots = 1;
   for (const line of settings.split('\n')) {
     const [keyword, ...words] = line.trim().split(/\s+/);

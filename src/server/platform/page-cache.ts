@@ -2,14 +2,13 @@
  * Reads a file in the calling thread, but only if that cannot wait for the disk. Decision 0031 says
  * why that takes both `mincore` and RWF_NOWAIT.
  */
-import { constants, readFileSync } from 'node:fs';
+import { constants } from 'node:fs';
 import { addressOf, libcFunction } from './libc.ts';
+import { hasUnknownFilter, processFile } from './process-facts.ts';
 
 const [F_SETFL, PROT_NONE, MAP_SHARED, RWF_NOWAIT] = [4, 0, 1, 8];
 /** Lets a file grow well beyond the size of a row file. The mapping takes only address space. */
 const MAPPED_BYTES_MIN = 128 * 1024 * 1024;
-/** Set to 1 by our systemd unit and our image, whose filters cannot kill the process for these calls. */
-const FILTER_VARIABLE = 'ETCDTS_MINCORE_ALLOWED';
 
 const DECLARATIONS = {
   fcntl: 'int fcntl(int, int, int)',
@@ -81,16 +80,7 @@ export class PageCache {
  * under a limit on address space, the mappings would take what V8 needs.
  */
 export function isPermitted(status: string, limits: string, env = process.env): boolean {
-  const isUnfiltered = /^Seccomp:\s+0$/m.test(status) || env[FILTER_VARIABLE] === '1';
-  return isUnfiltered && /^Max address space\s+unlimited/m.test(limits);
-}
-
-function processFile(name: string): string {
-  try {
-    return readFileSync(`/proc/self/${name}`, 'latin1');
-  } catch {
-    return '';
-  }
+  return !hasUnknownFilter(status, env) && /^Max address space\s+unlimited/m.test(limits);
 }
 
 function loadLibc(): Libc | undefined {

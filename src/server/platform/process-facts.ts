@@ -43,6 +43,29 @@ export function residentBytes(): number | undefined {
   }
 }
 
+/** The CPU time of all threads, or undefined if a system call filter denies `getrusage`. */
+export function cpuSeconds(): number | undefined {
+  try {
+    const { user, system } = process.cpuUsage();
+    return (user + system) / 1e6;
+  } catch {
+    return undefined;
+  }
+}
+
+/** The text of a file in `/proc/self`; empty if it cannot be read. */
+export function processFile(name: string): string {
+  return textOf(`/proc/self/${name}`);
+}
+
+/**
+ * Whether a system call filter may kill the process for an optional call, given the process's `status`.
+ * Our systemd unit and our image, whose filters do not, set the variable.
+ */
+export function hasUnknownFilter(status: string, env = process.env): boolean {
+  return !/^Seccomp:\s+0$/m.test(status) && env['ETCDTS_MINCORE_ALLOWED'] !== '1';
+}
+
 /** The soft limit called `name`, such as `Max open files`, in the text of `/proc/self/limits`. */
 export function parseLimit(limits: string, name: string): number | undefined {
   const line = limits.split('\n').find((each) => each.startsWith(`${name} `));

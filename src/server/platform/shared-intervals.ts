@@ -6,6 +6,7 @@
 import { performance } from 'node:perf_hooks';
 import { PauseDetector } from '../../base/pause-detector.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
+import { cpuSeconds } from './process-facts.ts';
 
 /** The default heartbeat interval, at which a member wakes anyway. */
 const STEP_MS = 100;
@@ -21,10 +22,8 @@ interface Interval {
 /** Has no timer of its own, so a thread without shared intervals notices no pause. */
 export const threadPauses = new PauseDetector({
   monotonicMs: () => performance.now(),
-  cpuMs: () => {
-    const { user, system } = process.cpuUsage();
-    return (user + system) / 1000;
-  },
+  // Without its CPU time, the process counts as busy.
+  cpuMs: () => 1000 * (cpuSeconds() ?? process.uptime()),
 });
 
 const intervals = new Set<Interval>();

@@ -1,5 +1,6 @@
 /** Lowers the scheduling priority of a background thread. */
 import { constants, getPriority, setPriority } from 'node:os';
+import { hasUnknownFilter, processFile } from './process-facts.ts';
 
 /**
  * Adds `increment` to the niceness of the calling thread, as `nice` does. An absolute value could
@@ -8,6 +9,9 @@ import { constants, getPriority, setPriority } from 'node:os';
 export function lowerThreadPriority(increment: number): void {
   // Only Linux has a priority for each thread; elsewhere this would set that of the whole process.
   if (process.platform !== 'linux' || increment === 0) return;
+  // `SystemCallFilter=~@resources` kills the process for this call. Container runtimes allow it.
+  const isSystemdUnit = process.env['INVOCATION_ID'] !== undefined;
+  if (isSystemdUnit && hasUnknownFilter(processFile('status'))) return;
   try {
     setPriority(Math.min(getPriority() + increment, constants.priority.PRIORITY_LOW));
   } catch {

@@ -1,6 +1,5 @@
 /** Runs the gRPC proxy in a process: listeners, cluster connection, health and metrics. */
 import type { RequestListener } from 'node:http';
-import { hostname } from 'node:os';
 import { InvariantError } from '../../base/assert.ts';
 import { CallCounters, GrpcServer } from '../../grpc/index.ts';
 import { goSeries } from '../metrics/go-series.ts';
@@ -11,6 +10,7 @@ import { httpServer } from '../net/http-server.ts';
 import { type ListeningPort, ListeningPorts } from '../net/listening-ports.ts';
 import { onCleanPaths } from '../net/request-target.ts';
 import { ServerTls } from '../net/tls/server-tls.ts';
+import { ownHostName } from '../platform/default-host.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
@@ -62,7 +62,7 @@ export class ProxyServer {
     this.#ports = ports;
     this.#cluster = cluster;
     this.#proxy = new Proxy(
-      { ...config.proxy, hostName: hostname() },
+      { ...config.proxy, hostName: ownHostName() },
       { ...TIME, upstream: cluster.client, logger },
     );
     const counters = new CallCounters({ hasExtensiveMetrics: false });
