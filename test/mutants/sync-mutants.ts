@@ -147,8 +147,8 @@ export const SYNC_MUTANTS: readonly Mutant[] = [
   {
     name: 'export-unsynced',
     file: 'src/server/backend/database-writer.ts',
-    text: '() => file.dataSyncAsync()',
-    replacement: 'async () => undefined',
+    text: 'writing.then(() => file.dataSync())',
+    replacement: 'writing',
     breaks: 'a power loss leaves a torn member/snap/db',
     test: EXPORT,
   },
