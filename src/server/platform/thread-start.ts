@@ -4,19 +4,13 @@
  */
 import type { Worker, WorkerOptions } from 'node:worker_threads';
 import { messageOf } from '../../base/error-text.ts';
-import { humanBytes } from '../../base/human-bytes.ts';
-import { reservableMemory } from './reservable-memory.ts';
+import { reservationObstacle } from './reservable-memory.ts';
 import { ThreadError } from './thread-error.ts';
 import { THREAD_LOADED } from './thread-port.ts';
 import type { WorkerScript } from './worker-script.ts';
 
 /** V8 would reserve up to 512 MiB for each thread's machine code, which takes a few MiB. */
 const CODE_RANGE_MB = 32;
-/**
- * Covers a thread's code range, stack, heap and `malloc` arena, and the buffers of its work. V8
- * aborts the whole process if it cannot reserve a new thread's memory.
- */
-const THREAD_BYTES = 192 * 1024 * 1024;
 
 export type ThreadScript = Pick<WorkerScript, 'newWorker' | 'findChange'>;
 
@@ -120,12 +114,10 @@ async function checkUnchanged(script: ThreadScript): Promise<void> {
   if (change !== undefined) throw change;
 }
 
+/** V8 aborts the whole process if it cannot reserve a new thread's memory. */
 function checkMemory(): void {
-  const { bytes, limit } = reservableMemory();
-  const needed = (loadingThreads + 1) * THREAD_BYTES;
-  if (bytes >= needed) return;
-  const left = humanBytes(Math.max(bytes, 0));
-  throw new ThreadError(`it needs to reserve ${humanBytes(needed)}, but ${limit} leaves ${left}`);
+  const obstacle = reservationObstacle(loadingThreads + 1);
+  if (obstacle !== undefined) throw new ThreadError(obstacle);
 }
 
 function optionsOf(plan: ThreadPlan): WorkerOptions {

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
 import { PASSWORDS_WAITING_MAX } from '../../../../src/server/authn/passwords.ts';
 import { ServerError } from '../../../../src/server/cluster/server-error.ts';
-import { isCost, PasswordThreads } from '../../../../src/server/platform/password-threads.ts';
 import { runPasswordTask } from '../../../../src/server/platform/password-tasks.ts';
+import { isCost, PasswordThreads } from '../../../../src/server/platform/password-threads.ts';
 import { runWithSystemBcrypt } from '../../../../src/server/platform/system-bcrypt.ts';
 import { RecordingLogger } from '../../../support/recording-logger.ts';
 
@@ -76,7 +76,14 @@ describe('password threads', () => {
 describe("the system's bcrypt", () => {
   it('agrees with bcryptjs in both directions, also at and beyond 72 bytes', async () => {
     const long = [71, 72, 73, 255, 256, 300].map((length) => 'abcdefg'.repeat(50).slice(0, length));
-    for (const password of ['', 'a', 'pässwörd \u{1f600}', '\uffff', `x${'ä'.repeat(36)}`, ...long]) {
+    for (const password of [
+      '',
+      'a',
+      'pässwörd \u{1f600}',
+      '\uffff',
+      `x${'ä'.repeat(36)}`,
+      ...long,
+    ]) {
       const task = { kind: 'hash', password, cost: 4 } as const;
       const [native, script] = [runWithSystemBcrypt(task), await runPasswordTask(task)];
       assert.equal(await runPasswordTask({ kind: 'check', password, hash: String(native) }), true);
@@ -91,6 +98,9 @@ describe("the system's bcrypt", () => {
       assert.equal(runWithSystemBcrypt({ kind: 'check', password, hash: GO_HASH }), undefined);
     assert.equal(runWithSystemBcrypt({ kind: 'hash', password: 'a', cost: 13 }), undefined);
     const otherMethod = '$6$'.padEnd(60, 'a');
-    assert.equal(runWithSystemBcrypt({ kind: 'check', password: '', hash: otherMethod }), undefined);
+    assert.equal(
+      runWithSystemBcrypt({ kind: 'check', password: '', hash: otherMethod }),
+      undefined,
+    );
   });
 });

@@ -4,7 +4,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { reservableMemory } from '../../../../src/server/platform/reservable-memory.ts';
+import { reservationObstacle } from '../../../../src/server/platform/reservable-memory.ts';
 import { THREAD_LOADED } from '../../../../src/server/platform/thread-port.ts';
 import { startRequiredThread, startThread } from '../../../../src/server/platform/thread-start.ts';
 import { WorkerScript } from '../../../../src/server/platform/worker-script.ts';
@@ -76,11 +76,11 @@ describe('startThread', () => {
     await assert.rejects(startThread(script, PLAN, listeners), { name: 'ThreadStartError' });
   });
 
-  for (const [option, field, limit] of [
-    ['--as', 'VmSize', 'ulimit -v'],
-    ['--data', 'VmData', 'ulimit -d'],
+  for (const [option, field, limit, enough, scarce] of [
+    ['--as', 'VmSize', 'ulimit -v', 700, 300],
+    ['--data', 'VmData', 'ulimit -d', 400, 30],
   ]) {
-    it(`${limit} -> a thread starts with 400 MiB left, and the process survives with 30`, (t) => {
+    it(`${limit} -> a thread starts with ${enough} MiB left, and the process survives with ${scarce}`, (t) => {
       const module = (name: string) =>
         JSON.stringify(new URL(`../../../../src/server/platform/${name}.js`, import.meta.url));
       const program = `
@@ -89,7 +89,7 @@ describe('startThread', () => {
         import { startThread } from ${module('thread-start')};
         import { WorkerScript } from ${module('worker-script')};
         const script = new WorkerScript(new URL(${JSON.stringify(pathToFileURL(install(t).path))}));
-        for (const left of [400, 30]) {
+        for (const left of [${enough}, ${scarce}]) {
           const used = /${field}:\\s*(\\d+)/.exec(readFileSync('/proc/self/status', 'latin1'))[1] * 1024;
           execFileSync('prlimit', ['--pid', process.pid, '${option}=' + (used + left * ${MIB}) + ':']);
           console.log(await startThread(script, ${JSON.stringify(PLAN)}).then(
@@ -104,18 +104,16 @@ describe('startThread', () => {
   }
 });
 
-describe('reservableMemory', () => {
+describe('reservationObstacle', () => {
   const read = (overcommit: string) => (path: string) =>
     ({
       '/proc/sys/vm/overcommit_memory': `${overcommit}\n`,
-      '/proc/meminfo': 'CommitLimit:     4096 kB\nCommitted_AS:    1024 kB\n',
+      '/proc/meminfo': 'CommitLimit:     307200 kB\nCommitted_AS:    1024 kB\n',
     })[path] ?? '';
 
   it("counts the system's reservations only under strict overcommit", () => {
-    assert.deepEqual(reservableMemory(read('2')), {
-      limit: 'vm.overcommit_memory=2',
-      bytes: 3 * MIB,
-    });
-    assert.equal(reservableMemory(read('0')).bytes, Infinity);
+    assert.equal(reservationObstacle(1, read('2')), undefined);
+    assert.match(String(reservationObstacle(2, read('2'))), /vm.overcommit_memory=2 leaves/);
+    assert.equal(reservationObstacle(2, read('0')), undefined);
   });
 });
