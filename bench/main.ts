@@ -13,26 +13,19 @@ import {
 } from './run/report.ts';
 import { runAbsentMember } from './run/run-absent-member.ts';
 import { runAllEndpoints } from './run/run-all-endpoints.ts';
-import { runCatchUp } from './run/run-catch-up.ts';
 import { runClusterRecovery } from './run/run-cluster-recovery.ts';
 import { runCompaction } from './run/run-compaction.ts';
-import { runFailover } from './run/run-failover.ts';
-import { runFaults } from './run/run-faults.ts';
 import { runKubernetes } from './run/run-kubernetes.ts';
 import { runKubernetesModel } from './run/run-kubernetes-model.ts';
 import { runLargeMember } from './run/run-large-member.ts';
 import { runMemberMaintenance } from './run/run-member-maintenance.ts';
-import { runMemoryWorkload } from './run/run-memory-workload.ts';
-import { runPauses } from './run/run-pauses.ts';
 import { runRestart } from './run/run-restart.ts';
 import { runSnapshot } from './run/run-snapshot.ts';
-import { runStalls } from './run/run-stalls.ts';
 import { runStart } from './run/run-start.ts';
-import { runStarvedLeases } from './run/run-starved-leases.ts';
 import { runWorkload } from './run/run-workload.ts';
 import { seriesOf, seriesText } from './run/series-table.ts';
 import { runningServer, type Server, startServer, startTransport } from './run/servers.ts';
-import type { AvailabilityWorkload, RealSizeWorkload, Workload } from './workloads/workload.ts';
+import type { AllEndpointsWorkload, RealSizeWorkload, Workload } from './workloads/workload.ts';
 
 /** Servers to be stopped when we are. */
 const running = new Set<Server>();
@@ -41,15 +34,13 @@ let started: Promise<unknown> = Promise.resolve();
 
 /** The workloads that are defined by the options alone. */
 const RUNS = {
-  faults: runFaults,
   'all-endpoints': runAllEndpoints,
-  pauses: runPauses,
   'cluster-recovery': runClusterRecovery,
   'absent-member': runAbsentMember,
   'large-member': runLargeMember,
   'member-maintenance': runMemberMaintenance,
   'kubernetes-model': runKubernetesModel,
-} satisfies Record<(AvailabilityWorkload | RealSizeWorkload)['kind'], unknown>;
+} satisfies Record<(AllEndpointsWorkload | RealSizeWorkload)['kind'], unknown>;
 
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2));
@@ -76,26 +67,16 @@ async function main(): Promise<void> {
 async function resultOf(workload: Workload, options: BenchOptions): Promise<Result> {
   const starts = startsOf(workload, options);
   switch (workload.kind) {
-    case 'memory':
-      return runMemoryWorkload(workload, options, starts);
     case 'kubernetes':
       return runKubernetes(workload, options, starts);
     case 'compaction':
       return runCompaction(workload, options, starts);
-    case 'failover':
-      return runFailover(workload, options, starts);
     case 'start':
       return runStart(workload, options, starts);
-    case 'starved-leases':
-      return runStarvedLeases(workload, options, starts);
     case 'restart':
       return runRestart(workload, options, starts);
     case 'snapshot':
       return runSnapshot(workload, options, starts);
-    case 'stalls':
-      return runStalls(workload, options, starts);
-    case 'catch-up':
-      return runCatchUp(workload, options, starts);
     case 'store':
     case 'login':
     case 'no-op':

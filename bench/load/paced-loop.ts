@@ -9,7 +9,6 @@ import type { OutgoingMessage } from '../http2/request-sender.ts';
 import type { ConnectionGroup } from './connection-group.ts';
 import type { RequestKind, RequestSource } from './request-set.ts';
 import { Stretch } from './stretch.ts';
-import type { Sample } from './timeline.ts';
 
 /** Requests without an answer; one more ends the run as BENCH_STALLED. */
 export const IN_FLIGHT_MAX = 20_000;
@@ -27,8 +26,6 @@ export interface PacedLoopOptions {
   readonly isRoundRobin?: boolean;
   /** True: errors are counted, and the load goes on. They end the run unless given. */
   readonly toleratesErrors?: boolean;
-  /** If given, each request is appended when it completes. */
-  readonly samples?: Sample[];
 }
 
 export class PacedLoop {
@@ -38,7 +35,6 @@ export class PacedLoop {
   readonly #perMs: number;
   readonly #inFlightMax: number;
   readonly #toleratesErrors: boolean;
-  readonly #samples: Sample[] | undefined;
   readonly #free: PacedSlot[] = [];
   #stretch = new Stretch();
   #timer: NodeJS.Timeout | undefined;
@@ -59,7 +55,6 @@ export class PacedLoop {
     this.#inFlightMax = options.inFlightMax ?? IN_FLIGHT_MAX;
     this.#toleratesErrors = options.toleratesErrors === true;
     this.#isRoundRobin = options.isRoundRobin === true;
-    this.#samples = options.samples;
     this.#group = group;
     this.#requests = requests;
     this.#perMs = perSecond / 1000;
@@ -140,7 +135,6 @@ export class PacedLoop {
     const connection = this.#group.connection(this.#slots++);
     return new PacedSlot(connection, this.#requests, (slot, writes, error) => {
       if (error !== undefined && !this.#toleratesErrors) throw error;
-      this.#samples?.push(slot.sample(error));
       this.#free.push(slot);
       this.#answered++;
       if (writes && error === undefined) this.writes++;
@@ -183,17 +177,6 @@ class PacedSlot implements StreamListener {
     this.#kind = this.#requests.select(index, this.#message, dueAtMs);
     this.connection.begin(this.#stream, this.#kind.path);
     this.connection.send(this.#stream, this.#message, true);
-  }
-
-  /** Describes the request that has just completed. */
-  sample(error: BenchError | undefined): Sample {
-    const dueAtMs = this.#dueAtMs;
-    return {
-      dueAtMs,
-      latencyMs: this.#latencyMs,
-      isWrite: this.#kind.writes,
-      error: error?.message,
-    };
   }
 
   get #latencyMs(): number {

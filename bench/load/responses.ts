@@ -34,12 +34,8 @@ export const checkHeader: CheckAnswer = (bytes, start, end) => {
   checkAnswer(end > start && bytes[start] === HEADER, 'answer without a header');
 };
 
-/**
- * A Range answer with exactly `keys` keys, whose values have `valueBytes` (of many the first is
- * looked at: 0 for keys alone); undefined: they are only counted.
- */
-export function checkKeys(keys: number, valueBytes: number | undefined): CheckAnswer {
-  const expected = valueBytes === undefined ? 0 : keys;
+/** A Range response with exactly `keys` keys, the first of which has a value of `valueBytes`. */
+export function checkKeys(keys: number, valueBytes: number): CheckAnswer {
   return (bytes, start, end) => {
     const reader = new Reader(bytes, start, end);
     let found = 0;
@@ -54,20 +50,9 @@ export function checkKeys(keys: number, valueBytes: number | undefined): CheckAn
       else reader.skipUnknown(next, NO_FIELDS);
     }
     if (count !== keys) throw wrong(`Range: counts ${count} keys instead of ${keys}`);
-    if (found !== expected) throw wrong(`Range: ${found} keys instead of ${expected}`);
+    if (found !== keys) throw wrong(`Range: ${found} keys instead of ${keys}`);
   };
 }
-
-/** A Range answer without a key. */
-export const checkNoValue: CheckAnswer = (bytes, start, end) => {
-  checkHeader(bytes, start, end, 0);
-  const reader = new Reader(bytes, start, end);
-  while (!reader.done) {
-    const next = reader.tag();
-    checkAnswer(next !== RANGE_KVS && next !== RANGE_COUNT, 'Range: found an absent key');
-    reader.skipUnknown(next, NO_FIELDS);
-  }
-};
 
 /** A Txn answer whose compares held. */
 export const checkSucceeded: CheckAnswer = (bytes, start, end) => {

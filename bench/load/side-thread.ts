@@ -2,12 +2,10 @@
 import { once } from 'node:events';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';
 import { BenchError } from '../bench-error.ts';
-import { catchUp } from './late-watchers.ts';
 import { listPrefixes } from './prefix-lists.ts';
-import { readRange } from './range-reader.ts';
 import { takeSnapshots } from './snapshot-reader.ts';
 
-const TASKS = { catchUp, listPrefixes, readRange, takeSnapshots };
+const TASKS = { listPrefixes, takeSnapshots };
 
 type Tasks = typeof TASKS;
 

@@ -18,8 +18,6 @@ export interface WatchLoopOptions {
   readonly watchStreams: number;
   /** Key of each watcher. */
   readonly watchedKeys: readonly Uint8Array[];
-  /** Puts per second at most; as many as possible unless given. */
-  readonly perSecond?: number;
   /** Events that each put causes. */
   readonly fanOut: number;
   /** Puts whose values start with their index; at least as many as clients. */
@@ -39,8 +37,6 @@ export class WatchLoop implements WatchOwner {
   #unstarted = 0;
   #unfinished = 0;
   #next = 0;
-  /** When the last put was due, if there is a pace. */
-  #dueAtMs = 0;
   #latencies: Latencies | undefined;
   #done: (() => void) | undefined;
 
@@ -94,21 +90,6 @@ export class WatchLoop implements WatchOwner {
     return index;
   }
 
-  /** Calls `start` when the pace allows the next put. */
-  whenDue(start: () => void): void {
-    const { perSecond } = this.#options;
-    if (perSecond === undefined) {
-      start();
-      return;
-    }
-    const nowMs = performance.now();
-    this.#dueAtMs = Math.max(nowMs, this.#dueAtMs + 1000 / perSecond);
-    setTimeout(() => {
-      start();
-      this.#group.flush();
-    }, this.#dueAtMs - nowMs);
-  }
-
   onCreated(): void {
     if (++this.#created === this.#options.watchedKeys.length) this.#done?.();
   }
@@ -147,10 +128,7 @@ class PutSlot implements StreamListener {
 
   next(): void {
     const put = this.#loop.draw(this);
-    if (put !== undefined) this.#loop.whenDue(() => this.#start(put));
-  }
-
-  #start(put: number): void {
+    if (put === undefined) return;
     this.#put = put;
     this.#answers = 0;
     this.#eventsAwaited = this.#loop.fanOut;

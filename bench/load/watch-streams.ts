@@ -20,19 +20,17 @@ export interface Watches {
   readonly keys: readonly Uint8Array[];
   /** Calls, at most. */
   readonly streams: number;
-  /** Of the first event; only what comes from now on unless given. */
-  readonly startRevision?: number;
 }
 
 /** Begins the calls and creates all watches. */
 export function openWatches(owner: WatchOwner, group: ConnectionGroup, watches: Watches): void {
-  const { keys, startRevision = 0 } = watches;
+  const { keys } = watches;
   const streams = Math.min(keys.length, watches.streams);
   const keysOf = Array.from({ length: streams }, (): Uint8Array[] => []);
   for (const [watcher, key] of keys.entries()) keysOf[watcher % streams]?.push(key);
   // Neighbours go to different connections.
   for (const [stream, own] of keysOf.entries()) {
-    new WatchStream(owner, group.connection(stream)).open(own, startRevision);
+    new WatchStream(owner, group.connection(stream)).open(own);
   }
 }
 
@@ -49,12 +47,12 @@ class WatchStream implements StreamListener, WatchSink {
     this.#connection = connection;
   }
 
-  open(keys: readonly Uint8Array[], startRevision: number): void {
+  open(keys: readonly Uint8Array[]): void {
     this.#lastRevisions = new Float64Array(keys.length + 1);
     const bytes = concatBytes(
       keys.map((key, index) => {
         const watchId = BigInt(index + 1);
-        const createRequest = WatchCreateRequest.create({ key, watchId, startRevision });
+        const createRequest = WatchCreateRequest.create({ key, watchId });
         return framedMessage(WatchRequest.encode(WatchRequest.create({ createRequest })));
       }),
     );

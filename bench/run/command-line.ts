@@ -2,9 +2,8 @@
 import yargs from 'yargs';
 import { BenchError } from '../bench-error.ts';
 import { WORKLOADS } from '../workloads/index.ts';
-import { FAULTS } from './faults.ts';
 import { SCENARIOS } from './run-all-endpoints.ts';
-import { SERIES } from './series.ts';
+import { SERIES_POINTS, SERIES_WORKLOADS } from './series.ts';
 
 const COLUMNS = 100;
 const NAME_WIDTH = 20;
@@ -12,14 +11,9 @@ const EPILOGUE = [
   'Workloads:',
   ...WORKLOADS.map(({ name, about }) => `  ${name.padEnd(NAME_WIDTH)}${about}`),
   '',
-  'Series, with their workloads unless others are given:',
-  ...SERIES.map(({ name, points, workloads }) => {
-    return `  ${name.padEnd(NAME_WIDTH)}${points.join(', ')} (${workloads.join(', ')})`;
-  }),
-  '',
   'Servers: etcd is the real one, from ETCD_BIN_DIR or the PATH; etcd-ts is the one built here;',
-  'trivial answers without doing anything, to show what the load itself costs. The no-op workloads',
-  'need no store: they compare transports, of etcd-ts, grpc-js, node-http2 and trivial.',
+  'trivial answers without doing anything, to show what the load itself costs. The no-op workload',
+  'needs no store: it compares transports, of etcd-ts, grpc-js, node-http2 and trivial.',
   '',
   'Every server is started in a fresh folder with default flags and the quota at 8 GiB; rounds',
   'alternate in order. Any status but OK, any wrong answer and any wrong final revision end the run.',
@@ -34,21 +28,24 @@ export function parseCommandLine(argv: readonly string[]) {
     .options({
       workloads: {
         type: 'string',
-        defaultDescription: 'all that are listed before faults',
+        defaultDescription: 'all that are listed before all-endpoints',
         describe: 'which, in which order',
       },
-      series: { type: 'string', describe: 'vary one thing, and keep the others' },
-      points: { type: 'string', describe: 'of the series, in place of its own, e.g. 1,100' },
-      official: {
-        type: 'boolean',
-        default: false,
-        describe: "the workloads of etcd's own tool, with the parameters of its figures",
+      series: {
+        type: 'string',
+        choices: ['clients'],
+        describe: `sweep the number of clients; its default workloads are ${SERIES_WORKLOADS.join()}`,
+      },
+      points: {
+        type: 'string',
+        defaultDescription: SERIES_POINTS.join(),
+        describe: 'the numbers of clients in the sweep',
       },
       servers: { type: 'string', default: 'etcd,etcd-ts', describe: 'the first one is the base' },
       transports: {
         type: 'string',
         default: 'grpc-js,etcd-ts',
-        describe: 'what no-op workloads compare',
+        describe: 'what no-op compares',
       },
       tls: { type: 'boolean', default: false, describe: 'servers and load speak TLS' },
       auth: { type: 'boolean', default: false, describe: 'servers ask who calls, and look it up' },
@@ -64,13 +61,11 @@ export function parseCommandLine(argv: readonly string[]) {
       },
       first: {
         type: 'number',
-        defaultDescription: '4000 of clients',
+        defaultDescription: '4000 with --series',
         describe: 'operations right after the start of a server, measured apart',
       },
       revisions: { type: 'number', default: 1_000_000, describe: 'history of compaction' },
       pace: { type: 'number', default: 2000, describe: 'paced requests per second' },
-      kills: { type: 'number', default: 10, describe: 'of each cluster, by failover' },
-      faults: { type: 'string', default: FAULTS.join(), describe: 'of the faults workload' },
       scenarios: { type: 'string', default: SCENARIOS.join(), describe: 'of all-endpoints' },
       'fault-ms': {
         type: 'number',
@@ -87,8 +82,6 @@ export function parseCommandLine(argv: readonly string[]) {
         default: false,
         describe: "all-endpoints goes through each server's gRPC proxy",
       },
-      busy: { type: 'number', default: 40, describe: 'processes beside starved-leases' },
-      'busy-ms': { type: 'number', default: 30_000, describe: 'how long they run' },
       'phase-ms': {
         type: 'number',
         alias: 'snapshot-ms',
@@ -106,10 +99,7 @@ export function parseCommandLine(argv: readonly string[]) {
       'key-size': { type: 'number', default: 32, describe: 'bytes of a key' },
       'value-size': { type: 'number', default: 256, describe: 'bytes of a value' },
       'range-keys': { type: 'number', default: 100, describe: 'keys of one range' },
-      watchers: { type: 'number', default: 100, describe: 'watchers of the watch workloads' },
-      'late-watchers': { type: 'number', default: 1000, describe: 'of catch-up' },
-      'idle-conns': { type: 'number', default: 10_000, describe: 'of idle-connections' },
-      'watch-streams': { type: 'number', default: 10_000, describe: 'of watch-streams' },
+      watchers: { type: 'number', default: 100, describe: 'of watch-one-key' },
       'idle-ms': { type: 'number', default: 10_000, describe: 'rest before memory is read' },
       nodes: {
         type: 'number',
@@ -119,27 +109,27 @@ export function parseCommandLine(argv: readonly string[]) {
       'data-scale': {
         type: 'number',
         default: 1,
-        describe: 'multiplies the stored data of pauses and the real-size workloads',
+        describe: 'multiplies the stored data of the real-size workloads',
       },
       'rate-scale': {
         type: 'number',
         default: 1,
-        describe: 'multiplies the rates of pauses and kubernetes-model',
+        describe: 'multiplies the fixed rates of the real-size workloads',
       },
       'object-size': {
         type: 'number',
         describe:
-          'bytes of a value in all-endpoints, pauses and the real-size workloads, except kubernetes-model',
+          'bytes of a value in all-endpoints and the real-size workloads, except kubernetes-model',
       },
       'compaction-interval-ms': {
         type: 'number',
-        defaultDescription: '30000 in pauses, 300000 in kubernetes-model',
-        describe: 'time between two compactions',
+        defaultDescription: '300000',
+        describe: 'time between two compactions in kubernetes-model',
       },
       'duration-ms': {
         type: 'number',
-        defaultDescription: '600000 in pauses; 2.2 compaction intervals in kubernetes-model',
-        describe: 'length of a measured steady load',
+        defaultDescription: '2.2 compaction intervals',
+        describe: 'length of the steady load of kubernetes-model',
       },
       'missed-puts': {
         type: 'number',

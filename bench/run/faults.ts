@@ -1,4 +1,4 @@
-/** The faults of `faults` and `all-endpoints`, and what a cluster must be started with to suffer them. */
+/** The faults of `all-endpoints`, and what a cluster must be started with to suffer them. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { FreezableDisk, freezableDiskSkipReason } from '../../test/support/freezable-disk.ts';
@@ -8,17 +8,10 @@ import type { MemberProcess } from '../../test/support/processes.ts';
 import { networkSkipReason, SwitchedNetwork } from '../../test/support/switched-network.ts';
 import { BenchError } from '../bench-error.ts';
 
-/** Those of the `faults` workload. */
-export const FAULTS = [
-  'kill',
-  'pause',
-  'hung-disk',
-  'cut-off',
-  'slow-disk',
-  'rolling-restart',
-] as const;
 export type FaultName =
-  | (typeof FAULTS)[number]
+  | 'pause'
+  | 'hung-disk'
+  | 'cut-off'
   | 'crash'
   | 'stop'
   | 'cut-link'
@@ -28,7 +21,7 @@ export type FaultName =
 /** A fault of one of three members. Faults of the disk and the network hit the first member only. */
 export interface Fault {
   readonly clusterOptions?: ClusterOptions;
-  inject?(member: MemberProcess): Promise<void> | void;
+  inject(member: MemberProcess): Promise<void> | void;
   repair?(member: MemberProcess): Promise<void> | void;
   /** Runs `disposeCluster`, and releases what the fault holds. */
   dispose?(disposeCluster: () => Promise<void>): Promise<void>;
@@ -36,11 +29,9 @@ export interface Fault {
 
 const SLOW_SYNC_MS = 400;
 
-/** `syncDelayMs` is that of a healthy disk. Throws BENCH_OPTIONS if a prerequisite is missing. */
-export async function prepareFault(name: FaultName, syncDelayMs: number): Promise<Fault> {
+/** Throws BENCH_OPTIONS if a prerequisite is missing. */
+export async function prepareFault(name: FaultName): Promise<Fault> {
   switch (name) {
-    case 'kill':
-      return { inject: (member) => member.kill(), repair: (member) => member.restart() };
     case 'crash':
       return { inject: (member) => member.kill() };
     case 'stop':
@@ -60,17 +51,8 @@ export async function prepareFault(name: FaultName, syncDelayMs: number): Promis
     case 'cut-link':
       checkPrerequisite(name, networkSkipReason());
       return prepareCut(name === 'cut-off' ? [1, 2] : [1]);
-    case 'slow-disk':
-      return { clusterOptions: { syncDelayMs: [SLOW_SYNC_MS, syncDelayMs, syncDelayMs] } };
     case 'slowing-disk':
       return prepareSlowingDisk();
-    case 'rolling-restart':
-      return {
-        async inject(member) {
-          // SIGKILL (-9) means that the cluster is being disposed of.
-          if ((await member.stop()) !== -9) await member.restart();
-        },
-      };
   }
 }
 

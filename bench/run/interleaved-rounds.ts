@@ -60,16 +60,6 @@ export async function separateRounds<Figures>(
   return columns;
 }
 
-/** Measures all servers at the same time: for light loads that mostly wait. */
-export async function concurrentRounds<Figures>(
-  starts: readonly (() => Promise<Server>)[],
-  options: Interleaved<Figures>,
-): Promise<ServerRounds<Figures>[]> {
-  const runs = starts.map((start) => interleavedRounds([start], options));
-  // Every server is disposed of before a failure is thrown.
-  return (await settled(runs)).flat();
-}
-
 /**
  * A new server for each measurement, and `parallel` rounds of all servers at the same time. No
  * server starts or stops during a measurement, since that takes much more CPU than a light load.

@@ -1,16 +1,12 @@
 /** What cannot be asked for, alone or together. */
 import { BenchError } from '../bench-error.ts';
 import { KEY_BYTES_MIN, VALUE_BYTES_MIN } from '../workloads/key-space.ts';
-import { BUSY_PROCESSES_MAX } from './busy-processes.ts';
 import type { BenchOptions } from './options.ts';
 import { checkRealSize } from './real-size.ts';
 
 /** Throws BENCH_OPTIONS for numbers that cannot be, alone or together. */
 export function checkOptions(options: BenchOptions): void {
   for (const [name, least] of LEAST) atLeast(options, name, least);
-  if (options.busy > BUSY_PROCESSES_MAX) {
-    throw new BenchError('BENCH_OPTIONS', `busy must be ${BUSY_PROCESSES_MAX} at most`);
-  }
   for (const [name, least] of LEAST_IF_GIVEN) {
     if (options[name] !== undefined) atLeast(options, name, least);
   }
@@ -20,15 +16,13 @@ export function checkOptions(options: BenchOptions): void {
   for (const name of options.workloads) {
     // Each key is read meanwhile.
     if (name === 'compaction') atLeast(options, 'revisions', options.keys);
-    // Others are written meanwhile.
-    if (name === 'catch-up') atLeast(options, 'keys', options.lateWatchers + 1);
-    if (name.startsWith('range-')) atLeast(options, 'keys', options.rangeKeys);
+    if (name === 'range-many') atLeast(options, 'keys', options.rangeKeys);
   }
 }
 
 /** Throws BENCH_OPTIONS for what does not go together. */
 export function checkServers(options: BenchOptions): void {
-  const { endpoint, hasAuth, members, official, pid, pin, series, servers, tls } = options;
+  const { endpoint, hasAuth, members, pid, pin, servers, tls } = options;
   const { first, to } = options;
   const isOneProcess = endpoint !== undefined || pin || servers.includes('trivial');
   const conflicts: readonly [boolean, string][] = [
@@ -48,10 +42,6 @@ export function checkServers(options: BenchOptions): void {
     ],
     [endpoint !== undefined && options.syncDelayMs > 0, '--sync-delay does not go with --endpoint'],
     [endpoint !== undefined && tls, '--endpoint is spoken to in plain text, without --tls'],
-    [
-      official && (endpoint !== undefined || series !== undefined),
-      '--official does not go with --series and --endpoint, on which the tool itself can be used',
-    ],
   ];
   const conflict = conflicts.find(([isSo]) => isSo);
   if (conflict !== undefined) throw new BenchError('BENCH_OPTIONS', conflict[1]);
@@ -62,11 +52,8 @@ const LEAST: readonly (readonly [NumberOption, number])[] = [
   ['warmUp', 0],
   ['rounds', 1],
   ['pace', 1],
-  ['kills', 1],
   ['faultMs', 1],
   ['parallel', 1],
-  ['busy', 0],
-  ['busyMs', 1],
   ['phaseMs', 1],
   ['members', 1],
   ['settleMs', 0],
@@ -74,9 +61,6 @@ const LEAST: readonly (readonly [NumberOption, number])[] = [
   ['clients', 1],
   ['rangeKeys', 1],
   ['watchers', 1],
-  ['lateWatchers', 1],
-  ['idleConnections', 1],
-  ['watchStreams', 1],
   ['idleMs', 0],
   ['nodes', 1],
   ['syncDelayMs', 0],

@@ -2,24 +2,17 @@
 import { BenchError } from '../bench-error.ts';
 import type { Endpoint } from '../load/connection-group.ts';
 import { runsByDefault, WORKLOADS } from '../workloads/index.ts';
-import { OFFICIAL_WORKLOADS } from '../workloads/official.ts';
 import { parseCommandLine } from './command-line.ts';
-import { FAULTS } from './faults.ts';
 import { ROLES, type Role } from './members.ts';
 import { checkOptions, checkServers } from './option-checks.ts';
 import { type Circumstances, isPossible } from './possible-workloads.ts';
 import type { RealSizeOptions } from './real-size.ts';
 import { type AllEndpointsOptions, SCENARIOS } from './run-all-endpoints.ts';
-import type { CatchUpOptions } from './run-catch-up.ts';
-import type { FailoverOptions } from './run-failover.ts';
-import type { FaultsOptions } from './run-faults.ts';
-import type { MemoryOptions } from './run-memory-workload.ts';
+import type { CompactionOptions } from './run-compaction.ts';
 import type { RestartOptions } from './run-restart.ts';
 import type { SnapshotOptions } from './run-snapshot.ts';
-import type { StallsOptions } from './run-stalls.ts';
-import type { StarvedLeasesOptions } from './run-starved-leases.ts';
 import type { WorkloadOptions } from './run-workload.ts';
-import { SERIES, type Series } from './series.ts';
+import { SERIES_POINTS, SERIES_WORKLOADS } from './series.ts';
 import {
   parseEndpoint,
   SERVER_KINDS,
@@ -30,22 +23,15 @@ import {
 
 export interface BenchOptions
   extends WorkloadOptions,
-    MemoryOptions,
-    StallsOptions,
-    CatchUpOptions,
-    FailoverOptions,
-    FaultsOptions,
+    CompactionOptions,
     AllEndpointsOptions,
     RealSizeOptions,
     RestartOptions,
-    SnapshotOptions,
-    StarvedLeasesOptions {
+    SnapshotOptions {
   readonly workloads: readonly string[];
   /** What is varied, if anything, and which values it has. */
-  readonly series: string | undefined;
+  readonly series: 'clients' | undefined;
   readonly points: readonly number[];
-  /** The workloads of etcd's own tool in place of ours. */
-  readonly official: boolean;
   readonly servers: readonly ServerKind[];
   /** Given to each server, besides its addresses and folder. */
   readonly serverFlags: readonly string[];
@@ -70,17 +56,14 @@ type Given = ReturnType<typeof parseCommandLine>;
 
 const NODES_DEFAULT = 5000;
 const NAMES = WORKLOADS.map((workload) => workload.name);
-const OFFICIAL_NAMES = OFFICIAL_WORKLOADS.map(({ workload }) => workload.name);
 
 /** Parses the arguments. Throws BENCH_OPTIONS. `--help` prints and ends the process. */
 export function parseOptions(argv: readonly string[]): BenchOptions {
   const given = parseCommandLine(argv);
-  const series = given.series === undefined ? undefined : seriesOf(given.series);
   const options: BenchOptions = {
-    workloads: workloadsOf(given, series?.workloads),
-    series: series?.name,
-    points: given.points === undefined ? (series?.points ?? []) : numbers(given.points),
-    official: given.official,
+    workloads: workloadsOf(given),
+    series: given.series,
+    points: given.points === undefined ? SERIES_POINTS : numbers(given.points),
     servers: list(given.servers, SERVER_KINDS, 'server'),
     serverFlags: given['server-flags'].split(/\s+/).filter((flag) => flag !== ''),
     transports: list(given.transports, TRANSPORT_KINDS, 'transport'),
@@ -91,24 +74,17 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     valueBytes: given['value-size'],
     rangeKeys: given['range-keys'],
     watchers: given.watchers,
-    lateWatchers: given['late-watchers'],
-    idleConnections: given['idle-conns'],
-    watchStreams: given['watch-streams'],
     idleMs: given['idle-ms'],
     total: given.total,
     warmUp: given['warm-up'],
     rounds: given.rounds,
     revisions: given.revisions,
     pace: given.pace,
-    kills: given.kills,
-    faults: list(given.faults, FAULTS, 'fault'),
     scenarios: list(given.scenarios, SCENARIOS, 'scenario'),
     faultMs: given['fault-ms'],
     parallel: given.parallel,
     proxy: given.proxy,
     syncDelayMs: given['sync-delay'],
-    busy: given.busy,
-    busyMs: given['busy-ms'],
     phaseMs: given['phase-ms'],
     nodes: given.nodes ?? NODES_DEFAULT,
     dataScale: given['data-scale'],
@@ -133,13 +109,6 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
   return options;
 }
 
-function seriesOf(text: string): Series {
-  const found = SERIES.find((series) => series.name === text);
-  if (found !== undefined) return found;
-  const names = SERIES.map(({ name }) => name).join(', ');
-  throw new BenchError('BENCH_OPTIONS', `no series ${text}; there are ${names}`);
-}
-
 function numbers(text: string): number[] {
   const found = text.split(',').map(Number);
   if (found.every((one) => Number.isSafeInteger(one) && one > 0)) return found;
@@ -147,16 +116,13 @@ function numbers(text: string): number[] {
 }
 
 /** Those of the series or all by default: of a server that runs already, those that can be had. */
-function workloadsOf(given: Given, ofSeries: readonly string[] | undefined): readonly string[] {
-  if (given.official) {
-    const { workloads } = given;
-    return workloads === undefined ? OFFICIAL_NAMES : list(workloads, OFFICIAL_NAMES, 'workload');
-  }
+function workloadsOf(given: Given): readonly string[] {
   const circumstances = circumstancesOf(given);
   const possible = WORKLOADS.filter(({ kind }) => isPossible(kind, circumstances));
   const named = given.workloads ?? (given.nodes === undefined ? undefined : 'kubernetes-model');
   if (named === undefined) {
-    return ofSeries ?? possible.filter(runsByDefault).map(({ name }) => name);
+    if (given.series !== undefined) return SERIES_WORKLOADS;
+    return possible.filter(runsByDefault).map(({ name }) => name);
   }
   const asked = list(named, NAMES, 'workload');
   const impossible = asked.find((name) => !possible.some((one) => one.name === name));
@@ -171,7 +137,6 @@ function circumstancesOf(given: Given): Circumstances {
     unknown: endpoint !== undefined && pid === undefined,
     trivial: servers.includes('trivial'),
     cluster: members > 1,
-    small: members < 3,
     oneLoaded: to !== 'all',
     pinned: pin,
     tls,

@@ -1,26 +1,19 @@
 /** What a run consists of: workloads one after the other, each with options of its own. */
 import { isRealSize, WORKLOADS } from '../workloads/index.ts';
 import { LOGINS_MAX } from '../workloads/login.ts';
-import { OFFICIAL_WORKLOADS } from '../workloads/official.ts';
 import { OBJECT_BYTES, OBJECTS_MAX } from '../workloads/registry.ts';
 import type { RealSizeWorkload, Workload } from '../workloads/workload.ts';
 import { checkOptions } from './option-checks.ts';
 import type { BenchOptions } from './options.ts';
 import { SCENARIO_FAULTS } from './run-all-endpoints.ts';
-import { STARVED_LEASES } from './run-starved-leases.ts';
-import { SERIES } from './series.ts';
-
-/** Where a step stands in a series. */
-export interface Point {
-  readonly series: string;
-  readonly value: number;
-}
+import { atClients } from './series.ts';
 
 export interface Step {
   readonly workload: Workload;
   /** What is not as the command line has it. */
   readonly change: Partial<BenchOptions>;
-  readonly point?: Point;
+  /** The number of clients, in a sweep. */
+  readonly point?: number;
 }
 
 /** More keys are a matter of restarts. */
@@ -59,10 +52,8 @@ function realSizeOf({ kind }: RealSizeWorkload, options: BenchOptions): Partial<
 function changeOf(workload: Workload, options: BenchOptions): Partial<BenchOptions> {
   if (isRealSize(workload)) return realSizeOf(workload, options);
   const { kind } = workload;
-  if (kind === 'faults' || kind === 'all-endpoints') return { members: 3 };
-  if (kind === 'pauses') return { members: Math.max(3, options.members) };
+  if (kind === 'all-endpoints') return { members: 3 };
   if (kind === 'login') return loginsOf(options);
-  if (kind === 'starved-leases') return { clients: STARVED_LEASES, connections: STARVED_LEASES };
   if (kind === 'start') return { keys: Math.min(options.keys, START_KEYS_MAX) };
   return kind === 'kubernetes' ? kubernetesOf(options) : {};
 }
@@ -80,36 +71,25 @@ export function planOf(options: BenchOptions): Step[] {
   );
 }
 
-/** A workload with faults has a step for each. */
+/** `all-endpoints` has a step for each scenario. */
 function variantsOf({ kind }: Workload, options: BenchOptions): Partial<BenchOptions>[] {
-  if (kind === 'faults') return options.faults.map((fault) => ({ fault }));
   if (kind !== 'all-endpoints') return [{}];
   return options.scenarios.map((scenario) => ({ scenario, fault: SCENARIO_FAULTS[scenario] }));
 }
 
 function stepsOf(options: BenchOptions): Step[] {
-  if (options.official) {
-    const asked = OFFICIAL_WORKLOADS.filter(({ workload }) =>
-      options.workloads.includes(workload.name),
-    );
-    return asked.map(({ workload, parameters }) => {
-      const { total } = parameters;
-      return { workload, change: { ...parameters, warmUp: Math.min(options.warmUp, total / 5) } };
-    });
-  }
   const workloads = options.workloads.flatMap((name) =>
     WORKLOADS.filter((workload) => workload.name === name),
   );
-  const series = SERIES.find(({ name }) => name === options.series);
-  if (series === undefined) {
+  if (options.series === undefined) {
     return workloads.map((workload) => ({ workload, change: changeOf(workload, options) }));
   }
   return workloads.flatMap((workload) =>
     options.points.map((value) => {
-      const varied = series.at(value, options);
+      const varied = atClients(value, options);
       const change = { ...varied, ...changeOf(workload, { ...options, ...varied }) };
       checkOptions({ ...options, ...change });
-      return { workload, change, point: { series: series.name, value } };
+      return { workload, change, point: value };
     }),
   );
 }

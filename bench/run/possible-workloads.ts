@@ -11,8 +11,6 @@ export interface Circumstances {
   readonly trivial: boolean;
   /** They have several members. */
   readonly cluster: boolean;
-  /** They cannot do without a member. */
-  readonly small: boolean;
   /** One member alone is loaded. */
   readonly oneLoaded: boolean;
   /** They are pinned to one CPU. */
@@ -33,20 +31,12 @@ const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
   kubernetes: ['running', 'trivial'],
   // A store has no no-op method, and what has it speaks plain text.
   'no-op': ['running', 'cluster', 'oneLoaded', 'tls', 'auth'],
-  memory: ['unknown', 'cluster', 'oneLoaded', 'auth'],
   snapshot: ['unknown', 'cluster', 'oneLoaded', 'auth'],
   start: ['running', 'cluster', 'oneLoaded', 'auth'],
   restart: ['running', 'cluster', 'oneLoaded', 'auth'],
-  // They write a history that is compacted or read, which is not to be done to somebody else's.
+  // It would compact the history of somebody else's server.
   compaction: ['running', 'oneLoaded', 'auth'],
-  stalls: ['running', 'oneLoaded', 'auth'],
-  'catch-up': ['running', 'oneLoaded', 'auth'],
-  'starved-leases': ['running', 'small', 'oneLoaded'],
-  // Its clients speak plain text.
-  failover: ['running', 'small', 'oneLoaded', 'tls', 'auth'],
-  faults: [...REAL_SIZE, 'tls'],
   'all-endpoints': [...REAL_SIZE, 'tls'],
-  pauses: REAL_SIZE,
   'cluster-recovery': REAL_SIZE,
   'absent-member': REAL_SIZE,
   'large-member': [...REAL_SIZE, 'cluster'],

@@ -37,10 +37,8 @@ const DATA = {
   'absent-member': { totalBytes: 600e6, valueBytes: 6000 },
   'large-member': { totalBytes: 2200e6, valueBytes: 200_000 },
   'member-maintenance': { totalBytes: 30e9, valueBytes: 5000 },
-  pauses: { totalBytes: 100e6, valueBytes: 16_000 },
 } as const;
 const ABSENCE = { missedPuts: 12_000, perSecond: 1000, rollingPerSecond: 200 };
-const PAUSES_PUTS_PER_SECOND = 300;
 const MAINTENANCE_PUTS_PER_SECOND = 500;
 /** The other half of the events' TTL is left for the preload and the other phases. */
 const MODEL_DURATION_MS_MAX = (EVENT_TTL_S * 1000) / 2;
@@ -49,11 +47,6 @@ export function objectsOf(workload: keyof typeof DATA, options: RealSizeOptions)
   const valueBytes = options.objectBytes ?? DATA[workload].valueBytes;
   const count = Math.ceil((DATA[workload].totalBytes * options.dataScale) / valueBytes);
   return { count, valueBytes };
-}
-
-export function pausesLoadOf(options: RealSizeOptions): Schedule & { readonly perSecond: number } {
-  const { compactionIntervalMs = 30_000, durationMs = 600_000, rateScale } = options;
-  return { compactionIntervalMs, durationMs, perSecond: PAUSES_PUTS_PER_SECOND * rateScale };
 }
 
 /** A larger database does not change what a member misses. */
@@ -84,7 +77,6 @@ export function checkRealSize(options: RealSizeOptions, workloads: readonly stri
   }
   if (workloads.includes('member-maintenance')) checkRate(maintenancePutsPerSecond(options));
   if (workloads.includes('absent-member')) checkRate(absenceOf(options).rollingPerSecond);
-  if (workloads.includes('pauses')) checkRate(pausesLoadOf(options).perSecond);
   if (!workloads.includes('kubernetes-model')) return;
   const { writesPerSecond, durationMs } = modelLoadOf(options);
   checkRate(writesPerSecond);

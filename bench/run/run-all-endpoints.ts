@@ -136,7 +136,7 @@ async function runTrial(
     if ((await cluster.leader()) !== leader)
       throw new BenchError('BENCH_LEADER', 'the leader changed before the fault');
     const faultAtMs = Date.now();
-    await Promise.all([fault.inject?.(sick), pause(faultMs)]);
+    await Promise.all([fault.inject(sick), pause(faultMs)]);
     await fault.repair?.(sick);
     await pause(RECOVERY_MS);
     await client.finish();

@@ -5,7 +5,7 @@ import type { PacedLoop } from '../load/paced-loop.ts';
 import { RequestSet } from '../load/request-set.ts';
 import { KeySpace } from '../workloads/key-space.ts';
 import { writePuts } from '../workloads/preload.ts';
-import { mixed, putRequests, rangeRequests } from '../workloads/requests.ts';
+import { alternating, putRequests, rangeRequests } from '../workloads/requests.ts';
 import type { CompactionWorkload, LoadOptions } from '../workloads/workload.ts';
 import { separateRounds } from './interleaved-rounds.ts';
 import { cpuUsOf, residentBytesOf } from './process-metrics.ts';
@@ -65,7 +65,7 @@ export async function runCompaction(
   const { rounds, revisions, times = TIMES } = options;
   const space = new KeySpace(options);
   const put = putRequests(space);
-  const mix = mixed({ build: put, share: 1 }, { build: rangeRequests(space, false), share: 1 });
+  const mix = alternating(put, rangeRequests(space));
   const requests: HistoryRequests = {
     puts: new RequestSet(options.keys, put),
     steady: new RequestSet(options.keys, mix),

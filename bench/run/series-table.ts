@@ -1,66 +1,18 @@
 /** The points of a series side by side: one table for each figure. */
-import type { Point } from './plan.ts';
 import type { LoadFigures, LoadResult } from './run-workload.ts';
 import { type Figure, tableText } from './table.ts';
-import { firstRows, memberRows } from './window-rows.ts';
+import { firstRows, memberRows, SPEED_ROWS } from './window-rows.ts';
 
-export interface SeriesFigure extends Figure<LoadFigures> {
-  /** In the name of a file. */
-  readonly name: string;
-  /** What a chart of it is called, by the unit of the workload, in the plural. */
-  readonly label: (unit: string) => string;
+/** One workload at one point of a sweep. */
+interface SeriesResult extends LoadResult {
+  readonly point: number;
 }
 
-/** What a series is told by. */
-export const SERIES_FIGURES: readonly SeriesFigure[] = [
-  {
-    title: 'per second',
-    digits: 0,
-    of: (figures) => figures.perSecond,
-    name: 'throughput',
-    label: (unit) => `${unit} per second`,
-  },
-  {
-    title: 'server CPU us each',
-    digits: 1,
-    of: (figures) => figures.serverCpuUs,
-    name: 'cpu',
-    label: (unit) => `server CPU, µs per ${unit.slice(0, -1)}`,
-  },
-  {
-    title: 'p50 ms',
-    digits: 2,
-    of: (figures) => figures.p50Ms,
-    name: 'p50',
-    label: () => 'median latency, ms',
-  },
-  {
-    title: 'p99 ms',
-    digits: 2,
-    of: (figures) => figures.p99Ms,
-    name: 'p99',
-    label: () => '99th percentile of latency, ms',
-  },
-];
-
-/** One workload at one point of a series. */
-export interface SeriesResult extends LoadResult {
-  readonly point: Point;
-}
-
-/** The results that belong to series, by series and workload; of a point that was run twice the last. */
+/** Groups the results of a sweep by workload, in ascending order of their points. */
 export function seriesOf(results: readonly object[]): SeriesResult[][] {
-  const found = new Map<string, SeriesResult[]>();
-  for (const result of results) {
-    if (!isOfSeries(result)) continue;
-    const name = `${result.point.series} ${result.workload}`;
-    const others = found.get(name)?.filter(({ point }) => point.value !== result.point.value);
-    found.set(
-      name,
-      [...(others ?? []), result].sort((a, b) => a.point.value - b.point.value),
-    );
-  }
-  return [...found.values()];
+  const points = results.filter(isOfSeries).sort((a, b) => a.point - b.point);
+  const names = new Set(points.map(({ workload }) => workload));
+  return [...names].map((name) => points.filter(({ workload }) => workload === name));
 }
 
 /** What a server did in one round at all points. */
@@ -77,25 +29,25 @@ export function seriesText(points: readonly SeriesResult[]): string {
     ),
   }));
   const figures: readonly Figure<LoadFigures>[] = [
-    ...SERIES_FIGURES,
+    ...SPEED_ROWS,
     ...memberRows(first.servers, (round) => round),
     ...firstRows(first.servers),
   ];
   const tables = figures.map(({ title, digits, of }, place) => {
     const rows = points.map(({ point }, at) => ({
-      title: String(point.value),
+      title: String(point),
       digits,
       of: (round: Row) => figureAt(round, at, of),
     }));
     return tableText(title, servers, place === 0 ? [...rows, ...gains(points)] : rows);
   });
-  return [`${first.workload} by ${first.point.series}`, ...tables].join('\n\n');
+  return [`${first.workload} by clients`, ...tables].join('\n\n');
 }
 
 /** The throughput of each point by that of the first one. */
 function gains(points: readonly SeriesResult[]): Figure<Row>[] {
   return points.slice(1).map(({ point }, before) => ({
-    title: `${point.value} by ${points[0]?.point.value}`,
+    title: `${point} by ${points[0]?.point}`,
     digits: 2,
     of(round) {
       const [base, own] = [round[0]?.perSecond, round[before + 1]?.perSecond];
@@ -110,5 +62,5 @@ function figureAt(round: Row, at: number, of: Figure<LoadFigures>['of']): number
 }
 
 function isOfSeries(result: object): result is SeriesResult {
-  return 'point' in result && 'unit' in result && !('count' in result);
+  return 'point' in result && 'unit' in result;
 }

@@ -39,7 +39,7 @@ export interface Server {
   /** How the members of `cluster` were started. */
   readonly memberOptions?: StoreOptions;
   /** The fault that `cluster` was started for. */
-  readonly fault?: Fault;
+  readonly fault?: Fault | undefined;
   /** The end of its log, for who has to find out why it failed. */
   log(): string;
   /** Stops it and removes its data; of a server that was running already, only our keys. */
@@ -121,8 +121,7 @@ async function startStore(
     throw new BenchError('BENCH_OPTIONS', 'no etcd in ETCD_BIN_DIR or on the PATH');
   }
   const { members, syncDelayMs = 0 } = options;
-  const needsStrace =
-    syncDelayMs > 0 || options.fault === 'slow-disk' || options.fault === 'slowing-disk';
+  const needsStrace = syncDelayMs > 0 || options.fault === 'slowing-disk';
   if (needsStrace && spawnSync('strace', ['-V']).status !== 0) {
     throw new BenchError('BENCH_OPTIONS', 'delaying syncs needs strace on the PATH');
   }
@@ -134,11 +133,11 @@ async function startStore(
     servesTls: tls !== undefined,
     syncDelayMs,
   };
-  const fault = options.fault === undefined ? {} : await prepareFault(options.fault, syncDelayMs);
+  const fault = options.fault === undefined ? undefined : await prepareFault(options.fault);
   const cluster = await LiveCluster.start(members, {
     ...memberOptions,
     links: options.links,
-    ...fault.clusterOptions,
+    ...fault?.clusterOptions,
   });
   await pause(IDLE_MS);
   const plain = cluster.members.map(({ endpoint }) => parseEndpoint(endpoint));
@@ -153,7 +152,7 @@ async function startStore(
     memberOptions,
     fault,
     log: () => cluster.members.map(({ log }) => tailOf(log)).join('\n'),
-    dispose: () => fault.dispose?.(() => cluster.dispose()) ?? cluster.dispose(),
+    dispose: () => fault?.dispose?.(() => cluster.dispose()) ?? cluster.dispose(),
   };
 }
 

@@ -1,7 +1,14 @@
-/** Rows that only some windows have. */
+/** Table rows for the results of a measurement window. */
 import type { LoadFigures } from './run-workload.ts';
 import type { Figure, ServerRounds } from './table.ts';
 import type { WindowFigures } from './window.ts';
+
+export const SPEED_ROWS: readonly Figure<WindowFigures>[] = [
+  { title: 'per second', digits: 0, of: (figures) => figures.perSecond },
+  { title: 'server CPU us each', digits: 1, of: (figures) => figures.serverCpuUs },
+  { title: 'p50 ms', digits: 2, of: (figures) => figures.p50Ms },
+  { title: 'p99 ms', digits: 2, of: (figures) => figures.p99Ms },
+];
 
 /** CPU of each member of clusters; nothing of single servers. Titles begin with `what`. */
 export function memberRows<Round>(

@@ -1,22 +1,17 @@
 /** All workloads, in the order in which they run by default. */
 import { KEEP_ALIVE } from './keep-alive.ts';
 import { LOGIN } from './login.ts';
-import { MEMORY_WORKLOADS } from './memory.ts';
-import { NO_OP_WORKLOADS } from './no-op.ts';
+import { NO_OP } from './no-op.ts';
 import { UNARY_WORKLOADS } from './unary.ts';
-import { WATCH_WORKLOADS } from './watch.ts';
+import { WATCH_ONE_KEY } from './watch.ts';
 import type {
-  AvailabilityWorkload,
-  CatchUpWorkload,
+  AllEndpointsWorkload,
   CompactionWorkload,
-  FailoverWorkload,
   KubernetesWorkload,
   RealSizeWorkload,
   RestartWorkload,
   SnapshotWorkload,
-  StallsWorkload,
   StartWorkload,
-  StarvedLeasesWorkload,
   Workload,
 } from './workload.ts';
 
@@ -25,20 +20,6 @@ const KUBERNETES: KubernetesWorkload = {
   name: 'kubernetes',
   about: 'what a kube-apiserver does: guarded writes of 1 KiB, lists, watches, leases',
   unit: 'requests',
-};
-
-const FAILOVER: FailoverWorkload = {
-  kind: 'failover',
-  name: 'failover',
-  about: 'kill -9 of the leader under puts: time until they are answered again',
-  unit: 'kills',
-};
-
-const STARVED_LEASES: StarvedLeasesWorkload = {
-  kind: 'starved-leases',
-  name: 'starved-leases',
-  about: '50 leases of 3 to 5 s beside --busy processes: how many are lost',
-  unit: 'leases',
 };
 
 const COMPACTION: CompactionWorkload = {
@@ -69,40 +50,11 @@ const SNAPSHOT: SnapshotWorkload = {
   unit: 'snapshots',
 };
 
-const STALLS: StallsWorkload = {
-  kind: 'stalls',
-  name: 'stalls',
-  about:
-    'what --pace requests per second see of compaction, defragmentation, snapshots, long ranges',
-  unit: 'requests',
-};
-
-const CATCH_UP: CatchUpWorkload = {
-  kind: 'catch-up',
-  name: 'catch-up',
-  about: '--late-watchers that have missed --total puts, under --pace puts per second',
-  unit: 'events',
-};
-
-const FAULTS: AvailabilityWorkload = {
-  kind: 'faults',
-  name: 'faults',
-  about: '3 members, one with each of --faults: failed and slow requests at the others',
-  unit: 'requests',
-};
-
-const ALL_ENDPOINTS: AvailabilityWorkload = {
+const ALL_ENDPOINTS: AllEndpointsWorkload = {
   kind: 'all-endpoints',
   name: 'all-endpoints',
   about: "3 members in each of --scenarios: what etcd's Go client with all endpoints sees",
   unit: 'requests',
-};
-
-const PAUSES: AvailabilityWorkload = {
-  kind: 'pauses',
-  name: 'pauses',
-  about: '3 members, 300 puts/s of 16 kB, with maintenance: the longest pause',
-  unit: 'writes',
 };
 
 function realSize(kind: RealSizeWorkload['kind'], about: string): RealSizeWorkload {
@@ -130,27 +82,20 @@ export function isRealSize(workload: Workload): workload is RealSizeWorkload {
 
 /** False for the workloads that write gigabytes or need root. */
 export function runsByDefault(workload: Workload): boolean {
-  return !isRealSize(workload) && ![FAULTS, ALL_ENDPOINTS, PAUSES].some((one) => one === workload);
+  return !isRealSize(workload) && workload !== ALL_ENDPOINTS;
 }
 
 export const WORKLOADS: readonly Workload[] = [
-  ...NO_OP_WORKLOADS,
+  NO_OP,
   ...UNARY_WORKLOADS,
   KEEP_ALIVE,
   LOGIN,
   KUBERNETES,
-  ...WATCH_WORKLOADS,
-  ...MEMORY_WORKLOADS,
+  WATCH_ONE_KEY,
   COMPACTION,
-  FAILOVER,
-  STARVED_LEASES,
   START,
   RESTART,
   SNAPSHOT,
-  STALLS,
-  CATCH_UP,
-  FAULTS,
   ALL_ENDPOINTS,
-  PAUSES,
   ...REAL_SIZE_WORKLOADS,
 ];

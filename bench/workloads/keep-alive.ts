@@ -8,48 +8,32 @@ import { sessionOf } from './unary.ts';
 import type { LoadWorkload } from './workload.ts';
 
 /** As many leases as there are keys, but no more than this. */
-export const LEASES_MAX = 10_000;
+const LEASES_MAX = 10_000;
 const TTL_S = 600;
 const { LeaseGrant, LeaseKeepAlive } = LeaseService.methods;
 
-interface KeepingAlive {
-  readonly name: string;
-  readonly about: string;
-  /** True: each client has one stream for all its requests; false: one for each of them. */
-  readonly streaming: boolean;
-}
-
-/** A workload that keeps as many leases alive as there are keys. */
-export function keepingAlive({ name, about, streaming }: KeepingAlive): LoadWorkload {
-  return {
-    kind: 'store',
-    name,
-    about,
-    unit: 'requests',
-    prepare({ keys, clients, connections }) {
-      const leases = Math.min(keys, LEASES_MAX);
-      return async (endpoints) => {
-        const firstId = unusedLeaseId();
-        const grants = grantRequests(leases, firstId, () => TTL_S);
-        const keepAlives = keepAliveRequests(firstId, leases, streaming);
-        const group = new ConnectionGroup(endpoints, connections);
-        try {
-          await new ClosedLoop(group, clients, grants).run(leases);
-        } catch (error) {
-          group.close();
-          throw error;
-        }
-        return sessionOf(group, new ClosedLoop(group, clients, keepAlives));
-      };
-    },
-  };
-}
-
-export const KEEP_ALIVE: LoadWorkload = keepingAlive({
+export const KEEP_ALIVE: LoadWorkload = {
+  kind: 'store',
   name: 'lease-keep-alive',
   about: `LeaseKeepAlive of up to ${LEASES_MAX} leases, one stream per client`,
-  streaming: true,
-});
+  unit: 'requests',
+  prepare({ keys, clients, connections }) {
+    const leases = Math.min(keys, LEASES_MAX);
+    return async (endpoints) => {
+      const firstId = unusedLeaseId();
+      const grants = grantRequests(leases, firstId, () => TTL_S);
+      const keepAlives = keepAliveRequests(firstId, leases);
+      const group = new ConnectionGroup(endpoints, connections);
+      try {
+        await new ClosedLoop(group, clients, grants).run(leases);
+      } catch (error) {
+        group.close();
+        throw error;
+      }
+      return sessionOf(group, new ClosedLoop(group, clients, keepAlives));
+    };
+  },
+};
 
 /** Grants `leases` leases, whose ids are counted from `firstId`. */
 export function grantRequests(
@@ -74,11 +58,11 @@ export function unusedLeaseId(): number {
   return 1 + Math.floor(Math.random() * 2 ** 48);
 }
 
-function keepAliveRequests(firstId: number, leases: number, streaming: boolean): RequestSet {
+function keepAliveRequests(firstId: number, leases: number): RequestSet {
   const kind: RequestKind = {
     path: LeaseKeepAlive.path,
     writes: false,
-    streaming,
+    streaming: true,
     check: checkKeptAlive(firstId),
   };
   return new RequestSet(leases, (index) => ({

@@ -54,11 +54,6 @@ export class KeySpace {
     return this.#key(2 * (this.#order[index % this.size] as number));
   }
 
-  /** An absent key, which lies between two present ones. */
-  absent(index: number): Uint8Array {
-    return this.#key(2 * (this.#order[index % this.size] as number) + 1);
-  }
-
   /** [key, rangeEnd) of `keys` present keys, which start at the one of {@link present} if they can. */
   span(index: number, keys: number): { readonly key: Uint8Array; readonly rangeEnd: Uint8Array } {
     const first = Math.min(this.#order[index % this.size] as number, this.size - keys);

@@ -8,28 +8,24 @@ import { type BuildRequest, putRequests } from './requests.ts';
 import { closedLoop } from './unary.ts';
 import type { LoadWorkload } from './workload.ts';
 
-const NO_OP: RequestKind = {
+const CALL: RequestKind = {
   path: NO_OP_PATH,
   writes: false,
   streaming: false,
   check: checkHeader,
 };
 
-const described = { kind: 'no-op', unit: 'calls' } as const;
-
-export const NO_OP_WORKLOADS: readonly LoadWorkload[] = [
-  closedLoop(
-    { ...described, name: 'no-op', about: 'a method that does nothing, called with Puts' },
-    noOpRequests,
-  ),
-  closedLoop(
-    { ...described, name: 'no-op-x10', about: 'the same on ten times the connections' },
-    noOpRequests,
-    10,
-  ),
-];
+export const NO_OP: LoadWorkload = closedLoop(
+  {
+    kind: 'no-op',
+    unit: 'calls',
+    name: 'no-op',
+    about: 'a method that does nothing, called with Puts',
+  },
+  noOpRequests,
+);
 
 function noOpRequests(space: KeySpace): BuildRequest {
   const put = putRequests(space);
-  return (index) => ({ kind: NO_OP, body: put(index).body });
+  return (index) => ({ kind: CALL, body: put(index).body });
 }

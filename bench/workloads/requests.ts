@@ -1,16 +1,7 @@
 /** The unary requests that workloads are made of. */
-import {
-  Compare,
-  CompareResult,
-  CompareTarget,
-  KVService,
-  PutRequest,
-  RangeRequest,
-  RequestOp,
-  TxnRequest,
-} from '../../src/pb/index.ts';
+import { KVService, PutRequest, RangeRequest, RequestOp, TxnRequest } from '../../src/pb/index.ts';
 import type { Request, RequestKind } from '../load/request-set.ts';
-import { checkHeader, checkKeys, checkNoValue, checkSucceeded } from '../load/responses.ts';
+import { checkHeader, checkKeys, checkSucceeded } from '../load/responses.ts';
 import type { KeySpace } from './key-space.ts';
 
 export type BuildRequest = (index: number) => Request;
@@ -43,52 +34,20 @@ export function putRequests(space: KeySpace, distinct: number = space.size): Bui
 }
 
 /** Reads a present key. */
-export function rangeRequests(space: KeySpace, serializable: boolean): BuildRequest {
+export function rangeRequests(space: KeySpace): BuildRequest {
   const kind: RequestKind = { ...RANGE, check: checkKeys(1, space.valueBytes) };
   return (index) => {
-    const request = RangeRequest.create({ key: space.present(index), serializable });
+    const request = RangeRequest.create({ key: space.present(index) });
     return { kind, body: RangeRequest.encode(request) };
   };
 }
-
-/** Looks for a key that is not there. */
-export function absentRequests(space: KeySpace, serializable = false): BuildRequest {
-  const kind: RequestKind = { ...RANGE, check: checkNoValue };
-  return (index) => {
-    const request = RangeRequest.create({ key: space.absent(index), serializable });
-    return { kind, body: RangeRequest.encode(request) };
-  };
-}
-
-/** What comes back of each key in a range. */
-export type Returned = 'keys and values' | 'keys' | 'their number';
 
 /** Reads so many present keys that are neighbours. */
-export function spanRequests(space: KeySpace, keys: number, returned: Returned): BuildRequest {
-  const only = { keysOnly: returned === 'keys', countOnly: returned === 'their number' };
-  const valueBytes = only.keysOnly ? 0 : space.valueBytes;
-  const check = checkKeys(keys, only.countOnly ? undefined : valueBytes);
-  const kind: RequestKind = { ...RANGE, check };
+export function spanRequests(space: KeySpace, keys: number): BuildRequest {
+  const kind: RequestKind = { ...RANGE, check: checkKeys(keys, space.valueBytes) };
   return (index) => {
-    const request = RangeRequest.create({ ...space.span(index, keys), ...only });
+    const request = RangeRequest.create(space.span(index, keys));
     return { kind, body: RangeRequest.encode(request) };
-  };
-}
-
-/** Writes a new value to a present key if the key exists, which it does. */
-export function txnRequests(space: KeySpace): BuildRequest {
-  return (index) => {
-    const compare = Compare.create({
-      key: space.present(index),
-      target: CompareTarget.VERSION,
-      result: CompareResult.GREATER,
-      version: 0,
-    });
-    const success = [RequestOp.create({ requestPut: put(space, index) })];
-    return {
-      kind: TXN,
-      body: TxnRequest.encode(TxnRequest.create({ compare: [compare], success })),
-    };
   };
 }
 
@@ -104,13 +63,9 @@ export function batchRequests(space: KeySpace, batch: number): BuildRequest {
   };
 }
 
-/** For every `writes` requests of one kind, `reads` of the other, evenly interleaved. */
-export function mixed(
-  writing: { readonly build: BuildRequest; readonly share: number },
-  reading: { readonly build: BuildRequest; readonly share: number },
-): BuildRequest {
-  const period = writing.share + reading.share;
-  return (index) => (index % period < writing.share ? writing : reading).build(index);
+/** Alternates between two kinds of request, starting with `even`. */
+export function alternating(even: BuildRequest, odd: BuildRequest): BuildRequest {
+  return (index) => (index % 2 === 0 ? even : odd)(index);
 }
 
 function put(space: KeySpace, index: number): PutRequest {

@@ -11,11 +11,8 @@ export interface LoadOptions {
   readonly keyBytes: number;
   readonly valueBytes: number;
   readonly watchers: number;
-  /** That one request of the range workloads reads. */
+  /** The number of keys that a request of `range-many` reads. */
   readonly rangeKeys: number;
-  /** Connections and streams that the memory workloads hold open. */
-  readonly idleConnections: number;
-  readonly watchStreams: number;
 }
 
 export interface RunResult {
@@ -40,7 +37,7 @@ export type OpenSession = (endpoints: readonly Endpoint[]) => Promise<WorkloadSe
 interface Described {
   readonly name: string;
   readonly about: string;
-  /** What one operation, or one thing held, is, in the plural. */
+  /** What one operation is, in the plural. */
   readonly unit: string;
 }
 
@@ -57,36 +54,6 @@ export interface LoadWorkload extends Described {
 /** What a kube-apiserver asks of a store, one kind of request after the other. */
 export interface KubernetesWorkload extends Described {
   readonly kind: 'kubernetes';
-}
-
-/** Many things held open, at rest, in a server's memory. */
-export interface MemoryWorkload extends Described {
-  readonly kind: 'memory';
-  prepare(options: LoadOptions): Holding;
-}
-
-export interface Holding {
-  /** How many things, on how many connections. */
-  readonly count: number;
-  readonly connections: number;
-  /** Opens them, on a store without keys. */
-  open(endpoints: readonly Endpoint[]): Promise<HoldingSession>;
-}
-
-export interface HoldingSession {
-  /** Throws BenchError unless every one of the things still works. */
-  verify(): Promise<void>;
-  close(): void;
-}
-
-/** The leader of a cluster dies, again and again, under a steady load. */
-export interface FailoverWorkload extends Described {
-  readonly kind: 'failover';
-}
-
-/** Leases are kept alive on a machine that has too much to do. */
-export interface StarvedLeasesWorkload extends Described {
-  readonly kind: 'starved-leases';
 }
 
 /** A long history is removed under a steady load. */
@@ -109,16 +76,6 @@ export interface SnapshotWorkload extends Described {
   readonly kind: 'snapshot';
 }
 
-/** One thing after the other that stalls servers, under a steady load. */
-export interface StallsWorkload extends Described {
-  readonly kind: 'stalls';
-}
-
-/** Watchers that begin at an old revision, under puts. */
-export interface CatchUpWorkload extends Described {
-  readonly kind: 'catch-up';
-}
-
 /** Kubernetes' object sizes and data volumes. Each kind has its own sizes and number of members. */
 export interface RealSizeWorkload extends Described {
   readonly kind:
@@ -129,22 +86,17 @@ export interface RealSizeWorkload extends Described {
     | 'kubernetes-model';
 }
 
-/** How long a cluster leaves its clients waiting: during maintenance, or when a member fails. */
-export interface AvailabilityWorkload extends Described {
-  readonly kind: 'pauses' | 'faults' | 'all-endpoints';
+/** What etcd's Go client sees when one of three members fails. */
+export interface AllEndpointsWorkload extends Described {
+  readonly kind: 'all-endpoints';
 }
 
 export type Workload =
-  | AvailabilityWorkload
+  | AllEndpointsWorkload
   | LoadWorkload
   | KubernetesWorkload
-  | MemoryWorkload
   | CompactionWorkload
-  | FailoverWorkload
-  | StarvedLeasesWorkload
   | RestartWorkload
   | StartWorkload
   | SnapshotWorkload
-  | StallsWorkload
-  | CatchUpWorkload
   | RealSizeWorkload;

@@ -9,6 +9,4 @@ export const SMALL_LOAD: LoadOptions = {
   valueBytes: 64,
   rangeKeys: 30,
   watchers: 10,
-  idleConnections: 1,
-  watchStreams: 1,
 };

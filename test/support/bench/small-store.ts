@@ -16,7 +16,6 @@ import {
   CompactionRequest,
   CompactionResponse,
   CompareTarget,
-  DefragmentResponse,
   DeleteRangeResponse,
   Event,
   EventType,
@@ -63,7 +62,6 @@ interface Stored {
 
 interface Write {
   readonly key: string;
-  readonly revision: number;
   readonly event: Uint8Array;
 }
 
@@ -81,13 +79,11 @@ export const COMPACTION_MS = 50;
 export class SmallStore {
   /** Revision of the last compaction. */
   compactedAt: number | undefined;
-  defragmentations = 0;
   /** Who it is, and who it says that leads. */
   memberId = 1n;
   leader = 1n;
   readonly #faults: Faults;
   readonly #values = new Map<string, Stored>();
-  readonly #history: Write[] = [];
   readonly #watchers: Watcher[] = [];
   readonly #counts = new Map<keyof Faults, number>();
   #revision = 1;
@@ -98,7 +94,7 @@ export class SmallStore {
 
   get table(): ServiceTable {
     const { Put, Range, Txn, DeleteRange, Compact } = KVService.methods;
-    const { Defragment, Status } = MaintenanceService.methods;
+    const { Status } = MaintenanceService.methods;
     const { LeaseGrant, LeaseKeepAlive } = LeaseService.methods;
     const unary = (handler: (call: UnaryCall, request: Uint8Array) => void): ServiceMethod => ({
       kind: 'unary',
@@ -110,7 +106,6 @@ export class SmallStore {
       [Txn.path, unary((call, request) => call.reply(this.#txn(TxnRequest.decode(request))))],
       [DeleteRange.path, unary((call) => call.reply(this.#deleteAll()))],
       [Compact.path, unary((call, request) => this.#compact(call, request))],
-      [Defragment.path, unary((call) => call.reply(this.#defragment()))],
       [Status.path, unary((call) => call.reply(this.#status()))],
       [LeaseGrant.path, unary((call) => call.reply(this.#grant()))],
       [LeaseKeepAlive.path, { kind: 'bidi', handler: (call) => this.#keepAlive(call) }],
@@ -160,8 +155,7 @@ export class SmallStore {
     const kv = KeyValue.encode(KeyValue.create(stored));
     const prevKv = former === undefined ? undefined : KeyValue.encode(KeyValue.create(former));
     const event = Event.encode(Event.create({ type, kv, prevKv }));
-    const write = { key: latin1(stored.key), revision: stored.modRevision, event };
-    this.#history.push(write);
+    const write = { key: latin1(stored.key), event };
     for (const watcher of this.#watchers) this.#tell(watcher, write);
   }
 
@@ -217,11 +211,6 @@ export class SmallStore {
     setTimeout(() => call.reply(CompactionResponse.encode(answer)), COMPACTION_MS);
   }
 
-  #defragment(): Uint8Array {
-    this.defragmentations++;
-    return DefragmentResponse.encode(DefragmentResponse.create({ header: this.#header() }));
-  }
-
   #status(): Uint8Array {
     const dbSizeInUse = this.compactedAt === undefined ? 1000 : 400;
     const fields = { header: this.#header(), leader: this.leader, dbSize: 1000, dbSizeInUse };
@@ -248,14 +237,10 @@ export class SmallStore {
         call.send(WatchResponse.encode(WatchResponse.create({ header, watchId: -1n })));
       }
       if (createRequest === undefined) return;
-      const { watchId, key, rangeEnd, startRevision } = createRequest;
+      const { watchId, key, rangeEnd } = createRequest;
       const watcher = { call, id: watchId, key: latin1(key), end: latin1(rangeEnd) };
       this.#watchers.push(watcher);
       call.send(WatchResponse.encode(WatchResponse.create({ watchId, created: true })));
-      if (startRevision === 0) return;
-      for (const write of this.#history) {
-        if (write.revision >= startRevision) this.#tell(watcher, write);
-      }
     });
   }
 

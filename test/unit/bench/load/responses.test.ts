@@ -6,7 +6,6 @@ import {
   checkHeader,
   checkKeptAlive,
   checkKeys,
-  checkNoValue,
   checkPage,
   checkSucceeded,
   checkWritten,
@@ -57,22 +56,6 @@ describe('response checks', () => {
     refuses(checkKeys(1, 300), range({}));
     apply(checkKeys(2, 300), range({ kvs: [kv, kv], count: 2 }));
     refuses(checkKeys(2, 300), range({ kvs: [kv], count: 2 }));
-  });
-
-  it('checkKeys rejects values in a keys-only response, and keys in a count-only response', () => {
-    const key = KeyValue.encode(KeyValue.create({ key: Buffer.from('key'), version: 3 }));
-    apply(checkKeys(1, 0), range({ kvs: [key], count: 1 }));
-    refuses(checkKeys(1, 0), range({ kvs: [kv], count: 1 }));
-    apply(checkKeys(5, undefined), range({ count: 5 }));
-    refuses(checkKeys(5, undefined), range({ count: 4 }));
-    refuses(checkKeys(1, undefined), range({ kvs: [key], count: 1 }));
-  });
-
-  it('checkNoValue rejects a response with a key, a non-zero count or no header', () => {
-    apply(checkNoValue, range({}));
-    refuses(checkNoValue, range({ kvs: [kv] }));
-    refuses(checkNoValue, range({ count: 1 }));
-    refuses(checkNoValue, new Uint8Array(0));
   });
 
   it('checkSucceeded rejects a txn whose comparison failed', () => {

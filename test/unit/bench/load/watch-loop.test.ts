@@ -3,13 +3,13 @@ import { describe, it } from 'node:test';
 import { ConnectionGroup } from '../../../../bench/load/connection-group.ts';
 import { Latencies } from '../../../../bench/load/latencies.ts';
 import { RequestSet } from '../../../../bench/load/request-set.ts';
-import { WatchLoop, type WatchLoopOptions } from '../../../../bench/load/watch-loop.ts';
+import { WatchLoop } from '../../../../bench/load/watch-loop.ts';
 import { KeySpace } from '../../../../bench/workloads/key-space.ts';
 import { putRequests } from '../../../../bench/workloads/requests.ts';
 import { SmallStore, serveStore } from '../../../support/bench/small-store.ts';
 
 /** Three watchers of one key, and as many puts as clients. */
-async function run(puts: number, options: Partial<WatchLoopOptions>): Promise<Latencies> {
+async function run(puts: number): Promise<Latencies> {
   const clients = 4;
   const server = await serveStore(new SmallStore());
   const space = new KeySpace({ keys: clients, keyBytes: 32, valueBytes: 8 });
@@ -22,7 +22,6 @@ async function run(puts: number, options: Partial<WatchLoopOptions>): Promise<La
       watchedKeys: [0, 0, 0].map((at) => space.present(at)),
       fanOut: 3,
       puts: new RequestSet(clients, putRequests(space, 1)),
-      ...options,
     });
     await loop.open();
     await loop.run(puts, latencies);
@@ -35,12 +34,6 @@ async function run(puts: number, options: Partial<WatchLoopOptions>): Promise<La
 
 describe('WatchLoop', () => {
   it('records every event when there are no more distinct puts than clients', async () => {
-    assert.equal((await run(500, {})).count, 1500);
-  });
-
-  it('sends puts no faster than the configured rate', async () => {
-    const startedAtMs = performance.now();
-    assert.equal((await run(6, { perSecond: 100 })).count, 18);
-    assert.ok(performance.now() - startedAtMs >= 50);
+    assert.equal((await run(500)).count, 1500);
   });
 });

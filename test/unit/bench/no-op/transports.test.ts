@@ -7,7 +7,7 @@ import type { Transport } from '../../../../bench/no-op/method.ts';
 import { TRANSPORTS } from '../../../../bench/no-op/transports.ts';
 import { runWorkload } from '../../../../bench/run/run-workload.ts';
 import type { Server } from '../../../../bench/run/servers.ts';
-import { NO_OP_WORKLOADS } from '../../../../bench/workloads/no-op.ts';
+import { NO_OP } from '../../../../bench/workloads/no-op.ts';
 import { SMALL_LOAD } from '../../../support/bench/small-load.ts';
 
 const OPTIONS = {
@@ -20,12 +20,10 @@ const OPTIONS = {
 
 describe('no-op transports', () => {
   for (const [name, create] of TRANSPORTS) {
-    for (const workload of NO_OP_WORKLOADS) {
-      it(`${name}: ${workload.name} -> every call gets a response`, async () => {
-        const { servers } = await runWorkload(workload, OPTIONS, [() => listen(create())]);
-        assert.equal(servers[0]?.rounds[0]?.operations, 300);
-      });
-    }
+    it(`${name}: every call gets a response`, async () => {
+      const { servers } = await runWorkload(NO_OP, OPTIONS, [() => listen(create())]);
+      assert.equal(servers[0]?.rounds[0]?.operations, 300);
+    });
   }
 });
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { allEndpointsCharts } from '../../../../bench/plot/all-endpoints-chart.ts';
-import { allEndpointsLoadText } from '../../../../bench/run/availability-report.ts';
+import { allEndpointsChart } from '../../../../bench/run/all-endpoints-chart.ts';
+import { allEndpointsLoadText } from '../../../../bench/run/all-endpoints-report.ts';
 import { batchedRounds } from '../../../../bench/run/interleaved-rounds.ts';
 import { parseOptions } from '../../../../bench/run/options.ts';
 import { planOf } from '../../../../bench/run/plan.ts';
@@ -57,10 +57,10 @@ describe('all-endpoints', () => {
   });
 
   it('plots the medians, and a scenario once', () => {
-    const content = allEndpointsCharts([{}, RESULT, RESULT])[0]?.content ?? '';
+    const content = allEndpointsChart([{}, RESULT, RESULT]) ?? '';
     assert.deepEqual(content.match(/(?<=>)[\d.]+(?=<)/g), ['1', '0.7', '12', '1']);
     assert.doesNotMatch(content, /NaN|Infinity/);
-    assert.deepEqual(allEndpointsCharts([{}]), []);
+    assert.equal(allEndpointsChart([{}]), undefined);
   });
 });
 

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BenchError } from '../../../../bench/bench-error.ts';
-import { BUSY_PROCESSES_MAX } from '../../../../bench/run/busy-processes.ts';
 import { parseOptions } from '../../../../bench/run/options.ts';
 import { isRealSize, WORKLOADS } from '../../../../bench/workloads/index.ts';
 
@@ -13,23 +12,21 @@ const refuses = (...argv: string[]): void => {
   );
 };
 
-const OF_CLUSTERS = ['failover', 'starved-leases', 'faults', 'all-endpoints', 'pauses'];
-
 describe('parseOptions', () => {
   it('defaults to the single-member workloads, etcd before etcd-ts, and at least 100,000 requests', () => {
     const options = parseOptions([]);
     const names = WORKLOADS.filter((workload) => !isRealSize(workload))
       .map(({ name }) => name)
-      .filter((name) => !OF_CLUSTERS.includes(name));
+      .filter((name) => name !== 'all-endpoints');
     assert.deepEqual(options.workloads, names);
     assert.deepEqual(options.servers, ['etcd', 'etcd-ts']);
     assert.ok(options.keys >= 100_000 && options.total >= 100_000 && options.rounds >= 3);
   });
 
   it('parses explicit flags into their options', () => {
-    const argv = '--workloads txn,put --servers trivial --conns 1 --streams=2 --value-size 1024';
+    const argv = '--workloads range,put --servers trivial --conns 1 --streams=2 --value-size 1024';
     const options = parseOptions([...argv.split(' '), '--endpoint', 'h:1', '--pid', '7', '--pin']);
-    assert.deepEqual(options.workloads, ['txn', 'put']);
+    assert.deepEqual(options.workloads, ['range', 'put']);
     assert.deepEqual(options.servers, ['trivial']);
     assert.equal(options.clients, 2);
     assert.equal(options.valueBytes, 1024);
@@ -38,17 +35,16 @@ describe('parseOptions', () => {
     assert.equal(options.pin, true);
   });
 
-  it('--endpoint excludes no-op workloads, and memory workloads unless --pid is given', () => {
+  it('--endpoint excludes no-op, and snapshot unless --pid is given', () => {
     const names = (...argv: string[]): readonly string[] =>
       parseOptions(['--endpoint', 'h:1', ...argv]).workloads;
     const some = names();
-    assert.ok(some.includes('put') && !some.includes('no-op') && !some.includes('watch-streams'));
+    assert.ok(some.includes('put') && !some.includes('no-op'));
     const more = names('--pid', '7');
-    assert.ok(!more.includes('no-op') && more.includes('watch-streams'));
+    assert.ok(!more.includes('no-op'));
     assert.ok(more.includes('snapshot') && !some.includes('snapshot'));
     assert.ok(!more.includes('restart'), 'it is not ours to stop');
     refuses('--endpoint', 'h:1', '--workloads', 'put,no-op');
-    refuses('--endpoint', 'h:1', '--workloads', 'idle-connections');
   });
 
   it('the client count is --clients, or else --conns times --streams', () => {
@@ -57,10 +53,10 @@ describe('parseOptions', () => {
   });
 
   it('--tls, --auth and --endpoint exclude the workloads that do not support them', () => {
-    const { workloads } = parseOptions(['--tls', '--members', '3']);
-    assert.ok(workloads.includes('put') && !workloads.includes('failover'));
-    assert.ok(!parseOptions(['--tls']).workloads.includes('no-op'));
+    const { workloads } = parseOptions(['--tls']);
+    assert.ok(workloads.includes('put') && !workloads.includes('no-op'));
     refuses('--tls', '--workloads', 'no-op');
+    refuses('--tls', '--workloads', 'all-endpoints');
     refuses('--tls', '--endpoint', 'h:1');
     refuses('--auth', '--endpoint', 'h:1');
     refuses('--auth', '--workloads', 'snapshot');
@@ -74,13 +70,11 @@ describe('parseOptions', () => {
     assert.deepEqual(serverFlags, ['--quota-backend-bytes=1', '--pre-vote']);
   });
 
-  it('--members selects cluster workloads, and failover only if the quorum survives a failure', () => {
+  it('--members excludes the workloads and servers of a single process', () => {
     const three = parseOptions(['--members', '3']).workloads;
-    assert.ok(three.includes('put') && three.includes('failover'));
-    assert.ok(!three.includes('no-op') && !three.includes('watch-streams'));
-    assert.ok(!parseOptions(['--members', '2']).workloads.includes('failover'));
-    refuses('--workloads', 'failover');
-    refuses('--members', '3', '--workloads', 'idle-connections');
+    assert.ok(three.includes('put') && three.includes('compaction'));
+    assert.ok(!three.includes('no-op') && !three.includes('restart'));
+    refuses('--members', '3', '--workloads', 'restart');
     for (const one of [['--pin'], ['--endpoint', 'h:1'], ['--servers', 'trivial']]) {
       refuses('--members', '3', ...one);
     }
@@ -89,10 +83,10 @@ describe('parseOptions', () => {
   it('--to takes a list of roles, and requires a cluster and a workload that can target one member', () => {
     const options = parseOptions(['--members', '3', '--to', 'leader,all']);
     assert.deepEqual(options.to, ['leader', 'all']);
-    assert.ok(options.workloads.includes('put') && !options.workloads.includes('catch-up'));
+    assert.ok(options.workloads.includes('put') && !options.workloads.includes('compaction'));
     refuses('--to', 'leader');
     refuses('--members', '3', '--to', 'nobody');
-    refuses('--members', '3', '--to', 'leader', '--workloads', 'failover');
+    refuses('--members', '3', '--to', 'leader', '--workloads', 'compaction');
   });
 
   it('--nodes -> selects the Kubernetes model, unless workloads are named', () => {
@@ -139,26 +133,18 @@ describe('parseOptions', () => {
     refuses('--workloads', 'put,nothing');
     refuses('--servers', 'zookeeper');
     refuses('--transports', 'http/3');
-    refuses('--idle-conns', '0');
     refuses('--unknown');
     refuses('--total', 'many');
     refuses('--rounds', '0');
     refuses('--members', '0');
-    refuses('--kills', '0');
-    refuses('--busy', String(BUSY_PROCESSES_MAX + 1));
     refuses('--snapshot-ms', '0');
     refuses('--key-size', '8');
     refuses('--keys', '99');
     refuses('--watchers', '100001');
     refuses('--clients', '100001');
-    refuses('--late-watchers', '100000');
     refuses('--range-keys', '100001');
     refuses('--series', 'planets');
-    refuses('--series', 'connections,keys');
-    refuses('--series', 'connections', '--points', '1,many');
-    refuses('--series', 'connections', '--official');
-    refuses('--endpoint', 'h:1', '--official');
-    refuses('--official', '--workloads', 'put');
+    refuses('--series', 'clients', '--points', '1,many');
     refuses('--endpoint', 'nowhere');
     refuses('--endpoint', 'h:1', '--first', '1');
     refuses('--first', 'few');

@@ -3,7 +3,6 @@ import { describe, it } from 'node:test';
 import { BenchError } from '../../../../bench/bench-error.ts';
 import { parseOptions } from '../../../../bench/run/options.ts';
 import { planOf } from '../../../../bench/run/plan.ts';
-import { SERIES } from '../../../../bench/run/series.ts';
 import { LOGINS_MAX } from '../../../../bench/workloads/login.ts';
 import { OBJECTS_MAX } from '../../../../bench/workloads/registry.ts';
 
@@ -50,22 +49,22 @@ describe('planOf', () => {
     assert.deepEqual(plan('--workloads start')[0]?.change, { keys: 10_000 });
   });
 
-  it('every --series plans each of its workloads at each of its points', () => {
-    for (const { name, workloads, points } of SERIES) {
-      const steps = plan(`--series ${name}`);
-      const places = steps.map(({ workload, point }) => `${workload.name} ${point?.value}`);
-      const expected = workloads.flatMap((one) => points.map((value) => `${one} ${value}`));
-      assert.deepEqual(places, expected);
-    }
+  it('--series plans each of its workloads at each of its points', () => {
+    assert.equal(
+      plan('--series clients')
+        .map(({ workload, point }) => `${workload.name} ${point}`)
+        .join(),
+      'put 1,put 4,put 10,put 16,range 1,range 4,range 10,range 16',
+    );
   });
 
   it('--points and --workloads override the defaults of a series', () => {
-    const steps = plan('--series connections --points 1,7 --workloads txn');
+    const steps = plan('--series clients --points 1,7 --workloads range-many');
     assert.deepEqual(
       steps.map(({ workload, change }) => [workload.name, change.connections]),
       [
-        ['txn', 1],
-        ['txn', 7],
+        ['range-many', 1],
+        ['range-many', 7],
       ],
     );
   });
@@ -98,34 +97,10 @@ describe('planOf', () => {
     );
   });
 
-  it('scales the operation count down for large values, and the warm-up up for many connections', () => {
-    const totals = plan('--series value-size --workloads put').map(({ change }) => change.total);
-    assert.deepEqual(totals, [100_000, 100_000, 65_536, 1024]);
-    const warmUps = plan('--series connections --warm-up 500').map(({ change }) => change.warmUp);
-    assert.deepEqual(warmUps.slice(0, 5), [500, 500, 500, 1000, 10_000]);
-  });
-
   it('rejects an invalid --points value with BENCH_OPTIONS', () => {
     assert.throws(
-      () => plan('--series keys --points 1000000,10'),
+      () => plan('--series clients --points 1,101 --keys 100'),
       (error) => error instanceof BenchError && error.code === 'BENCH_OPTIONS',
-    );
-  });
-
-  it("--official uses the clients, connections, totals and sizes of etcd's benchmark", () => {
-    const steps = plan('--official').map(({ workload, change }) => {
-      const { connections, clients, total, keyBytes, valueBytes } = change;
-      return [workload.name, connections, clients, total, keyBytes, valueBytes];
-    });
-    assert.deepEqual(steps.slice(0, 2), [
-      ['put 1/1', 1, 1, 10_000, 8, 256],
-      ['put 100/1000', 100, 1000, 100_000, 8, 256],
-    ]);
-    assert.equal(new Set(steps.map(([name]) => name)).size, steps.length);
-    const one = planOf(parseOptions(['--official', '--workloads', 'put 1/1']));
-    assert.deepEqual(
-      one.map(({ workload }) => workload.name),
-      ['put 1/1'],
     );
   });
 });

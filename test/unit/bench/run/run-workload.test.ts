@@ -103,7 +103,6 @@ describe('runWorkload', () => {
 
   it('fails with BENCH_STATUS if even one of 500 requests fails', async () => {
     await failsWith('put', { failPut: 400 }, 'BENCH_STATUS');
-    await failsWith('mix-1-4', { failPut: 50 }, 'BENCH_STATUS');
   });
 
   it('fails with BENCH_REVISION if an acknowledged write is lost', async () => {

@@ -4,16 +4,14 @@ import { MESSAGE_PREFIX_BYTES } from '../../../../bench/http2/message-reader.ts'
 import { RequestSet } from '../../../../bench/load/request-set.ts';
 import { KEY_RANGE, KeySpace } from '../../../../bench/workloads/key-space.ts';
 import {
-  absentRequests,
+  alternating,
   type BuildRequest,
   batchRequests,
-  mixed,
   putRequests,
   rangeRequests,
-  txnRequests,
 } from '../../../../bench/workloads/requests.ts';
 import { compareBytes, latin1 } from '../../../../src/base/bytes.ts';
-import { PutRequest, RangeRequest, TxnRequest } from '../../../../src/pb/index.ts';
+import { PutRequest, TxnRequest } from '../../../../src/pb/index.ts';
 
 const KEYS = 500;
 const space = new KeySpace({ keys: KEYS, keyBytes: 40, valueBytes: 100 });
@@ -36,13 +34,7 @@ const distinct = (parts: readonly Uint8Array[]): number => new Set(parts.map(lat
 
 describe('requests', () => {
   it('each request builder generates one distinct request per key', () => {
-    const kinds = [
-      putRequests(space),
-      rangeRequests(space, false),
-      rangeRequests(space, true),
-      absentRequests(space),
-      txnRequests(space),
-    ];
+    const kinds = [putRequests(space), rangeRequests(space)];
     for (const build of kinds) assert.equal(distinct(bodies(build)), KEYS);
     const puts = bodies(putRequests(space)).map((body) => PutRequest.decode(body));
     assert.equal(distinct(puts.map(({ key }) => key)), KEYS);
@@ -50,16 +42,10 @@ describe('requests', () => {
     assert.ok(puts.every(({ key, value }) => key.length === 40 && value.length === 100));
   });
 
-  it('present and absent keys -> disjoint, interleaved, within KEY_RANGE', () => {
-    const present = Array.from({ length: KEYS }, (_, at) => space.present(at)).sort(compareBytes);
-    const absent = bodies(absentRequests(space))
-      .map((body) => RangeRequest.decode(body).key)
-      .sort(compareBytes);
+  it('all keys are within KEY_RANGE', () => {
     for (let at = 0; at < KEYS; at++) {
-      const [key, missing] = [present[at], absent[at]] as [Uint8Array, Uint8Array];
-      assert.ok(compareBytes(key, missing) < 0);
-      assert.ok(compareBytes(missing, present[at + 1] ?? KEY_RANGE.end) < 0);
-      assert.ok(compareBytes(KEY_RANGE.start, key) <= 0);
+      assert.ok(compareBytes(KEY_RANGE.start, space.present(at)) <= 0);
+      assert.ok(compareBytes(space.present(at), KEY_RANGE.end) < 0);
     }
   });
 
@@ -75,11 +61,10 @@ describe('requests', () => {
     assert.equal(distinct(keys), KEYS);
   });
 
-  it('a mix of 1 to 4 -> every fifth request writes', () => {
-    const writing = { build: putRequests(space), share: 1 };
-    const build = mixed(writing, { build: rangeRequests(space, false), share: 4 });
-    const writes = Array.from({ length: 10 }, (_, at) => Number(build(at).kind.writes));
-    assert.deepEqual(writes, [1, 0, 0, 0, 0, 1, 0, 0, 0, 0]);
+  it('alternating puts and ranges -> every second request writes', () => {
+    const build = alternating(putRequests(space), rangeRequests(space));
+    const writes = Array.from({ length: 4 }, (_, at) => build(at).kind.writes);
+    assert.deepEqual(writes, [true, false, true, false]);
   });
 
   it('generates values that are nearly incompressible', async () => {

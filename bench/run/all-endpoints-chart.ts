@@ -1,9 +1,7 @@
 /** The `all-endpoints` results as bars: a row for each scenario, and a panel for each figure. */
-import type { AllEndpointsResult, AllEndpointsTrial } from '../run/run-all-endpoints.ts';
+
 import { type Summary, summarize } from '../statistics.ts';
-import { COLOURS, GREY, round, text } from './line-chart.ts';
-import { shortNumber } from './scale.ts';
-import type { PlotFile } from './series-charts.ts';
+import type { AllEndpointsResult, AllEndpointsTrial } from './run-all-endpoints.ts';
 
 const PANELS: readonly (readonly [string, (trial: AllEndpointsTrial) => number])[] = [
   ['failed calls', ({ failedPuts, failedGets }) => failedPuts + failedGets],
@@ -12,6 +10,9 @@ const PANELS: readonly (readonly [string, (trial: AllEndpointsTrial) => number])
   ['lost leases', ({ lostLeases }) => lostLeases],
 ];
 const TITLE = 'A Go client with all endpoints, while one of three members fails';
+/** There is no background, so these must be readable on light and on dark pages. */
+const GREY = '#7a828c';
+const COLOURS = ['#c9731a', '#2f7fd6', '#2d9a5f', '#a864c4'] as const;
 const LEFT = 170;
 const TOP = 74;
 const PANEL_WIDTH = 160;
@@ -19,11 +20,11 @@ const BAR_LENGTH_MAX = 112;
 const BAR_PITCH = 13;
 const ROW_GAP = 10;
 
-/** A chart of the last result of each scenario, if there is any. */
-export function allEndpointsCharts(results: readonly object[]): PlotFile[] {
+/** An SVG of the last result of each scenario; undefined if there is none. */
+export function allEndpointsChart(results: readonly object[]): string | undefined {
   const own = results.filter((one): one is AllEndpointsResult => 'scenario' in one);
   const rows = [...new Map(own.map((result) => [result.scenario, result])).values()];
-  return rows.length === 0 ? [] : [{ name: 'all-endpoints.svg', content: chart(rows) }];
+  return rows.length === 0 ? undefined : chart(rows);
 }
 
 function chart(rows: readonly AllEndpointsResult[]): string {
@@ -73,6 +74,15 @@ function bar(cell: { x: number; y: number; unit: number; colour: string; value: 
   return [
     `<path d="M${x} ${y}H${at(value.median)}" stroke="${colour}" stroke-width="10" stroke-opacity="0.6"/>`,
     `<path d="M${at(value.min)} ${y}H${at(value.max)}" stroke="${colour}" stroke-width="1.5"/>`,
-    text(label, shortNumber(value.median), `fill="${colour}" font-size="11"`),
+    text(label, String(Number(value.median.toPrecision(3))), `fill="${colour}" font-size="11"`),
   ].join('');
+}
+
+/** `content` is not escaped: it is a title, a number, or the name of a scenario or a server. */
+function text({ x, y }: { x: number; y: number }, content: string, style: string): string {
+  return `<text x="${round(x)}" y="${round(y)}" ${style}>${content}</text>`;
+}
+
+function round(pixels: number): string {
+  return String(Number(pixels.toFixed(1)));
 }
