@@ -2,7 +2,8 @@
 import { writeFileSync } from 'node:fs';
 import { BenchError } from './bench-error.ts';
 import { onServerCore } from './run/affinity.ts';
-import { type BenchOptions, parseOptions } from './run/options.ts';
+import type { BenchOptions } from './run/bench-options.ts';
+import { parseOptions } from './run/options.ts';
 import { planOf, type Step } from './run/plan.ts';
 import {
   conditionsText,

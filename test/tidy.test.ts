@@ -347,7 +347,7 @@ describe('tidy: the tree', () => {
   });
 
   it('files do not import each other in circles', () => {
-    assert.deepEqual(importCircles(SOURCES), ALLOWED_CIRCLES);
+    assert.deepEqual(importCircles([...SOURCES, ...BENCH]), ALLOWED_CIRCLES);
   });
 
   it('every file of the server is in a listed package', () => {

@@ -1,5 +1,5 @@
 /** The conditions and tables of the `all-endpoints` workload. */
-import type { BenchOptions } from './options.ts';
+import type { BenchOptions } from './bench-options.ts';
 import {
   ALL_ENDPOINTS_VALUE_BYTES,
   type AllEndpointsResult,

@@ -1,7 +1,7 @@
 /** What cannot be asked for, alone or together. */
 import { BenchError } from '../bench-error.ts';
 import { KEY_BYTES_MIN, VALUE_BYTES_MIN } from '../workloads/key-space.ts';
-import type { BenchOptions } from './options.ts';
+import type { BenchOptions } from './bench-options.ts';
 import { checkRealSize } from './real-size.ts';
 
 /** Throws BENCH_OPTIONS for numbers that cannot be, alone or together. */

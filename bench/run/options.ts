@@ -1,56 +1,14 @@
 /** The command line. */
 import { BenchError } from '../bench-error.ts';
-import type { Endpoint } from '../load/connection-group.ts';
 import { runsByDefault, WORKLOADS } from '../workloads/index.ts';
+import type { BenchOptions } from './bench-options.ts';
 import { parseCommandLine } from './command-line.ts';
-import { ROLES, type Role } from './members.ts';
+import { ROLES } from './members.ts';
 import { checkOptions, checkServers } from './option-checks.ts';
 import { type Circumstances, isPossible } from './possible-workloads.ts';
-import type { RealSizeOptions } from './real-size.ts';
-import { type AllEndpointsOptions, SCENARIOS } from './run-all-endpoints.ts';
-import type { CompactionOptions } from './run-compaction.ts';
-import type { RestartOptions } from './run-restart.ts';
-import type { SnapshotOptions } from './run-snapshot.ts';
-import type { WorkloadOptions } from './run-workload.ts';
+import { SCENARIOS } from './run-all-endpoints.ts';
 import { SERIES_POINTS, SERIES_WORKLOADS } from './series.ts';
-import {
-  parseEndpoint,
-  SERVER_KINDS,
-  type ServerKind,
-  TRANSPORT_KINDS,
-  type TransportKind,
-} from './servers.ts';
-
-export interface BenchOptions
-  extends WorkloadOptions,
-    CompactionOptions,
-    AllEndpointsOptions,
-    RealSizeOptions,
-    RestartOptions,
-    SnapshotOptions {
-  readonly workloads: readonly string[];
-  /** What is varied, if anything, and which values it has. */
-  readonly series: 'clients' | undefined;
-  readonly points: readonly number[];
-  readonly servers: readonly ServerKind[];
-  /** Given to each server, besides its addresses and folder. */
-  readonly serverFlags: readonly string[];
-  /** Added to each fsync and fdatasync of each member. */
-  readonly syncDelayMs: number;
-  /** What the no-op workloads compare. */
-  readonly transports: readonly TransportKind[];
-  /** Of each server. */
-  readonly members: number;
-  /** Which members are loaded: everything is done to each of these, one after the other. */
-  readonly to: readonly ('all' | Role)[];
-  readonly tls: boolean;
-  /** Servers have auth switched on, and requests are those of a user. */
-  readonly hasAuth: boolean;
-  readonly pin: boolean;
-  readonly endpoint: Endpoint | undefined;
-  readonly pid: number | undefined;
-  readonly json: string | undefined;
-}
+import { parseEndpoint, SERVER_KINDS, TRANSPORT_KINDS } from './servers.ts';
 
 type Given = ReturnType<typeof parseCommandLine>;
 

@@ -3,8 +3,8 @@ import { isRealSize, WORKLOADS } from '../workloads/index.ts';
 import { LOGINS_MAX } from '../workloads/login.ts';
 import { OBJECT_BYTES, OBJECTS_MAX } from '../workloads/registry.ts';
 import type { RealSizeWorkload, Workload } from '../workloads/workload.ts';
+import type { BenchOptions } from './bench-options.ts';
 import { checkOptions } from './option-checks.ts';
-import type { BenchOptions } from './options.ts';
 import { SCENARIO_FAULTS } from './run-all-endpoints.ts';
 import { atClients } from './series.ts';
 

@@ -3,7 +3,7 @@ import { cpus, loadavg } from 'node:os';
 import { isRealSize } from '../workloads/index.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { allEndpointsLoadText, allEndpointsText } from './all-endpoints-report.ts';
-import type { BenchOptions } from './options.ts';
+import type { BenchOptions } from './bench-options.ts';
 import { type RealSizeResult, realSizeLoadText, realSizeText } from './real-size-report.ts';
 import type { AllEndpointsResult } from './run-all-endpoints.ts';
 import type { CompactionFigures, CompactionResult } from './run-compaction.ts';
