@@ -6,8 +6,8 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { KVService } from '../src/pb/index.ts';
 import { Session } from '../src/server/client/session.ts';
-import { LiveCluster } from '../test/support/live-cluster.ts';
 import { temporaryFolder } from '../test/support/processes.ts';
+import { launchCluster } from './run/launch-cluster.ts';
 import { percentile } from './statistics.ts';
 
 const { Put, Range } = KVService.methods;
@@ -96,7 +96,8 @@ if (noisyTo === undefined) {
   const folder = temporaryFolder();
   const file = `${folder}/limits.yml`;
   writeFileSync(file, 'limits: []');
-  const cluster = await LiveCluster.start(3, {
+  const cluster = await launchCluster('etcd-ts', {
+    members: 3,
     flags: [`--limits-file=${file}`],
   });
   try {

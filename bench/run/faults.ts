@@ -3,10 +3,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { FreezableDisk, freezableDiskSkipReason } from '../../test/support/freezable-disk.ts';
 import { HangingDevice, hangingDeviceSkipReason } from '../../test/support/hanging-device.ts';
-import type { ClusterOptions } from '../../test/support/live-cluster.ts';
 import type { MemberProcess } from '../../test/support/processes.ts';
 import { networkSkipReason, SwitchedNetwork } from '../../test/support/switched-network.ts';
 import { BenchError } from '../bench-error.ts';
+import { type LaunchOptions, requireStrace } from './launch-cluster.ts';
 
 export type FaultName =
   | 'pause'
@@ -20,7 +20,7 @@ export type FaultName =
 
 /** A fault of one of three members. Faults of the disk and the network hit the first member only. */
 export interface Fault {
-  readonly clusterOptions?: ClusterOptions;
+  readonly clusterOptions?: Pick<LaunchOptions, 'places' | 'folders'>;
   inject(member: MemberProcess): Promise<void> | void;
   repair?(member: MemberProcess): Promise<void> | void;
   /** Runs `disposeCluster`, and releases what the fault holds. */
@@ -52,6 +52,7 @@ export async function prepareFault(name: FaultName): Promise<Fault> {
       checkPrerequisite(name, networkSkipReason());
       return prepareCut(name === 'cut-off' ? [1, 2] : [1]);
     case 'slowing-disk':
+      requireStrace();
       return prepareSlowingDisk();
   }
 }

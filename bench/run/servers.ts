@@ -1,10 +1,10 @@
 /** The servers that are measured: started here in fresh folders, or running already. */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as pause } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { type ClusterOptions, LiveCluster } from '../../test/support/live-cluster.ts';
-import { type MemberOptions, realTool } from '../../test/support/processes.ts';
+import type { LiveCluster } from '../../test/support/live-cluster.ts';
+import type { MemberOptions } from '../../test/support/processes.ts';
 import { Authority } from '../../test/support/tls/certificates.ts';
 import { TlsFiles } from '../../test/support/tls/tls-files.ts';
 import { BenchError } from '../bench-error.ts';
@@ -13,6 +13,7 @@ import type { Endpoint } from '../load/connection-group.ts';
 import { ControlClient } from '../load/control-client.ts';
 import { KEY_RANGE } from '../workloads/key-space.ts';
 import { type Fault, type FaultName, prepareFault } from './faults.ts';
+import { type LaunchOptions, launchCluster } from './launch-cluster.ts';
 
 /** What can be started. `trivial` is no store: it shows what the load itself costs. */
 export const SERVER_KINDS = ['etcd', 'etcd-ts', 'trivial'] as const;
@@ -56,7 +57,7 @@ const TRIVIAL_SERVER = fileURLToPath(new URL('../trivial-server.js', import.meta
 const NO_OP_SERVER = fileURLToPath(new URL('../no-op-server.js', import.meta.url));
 
 /** How servers are started. */
-export interface ServerOptions extends Pick<ClusterOptions, 'links'> {
+export interface ServerOptions extends Pick<LaunchOptions, 'links'> {
   readonly members: number;
   readonly flags: readonly string[];
   /** Clients have to speak TLS. */
@@ -117,14 +118,7 @@ async function startStore(
   options: ServerOptions,
   tls?: TlsFiles,
 ): Promise<Server> {
-  if (kind === 'etcd' && realTool('etcd') === undefined) {
-    throw new BenchError('BENCH_OPTIONS', 'no etcd in ETCD_BIN_DIR or on the PATH');
-  }
   const { members, syncDelayMs = 0 } = options;
-  const needsStrace = syncDelayMs > 0 || options.fault === 'slowing-disk';
-  if (needsStrace && spawnSync('strace', ['-V']).status !== 0) {
-    throw new BenchError('BENCH_OPTIONS', 'delaying syncs needs strace on the PATH');
-  }
   const certificate =
     tls === undefined ? [] : [`--cert-file=${tls.certFile}`, `--key-file=${tls.keyFile}`];
   const memberOptions = {
@@ -134,8 +128,9 @@ async function startStore(
     syncDelayMs,
   };
   const fault = options.fault === undefined ? undefined : await prepareFault(options.fault);
-  const cluster = await LiveCluster.start(members, {
+  const cluster = await launchCluster(kind, {
     ...memberOptions,
+    members,
     links: options.links,
     ...fault?.clusterOptions,
   });

@@ -1,9 +1,7 @@
 /** One server's cluster, with a client that calls its members in turn, and watches the data at each. */
 import { randomBytes } from 'node:crypto';
-import { resolve } from 'node:path';
 import { KVService } from '../../src/pb/index.ts';
 import { LiveCluster } from '../../test/support/live-cluster.ts';
-import { freePort, MemberProcess } from '../../test/support/processes.ts';
 import { Authority } from '../../test/support/tls/certificates.ts';
 import { TlsFiles } from '../../test/support/tls/tls-files.ts';
 import { until } from '../../test/support/until.ts';
@@ -11,6 +9,7 @@ import { BenchError } from '../bench-error.ts';
 import { type Call, createCaller } from '../large-database/client.ts';
 import { DataSet } from '../large-database/data-set.ts';
 import { ConnectionGroup } from '../load/connection-group.ts';
+import { launchCluster } from '../run/launch-cluster.ts';
 import { anonymousBytes, threadRunNs } from '../run/process-metrics.ts';
 import { parseEndpoint } from '../run/servers.ts';
 
@@ -30,7 +29,8 @@ export class SmallCluster {
   readonly results = new Map<string, number>();
   readonly #server: string;
   readonly #options: ClusterOptions;
-  readonly #live = new LiveCluster();
+  /** Has no members until `start` has succeeded. */
+  #live = new LiveCluster();
   readonly #files = new TlsFiles();
   readonly #data: DataSet;
   readonly #value: Uint8Array;
@@ -66,29 +66,13 @@ export class SmallCluster {
   async start(): Promise<void> {
     const { members, hasTls, syncDelayMs } = this.#options;
     const tls = hasTls ? await writeCertificates(this.#files) : undefined;
-    const peerScheme = hasTls ? 'https' : 'http';
-    const ports: number[] = [];
-    while (ports.length < members) ports.push(await freePort());
-    const isBuild = this.#server !== 'etcd' && this.#server !== 'etcd-ts';
-    for (const [at, peerPort] of ports.entries())
-      this.#live.members.push(
-        await MemberProcess.launch({
-          kind: this.#server === 'etcd' ? 'etcd' : 'etcd-ts',
-          ...(isBuild && {
-            command: [process.execPath, resolve(this.#server, 'dist/bin/etcd-ts.js')],
-          }),
-          name: `m${at}`,
-          initialCluster: ports
-            .map((port, each) => `m${each}=${peerScheme}://127.0.0.1:${port}`)
-            .join(),
-          flags: tls?.flags ?? [],
-          servesTls: hasTls,
-          peerPort,
-          peerScheme,
-          syncDelayMs,
-        }),
-      );
-    for (const member of this.#live.members) await member.untilServing();
+    this.#live = await launchCluster(this.#server, {
+      members,
+      flags: tls?.flags ?? [],
+      servesTls: hasTls,
+      peerScheme: hasTls ? 'https' : 'http',
+      syncDelayMs,
+    });
     const endpoints = this.#live.members.map(({ endpoint, secureEndpoint = endpoint }) => ({
       ...parseEndpoint(secureEndpoint),
       ...tls?.client,
