@@ -1,131 +1,24 @@
-/** `npm run bench`: loads real etcd and etcd-ts in turn and prints how they compare. */
-import { writeFileSync } from 'node:fs';
+/** `npm run bench -- [SUITE] [OPTIONS]`: runs one suite, by default `workloads`. */
 import { BenchError } from './bench-error.ts';
-import { onServerCore } from './run/affinity.ts';
-import type { BenchOptions } from './run/bench-options.ts';
-import { parseOptions } from './run/options.ts';
-import { planOf, type Step } from './run/plan.ts';
-import {
-  conditionsText,
-  describeMachine,
-  machineText,
-  type Result,
-  resultText,
-} from './run/report.ts';
-import { runAbsentMember } from './run/run-absent-member.ts';
-import { runAllEndpoints } from './run/run-all-endpoints.ts';
-import { runClusterRecovery } from './run/run-cluster-recovery.ts';
-import { runCompaction } from './run/run-compaction.ts';
-import { runKubernetes } from './run/run-kubernetes.ts';
-import { runKubernetesModel } from './run/run-kubernetes-model.ts';
-import { runLargeMember } from './run/run-large-member.ts';
-import { runMemberMaintenance } from './run/run-member-maintenance.ts';
-import { runRestart } from './run/run-restart.ts';
-import { runSnapshot } from './run/run-snapshot.ts';
-import { runStart } from './run/run-start.ts';
-import { runWorkload } from './run/run-workload.ts';
-import { seriesOf, seriesText } from './run/series-table.ts';
-import { runningServer, type Server, startServer, startTransport } from './run/servers.ts';
-import type { AllEndpointsWorkload, RealSizeWorkload, Workload } from './workloads/workload.ts';
+import { type Suite, splitSuite } from './run/suite-names.ts';
 
-/** Servers to be stopped when we are. */
-const running = new Set<Server>();
-/** Settles when no server is starting. A server can be stopped only after that. */
-let started: Promise<unknown> = Promise.resolve();
+/** Only the chosen suite is loaded, so that the others add nothing to the load generator's heap. */
+const MODULES = {
+  workloads: () => import('./suites/workloads.ts'),
+  distance: () => import('./suites/distance.ts'),
+  'etcd-tool': () => import('./suites/etcd-tool.ts'),
+  fairness: () => import('./suites/fairness.ts'),
+  'large-database': () => import('./suites/large-database.ts'),
+  plot: () => import('./suites/plot.ts'),
+  'small-cluster': () => import('./suites/small-cluster.ts'),
+  uneven: () => import('./suites/uneven.ts'),
+  usage: () => import('./suites/usage.ts'),
+} satisfies Record<Suite, unknown>;
 
-/** The workloads that are defined by the options alone. */
-const RUNS = {
-  'all-endpoints': runAllEndpoints,
-  'cluster-recovery': runClusterRecovery,
-  'absent-member': runAbsentMember,
-  'large-member': runLargeMember,
-  'member-maintenance': runMemberMaintenance,
-  'kubernetes-model': runKubernetesModel,
-} satisfies Record<(AllEndpointsWorkload | RealSizeWorkload)['kind'], unknown>;
-
-async function main(): Promise<void> {
-  const options = parseOptions(process.argv.slice(2));
-  const machine = describeMachine();
-  console.log(machineText(machine, options.pin));
-  const results: (Result & Omit<Step, 'workload'>)[] = [];
-  let said = '';
-  for (const { workload, ...step } of planOf(options)) {
-    const own = { ...options, ...step.change };
-    const text = conditionsText(workload, own);
-    if (text !== said) console.log(`\n${text}`);
-    said = text;
-    const result = await resultOf(workload, own);
-    results.push({ ...result, ...step });
-    console.log(`\n${resultText(result)}`);
-    if (options.json === undefined) continue;
-    // After each workload: a later one may fail.
-    const document = { takenAt: new Date().toISOString(), machine, options, results };
-    writeFileSync(options.json, `${JSON.stringify(document, undefined, 2)}\n`);
-  }
-  for (const points of seriesOf(results)) console.log(`\n${seriesText(points)}`);
-}
-
-async function resultOf(workload: Workload, options: BenchOptions): Promise<Result> {
-  const starts = startsOf(workload, options);
-  switch (workload.kind) {
-    case 'kubernetes':
-      return runKubernetes(workload, options, starts);
-    case 'compaction':
-      return runCompaction(workload, options, starts);
-    case 'start':
-      return runStart(workload, options, starts);
-    case 'restart':
-      return runRestart(workload, options, starts);
-    case 'snapshot':
-      return runSnapshot(workload, options, starts);
-    case 'store':
-    case 'login':
-    case 'no-op':
-      return runWorkload(workload, options, starts);
-    default:
-      return RUNS[workload.kind](options, starts);
-  }
-}
-
-function startsOf(workload: Workload, options: BenchOptions): (() => Promise<Server>)[] {
-  const { endpoint, pid, pin, servers, serverFlags, transports } = options;
-  // etcd's default, without which etcd-ts would send no snapshot.
-  const own = workload.kind === 'cluster-recovery' ? ['--snapshot-catchup-entries=5000'] : [];
-  const flags = [...own, ...serverFlags];
-  if (endpoint !== undefined) return [() => remembered(runningServer(endpoint, pid))];
-  const starts =
-    workload.kind === 'no-op'
-      ? transports.map((kind) => () => remembered(startTransport(kind)))
-      : servers.map((kind) => () => remembered(startServer(kind, { ...options, flags })));
-  return pin ? starts.map((start) => () => onServerCore(start)) : starts;
-}
-
-async function remembered(starting: Promise<Server>): Promise<Server> {
-  started = Promise.allSettled([started, starting]).then(() => undefined);
-  const server = await starting;
-  const entry: Server = {
-    ...server,
-    async dispose() {
-      running.delete(entry);
-      await server.dispose();
-    },
-  };
-  running.add(entry);
-  return entry;
-}
-
-function stopOn(signal: NodeJS.Signals): void {
-  process.once(signal, () => {
-    void started
-      .then(() => Promise.all([...running].map((server) => server.dispose())))
-      .then(() => process.exit(1));
-  });
-}
-
-stopOn('SIGINT');
-stopOn('SIGTERM');
 try {
-  await main();
+  const { suite, args } = splitSuite(process.argv.slice(2));
+  const { run } = await MODULES[suite]();
+  await run(args);
 } catch (error) {
   if (!(error instanceof BenchError)) throw error;
   console.error(`${error.code}: ${error.message}`);

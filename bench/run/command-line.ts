@@ -4,9 +4,17 @@ import { BenchError } from '../bench-error.ts';
 import { WORKLOADS } from '../workloads/index.ts';
 import { SCENARIOS } from './run-all-endpoints.ts';
 import { SERIES_POINTS, SERIES_WORKLOADS } from './series.ts';
+import { SUITES } from './suite-names.ts';
 
 const COLUMNS = 100;
 const NAME_WIDTH = 20;
+const USAGE = [
+  '$0 [suite] [options]',
+  '',
+  `Suites: ${SUITES.join(', ')}.`,
+  '',
+  'The options below are those of the default suite, workloads, which loads etcd and etcd-ts in turn.',
+].join('\n');
 const EPILOGUE = [
   'Workloads:',
   ...WORKLOADS.map(({ name, about }) => `  ${name.padEnd(NAME_WIDTH)}${about}`),
@@ -24,7 +32,7 @@ const EPILOGUE = [
 export function parseCommandLine(argv: readonly string[]) {
   return yargs([...argv])
     .scriptName('npm run bench --')
-    .usage('$0 [options]\n\nLoads real etcd and etcd-ts in turn, and compares them.')
+    .usage(USAGE)
     .options({
       workloads: {
         type: 'string',

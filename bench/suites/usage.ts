@@ -1,18 +1,21 @@
-/** `npm run bench:usage`: the cost of `etcdutl-ts usage` to the leader, to one caller's puts, and to a compaction. */
+/** `npm run bench -- usage`: the cost of `etcdutl-ts usage` to the leader, to one caller's puts, and to a compaction. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { parseArgs } from 'node:util';
-import { KVService, SpaceService } from '../src/pb/index.ts';
-import { BenchError } from './bench-error.ts';
-import { type Call, createCaller, repeat } from './large-database/client.ts';
-import { DataSet } from './large-database/data-set.ts';
-import { ConnectionGroup } from './load/connection-group.ts';
-import { LONG_STALL_MS } from './load/control-client.ts';
-import { positive } from './run/chosen.ts';
-import { measureClusters } from './run/measured-cluster.ts';
-import { peakResidentBytes, resetPeakResidentBytes, residentBytes } from './run/process-metrics.ts';
-import { parseEndpoint, startServer } from './run/servers.ts';
-import { tableText } from './run/table.ts';
-import { percentile } from './statistics.ts';
+import { KVService, SpaceService } from '../../src/pb/index.ts';
+import { BenchError } from '../bench-error.ts';
+import { type Call, createCaller, repeat } from '../large-database/client.ts';
+import { DataSet } from '../large-database/data-set.ts';
+import { ConnectionGroup } from '../load/connection-group.ts';
+import { LONG_STALL_MS } from '../load/control-client.ts';
+import { parseSuiteOptions, positive } from '../run/chosen.ts';
+import { measureClusters } from '../run/measured-cluster.ts';
+import {
+  peakResidentBytes,
+  resetPeakResidentBytes,
+  residentBytes,
+} from '../run/process-metrics.ts';
+import { parseEndpoint, startServer } from '../run/servers.ts';
+import { tableText } from '../run/table.ts';
+import { percentile } from '../statistics.ts';
 
 const SERVER = { flags: [], tls: false, hasAuth: false, valueBytes: 0 };
 const PREFIX_KEYS = 10_000;
@@ -23,47 +26,53 @@ const WINDOW_MS = 5000;
 const HEAD_START_MS = 100;
 const MARK = { key: Buffer.from('mark'), value: Buffer.alloc(1000) };
 
-const { values } = parseArgs({
-  options: {
-    keys: { type: 'string', default: '1000000' },
-    'sync-delay': { type: 'string', default: '5' },
-    members: { type: 'string', default: '3' },
-    rounds: { type: 'string', default: '3' },
-  },
-});
+const OPTIONS = {
+  keys: { type: 'string', default: '1000000' },
+  'sync-delay': { type: 'string', default: '5' },
+  members: { type: 'string', default: '3' },
+  rounds: { type: 'string', default: '3' },
+} as const;
 
-const servers = await measureClusters(
-  [
-    () =>
-      startServer('etcd-ts', {
-        ...SERVER,
-        members: positive(values.members),
-        syncDelayMs: Number(values['sync-delay']),
-      }),
-  ],
-  positive(values.rounds),
-  async (cluster) => {
-    const leader = await cluster.leader();
-    const group = new ConnectionGroup([parseEndpoint(leader.endpoint)], Infinity, LONG_STALL_MS);
-    try {
-      return await measure(() => createCaller(group.connection(0)), leader.pid);
-    } finally {
-      group.close();
-    }
-  },
-);
-const figures = Object.keys(servers[0]?.rounds[0] ?? {}).map((title) => ({
-  title,
-  digits: 1,
-  of: (round: Record<string, number>) => round[title],
-}));
-console.log(tableText(`${values.keys} keys`, servers, figures));
+export async function run(args: readonly string[]): Promise<void> {
+  const values = parseSuiteOptions(args, OPTIONS);
+  const keys = positive(values.keys);
+  const servers = await measureClusters(
+    [
+      () =>
+        startServer('etcd-ts', {
+          ...SERVER,
+          members: positive(values.members),
+          syncDelayMs: Number(values['sync-delay']),
+        }),
+    ],
+    positive(values.rounds),
+    async (cluster) => {
+      const leader = await cluster.leader();
+      const group = new ConnectionGroup([parseEndpoint(leader.endpoint)], Infinity, LONG_STALL_MS);
+      try {
+        return await measure(() => createCaller(group.connection(0)), leader.pid, keys);
+      } finally {
+        group.close();
+      }
+    },
+  );
+  const figures = Object.keys(servers[0]?.rounds[0] ?? {}).map((title) => ({
+    title,
+    digits: 1,
+    of: (round: Record<string, number>) => round[title],
+  }));
+  console.log(tableText(`${keys} keys`, servers, figures));
+}
 
-async function measure(newCaller: () => Call, pid: number): Promise<Record<string, number>> {
+async function measure(
+  newCaller: () => Call,
+  pid: number,
+  keys: number,
+): Promise<Record<string, number>> {
   const [writer, reporter] = [newCaller(), newCaller()];
   let sets = 0;
   const fill = async (call: Call): Promise<void> => {
-    for (let set = sets++; set * PREFIX_KEYS < positive(values.keys); set = sets++)
+    for (let set = sets++; set * PREFIX_KEYS < keys; set = sets++)
       await new DataSet(
         `/registry/kind-${set % 20}/namespace-${set}`,
         PREFIX_KEYS,
