@@ -3,7 +3,10 @@ import { BenchError } from './bench-error.ts';
 import { type Suite, splitSuite } from './run/suite-names.ts';
 
 /** Only the chosen suite is loaded, so that the others add nothing to the load generator's heap. */
-const MODULES = {
+const MODULES: Record<
+  Suite,
+  () => Promise<{ run(args: readonly string[]): Promise<void> | void }>
+> = {
   workloads: () => import('./suites/workloads.ts'),
   distance: () => import('./suites/distance.ts'),
   'etcd-tool': () => import('./suites/etcd-tool.ts'),
@@ -13,12 +16,11 @@ const MODULES = {
   'small-cluster': () => import('./suites/small-cluster.ts'),
   uneven: () => import('./suites/uneven.ts'),
   usage: () => import('./suites/usage.ts'),
-} satisfies Record<Suite, unknown>;
+};
 
 try {
   const { suite, args } = splitSuite(process.argv.slice(2));
-  const { run } = await MODULES[suite]();
-  await run(args);
+  await (await MODULES[suite]()).run(args);
 } catch (error) {
   if (!(error instanceof BenchError)) throw error;
   console.error(`${error.code}: ${error.message}`);

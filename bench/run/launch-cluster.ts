@@ -43,7 +43,7 @@ export async function launchCluster(server: string, options: LaunchOptions): Pro
   try {
     for (const [at, peer] of peers.entries()) {
       const [place, folder] = [places?.[at], folders?.[at]];
-      const where = { ...(place && { place }), ...(folder && { folder }) };
+      const where = { ...(place && { place }), ...(folder !== undefined && { folder }) };
       cluster.members.push(
         await MemberProcess.launch({ ...common, ...program, ...peer, ...where, initialCluster }),
       );
