@@ -171,6 +171,13 @@ describe('etcd-ts grpc-proxy', { skip: liveSkipReason('etcd') }, () => {
     return Number(new RegExp(`^${name} (\\S+)$`, 'm').exec(text)?.[1]);
   };
 
+  it('logs its memory budget, and the shares that follow from it', async () => {
+    await until('the budget is logged', () => /"memory budget".*\n/.test(proxy.log));
+    const logged = JSON.parse(/^.*"memory budget".*$/m.exec(proxy.log)?.[0] ?? '');
+    assert.equal(logged['share-bytes'].cached_ranges, Math.min(2 ** 26, logged.bytes / 16));
+    assert.equal(logged['share-bytes'].watch_backlogs, Math.min(2 ** 27, logged.bytes / 8));
+  });
+
   it('100 readers leave the proxy below 80 MiB', async (t) => {
     const client = grpcClient(proxy.endpoint);
     t.after(() => client.close());

@@ -32,6 +32,15 @@ function proxyDaemon(flags: CommandFlagValues, host: CommandHost): Daemon {
     start: async (logger) => {
       for (const { level, message, fields } of [...notices, ...proxyNotices(flags)])
         logger[level](message, fields);
+      logger.info('memory budget', {
+        bytes: plan.budgetBytes,
+        source: plan.source,
+        'share-bytes': {
+          cached_ranges: config.proxy.cacheBytesMax,
+          watch_backlogs: config.proxy.backlogBytesMax,
+          waiting_calls: config.cluster.waitingBytesMax,
+        },
+      });
       // Imported lazily: a member does not need the proxy's code.
       const { ProxyServer } = await import('../../proxy/proxy-server.ts');
       host.limitProxyMemory?.(plan);
