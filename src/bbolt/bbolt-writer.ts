@@ -11,7 +11,7 @@
  * A seekable file needs only one pass: `forFile`, then the meta pages.
  */
 import { assert } from '../base/assert.ts';
-import { compareBytes, EMPTY_BYTES } from '../base/bytes.ts';
+import { compareBytes, copyBytes, EMPTY_BYTES } from '../base/bytes.ts';
 import { BboltError } from './bbolt-error.ts';
 import { BUCKETS_MAX } from './bbolt-file.ts';
 import { writeU64Le } from './little-endian.ts';
@@ -106,7 +106,7 @@ export class BboltWriter {
 
   /**
    * Adds a row to the bucket; keys ascend. The buffers are not copied at the call: they must not
-   * change afterwards. Throws BBOLT_ROW_SIZE.
+   * change before {@link reuseBuffers}. Throws BBOLT_ROW_SIZE.
    */
   put(key: Uint8Array, value: Uint8Array): void {
     const bucket = this.#open;
@@ -139,7 +139,21 @@ export class BboltWriter {
     return { pageBytes: this.#pageBytes, rootPage, pages };
   }
 
-  /** Returns the pending output, which may be empty. The caller owns the buffers. */
+  /**
+   * After `take`: lets the caller overwrite the buffers that it has passed to `put`, and this writer
+   * those that `take` has returned. A large file then leaves little garbage.
+   */
+  reuseBuffers(): void {
+    const bucket = this.#open;
+    assert(bucket !== undefined, 'a bucket must be open when buffers are reused');
+    bucket.lastKey = copyBytes(bucket.lastKey);
+    // A measuring pass uses only the lengths of the rows.
+    if (!this.#output.keepsPages) return;
+    bucket.rows.copyKeptRows();
+    this.#output.reuseTaken();
+  }
+
+  /** Returns the pending output, which may be empty. It is valid until {@link reuseBuffers}. */
   take(): Uint8Array[] {
     this.#mustTake = false;
     return this.#output.take();

@@ -1,5 +1,6 @@
 /** A B+tree leaf or branch node that is being built in memory, before it is serialized to pages. */
 import { defined } from '../base/assert.ts';
+import { copyBytes } from '../base/bytes.ts';
 import { writeU32Le, writeU64Le } from './little-endian.ts';
 import {
   BUCKET_ELEMENT,
@@ -25,6 +26,8 @@ export class NodeDraft {
   readonly #values: Uint8Array[] = [];
   /** Page numbers of a branch's children. */
   readonly #children: number[] = [];
+  /** The rows before this index are copies. */
+  #copiedRows = 0;
 
   constructor(kind: DraftKind) {
     this.kind = kind;
@@ -48,6 +51,13 @@ export class NodeDraft {
     this.bytes = this.bytesWith(key.length, value.length);
     this.#keys.push(key);
     this.#values.push(value);
+  }
+
+  /** Replaces the buffers of a leaf's rows with copies. No row is copied twice. */
+  copyRows(): void {
+    for (; this.#copiedRows < this.count; this.#copiedRows++)
+      for (const buffers of [this.#keys, this.#values])
+        buffers[this.#copiedRows] = copyBytes(buffers[this.#copiedRows] as Uint8Array);
   }
 
   /** Adds a child to a branch, without copying the key. */

@@ -10,14 +10,16 @@ import type { NodeOutput } from './tree-writer.ts';
 
 /** Pages are allocated in blocks: a buffer per page would cause too much garbage collection. */
 const BLOCK_BYTES = 65_536;
+/** A block that is reused holds the pages of a megabyte of rows. */
+const REUSED_BLOCK_BYTES: number = 2 << 20;
 
 export class PageOutput implements NodeOutput {
   /** The number of pages so far, including the meta pages. Also the ID of the next page. */
   pages: number = META_PAGES;
   /** Bytes of buffered output that the next {@link take} will return. */
   pendingBytes = 0;
+  readonly keepsPages: boolean;
   readonly #pageBytes: number;
-  readonly #keepsPages: boolean;
   #pending: Uint8Array[] = [];
   /** The block being filled. [`#start`, `#fill`) is not in `#pending` yet; the rest is zero. */
   #block: Uint8Array = EMPTY_BYTES;
@@ -27,14 +29,14 @@ export class PageOutput implements NodeOutput {
   /** If `keepsPages` is false, pages are counted but not serialized, to measure the file's size. */
   constructor(options: { readonly pageBytes: number; readonly keepsPages: boolean }) {
     this.#pageBytes = options.pageBytes;
-    this.#keepsPages = options.keepsPages;
+    this.keepsPages = options.keepsPages;
   }
 
   write(node: NodeDraft): number {
     const id = this.pages;
     const pages = Math.ceil(node.bytes / this.#pageBytes);
     this.pages += pages;
-    if (this.#keepsPages) node.writeTo(this.#allocate(pages * this.#pageBytes), id, pages - 1);
+    if (this.keepsPages) node.writeTo(this.#allocate(pages * this.#pageBytes), id, pages - 1);
     return id;
   }
 
@@ -44,13 +46,22 @@ export class PageOutput implements NodeOutput {
     this.pendingBytes += bytes.length;
   }
 
-  /** Returns all pending bytes in order. The caller owns the buffers. */
+  /** Returns all pending bytes in order. They are valid until {@link reuseTaken}. */
   take(): Uint8Array[] {
     this.#endPart();
     const taken = this.#pending;
     this.#pending = [];
     this.pendingBytes = 0;
     return taken;
+  }
+
+  /** Lets later pages overwrite the buffers that {@link take} has returned. */
+  reuseTaken(): void {
+    assert(this.pendingBytes === 0, 'pages must be taken before their buffers are reused');
+    if (this.#block.length < REUSED_BLOCK_BYTES) this.#block = new Uint8Array(REUSED_BLOCK_BYTES);
+    else this.#block.fill(0, 0, this.#fill);
+    this.#start = 0;
+    this.#fill = 0;
   }
 
   /** Allocates zeroed space for the next `bytes` of the file. */

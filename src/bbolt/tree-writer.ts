@@ -62,6 +62,11 @@ export class TreeWriter {
     this.#leaf.addRow(key, value);
   }
 
+  /** Copies the buffers that {@link put} has kept. */
+  copyKeptRows(): void {
+    this.#leaf.copyRows();
+  }
+
   /** The tree's leaf if it has only one, otherwise undefined. */
   get onlyLeaf(): NodeDraft | undefined {
     return this.#levels.length === 0 ? this.#leaf : undefined;

@@ -125,7 +125,7 @@ async function* streamPages(
   yield writer.take();
 }
 
-/** Feeds all rows to `writer`, and yields its pending output after each slice. */
+/** Feeds all rows to `writer`. Yields its pending output, which is valid until the next is requested. */
 async function* putRows(
   writer: BboltWriter,
   { backend, yieldTurn }: BackendSnapshotPorts,
@@ -133,7 +133,7 @@ async function* putRows(
 ): AsyncGenerator<Uint8Array[], void, undefined> {
   for (const [name, bucket] of NAMED_BUCKETS) {
     writer.beginBucket(utf8Bytes(name));
-    const cursor = backend.scan({ bucket, view });
+    const cursor = backend.scan({ bucket, view, isTransient: true });
     try {
       for (;;) {
         const rows = await cursor.next(SLICE_ROWS);
@@ -143,6 +143,7 @@ async function* putRows(
           if (writer.pendingBytes >= YIELD_BYTES) yield writer.take();
         }
         yield writer.take();
+        writer.reuseBuffers();
         await yieldTurn();
       }
     } finally {

@@ -46,6 +46,33 @@ describe('bbolt writer', () => {
     assert.equal(hex(writtenInPlace(CONTENT)), hex(bytes));
   });
 
+  for (const sliceRows of [1, 7, 500]) {
+    it(`BBOLT-I7 buffers that are reused every ${sliceRows} rows give the same bytes`, () => {
+      const huge = { a: 'h'.repeat(3 << 20), b: 'i'.repeat(5000), c: 'j', d: 'k'.repeat(300_000) };
+      const content = { ...CONTENT, more: huge };
+      const parts: Uint8Array[] = [];
+      const write = (writer: BboltWriter) => {
+        const take = () => parts.push(...writer.take().map((part) => part.slice()));
+        for (const [bucket, rows] of Object.entries(content)) {
+          writer.beginBucket(fromLatin1(bucket));
+          const left = Object.entries(rows).sort(([a], [b]) => (a < b ? -1 : 1));
+          while (left.length > 0) {
+            const slice = left.splice(0, sliceRows).map((row) => row.map(fromLatin1));
+            for (const [key, value] of slice) writer.put(key as Uint8Array, value as Uint8Array);
+            take();
+            writer.reuseBuffers();
+            for (const buffer of slice.flat()) buffer.fill(0xff);
+          }
+        }
+        const plan = writer.end();
+        take();
+        return plan;
+      };
+      write(BboltWriter.streaming(write(BboltWriter.measuring())));
+      assert.ok(Buffer.from(streamed(content)).equals(concatBytes(parts)));
+    });
+  }
+
   it('a file without buckets -> two meta pages and an empty leaf', () => {
     const bytes = streamed({});
     assert.equal(bytes.length, 3 * 4096);
