@@ -96,12 +96,12 @@ export class ControlClient {
   }
 
   /**
-   * The KV hash, which must be the same on all members; call it while nothing is written. Throws
-   * BENCH_ANSWER.
+   * The KV hash at `atRevision`, which must be the same on all members. Without a revision, call it
+   * while nothing is written. Throws BENCH_ANSWER.
    */
-  async hash(): Promise<number> {
-    const revision = await this.revision();
-    const body = HashKVRequest.encode({ revision: 0 });
+  async hash(atRevision?: number): Promise<number> {
+    const revision = atRevision ?? (await this.revision());
+    const body = HashKVRequest.encode({ revision: atRevision ?? 0 });
     const { path } = MaintenanceService.methods.HashKV;
     const responses = await Promise.all(
       this.#endpoints.map(async (_, at) =>

@@ -3,9 +3,9 @@ import { once } from 'node:events';
 import { isMainThread, parentPort, Worker } from 'node:worker_threads';
 import { BenchError } from '../bench-error.ts';
 import { listPrefixes } from './prefix-lists.ts';
-import { takeSnapshots } from './snapshot-reader.ts';
+import { saveSnapshot, takeSnapshots } from './snapshot-reader.ts';
 
-const TASKS = { listPrefixes, takeSnapshots };
+const TASKS = { listPrefixes, saveSnapshot, takeSnapshots };
 
 type Tasks = typeof TASKS;
 

@@ -33,10 +33,13 @@ export async function takeSnapshots(task: {
 }
 
 /** Writes a snapshot and its digest to `file`, as `etcdctl snapshot save` does. Returns its length. */
-export async function saveSnapshot(endpoint: Endpoint, file: string): Promise<number> {
-  const descriptor = openSync(file, 'wx');
+export async function saveSnapshot(task: {
+  readonly endpoint: Endpoint;
+  readonly file: string;
+}): Promise<number> {
+  const descriptor = openSync(task.file, 'wx');
   try {
-    return await readSnapshot(endpoint, (blob) => appendFileSync(descriptor, blob));
+    return await readSnapshot(task.endpoint, (blob) => appendFileSync(descriptor, blob));
   } finally {
     closeSync(descriptor);
   }

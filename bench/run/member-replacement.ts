@@ -36,7 +36,7 @@ export async function replaceMember(
   const ID = await memberIdOf(cluster.endpointOf(old));
   await old.kill();
   // Deleting gigabytes now would delay the other members, which share the disk.
-  await rename(old.dataDir, `${old.dataDir}.removed`);
+  await rename(old.dataDir, removedDirectoryOf(old));
   await changeMembership(via, MemberRemove.path, MemberRemoveRequest.encode({ ID }));
 
   const peerPort = await freePort();
@@ -62,6 +62,11 @@ export async function replaceMember(
   const promote = MemberPromoteRequest.encode({ ID: added.member?.ID ?? 0n });
   await changeMembership(via, MemberPromote.path, promote);
   await untilAnswered(() => revisionOf([cluster.endpointOf(member)]), POLL_MS);
+}
+
+/** Where {@link replaceMember} leaves the old member's data. */
+export function removedDirectoryOf({ dataDir }: MemberProcess): string {
+  return `${dataDir}.removed`;
 }
 
 async function memberIdOf(endpoint: Endpoint): Promise<bigint> {

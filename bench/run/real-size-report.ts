@@ -6,6 +6,12 @@ import type { MemberMemory } from './memory-sampler.ts';
 import type { PhaseFigures } from './model-load.ts';
 import { modelLoadOf, objectsOf, type RealSizeOptions, type Schedule } from './real-size.ts';
 import type { AbsentMemberFigures, AbsentMemberResult } from './run-absent-member.ts';
+import {
+  CLUSTER_STEPS,
+  type ClusterMaintenanceFigures,
+  type ClusterMaintenanceResult,
+  type StepFigures,
+} from './run-cluster-maintenance.ts';
 import type { ClusterRecoveryFigures, ClusterRecoveryResult } from './run-cluster-recovery.ts';
 import {
   type KubernetesModelFigures,
@@ -25,6 +31,7 @@ import type { WindowFigures } from './window.ts';
 export type RealSizeResult =
   | ClusterRecoveryResult
   | AbsentMemberResult
+  | ClusterMaintenanceResult
   | LargeMemberResult
   | MemberMaintenanceResult
   | KubernetesModelResult;
@@ -76,13 +83,25 @@ const LARGE_MEMBER_ROWS: readonly Figure<LargeMemberFigures>[] = [
   row('restart after clean stop, s', 2, (all) => all.stoppedMs / 1000),
 ];
 
-const MAINTENANCE_PHASE_ROWS: readonly Figure<MaintenancePhaseFigures>[] = [
+const STEP_ROWS: readonly Figure<StepFigures>[] = [
   row('seconds', 1, ({ seconds }) => seconds),
   row('put p99 ms', 1, ({ p99Ms }) => p99Ms),
   row('put max ms', 0, ({ maxMs }) => maxMs),
   row('failed puts', 0, ({ refused }) => refused),
-  row('longest turn ms', 0, ({ loopMs }) => loopMs),
   row('peak RssAnon MiB', 0, ({ peakBytes }) => mebibytes(peakBytes)),
+];
+
+const CLUSTER_MAINTENANCE_ROWS: readonly Figure<ClusterMaintenanceFigures>[] = [
+  ...CLUSTER_STEPS.flatMap((step) =>
+    rowsOf(`${step}: `, STEP_ROWS, ({ steps }: ClusterMaintenanceFigures) => steps[step]),
+  ),
+  row('snapshot restore, s', 1, (all) => all.restoreMs / 1000),
+  row('start after it, s', 1, (all) => all.restoredStartMs / 1000),
+];
+
+const MAINTENANCE_PHASE_ROWS: readonly Figure<MaintenancePhaseFigures>[] = [
+  ...STEP_ROWS,
+  row('longest turn ms', 0, ({ loopMs }) => loopMs),
 ];
 
 const MAINTENANCE_ROWS: readonly Figure<MemberMaintenanceFigures>[] = [
@@ -127,6 +146,8 @@ export function realSizeText(result: RealSizeResult): string {
       return tableText(title, result.servers, RECOVERY_ROWS);
     case 'absent-member':
       return tableText(title, result.servers, ABSENT_ROWS);
+    case 'cluster-maintenance':
+      return tableText(title, result.servers, CLUSTER_MAINTENANCE_ROWS);
     case 'large-member':
       return tableText(title, result.servers, LARGE_MEMBER_ROWS);
     case 'member-maintenance':

@@ -35,11 +35,12 @@ export interface Schedule {
 const DATA = {
   'cluster-recovery': { totalBytes: 700e6, valueBytes: 6000 },
   'absent-member': { totalBytes: 600e6, valueBytes: 6000 },
+  'cluster-maintenance': { totalBytes: 8e9, valueBytes: 10_000 },
   'large-member': { totalBytes: 2200e6, valueBytes: 200_000 },
   'member-maintenance': { totalBytes: 30e9, valueBytes: 5000 },
 } as const;
 const ABSENCE = { missedPuts: 12_000, perSecond: 1000, rollingPerSecond: 200 };
-const MAINTENANCE_PUTS_PER_SECOND = 500;
+const MAINTENANCE_PUTS_PER_SECOND = { 'member-maintenance': 500, 'cluster-maintenance': 200 };
 /** The other half of the events' TTL is left for the preload and the other phases. */
 const MODEL_DURATION_MS_MAX = (EVENT_TTL_S * 1000) / 2;
 
@@ -59,8 +60,11 @@ export function absenceOf({ dataScale, rateScale }: RealSizeOptions): typeof ABS
   };
 }
 
-export function maintenancePutsPerSecond({ rateScale }: RealSizeOptions): number {
-  return MAINTENANCE_PUTS_PER_SECOND * rateScale;
+export function maintenancePutsPerSecond(
+  workload: keyof typeof MAINTENANCE_PUTS_PER_SECOND,
+  { rateScale }: RealSizeOptions,
+): number {
+  return MAINTENANCE_PUTS_PER_SECOND[workload] * rateScale;
 }
 
 /** By default the load outlasts the second compaction, which is the first that removes history. */
@@ -75,7 +79,9 @@ export function checkRealSize(options: RealSizeOptions, workloads: readonly stri
   for (const name of ['dataScale', 'rateScale'] as const) {
     check(Number.isFinite(options[name]) && options[name] > 0, `${name} must be a positive number`);
   }
-  if (workloads.includes('member-maintenance')) checkRate(maintenancePutsPerSecond(options));
+  for (const workload of ['member-maintenance', 'cluster-maintenance'] as const) {
+    if (workloads.includes(workload)) checkRate(maintenancePutsPerSecond(workload, options));
+  }
   if (workloads.includes('absent-member')) checkRate(absenceOf(options).rollingPerSecond);
   if (!workloads.includes('kubernetes-model')) return;
   const { writesPerSecond, durationMs } = modelLoadOf(options);

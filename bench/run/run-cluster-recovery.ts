@@ -109,7 +109,7 @@ async function saveAndRestore(
   const file = join(source.folder, 'snapshot.db');
   const folder = join(source.folder, 'restored');
   const startedAtMs = performance.now();
-  const snapshotBytes = await saveSnapshot(cluster.endpointOf(source), file);
+  const snapshotBytes = await saveSnapshot({ endpoint: cluster.endpointOf(source), file });
   const saveMs = performance.now() - startedAtMs;
   await Promise.all(cluster.members.map((member) => member.kill()));
 

@@ -103,7 +103,7 @@ async function maintain(
     compaction: async () => control.compactPhysically(await control.revision()),
     defrag: () => control.defragment(),
   };
-  const perSecond = maintenancePutsPerSecond(options);
+  const perSecond = maintenancePutsPerSecond('member-maintenance', options);
   const load = {
     endpoints,
     requests: objectPuts(objects),

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { KVService } from '../../src/pb/index.ts';
 import { LiveCluster } from '../../test/support/live-cluster.ts';
+import type { MemberProcess } from '../../test/support/processes.ts';
 import { Authority } from '../../test/support/tls/certificates.ts';
 import { TlsFiles } from '../../test/support/tls/tls-files.ts';
 import { until } from '../../test/support/until.ts';
@@ -11,6 +12,7 @@ import { DataSet } from '../large-database/data-set.ts';
 import { ConnectionGroup } from '../load/connection-group.ts';
 import { launchCluster } from '../run/launch-cluster.ts';
 import { anonymousBytes, threadRunNs } from '../run/process-metrics.ts';
+import { restart } from '../run/run-restart.ts';
 import { parseEndpoint } from '../run/servers.ts';
 
 export type Load = 'put' | 'update' | 'get';
@@ -135,14 +137,33 @@ export class SmallCluster {
   }
 
   async killFollower(): Promise<void> {
-    const leader = await this.#live.leader();
-    await this.#live.members.find((member) => member !== leader)?.kill();
+    await (await this.#follower()).kill();
+  }
+
+  /**
+   * Resolves to the milliseconds from the signal to the follower's response to a linearizable read.
+   * Only without TLS, and {@link call} no longer works afterwards.
+   */
+  async restartFollower(how: 'kill' | 'stop'): Promise<number> {
+    this.#group.close();
+    const follower = await this.#follower();
+    const { exitMs, ms } = await restart(follower, [parseEndpoint(follower.endpoint)], () =>
+      follower[how](),
+    );
+    return exitMs + ms;
   }
 
   async dispose(): Promise<void> {
     this.#group.close();
     await this.#live.dispose();
     this.#files.remove();
+  }
+
+  async #follower(): Promise<MemberProcess> {
+    const leader = await this.#live.leader();
+    const follower = this.#live.members.find((member) => member !== leader);
+    if (follower === undefined) throw new BenchError('BENCH_OPTIONS', 'too few members');
+    return follower;
   }
 
   async #readTerm(): Promise<number> {

@@ -13,11 +13,15 @@ export const SCENARIOS = [
   'idle',
   'device',
   'many',
+  'restarts',
   'one-down',
 ] as const;
 const LOADS = ['put', 'update', 'get'] as const;
 const COMPACTION_SECONDS = 15;
 const DEVICE_TURN_SECONDS = 10;
+const RESTART_TURNS = 3;
+/** Lets a member that has just started finish its compilation and its writes. */
+const RESTART_PAUSE_MS = 1500;
 
 export interface RoundOptions {
   readonly scenarios: readonly (typeof SCENARIOS)[number][];
@@ -37,6 +41,7 @@ export async function measureRound(clusters: Clusters, options: RoundOptions): P
   if (scenarios.includes('empty')) await rest('empty');
   const work = measureLoads(clusters, options);
   await Promise.all([work, ...clusters.map((cluster) => cluster.guard(work))]);
+  if (scenarios.includes('restarts')) await measureRestarts(clusters);
   if (!scenarios.includes('one-down')) return;
   for (const cluster of clusters) await cluster.killFollower();
   await rest('one down');
@@ -168,6 +173,19 @@ async function measureUsage(
     results
       .set(`${title}: % of a CPU`, (100 * (cpuMs - (before[at] ?? 0))) / elapsedMs)
       .set(`${title}: MiB`, meanMemoryBytes / 2 ** 20);
+}
+
+async function measureRestarts(clusters: Clusters): Promise<void> {
+  for (const how of ['kill', 'stop'] as const) {
+    const runs = clusters.map((cluster) => ({ cluster, timesMs: [] as number[] }));
+    for (let turn = 0; turn < RESTART_TURNS; turn++)
+      for (const { cluster, timesMs } of shuffled(runs)) {
+        await pause(RESTART_PAUSE_MS);
+        timesMs.push(await cluster.restartFollower(how));
+      }
+    for (const { cluster, timesMs } of runs)
+      cluster.results.set(`${how} and start a follower, s`, quantile(timesMs, 0.5) / 1000);
+  }
 }
 
 /** The device does not say which process wrote, so the other clusters are idle meanwhile. */

@@ -1,4 +1,5 @@
 /** `npm run bench -- small-cluster`: what a small cluster costs. All servers run at once, and take short turns. */
+import { BenchError } from '../bench-error.ts';
 import { chosen, parseSuiteOptions, positive } from '../run/chosen.ts';
 import { printRounds } from '../small-cluster/rounds.ts';
 import { measureRound, SCENARIOS } from '../small-cluster/scenarios.ts';
@@ -28,6 +29,8 @@ export async function run(args: readonly string[]): Promise<void> {
     syncDelayMs: Number(values['sync-delay']),
     hasTls: values.tls,
   };
+  if (options.hasTls && options.scenarios.includes('restarts'))
+    throw new BenchError('BENCH_OPTIONS', 'the scenario restarts does not support --tls');
   await printRounds(values.servers, positive(values.rounds), options, (clusters) =>
     measureRound(clusters, options),
   );

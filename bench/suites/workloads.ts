@@ -13,6 +13,7 @@ import {
 } from '../run/report.ts';
 import { runAbsentMember } from '../run/run-absent-member.ts';
 import { runAllEndpoints } from '../run/run-all-endpoints.ts';
+import { runClusterMaintenance } from '../run/run-cluster-maintenance.ts';
 import { runClusterRecovery } from '../run/run-cluster-recovery.ts';
 import { runCompaction } from '../run/run-compaction.ts';
 import { runKubernetes } from '../run/run-kubernetes.ts';
@@ -37,6 +38,7 @@ const RUNS = {
   'all-endpoints': runAllEndpoints,
   'cluster-recovery': runClusterRecovery,
   'absent-member': runAbsentMember,
+  'cluster-maintenance': runClusterMaintenance,
   'large-member': runLargeMember,
   'member-maintenance': runMemberMaintenance,
   'kubernetes-model': runKubernetesModel,

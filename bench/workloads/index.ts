@@ -71,6 +71,10 @@ export const REAL_SIZE_WORKLOADS: readonly RealSizeWorkload[] = [
     'absent-member',
     '3 members, 0.6 GB of 6 kB objects: catch-up after an absence, rolling restart',
   ),
+  realSize(
+    'cluster-maintenance',
+    '3 members, 8 GB: replacement, rolling restart, snapshot, restore',
+  ),
   realSize('large-member', '1 member, 2.2 GB of 200 kB objects: puts, restart, clean stop'),
   realSize('member-maintenance', '1 member, 30 GB: restart, snapshot, compaction, defrag'),
   realSize('kubernetes-model', '3 members under the load of a Kubernetes cluster of --nodes nodes'),

@@ -81,6 +81,7 @@ export interface RealSizeWorkload extends Described {
   readonly kind:
     | 'cluster-recovery'
     | 'absent-member'
+    | 'cluster-maintenance'
     | 'large-member'
     | 'member-maintenance'
     | 'kubernetes-model';

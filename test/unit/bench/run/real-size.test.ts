@@ -14,6 +14,8 @@ describe('real-size parameters', () => {
     assert.deepEqual(objectsOf('large-member', options()), { count: 11_000, valueBytes: 200_000 });
     const maintained = { count: 6_000_000, valueBytes: 5000 };
     assert.deepEqual(objectsOf('member-maintenance', options()), maintained);
+    const replicated = { count: 800_000, valueBytes: 10_000 };
+    assert.deepEqual(objectsOf('cluster-maintenance', options()), replicated);
     const { compactionIntervalMs, durationMs } = modelLoadOf(options());
     assert.deepEqual([compactionIntervalMs, durationMs], [300_000, 660_000]);
   });
