@@ -6,7 +6,7 @@ import type { MemberProcess } from '../../test/support/processes.ts';
 import { revisionOf, withControl } from '../load/control-client.ts';
 import { SideThread } from '../load/side-thread.ts';
 import { type ObjectSet, objectPuts } from '../workloads/objects.ts';
-import { fillInBatches } from './fill.ts';
+import { fill } from './fill.ts';
 import { firstAnswer, POLL_MS, untilAnswered } from './first-answer.ts';
 import { type MeasuredCluster, measureClusters } from './measured-cluster.ts';
 import { removedDirectoryOf, replaceMember } from './member-replacement.ts';
@@ -63,7 +63,8 @@ async function measure(
 ): Promise<ClusterMaintenanceFigures> {
   // Fails now if the tool is missing, not after minutes.
   etcdutlOf(cluster.memberOptions.kind);
-  await fillInBatches(cluster, objects);
+  // Large txns would be quicker, but etcd would hold all their data in its raft log, in memory.
+  await fill(cluster, objects, options);
   const steps = {} as Record<Step, StepFigures>;
   const measureStep = async (step: Step, loaded: MemberProcess, action: () => Promise<unknown>) => {
     const endpoints = [cluster.endpointOf(loaded)];

@@ -1,9 +1,9 @@
 /** Keys and values of the real-size workloads. They are computed when needed, and never stored. */
 import { randomBytes } from 'node:crypto';
 import { fromLatin1 } from '../../src/base/bytes.ts';
-import { PutRequest, RequestOp, TxnRequest } from '../../src/pb/index.ts';
+import { PutRequest } from '../../src/pb/index.ts';
 import { generatedRequests, type RequestSource } from '../load/request-set.ts';
-import { PUT, TXN } from './requests.ts';
+import { PUT } from './requests.ts';
 
 export const PODS_PREFIX = '/registry/pods/';
 
@@ -35,21 +35,5 @@ export function objectPuts(
     const key = objectKey(prefix, (index % count) * stride);
     const request = PutRequest.create({ key, value: randomBytes(valueBytes) });
     return { kind: PUT, body: PutRequest.encode(request) };
-  });
-}
-
-/** Request `n` puts the `n`th `batch` of objects in one transaction. */
-export function objectBatches(
-  { count, valueBytes, stride = 1 }: ObjectSet,
-  batch: number,
-): RequestSource {
-  return generatedRequests((index) => {
-    const first = index * batch;
-    const success = Array.from({ length: Math.min(batch, count - first) }, (_, at) => {
-      const key = objectKey(PODS_PREFIX, (first + at) * stride);
-      const requestPut = PutRequest.create({ key, value: randomBytes(valueBytes) });
-      return RequestOp.create({ requestPut });
-    });
-    return { kind: TXN, body: TxnRequest.encode(TxnRequest.create({ success })) };
   });
 }

@@ -15,7 +15,7 @@ export const PUT: RequestKind = {
 
 const RANGE = { path: KVService.methods.Range.path, writes: false, streaming: false } as const;
 
-export const TXN: RequestKind = {
+const TXN: RequestKind = {
   path: KVService.methods.Txn.path,
   writes: true,
   streaming: false,
