@@ -105,9 +105,13 @@ async function measure(
   // The first leader is a follower now. Its directory is removed with the cluster.
   const file = join(leader.folder, 'snapshot.db');
   const side = await SideThread.start();
-  await measureStep('save', old, () =>
-    side.run('saveSnapshot', { endpoint: cluster.endpointOf(leader), file }),
-  ).finally(() => side.close());
+  try {
+    await measureStep('save', old, () =>
+      side.run('saveSnapshot', { endpoint: cluster.endpointOf(leader), file }),
+    );
+  } finally {
+    await side.close();
+  }
   return { steps, ...(await restoreAndCompare(cluster, file, join(leader.folder, 'restored'))) };
 }
 
