@@ -6,6 +6,7 @@ import {
   type RequestListener,
   type ServerOptions,
 } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
 
 /** Larger request headers get status 431, over both HTTP/1 and HTTP/2. */
@@ -39,10 +40,7 @@ export function httpServer(
   });
 }
 
-/**
- * Node closes the socket right after a connection's last response. With unread input, the kernel
- * then resets the connection, and a client that is still sending loses the response.
- */
+/** Node closes the socket right after the last response, even while the request still arrives. */
 function lingerAtClose(request: IncomingMessage): void {
   const { socket } = request;
   const close = (socket.destroySoon as (() => void) | undefined)?.bind(socket);
@@ -50,6 +48,15 @@ function lingerAtClose(request: IncomingMessage): void {
   socket.destroySoon = () => {
     if (request.complete) return close();
     socket.end();
-    setTimeout(close, LINGER_MS).unref();
+    linger(socket, close);
   };
+}
+
+/**
+ * Calls `close` unless the client closes first. If a socket is closed with unread input, the kernel
+ * resets the connection, and a client that is still sending loses the response.
+ */
+export function linger(socket: Duplex, close: () => void): void {
+  const timer = setTimeout(close, LINGER_MS).unref();
+  socket.once('close', () => clearTimeout(timer));
 }

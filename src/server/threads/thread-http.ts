@@ -14,7 +14,7 @@ import { type Duplex, pipeline } from 'node:stream';
 import { type ApiPorts, apiHttpServer } from '../http/http-server.ts';
 import { type ConnectionOrigin, originOf } from '../net/connection-origin.ts';
 import { readFirst } from '../net/first-bytes.ts';
-import { HTTP_HEADER_BYTES_MAX } from '../net/http-server.ts';
+import { HTTP_HEADER_BYTES_MAX, linger } from '../net/http-server.ts';
 
 /** Opens a connection to the main thread's HTTP server, which treats it as coming from `origin`. */
 export type DialMainThread = (origin: ConnectionOrigin) => Duplex;
@@ -44,7 +44,8 @@ export function threadHttpServer(ports: ApiPorts, dial: DialMainThread): HttpSer
 
 /** Pipes a whole connection to the main thread and back, after TLS termination. */
 function tunnel(client: Duplex, main: Duplex): void {
-  client.once('finish', () => client.destroy()).once('close', () => main.destroy());
+  client.once('finish', () => linger(client.unpipe().resume(), () => client.destroy()));
+  client.once('close', () => main.destroy());
   main.on('error', () => client.destroy());
   client.pipe(main).pipe(client);
 }
@@ -59,7 +60,11 @@ function forward(request: IncomingMessage, response: ServerResponse, dial: DialM
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,
     createConnection: () => main,
   });
-  response.once('close', () => main.destroy());
+  response.once('close', () => {
+    main.destroy();
+    // Node discards an unused body only if nothing has begun to read it.
+    request.unpipe().resume();
+  });
   upstream.on('error', () => response.destroy());
   upstream.once('response', (upstreamResponse) => {
     response
