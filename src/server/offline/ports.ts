@@ -34,6 +34,8 @@ export interface OfflinePorts extends StoppedPorts {
   readonly confirm?: ((question: string) => Promise<boolean>) | undefined;
   /** Locks a WAL against etcd and etcd-ts, and returns the unlock function. Throws if in use. */
   readonly lockWal?: (directory: string, logger: Logger) => () => void;
+  /** Hashes the first `bytes` of a file on another thread. Resolves to undefined if that fails. */
+  readonly sha256InThread?: (path: string, bytes: number) => Promise<Uint8Array | undefined>;
   readonly names: NameResolver;
   readonly clock: Clock;
 }

@@ -1,9 +1,7 @@
 /** Makes a data directory from a snapshot file, for a member of a new cluster. */
-import { createHash } from 'node:crypto';
 import { defined } from '../../base/assert.ts';
-import { EMPTY_BYTES, equalBytes } from '../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { MemberId, Revision } from '../../base/ids.ts';
-import type { FileHandle } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BboltFile } from '../../bbolt/index.ts';
@@ -18,20 +16,14 @@ import { type BucketEdit, type DatabaseEdits, writeDatabase } from '../snapshot/
 import { appliedIndexRows, membershipEdits } from './database-edits.ts';
 import { fileSource } from './database-source.ts';
 import { OfflineError } from './errors.ts';
+import type { OfflinePorts } from './ports.ts';
+import { DIGEST_BYTES, startDigestCheck } from './snapshot-digest.ts';
 import {
   checkDestinationEmpty,
   type DataDirPlan,
   type DataDirPorts,
   writeDataDir,
 } from './write-data-dir.ts';
-
-/**
- * A snapshot file ends with its SHA-256. A database's size is a multiple of the sector size, so the
- * file size shows whether the digest is present.
- */
-const DIGEST_BYTES = 32;
-const SECTOR_BYTES = 512;
-const READ_BYTES: number = 1 << 20;
 
 export interface RestoreOptions {
   readonly path: string;
@@ -56,7 +48,10 @@ export interface RestoreOptions {
  * Rejects with OFFLINE_REFUSED if the destination is not empty or the digest is wrong, or with
  * FileError, BboltError or WalError. A failure leaves no partial directory.
  */
-export async function restoreSnapshot(options: RestoreOptions, ports: DataDirPorts): Promise<void> {
+export async function restoreSnapshot(
+  options: RestoreOptions,
+  ports: DataDirPorts & Pick<OfflinePorts, 'sha256InThread'>,
+): Promise<void> {
   const { files, logger } = ports;
   checkDestinationEmpty(options, files);
   logger.info('restoring snapshot', options.logFields);
@@ -65,35 +60,21 @@ export async function restoreSnapshot(options: RestoreOptions, ports: DataDirPor
   }
   const handle = files.open(options.path, 'read');
   try {
-    if (!options.skipsDigest || handle.sizeBytes() < DIGEST_BYTES) checkDigest(handle);
-    const plan = planOf(options, BboltFile.open(handle), logger);
-    await writeDataDir(plan, ports);
+    const checksDigest = !options.skipsDigest || handle.sizeBytes() < DIGEST_BYTES;
+    const verified = checksDigest ? startDigestCheck(handle, ports) : Promise.resolve();
+    try {
+      const plan = planOf(options, BboltFile.open(handle), logger);
+      // The directory gets its final name only after the digest has been verified.
+      const database: DataDirPlan['database'] = (file) => plan.database(file).then(() => verified);
+      await writeDataDir({ ...plan, database }, ports);
+    } finally {
+      // A wrong digest explains any other failure, so its error replaces that one.
+      await verified;
+    }
   } finally {
     handle.close();
   }
   logger.info('restored snapshot', options.logFields);
-}
-
-function checkDigest(file: FileHandle): void {
-  const sizeBytes = file.sizeBytes();
-  if (sizeBytes < DIGEST_BYTES) throw offlineError(`seek ${file.path}: invalid argument`);
-  if (sizeBytes % SECTOR_BYTES !== DIGEST_BYTES) {
-    throw offlineError('snapshot missing hash but --skip-hash-check=false');
-  }
-  const end = sizeBytes - DIGEST_BYTES;
-  const hash = createHash('sha256');
-  const buffer = new Uint8Array(READ_BYTES);
-  for (let at = 0; at < end; ) {
-    const read = file.read(buffer.subarray(0, Math.min(READ_BYTES, end - at)), at);
-    if (read === 0) throw offlineError(`${file.path} was truncated while it was being read`);
-    hash.update(buffer.subarray(0, read));
-    at += read;
-  }
-  const expected = new Uint8Array(DIGEST_BYTES);
-  file.read(expected, end);
-  const found = new Uint8Array(hash.digest());
-  if (equalBytes(expected, found)) return;
-  throw offlineError(`expected sha256 [${expected.join(' ')}], got [${found.join(' ')}]`);
 }
 
 function planOf(options: RestoreOptions, file: BboltFile, logger: Logger): DataDirPlan {

@@ -1,6 +1,7 @@
 import { createInterface } from 'node:readline';
 import { isatty } from 'node:tty';
 import type { OfflinePorts } from '../../offline/ports.ts';
+import { sha256InThread } from '../../platform/digest-thread.ts';
 import { dnsResolver } from '../../platform/dns-resolver.ts';
 import { linuxFileLocks } from '../../platform/linux-file-locks.ts';
 import { NodeFileSystem } from '../../platform/node-file-system.ts';
@@ -29,6 +30,7 @@ export function processPorts(): OfflinePorts {
     yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),
     pause: (ms) => new Promise((resolve) => setTimeout(resolve, ms)),
     confirm: isatty(0) && isatty(2) ? confirm : undefined,
+    sha256InThread,
     names: dnsResolver,
     clock: realClock,
   };

@@ -90,7 +90,7 @@ async function run({ args, flags, ports, logger }: CommandCall): Promise<void> {
   };
   await restoreSnapshot(
     { ...options, logFields, skipsDigest: flags.isSet('skip-hash-check') },
-    { files: ports.files, logger },
+    { ...ports, logger },
   );
 }
 

@@ -10,6 +10,7 @@ import {
   type RestoreOptions,
   restoreSnapshot,
 } from '../../../../src/server/offline/restore-snapshot.ts';
+import { INLINE_BYTES_MAX } from '../../../../src/server/offline/snapshot-digest.ts';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
 import { type Content, contentOf, open } from '../../../support/bbolt/bbolt-files.ts';
 import { golden } from '../../../support/bbolt/golden.ts';
@@ -181,4 +182,52 @@ describe('restore snapshot', () => {
     });
     assert.deepEqual(files.list('/'), ['snapshot.db']);
   });
+});
+
+describe('restore a snapshot that another thread hashes', () => {
+  // bbolt ignores what follows its last page.
+  const padded = concatBytes([DB, new Uint8Array(INLINE_BYTES_MAX)]);
+  const digest = new Uint8Array(createHash('sha256').update(padded).digest());
+
+  /** The thread reports `found` only after the database has been written, or has failed. */
+  function start(content: Uint8Array, found: Uint8Array | undefined) {
+    const files = disk(concatBytes([content, digest]));
+    const sha256InThread = async (path: string, bytes: number) => {
+      assert.deepEqual([path, bytes], ['/snapshot.db', padded.length]);
+      for (let turn = 0; turn < 20; turn++) await new Promise(setImmediate);
+      return found;
+    };
+    const done = restoreSnapshot(options(), {
+      files,
+      logger: new RecordingLogger(),
+      sha256InThread,
+    });
+    return { files, done };
+  }
+
+  for (const [name, found] of [
+    ['the right digest', digest],
+    ['the thread fails', undefined],
+  ] as const) {
+    it(`${name} -> the directory appears once the digest is verified`, async () => {
+      const { files, done } = start(padded, found);
+      await new Promise(setImmediate);
+      assert.deepEqual(files.list('/data'), ['member.unfinished']);
+      await done;
+      const restored = contentOf(BboltFile.open(files.open('/data/member/snap/db', 'read')));
+      assert.deepEqual(restored['key'], original['key']);
+    });
+  }
+
+  for (const [name, content, found] of [
+    ['a wrong digest', padded, new Uint8Array(32)],
+    ['the thread fails on a changed file', padded.slice().fill(1, -1), undefined],
+    ['a file that is no database', padded.slice().fill(0, 0, 8192), new Uint8Array(32)],
+  ] as const) {
+    it(`${name} -> reports the digests, and leaves nothing`, async () => {
+      const { files, done } = start(content, found);
+      await assert.rejects(done, { code: 'OFFLINE_REFUSED', message: /^expected sha256 / });
+      assert.deepEqual(files.list('/'), ['snapshot.db']);
+    });
+  }
 });
