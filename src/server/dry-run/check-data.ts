@@ -10,6 +10,7 @@ import { walDirectory as walDirectoryOf } from '../start/storage.ts';
 import { EtcdDbFiles } from '../storage/etcd-db-files.ts';
 import { missingWal, newestSnapshot } from '../storage/open-storage.ts';
 import { checkTakeOver } from '../storage/take-over.ts';
+import { checkNotUnfinished } from '../storage/unfinished-directory.ts';
 import { checkDiskSpace, checkMemory } from './check-resources.ts';
 import { measureDatabase, readBucket } from './database-size.ts';
 import { ReadOnlyFiles, readConsistently } from './live-files.ts';
@@ -33,6 +34,7 @@ export async function checkData(
     walDirectory: walDirectoryOf(config),
     snapshotDirectory: `${memberDirectory}/snap`,
   };
+  checkNotUnfinished({ dataDir: config.dataDir, walDir: paths.walDirectory }, files);
   const etcdDb = EtcdDbFiles.find(paths.snapshotDirectory, files, report.logger);
   const isEtcdRunning =
     etcdDb !== undefined && linuxFileLocks.lockedByOthers([etcdDb.database]).length > 0;

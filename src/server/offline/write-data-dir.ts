@@ -19,10 +19,8 @@ import { createWal, encodeBatch, LogSession, type WalBatch } from '../../wal/ind
 import type { ClusterMember } from '../cluster/member.ts';
 import { v2StoreJson } from '../cluster/v2-store-json.ts';
 import { mkdirDurable } from '../storage/durable-mkdir.ts';
+import { UNFINISHED } from '../storage/unfinished-directory.ts';
 import { OfflineError } from './errors.ts';
-
-/** The suffix of directories that are still being written. */
-const UNFINISHED = '.unfinished';
 
 export interface DataDirPlan {
   /** Created if it does not exist; must be empty if it does. */

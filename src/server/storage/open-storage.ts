@@ -45,6 +45,7 @@ import { loadPendingV2Rows } from './pending-v2-import.ts';
 import { type OpenState, type RecoverStatePorts, recoverState } from './recover-state.ts';
 import { adviseOnMixedFiles, unfitDatabase, withRestoreAdvice } from './start-advice.ts';
 import { type TakeOverOptions, type TakeOverPorts, takeOver } from './take-over.ts';
+import { checkNotUnfinished } from './unfinished-directory.ts';
 import { checkHistory, checkWalCoversBackend, walIdentity } from './wal-checks.ts';
 
 export interface StorageOptions {
@@ -118,6 +119,7 @@ export async function openStorage(
   options: StorageOptions,
   ports: StoragePorts,
 ): Promise<OpenedStorage> {
+  checkNotUnfinished(options, ports.files);
   try {
     return await openOrCreate(options, ports);
   } catch (error) {

@@ -62,6 +62,20 @@ class Machine {
 }
 
 describe('open storage', () => {
+  it('an interrupted restore -> fails and creates nothing, unless a member has run since', async () => {
+    const machine = new Machine();
+    for (const path of ['/data', '/data/member.unfinished']) machine.files.makeDirectory(path);
+    await assert.rejects(machine.open(), {
+      code: 'SERVER_START_REFUSED',
+      message: /^\/data\/member\.unfinished is from a restore/,
+    });
+    assert.deepEqual(machine.files.list('/data'), ['member.unfinished']);
+    machine.files.removeTree('/data/member.unfinished');
+    await (await machine.open()).backend.close();
+    machine.files.makeDirectory('/data/member.unfinished');
+    assert.equal((await machine.open()).member, 1n);
+  });
+
   it('STORAGE-I1: an empty directory -> creates a WAL with the given identity, and isNew is set', async () => {
     const machine = new Machine();
     const opened = await machine.open();
