@@ -12,8 +12,13 @@ import { HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
 /** Larger request headers get status 431, over both HTTP/1 and HTTP/2. */
 export const HTTP_HEADER_BYTES_MAX: number = HEADER_LIST_BYTES_MAX;
 
-/** How long a closing connection still reads an unfinished request, as in Go. */
+/** How long a connection that one side has ended stays open for the other, as in Go. */
 const LINGER_MS = 500;
+
+const PROBE_PATH = /^\/(?:health|livez|metrics|readyz|version)\b/;
+
+/** For each connection, whether all of its requests so far were for such a path. */
+const hasOnlyProbes = new WeakMap<Duplex, boolean>();
 
 interface Options extends ServerOptions {
   /** Decides whether to accept an `Upgrade` request. Available since Node 22.21. */
@@ -34,10 +39,25 @@ export function httpServer(
     maxHeaderSize: HTTP_HEADER_BYTES_MAX,
     ...(upgrades === undefined ? {} : { shouldUpgradeCallback: upgrades }),
   };
-  return createServer(options, (request, response) => {
+  const server = createServer(options, (request, response) => {
     if (!response.shouldKeepAlive) lingerAtClose(request);
+    endAfterClient(request);
     onRequest(request, response);
   });
+  // Otherwise Node ends a connection as soon as its client does.
+  return Object.assign(server, { httpAllowHalfOpen: true });
+}
+
+/**
+ * A client that has stopped sending may be gone, so its watches and lock requests must end at once.
+ * But a probe such as `nc` half-closes after its request, and still reads the response.
+ */
+function endAfterClient({ socket, url = '' }: IncomingMessage): void {
+  const before = hasOnlyProbes.get(socket);
+  hasOnlyProbes.set(socket, before !== false && PROBE_PATH.test(url));
+  if (before !== undefined) return;
+  const end = (): void => void socket.end();
+  socket.once('end', () => (hasOnlyProbes.get(socket) === true ? linger(socket, end) : end()));
 }
 
 /** Node closes the socket right after the last response, even while the request still arrives. */
@@ -53,7 +73,7 @@ function lingerAtClose(request: IncomingMessage): void {
 }
 
 /**
- * Calls `close` unless the client closes first. If a socket is closed with unread input, the kernel
+ * Calls `close` after a moment, unless the socket has closed. If it is closed with unread input, the kernel
  * resets the connection, and a client that is still sending loses the response.
  */
 export function linger(socket: Duplex, close: () => void): void {

@@ -151,6 +151,8 @@ export class ConnectionThread {
     this.#phase = 'closed';
     this.#closed.abort();
     if (isRunning) {
+      // The relay posts the ends of calls when this turn is over, and they must arrive first.
+      await new Promise<void>((resolve) => realScheduler.defer(resolve));
       this.send({ kind: 'close', graceMs });
       await this.#exited;
     } else void this.#worker?.terminate();

@@ -142,9 +142,12 @@ function sendCounts(): void {
 
 /** Drains the connections, then flushes the logs before `closed` gets the worker terminated. */
 async function close(graceMs: number): Promise<void> {
+  const endOfTurn = (): Promise<void> => new Promise((resolve) => scheduler.defer(resolve));
+  // The JSON gateway first writes the errors of the streams that have just ended.
+  await endOfTurn();
   await ports.close(graceMs);
-  // Wait for the end of the turn, when the last calls are written to the request log.
-  await new Promise<void>((resolve) => scheduler.defer(resolve));
+  // The last calls are written to the request log then.
+  await endOfTurn();
   await records.close();
   flushLogs();
   send({ kind: 'closed' });

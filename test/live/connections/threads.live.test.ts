@@ -242,6 +242,14 @@ describe('connection threads', () => {
     });
   }
 
+  it('a stop -> a watch of the JSON gateway ends with an error, and is not cut off', async (t) => {
+    const member = await startWith(t, '', THREE);
+    const body = JSON.stringify({ create_request: { key: 'YQ==' } });
+    const response = await fetch(`http://${member.endpoint}/v3/watch`, { method: 'POST', body });
+    const [text] = await Promise.all([response.text(), member.stop()]);
+    assert.match(text, /"created":true.*\n\{"error":\{"code":14,/);
+  });
+
   it('THREAD-I3: a thread crashes -> the member exits with 1, and logs why', async (t) => {
     const member = await startWith(
       t,

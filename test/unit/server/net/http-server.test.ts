@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { HTTP_HEADER_BYTES_MAX, httpServer } from '../../../../src/server/net/http-server.ts';
 import { openListener, portOf } from '../../../support/tls/listeners.ts';
@@ -42,4 +43,23 @@ describe('httpServer', () => {
     client.destroy();
     await listener.close();
   });
+
+  for (const [path, delay, expected] of [
+    ['/metrics', 'soon', /^HTTP\/1\.1 200 .*late$/s],
+    ['/readyz/data_corruption?verbose', 'soon', /late$/],
+    ['/metrics', 'never', /^$/],
+    ['/v3/lock/lock', 'soon', /^$/],
+  ] as const) {
+    it(`a client half-closes after ${path}, whose response comes ${delay} -> reads ${expected}`, async (t) => {
+      const listener = await openListener({});
+      t.after(() => listener.close());
+      const http = httpServer(({ socket }, response) => {
+        if (delay === 'soon') socket.once('end', () => queueMicrotask(() => response.end('late')));
+      });
+      listener.serve({ http, http2: (socket) => socket.destroy() });
+      const client = connect(portOf(listener), '127.0.0.1');
+      client.end(`GET ${path} HTTP/1.1\r\nHost: a\r\n\r\n`);
+      assert.match(await text(client), expected);
+    });
+  }
 });
