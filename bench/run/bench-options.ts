@@ -17,9 +17,6 @@ export interface BenchOptions
     RestartOptions,
     SnapshotOptions {
   readonly workloads: readonly string[];
-  /** What is varied, if anything, and which values it has. */
-  readonly series: 'clients' | undefined;
-  readonly points: readonly number[];
   readonly servers: readonly ServerKind[];
   /** Given to each server, besides its addresses and folder. */
   readonly serverFlags: readonly string[];

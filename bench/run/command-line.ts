@@ -3,7 +3,6 @@ import yargs from 'yargs';
 import { BenchError } from '../bench-error.ts';
 import { WORKLOADS } from '../workloads/index.ts';
 import { SCENARIOS } from './run-all-endpoints.ts';
-import { SERIES_POINTS, SERIES_WORKLOADS } from './series.ts';
 import { SUITES } from './suite-names.ts';
 
 const COLUMNS = 100;
@@ -39,16 +38,6 @@ export function parseCommandLine(argv: readonly string[]) {
         defaultDescription: 'all that are listed before all-endpoints',
         describe: 'which, in which order',
       },
-      series: {
-        type: 'string',
-        choices: ['clients'],
-        describe: `sweep the number of clients; its default workloads are ${SERIES_WORKLOADS.join()}`,
-      },
-      points: {
-        type: 'string',
-        defaultDescription: SERIES_POINTS.join(),
-        describe: 'the numbers of clients in the sweep',
-      },
       servers: { type: 'string', default: 'etcd,etcd-ts', describe: 'the first one is the base' },
       transports: {
         type: 'string',
@@ -69,7 +58,6 @@ export function parseCommandLine(argv: readonly string[]) {
       },
       first: {
         type: 'number',
-        defaultDescription: '4000 with --series',
         describe: 'operations right after the start of a server, measured apart',
       },
       revisions: { type: 'number', default: 1_000_000, describe: 'history of compaction' },
@@ -138,11 +126,6 @@ export function parseCommandLine(argv: readonly string[]) {
         type: 'number',
         defaultDescription: '2.2 compaction intervals',
         describe: 'length of the steady load of kubernetes-model',
-      },
-      'missed-puts': {
-        type: 'number',
-        default: 20_000,
-        describe: 'puts that the follower of cluster-recovery misses',
       },
       'server-flags': { type: 'string', default: '', describe: 'of both servers' },
       'sync-delay': {

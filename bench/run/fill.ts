@@ -1,11 +1,8 @@
-/** Fills a cluster with objects, measured as a window of puts, and checks later that it still has them. */
-import { BenchError } from '../bench-error.ts';
+/** Fills a cluster with objects, measured as a window of puts. */
 import { ClosedLoop } from '../load/closed-loop.ts';
-import { ConnectionGroup, type Endpoint } from '../load/connection-group.ts';
+import { ConnectionGroup } from '../load/connection-group.ts';
 import { withControl } from '../load/control-client.ts';
-import { listPrefixes } from '../load/prefix-lists.ts';
-import { type ObjectSet, objectPuts, PODS_PREFIX } from '../workloads/objects.ts';
-import { prefixEnd } from '../workloads/registry.ts';
+import { type ObjectSet, objectPuts } from '../workloads/objects.ts';
 import { sessionOf } from '../workloads/unary.ts';
 import type { MeasuredCluster } from './measured-cluster.ts';
 import { endpointsOf } from './members.ts';
@@ -29,12 +26,4 @@ export function fill(
       session.close();
     }
   });
-}
-
-/** Reads all objects through `endpoint`. Throws BENCH_ANSWER unless their number and sizes are right. */
-export async function checkObjects(endpoint: Endpoint, objects: ObjectSet): Promise<void> {
-  const { count, valueBytes } = objects;
-  const prefixes = [{ prefix: PODS_PREFIX, rangeEnd: prefixEnd(PODS_PREFIX), valueBytes }];
-  const found = await listPrefixes({ endpoint, prefixes });
-  if (found !== count) throw new BenchError('BENCH_ANSWER', `${found} objects instead of ${count}`);
 }

@@ -64,7 +64,6 @@ const LEAST: readonly (readonly [NumberOption, number])[] = [
   ['idleMs', 0],
   ['nodes', 1],
   ['syncDelayMs', 0],
-  ['missedPuts', 1],
   ['keyBytes', KEY_BYTES_MIN],
   ['valueBytes', VALUE_BYTES_MIN],
 ];

@@ -7,7 +7,6 @@ import { ROLES } from './members.ts';
 import { checkOptions, checkServers } from './option-checks.ts';
 import { type Circumstances, isPossible } from './possible-workloads.ts';
 import { SCENARIOS } from './run-all-endpoints.ts';
-import { SERIES_POINTS, SERIES_WORKLOADS } from './series.ts';
 import { parseEndpoint, SERVER_KINDS, TRANSPORT_KINDS } from './servers.ts';
 
 type Given = ReturnType<typeof parseCommandLine>;
@@ -20,8 +19,6 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
   const given = parseCommandLine(argv);
   const options: BenchOptions = {
     workloads: workloadsOf(given),
-    series: given.series,
-    points: given.points === undefined ? SERIES_POINTS : numbers(given.points),
     servers: list(given.servers, SERVER_KINDS, 'server'),
     serverFlags: given['server-flags'].split(/\s+/).filter((flag) => flag !== ''),
     transports: list(given.transports, TRANSPORT_KINDS, 'transport'),
@@ -50,7 +47,6 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
     objectBytes: given['object-size'],
     compactionIntervalMs: given['compaction-interval-ms'],
     durationMs: given['duration-ms'],
-    missedPuts: given['missed-puts'],
     members: given.members,
     to: list(given.to, ['all', ...ROLES], 'choice of members'),
     first: given.first,
@@ -67,21 +63,12 @@ export function parseOptions(argv: readonly string[]): BenchOptions {
   return options;
 }
 
-function numbers(text: string): number[] {
-  const found = text.split(',').map(Number);
-  if (found.every((one) => Number.isSafeInteger(one) && one > 0)) return found;
-  throw new BenchError('BENCH_OPTIONS', `not numbers: ${text}`);
-}
-
-/** Those of the series or all by default: of a server that runs already, those that can be had. */
+/** By default, all workloads that the chosen servers can run. */
 function workloadsOf(given: Given): readonly string[] {
   const circumstances = circumstancesOf(given);
   const possible = WORKLOADS.filter(({ kind }) => isPossible(kind, circumstances));
   const named = given.workloads ?? (given.nodes === undefined ? undefined : 'kubernetes-model');
-  if (named === undefined) {
-    if (given.series !== undefined) return SERIES_WORKLOADS;
-    return possible.filter(runsByDefault).map(({ name }) => name);
-  }
+  if (named === undefined) return possible.filter(runsByDefault).map(({ name }) => name);
   const asked = list(named, NAMES, 'workload');
   const impossible = asked.find((name) => !possible.some((one) => one.name === name));
   if (impossible === undefined) return asked;

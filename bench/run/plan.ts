@@ -4,16 +4,12 @@ import { LOGINS_MAX } from '../workloads/login.ts';
 import { OBJECT_BYTES, OBJECTS_MAX } from '../workloads/registry.ts';
 import type { RealSizeWorkload, Workload } from '../workloads/workload.ts';
 import type { BenchOptions } from './bench-options.ts';
-import { checkOptions } from './option-checks.ts';
 import { SCENARIO_FAULTS } from './run-all-endpoints.ts';
-import { atClients } from './series.ts';
 
 export interface Step {
   readonly workload: Workload;
   /** What is not as the command line has it. */
   readonly change: Partial<BenchOptions>;
-  /** The number of clients, in a sweep. */
-  readonly point?: number;
 }
 
 /** More keys are a matter of restarts. */
@@ -43,8 +39,7 @@ const REAL_SIZE_QUOTA = `--quota-backend-bytes=${128 * 2 ** 30}`;
 
 function realSizeOf({ kind }: RealSizeWorkload, options: BenchOptions): Partial<BenchOptions> {
   return {
-    members:
-      kind === 'large-member' || kind === 'member-maintenance' ? 1 : Math.max(3, options.members),
+    members: kind === 'member-maintenance' ? 1 : Math.max(3, options.members),
     serverFlags: [REAL_SIZE_QUOTA, ...options.serverFlags],
   };
 }
@@ -58,7 +53,6 @@ function changeOf(workload: Workload, options: BenchOptions): Partial<BenchOptio
   return kind === 'kubernetes' ? kubernetesOf(options) : {};
 }
 
-/** Throws BENCH_OPTIONS for a point that cannot be. */
 export function planOf(options: BenchOptions): Step[] {
   const steps = stepsOf(options).flatMap((step) =>
     variantsOf(step.workload, options).map((variant) => ({
@@ -81,15 +75,5 @@ function stepsOf(options: BenchOptions): Step[] {
   const workloads = options.workloads.flatMap((name) =>
     WORKLOADS.filter((workload) => workload.name === name),
   );
-  if (options.series === undefined) {
-    return workloads.map((workload) => ({ workload, change: changeOf(workload, options) }));
-  }
-  return workloads.flatMap((workload) =>
-    options.points.map((value) => {
-      const varied = atClients(value, options);
-      const change = { ...varied, ...changeOf(workload, { ...options, ...varied }) };
-      checkOptions({ ...options, ...change });
-      return { workload, change, point: value };
-    }),
-  );
+  return workloads.map((workload) => ({ workload, change: changeOf(workload, options) }));
 }

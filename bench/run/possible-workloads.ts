@@ -37,10 +37,7 @@ const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
   // It would compact the history of somebody else's server.
   compaction: ['running', 'oneLoaded', 'auth'],
   'all-endpoints': [...REAL_SIZE, 'tls'],
-  'cluster-recovery': REAL_SIZE,
-  'absent-member': REAL_SIZE,
   'cluster-maintenance': REAL_SIZE,
-  'large-member': [...REAL_SIZE, 'cluster'],
   'member-maintenance': [...REAL_SIZE, 'cluster'],
   'kubernetes-model': REAL_SIZE,
 };

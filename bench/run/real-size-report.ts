@@ -5,20 +5,17 @@ import type { CpuUsed } from './cpu-meter.ts';
 import type { MemberMemory } from './memory-sampler.ts';
 import type { PhaseFigures } from './model-load.ts';
 import { modelLoadOf, objectsOf, type RealSizeOptions, type Schedule } from './real-size.ts';
-import type { AbsentMemberFigures, AbsentMemberResult } from './run-absent-member.ts';
 import {
   CLUSTER_STEPS,
   type ClusterMaintenanceFigures,
   type ClusterMaintenanceResult,
   type StepFigures,
 } from './run-cluster-maintenance.ts';
-import type { ClusterRecoveryFigures, ClusterRecoveryResult } from './run-cluster-recovery.ts';
 import {
   type KubernetesModelFigures,
   type KubernetesModelResult,
   MODEL_PHASES,
 } from './run-kubernetes-model.ts';
-import type { LargeMemberFigures, LargeMemberResult } from './run-large-member.ts';
 import {
   MAINTENANCE_PHASES,
   type MaintenancePhaseFigures,
@@ -26,61 +23,20 @@ import {
   type MemberMaintenanceResult,
 } from './run-member-maintenance.ts';
 import { type Figure, mebibytes, tableText } from './table.ts';
-import type { WindowFigures } from './window.ts';
 
 export type RealSizeResult =
-  | ClusterRecoveryResult
-  | AbsentMemberResult
   | ClusterMaintenanceResult
-  | LargeMemberResult
   | MemberMaintenanceResult
   | KubernetesModelResult;
 
-const PUT_ROWS: readonly Figure<{ readonly puts: WindowFigures }>[] = [
+const RESTART_ROWS: readonly Figure<MemberMaintenanceFigures>[] = [
   row('puts per second', 0, ({ puts }) => puts.perSecond),
   row('put p99 ms', 1, ({ puts }) => puts.p99Ms),
   row('leader CPU µs per put', 0, ({ puts }) => puts.memberCpuUs[0]),
-];
-
-const RECOVERY_ROWS: readonly Figure<ClusterRecoveryFigures>[] = [
-  ...PUT_ROWS,
-  row('leader RssAnon MiB', 0, (all) => mebibytes(all.leaderMemory.steadyBytes)),
-  row('leader peak RssAnon MiB', 0, (all) => mebibytes(all.leaderMemory.peakBytes)),
-  row('restart after kill -9, s', 2, (all) => all.restartMs / 1000),
-  row('catch-up by snapshot, s', 2, (all) => all.catchUpMs / 1000),
-  row('catch-up: peak RssAnon MiB', 0, (all) => mebibytes(all.catchUpPeakBytes)),
-  row('snapshot MiB', 0, (all) => mebibytes(all.snapshotBytes)),
-  row('snapshot save, s', 2, (all) => all.saveMs / 1000),
-  row('snapshot restore, s', 2, (all) => all.restoreMs / 1000),
-];
-
-const ABSENT_ROWS: readonly Figure<AbsentMemberFigures>[] = [
-  row('missed MB', 0, (all) => all.missedBytes / 1e6),
-  row('sent MB', 0, (all) => all.sentBytes / 1e6),
-  row('back after, s', 2, (all) => all.backMs / 1000),
-  row('peak RssAnon MiB', 0, (all) => mebibytes(all.peakBytes)),
-  row('rolling restart, s', 1, (all) => all.rollingMs / 1000),
-  row('of which stops, s', 1, (all) => all.stopsMs / 1000),
-  row('under load: not back', 0, (all) => Number(all.loadedBackMs === undefined)),
-  row('under load: back after, s', 2, ({ loadedBackMs: ms }) =>
-    ms === undefined ? ms : ms / 1000,
-  ),
-  row('under load: put p99 ms', 1, (all) => all.underLoad.p99Ms),
-];
-
-const RESTART_ROWS: readonly Figure<LargeMemberFigures | MemberMaintenanceFigures>[] = [
-  ...PUT_ROWS,
   row('puts: peak RssAnon MiB', 0, (all) => mebibytes(all.putsPeakBytes)),
   row('restart after kill -9, s', 2, (all) => all.killedMs / 1000),
   row('restart: RssAnon MiB', 0, (all) => mebibytes(all.restartMemory.steadyBytes)),
   row('restart: peak RssAnon MiB', 0, (all) => mebibytes(all.restartMemory.peakBytes)),
-];
-
-const LARGE_MEMBER_ROWS: readonly Figure<LargeMemberFigures>[] = [
-  ...RESTART_ROWS,
-  row('clean stop, s', 2, (all) => all.stopMs / 1000),
-  row('member/snap/db MiB after it', 0, (all) => mebibytes(all.databaseBytes)),
-  row('restart after clean stop, s', 2, (all) => all.stoppedMs / 1000),
 ];
 
 const STEP_ROWS: readonly Figure<StepFigures>[] = [
@@ -142,14 +98,8 @@ const MODEL_ROWS: readonly Figure<KubernetesModelFigures>[] = [
 export function realSizeText(result: RealSizeResult): string {
   const title = `${result.workload}, ${megabytes(result.liveBytes)}`;
   switch (result.workload) {
-    case 'cluster-recovery':
-      return tableText(title, result.servers, RECOVERY_ROWS);
-    case 'absent-member':
-      return tableText(title, result.servers, ABSENT_ROWS);
     case 'cluster-maintenance':
       return tableText(title, result.servers, CLUSTER_MAINTENANCE_ROWS);
-    case 'large-member':
-      return tableText(title, result.servers, LARGE_MEMBER_ROWS);
     case 'member-maintenance':
       return tableText(title, result.servers, MAINTENANCE_ROWS);
     case 'kubernetes-model':

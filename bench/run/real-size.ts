@@ -18,8 +18,6 @@ export interface RealSizeOptions extends ModelScale {
   readonly phaseMs: number;
   /** How long an idle member is measured. */
   readonly idleMs: number;
-  /** Must be more than the leader's raft log retains, so that the follower needs a snapshot. */
-  readonly missedPuts: number;
   /** These three default to values that depend on the workload. */
   readonly objectBytes: number | undefined;
   readonly compactionIntervalMs: number | undefined;
@@ -33,13 +31,9 @@ export interface Schedule {
 }
 
 const DATA = {
-  'cluster-recovery': { totalBytes: 700e6, valueBytes: 6000 },
-  'absent-member': { totalBytes: 600e6, valueBytes: 6000 },
   'cluster-maintenance': { totalBytes: 8e9, valueBytes: 10_000 },
-  'large-member': { totalBytes: 2200e6, valueBytes: 200_000 },
   'member-maintenance': { totalBytes: 30e9, valueBytes: 5000 },
 } as const;
-const ABSENCE = { missedPuts: 12_000, perSecond: 1000, rollingPerSecond: 200 };
 const MAINTENANCE_PUTS_PER_SECOND = { 'member-maintenance': 500, 'cluster-maintenance': 200 };
 /** The other half of the events' TTL is left for the preload and the other phases. */
 const MODEL_DURATION_MS_MAX = (EVENT_TTL_S * 1000) / 2;
@@ -48,16 +42,6 @@ export function objectsOf(workload: keyof typeof DATA, options: RealSizeOptions)
   const valueBytes = options.objectBytes ?? DATA[workload].valueBytes;
   const count = Math.ceil((DATA[workload].totalBytes * options.dataScale) / valueBytes);
   return { count, valueBytes };
-}
-
-/** A larger database does not change what a member misses. */
-export function absenceOf({ dataScale, rateScale }: RealSizeOptions): typeof ABSENCE {
-  const missedPuts = Math.ceil(ABSENCE.missedPuts * Math.min(1, dataScale));
-  return {
-    missedPuts,
-    perSecond: ABSENCE.perSecond * rateScale,
-    rollingPerSecond: ABSENCE.rollingPerSecond * rateScale,
-  };
 }
 
 export function maintenancePutsPerSecond(
@@ -82,7 +66,6 @@ export function checkRealSize(options: RealSizeOptions, workloads: readonly stri
   for (const workload of ['member-maintenance', 'cluster-maintenance'] as const) {
     if (workloads.includes(workload)) checkRate(maintenancePutsPerSecond(workload, options));
   }
-  if (workloads.includes('absent-member')) checkRate(absenceOf(options).rollingPerSecond);
   if (!workloads.includes('kubernetes-model')) return;
   const { writesPerSecond, durationMs } = modelLoadOf(options);
   checkRate(writesPerSecond);

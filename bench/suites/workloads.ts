@@ -11,20 +11,16 @@ import {
   type Result,
   resultText,
 } from '../run/report.ts';
-import { runAbsentMember } from '../run/run-absent-member.ts';
 import { runAllEndpoints } from '../run/run-all-endpoints.ts';
 import { runClusterMaintenance } from '../run/run-cluster-maintenance.ts';
-import { runClusterRecovery } from '../run/run-cluster-recovery.ts';
 import { runCompaction } from '../run/run-compaction.ts';
 import { runKubernetes } from '../run/run-kubernetes.ts';
 import { runKubernetesModel } from '../run/run-kubernetes-model.ts';
-import { runLargeMember } from '../run/run-large-member.ts';
 import { runMemberMaintenance } from '../run/run-member-maintenance.ts';
 import { runRestart } from '../run/run-restart.ts';
 import { runSnapshot } from '../run/run-snapshot.ts';
 import { runStart } from '../run/run-start.ts';
 import { runWorkload } from '../run/run-workload.ts';
-import { seriesOf, seriesText } from '../run/series-table.ts';
 import { runningServer, type Server, startServer, startTransport } from '../run/servers.ts';
 import type { AllEndpointsWorkload, RealSizeWorkload, Workload } from '../workloads/workload.ts';
 
@@ -36,10 +32,7 @@ let started: Promise<unknown> = Promise.resolve();
 /** The workloads that are defined by the options alone. */
 const RUNS = {
   'all-endpoints': runAllEndpoints,
-  'cluster-recovery': runClusterRecovery,
-  'absent-member': runAbsentMember,
   'cluster-maintenance': runClusterMaintenance,
-  'large-member': runLargeMember,
   'member-maintenance': runMemberMaintenance,
   'kubernetes-model': runKubernetesModel,
 } satisfies Record<(AllEndpointsWorkload | RealSizeWorkload)['kind'], unknown>;
@@ -65,7 +58,6 @@ export async function run(args: readonly string[]): Promise<void> {
     const document = { takenAt: new Date().toISOString(), machine, options, results };
     writeFileSync(options.json, `${JSON.stringify(document, undefined, 2)}\n`);
   }
-  for (const points of seriesOf(results)) console.log(`\n${seriesText(points)}`);
 }
 
 async function resultOf(workload: Workload, options: BenchOptions): Promise<Result> {
@@ -91,10 +83,7 @@ async function resultOf(workload: Workload, options: BenchOptions): Promise<Resu
 }
 
 function startsOf(workload: Workload, options: BenchOptions): (() => Promise<Server>)[] {
-  const { endpoint, pid, pin, servers, serverFlags, transports } = options;
-  // etcd's default, without which etcd-ts would send no snapshot.
-  const own = workload.kind === 'cluster-recovery' ? ['--snapshot-catchup-entries=5000'] : [];
-  const flags = [...own, ...serverFlags];
+  const { endpoint, pid, pin, servers, serverFlags: flags, transports } = options;
   if (endpoint !== undefined) return [() => remembered(runningServer(endpoint, pid))];
   const starts =
     workload.kind === 'no-op'

@@ -64,18 +64,9 @@ function realSize(kind: RealSizeWorkload['kind'], about: string): RealSizeWorklo
 /** They write gigabytes, so they run only when they are named. */
 export const REAL_SIZE_WORKLOADS: readonly RealSizeWorkload[] = [
   realSize(
-    'cluster-recovery',
-    '3 members, 0.7 GB of 6 kB objects: restart, catch-up by snapshot, restore',
-  ),
-  realSize(
-    'absent-member',
-    '3 members, 0.6 GB of 6 kB objects: catch-up after an absence, rolling restart',
-  ),
-  realSize(
     'cluster-maintenance',
     '3 members, 8 GB: replacement, rolling restart, snapshot, restore',
   ),
-  realSize('large-member', '1 member, 2.2 GB of 200 kB objects: puts, restart, clean stop'),
   realSize('member-maintenance', '1 member, 30 GB: restart, snapshot, compaction, defrag'),
   realSize('kubernetes-model', '3 members under the load of a Kubernetes cluster of --nodes nodes'),
 ];

@@ -78,13 +78,7 @@ export interface SnapshotWorkload extends Described {
 
 /** Kubernetes' object sizes and data volumes. Each kind has its own sizes and number of members. */
 export interface RealSizeWorkload extends Described {
-  readonly kind:
-    | 'cluster-recovery'
-    | 'absent-member'
-    | 'cluster-maintenance'
-    | 'large-member'
-    | 'member-maintenance'
-    | 'kubernetes-model';
+  readonly kind: 'cluster-maintenance' | 'member-maintenance' | 'kubernetes-model';
 }
 
 /** What etcd's Go client sees when one of three members fails. */

@@ -109,7 +109,7 @@ describe('parseOptions', () => {
       for (const conflict of conflicts) refuses('--workloads', name, ...conflict.split(' '));
     }
     refuses('--nodes', '5000', '--pin');
-    refuses('--workloads', 'large-member', '--members', '3');
+    refuses('--workloads', 'member-maintenance', '--members', '3');
   });
 
   it('invalid scales and durations -> BENCH_OPTIONS', () => {
@@ -120,10 +120,9 @@ describe('parseOptions', () => {
     refuses('--object-size', '7');
     refuses('--compaction-interval-ms', '0');
     refuses('--duration-ms', '0');
-    refuses('--missed-puts', '0');
     // Less than one write per second.
     refuses('--nodes', '1');
-    refuses('--workloads', 'absent-member', '--rate-scale', '0.001');
+    refuses('--workloads', 'cluster-maintenance', '--rate-scale', '0.001');
     // The leases of the events would expire.
     refuses('--nodes', '5000', '--duration-ms', '3600000');
     refuses('--nodes', '5000', '--compaction-interval-ms', '1800000');
@@ -143,8 +142,6 @@ describe('parseOptions', () => {
     refuses('--watchers', '100001');
     refuses('--clients', '100001');
     refuses('--range-keys', '100001');
-    refuses('--series', 'planets');
-    refuses('--series', 'clients', '--points', '1,many');
     refuses('--endpoint', 'nowhere');
     refuses('--endpoint', 'h:1', '--first', '1');
     refuses('--first', 'few');
