@@ -39,7 +39,8 @@ const VARIANTS: readonly [weight: number, ScenarioName, Choices?, burstPermille?
   [1, 'sick minority', {}, 1000],
   [2, 'stalled majority', { founders: [1, 3, 3, 5] }, 300],
   [2, 'two faults'],
-  [2, 'all disks slow'],
+  // A cramped backend commits 2 kB per sync, which is less than the clients write meanwhile.
+  [2, 'all disks slow', { cramped: [false] }],
   [1, 'one firewall', { preVote: [true, false] }],
   [1, 'replaced leader'],
   [1, 'proxy restarts'],
