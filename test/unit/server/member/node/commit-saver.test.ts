@@ -27,6 +27,15 @@ async function forceFrom(sim: SimCluster, survivor: SimMachine, how: 'kill' | 'p
   return survivor.process.member;
 }
 
+/** Returns in the step of the response. `sim.settled` runs on for some ms, in which a sync could finish. */
+async function untilResponse(sim: SimCluster, response: Promise<unknown>): Promise<void> {
+  let isOver = false;
+  const note = () => (isOver = true);
+  response.then(note, note);
+  await sim.run(() => isOver, 5000, 'the response', 0);
+  await response;
+}
+
 type Send = (at: SimMachine) => Promise<unknown>;
 
 /** In an order in which each changes something. */
@@ -75,7 +84,7 @@ for (const role of ['leader', 'sick'] as const)
       let before: unknown;
       for (const send of Object.values(CHANGES).slice(0, count + 1)) {
         before = factsOf(at.process.member);
-        await sim.settled(send(at));
+        await untilResponse(sim, send(at));
       }
       const acknowledged = factsOf(at.process.member);
       assert.notDeepEqual(acknowledged, before);
@@ -88,7 +97,7 @@ it('NODE-I46: power is lost as a write of --backend-batch-limit operations is ac
   const success = ['a', 'b', 'c'].map((name) =>
     pb.RequestOp.create({ requestPut: pb.PutRequest.create({ key: utf8Bytes(name) }) }),
   );
-  await sim.settled(call(sick, 'KV/Txn', pb.TxnRequest, { success }));
+  await untilResponse(sim, call(sick, 'KV/Txn', pb.TxnRequest, { success }));
   assert.equal((await forceFrom(sim, sick, 'power')).store.keyCount, 4);
 });
 
