@@ -253,14 +253,14 @@ export class SimCluster {
     await this.run(() => this.time.nowMs >= endMs || isOver(), Infinity, 'the end', 0);
   }
 
-  /** Runs until `promise` has settled, and gives its result. */
-  async settled<T>(promise: Promise<T>): Promise<T> {
+  /** Runs until `promise` has settled, and up to `everyMs` longer. Returns its result. */
+  async settled<T>(promise: Promise<T>, everyMs: number = LOOK_MS): Promise<T> {
     let isSettled = false;
     const note = (): void => {
       isSettled = true;
     };
     promise.then(note, note);
-    await this.run(() => isSettled, SETTLE_MS, 'a result');
+    await this.run(() => isSettled, SETTLE_MS, 'a result', everyMs);
     return promise;
   }
 

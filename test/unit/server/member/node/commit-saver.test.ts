@@ -27,14 +27,8 @@ async function forceFrom(sim: SimCluster, survivor: SimMachine, how: 'kill' | 'p
   return survivor.process.member;
 }
 
-/** Returns in the step of the response. `sim.settled` runs on for some ms, in which a sync could finish. */
-async function untilResponse(sim: SimCluster, response: Promise<unknown>): Promise<void> {
-  let isOver = false;
-  const note = () => (isOver = true);
-  response.then(note, note);
-  await sim.run(() => isOver, 5000, 'the response', 0);
-  await response;
-}
+/** For `sim.settled`: no time may pass after the response, or a pending sync could finish. */
+const EVERY_STEP = 0;
 
 type Send = (at: SimMachine) => Promise<unknown>;
 
@@ -84,7 +78,7 @@ for (const role of ['leader', 'sick'] as const)
       let before: unknown;
       for (const send of Object.values(CHANGES).slice(0, count + 1)) {
         before = factsOf(at.process.member);
-        await untilResponse(sim, send(at));
+        await sim.settled(send(at), EVERY_STEP);
       }
       const acknowledged = factsOf(at.process.member);
       assert.notDeepEqual(acknowledged, before);
@@ -97,7 +91,7 @@ it('NODE-I46: power is lost as a write of --backend-batch-limit operations is ac
   const success = ['a', 'b', 'c'].map((name) =>
     pb.RequestOp.create({ requestPut: pb.PutRequest.create({ key: utf8Bytes(name) }) }),
   );
-  await untilResponse(sim, call(sick, 'KV/Txn', pb.TxnRequest, { success }));
+  await sim.settled(call(sick, 'KV/Txn', pb.TxnRequest, { success }), EVERY_STEP);
   assert.equal((await forceFrom(sim, sick, 'power')).store.keyCount, 4);
 });
 
