@@ -3,6 +3,7 @@ import { isMainThread } from 'node:worker_threads';
 import { crc32 as zlibCrc32 } from 'node:zlib';
 import { accelerateCrc32c, type Crc32c } from '../../base/crc32c.ts';
 import { requirePackage } from './installed-files.ts';
+import { guardNative } from './native-calls.ts';
 
 interface CrcAddon {
   readonly crc32: (bytes: Uint8Array) => number;
@@ -18,7 +19,8 @@ function loadAddon(): CrcAddon | undefined {
   const isSetHere = isMainThread && process.env[ARENA_RESERVE] === undefined;
   if (isSetHere) process.env[ARENA_RESERVE] = '0';
   try {
-    return requirePackage('@node-rs/crc32') as CrcAddon;
+    const addon = requirePackage('@node-rs/crc32') as CrcAddon;
+    return { crc32: guardNative(addon.crc32), crc32c: guardNative(addon.crc32c) };
   } catch {
     return undefined;
   } finally {

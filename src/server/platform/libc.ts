@@ -1,10 +1,11 @@
 /** Functions of the C library that Node lacks, called through Koffi's addon, which is optional. */
 import { requirePackage } from './installed-files.ts';
+import { guardNative, guardNativeAsync } from './native-calls.ts';
 
 /** The part of Koffi's addon that is used here. */
 interface Koffi {
-  load(library: string): { func(declaration: string): CFunction };
-  address(bytes: Uint8Array): bigint;
+  load(library: string): { func(declaration: string): CFunction & { async: CFunction } };
+  readonly address: (bytes: Uint8Array) => bigint;
 }
 
 type CFunction = (...args: unknown[]) => unknown;
@@ -25,19 +26,24 @@ export function libcFunction(declaration: string): LibcFunction | undefined {
 
 /** {@link libcFunction} for any library and signature. */
 export function libraryFunction(library: string, declaration: string): CFunction | undefined {
-  if (!functions.has(declaration)) functions.set(declaration, load(library, declaration));
+  if (!functions.has(declaration))
+    functions.set(declaration, guardNative(load)(library, declaration));
   return functions.get(declaration);
 }
 
 /** The address of `bytes` in memory, for a function that {@link libcFunction} has returned. */
 export function addressOf(bytes: Uint8Array): bigint {
-  return (koffi as Koffi).address(bytes);
+  return guardNative((koffi as Koffi).address)(bytes);
 }
 
 function load(library: string, declaration: string): CFunction | undefined {
   try {
     koffi ??= requirePackage('koffi') as Koffi;
-    return koffi.load(library).func(declaration);
+    const call = koffi.load(library).func(declaration);
+    const guarded = guardNative(call);
+    return guarded === call
+      ? call
+      : Object.assign(guarded, { async: guardNativeAsync(call.async) });
   } catch {
     return undefined;
   }

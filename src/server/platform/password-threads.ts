@@ -9,6 +9,7 @@ import type { Logger } from '../../base/ports/logger.ts';
 import type { Caller } from '../../mvcc/index.ts';
 import { type Bcrypt, PASSWORDS_WAITING_MAX } from '../authn/passwords.ts';
 import { callCancelled, ServerError } from '../cluster/server-error.ts';
+import { stopThread } from './native-calls.ts';
 import { type PasswordResult, type PasswordTask, runPasswordTask } from './password-tasks.ts';
 import { startThread } from './thread-start.ts';
 import { WorkerScript } from './worker-script.ts';
@@ -169,7 +170,7 @@ export class PasswordThreads implements Bcrypt {
     const threads = [...this.#threads];
     const jobs = [...this.#waiting.splice(0), ...threads.map(({ job }) => job), this.#localJob];
     for (const job of jobs) job?.reject(new ServerError('SERVER_STOPPED', 'server stopped'));
-    await Promise.all(threads.map(async ({ worker }) => worker?.terminate()));
+    await Promise.all(threads.map(async ({ worker }) => worker && stopThread(worker)));
   }
 }
 

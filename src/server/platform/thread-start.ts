@@ -4,6 +4,7 @@
  */
 import type { Worker, WorkerOptions } from 'node:worker_threads';
 import { messageOf } from '../../base/error-text.ts';
+import { newGuardedThread, stopThread } from './native-calls.ts';
 import { reservationObstacle } from './reservable-memory.ts';
 import { ThreadError } from './thread-error.ts';
 import { THREAD_LOADED } from './thread-port.ts';
@@ -54,7 +55,7 @@ export async function startThread<Message>(
     checkMemory();
     loadingThreads++;
     try {
-      return await awaitLoaded(script.newWorker(optionsOf(plan)), script, listeners);
+      return await awaitLoaded(newThread(script, plan), script, listeners);
     } finally {
       loadingThreads--;
     }
@@ -70,7 +71,11 @@ export async function startThread<Message>(
 export function startRequiredThread(script: WorkerScript, plan: ThreadPlan): Worker {
   const change = script.findChangeSync();
   if (change !== undefined) throw change;
-  return script.newWorker(optionsOf(plan));
+  return newThread(script, plan);
+}
+
+function newThread(script: ThreadScript, plan: ThreadPlan): Worker {
+  return newGuardedThread(() => script.newWorker(optionsOf(plan)));
 }
 
 async function awaitLoaded<Message>(
@@ -80,7 +85,7 @@ async function awaitLoaded<Message>(
 ): Promise<Worker> {
   let failure: Error | undefined;
   let hasStarted = false;
-  const terminate = (): void => void worker.terminate();
+  const terminate = (): void => void stopThread(worker);
   signal?.addEventListener('abort', terminate);
   try {
     await new Promise<void>((resolve, reject) => {
@@ -102,7 +107,7 @@ async function awaitLoaded<Message>(
     hasStarted = true;
     return worker;
   } catch (error) {
-    await worker.terminate();
+    await stopThread(worker);
     throw error;
   } finally {
     signal?.removeEventListener('abort', terminate);

@@ -12,6 +12,7 @@ import { type RelayedTable, RelayServer, type SharedMessages } from '../../grpc/
 import { MemoryBudget } from '../../http2/index.ts';
 import { RELAYED_METADATA } from '../api/relayed/main-thread-methods.ts';
 import { setOrigin } from '../net/connection-origin.ts';
+import { stopThread } from '../platform/native-calls.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { ThreadError } from '../platform/thread-error.ts';
 import { startThread } from '../platform/thread-start.ts';
@@ -155,7 +156,7 @@ export class ConnectionThread {
       await new Promise<void>((resolve) => realScheduler.defer(resolve));
       this.send({ kind: 'close', graceMs });
       await this.#exited;
-    } else void this.#worker?.terminate();
+    } else this.#stopWorker();
     this.#sender.close();
     this.#relay.close();
   }
@@ -210,8 +211,12 @@ export class ConnectionThread {
         return void http.emit('connection', socket);
       }
       case 'closed':
-        return void this.#worker?.terminate();
+        return this.#stopWorker();
     }
+  }
+
+  #stopWorker(): void {
+    if (this.#worker !== undefined) void stopThread(this.#worker);
   }
 
   #fail(cause: unknown): void {

@@ -1,4 +1,4 @@
-/** The script of a job thread. */
+/** The script of a job thread. `hardware-crc.ts` guards the loading of addons, so it precedes LevelDB. */
 import { defined } from '../../../base/assert.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import { BboltCheck, type BboltFile } from '../../../bbolt/index.ts';

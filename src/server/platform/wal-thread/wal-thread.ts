@@ -12,6 +12,7 @@ import {
   WalError,
 } from '../../../wal/index.ts';
 import { WalMeters } from '../../meters/disk-meters.ts';
+import { stopThread } from '../native-calls.ts';
 import { transferList } from '../transfer-list.ts';
 import type { WalLock } from '../wal-lock.ts';
 import { RING_BATCH_BYTES_MAX } from './command-queue.ts';
@@ -164,7 +165,7 @@ export class WalThread implements LogWriter {
   #fail(error: WalError): void {
     if (this.#failure !== undefined) return;
     this.#failure = error;
-    void this.#worker.thread.terminate();
+    void stopThread(this.#worker.thread);
     for (const done of this.#pending.splice(0)) done(error);
     this.#onFatal(error);
   }

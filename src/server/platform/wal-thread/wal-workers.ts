@@ -3,6 +3,7 @@
  * a member's start, so a process that starts many members can keep idle workers for them.
  */
 import type { Worker } from 'node:worker_threads';
+import { stopThread } from '../native-calls.ts';
 import { startRequiredThread } from '../thread-start.ts';
 import { WorkerScript } from '../worker-script.ts';
 import { CommandQueue } from './command-queue.ts';
@@ -65,7 +66,7 @@ function startWorker(): WalWorker {
 
 async function stop(worker: WalWorker): Promise<void> {
   forget(worker);
-  await worker.thread.terminate();
+  await stopThread(worker.thread);
 }
 
 function forget(worker: WalWorker): void {
