@@ -22,8 +22,6 @@ export interface CompactorOptions {
   readonly sliceKeysMax: number;
   /** The size of bucket `key`. */
   readonly rowBytes: () => number;
-  /** The part of it that holds the current values of keys. */
-  readonly liveRowBytes: () => number;
   /** Whether a read at a revision below `compactRev` is still in progress. */
   readonly hasReadBelow: (compactRev: Revision) => boolean;
 }
@@ -55,8 +53,8 @@ export class Compactor {
   /** The rows that the last compaction of this store has kept. */
   #stretches: Stretches | undefined;
   #removedBytes = 0;
-  /** `buffer.rowBytesWritten` minus the live rows, when the last compaction was queued. */
-  #supersededBytes = 0;
+  /** What {@link removedBytes} will be once the queued compactions have finished. */
+  #removableBytes = 0;
   /** `buffer.bytesWritten` after the last removal of the last finished compaction. */
   #removalsEnd = 0;
   #isClosed = false;
@@ -79,13 +77,13 @@ export class Compactor {
   }
 
   /**
-   * A lower bound of the size of bucket `key` once the queued compactions have finished: it leaves
-   * out the history that they keep. Undefined if all their removals are on disk.
+   * The size of bucket `key` once the queued compactions have finished, or slightly less. Undefined
+   * if all their removals are on disk.
    */
   get bytesAfterCompaction(): number | undefined {
     const { buffer } = this.#ports;
     if (this.#jobs.length === 0 && buffer.bytesFlushed >= this.#removalsEnd) return undefined;
-    return buffer.rowBytesWritten - this.#supersededBytes;
+    return this.#options.rowBytes() + this.#removedBytes - this.#removableBytes;
   }
 
   get task(): StoreTask | undefined {
@@ -113,7 +111,7 @@ export class Compactor {
       last === undefined || last.compactRev < compactRev,
       'the compact revision must increase',
     );
-    this.#supersededBytes = this.#ports.buffer.rowBytesWritten - this.#options.liveRowBytes();
+    this.#removableBytes = this.#ports.index.superseded.compact(compactRev);
     // One pass at the higher revision removes the same rows as two, so no backlog builds up.
     if (last !== undefined && this.#jobs.length > 1) {
       last.compactRev = compactRev;

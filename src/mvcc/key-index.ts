@@ -16,6 +16,7 @@ import { isKeyOwner, keyOwner, ownerNumber } from './index/slab-owner.ts';
 import { NO_SLOT, type Slot } from './index/slot.ts';
 import { rowOf, SlotColumns } from './index/slot-columns.ts';
 import { hashOf, PREFETCHED_KEYS, SlotTable } from './index/slot-table.ts';
+import { SupersededBytes } from './index/superseded-bytes.ts';
 import { loadTree } from './index/tree-loader.ts';
 
 export { NO_SLOT, PREFETCHED_KEYS, type Slot };
@@ -62,6 +63,7 @@ export interface KeyIndexOptions {
 const CLEANED_SLABS_MAX = 4;
 
 export class KeyIndex {
+  readonly superseded: SupersededBytes = new SupersededBytes();
   readonly #columns: SlotColumns = new SlotColumns();
   readonly #history: RevisionHistory = new RevisionHistory();
   readonly #slabs: ByteSlabs;
@@ -75,7 +77,6 @@ export class KeyIndex {
   /** While true, the tree is empty, and keys are found only by the hash table. */
   #isLoading = false;
   #liveDigest = 0;
-  #liveRowBytes = 0;
 
   constructor(options: KeyIndexOptions = {}) {
     this.#slabs = new ByteSlabs({
@@ -239,14 +240,9 @@ export class KeyIndex {
     return this.#history.rowBytes(this.#history.find(older, main));
   }
 
-  /** The sum of {@link rowBytes} over the live keys. */
-  get liveRowBytes(): number {
-    return this.#liveRowBytes;
-  }
-
   /** To be called once for each revision, after it is added. */
   setRowBytes(slot: Slot, bytes: number): void {
-    if (this.isLive(slot)) this.#liveRowBytes += bytes;
+    if (!this.isLive(slot)) this.superseded.add(this.modMain(slot), bytes);
     this.#columns.page(slot).setRowBytes(rowOf(slot), bytes);
   }
 
@@ -365,11 +361,10 @@ export class KeyIndex {
   checkInvariants(): void {
     this.#slabs.checkInvariants();
     this.#table.checkInvariants();
-    const count = { held: 0, live: 0, older: 0, digest: 0, liveBytes: 0 };
+    const count = { held: 0, live: 0, older: 0, digest: 0 };
     this.#tree.checkInvariants((slot, live) => {
       count.held++;
       if (live) count.live++;
-      if (live) count.liveBytes += this.rowBytes(slot);
       count.older += this.#checkSlot(slot, live);
       const page = this.#columns.page(slot);
       count.digest += digestOf(
@@ -380,7 +375,6 @@ export class KeyIndex {
     });
     assert(count.held === this.#columns.used, 'index: the tree must have each allocated slot once');
     assert(count.live === this.liveKeys, 'index: liveKeys must match the tree');
-    assert(count.liveBytes === this.#liveRowBytes, 'index: liveRowBytes must match the live keys');
     assert(count.digest >>> 0 === this.liveDigest, 'index: liveDigest must match the live keys');
     assert(count.older === this.#history.used, 'index: every older revision must belong to a key');
   }
@@ -446,7 +440,7 @@ export class KeyIndex {
     const isNewer = main > before || (main === before && subOf(tag) > subOf(beforeTag));
     assert(isNewer, 'index: the revisions of a key must ascend');
     page.setOlder(row, this.#history.push(page.older(row), before, beforeTag, page.rowBytes(row)));
-    if (!isTombstone(beforeTag)) this.#liveRowBytes -= page.rowBytes(row);
+    if (!isTombstone(beforeTag)) this.superseded.add(main, page.rowBytes(row));
     page.setModMain(row, main);
     page.setModTag(row, tag);
     const hash = page.hash(row);

@@ -25,7 +25,7 @@ import {
   type TxnResponse,
 } from '../pb/index.ts';
 import { MetaKey } from './backend/meta.ts';
-import { REVISION_KEY_BYTES, revisionKey } from './backend/revision-key.ts';
+import { revisionKey } from './backend/revision-key.ts';
 import { Compactor } from './compactor.ts';
 import { Defragmenter } from './defragmenter.ts';
 import { MvccError, type OrMvccError } from './errors.ts';
@@ -117,7 +117,6 @@ export class Store implements History {
         batchLimit: options.compactionBatchLimit,
         sliceKeysMax: options.sliceKeysMax,
         rowBytes: () => this.rowBytes,
-        liveRowBytes: () => ports.index.liveRowBytes + REVISION_KEY_BYTES * this.keyCount,
         hasReadBelow: (compactRev) =>
           [this.ranges, this.#hashes].some((one) => one.hasReadBelow(compactRev)),
       },

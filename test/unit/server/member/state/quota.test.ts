@@ -126,10 +126,32 @@ describe('quota: writes that outrun a compaction', () => {
     assert.equal(sim.member.store.tasks.length, 1);
     sim.crash('kill');
     await sim.start();
-    // The resumed compaction counts only the live keys.
+    // The resumed compaction leaves out the deleted keys too.
     const remaining = sim.member.store.bytesAfterCompaction ?? 0;
     assert.ok(remaining > LARGE.length && remaining < QUOTA, `${remaining} bytes`);
   });
+
+  for (const history of ['written', 'restored'])
+    it(`NODE-I8: a slow compaction keeps most of the ${history} history -> that counts against the quota`, async () => {
+      const sim = new SimMember(1, {
+        quotaBackendBytes: QUOTA,
+        compactionBatchLimit: 1,
+        compactionSleepIntervalMs: 60_000,
+      });
+      await sim.start();
+      const revisions = [];
+      for (let n = 0; n < 7; n++) revisions.push(await written(sim, 'same', LARGE));
+      if (history === 'restored') {
+        await sim.stop();
+        await sim.start();
+      }
+      const request = { revision: revisions[2] as number, physical: false };
+      const compaction = sim.unary('/etcdserverpb.KV/Compact', CompactionRequest, request);
+      await answered(sim, compaction, CompactionResponse);
+      // Nine values fit, and five of the seven stay.
+      assert.equal(await fillQuota(sim), 4);
+      assert.equal(sim.member.store.tasks.length, 1);
+    });
 });
 
 describe('quota: before a request is proposed', () => {
