@@ -191,6 +191,7 @@ export function assembleMember(
     proposeQueued: () => writes.proposeQueued(),
     confirmLeadership: () => leases.confirmLeadership(),
     onPersisted: () => health.releaseWaiting(),
+    isWalStalled: () => health.disk.stall?.stage === 'WAL',
     onReadIndex: (index) => health.self.noteReadIndex(index),
   });
 

@@ -16,7 +16,8 @@ export const COMMIT_CHECK_MS = 100;
 /** How long a new commit index waits for entries, whose sync it can share. */
 const SYNC_WAIT_MS = 70;
 
-interface CommitSaverPorts extends Pick<MemberNodePorts, 'log' | 'clock' | 'fatal'> {
+interface CommitSaverPorts
+  extends Pick<MemberNodePorts, 'log' | 'clock' | 'fatal' | 'isWalStalled'> {
   readonly hasRoom: () => boolean;
   /** Whether this member would keep its whole WAL, whatever its commit index says. */
   readonly isAlone: () => boolean;
@@ -47,6 +48,7 @@ export class CommitSaver {
   #syncDue: LogIndex = 0;
   /** One write of the index alone is in flight at a time. All that falls due meanwhile shares the next. */
   #isWriting = false;
+  #writes = 0;
   #isStopped = false;
 
   constructor(ports: CommitSaverPorts) {
@@ -56,6 +58,11 @@ export class CommitSaver {
   /** Whether a response waits for the WAL. */
   get isAwaited(): boolean {
     return this.#waiters.length > 0;
+  }
+
+  /** Differs for each write of the index alone, and from any log index. Undefined if none is in flight. */
+  get writePosition(): number | undefined {
+    return this.#isWriting ? -this.#writes : undefined;
   }
 
   /** To be called with each HardState from raft. */
@@ -76,26 +83,27 @@ export class CommitSaver {
 
   synced(commit: LogIndex): void {
     this.#synced = commit;
-    if (this.#waiters.length === 0) return;
-    const end = this.#waiters.findLastIndex(({ index }) => index <= commit) + 1;
-    for (const { done } of this.#waiters.splice(0, end)) done();
+    this.#release(commit);
   }
 
   /**
    * Has the commit of the applied entry `index` written in this turn, so that it survives a kill.
-   * With `done`, it is also synced, and `done` is then called.
+   * With `done`, it is also synced, and `done` is called then, or once the WAL is stalled: a quorum
+   * has the entry, and a timeout would report a change that took effect as failed.
    */
   require(index: LogIndex, done?: () => void): void {
     if (index <= this.#synced || this.#ports.isAlone()) return done?.();
     this.#writeDue = Math.max(this.#writeDue, index);
     if (done === undefined) return;
     this.#syncDue = Math.max(this.#syncDue, index);
-    this.#waiters.push({ index, done });
+    if (this.#ports.isWalStalled()) done();
+    else this.#waiters.push({ index, done });
   }
 
   /** Writes the commit index, so that a kill loses no more than in etcd, and syncs it if writes have paused. */
   tick(): void {
-    const { clock, isAlone, backendIndex } = this.#ports;
+    const { clock, isAlone, backendIndex, isWalStalled } = this.#ports;
+    if (isWalStalled()) this.#release(Infinity);
     this.#writeDue = Math.max(this.#writeDue, this.#known);
     const hasPaused = clock.monotonicMs() >= this.#unsyncedSinceMs + SYNC_WAIT_MS;
     if (hasPaused && this.#known > backendIndex() && !isAlone())
@@ -121,6 +129,12 @@ export class CommitSaver {
     this.#waiters.length = 0;
   }
 
+  #release(upTo: LogIndex): void {
+    if (this.#waiters.length === 0) return;
+    const end = this.#waiters.findLastIndex(({ index }) => index <= upTo) + 1;
+    for (const { done } of this.#waiters.splice(0, end)) done();
+  }
+
   #take(): HardState | undefined {
     const state = this.#unwritten;
     this.#unwritten = undefined;
@@ -134,6 +148,7 @@ export class CommitSaver {
     const commit = this.#known;
     if (mustSync) this.#syncing = commit;
     this.#isWriting = true;
+    this.#writes++;
     log.append({ ...encodeBatch([], this.#take()), mustSync }, (error) => {
       if (error !== undefined) return fatal(error);
       this.#isWriting = false;

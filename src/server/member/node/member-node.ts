@@ -157,9 +157,9 @@ export class MemberNode {
     return this.#ports.raft.progressOf(id)?.match;
   }
 
-  /** Changes with each completed sync of the WAL; undefined if none is outstanding. */
+  /** Changes with each completed write of the WAL; undefined if none is outstanding. */
   get walPosition(): number | undefined {
-    return this.#afterPersist.writingAfter;
+    return this.#afterPersist.writingAfter ?? this.wal.commits.writePosition;
   }
 
   /**

@@ -11,7 +11,7 @@ import { CommitSaver } from './commit-saver.ts';
 import { guarded } from './guarded.ts';
 import type { MemberNodePorts } from './ports.ts';
 
-type NodeWalPorts = Pick<MemberNodePorts, 'raft' | 'log' | 'clock' | 'fatal'>;
+type NodeWalPorts = Pick<MemberNodePorts, 'raft' | 'log' | 'clock' | 'fatal' | 'isWalStalled'>;
 
 interface Waiter {
   readonly index: LogIndex;
@@ -38,6 +38,7 @@ export class NodeWal {
       log: ports.log,
       clock: ports.clock,
       fatal: ports.fatal,
+      isWalStalled: ports.isWalStalled,
       hasRoom: () => this.hasRoom,
       isAlone: () => this.#isAlone,
       backendIndex: () => this.#backendIndex,

@@ -60,6 +60,8 @@ export interface MemberNodePorts extends Pick<RoundPacerPorts, 'mayOverlap'> {
   readonly confirmLeadership: () => void;
   /** The WAL has synced more of the raft log. */
   readonly onPersisted: () => void;
+  /** Whether the WAL has made no progress for an election timeout (NODE-I32). */
+  readonly isWalStalled: () => boolean;
   /** The leader has responded to a ReadIndex request. */
   readonly onReadIndex: (index: LogIndex) => void;
   readonly scheduler: Scheduler;

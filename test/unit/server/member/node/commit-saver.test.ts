@@ -95,20 +95,45 @@ it('NODE-I46: power is lost as a write of --backend-batch-limit operations is ac
   assert.equal((await forceFrom(sim, sick, 'power')).store.keyCount, 4);
 });
 
-it('NODE-I46: the WAL hangs -> a revocation times out, and other calls are redirected meanwhile', async () => {
-  const { sim, sick, redirects } = await start(LAZY);
+const sendRevoke = (at: SimMachine, ID: bigint) =>
+  unary(at, '/etcdserverpb.Lease/LeaseRevoke', [pb.LeaseRevokeRequest, { ID }]);
+
+for (const moment of ['entry', 'commit index'])
+  it(`NODE-I46: the WAL hangs at a revocation's ${moment} -> the response waits until the member is stalled`, async () => {
+    const { sim, sick, redirects } = await start(LAZY);
+    await sim.settled(grant(sick, 7n));
+    await sim.pass(500);
+    const { log, member } = sick.process;
+    const { lastIndex } = member.raft;
+    const revoke = sendRevoke(sick, 7n);
+    const hasEntry = () => member.health.report.syncedIndex > lastIndex;
+    if (moment !== 'entry') await sim.run(hasEntry, 1000, 'the sync of the entry', EVERY_STEP);
+    log.isStalled = true;
+    await redirects(sick);
+    assert.equal(revoke.isOver, false);
+    await sim.run(() => revoke.isOver, 2000, 'the response', EVERY_STEP);
+    assert.deepEqual([revoke.failure, member.health.disk.stall?.stage], [undefined, 'WAL']);
+    log.isStalled = false;
+    await sim.run(() => causeOf(sick) === undefined, 2000, 'the end of the redirection');
+  });
+
+it('NODE-I46: a stalled member acknowledges each change at once, and waits again when it has recovered', async () => {
+  const { sim, sick } = await start(LAZY);
+  const { log, member } = sick.process;
+  log.isStalled = true;
   await sim.settled(grant(sick, 7n));
-  sick.process.log.isStalled = true;
-  const revoke = unary(sick, '/etcdserverpb.Lease/LeaseRevoke', [
-    pb.LeaseRevokeRequest,
-    { ID: 7n },
-  ]);
-  await redirects(sick);
-  assert.equal(revoke.isOver, false);
-  await sim.run(() => revoke.isOver, 8000, 'the timeout');
-  assert.match(revoke.failure?.message ?? '', /request timed out/);
-  sick.process.log.isStalled = false;
-  await sim.run(() => causeOf(sick) === undefined, 2000, 'the end of the redirection');
+  await sim.run(() => member.health.disk.stall !== undefined, 2000, 'the stall');
+  for (const name of ['lease revoke', 'compaction', 'user add', 'role add', 'role delete']) {
+    let isAcknowledged = false;
+    void CHANGES[name]?.(sick).then(() => (isAcknowledged = true));
+    await sim.run(() => isAcknowledged, 50, name, EVERY_STEP);
+  }
+  log.isStalled = false;
+  await sim.run(() => member.health.disk.stall === undefined, 2000, 'the recovery');
+  await sim.settled(grant(sick, 8n));
+  const revoke = sendRevoke(sick, 8n);
+  await sim.run(() => revoke.isOver, 1000, 'the response', EVERY_STEP);
+  assert.equal((await forceFrom(sim, sick, 'power')).lessor.exists(8n), false);
 });
 
 it('NODE-I21: all members are killed 100 ms after a put, wherever the timer stands -> it is kept', async () => {
