@@ -96,6 +96,8 @@ export class ResponseParser {
     if (!isFolded) this.#name = line.slice(0, Math.max(colon, 0)).toLowerCase();
     if (this.#name === '') throw malformed('a header has no name');
     const [earlier, value] = [this.#headers[this.#name], line.slice(colon + 1).trim()];
+    if (!isFolded && this.#name === 'content-length' && (earlier ?? value) !== value)
+      throw malformed('it has two different Content-Lengths');
     const isContinued = isFolded || (earlier !== undefined && this.#name === 'transfer-encoding');
     this.#headers[this.#name] = isContinued
       ? `${earlier}${isFolded ? '' : ','} ${value}`.trim()
@@ -118,7 +120,8 @@ export class ResponseParser {
     if (status < 200) return;
     const length = headers['content-length'];
     this.#isChunked = isChunked(headers['transfer-encoding'] ?? '');
-    if (this.#isChunked) this.#state = 'size';
+    if (status === 204 || status === 304) this.#beginData(0);
+    else if (this.#isChunked) this.#state = 'size';
     else if (/^\d+$/.test(length ?? '0')) this.#beginData(Number(length ?? Infinity));
     else throw malformed('its Content-Length is not a number');
     this.#listener.onHead({ status, headers });

@@ -37,6 +37,13 @@ it('PEER-I1: each kind of response body is decoded, however it is split', () => 
       `${CHUNKED.replace('Chunked', 'chunked\r\nTransfer-Encoding: identity')}1\r\nz`,
       '200 b z truncated',
     ],
+    [
+      'HTTP/1.1 200 OK\r\nX-A: b\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\nzz',
+      '200 b z whole',
+    ],
+    ['HTTP/1.1 204 No Content\r\nX-A: b\r\n\r\nnext', '204 b  whole'],
+    ['HTTP/1.1 304 Not Modified\r\nX-A: b\r\nContent-Length: 9\r\n\r\n', '304 b  whole'],
+    [CHUNKED.replace('200', '204'), '204 b  whole'],
     ['HTTP/1.0 200 OK\r\nX-A: b\r\n\r\nuntil the close', '200 b until the close whole'],
   ] as const)
     for (let bytes = 1; bytes <= text.length; bytes++) assert.equal(parse(text, bytes), expected);
@@ -49,6 +56,7 @@ it('PEER-I2: anything else is rejected, with its cause', () => {
     ['HTTP/1.1 200 OK\r\n folded: first\r\n', /no name/],
     [CHUNKED.replace('Chunked', 'gzip, chunked'), /not supported/],
     ['HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n', /not a number/],
+    ['HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n', /two different/],
     [`HTTP/1.1 200 OK\r\n${'a: b\r\n'.repeat(HEAD_BYTES_MAX)}`, /too long/],
     [`${CHUNKED}${'0'.repeat(HEAD_BYTES_MAX)}`, /too long/],
     [`${CHUNKED}1g\r\n`, /invalid size/],
