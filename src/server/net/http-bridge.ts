@@ -17,6 +17,7 @@ import {
   type StreamUser,
 } from '../../http2/index.ts';
 import { type ConnectionOrigin, setOrigin } from './connection-origin.ts';
+import { encodeNonAscii } from './request-target.ts';
 import { SocketEnd, type SocketPair } from './socket-pair.ts';
 
 /**
@@ -89,7 +90,7 @@ class BridgedRequest implements StreamUser {
     this.#connection = connection;
     this.#request = httpRequest({
       method: head.method,
-      path: head.path,
+      path: encodeNonAscii(head.path),
       headers: requestFields(head, hasBody),
       createConnection: () => connection.client,
     });

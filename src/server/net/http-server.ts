@@ -6,8 +6,12 @@ import {
   type RequestListener,
   type ServerOptions,
 } from 'node:http';
+import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
+import { originOf, setOrigin } from './connection-origin.ts';
+import { encodeNonAscii } from './request-target.ts';
+import { SocketEnd } from './socket-pair.ts';
 
 /** Larger request headers get status 431, over both HTTP/1 and HTTP/2. */
 export const HTTP_HEADER_BYTES_MAX: number = HEADER_LIST_BYTES_MAX;
@@ -19,6 +23,19 @@ const PROBE_PATH = /^\/(?:health|livez|metrics|readyz|version)\b/;
 
 /** For each connection, whether all of its requests so far were for such a path. */
 const hasOnlyProbes = new WeakMap<Duplex, boolean>();
+
+/** A request line whose target has bytes above 0x7f. */
+const NON_ASCII_LINE = /^[A-Z]+ [!-~]*[\x80-\xff][!-~\x80-\xff]* HTTP\/1\.[01]\r\n/;
+
+/** Connections whose first parser has been replaced. It still reports errors, such as its timeout. */
+const reparsed = new WeakSet<Duplex>();
+
+interface ParseError {
+  readonly code?: string;
+  /** The bytes of the read that failed, and the position of the error in them. */
+  readonly rawPacket?: Buffer;
+  readonly bytesParsed?: number;
+}
 
 interface Options extends ServerOptions {
   /** Decides whether to accept an `Upgrade` request. Available since Node 22.21. */
@@ -44,6 +61,16 @@ export function httpServer(
     endAfterClient(request);
     onRequest(request, response);
   });
+  // Go ignores an empty `Expect`.
+  server.on('checkExpectation', (request, response) => {
+    if (request.headers.expect === '') server.emit('request', request, response);
+    else response.writeHead(417).end();
+  });
+  // A listener for `clientError` would turn off Node's responses to all other errors.
+  const emit = server.emit.bind(server) as (event: string, ...args: unknown[]) => boolean;
+  server.emit = (event: string, ...args: unknown[]) =>
+    (event === 'clientError' && reparse(server, args[0] as ParseError, args[1] as Socket)) ||
+    emit(event, ...args);
   // Otherwise Node ends a connection as soon as its client does.
   return Object.assign(server, { httpAllowHalfOpen: true });
 }
@@ -58,6 +85,40 @@ function endAfterClient({ socket, url = '' }: IncomingMessage): void {
   if (before !== undefined) return;
   const end = (): void => void socket.end();
   socket.once('end', () => (hasOnlyProbes.get(socket) === true ? linger(socket, end) : end()));
+}
+
+/**
+ * Serves a target with bytes above 0x7f, as curl sends UTF-8 in a query. Node's parser has no option
+ * to accept them, so the encoded request goes to a new parser. Returns false for any other error, if
+ * the read does not begin with the whole request line, or if an earlier response is in progress.
+ */
+function reparse(server: HttpServer, error: ParseError, socket: Socket): boolean {
+  if (reparsed.has(socket)) return true;
+  const { code, rawPacket, bytesParsed = Infinity } = error;
+  if (code !== 'HPE_INVALID_URL' || rawPacket === undefined) return false;
+  const [line] = NON_ASCII_LINE.exec(rawPacket.toString('latin1')) ?? [];
+  const isResponding = Boolean(Reflect.get(socket, '_httpMessage'));
+  if (line === undefined || bytesParsed >= line.length || isResponding) return false;
+  reparsed.add(socket);
+  const pair = SocketEnd.connect(new SocketEnd(), new SocketEnd());
+  setOrigin(pair.server, originOf(socket));
+  // On a connection that stayed open, each further request of this kind would add a tunnel.
+  const head = Buffer.from(`${encodeNonAscii(line)}Connection: close\r\n`);
+  pair.client.write(Buffer.concat([head, rawPacket.subarray(line.length)]));
+  // Detaches the first parser.
+  socket.removeAllListeners('data').removeAllListeners('end');
+  tunnel(socket, pair.client);
+  socket.once('close', () => pair.server.destroy());
+  server.emit('connection', pair.server);
+  return true;
+}
+
+/** Pipes a whole connection to an in-process connection of an HTTP server, and back. */
+export function tunnel(client: Duplex, server: Duplex): void {
+  client.once('finish', () => linger(client.unpipe().resume(), () => client.destroy()));
+  client.once('close', () => server.destroy());
+  server.on('error', () => client.destroy());
+  client.pipe(server).pipe(client);
 }
 
 /** Node closes the socket right after the last response, even while the request still arrives. */

@@ -57,14 +57,16 @@ export function redirect(
   const isGetOrHead = method === 'GET' || method === 'HEAD';
   response.statusCode = status ?? (isGetOrHead ? 301 : 308);
   const to = encodePath(path);
-  response.setHeader(
-    'Location',
-    to + search.replace(/[^ -~]/g, (byte) => percentEncode(byte).toLowerCase()),
-  );
+  response.setHeader('Location', to + search);
   const page = isGetOrHead ? `<a href="${escapeHtml(to + search)}">Moved Permanently</a>.\n\n` : '';
   if (isGetOrHead) response.setHeader('Content-Type', 'text/html; charset=utf-8');
   if (method !== 'HEAD') response.setHeader('Content-Length', page.length);
   response.end(page, 'latin1');
+}
+
+/** Percent-encodes the bytes that Node's parser rejects in a target, as Go does in a redirect. */
+export function encodeNonAscii(target: string): string {
+  return target.replace(/[\x80-\xff]/g, (byte) => percentEncode(byte).toLowerCase());
 }
 
 /** Percent-encodes a path as Go does. */

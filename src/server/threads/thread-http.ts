@@ -14,7 +14,7 @@ import { type Duplex, pipeline } from 'node:stream';
 import { type ApiPorts, apiHttpServer } from '../http/http-server.ts';
 import { type ConnectionOrigin, originOf } from '../net/connection-origin.ts';
 import { readFirst } from '../net/first-bytes.ts';
-import { HTTP_HEADER_BYTES_MAX, linger } from '../net/http-server.ts';
+import { HTTP_HEADER_BYTES_MAX, tunnel } from '../net/http-server.ts';
 
 /** Opens a connection to the main thread's HTTP server, which treats it as coming from `origin`. */
 export type DialMainThread = (origin: ConnectionOrigin) => Duplex;
@@ -40,14 +40,6 @@ export function threadHttpServer(ports: ApiPorts, dial: DialMainThread): HttpSer
       else tunnel(socket, dial(originOf(socket)));
     }),
   );
-}
-
-/** Pipes a whole connection to the main thread and back, after TLS termination. */
-function tunnel(client: Duplex, main: Duplex): void {
-  client.once('finish', () => linger(client.unpipe().resume(), () => client.destroy()));
-  client.once('close', () => main.destroy());
-  main.on('error', () => client.destroy());
-  client.pipe(main).pipe(client);
 }
 
 /** Proxies one request to the main thread, over a connection of its own. */

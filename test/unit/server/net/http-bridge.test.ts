@@ -85,6 +85,10 @@ describe('HttpBridge: requests', () => {
     });
   });
 
+  it('UTF-8 in the path -> forwarded percent-encoded', async () => {
+    assert.equal((await fetchEcho({ head: { path: '/a?b=\xc3\xa9' } }))['url'], '/a?b=%c3%a9');
+  });
+
   it('Host comes from :authority, falling back to the host header', async () => {
     const fields = [{ name: 'host', value: 'b:2' }];
     const hostOf = async (authority: string): Promise<unknown> =>
@@ -123,7 +127,7 @@ describe('HttpBridge: requests', () => {
     assert.deepEqual(headers, { host: 'a:1', 'content-length': '0', connection: 'close' });
   });
 
-  it('every character HTTP/2 allows in a path or value -> forwarded, or 400', async () => {
+  it('every character HTTP/2 allows in a path or value -> forwarded', async () => {
     for (let unit = 0x21; unit <= 0xff; unit++) {
       if (unit === 0x7f) continue;
       const character = String.fromCharCode(unit);
@@ -131,7 +135,7 @@ describe('HttpBridge: requests', () => {
       assert.equal((headers as { x?: string }).x, character);
       const { stream } = sendRequest(bridgeTo(echo), { head: { path: `/${character}` } });
       assert.equal(await stream.ended(), 'complete');
-      assert.equal(stream.status, unit < 0x7f ? '200' : '400');
+      assert.equal(stream.status, '200');
     }
   });
 

@@ -3,7 +3,8 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { describe, it } from 'node:test';
+import { describe, it, type TestContext } from 'node:test';
+import { originOf } from '../../../../src/server/net/connection-origin.ts';
 import { HTTP_HEADER_BYTES_MAX, httpServer } from '../../../../src/server/net/http-server.ts';
 import { openListener, portOf } from '../../../support/tls/listeners.ts';
 
@@ -62,4 +63,61 @@ describe('httpServer', () => {
       assert.match(await text(client), expected);
     });
   }
+});
+
+describe('httpServer: requests that Go accepts', () => {
+  const head = (target: string, fields = '') =>
+    `PUT ${target} HTTP/1.1\r\nHost: a\r\n${fields}\r\n`;
+
+  /** The server responds with the target, the client's address and the length of the body. */
+  async function connectToEcho(t: TestContext) {
+    const listener = await openListener({});
+    t.after(() => listener.close());
+    const http = httpServer((req, response) => {
+      if (req.url?.startsWith('/watch') === true) return response.flushHeaders();
+      const from = `${req.url} ${originOf(req.socket).peer}`;
+      void text(req).then((body) => response.end(`${from} ${body.length}`));
+    });
+    listener.serve({ http, http2: (socket) => socket.destroy() });
+    return { http, client: connect(portOf(listener), '127.0.0.1') };
+  }
+
+  for (const earlier of [0, 2])
+    it(`UTF-8 in the target after ${earlier} requests -> served percent-encoded, with its body`, async (t) => {
+      const { client } = await connectToEcho(t);
+      for (let left = earlier; left > 0; left--) {
+        client.write(head('/'));
+        await once(client, 'data');
+      }
+      client.write(head('/é?v=ü', 'Content-Length: 1000000\r\n') + 'é'.repeat(500_000));
+      const expected = /^HTTP\/1\.1 200 .*\r\n\/%c3%a9\?v=%c3%bc 127\.0\.0\.1:\d+ 500000$/s;
+      assert.match(await text(client), expected);
+    });
+
+  it('a watch with UTF-8 in its target outlasts the header timeout, and ends with its client', async (t) => {
+    const { http, client } = await connectToEcho(t);
+    const accepted = once(http, 'connection');
+    const requested = once(http, 'request');
+    client.write(head('/watch?é'));
+    await once(client, 'data');
+    const [socket] = (await accepted) as [Socket];
+    assert.ok(http.emit('clientError', { code: 'ERR_HTTP_REQUEST_TIMEOUT' }, socket));
+    client.destroy();
+    await once((await requested)[1] as Socket, 'close');
+  });
+
+  for (const [name, sent, status] of [
+    ['an empty Expect', head('/', 'Expect:\r\nConnection: close\r\n'), 200],
+    ['an unknown Expect', head('/', 'Expect: x\r\nConnection: close\r\n'), 417],
+    ['a control character in the target', head('/?é\x01'), 400],
+    ['UTF-8 and two lengths', head('/?é', 'Content-Length: 1\r\nContent-Length: 2\r\n'), 400],
+    ['a repeated Content-Length', head('/', 'Content-Length: 0\r\n'.repeat(2)), 400],
+    ['a folded header', head('/', 'A: b\r\n c\r\n'), 400],
+    ['bare line feeds', head('/').replaceAll('\r', ''), 400],
+  ] as const)
+    it(`${name} -> ${status}`, async (t) => {
+      const { client } = await connectToEcho(t);
+      client.write(sent);
+      assert.equal((await text(client)).slice(0, 12), `HTTP/1.1 ${status}`);
+    });
 });
