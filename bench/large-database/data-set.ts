@@ -72,6 +72,12 @@ export class DataSet {
     return this.#entry(randomInt(this.size)).key;
   }
 
+  /** Has `count` keys, which must be fewer than all. */
+  randomSpan(count: number): DataSet['range'] {
+    const at = randomInt(this.size - count);
+    return { key: this.#entry(at).key, rangeEnd: this.#entry(at + count).key };
+  }
+
   randomGets(count: number): RequestOp[] {
     return Array.from({ length: count }, () =>
       RequestOp.create({ requestRange: RangeRequest.create({ key: this.randomKey() }) }),

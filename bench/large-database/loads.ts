@@ -7,13 +7,14 @@ import {
   KVService,
   LeaseService,
   MaintenanceService,
-  type RequestOp,
+  type TxnRequest,
 } from '../../src/pb/index.ts';
 import { BenchError } from '../bench-error.ts';
 import { ConnectionGroup } from '../load/connection-group.ts';
 import type { ClusterOptions, SmallCluster } from '../small-cluster/cluster.ts';
 import { type Call, createCaller } from './client.ts';
 import { DataSet } from './data-set.ts';
+import type { OtherRead } from './other-reads.ts';
 
 const { Compact, Put, Txn } = KVService.methods;
 const MEMBERS = 3;
@@ -26,7 +27,7 @@ const MARK_PAUSE_MS = 10;
 const EVENTS_POLL_MS = 1;
 const EVENTS_TIMEOUT_MS = 120_000;
 
-export type Repeated = 'update' | 'get' | 'page' | 'gets' | 'compares';
+export type Repeated = 'update' | 'get' | 'page' | 'gets' | 'compares' | OtherRead;
 
 export class Loads {
   readonly cluster: SmallCluster;
@@ -37,6 +38,7 @@ export class Loads {
   #nextConnection = LISTER + 1;
   #unwatch = (): void => undefined;
   #lease = 0n;
+  #filledRevision = 0;
 
   private constructor(cluster: SmallCluster, group: ConnectionGroup, options: ClusterOptions) {
     this.cluster = cluster;
@@ -62,8 +64,8 @@ export class Loads {
     }
   }
 
-  fill(): Promise<unknown> {
-    return this.data.fill(this.#caller(LEADER));
+  async fill(): Promise<void> {
+    this.#filledRevision = await this.data.fill(this.#caller(LEADER));
   }
 
   async repeat(load: Repeated, calls: number, callers: number): Promise<void> {
@@ -144,9 +146,11 @@ export class Loads {
 
   #callOnce(load: Repeated, call: Call): Promise<void> {
     const { data } = this;
+    if (typeof load !== 'string')
+      return this.#txn(call, load.txn(data, this.#filledRevision), load.values);
     if (load === 'update' || load === 'get') return data[load](call);
     if (load === 'page') return data.readPage(call, 500);
-    if (load === 'gets') return this.#txn(call, data.randomGets(128), []);
+    if (load === 'gets') return this.#txn(call, { success: data.randomGets(128) }, 128);
     const differs = {
       target: CompareTarget.VALUE,
       result: CompareResult.NOT_EQUAL,
@@ -155,14 +159,14 @@ export class Loads {
     const compare = Array.from({ length: 100 }, () =>
       Compare.create({ ...differs, key: data.randomKey() }),
     );
-    return this.#txn(call, data.randomGets(1), compare);
+    return this.#txn(call, { compare, success: data.randomGets(1) }, 1);
   }
 
-  async #txn(call: Call, success: RequestOp[], compare: Compare[]): Promise<void> {
-    const { responses } = await call(Txn, { compare, success });
+  async #txn(call: Call, request: Partial<TxnRequest>, values: number): Promise<void> {
+    const { responses } = await call(Txn, request);
     this.data.check(
       responses.flatMap(({ responseRange }) => responseRange?.kvs ?? []),
-      success.length,
+      values,
     );
   }
 

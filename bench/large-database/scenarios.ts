@@ -3,8 +3,16 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { shuffled } from '../small-cluster/scenarios.ts';
 import { summarize } from '../statistics.ts';
 import type { Loads, Repeated } from './loads.ts';
+import { OTHER_READS } from './other-reads.ts';
 
-export const SCENARIOS = ['updates', 'reads', 'lists', 'revocations', 'maintenance'] as const;
+export const SCENARIOS = [
+  'updates',
+  'reads',
+  'other-reads',
+  'lists',
+  'revocations',
+  'maintenance',
+] as const;
 
 const HISTORY_UPDATES = 5000;
 /** Lets the backends commit what a turn's preparation has written. */
@@ -45,6 +53,9 @@ export async function measureRound(
     await measureCalls(all, '128 gets, 16 callers', ['gets', 150, 16]);
     await measureCalls(all, '100 compares, 64 callers', ['compares', 300, 64]);
   }
+  if (scenarios.includes('other-reads'))
+    for (const [name, read] of Object.entries(OTHER_READS))
+      await measureCalls(all, `${name}, 16 callers`, [read, read.calls, 16]);
   if (scenarios.includes('lists'))
     await measure(all, 'whole list', 5, { run: (loads) => loads.list(), hasPuts: true });
   if (scenarios.includes('revocations'))

@@ -42,7 +42,7 @@ export class SmallCluster {
   #calls = 0;
   #term = 0;
 
-  /** `server` is `etcd`, `etcd-ts`, or the directory of another build of etcd-ts. */
+  /** `server` is `etcd`, `etcd-ts`, or the directory of another build of etcd-ts. Flags may follow, after spaces. */
   constructor(server: string, options: ClusterOptions) {
     this.#server = server;
     this.#options = options;
@@ -68,9 +68,10 @@ export class SmallCluster {
   async start(): Promise<void> {
     const { members, hasTls, syncDelayMs } = this.#options;
     const tls = hasTls ? await writeCertificates(this.#files) : undefined;
-    this.#live = await launchCluster(this.#server, {
+    const [server = '', ...flags] = this.#server.split(' ');
+    this.#live = await launchCluster(server, {
       members,
-      flags: tls?.flags ?? [],
+      flags: [...flags, ...(tls?.flags ?? [])],
       servesTls: hasTls,
       peerScheme: hasTls ? 'https' : 'http',
       syncDelayMs,

@@ -4,8 +4,11 @@ import { measureRound, SCENARIOS } from '../large-database/scenarios.ts';
 import { chosen, parseSuiteOptions, positive } from '../run/chosen.ts';
 import { printRounds } from '../small-cluster/rounds.ts';
 
+/** Both ways of reading uncached values, whichever is the default on this kernel. */
+const SERVERS = 'etcd,etcd-ts --resident-reads=off,etcd-ts --resident-reads=on';
+
 const OPTIONS = {
-  servers: { type: 'string', default: 'etcd,etcd-ts' },
+  servers: { type: 'string', default: SERVERS },
   scenarios: { type: 'string', default: SCENARIOS.join() },
   keys: { type: 'string', default: '40000' },
   'value-bytes': { type: 'string', default: '2500' },

@@ -4,8 +4,8 @@
  *
  * Each result keeps its whole shared buffer alive, so do not use the arena for long-lived data.
  */
-import { isLasting } from './byte-slabs.ts';
 import { EMPTY_BYTES } from './bytes.ts';
+import { LASTING_BYTES_MIN, type OwnedBytes, owned, skewOf } from './owned-bytes.ts';
 
 const BUFFER_BYTES = 65_536;
 /** Allocations of at least this size get their own buffer. */
@@ -45,7 +45,10 @@ export class ByteArena {
 /** The arena for bytes that live for an event loop turn or two, such as outgoing responses. */
 export const briefBytes: ByteArena = new ByteArena();
 
-/** A borrowed view's bytes, for the rest of a request. */
-export function retained(view: Uint8Array): Uint8Array {
-  return isLasting(view) ? view : briefBytes.copy(view);
+/** The bytes of a lent view, for the rest of a request. */
+export function retained(view: Uint8Array): OwnedBytes {
+  if (view.length >= LASTING_BYTES_MIN) return owned(view);
+  const copy = briefBytes.take(view.length, skewOf(view));
+  copy.set(view);
+  return copy as OwnedBytes;
 }

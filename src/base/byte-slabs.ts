@@ -10,6 +10,7 @@
  * Entry layout, in units of 8 bytes: owner (u32), length (u32), the bytes, padding.
  */
 import { assert, defined } from './assert.ts';
+import { LastingBuffer } from './owned-bytes.ts';
 
 /** An entry's 32-bit address: the slab number, then the offset in units. Changes on a move. */
 export type SlabRef = number;
@@ -22,17 +23,6 @@ const NO_OWNER = 0xffff_ffff;
 const UNIT_SHIFT = 3;
 const HEADER_BYTES = 8;
 const NOT_SPARSE = -1;
-/** The minimum entry length for which {@link isLasting} can be true. */
-export const LASTING_BYTES_MIN = 4096;
-
-/**
- * Whether an entry's view can be kept indefinitely without copying. True for a long entry with its
- * own slab: its bytes are never overwritten, and the view keeps nothing else alive.
- */
-export function isLasting(view: Uint8Array): boolean {
-  if (view.length < LASTING_BYTES_MIN) return false;
-  return view.buffer.byteLength - view.length < HEADER_BYTES + 2 ** UNIT_SHIFT;
-}
 
 export interface ByteSlabsOptions {
   /** A power of two; the default is {@link SLAB_BYTES}. */
@@ -55,7 +45,7 @@ class Slab {
 
   constructor(byteLength: number, isLong: boolean) {
     this.isLong = isLong;
-    const buffer = new ArrayBuffer(byteLength);
+    const buffer = isLong ? new LastingBuffer(byteLength) : new ArrayBuffer(byteLength);
     this.bytes = new Uint8Array(buffer);
     this.words = new Uint32Array(buffer);
   }
@@ -127,7 +117,7 @@ export class ByteSlabs {
 
   /**
    * Overwrites the entry in place. Returns false and changes nothing if the padded size differs, or
-   * if the entry has its own slab, since views of that may still be in use ({@link isLasting}).
+   * if the entry has its own slab, since views of that may still be in use (`isLasting`).
    */
   replace(ref: SlabRef, bytes: Uint8Array): boolean {
     const slab = this.#slabOf(ref);

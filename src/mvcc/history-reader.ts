@@ -1,5 +1,6 @@
 import { retained } from '../base/byte-arena.ts';
 import type { Revision } from '../base/ids.ts';
+import type { OwnedBytes } from '../base/owned-bytes.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import { RevisionGaps } from './backend/revision-gaps.ts';
 import { readRevisionKey, revisionKey } from './backend/revision-key.ts';
@@ -122,7 +123,7 @@ export class HistoryReader {
     bytesMax: number,
   ): (Uint8Array | undefined)[] | Promise<(Uint8Array | undefined)[]> {
     const { index } = this.#ports;
-    const found: (Uint8Array | undefined)[] = [];
+    const found: (OwnedBytes | undefined)[] = [];
     const slice = new RowSlice({ index, values: this.#values });
     slice.begin(bytesMax);
     for (const { key, revision } of lookups) {
@@ -133,10 +134,7 @@ export class HistoryReader {
       if (put !== undefined) slice.read(put, (row) => (found[at] = retained(row)), false);
     }
     if (!slice.isWaiting) return found;
-    return this.#values.fetch(slice.misses).then((rows) => {
-      slice.settle(rows);
-      return found;
-    });
+    return this.#values.fetch(slice.misses, slice.settle).then(() => found);
   }
 }
 

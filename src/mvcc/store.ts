@@ -51,7 +51,7 @@ import { SLICE_BYTES_MAX } from './slice-size.ts';
 import { StoreCounters } from './store-counters.ts';
 import type { StoreOptions, StorePorts, StoreTask } from './store-ports.ts';
 import { StoredValues } from './stored-values.ts';
-import { type NamedKey, PreviousValues } from './txn/previous-values.ts';
+import { type NamedKeys, PreviousValues } from './txn/previous-values.ts';
 import { SlicedTxn } from './txn/sliced-txn.ts';
 import { TxnExecutor } from './txn/txn-executor.ts';
 import { isReadTxn } from './txn/txn-request.ts';
@@ -238,7 +238,7 @@ export class Store implements History {
   }
 
   /** See {@link PreviousValues.prefetch}. Rejects with BackendError. */
-  prefetch(keys: Iterable<NamedKey>): Promise<void> | undefined {
+  prefetch(keys: Iterable<NamedKeys>): Promise<void> | undefined {
     return this.#track(this.#previous.prefetch(keys));
   }
 

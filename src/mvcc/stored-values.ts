@@ -2,12 +2,13 @@
  * The one reader of single rows: from the cache of newest values, the write buffer, or the page
  * cache. A row that is in none of them is a _miss_, for which the caller waits.
  *
- * A row that is returned at once is lent: it is valid until the next read or write. A fetched row
- * belongs to the caller.
+ * Every row is lent: one that is returned is valid until the next read or write, and a fetched one
+ * during its visit.
  */
 
 import type { Revision } from '../base/ids.ts';
-import { BackendError, Bucket } from '../base/ports/backend.ts';
+import { type OwnedBytes, owned } from '../base/owned-bytes.ts';
+import { BackendError, Bucket, type VisitRow } from '../base/ports/backend.ts';
 import type { Steps } from '../base/steps.ts';
 import { revisionKey, writeRevisionKey } from './backend/revision-key.ts';
 import type { RevisionPair, Slot } from './key-index.ts';
@@ -24,6 +25,11 @@ export interface Put extends RevisionPair {
  */
 const ADMISSION_INTERVAL = 8;
 
+/** The memory for prefetched past rows, in proportion to the cache. */
+const PAST_SHARE = 1 / 16;
+/** V8's overhead for each of them. */
+const PAST_OBJECT_BYTES = 300;
+
 const scratchKey = revisionKey(0, 0);
 
 export class StoredValues {
@@ -32,7 +38,12 @@ export class StoredValues {
   readonly #ports: StorePorts;
   #hotReads = 0;
   /** What the suspended write waits for. */
-  #wanted: { readonly puts: readonly Put[]; rows?: Uint8Array[] } | undefined;
+  #wanted:
+    | { readonly puts: readonly Put[]; readonly visit: VisitRow; isFetched?: true }
+    | undefined;
+  /** Prefetched rows that the cache cannot hold, since they are not the newest of their keys. */
+  readonly #past = new Map<Slot, RevisionPair & { readonly row: OwnedBytes }>();
+  #pastBytes = 0;
 
   constructor(ports: StorePorts) {
     this.#ports = ports;
@@ -52,8 +63,13 @@ export class StoredValues {
   /** The row, if finding it takes no system call. */
   inMemory(put: Put): Uint8Array | undefined {
     const { values, buffer } = this.#ports;
-    const cached = this.isNewest(put) ? values.view(put.slot) : undefined;
+    const cached = this.isNewest(put) ? values.view(put.slot) : this.#pastRow(put);
     return cached ?? buffer.row(put.main, put.sub)?.kv;
+  }
+
+  #pastRow({ slot, main, sub }: Put): OwnedBytes | undefined {
+    const past = this.#past.get(slot);
+    return past?.main === main && past.sub === sub ? past.row : undefined;
   }
 
   /** The row, unless it is a miss. A client's read passes `isHot`: see {@link keep}. */
@@ -79,27 +95,47 @@ export class StoredValues {
    * Reads rows that are not in the write buffer off the main thread, as one batch. No compaction may
    * have been allowed to remove them.
    */
-  async fetch(puts: readonly Put[], isUrgent = false): Promise<Uint8Array[]> {
+  async fetch(puts: readonly Put[], visit: VisitRow, isUrgent = false): Promise<void> {
+    const isFound = puts.map(() => false);
+    const found: VisitRow = (at, row) => {
+      isFound[at] = true;
+      visit(at, row);
+    };
     this.fetches++;
     try {
-      const rows = await this.#ports.backend.getMany(Bucket.key, puts.map(keyOf), isUrgent);
-      return rows.map((row, at) => row ?? missing(puts[at] as Put));
+      await this.#ports.backend.visitRows(puts.map(keyOf), found, isUrgent);
     } finally {
       this.fetches--;
     }
+    if (isFound.includes(false)) missing(puts[isFound.indexOf(false)] as Put);
+  }
+
+  /** Like {@link fetch}, for writes that are about to be applied. The rows stay in memory for a while. */
+  prefetch(puts: readonly Put[]): Promise<void> {
+    const keep: VisitRow = (at, row) => {
+      const put = puts[at] as Put;
+      if (this.isNewest(put)) return this.keep(put, row, true);
+      this.#past.set(put.slot, { main: put.main, sub: put.sub, row: owned(row) });
+      this.#pastBytes += row.length + PAST_OBJECT_BYTES;
+      if (this.#pastBytes <= PAST_SHARE * this.#ports.values.bytesMax) return;
+      this.#past.clear();
+      this.#pastBytes = 0;
+    };
+    return this.fetch(puts, keep, true);
   }
 
   /**
    * Suspends a write for one step, during which its caller awaits {@link fetchWanted}. For a caller
    * that does not, such as an offline tool, the next step blocks.
    */
-  *fetchForWrite(puts: readonly Put[]): Steps<Uint8Array[]> {
-    this.#wanted = { puts };
+  *fetchForWrite(puts: readonly Put[], visit: VisitRow): Steps {
+    this.#wanted = { puts, visit };
     yield;
-    const { rows } = this.#wanted;
+    const { isFetched } = this.#wanted;
     this.#wanted = undefined;
-    const { backend } = this.#ports;
-    return rows ?? puts.map((put) => backend.getSync(Bucket.key, keyOf(put)) ?? missing(put));
+    if (isFetched === true) return;
+    for (const [at, put] of puts.entries())
+      visit(at, this.#ports.backend.getSync(Bucket.key, keyOf(put)) ?? missing(put));
   }
 
   /** What the suspended write waits for. */
@@ -110,7 +146,9 @@ export class StoredValues {
   /** Fetches what the suspended write waits for; undefined if that is nothing. */
   fetchWanted(): Promise<unknown> | undefined {
     const wanted = this.#wanted;
-    return wanted && this.fetch(wanted.puts, true).then((rows) => (wanted.rows = rows));
+    return (
+      wanted && this.fetch(wanted.puts, wanted.visit, true).then(() => (wanted.isFetched = true))
+    );
   }
 }
 

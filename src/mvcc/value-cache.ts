@@ -10,14 +10,8 @@
  * evicts.
  */
 import { assert } from '../base/assert.ts';
-import {
-  ByteSlabs,
-  isLasting,
-  LASTING_BYTES_MIN,
-  NO_REF,
-  SLAB_BYTES,
-  type SlabRef,
-} from '../base/byte-slabs.ts';
+import { ByteSlabs, NO_REF, SLAB_BYTES, type SlabRef } from '../base/byte-slabs.ts';
+import { isLasting, LASTING_BYTES_MIN, type OwnedBytes } from '../base/owned-bytes.ts';
 import type { Slot } from './key-index.ts';
 
 export interface ValueCacheOptions {
@@ -94,7 +88,7 @@ export class ValueCache {
    * Stores a copy of `encoded` as the slot's value. At the limit it evicts other values, or does
    * not cache this one. Returns the copy if it `isLasting`, so that the caller can share it.
    */
-  set(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
+  set(slot: Slot, encoded: Uint8Array): OwnedBytes | undefined {
     const page = this.#pageFor(slot);
     const row = slot & ROW_MASK;
     const before = page.ref[row] as SlabRef;
@@ -117,7 +111,7 @@ export class ValueCache {
   }
 
   /** Like {@link set} if the cache {@link accepts} the value. Otherwise the slot has no value afterwards. */
-  offer(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
+  offer(slot: Slot, encoded: Uint8Array): OwnedBytes | undefined {
     if (this.accepts(encoded.length)) return this.set(slot, encoded);
     this.remove(slot);
     return undefined;
@@ -126,7 +120,7 @@ export class ValueCache {
   /**
    * Caches a put's value: with {@link set} if it is short or its key is cached, else {@link offer}.
    */
-  written(slot: Slot, encoded: Uint8Array): Uint8Array | undefined {
+  written(slot: Slot, encoded: Uint8Array): OwnedBytes | undefined {
     const isKept = encoded.length <= SHORT_BYTES_MAX || this.has(slot);
     return isKept ? this.set(slot, encoded) : this.offer(slot, encoded);
   }

@@ -122,10 +122,10 @@ export class WriteBuffer implements BucketWriter {
 
   /**
    * Adds a row of bucket `key`; called in ascending (main, sub) order. Copies `kv` unless it
-   * `isImmutable`.
+   * `isLasting`.
    */
-  putRevision(row: HistoryRow, isImmutable = false): void {
-    this.#rows.append(row, isImmutable);
+  putRevision(row: HistoryRow): void {
+    this.#rows.append(row);
     const key = this.#rowKey(row);
     this.put(Bucket.key, key, row.kv);
     this.#rowBytesWritten += key.length + row.kv.length;

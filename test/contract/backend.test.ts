@@ -174,6 +174,20 @@ function backendContract(name: string, place: (t: TestContext) => Promise<Open>)
       assert.deepEqual(await backend.getMany(Bucket.key, []), []);
     });
 
+    test('visitRows: visits each row that exists once, and stops when the visitor throws', async (t) => {
+      const { backend } = await opened(t);
+      await write(backend, { a: '1', b: '2' });
+      const keys = ['b', 'x', 'a', 'b'].map((key) => b(key));
+      const visits: string[] = [];
+      await backend.visitRows(keys, (at, row) =>
+        visits.push(`${at}=${Buffer.from(row).toString()}`),
+      );
+      assert.deepEqual(visits.sort(), ['0=2', '2=1', '3=2']);
+      const failing = t.mock.fn(() => assert.fail('no more'));
+      await assert.rejects(backend.visitRows(keys, failing), /no more/);
+      assert.equal(failing.mock.callCount(), 1);
+    });
+
     test('residentRow: returns the current row or nothing, and never throws', async (t) => {
       const { backend } = await opened(t);
       for (const value of ['1', '2']) {

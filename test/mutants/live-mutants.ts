@@ -8,17 +8,17 @@ export const LIVE_MUTANTS: readonly Mutant[] = [
   {
     name: 'reader-wrong-byte',
     file: 'src/server/backend/rows/row-files.ts',
-    text: 'this.#meters.residentChunks++;',
-    replacement:
-      'if (length > 6000 && ++this.#meters.residentChunks % 20 === 0) chunk[length - 1] ^= 1;',
-    breaks: 'some chunks from the page cache have a wrong last byte, which no checksum finds',
+    text: 'if (!isVerified) this.#verifyChunk(address, bytes);',
+    replacement: `if (!isVerified) this.#verifyChunk(address, bytes);
+      if (bytes.length > 6000 && this.#meters.fetchedChunks % 20 === 0) bytes[bytes.length - 1] ^= 1;`,
+    breaks: 'some chunks from the disk have a wrong last byte, which no checksum finds',
     test,
   },
   {
     name: 'reader-buffer-reused',
     file: 'src/base/byte-arena.ts',
-    text: 'isLasting(view) ? view : briefBytes.copy(view)',
-    replacement: 'view',
+    text: 'if (view.length >= LASTING_BYTES_MIN) return owned(view);',
+    replacement: 'if (view.length > 0) return view as OwnedBytes;',
     breaks: 'the next row from the disk overwrites a value whose checksum was already verified',
     test,
   },

@@ -15,6 +15,7 @@ import {
   type BackendView,
   Bucket,
   type ScanOptions,
+  type VisitRow,
 } from '../../src/base/ports/backend.ts';
 import { ReadProgress } from '../../src/server/backend/rows/read-progress.ts';
 
@@ -154,9 +155,7 @@ export class MemoryBackend implements Backend {
     const isAtHand = this.isResident() && !this.#isClosed;
     const value = isAtHand ? this.#rows.get(rowKey(Bucket.key, key)) : undefined;
     this.#lent?.fill(0xee);
-    // As in a chunk, the value does not have its buffer to itself.
-    this.#lent = value && new Uint8Array(value.length + 22).subarray(22);
-    if (value !== undefined) this.#lent?.set(value);
+    this.#lent = ownedCopy(value);
     return this.#lent;
   }
 
@@ -166,6 +165,17 @@ export class MemoryBackend implements Backend {
     const delay = this.delayRead();
     if (delay !== undefined) await this.#progress.follow(() => delay);
     return values;
+  }
+
+  /** Just as unkind: neighbours change places, and each row is overwritten after its visit. */
+  async visitRows(keys: readonly Uint8Array[], visit: VisitRow): Promise<void> {
+    const rows = await this.getMany(Bucket.key, keys);
+    for (let first = 0; first < rows.length; first += 3)
+      for (const at of [first, first + 2, first + 1]) {
+        const row = rows[at];
+        if (row !== undefined) visit(at, row);
+        row?.fill(0xee);
+      }
   }
 
   get readPosition(): number | undefined {

@@ -10,8 +10,8 @@ import { until } from './until.ts';
 /** A path argument, or the path of a descriptor. Other strings are empty, with `-s 0`. */
 const PATH = /"([^"]+)"(?=[,)])|\d<(\/[^>]*)>/g;
 const IN_MEMORY = /^\/(proc|sys|dev)\//;
-/** The calls of `page-cache.ts`, which never wait. */
-const NON_BLOCKING = /^preadv2\(.*RWF_NOWAIT\)|^fcntl\(.*F_SETFL, [\w|]*O_NOATIME\)/;
+/** The call of `page-cache.ts`, which is made only where it cannot wait. */
+const NON_BLOCKING = /^preadv2\(.*RWF_NOWAIT\)/;
 
 /** Starts the trace. The result ends it, and resolves to each distinct call with its path. */
 export async function traceDiskCalls({

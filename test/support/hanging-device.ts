@@ -32,11 +32,12 @@ export class HangingDevice {
     mkdirSync(this.folder);
   }
 
-  /** Also evicts the files from the page cache. */
-  hang(): void {
+  /** First evicts the files from the page cache, and then calls `refill`. */
+  hang(refill?: () => void): void {
     this.#shell(
       'find mount -ignore_readdir_race -type f -exec dd if={} iflag=nocache count=0 status=none ";"',
     );
+    refill?.();
     this.#daemon?.kill('SIGSTOP');
   }
 

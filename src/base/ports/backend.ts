@@ -141,19 +141,24 @@ export interface BackendQuota {
   readonly bytes: number;
 }
 
+/** `at` is the position of the row's key in the request. `row` is lent for the call. */
+export type VisitRow = (at: number, row: Uint8Array) => void;
+
 export interface Backend {
   /** Reads one row, and blocks. For startup, shutdown and offline tools. */
   getSync(bucket: Bucket, key: Uint8Array): Uint8Array | undefined;
-  /** Reads rows off the main thread, in the order of `keys`. An urgent read passes those that wait. */
-  getMany(
-    bucket: Bucket,
-    keys: readonly Uint8Array[],
-    isUrgent?: boolean,
-  ): Promise<(Uint8Array | undefined)[]>;
+  /** Reads rows off the main thread, in the order of `keys`. */
+  getMany(bucket: Bucket, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>;
+  /**
+   * Reads rows of bucket `key` off the main thread, and visits each that exists once, mostly in order,
+   * in a later task. An urgent read passes those that wait. After a failure, also of `visit`, it
+   * rejects and visits no more.
+   */
+  visitRows(keys: readonly Uint8Array[], visit: VisitRow, isUrgent?: boolean): Promise<void>;
   /**
    * A row of bucket `key`, if it can be read without waiting for the disk, and for not much more than
-   * its `valueBytes`. It is lent until the next call, and never `isLasting`. Never throws:
-   * {@link getMany} finds out whether another row is absent or corrupt.
+   * its `valueBytes`. It is lent until the next call. Never throws: {@link visitRows} finds out
+   * whether another row is absent or corrupt.
    */
   residentRow(key: Uint8Array, valueBytes: number): Uint8Array | undefined;
   /** Changes whenever the oldest read of bucket `key` makes progress; undefined if there is none. */

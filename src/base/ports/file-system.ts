@@ -66,12 +66,14 @@ export type OpenMode = 'read' | 'write' | 'create';
 
 /** A read of a short extent. One of its methods is called, once, in a later task, and must not throw. */
 export interface BatchedRead {
-  readonly offset: number;
-  readonly length: number;
+  readonly extent: { readonly offset: number; readonly length: number; readonly crc: number };
   /** Passes the reads that are waiting. */
   readonly isUrgent?: boolean | undefined;
-  /** `bytes` are valid during the call, may be shared memory, and are fewer if the file ends. */
-  done(bytes: Uint8Array): void;
+  /**
+   * `bytes` are lent for the call, may be shared memory, and are fewer if the file ends. If they are
+   * verified, they have the extent's length and CRC-32.
+   */
+  done(bytes: Uint8Array, isVerified: boolean): void;
   fail(error: unknown): void;
 }
 
@@ -84,10 +86,8 @@ export interface BackgroundFile {
   /** Much cheaper than {@link read} if many are requested in a row. They complete in any order, each after `onEnd`. */
   readBatched?(read: BatchedRead, onEnd: () => void): void;
   readSync(target: Uint8Array, position: number): number;
-  /** Lets {@link readResident} succeed, where the platform allows it. Never rejects. */
-  enableResidentReads?(): Promise<void>;
   /** Fills `target` from the page cache. Returns false instead of waiting for the disk, or failing. */
-  readResident?(target: Uint8Array, position: number): boolean;
+  readonly readResident?: ((target: Uint8Array, position: number) => boolean) | undefined;
   /** Writes all `parts` in sequence. After a failure, any prefix of them may be in the file. */
   write(parts: readonly Uint8Array[], position: number): Promise<void>;
   truncate(sizeBytes: number): Promise<void>;

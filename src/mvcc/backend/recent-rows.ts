@@ -43,12 +43,12 @@ export class RecentRows {
     return this.#keptBytes + (this.#committing?.bytesUsed ?? 0) + this.#filling.bytesUsed;
   }
 
-  /** Appends a row, in ascending order. Copies its value unless it `isImmutable`. */
-  append(row: HistoryRow, isImmutable = false): void {
+  /** Appends a row, in ascending order. Copies its value unless it `isLasting`. */
+  append(row: HistoryRow): void {
     // A main revision never spans generations, because an entry never spans batches.
     const lowest = this.#filling.length === 0 ? this.#last + 1 : this.#last;
     assert(row.main >= lowest, 'rows must ascend, and a main revision must not span two batches');
-    this.#filling.append(row, isImmutable);
+    this.#filling.append(row);
     this.#last = row.main;
   }
 

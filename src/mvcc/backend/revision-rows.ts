@@ -7,6 +7,7 @@
  */
 import { assert, defined } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
+import { isLasting, owned } from '../../base/owned-bytes.ts';
 import type { HistoryRow } from '../ports.ts';
 
 const ROWS_INITIAL = 16;
@@ -71,12 +72,12 @@ export class RevisionRows {
     return this.#pageOf(index).mains[index & ROW_MASK] as number;
   }
 
-  /** Appends a row, in ascending order. Copies `kv` unless it `isImmutable`. */
-  append(row: HistoryRow, isImmutable = false): void {
+  /** Appends a row, in ascending order. Copies `kv` unless it `isLasting`. */
+  append(row: HistoryRow): void {
     const index = this.#length;
     assert(index === 0 || this.#compare(index - 1, row.main, row.sub) < 0, 'rows must ascend');
     if (index === this.#capacity) this.#growColumns();
-    if (isImmutable) this.#addSlab(row.kv);
+    if (isLasting(row.kv) || row.kv.length > SLAB_BYTES_MAX) this.#addSlab(owned(row.kv));
     else this.#slabFor(row.kv.length).set(row.kv, this.#slabUsed);
     const page = this.#pageOf(index);
     const at = index & ROW_MASK;

@@ -167,7 +167,7 @@ export class RangeReader {
       while (!isCancelled(query)) {
         if (slice.isWaiting) {
           budget.hold(ticket, scan.bytesHeld + slice.bytes);
-          slice.settle(await this.sources.values.fetch(slice.misses));
+          await this.sources.values.fetch(slice.misses, slice.settle);
         }
         budget.hold(ticket, scan.bytesHeld);
         if (scan.isDone || isCancelled(query)) break;

@@ -3,9 +3,9 @@
  * limit, and strip values for `keys_only`. It works in synchronous slices.
  */
 import { assert, defined } from '../../base/assert.ts';
-import { isLasting } from '../../base/byte-slabs.ts';
-import { copyBytes, keySuccessor } from '../../base/bytes.ts';
+import { keySuccessor } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import { type OwnedBytes, owned } from '../../base/owned-bytes.ts';
 import type { Spool } from '../../base/spool.ts';
 import { KeyValue, type RangeRequest, SortTarget } from '../../pb/index.ts';
 import { type KeyIndex, type KeySpan, NO_SLOT, type Slot } from '../key-index.ts';
@@ -99,7 +99,7 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
   /** The response's `more`: whether the limit excluded any rows. */
   #hasMore = false;
   /** All rows, if they have to be sorted first. */
-  #unsorted: Uint8Array[] | undefined;
+  #unsorted: OwnedBytes[] | undefined;
   #unsortedBytes = 0;
   /** The remaining keys of a long sort, see {@link SORTED_BYTES_MAX}. */
   #sortedKeys: SortedKeys | undefined;
@@ -161,12 +161,6 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
     else if (rest.kind === 'key') this.#collectKey(rest.key, slice);
     else if (isNow && this.#isNewest) this.#collectLive(rest.span, slice);
     else this.#collectHistory(rest.span, slice);
-  }
-
-  /** The part of a row that the response needs, copied unless it is safe to retain. */
-  #copyOf(row: Uint8Array): Uint8Array {
-    if (this.#isIndexOnly) return withoutValue(row);
-    return isLasting(row) ? row : copyBytes(row);
   }
 
   /** Runs one step of a long sort or, once it is done, collects the next rows in sorted order. */
@@ -294,8 +288,8 @@ export class RangeScan implements Scan<EncodedRangeResponse> {
     return this.#isNewest && !this.#hasFilter ? this.rowsMax - length - 1 : length;
   }
 
-  #hold(row: Uint8Array, unsorted: Uint8Array[]): void {
-    const kept = this.#copyOf(row);
+  #hold(row: Uint8Array, unsorted: OwnedBytes[]): void {
+    const kept = this.#isIndexOnly ? withoutValue(row) : owned(row);
     unsorted.push(kept);
     this.#unsortedBytes += kept.length;
     const { request } = this.#query;

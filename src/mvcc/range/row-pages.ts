@@ -7,8 +7,8 @@
  */
 import { assert } from '../../base/assert.ts';
 import { briefBytes } from '../../base/byte-arena.ts';
-import { isLasting } from '../../base/byte-slabs.ts';
 import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
+import { isLasting } from '../../base/owned-bytes.ts';
 import { PAGE_BYTES, responsePages } from '../../base/response-pages.ts';
 import { isInMemory, type Part, type Spool, settleParts } from '../../base/spool.ts';
 import { RangeResponse } from '../../pb/index.ts';

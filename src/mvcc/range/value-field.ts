@@ -1,4 +1,5 @@
 /** Locates the value in an encoded KeyValue, whose fields ascend and have tags of one byte. */
+import type { OwnedBytes } from '../../base/owned-bytes.ts';
 
 /** Tag of field 5, which is length-delimited. Only `lease` comes after it. */
 const VALUE_TAG = 0x2a;
@@ -19,13 +20,13 @@ export function valueEnd(row: Uint8Array, start: number): number {
 }
 
 /** A copy of the row with all fields but the value. */
-export function withoutValue(row: Uint8Array): Uint8Array {
+export function withoutValue(row: Uint8Array): OwnedBytes {
   const start = valueStart(row);
   const end = valueEnd(row, start);
   const copy = new Uint8Array(row.length - (end - start));
   copy.set(row.subarray(0, start));
   if (end < row.length) copy.set(row.subarray(end), start);
-  return copy;
+  return copy as OwnedBytes;
 }
 
 function fieldEnd(row: Uint8Array, start: number): number {

@@ -1,8 +1,8 @@
 /** Consecutive plain gets of a read-only txn, which need less than a `RangeScan` each. */
 
-import { isLasting } from '../../base/byte-slabs.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import { isLasting } from '../../base/owned-bytes.ts';
 import type { Part, Spool } from '../../base/spool.ts';
 import { RangeResponse, ResponseHeader, Writer } from '../../pb/index.ts';
 import { NO_SLOT } from '../key-index.ts';

@@ -2,16 +2,24 @@
  * The values from before a write, which its operations and its watchers need. An operation that meets
  * a miss changes nothing. Its caller runs the steps of a fetch, and then repeats it.
  */
+import { retained } from '../../base/byte-arena.ts';
+import { EMPTY_BYTES } from '../../base/bytes.ts';
+import type { OwnedBytes } from '../../base/owned-bytes.ts';
 import type { Steps } from '../../base/steps.ts';
-import type { PutRequest } from '../../pb/index.ts';
+import type { PutRequest, RangeRequest } from '../../pb/index.ts';
 import { NO_SLOT, type Slot } from '../key-index.ts';
+import { keyOrSpan } from '../range/key-or-span.ts';
 import type { RevisionState } from '../revision-state.ts';
 import { SLICE_BYTES_MAX } from '../slice-size.ts';
 import type { StorePorts } from '../store-ports.ts';
 import type { Put, StoredValues } from '../stored-values.ts';
 
-/** A key that a write will change or read. Unless it `needsValue`, only a watcher with `prev_kv` can. */
-export type NamedKey = readonly [key: Uint8Array, needsValue: boolean];
+/** The keys of an operation. A range request may also have a limit, and a past revision. */
+export type NamedRange = Pick<RangeRequest, 'key'> &
+  Partial<Pick<RangeRequest, 'rangeEnd' | 'limit' | 'revision'>>;
+
+/** What a write will change or read. Unless it `needsValues`, only a watcher with `prev_kv` can. */
+export type NamedKeys = readonly [range: NamedRange, needsValues: boolean];
 
 /** The most keys that one prefetch examines, which bounds its time. */
 export const PREFETCH_KEYS_MAX = 4096;
@@ -31,7 +39,7 @@ export class PreviousValues {
   readonly #values: StoredValues;
   readonly #revisions: RevisionState;
   /** The rows of the last fetch, which may be too many or too long for the cache. */
-  #fetched = new Map<Slot, { readonly main: number; readonly row: Uint8Array }>();
+  readonly #fetched = new Map<Slot, { readonly main: number; readonly row: OwnedBytes }>();
 
   constructor(ports: StorePorts, values: StoredValues, revisions: RevisionState) {
     this.#ports = ports;
@@ -56,39 +64,49 @@ export class PreviousValues {
     const needed = needsValues
       ? slots
       : slots.filter((slot, at) => at === 0 || this.#isWatched(index.key(slot)));
-    const misses = this.#misses(needed, SLICE_BYTES_MAX);
-    const rows = yield* this.#values.fetchForWrite(misses);
-    this.#fetched = new Map(
-      misses.map(({ slot, main }, at) => [slot, { main, row: rows[at] as Uint8Array }]),
-    );
-  }
-
-  /** Fetches values for later writes into the cache; undefined if all are in memory. */
-  prefetch(keys: Iterable<NamedKey>): Promise<void> | undefined {
-    const slots = new Set<Slot>();
-    let keysLeft = PREFETCH_KEYS_MAX;
-    for (const [key, needsValue] of keys) {
-      if (needsValue || this.#isWatched(key)) slots.add(this.#ports.index.find(key));
-      if (--keysLeft === 0) break;
-    }
-    slots.delete(NO_SLOT);
-    for (const { slot } of this.#values.wanted) slots.delete(slot);
-    const misses = this.#misses(slots, PREFETCH_SHARE * this.#ports.values.bytesMax);
-    if (misses.length === 0) return undefined;
-    return this.#values.fetch(misses, true).then((rows) => {
-      for (const [at, row] of rows.entries()) this.#values.keep(misses[at] as Put, row, true);
+    const puts = needed.map((slot) => this.#values.putAt(slot, this.#revisions.current));
+    const misses = this.#misses(puts, SLICE_BYTES_MAX);
+    this.#fetched.clear();
+    yield* this.#values.fetchForWrite(misses, (at, row) => {
+      const { slot, main } = misses[at] as Put;
+      this.#fetched.set(slot, { main, row: retained(row) });
     });
   }
 
-  /** The current puts of `slots` that are not in memory, up to the one that reaches `bytesMax`. */
-  #misses(slots: Iterable<Slot>, bytesMax: number): Put[] {
+  /** Fetches values for later writes into memory; undefined if all are there. */
+  prefetch(named: Iterable<NamedKeys>): Promise<void> | undefined {
+    const { values } = this.#ports;
+    const { current, compact } = this.#revisions;
+    const puts = new Map<Slot, Put | undefined>();
+    let keysLeft = PREFETCH_KEYS_MAX;
+    for (const [range, needsValues] of named) {
+      const revision = (range.revision ?? 0) > 0 ? (range.revision as number) : current;
+      const isRead = revision >= compact && (needsValues || this.#isWatched(range.key));
+      const slots = isRead ? this.#slotsOf(range, keysLeft) : [];
+      for (const slot of slots) puts.set(slot, this.#values.putAt(slot, revision));
+      keysLeft -= Math.max(1, slots.length);
+      if (keysLeft === 0) break;
+    }
+    for (const { slot } of this.#values.wanted) puts.delete(slot);
+    const misses = this.#misses(puts.values(), PREFETCH_SHARE * values.bytesMax);
+    return misses.length === 0 ? undefined : this.#values.prefetch(misses);
+  }
+
+  #slotsOf({ key, rangeEnd = EMPTY_BYTES, limit = 0 }: NamedRange, slotsMax: number): Slot[] {
+    const { index } = this.#ports;
+    const keys = keyOrSpan(key, rangeEnd);
+    if (keys.kind === 'key') return [index.find(key)].filter((slot) => slot !== NO_SLOT);
+    return index.liveSlots(keys.span, limit > 0 ? Math.min(limit + 1, slotsMax) : slotsMax);
+  }
+
+  /** Those of `puts` that are not in memory, up to the one that reaches `bytesMax`. */
+  #misses(puts: Iterable<Put | undefined>, bytesMax: number): Put[] {
     const misses: Put[] = [];
     let bytes = 0;
-    for (const slot of slots) {
-      const put = this.#values.putAt(slot, this.#revisions.current);
+    for (const put of puts) {
       if (put === undefined || this.#values.inMemory(put) !== undefined) continue;
       misses.push(put);
-      bytes += this.#ports.index.rowBytesAt(slot, put.main);
+      bytes += this.#ports.index.rowBytesAt(put.slot, put.main);
       if (bytes >= bytesMax) break;
     }
     return misses;

@@ -165,7 +165,7 @@ export class SlicedTxn {
       scan.collect(rows);
       this.#slice.add(0, rows.bytes);
       const hasWaited = rows.isWaiting;
-      if (hasWaited) rows.settle(yield* this.#slice.run(sources.values.fetchForWrite(rows.misses)));
+      if (hasWaited) yield* this.#slice.run(sources.values.fetchForWrite(rows.misses, rows.settle));
       if (scan.isDone) return;
       scan.offerRows();
       if (!hasWaited) yield* this.#slice.pause();

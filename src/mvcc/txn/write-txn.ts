@@ -7,6 +7,7 @@ import { assert, defined } from '../../base/assert.ts';
 import { briefBytes, retained } from '../../base/byte-arena.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { LeaseId, Revision } from '../../base/ids.ts';
+import type { OwnedBytes } from '../../base/owned-bytes.ts';
 import { encodeBrief, KeyValue, Writer } from '../../pb/index.ts';
 import { NO_SLOT, type Slot } from '../key-index.ts';
 import type { Change } from '../ports.ts';
@@ -88,9 +89,8 @@ export class WriteTxn {
       lease,
     });
     index.setRowBytes(slot, kv.length);
-    const lasting = values.written(slot, kv);
-    const row = { main: this.#main, sub, tombstone: false, kv: lasting ?? kv };
-    buffer.putRevision(row, lasting !== undefined);
+    const shared = values.written(slot, kv) ?? kv;
+    buffer.putRevision({ main: this.#main, sub, tombstone: false, kv: shared });
     if (lease !== 0n && leases.exists(lease)) leases.attach(lease, slot, key);
     else if (existed) leases.detach(slot);
     this.#shared?.update(key, kv);
@@ -128,17 +128,17 @@ export class WriteTxn {
    * The value before this txn, for an event's `prev_kv`. Earlier changes to the key in the same txn
    * are ignored.
    */
-  #before(slot: Slot): Uint8Array | undefined | typeof MISS {
+  #before(slot: Slot): OwnedBytes | undefined | typeof MISS {
     return this.#read(slot, this.#main - 1);
   }
 
   /** The newest value of a live slot. */
-  value(slot: Slot): Uint8Array | typeof MISS {
+  value(slot: Slot): OwnedBytes | typeof MISS {
     return defined(this.#read(slot, this.#main), 'the key must be live');
   }
 
-  /** The key's row as of `revision`, if it has one. It stays valid. */
-  #read(slot: Slot, revision: Revision): Uint8Array | undefined | typeof MISS {
+  /** The key's row as of `revision`, if it has one. */
+  #read(slot: Slot, revision: Revision): OwnedBytes | undefined | typeof MISS {
     const at = this.#ports.index.at(slot, revision);
     if (at === undefined) return undefined;
     const row = this.#previous.row({ slot, main: at.main, sub: at.sub });

@@ -1,9 +1,9 @@
 /** The KV service: validates requests, serves reads from the store, and proposes writes to raft. */
 
 import type { AuthError, Identity } from '../../auth/index.ts';
-import { isLasting } from '../../base/byte-slabs.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { lengthOf } from '../../base/chunks.ts';
+import { isLasting } from '../../base/owned-bytes.ts';
 import type { SpoolableMessage } from '../../base/spool.ts';
 import type { UnaryCall } from '../../grpc/index.ts';
 import {

@@ -1,6 +1,6 @@
 /** Names the keys of committed entries before they are applied. A wrong guess only costs time. */
 import type { Lessor } from '../../lease/index.ts';
-import { type NamedKey, readsPrevious, readsRow } from '../../mvcc/index.ts';
+import { type NamedKeys, readsPrevious, readsRow } from '../../mvcc/index.ts';
 import { type Entry, EntryType, type TxnRequest, WireError } from '../../pb/index.ts';
 import { decodeEntry } from './entry-data.ts';
 import { UnsupportedEntryError } from './entry-errors.ts';
@@ -10,32 +10,32 @@ export function* predictReads(
   entries: readonly Entry[],
   lessor: Lessor,
   isAwaited: (request: LoggedRequest) => boolean,
-): Iterable<NamedKey> {
+): Iterable<NamedKeys> {
   for (const entry of entries) {
     const logged = loggedRequestOf(entry);
     if (logged?.kind === 'put')
-      yield [logged.request.key, readsPrevious(logged.request, isAwaited(logged))];
+      yield [logged.request, readsPrevious(logged.request, isAwaited(logged))];
     else if (logged?.kind === 'txn') yield* keysOfTxn(logged.request, isAwaited(logged));
     else if (logged?.kind === 'deleteRange')
-      yield [logged.request.key, logged.request.prevKv && isAwaited(logged)];
+      yield [logged.request, logged.request.prevKv && isAwaited(logged)];
     else if (logged?.kind === 'leaseRevoke' && lessor.exists(logged.request.ID))
-      for (const key of lessor.unsortedKeys(logged.request.ID)) yield [key, false];
+      for (const key of lessor.unsortedKeys(logged.request.ID)) yield [{ key }, false];
   }
 }
 
-/** Both branches. An operation on a range fetches its rows together anyway. */
+/** Both branches. */
 function* keysOfTxn(
   { compare, success, failure }: TxnRequest,
   isAwaited: boolean,
-): Iterable<NamedKey> {
-  for (const one of compare) if (readsRow(one)) yield [one.key, true];
+): Iterable<NamedKeys> {
+  for (const one of compare) if (readsRow(one)) yield [one, true];
   for (const op of [...success, ...failure]) {
     const { requestPut, requestDeleteRange: deletion, requestRange: range, requestTxn } = op;
-    if (requestPut !== undefined) yield [requestPut.key, readsPrevious(requestPut, isAwaited)];
-    else if (deletion !== undefined) yield [deletion.key, deletion.prevKv && isAwaited];
+    if (requestPut !== undefined) yield [requestPut, readsPrevious(requestPut, isAwaited)];
+    else if (deletion !== undefined) yield [deletion, deletion.prevKv && isAwaited];
     else if (requestTxn !== undefined) yield* keysOfTxn(requestTxn, isAwaited);
     else if (range !== undefined && isAwaited && !range.countOnly && !range.keysOnly)
-      yield [range.key, true];
+      yield [range, true];
   }
 }
 

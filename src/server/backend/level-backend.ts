@@ -21,6 +21,7 @@ import {
   type BackendView,
   Bucket,
   type ScanOptions,
+  type VisitRow,
 } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BackendMeters } from '../meters/disk-meters.ts';
@@ -150,6 +151,11 @@ export class LevelBackend implements Backend, SharedStore {
 
   residentRow(): undefined {
     return undefined;
+  }
+
+  async visitRows(keys: readonly Uint8Array[], visit: VisitRow): Promise<void> {
+    for (const [at, row] of (await this.getMany(Bucket.key, keys)).entries())
+      if (row !== undefined) visit(at, row);
   }
 
   getMany(bucket: Bucket, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {

@@ -1,4 +1,5 @@
 /** Functions of the C library that Node lacks, called through Koffi's addon, which is optional. */
+import { messageOf } from '../../base/error-text.ts';
 import { requirePackage } from './installed-files.ts';
 import { guardNative, guardNativeAsync } from './native-calls.ts';
 
@@ -17,6 +18,7 @@ export interface LibcFunction {
 }
 
 let koffi: Koffi | undefined;
+let lastFailure = '';
 const functions = new Map<string, CFunction | undefined>();
 
 /** The function with this C declaration; undefined if it, the library or the addon is missing. */
@@ -29,6 +31,11 @@ export function libraryFunction(library: string, declaration: string): CFunction
   if (!functions.has(declaration))
     functions.set(declaration, guardNative(load)(library, declaration));
   return functions.get(declaration);
+}
+
+/** Why the last function that could not be loaded is missing. */
+export function loadFailure(): string {
+  return lastFailure;
 }
 
 /** The address of `bytes` in memory, for a function that {@link libcFunction} has returned. */
@@ -44,7 +51,9 @@ function load(library: string, declaration: string): CFunction | undefined {
     return guarded === call
       ? call
       : Object.assign(guarded, { async: guardNativeAsync(call.async) });
-  } catch {
+  } catch (error) {
+    // The other lines of Node's message list the modules that led here.
+    [lastFailure = ''] = messageOf(error).split('\n');
     return undefined;
   }
 }

@@ -17,12 +17,17 @@ import {
 import { BlockFreeing } from './block-freeing.ts';
 import { tryFallocate } from './fallocate.ts';
 import { CAN_SYNC_DIRECTORIES } from './file-rules.ts';
-import { PageCache } from './page-cache.ts';
+import type { PageCache } from './page-cache.ts';
 import { ReaderThread } from './reader-thread/reader-thread.ts';
 
 export const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
-const OPEN_FLAGS: Record<OpenMode, string> = { read: 'r', write: 'r+', create: 'wx+' };
+const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL, O_NOATIME } = fs.constants;
+const OPEN_FLAGS: Record<OpenMode, number> = {
+  read: O_RDONLY,
+  write: O_RDWR,
+  create: O_RDWR | O_CREAT | O_EXCL,
+};
 
 const ERROR_CODES: Readonly<Record<string, FileErrorCode>> = {
   ENOENT: 'FILE_NOT_FOUND',
@@ -55,6 +60,8 @@ const truncateAsync = promisify(fs.ftruncate);
 export interface NodeFileSystemOptions {
   /** Skips all fsyncs, so a power loss may undo writes. */
   readonly unsafeNoFsync?: boolean;
+  /** Gives background files `readResident`. */
+  readonly pageCache?: PageCache | undefined;
 }
 
 export class NodeFileSystem implements FileSystem {
@@ -62,9 +69,9 @@ export class NodeFileSystem implements FileSystem {
   readonly #syncs: boolean;
   readonly #freeing = new BlockFreeing();
 
-  constructor({ unsafeNoFsync = false }: NodeFileSystemOptions = {}) {
+  constructor({ unsafeNoFsync = false, pageCache }: NodeFileSystemOptions = {}) {
     this.#syncs = !unsafeNoFsync;
-    this.background = backgroundFiles(this.#syncs);
+    this.background = backgroundFiles(this.#syncs, pageCache);
   }
 
   open(filePath: string, mode: OpenMode): FileHandle {
@@ -131,14 +138,16 @@ export class NodeFileSystem implements FileSystem {
 }
 
 /** File operations that run in libuv's thread pool. */
-function backgroundFiles(syncs: boolean): BackgroundFiles {
+function backgroundFiles(syncs: boolean, pageCache: PageCache | undefined): BackgroundFiles {
   const { open, mkdir, readdir, rename, unlink } = fs.promises;
   return {
     open: (path, mode) =>
       attemptAsync('open', path, async () => {
-        const descriptor = await openAsync(path, OPEN_FLAGS[mode], FILE_MODE);
+        const resident = pageCache && (await openWithoutAccessTime(path, mode));
+        const descriptor = resident ?? (await openAsync(path, OPEN_FLAGS[mode], FILE_MODE));
         const size = mode === 'create' ? 0 : (await fstatAsync(descriptor)).size;
-        return new NodeBackgroundFile(path, descriptor, syncs, size);
+        const cache = resident === undefined ? undefined : pageCache;
+        return new NodeBackgroundFile(path, descriptor, { syncs, pageCache: cache }, size);
       }),
     stat: statAsync,
     list: (path) => attemptAsync('list', path, () => readdir(path)),
@@ -167,6 +176,16 @@ function backgroundFiles(syncs: boolean): BackgroundFiles {
         }
       }),
   };
+}
+
+/** Undefined for a file of another user. */
+async function openWithoutAccessTime(path: string, mode: OpenMode): Promise<number | undefined> {
+  try {
+    return await openAsync(path, OPEN_FLAGS[mode] | O_NOATIME, FILE_MODE);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EPERM') return undefined;
+    throw error;
+  }
 }
 
 async function statAsync(path: string): Promise<FileStat | undefined> {
@@ -305,12 +324,18 @@ class NodeBackgroundFile implements BackgroundFile {
   readonly initialBytes: number;
   readonly #handle: NodeFileHandle;
   readonly #descriptor: number;
-  #pageCache: PageCache | undefined;
+  readonly readResident: BackgroundFile['readResident'];
 
-  constructor(path: string, descriptor: number, syncs: boolean, initialBytes: number) {
+  constructor(
+    path: string,
+    descriptor: number,
+    { syncs, pageCache }: { syncs: boolean; pageCache: PageCache | undefined },
+    initialBytes: number,
+  ) {
     this.#handle = new NodeFileHandle(path, descriptor, syncs);
     this.#descriptor = descriptor;
     this.initialBytes = initialBytes;
+    this.readResident = pageCache && ((target, at) => pageCache.read(descriptor, target, at));
   }
 
   async read(target: Uint8Array, position: number): Promise<number> {
@@ -336,14 +361,6 @@ class NodeBackgroundFile implements BackgroundFile {
     return this.#handle.read(target, position);
   }
 
-  async enableResidentReads(): Promise<void> {
-    this.#pageCache = await PageCache.open(this.#descriptor, this.initialBytes);
-  }
-
-  readResident(target: Uint8Array, position: number): boolean {
-    return this.#pageCache?.read(target, position) === true;
-  }
-
   write(parts: readonly Uint8Array[], position: number): Promise<void> {
     return attemptAsync('write', this.#handle.path, async () => {
       for (let [left, at] = [parts, position]; left.length > 0; ) {
@@ -366,8 +383,6 @@ class NodeBackgroundFile implements BackgroundFile {
   }
 
   close(): Promise<void> {
-    this.#pageCache?.close();
-    this.#pageCache = undefined;
     return attemptAsync('close', this.#handle.path, () => closeAsync(this.#descriptor));
   }
 }

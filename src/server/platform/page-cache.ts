@@ -1,91 +1,122 @@
 /**
- * Reads a file in the calling thread, but only if that cannot wait for the disk. Decision 0031 says
- * why that takes both `mincore` and RWF_NOWAIT.
+ * Resident reads: the main thread reads rows itself if they are in the page cache. By default it does
+ * so only where such a read cannot start device I/O, for which it could wait (decision 0031).
  */
-import { constants } from 'node:fs';
-import { addressOf, libcFunction } from './libc.ts';
+import { closeSync, constants, ftruncateSync, openSync, readSync } from 'node:fs';
+import { release } from 'node:os';
+import { messageOf } from '../../base/error-text.ts';
+import { addressOf, libcFunction, loadFailure } from './libc.ts';
 import { hasUnknownFilter, processFile } from './process-facts.ts';
 
-const [F_SETFL, PROT_NONE, MAP_SHARED, RWF_NOWAIT] = [4, 0, 1, 8];
-/** Lets a file grow well beyond the size of a row file. The mapping takes only address space. */
-const MAPPED_BYTES_MIN = 128 * 1024 * 1024;
+const PREADV2 = 'intptr_t preadv2(int, void *, int, int64_t, int)';
+const RWF_NOWAIT = 8;
+const O_TMPFILE = 0o20000000 | constants.O_DIRECTORY;
 
-const DECLARATIONS = {
-  fcntl: 'int fcntl(int, int, int)',
-  getpagesize: 'int getpagesize()',
-  mincore: 'int mincore(intptr_t, size_t, uint8_t *)',
-  mmap: 'intptr_t mmap(intptr_t, size_t, int, int, int, int64_t)',
-  munmap: 'int munmap(intptr_t, size_t)',
-  preadv2: 'intptr_t preadv2(int, void *, int, int64_t, int)',
-};
-type Libc = Record<keyof typeof DECLARATIONS, NonNullable<ReturnType<typeof libcFunction>>>;
+/** Returns how many bytes it has read, or -1. */
+type NoWaitRead = (descriptor: number, target: Uint8Array, position: number) => number;
 
-/** A byte for each page of one read, and its `struct iovec`. */
-const residency = new Uint8Array(1024);
-const vector = new BigUint64Array(2);
+/** The value of `--resident-reads`. */
+export type ResidentReadsMode = 'auto' | 'on' | 'off';
+
+/** `reason` is for the log. */
+export interface ResidentReads {
+  readonly pageCache?: PageCache;
+  readonly reason: string;
+}
+
+export interface Host {
+  /** Such as `6.1.0-18-amd64`; undefined on other systems than Linux. */
+  readonly linuxRelease: string | undefined;
+  readonly hasUnknownFilter: boolean;
+  /** Returns the reason if the function is missing. */
+  readonly loadRead: () => NoWaitRead | string;
+}
 
 export class PageCache {
-  readonly #libc: Libc;
-  readonly #descriptor: number;
-  /** Only `mincore` uses the mapping. It is never accessed, and so raises no SIGBUS. */
-  readonly #mapping: number;
-  readonly #mappedBytes: number;
-  readonly #pageBytes: number;
+  /** While this holds, every read is a miss. */
+  isPaused: () => boolean = () => false;
+  readonly #read: NoWaitRead;
 
-  private constructor(libc: Libc, descriptor: number, mapping: number, mappedBytes: number) {
-    this.#libc = libc;
-    this.#descriptor = descriptor;
-    this.#mapping = mapping;
-    this.#mappedBytes = mappedBytes;
-    this.#pageBytes = libc.getpagesize();
+  constructor(read: NoWaitRead) {
+    this.#read = read;
   }
 
-  /** Undefined where residency cannot be known safely. */
-  static async open(descriptor: number, sizeBytes: number): Promise<PageCache | undefined> {
-    const libc = isPermitted(processFile('status'), processFile('limits')) ? loadLibc() : undefined;
-    // Updating the access time can wait for the journal. Only the owner may turn that off, and only
-    // the owner is sure to be told the truth by `mincore`.
-    if (libc?.fcntl(descriptor, F_SETFL, constants.O_NOATIME) !== 0) return undefined;
-    const bytes = Math.max(MAPPED_BYTES_MIN, sizeBytes);
-    // A network file system may ask its server.
-    const mapping = await new Promise<number>((resolve) =>
-      libc.mmap.async(0, bytes, PROT_NONE, MAP_SHARED, descriptor, 0, (_, at) => resolve(at)),
-    );
-    return mapping > 0 ? new PageCache(libc, descriptor, mapping, bytes) : undefined;
-  }
-
-  /** Fills `target` from `position`, or returns false. */
-  read(target: Uint8Array, position: number): boolean {
-    const { mincore, preadv2 } = this.#libc;
-    const start = position - (position % this.#pageBytes);
-    const end = position + target.length;
-    const pages = Math.ceil((end - start) / this.#pageBytes);
-    if (end > this.#mappedBytes || pages > residency.length) return false;
-    if (mincore(this.#mapping + start, end - start, residency) !== 0) return false;
-    for (let page = 0; page < pages; page++)
-      if (((residency[page] as number) & 1) === 0) return false;
-    vector[0] = addressOf(target);
-    vector[1] = BigInt(target.length);
-    return preadv2(this.#descriptor, vector, 1, position, RWF_NOWAIT) === target.length;
-  }
-
-  /** To be called before the descriptor is closed, so that closing it frees the file. */
-  close(): void {
-    this.#libc.munmap(this.#mapping, this.#mappedBytes);
+  /** Fills `target`, or returns false. Without O_NOATIME, `descriptor` could wait for the journal. */
+  read(descriptor: number, target: Uint8Array, position: number): boolean {
+    return !this.isPaused() && this.#read(descriptor, target, position) === target.length;
   }
 }
 
-/**
- * Takes the process's `status` and `limits`. An unknown system call filter may kill the process, and
- * under a limit on address space, the mappings would take what V8 needs.
- */
-export function isPermitted(status: string, limits: string, env = process.env): boolean {
-  return !hasUnknownFilter(status, env) && /^Max address space\s+unlimited/m.test(limits);
+/** Decides for the file system of `directory`, which it may probe. Blocks, and never throws. */
+export function chooseResidentReads(
+  mode: ResidentReadsMode,
+  directory: string,
+  host: Host = thisHost(),
+): ResidentReads {
+  const { linuxRelease } = host;
+  if (mode === 'off') return { reason: '--resident-reads is off' };
+  if (linuxRelease === undefined) return { reason: 'resident reads need Linux' };
+  if (mode === 'auto' && !forbidsReadAhead(linuxRelease))
+    return { reason: `on Linux ${linuxRelease}, a resident read could wait for a hung disk` };
+  if (host.hasUnknownFilter)
+    return { reason: 'a system call filter is active, and ETCDTS_MINCORE_ALLOWED is not 1' };
+  const read = host.loadRead();
+  if (typeof read === 'string') return { reason: `failed to load preadv2 with Koffi: ${read}` };
+  const pageCache = new PageCache(read);
+  try {
+    const { isSupported, startsReadAhead } = probe(pageCache, directory);
+    if (!isSupported) return { reason: 'the file system does not support RWF_NOWAIT' };
+    if (mode === 'on') return { pageCache, reason: '--resident-reads is on' };
+    if (startsReadAhead) return { reason: 'RWF_NOWAIT starts read-ahead on this kernel' };
+    return { pageCache, reason: 'RWF_NOWAIT starts no I/O on this kernel' };
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'EPERM')
+      return { reason: `another user owns ${directory}` };
+    return { reason: `failed to probe the file system: ${messageOf(error)}` };
+  }
 }
 
-function loadLibc(): Libc | undefined {
-  const found = Object.entries(DECLARATIONS).map(([name, text]) => [name, libcFunction(text)]);
-  return found.every(([, one]) => one !== undefined)
-    ? (Object.fromEntries(found) as Libc)
-    : undefined;
+function thisHost(): Host {
+  return {
+    linuxRelease: process.platform === 'linux' ? release() : undefined,
+    hasUnknownFilter: hasUnknownFilter(processFile('status')),
+    loadRead,
+  };
+}
+
+function loadRead(): NoWaitRead | string {
+  const preadv2 = libcFunction(PREADV2);
+  if (preadv2 === undefined) return loadFailure();
+  const iovec = new BigUint64Array(2);
+  return (descriptor, target, position) => {
+    iovec[0] = addressOf(target);
+    iovec[1] = BigInt(target.length);
+    return preadv2(descriptor, iovec, 1, position, RWF_NOWAIT);
+  };
+}
+
+/** From Linux 5.9 to 6.11, RWF_NOWAIT implies IOCB_NOIO. Distributions backport changes, hence the probe. */
+function forbidsReadAhead(linuxRelease: string): boolean {
+  const [major, minor = 0] = linuxRelease.split('.').map((part) => Number.parseInt(part, 10));
+  return (major === 5 && minor >= 9) || (major === 6 && minor <= 11);
+}
+
+/** Reads a hole of an unnamed file. It is not cached, but read-ahead would fill it at once. */
+function probe(
+  pageCache: PageCache,
+  directory: string,
+): { isSupported: boolean; startsReadAhead: boolean } {
+  const byte = new Uint8Array(1);
+  // Only the owner may set O_NOATIME, and the row files have the owner of their directory.
+  closeSync(openSync(directory, constants.O_RDONLY | constants.O_NOATIME));
+  const descriptor = openSync(directory, O_TMPFILE | constants.O_RDWR, 0o600);
+  try {
+    ftruncateSync(descriptor, byte.length);
+    pageCache.read(descriptor, byte, 0);
+    const startsReadAhead = pageCache.read(descriptor, byte, 0);
+    readSync(descriptor, byte, 0, byte.length, 0);
+    return { isSupported: pageCache.read(descriptor, byte, 0), startsReadAhead };
+  } finally {
+    closeSync(descriptor);
+  }
 }

@@ -88,6 +88,8 @@ export async function startMember(stored: Stored): Promise<Joined> {
   attempt.stack.push(() => transport.stop());
   // Again, so that no response from a peer arrives while the member stops.
   attempt.stack.push(() => peerClients.close());
+  if (stored.pageCache !== undefined)
+    stored.pageCache.isPaused = () => member.health.disk.waitMs > 0;
   stored.corruptionListeners.push((error) => member.reportCorruption(error));
   // Raft has copied the list. This one would keep the entries alive after log compaction.
   storage.entries.length = 0;

@@ -1,6 +1,6 @@
 /** Phase 4: locks and opens the backend and the WAL, and writes a new member's first entries. */
 
-import { resolve } from 'node:path';
+import { dirname, resolve } from 'node:path';
 import { isCorruption } from '../../base/ports/backend.ts';
 import type { Entry } from '../../pb/index.ts';
 import type { LogWriter } from '../../wal/index.ts';
@@ -16,6 +16,7 @@ import { BackendMeters } from '../meters/disk-meters.ts';
 import type { DiskMeters } from '../metrics/disk-series.ts';
 import { linuxFileLocks } from '../platform/linux-file-locks.ts';
 import { NodeFileSystem } from '../platform/node-file-system.ts';
+import { chooseResidentReads, type PageCache, type ResidentReads } from '../platform/page-cache.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
 import { WalLock } from '../platform/wal-lock.ts';
 import { checkDisk } from '../self-healing/disk-check.ts';
@@ -29,6 +30,8 @@ export interface Stored extends Planned {
   readonly storage: OpenedStorage;
   readonly log: LogWriter;
   readonly disk: DiskMeters;
+  /** Undefined without resident reads. */
+  readonly pageCache: PageCache | undefined;
   /** The peers of a new member, whose conf changes may not be in its log yet. */
   readonly others: readonly ClusterMember[];
   /** The entries in the WAL at the start, for continuous backup; empty if that is disabled. */
@@ -49,7 +52,11 @@ export async function openDataDirectory(planned: Planned): Promise<Stored> {
   // Released last, so that etcd cannot start and open the database while the stop is replacing it.
   stack.push(() => lock.release());
   lock.acquire();
-  const opened = await openFiles(planned, { disk, corruptionListeners });
+  let reads: ResidentReads | undefined;
+  const opened = await openFiles(planned, { disk, corruptionListeners }, (directory) => {
+    reads ??= chooseReads(planned, directory);
+    return reads.pageCache;
+  });
   const disownBackend = stack.push(() => opened.backend.close());
   // Again, for a new member, whose WAL did not exist before.
   lock.acquire();
@@ -67,6 +74,7 @@ export async function openDataDirectory(planned: Planned): Promise<Stored> {
     storage,
     log,
     disk,
+    pageCache: reads?.pageCache,
     others,
     walEntries: older === undefined ? [] : [...older, ...storage.entries],
     corruptionListeners,
@@ -81,15 +89,26 @@ export function walDirectory({ dataDir, walDir }: Config): string {
   return resolve(walDir || `${dataDir}/member/wal`);
 }
 
+function chooseReads({ config, logger }: Planned, directory: string): ResidentReads {
+  const reads = chooseResidentReads(config.residentReads, directory);
+  logger.named('storage').info('chose how to read uncached values', {
+    'read-by': reads.pageCache === undefined ? 'reader thread' : 'main thread, if resident',
+    reason: reads.reason,
+  });
+  return reads;
+}
+
 function openFiles(
   { config, logger: serverLogger, bootstrapPlan }: Planned,
   { disk, corruptionListeners }: Pick<Stored, 'disk' | 'corruptionListeners'>,
+  pageCacheOf: (directory: string) => PageCache | undefined,
 ): Promise<OpenedStorage> {
   const logger = serverLogger.named('storage');
   const files = new NodeFileSystem(config);
   const openBackend: OpenBackend<PackedBackend> = (directory, mode) =>
     PackedBackend.open(directory, mode, {
       unsafeNoFsync: config.unsafeNoFsync,
+      pageCache: pageCacheOf(dirname(directory)),
       meters: disk.backend,
       keepsReserve: true,
       onKeyFileError: (error) => {

@@ -2,6 +2,8 @@
 
 /** A block device that stops reads too. It runs alone, since another test's `mount` could wait for it. */
 import assert from 'node:assert/strict';
+import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { it } from 'node:test';
 import { call, KV } from '../../support/grpc-client.ts';
 import { HangingDevice, hangingDeviceSkipReason } from '../../support/hanging-device.ts';
@@ -78,4 +80,51 @@ it("the leader's device hangs -> it hands over, redirects, and responds to probe
   assert.equal(await until('the read', () => outcome), value(100));
   await until('the member is ready', async () => (await page('/readyz')).ok);
   assert.equal(await KV.get(client, key(119)), 'new');
+});
+
+/** Reads short stretches of the row files, which leaves read-ahead marks on their pages. */
+function readStretches(folder: string): void {
+  const page = new Uint8Array(4096);
+  for (const name of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    if (!name.endsWith('.rows')) continue;
+    const path = join(folder, name);
+    for (let start = 0; start < statSync(path).size; start += 128 * 1024) {
+      const file = openSync(path, 'r');
+      for (let at = 0; at < 3; at++) readSync(file, page, 0, page.length, start + at * page.length);
+      closeSync(file);
+    }
+  }
+}
+
+it('a device hangs under partly cached files, and clients keep reading -> probes get responses', {
+  skip,
+}, async (t) => {
+  const device = new HangingDevice();
+  let started: LiveCluster | undefined;
+  t.after(async () => {
+    device.resume();
+    await started?.dispose();
+    device.dispose();
+  });
+  await device.mount();
+  const flags = ['--memory-budget=128MiB'];
+  const cluster = (started = await LiveCluster.start(1, { folders: [device.folder], flags }));
+  const [member] = cluster.members as [MemberProcess];
+  assert.match(member.log, /"chose how to read uncached values","read-by":".+","reason":".+"/);
+  const client = cluster.client(member);
+  // 480 stretches: their read-ahead would fill the device's queue of 128 requests.
+  const numbers = Array.from({ length: 6000 }, (_, at) => at);
+  for (let at = 0; at < numbers.length; at += 100) {
+    const put = (number: number) => KV.put(client, key(number), Buffer.alloc(10_000, number));
+    await Promise.all(numbers.slice(at, at + 100).map(put));
+  }
+  await call(client, '/etcdserverpb.Maintenance/Hash', {});
+
+  device.hang(() => readStretches(device.folder));
+  const reads = numbers.map((number) => KV.get(client, key(number)).catch(String));
+  await until('a stalled read', () => /member is stalled.*"stage":"read"/.test(member.log));
+  const signal = AbortSignal.timeout(TIMEOUT_MS);
+  assert.equal((await fetch(`http://${member.endpoint}/livez`, { signal })).status, 200);
+  device.resume();
+  await Promise.all(reads);
 });

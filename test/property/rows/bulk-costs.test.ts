@@ -50,9 +50,9 @@ async function filled(t: TestContext, isResident: boolean, fill = fillScattered)
   await batch.commit();
   const counts = { fetches: 0 };
   (backend as Backend).residentRow = (key, bytes) => packed.residentRow(key, bytes);
-  backend.getMany = (bucket, keys) => {
+  backend.visitRows = (keys, visit) => {
     counts.fetches++;
-    return packed.getMany(bucket, keys);
+    return packed.visitRows(keys, visit);
   };
   return { harness, counts };
 }

@@ -1,14 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import {
-  ByteSlabs,
-  bigEndianWord,
-  isLasting,
-  NO_REF,
-  type SlabRef,
-} from '../../../src/base/byte-slabs.ts';
+import { ByteSlabs, bigEndianWord, NO_REF, type SlabRef } from '../../../src/base/byte-slabs.ts';
 import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import { isLasting } from '../../../src/base/owned-bytes.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 const SLAB_BYTES = 1024;

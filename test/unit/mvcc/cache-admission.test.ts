@@ -10,6 +10,7 @@ import {
   Entry,
   InternalRaftRequest,
   RequestHeader,
+  RequestOp,
   type TxnResponse,
 } from '../../../src/pb/index.ts';
 import { predictReads } from '../../../src/server/apply/predict-reads.ts';
@@ -148,6 +149,26 @@ describe('MVCC-I12 prefetch', () => {
     assert.equal(blocking.callCount(), 1);
   });
 
+  it('ranges, also at a past revision -> apply does not block, and reads the right rows', async (t) => {
+    const { harness, store, blocking } = await restarted(t);
+    const revision = store.currentRevision;
+    harness.now.sink.interests.set(key(120), 'none');
+    harness.put(key(120), 'new');
+    const past = rangeOf(key(120), '', { revision });
+    const reads = [{ requestRange: past }, rangeOp(key(110), key(113))].map((op) =>
+      RequestOp.create(op),
+    );
+    const txn = txnOf([putOp('other', 'v'), ...reads]);
+    await prefetch(store, { txn });
+    const { responses } = harness.apply({ txn }) as TxnResponse;
+    assert.equal(blocking.callCount(), 0);
+    const expected = [await store.range(past), await store.range(rangeOf(key(110), key(113)))];
+    assert.deepEqual(
+      responses.slice(1).map(({ responseRange }) => rowsOf(responseRange as never)),
+      expected.map((response) => rowsOf(response)),
+    );
+  });
+
   it('nothing is announced, and the values exceed the cache -> no write or read txn blocks', async (t) => {
     const { harness, store, blocking } = await restarted(t, 1500);
     const isLong = (from: number, rangeEnd = '') =>
@@ -187,7 +208,7 @@ describe('MVCC-I12 prefetch', () => {
     const { mock } = t.mock.method(values, 'set');
     let examined = 0;
     function* keys() {
-      for (;;) yield [b(key(examined++)), true] as const;
+      for (;;) yield [{ key: b(key(examined++)) }, true] as const;
     }
     await store.prefetch(keys());
     assert.equal(examined, PREFETCH_KEYS_MAX);

@@ -4,6 +4,7 @@
  */
 import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { owned } from '../../../base/owned-bytes.ts';
 import {
   type Backend,
   type BackendBatch,
@@ -15,8 +16,10 @@ import {
   Bucket,
   type KeyRow,
   type ScanOptions,
+  type VisitRow,
 } from '../../../base/ports/backend.ts';
 import { BackendMeters } from '../../meters/disk-meters.ts';
+import type { NodeFileSystemOptions } from '../../platform/node-file-system.ts';
 import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
 import type { SharedStore, StoreReader } from '../shared-store.ts';
@@ -34,7 +37,10 @@ const PACKED = Bucket.key;
 /** The most disk space that LevelDB needs to remove a row: one entry, in its log and a table. */
 const REMOVAL_BYTES = 128;
 
-export interface PackedBackendOptions extends LevelBackendOptions, BackendSpaceOptions {
+export interface PackedBackendOptions
+  extends LevelBackendOptions,
+    BackendSpaceOptions,
+    NodeFileSystemOptions {
   /** Records commit durations as well as open views. */
   readonly meters?: BackendMeters;
   /** The size at which a new row file is started; tests use a small one. */
@@ -150,16 +156,18 @@ export class PackedBackend implements Backend, SharedStore {
     return this.#rows.getSync(key);
   }
 
-  async getMany(
-    bucket: Bucket,
-    keys: readonly Uint8Array[],
-    isUrgent = false,
-  ): Promise<(Uint8Array | undefined)[]> {
+  async getMany(bucket: Bucket, keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]> {
     if (bucket !== PACKED) return this.#entries.getMany(bucket, keys);
+    const rows: (Uint8Array | undefined)[] = keys.map(() => undefined);
+    await this.visitRows(keys, (at, row) => (rows[at] = owned(row)));
+    return rows;
+  }
+
+  async visitRows(keys: readonly Uint8Array[], visit: VisitRow, isUrgent = false): Promise<void> {
     this.#assertUsable();
     const read = this.#files.reads.begin();
     try {
-      return await this.#rows.getMany(keys, isUrgent);
+      await this.#rows.visit(keys, visit, isUrgent);
     } finally {
       this.#files.reads.end(read);
     }

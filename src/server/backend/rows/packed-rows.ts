@@ -5,7 +5,6 @@
  */
 
 import { assert, defined } from '../../../base/assert.ts';
-import { briefBytes } from '../../../base/byte-arena.ts';
 import { compareBytes, copyBytes, EMPTY_BYTES } from '../../../base/bytes.ts';
 import {
   type Backend,
@@ -13,6 +12,7 @@ import {
   BackendError,
   type BackendView,
   type Bucket,
+  type VisitRow,
 } from '../../../base/ports/backend.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import type { BackendMeters } from '../../meters/disk-meters.ts';
@@ -29,8 +29,8 @@ import { ChunkUpdates } from './chunk-updates.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { isReclaimError } from './reclaim-error.ts';
 import { RowChanges } from './row-changes.ts';
-import { throwBackendError } from './row-file.ts';
 import type { RowFiles } from './row-files.ts';
+import type { VisitChunk } from './visit-chunks.ts';
 
 /** How many of LevelDB's entries are read at once, when the store is opened. */
 const ENTRIES_PER_READ = 1000;
@@ -198,31 +198,14 @@ export class PackedRows {
     return chunk && valueIn(chunk, key);
   }
 
-  async getMany(
-    keys: readonly Uint8Array[],
-    isUrgent: boolean,
-  ): Promise<(Uint8Array | undefined)[]> {
-    const values: (Uint8Array | undefined)[] = keys.map(() => undefined);
-    const { files } = this.#ports;
-    const keysOfChunks = new Map<number, number[]>();
-    for (const [at, key] of keys.entries()) {
-      const number = this.#directory.floor(key);
-      if (keysOfChunks.get(number)?.push(at) === undefined) keysOfChunks.set(number, [at]);
-    }
-    keysOfChunks.delete(-1);
-    const fetch = (number: number, positions: number[], step: () => void): Promise<void> =>
-      files.fetch(this.#directory.addressAt(number), isUrgent, (chunk) => {
-        step();
-        for (const at of positions) values[at] = ownCopy(valueIn(chunk, keys[at] as Uint8Array));
-      });
-    // In key order, which is mostly the order in the files.
-    const chunks = [...keysOfChunks].sort(([a], [b]) => a - b);
-    await files.progress
-      .follow((step) =>
-        Promise.all(chunks.map(([number, positions]) => fetch(number, positions, step))),
-      )
-      .catch(throwBackendError);
-    return values;
+  /** See `Backend.visitRows`. */
+  visit(keys: readonly Uint8Array[], visit: VisitRow, isUrgent: boolean): Promise<void> {
+    const visitChunk: VisitChunk = (at, chunk) => {
+      const value = valueIn(chunk, keys[at] as Uint8Array);
+      if (value !== undefined) visit(at, value);
+    };
+    const addresses = keys.map((key) => this.#addressFor(key));
+    return this.#ports.files.visit(addresses, visitChunk, isUrgent);
   }
 
   /** The key of the chunk that contains `key` in the view; undefined if LevelDB must be queried. */
@@ -385,12 +368,4 @@ export class PackedRows {
       return written;
     });
   }
-}
-
-/** V8 copies from shared memory byte by byte, unless both sides are aligned alike. */
-function ownCopy(value: Uint8Array | undefined): Uint8Array | undefined {
-  if (value === undefined) return undefined;
-  const copy = briefBytes.take(value.length, value.byteOffset % 8);
-  copy.set(value);
-  return copy;
 }

@@ -38,8 +38,8 @@ export class RowFile {
     );
   }
 
-  async enableResidentReads(): Promise<void> {
-    await this.#file.enableResidentReads?.();
+  get hasResidentReads(): boolean {
+    return this.#file.readResident !== undefined;
   }
 
   /** See `BackgroundFile.readResident`. */
@@ -83,8 +83,8 @@ export class RowFile {
       this.#pendingCalls++;
       return this.#file.readBatched(read, this.#endCall);
     }
-    this.read(read.offset, new Uint8Array(read.length)).then(
-      (bytes) => read.done(bytes),
+    this.read(read.extent.offset, new Uint8Array(read.extent.length)).then(
+      (bytes) => read.done(bytes, false),
       (error: unknown) => read.fail(error),
     );
   }

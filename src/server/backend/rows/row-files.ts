@@ -18,6 +18,7 @@ import { OpenReads } from './open-reads.ts';
 import { ReadProgress } from './read-progress.ts';
 import { reclaimError } from './reclaim-error.ts';
 import { RowFile, throwBackendError } from './row-file.ts';
+import { type VisitChunk, visitChunks } from './visit-chunks.ts';
 
 const NAME = /^([1-9][0-9]{0,8})\.rows$/;
 /** The size at which a new file is started. A file's last batch may exceed it. */
@@ -284,23 +285,23 @@ export class RowFiles {
     this.retireEmpty();
   }
 
-  /**
-   * Reads a chunk off the main thread, batched with those requested in the same task. `use` may
-   * keep no view of it. Rejects with BACKEND_CORRUPT on a checksum mismatch.
-   */
-  fetch(address: ChunkAddress, isUrgent: boolean, use: (chunk: Uint8Array) => void): Promise<void> {
-    const { offset, length } = address;
-    this.#meters.fetchedChunks++;
-    return new Promise((resolve, reject) => {
-      const done = (bytes: Uint8Array): void => {
-        try {
-          resolve(use(this.#verifyChunk(address, bytes)));
-        } catch (error) {
-          reject(error);
-        }
-      };
-      this.#fileOf(address).readBatched({ offset, length, isUrgent, done, fail: reject });
-    });
+  /** See {@link visitChunks}. Rejects with BACKEND_CORRUPT on a checksum mismatch. */
+  visit(
+    addresses: readonly (ChunkAddress | undefined)[],
+    visit: VisitChunk,
+    isUrgent: boolean,
+  ): Promise<void> {
+    return this.progress.follow((step) =>
+      visitChunks(addresses, visit, {
+        fileOf: (address) => this.#fileOf(address),
+        isUrgent,
+        accept: (address, bytes, isVerified) => {
+          step();
+          this.#meters.fetchedChunks++;
+          if (!isVerified) this.#verifyChunk(address, bytes);
+        },
+      }),
+    );
   }
 
   /** The chunk, lent until the next call, if it is in the page cache and intact. */
@@ -311,12 +312,12 @@ export class RowFiles {
     if (last?.address.offset === offset && last.address.file === file && last.address.crc === crc)
       return last.chunk;
     this.#resident = undefined;
-    if (length > REUSED_BYTES_MAX) return undefined;
+    const source = this.#fileOf(address);
+    if (length > REUSED_BYTES_MAX || !source.hasResidentReads) return undefined;
     if (this.#scratch.length < length)
       this.#scratch = new Uint8Array(Math.min(2 * length, REUSED_BYTES_MAX));
     const chunk = this.#scratch.subarray(0, length);
-    if (!this.#fileOf(address).readResident(offset, chunk) || crc32(chunk) !== crc)
-      return undefined;
+    if (!source.readResident(offset, chunk) || crc32(chunk) !== crc) return undefined;
     this.#meters.residentChunks++;
     this.#resident = { address, chunk };
     return chunk;
@@ -420,8 +421,6 @@ export class RowFiles {
       cuts: [],
       isDraining: false,
     };
-    // Another thread that only reads may block.
-    if (mode !== 'read') await file.enableResidentReads();
     this.#files.set(number, added);
     return added;
   }

@@ -4,9 +4,14 @@ import type { BackgroundFile, BatchedRead } from '../../../base/ports/file-syste
 export const BATCH_READS_MAX = 64;
 export const BATCH_BYTES_MAX: number = 768 * 1024;
 
-/** For the reader thread, which fills its buffer `batch` with these reads, one after the other. */
-export type BatchRequest = readonly [batch: number, reads: readonly ThreadRead[]];
-export type ThreadRead = readonly [descriptor: number, position: number, length: number];
+/**
+ * For the reader thread, which fills its buffer `batch` with these reads, one after the other. Each
+ * read is a descriptor, a position, a length and a CRC-32.
+ */
+export type BatchRequest = readonly [batch: number, reads: Float64Array];
+export const READ_FIELDS = 4;
+/** `failed` has the numbers of the reads that were not read in full and verified. */
+export type BatchResponse = readonly [batch: number, failed: readonly number[]];
 
 export interface FileRead {
   readonly file: Pick<BackgroundFile, 'read'>;
@@ -32,9 +37,9 @@ export class ReadQueue {
   distribute(fewMax: number = this.poolReadsMax): void {
     const isFew = this.poolReads + this.forPool.length + this.requested.length <= fewMax;
     let batch = this.batches.at(-1);
-    let bytes = batch?.reduce((sum, one) => sum + one.read.length, 0) ?? 0;
+    let bytes = batch?.reduce((sum, one) => sum + one.read.extent.length, 0) ?? 0;
     for (const one of this.requested.splice(0)) {
-      const { length } = one.read;
+      const { length } = one.read.extent;
       if (isFew || length > BATCH_BYTES_MAX) {
         this.forPool.push(one);
         continue;

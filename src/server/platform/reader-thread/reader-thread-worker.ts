@@ -1,9 +1,11 @@
 /** The script of the `reader` thread. */
 import { readSync } from 'node:fs';
+import { performance } from 'node:perf_hooks';
 import { workerData } from 'node:worker_threads';
+import { crc32 } from '../hardware-crc.ts';
 import { libcFunction } from '../libc.ts';
 import { reportLoaded, threadPort } from '../thread-port.ts';
-import type { BatchRequest, ThreadRead } from './read-queue.ts';
+import { type BatchRequest, type BatchResponse, READ_FIELDS } from './read-queue.ts';
 
 const FADVISE = 'int posix_fadvise(int, int64_t, int64_t, int)';
 const WILLNEED = 3;
@@ -18,27 +20,25 @@ const LIST_BLOCK_BYTES = 64 * 1024;
 const port = threadPort();
 const buffers = workerData as readonly Uint8Array[];
 
-function read(
-  [descriptor, position, length]: ThreadRead,
-  buffer: Uint8Array,
-  start: number,
-): boolean {
+function read(reads: Float64Array, at: number, target: Uint8Array): boolean {
   try {
-    return readSync(descriptor, buffer, start, length, position) === length;
+    const [descriptor, position] = [reads[at] as number, reads[at + 1] as number];
+    return readSync(descriptor, target, 0, target.length, position) === target.length;
   } catch {
     // The main thread repeats a failed read in the pool, which reports the error.
     return false;
   }
 }
 
-/** Lets the disk work on the reads of a batch in parallel, from number `from` on. */
-function readAhead(reads: readonly ThreadRead[], from: number): void {
+/** Lets the disk work on the reads of a batch in parallel, from field `from` on. */
+function readAhead(reads: Float64Array, from: number): void {
   const advise = libcFunction(FADVISE);
-  const blockBytes = reads.length < LIST_READS_MIN ? 1 : LIST_BLOCK_BYTES;
-  for (const [descriptor, position, length] of reads.slice(from)) {
+  const blockBytes = reads.length < LIST_READS_MIN * READ_FIELDS ? 1 : LIST_BLOCK_BYTES;
+  for (let at = from; at < reads.length; at += READ_FIELDS) {
+    const [position, length] = [reads[at + 1] as number, reads[at + 2] as number];
     const start = position - (position % blockBytes);
     const end = Math.ceil((position + length) / blockBytes) * blockBytes;
-    advise?.(descriptor, start, end - start, WILLNEED);
+    advise?.(reads[at] as number, start, end - start, WILLNEED);
   }
 }
 
@@ -47,17 +47,21 @@ let wasCold = false;
 
 port.on('message', ([batch, reads]: BatchRequest) => {
   if (wasCold) readAhead(reads, 0);
-  let [start, isCold] = [0, false];
-  const succeeded = reads.map((one, at) => {
-    const [startMs, length] = [performance.now(), one[2]];
-    const hasRead = read(one, buffers[batch] as Uint8Array, start);
-    start += length;
-    const isSlow = performance.now() - startMs >= CACHED_MS + length * CACHED_MS_PER_BYTE;
-    if (isSlow && !isCold && !wasCold) readAhead(reads, at + 1);
+  const { buffer } = buffers[batch] as Uint8Array;
+  const failed: number[] = [];
+  let isCold = false;
+  for (let at = 0, start = 0; at < reads.length; at += READ_FIELDS) {
+    const target = new Uint8Array(buffer, start, reads[at + 2]);
+    start += target.length;
+    const startMs = performance.now();
+    const hasRead = read(reads, at, target);
+    const isSlow = performance.now() - startMs >= CACHED_MS + target.length * CACHED_MS_PER_BYTE;
+    // Here the chunk is still in the CPU's cache. The main thread touches only the row that it needs.
+    if (!hasRead || crc32(target) !== reads[at + 3]) failed.push(at / READ_FIELDS);
+    if (isSlow && !isCold && !wasCold) readAhead(reads, at + READ_FIELDS);
     isCold ||= isSlow;
-    return hasRead;
-  });
+  }
   wasCold = isCold;
-  port.postMessage([batch, succeeded]);
+  port.postMessage([batch, failed] satisfies BatchResponse);
 });
 reportLoaded();

@@ -10,7 +10,9 @@ import {
   BATCH_BYTES_MAX,
   BATCH_READS_MAX,
   type BatchRequest,
+  type BatchResponse,
   type FileRead,
+  READ_FIELDS,
   ReadQueue,
 } from './read-queue.ts';
 
@@ -92,13 +94,13 @@ export class ReaderThread {
   }
 
   async #readInPool({ file, read, onEnd }: FileRead, queue: ReadQueue): Promise<void> {
-    const bytes = new Uint8Array(read.length);
+    const bytes = new Uint8Array(read.extent.length);
     queue.poolReads++;
     await file
-      .read(bytes, read.offset)
+      .read(bytes, read.extent.offset)
       .finally(onEnd)
       .then(
-        (count) => read.done(bytes.subarray(0, count)),
+        (count) => read.done(bytes.subarray(0, count), false),
         (error: unknown) => read.fail(error),
       );
     queue.poolReads--;
@@ -108,20 +110,27 @@ export class ReaderThread {
   #send(worker: Worker, number: number, reads: FileRead[]): void {
     if (this.#sent.size === 0) worker.ref();
     this.#sent.set(number, reads);
-    const extents = reads.map(
-      ({ descriptor, read }) => [descriptor, read.offset, read.length] as const,
-    );
-    worker.postMessage([number, extents] satisfies BatchRequest);
+    const fields = new Float64Array(reads.length * READ_FIELDS);
+    let at = 0;
+    for (const { descriptor, read } of reads) {
+      fields[at++] = descriptor;
+      fields[at++] = read.extent.offset;
+      fields[at++] = read.extent.length;
+      fields[at++] = read.extent.crc;
+    }
+    worker.postMessage([number, fields] satisfies BatchRequest);
   }
 
-  #receive([number, succeeded]: readonly [number, readonly boolean[]]): void {
-    const buffer = this.#buffers[number] as Uint8Array;
+  #receive([number, failed]: BatchResponse): void {
+    const { buffer } = this.#buffers[number] as Uint8Array;
     let start = 0;
     this.#sent.get(number)?.forEach((one, at) => {
-      const bytes = buffer.subarray(start, (start += one.read.length));
-      if (succeeded[at] !== true) return void this.#other.forPool.push(one);
+      const { length } = one.read.extent;
+      const bytes = new Uint8Array(buffer, start, length);
+      start += length;
+      if (failed.includes(at)) return void this.#other.forPool.push(one);
       one.onEnd();
-      one.read.done(bytes);
+      one.read.done(bytes, true);
     });
     this.#sent.delete(number);
     this.#advance();
@@ -134,7 +143,7 @@ export class ReaderThread {
       () => new Uint8Array(new SharedArrayBuffer(BATCH_BYTES_MAX)),
     );
     this.#script ??= pinReaderScript();
-    const worker = await startThread<[number, boolean[]]>(
+    const worker = await startThread<BatchResponse>(
       this.#script,
       { name: 'reader', workerData: this.#buffers, youngGenerationMb: 1 },
       { onMessage: (done) => this.#receive(done), onExit: () => this.#takeBack() },

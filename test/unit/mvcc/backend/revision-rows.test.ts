@@ -20,7 +20,7 @@ describe('revision rows', () => {
       const bytes = main === 100 ? 3_000_000 : (main * 37) % 2000;
       for (const sub of [0, 1]) expected.push(row(main, sub, bytes));
     }
-    for (const each of expected) rows.append(each, each.main % 10 === 0);
+    for (const each of expected) rows.append(each);
     rows.checkInvariants();
     assert.equal(rows.length, expected.length);
     assert.deepEqual(

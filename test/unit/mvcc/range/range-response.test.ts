@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
+import { owned } from '../../../../src/base/owned-bytes.ts';
 import { joinUnspooled } from '../../../../src/base/spool.ts';
 import { EncodedRangeResponse } from '../../../../src/mvcc/range/range-response.ts';
 import { RowPages } from '../../../../src/mvcc/range/row-pages.ts';
@@ -61,7 +62,7 @@ describe('EncodedRangeResponse', () => {
   });
 
   it('a large row -> becomes its own chunk, without a copy', () => {
-    const kvs = rowsWith([10, 70_000, 10]);
+    const kvs = rowsWith([10, 70_000, 10]).map(owned);
     const pages = new RowPages();
     for (const row of kvs) pages.add(row, 0);
     assert.ok(pages.chunks().includes(kvs[1] as Uint8Array));

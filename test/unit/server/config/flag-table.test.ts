@@ -167,6 +167,7 @@ const OWN_FLAGS: Readonly<Record<string, string>> = {
   'connection-threads': 'auto',
   'max-cluster-version': '',
   'memory-budget': '0',
+  'resident-reads': 'auto',
   'scrub-interval': '24h',
   'write-db-at-stop-timeout': '7s',
   'write-db-interval': '0s',

@@ -5,6 +5,7 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Worker } from 'node:worker_threads';
+import { crc32 } from 'node:zlib';
 import { BATCH_BYTES_MAX } from '../../../../src/server/platform/reader-thread/read-queue.ts';
 import { ReaderThread } from '../../../../src/server/platform/reader-thread/reader-thread.ts';
 import { THREAD_LOADED } from '../../../../src/server/platform/thread-port.ts';
@@ -29,12 +30,16 @@ async function start(t: TestContext, reader = new ReaderThread()) {
   };
   const readOne = ([position, length]: Extent, isUrgent = false) =>
     new Promise<boolean>((resolve, fail) => {
-      const done = (bytes: Uint8Array) =>
-        resolve(CONTENT.subarray(position, position + length).equals(bytes));
+      const expected = CONTENT.subarray(position, position + length);
+      const crc = crc32(expected);
+      const done = (bytes: Uint8Array, isVerified: boolean) => {
+        if (isVerified) assert.deepEqual(Buffer.from(bytes), expected);
+        resolve(expected.equals(bytes));
+      };
       reader.add({
         file: { read },
         descriptor: handle.fd,
-        read: { offset: position, length, isUrgent, done, fail },
+        read: { extent: { offset: position, length, crc }, isUrgent, done, fail },
         onEnd: () => undefined,
       });
     });
@@ -56,6 +61,14 @@ describe('ReaderThread', () => {
     assert.equal(pool.busyMax, 2);
     await handle.close();
     await assert.rejects(check(MANY), { code: 'EBADF' });
+  });
+
+  it('bytes with another checksum -> read again by the pool, and not called verified', async (t) => {
+    const { handle, pool, check, readOne } = await start(t);
+    await until('the thread runs', async () => (await check(MANY)) === 0);
+    await handle.write(Uint8Array.of(~(CONTENT[0] as number)), 0, 1, 0);
+    const areEqual = await Promise.all(MANY.map((extent) => readOne(extent)));
+    assert.deepEqual([areEqual.lastIndexOf(false), pool.reads], [0, 1]);
   });
 
   it('urgent reads pass those that wait', async (t) => {
