@@ -347,6 +347,8 @@ export class ClientListener {
 function serveHttp1(http: HttpServer, socket: Socket, { from, serves }: ConnectionInfo): void {
   if (serves === 'grpc') socket.destroy();
   else {
+    // `TlsAcceptor` has turned this off for the handshake.
+    socket.allowHalfOpen = true;
     setOrigin(socket, from);
     http.emit('connection', socket);
   }

@@ -19,7 +19,11 @@ export const HTTP_HEADER_BYTES_MAX: number = HEADER_LIST_BYTES_MAX;
 /** How long a connection that one side has ended stays open for the other, as in Go. */
 const LINGER_MS = 500;
 
-const PROBE_PATH = /^\/(?:health|livez|metrics|readyz|version)\b/;
+/** The status pages of all programs. None of them streams, or waits for another client. */
+const PROBE_PATH =
+  /^(?:https?:\/\/[^/]*)?\/+(?:$|(?:proxy\/)?(?:health|metrics)\b|(?:livez|readyz|version|raft\/probing|debug\/vars|v2\/(?:stats|members|machines|config))\b|members$)/;
+/** How long a probe that has half-closed waits. A health check times out earlier, with any election timeout. */
+export const PROBE_MS_MAX = 120_000;
 
 /** For each connection, whether all of its requests so far were for such a path. */
 const hasOnlyProbes = new WeakMap<Duplex, boolean>();
@@ -84,7 +88,10 @@ function endAfterClient({ socket, url = '' }: IncomingMessage): void {
   hasOnlyProbes.set(socket, before !== false && PROBE_PATH.test(url));
   if (before !== undefined) return;
   const end = (): void => void socket.end();
-  socket.once('end', () => (hasOnlyProbes.get(socket) === true ? linger(socket, end) : end()));
+  socket.once('end', () => {
+    if (hasOnlyProbes.get(socket) === true) linger(socket, end, PROBE_MS_MAX);
+    else end();
+  });
 }
 
 /**
@@ -137,7 +144,7 @@ function lingerAtClose(request: IncomingMessage): void {
  * Calls `close` after a moment, unless the socket has closed. If it is closed with unread input, the kernel
  * resets the connection, and a client that is still sending loses the response.
  */
-export function linger(socket: Duplex, close: () => void): void {
-  const timer = setTimeout(close, LINGER_MS).unref();
+export function linger(socket: Duplex, close: () => void, ms: number = LINGER_MS): void {
+  const timer = setTimeout(close, ms).unref();
   socket.once('close', () => clearTimeout(timer));
 }

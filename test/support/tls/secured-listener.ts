@@ -1,5 +1,5 @@
 /** A client listener with TLS, its files and its clients, for tests. */
-import { createServer } from 'node:http';
+import { createServer, type Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
 import type { TlsConfig } from '../../../src/server/config/tls-config.ts';
@@ -33,6 +33,7 @@ export interface Secured {
 
 export type TlsSetup = Omit<ListenerSetup, 'tls' | 'log'> & {
   readonly tls?: (files: TlsFiles) => TlsConfig;
+  readonly http?: HttpServer;
 };
 
 /** HTTP/2 connections are answered `h2 ` and what they send, HTTP/1 requests by their path. */
@@ -58,7 +59,7 @@ export async function withTls(
       taken.push(from);
       connection.on('data', (bytes: Buffer) => void connection.write(`h2 ${bytes.toString()}`));
     },
-    http: createServer((request, response) => response.end(request.url)),
+    http: setup.http ?? createServer((request, response) => response.end(request.url)),
   });
   const port = portOf(listener);
   const sockets: TLSSocket[] = [];

@@ -5,8 +5,13 @@ import { connect, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import { originOf } from '../../../../src/server/net/connection-origin.ts';
-import { HTTP_HEADER_BYTES_MAX, httpServer } from '../../../../src/server/net/http-server.ts';
+import {
+  HTTP_HEADER_BYTES_MAX,
+  httpServer,
+  PROBE_MS_MAX,
+} from '../../../../src/server/net/http-server.ts';
 import { openListener, portOf } from '../../../support/tls/listeners.ts';
+import { withTls } from '../../../support/tls/secured-listener.ts';
 
 describe('httpServer', () => {
   it('headers up to HTTP_HEADER_BYTES_MAX are accepted; longer ones get 431', async () => {
@@ -48,14 +53,25 @@ describe('httpServer', () => {
   for (const [path, delay, expected] of [
     ['/metrics', 'soon', /^HTTP\/1\.1 200 .*late$/s],
     ['/readyz/data_corruption?verbose', 'soon', /late$/],
+    ['/proxy/health', 'soon', /late$/],
+    ['/raft/probing', 'soon', /late$/],
+    ['/v2/machines', 'soon', /late$/],
+    ['http://a/health', 'soon', /late$/],
+    ['/health', 'slowly', /late$/],
     ['/metrics', 'never', /^$/],
+    ['/v2/keys/health?wait=true', 'soon', /^$/],
     ['/v3/lock/lock', 'soon', /^$/],
   ] as const) {
     it(`a client half-closes after ${path}, whose response comes ${delay} -> reads ${expected}`, async (t) => {
       const listener = await openListener({});
       t.after(() => listener.close());
+      t.mock.timers.enable({ apis: ['setTimeout'] });
+      const delayMs = { soon: 0, slowly: 7000, never: PROBE_MS_MAX }[delay];
       const http = httpServer(({ socket }, response) => {
-        if (delay === 'soon') socket.once('end', () => queueMicrotask(() => response.end('late')));
+        socket.once('end', () => {
+          t.mock.timers.tick(delayMs);
+          queueMicrotask(() => response.end('late'));
+        });
       });
       listener.serve({ http, http2: (socket) => socket.destroy() });
       const client = connect(portOf(listener), '127.0.0.1');
@@ -63,6 +79,17 @@ describe('httpServer', () => {
       assert.match(await text(client), expected);
     });
   }
+
+  it('a probe half-closes over TLS -> reads the response', async () => {
+    const http = httpServer(({ socket }, response) => {
+      socket.once('end', () => setImmediate(() => response.end('late')));
+    });
+    await withTls({ http }, async ({ dial }) => {
+      const client = dial();
+      await once(client, 'secureConnect');
+      assert.match(await text(client.end('GET /health HTTP/1.1\r\nHost: a\r\n\r\n')), /late$/);
+    });
+  });
 });
 
 describe('httpServer: requests that Go accepts', () => {
