@@ -1,5 +1,5 @@
 /** One attempt of a gRPC call: an HTTP/2 stream, and the messages and status that arrive on it. */
-import { type ClientHttp2Stream, constants } from 'node:http2';
+import type { ClientHttp2Stream } from 'node:http2';
 import { copyBytes } from '../../base/bytes.ts';
 import { MessageReader } from '../../grpc/index.ts';
 import { ResponseStatus } from './response-status.ts';
@@ -41,8 +41,6 @@ export function retain(message: Uint8Array): Uint8Array {
     : copyBytes(message);
 }
 
-const { NGHTTP2_CANCEL } = constants;
-
 export class Attempt implements StreamOwner {
   slot = -1;
   readonly #route: Route;
@@ -52,6 +50,8 @@ export class Attempt implements StreamOwner {
   /** Undefined once the attempt has ended. */
   #events: CallEvents | undefined;
   #hasResponse = false;
+  /** Node emits the header in a later tick, which may follow the first data. */
+  #hasHeader = false;
   #isPaused = false;
   /** Set once the stream has closed. `onEnd` follows the messages that a pause has held back. */
   #closed: { readonly isLost: boolean } | undefined;
@@ -106,7 +106,7 @@ export class Attempt implements StreamOwner {
 
   cancel(): void {
     this.#events = undefined;
-    this.#reset();
+    this.#route.transport.reset(this.#stream);
     // A stream with unread data would never close.
     this.#stream.resume();
   }
@@ -123,11 +123,12 @@ export class Attempt implements StreamOwner {
     stream.on('response', (header) => {
       this.#noteResponse();
       this.#status.takeHeader(header);
+      this.#hasHeader = true;
+      this.#deliver();
     });
     stream.on('trailers', (trailer) => this.#status.takeTrailer(trailer));
     stream.on('data', (bytes: Uint8Array) => {
       this.#noteResponse();
-      // The body of an HTTP error, such as a load balancer's, holds no gRPC messages.
       if (this.#events === undefined || this.#status.isHttpError) return;
       this.#reader.push(bytes);
       this.#deliver();
@@ -137,25 +138,17 @@ export class Attempt implements StreamOwner {
     stream.on('error', (error) => this.#status.takeError(error));
     // Once its response is complete, the server accepts no more messages.
     stream.on('end', () => {
-      if (!stream.writableFinished) this.#reset();
+      if (!stream.writableFinished) this.#route.transport.reset(stream);
     });
     stream.on('close', () => {
       const { transport } = this.#route;
       // Node also sets a reset code when the connection is lost, so `rstCode` is ambiguous.
       this.#closed = { isLost: transport.isLost };
-      transport.release(this);
+      transport.release(this, stream);
       // Node keeps a closed stream until a full garbage collection, and with it all that it refers to.
       for (const event of EVENTS) stream.removeAllListeners(event);
       if (!this.#isPaused) this.#complete();
     });
-  }
-
-  /**
-   * Stream events are emitted while nghttp2 parses its input. A reset at that time can make Node up
-   * to 24 free the stream twice, which aborts the process.
-   */
-  #reset(): void {
-    setImmediate(() => this.#stream.close(NGHTTP2_CANCEL));
   }
 
   #noteResponse(): void {
@@ -166,6 +159,8 @@ export class Attempt implements StreamOwner {
 
   /** Passes buffered messages to `onMessage` until the attempt is paused. */
   #deliver(): void {
+    // The body of an HTTP error, such as a load balancer's, holds no gRPC messages.
+    if (!this.#hasHeader || this.#status.isHttpError) return;
     while (!this.#isPaused && this.#events !== undefined && this.#reader.read()) {
       if (this.#reader.flag === 0) this.#events.onMessage(this.#reader.message);
       else this.#fail(internal('grpc: compressed flag set with identity or empty encoding'));

@@ -134,6 +134,10 @@ export class Subchannel {
   #onState(transport: Transport, previous: TransportState): void {
     this.transports = this.transports.filter(({ state }) => state !== 'closed');
     if (this.#dialState === 'retired') return;
+    if (transport.isBroken && transport.isUsed) {
+      const fields = { endpoint: this.endpoint.text, error: transport.problem };
+      this.#ports.logger?.warn('lost a connection to an endpoint', fields);
+    }
     if (transport.state === 'ready') this.#onConnected();
     else if (previous === 'connecting') this.#backOff(transport.problem);
     else if (previous === 'ready') this.#onDisconnected(transport);

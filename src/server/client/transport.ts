@@ -11,9 +11,10 @@ import type { Socket } from 'node:net';
 import { messageOf } from '../../base/error-text.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { type RunningClock, Timeout } from '../../base/running-time.ts';
-import { HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
+import { FLOOD_LIMITS, HEADER_LIST_BYTES_MAX } from '../../http2/index.ts';
 import { ClientError } from './errors.ts';
 import { type KeepAliveRules, keepAlive } from './keep-alive.ts';
+import { FILTER_SETTINGS, LateFrameFilter } from './late-frame-filter.ts';
 
 /** A transport passes through these in order, and may skip some. Only `ready` takes new streams. */
 export type TransportState = 'connecting' | 'ready' | 'draining' | 'closed';
@@ -22,6 +23,8 @@ export interface TransportRules {
   /** Covers the TCP and TLS handshakes and the wait for the server's SETTINGS frame. */
   readonly dialTimeoutMs: number;
   readonly keepAlive?: KeepAliveRules | undefined;
+  /** The connection is drained after a burst of this many resets. */
+  readonly resetsMax?: number;
 }
 
 export interface TransportPorts {
@@ -49,40 +52,52 @@ const CONNECTION_WINDOW_BYTES = 16 * 1024 * 1024;
 const SESSION_MEMORY_MB = 1024;
 /** Three quarters of all stream IDs, as in grpc-go. */
 const STREAM_ID_MAX = 3 * 2 ** 29;
+/** Half of the resets at which a member closes a connection. The rest is for the streams still open. */
+const RESETS_MAX = FLOOD_LIMITS.resets.burstMax / 2;
+const RESET_COST_MS = 1000 / FLOOD_LIMITS.resets.perSecond;
 /** How long a drained connection waits for the server to close its side. */
 const CLOSE_MS_MAX = 1000;
 
-const { NGHTTP2_ENHANCE_YOUR_CALM, NGHTTP2_REFUSED_STREAM } = constants;
+const { NGHTTP2_CANCEL, NGHTTP2_ENHANCE_YOUR_CALM, NGHTTP2_REFUSED_STREAM } = constants;
 
 export class Transport {
   state: TransportState = 'connecting';
   /** Why it closed or failed to connect. */
   problem = 'the connection was closed';
+  /** It closed because of an error, or without a GOAWAY. */
+  isBroken = false;
   /** It was drained for its silence, and no stream has received anything since. */
   isAbandoned = false;
   /** Whether any stream has been opened on it. */
   isUsed = false;
   /** Not a Set, whose discarded tables would carry completed calls into V8's old generation. */
   readonly owners: StreamOwner[] = [];
-  readonly #socket: Socket;
+  readonly scheme: 'http' | 'https';
+  readonly #filter: LateFrameFilter;
   readonly #session: ClientHttp2Session;
   readonly #ports: TransportPorts;
+  readonly #resetsMax: number;
   #streamsMax = 0;
+  /** When a member's rate limit will have recovered from the resets so far. */
+  #resetsPaidMs = -Infinity;
   #goaway: { readonly code: number; readonly lastStreamId: number } | undefined;
   /** The dial timeout, then the keepalive, then the timeout for closing. */
   #timer: Timer;
 
   constructor(socket: Socket, rules: TransportRules, ports: TransportPorts) {
+    const filter = new LateFrameFilter(socket);
     const session = connect('http://server', {
-      createConnection: () => socket,
+      createConnection: () => filter,
       maxSessionMemory: SESSION_MEMORY_MB,
       // Node closes the connection for larger headers, by default above 64 KiB.
       maxSendHeaderBlockLength: HEADER_LIST_BYTES_MAX,
-      settings: { enablePush: false, initialWindowSize: STREAM_WINDOW_BYTES },
+      settings: { ...FILTER_SETTINGS, enablePush: false, initialWindowSize: STREAM_WINDOW_BYTES },
     });
-    this.#socket = socket;
+    this.scheme = 'encrypted' in socket ? 'https' : 'http';
+    this.#filter = filter;
     this.#session = session;
     this.#ports = ports;
+    this.#resetsMax = rules.resetsMax ?? RESETS_MAX;
     this.#timer = new Timeout(ports, rules.dialTimeoutMs, () =>
       this.#timeOut(`no response within ${rules.dialTimeoutMs} ms`),
     );
@@ -100,8 +115,12 @@ export class Transport {
     });
     session.on('error', (error) => {
       this.problem = messageOf(error);
+      this.isBroken = true;
     });
-    session.once('close', () => this.destroy());
+    session.once('close', () => {
+      this.isBroken ||= this.state === 'ready';
+      this.destroy();
+    });
   }
 
   /** Node destroys a session some time before it emits `close`. */
@@ -117,20 +136,30 @@ export class Transport {
     return this.isReady && this.owners.length < this.#streamsMax;
   }
 
-  get scheme(): string {
-    return this.#session.encrypted === true ? 'https' : 'http';
-  }
-
   /** Opens a stream, which `owner` must {@link release} when it closes. Throws for invalid headers. */
   request(headers: OutgoingHttpHeaders, owner: StreamOwner): ClientHttp2Stream {
     const stream = this.#session.request(headers);
+    this.#filter.openStreams.add(stream.id ?? 0);
     this.isUsed = true;
     owner.slot = this.owners.push(owner) - 1;
     if ((stream.id ?? Infinity) >= STREAM_ID_MAX) this.drain();
     return stream;
   }
 
-  release(owner: StreamOwner): void {
+  /**
+   * Stream events are emitted while nghttp2 parses its input. A reset at that time can make Node up
+   * to 24 free the stream twice, which aborts the process.
+   */
+  reset(stream: ClientHttp2Stream): void {
+    setImmediate(() => {
+      this.#filter.openStreams.delete(stream.id ?? 0);
+      stream.close(NGHTTP2_CANCEL);
+      this.#countReset();
+    });
+  }
+
+  release(owner: StreamOwner, { id = 0 }: ClientHttp2Stream): void {
+    this.#filter.openStreams.delete(id);
     const last = this.owners.pop();
     if (last !== undefined && last !== owner) {
       last.slot = owner.slot;
@@ -163,13 +192,20 @@ export class Transport {
     this.#ports.scheduler.defer(() => {
       this.#session.destroy(error);
       // A session closes only after its socket, which can wait for ever for a server that is gone.
-      this.#socket.destroy();
+      this.#filter.destroy();
     });
     this.#enter('closed');
   }
 
+  #countReset(): void {
+    const nowMs = this.#ports.clock.monotonicMs();
+    this.#resetsPaidMs = Math.max(this.#resetsPaidMs, nowMs) + RESET_COST_MS;
+    if (this.#resetsPaidMs - nowMs >= this.#resetsMax * RESET_COST_MS) this.drain();
+  }
+
   #timeOut(problem: string): void {
     this.problem = problem;
+    this.isBroken = true;
     this.destroy(new ClientError('CLIENT_TIMEOUT', problem));
   }
 

@@ -4,6 +4,7 @@ import { type ClientHttp2Session, constants, type ServerHttp2Stream } from 'node
 import { createRequire, syncBuiltinESMExports } from 'node:module';
 import { type AddressInfo, createServer } from 'node:net';
 import { describe, it } from 'node:test';
+import { setImmediate as turn } from 'node:timers/promises';
 import { FrameType } from '../../../../src/http2/frame.ts';
 import { DIALLING } from '../../../../src/server/platform/dialling.ts';
 import { ignore, PATH, ScriptedChannel, send } from '../../../support/grpc/scripted-members.ts';
@@ -235,5 +236,34 @@ describe('keepalive', () => {
       pings.push(a.pings);
     }
     assert.deepEqual(pings, [0, 0, 1]);
+  });
+});
+
+describe("CLIENT-I5: a member's limit of resets", () => {
+  it('cancellations approach it -> new calls use another connection, and open streams stay', async (t) => {
+    let [dials, hasEnded] = [0, false];
+    const server = createServer((socket) => {
+      dials++;
+      socket.on('error', ignore).resume().write(settings());
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close());
+    const { client, time } = await ScriptedChannel.start(t, { resetsMax: 1000 });
+    client.useEndpoints([`127.0.0.1:${(server.address() as AddressInfo).port}`]);
+    const events = { onMessage: ignore, onEnd: () => (hasEnded = true) };
+    const watch = client.open(PATH, {}, events);
+    await until('the connection', () => watch.endpoint !== undefined);
+    const cancel = async (count: number): Promise<void> => {
+      for (let done = 0; done < count; done++) client.open(PATH, {}, events).cancel();
+      await turn();
+    };
+    await cancel(900);
+    time.advance(1000);
+    await cancel(900);
+    assert.equal(watch.subchannel?.isReady, true);
+    await cancel(100);
+    client.open(PATH, {}, events);
+    await until('another connection', () => dials === 2);
+    assert.equal(hasEnded, false);
   });
 });
