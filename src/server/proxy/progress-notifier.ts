@@ -112,7 +112,8 @@ export class ProgressNotifier {
 
   /** The watcher has all events up to the update's revision. `isNews`: it did not know that. */
   onProgress(watcher: NotifiedWatcher, update: WatchUpdate, isNews: boolean): void {
-    if (isNews && watcher.wantsProgress) {
+    // Clients use periodic notifications as a heartbeat, also while the revision stays the same.
+    if ((isNews || update.isPeriodic) && watcher.wantsProgress) {
       if (this.#hold === undefined && update.last >= this.#revision) {
         this.#ports.notify(watcher.id, this.advanceTo(update.last));
       } else if (update.isPeriodic) {

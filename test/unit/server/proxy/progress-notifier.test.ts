@@ -100,6 +100,15 @@ describe('PROXY-I14: the revisions on a client stream', () => {
     assert.equal(client.responses.at(-1)?.watchId, 1n);
   });
 
+  it('nobody writes -> each periodic notification is passed on', async () => {
+    const { client, quiet } = await twoStreams({ progressNotify: true });
+    const before = received(client);
+    const header = ResponseHeader.create({ revision: 2 });
+    const periodic = WatchResponse.encode(WatchResponse.create({ header, watchId: 1n }));
+    for (let count = 0; count < 2; count++) quiet.inject(periodic);
+    assert.deepEqual(received(client), [...before, 'progress 2', 'progress 2']);
+  });
+
   it('a watcher starts in the future -> no notification before its start', async () => {
     const bench = await ProxyBench.start();
     const client = bench.watcher();
