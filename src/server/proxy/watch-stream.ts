@@ -1,5 +1,6 @@
 /** Keeps the upstream watchers of one user open at a member that can serve them. */
 
+import type { Revision } from '../../base/ids.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { type RunningClock, runningMsSince } from '../../base/running-time.ts';
 import { RpcError, type RpcFailure } from '../../grpc/index.ts';
@@ -91,6 +92,13 @@ export class WatchStream {
 
   get isPaused(): boolean {
     return this.#pauses > 0;
+  }
+
+  /** The lowest revision from which one of its watchers would be resumed. */
+  get next(): Revision {
+    let lowest = Infinity;
+    for (const { next } of this.watchers) lowest = Math.min(lowest, next);
+    return lowest;
   }
 
   get acceptsWatchers(): boolean {

@@ -6,10 +6,13 @@ import type { Opener, UpstreamWatcher } from './upstream-watcher.ts';
 import { type StreamUse, WatchStream, type WatchStreamPorts } from './watch-stream.ts';
 
 /**
- * Streams request progress this often, in round-robin order if there are too many. A quiet watcher
- * can then resume at a recent revision, although its last event has been compacted.
+ * Streams request progress this often. A quiet watcher can then resume at a recent revision, although
+ * its last event has been compacted. One batch is polled in round-robin order. The others follow
+ * only if some stream has reached a later revision, spread out so that they delay no calls.
  */
-const REFRESH = { intervalMs: 1000, streamsMax: 100 } as const;
+const REFRESH = { intervalMs: 1000, batch: 100, spreadMs: 500 } as const;
+/** The client streams with one token that get upstream streams of their own. Further ones share. */
+export const TOKEN_CLIENTS_MAX = 100;
 /** A pool's watchers read history on a stream each. Beyond this number they share the newest. */
 export const HISTORY_STREAMS_MAX = 32;
 /** Beyond this number of a pool's live streams, one that has caught up is merged into another. */
@@ -19,18 +22,26 @@ export interface WatchStreamsPorts extends Pick<WatchStreamPorts, 'upstream' | '
   readonly scheduler: Pick<Scheduler, 'after' | 'every'>;
 }
 
+/** The streams of one token, by the client that they serve; undefined for those that clients share. */
+type Pools = Map<object | undefined, Set<WatchStream>>;
+
+function tokenOf({ metadata }: Opener): string {
+  return JSON.stringify([metadata['token'], metadata['authorization']]);
+}
+
 /**
  * Only watchers of one pool share a stream. A watcher cannot leave its stream once its token has
- * expired, so it shares one only with watchers of the same client, for which it can be paused.
+ * expired, so it preferably shares one only with watchers of the same client, for which it can be paused.
  */
-function poolOf({ client, metadata }: Opener): object | undefined {
-  return hasToken(metadata) ? client : undefined;
+function poolOf({ client, metadata }: Opener, pools: Pools): object | undefined {
+  const mayHaveOwn = pools.has(client) || pools.size < TOKEN_CLIENTS_MAX;
+  return hasToken(metadata) && mayHaveOwn ? client : undefined;
 }
 
 export class WatchStreams {
   readonly #ports: WatchStreamsPorts;
-  readonly #byPool = new Map<object | undefined, Set<WatchStream>>();
-  /** All streams, the one that was refreshed longest ago first. */
+  readonly #byToken = new Map<string, Pools>();
+  /** All streams, the one that was polled longest ago first. */
   readonly #all = new Set<WatchStream>();
   readonly #byWatcher = new Map<UpstreamWatcher, WatchStream>();
   #timer: Timer | undefined = undefined;
@@ -73,19 +84,23 @@ export class WatchStreams {
 
   /** Oldest first. */
   #accepting(opener: Opener, use: StreamUse): WatchStream[] {
-    const streams = this.#byPool.get(poolOf(opener)) ?? [];
+    const pools = this.#byToken.get(tokenOf(opener));
+    const streams = pools?.get(poolOf(opener, pools)) ?? [];
     return [...streams].filter((stream) => stream.use === use && stream.acceptsWatchers);
   }
 
   /** The caller must add a watcher to the stream. */
   #open(opener: Opener, use: StreamUse): WatchStream {
-    const pool = poolOf(opener);
+    const token = tokenOf(opener);
+    const pools: Pools = this.#byToken.get(token) ?? new Map();
+    const pool = poolOf(opener, pools);
     const { hasleader: _, ...credentials } = opener.metadata;
-    const streams = this.#byPool.get(pool) ?? new Set();
+    const streams = pools.get(pool) ?? new Set();
     const onEmpty = (empty: WatchStream): void => {
       streams.delete(empty);
       this.#all.delete(empty);
-      if (streams.size === 0) this.#byPool.delete(pool);
+      if (streams.size === 0) pools.delete(pool);
+      if (pools.size === 0) this.#byToken.delete(token);
       if (this.#all.size === 0) this.#timer?.cancel();
     };
     const stream = new WatchStream(credentials, use, {
@@ -93,17 +108,27 @@ export class WatchStreams {
       onEmpty,
       move: (watchers, newUse) => this.#move(watchers, () => this.#open(opener, newUse)),
     });
-    this.#byPool.set(pool, streams.add(stream));
+    this.#byToken.set(token, pools.set(pool, streams.add(stream)));
     if (this.#all.add(stream).size === 1)
       this.#timer = this.#ports.scheduler.every(REFRESH.intervalMs, () => this.#refresh());
     return stream;
   }
 
   #refresh(): void {
-    for (const stream of [...this.#all].slice(0, REFRESH.streamsMax)) {
+    const streams = [...this.#all];
+    const newest = streams.reduce((most, { next }) => Math.max(most, next), 0);
+    for (const stream of streams.slice(0, REFRESH.batch)) {
       this.#all.delete(stream);
       this.#all.add(stream);
       stream.requestProgress();
+    }
+    const lagging = streams.slice(REFRESH.batch).filter(({ next }) => next < newest);
+    for (let at = 0; at < lagging.length; at += REFRESH.batch) {
+      this.#ports.scheduler.after((REFRESH.spreadMs * at) / lagging.length, () => {
+        for (const stream of lagging.slice(at, at + REFRESH.batch)) stream.requestProgress();
+      });
+    }
+    for (const stream of streams) {
       if (stream.use === 'history' && [...stream.watchers].every(({ hasCaughtUp }) => hasCaughtUp))
         void this.#makeLive(stream);
     }

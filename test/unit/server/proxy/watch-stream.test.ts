@@ -24,6 +24,7 @@ import { DENIED_HOLD_MS_MAX, HOLD_MS_MAX } from '../../../../src/server/proxy/wa
 import {
   HISTORY_STREAMS_MAX,
   LIVE_STREAMS_MAX,
+  TOKEN_CLIENTS_MAX,
 } from '../../../../src/server/proxy/watch-streams.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 
@@ -407,6 +408,35 @@ describe('PROXY-I12: watchers that share a stream', () => {
       ['t', 3],
       ['t', 1],
     ]);
+  });
+
+  it('many clients have one token -> the later ones share a stream, but not with another token', () => {
+    const cluster = new PlayedCluster();
+    for (let at = 0; at < TOKEN_CLIENTS_MAX + 50; at++) cluster.follow(`k${at}`, 5, { token: 't' });
+    assert.deepEqual(
+      [cluster.calls.length, cluster.last.starts.length],
+      [TOKEN_CLIENTS_MAX + 2, 50],
+    );
+    cluster.follow('other', 5, { token: 'u' });
+    assert.equal(cluster.last.keys, 'other');
+  });
+
+  it('a thousand logins -> all streams request progress after a write, and few without one', async () => {
+    const cluster = new PlayedCluster();
+    for (let at = 0; at < 1000; at++) cluster.follow(`k${at}`, 5, { token: `t${at}` });
+    for (const call of cluster.calls) call.accept(4);
+    await cluster.pass(750);
+    /** Responds to the progress requests of the next second, and returns their calls. */
+    const refresh = async (revision: number): Promise<PlayedCall[]> => {
+      for (const { requests } of cluster.calls) requests.length = 0;
+      await cluster.pass(1000);
+      const asking = cluster.calls.filter(({ requests }) => requests.length > 0);
+      for (const call of asking) call.respond(revision);
+      return asking;
+    };
+    assert.equal((await refresh(4)).length, 100);
+    assert.equal(new Set([...(await refresh(9)), ...(await refresh(9))]).size, 1001);
+    assert.equal((await refresh(9)).length, 100);
   });
 
   it('a write precedes the creation of a watcher -> it is created again, from its revision', () => {
