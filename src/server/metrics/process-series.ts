@@ -6,6 +6,7 @@ import {
   type RecordableHistogram,
 } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
+import { PRODUCT_VERSION } from '../cluster/release.ts';
 import {
   cpuSeconds,
   type ProcessFacts,
@@ -14,9 +15,12 @@ import {
 } from '../platform/process-facts.ts';
 import { shareInterval } from '../platform/shared-intervals.ts';
 import { goProcessSeries } from './go-series.ts';
-import { counter, gauge, type Series, type SeriesGroup } from './series.ts';
+import { counter, gauge, infoGauge, type Series, type SeriesGroup } from './series.ts';
 
-/** `process_*`, `os_*` and some of `go_*`, with the names and help of Go's Prometheus client. */
+/**
+ * What every program reports: its release, and `process_*`, `os_*` and some of `go_*`, with the names
+ * and help of Go's Prometheus client.
+ */
 export function processSeries(): SeriesGroup {
   let facts: Partial<ProcessFacts> = {};
   return {
@@ -24,6 +28,11 @@ export function processSeries(): SeriesGroup {
       facts = readProcessFacts();
     },
     series: [
+      infoGauge(
+        'etcd_ts_build_info',
+        "Which release of etcd-ts is running. 1 for 'version' label with current release.",
+        ['version', () => PRODUCT_VERSION],
+      ),
       counter(
         'process_cpu_seconds_total',
         'Total user and system CPU time spent in seconds.',

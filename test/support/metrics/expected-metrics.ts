@@ -152,6 +152,7 @@ export const SERVED: Readonly<Record<string, SeriesShape>> = {
 
 /** Of ours that etcd has not: event loop and heap, as Node's usual client has them. */
 export const OWN: Readonly<Record<string, SeriesShape>> = {
+  etcd_ts_build_info: ['gauge', 'version'],
   etcd_ts_certificate_expiry_timestamp_seconds: ['gauge', 'file', 'subject', 'use'],
   etcd_ts_certificate_warning_timestamp_seconds: ['gauge', 'file', 'subject', 'use'],
   etcd_ts_health_condition: ['gauge', 'condition'],

@@ -1,10 +1,16 @@
 import assert from 'node:assert/strict';
 import { createHistogram } from 'node:perf_hooks';
 import { describe, it, mock } from 'node:test';
+import { PRODUCT_VERSION } from '../../../../src/server/cluster/release.ts';
 import { MetricsPage } from '../../../../src/server/metrics/metrics-page.ts';
 import { processSeries, recordLoopDelay } from '../../../../src/server/metrics/process-series.ts';
 
 describe('processSeries', () => {
+  it('names the release of etcd-ts', async () => {
+    const text = await new MetricsPage([processSeries()]).text();
+    assert.ok(text.includes(`\netcd_ts_build_info{version="${PRODUCT_VERSION}"} 1\n`));
+  });
+
   it('reading the RSS fails with EMFILE -> only that metric is omitted', async () => {
     const page = new MetricsPage([processSeries()]);
     assert.match(await page.text(), /^process_resident_memory_bytes \d+$/m);
