@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import {
   chmodSync,
   copyFileSync,
+  existsSync,
   mkdirSync,
   readdirSync,
   readFileSync,
@@ -84,6 +85,20 @@ describe('the release archive', () => {
     const page = readFileSync(join(ROOT, 'contrib/systemd/README.md'), 'utf8');
     const [, unit = ''] = /^install .* (\S+\.service) /m.exec(page) ?? assert.fail();
     assert.match(readFileSync(join(RELEASE, unit), 'utf8'), /^ExecStart=etcd-ts$/m);
+  });
+
+  it('has the manual that the unit names, and every page to which a page links', () => {
+    const unit = readFileSync(join(RELEASE, 'etcd-ts.service'), 'utf8');
+    const [, start = ''] = /^Documentation=file:\/opt\/etcd-ts\/(.*)/m.exec(unit) ?? assert.fail();
+    const pages = new Set([join(RELEASE, start)]);
+    for (const path of pages) {
+      const links = readFileSync(path, 'utf8').match(/(?<=\]\()[^:)#]+\.(?:md|png|svg)\b/g) ?? [];
+      for (const target of links.map((link) => join(dirname(path), link))) {
+        assert.ok(existsSync(target), `${path} links to ${target}`);
+        if (target.endsWith('.md')) pages.add(target);
+      }
+    }
+    assert.ok(pages.has(join(RELEASE, 'docs/guide/lost-quorum.md')));
   });
 
   it('is not built if the executable fails to start', async (t) => {

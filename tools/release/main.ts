@@ -5,7 +5,6 @@
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
-  copyFileSync,
   existsSync,
   linkSync,
   mkdirSync,
@@ -16,18 +15,18 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { basename, join, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../src/base/error-text.ts';
 import { joinNotices } from '../bundle/notices.ts';
 import { collectAssets } from './assets.ts';
+import { copyDocuments } from './documents.ts';
 import { checkNode, writeExecutable } from './executable.ts';
 import { emulatedArm64, evaluate, NATIVE, type Target } from './target.ts';
 import { tryRelease } from './trial.ts';
 
 /** Hard links to `etcd`, so that each name also works when it is moved or copied alone. */
 const LINKS = ['etcd-ts', 'etcdutl', 'etcdutl-ts'];
-const DOCUMENTS = ['LICENSE', 'CHANGELOG.md', 'contrib/systemd/etcd-ts.service'];
 
 async function release(scratch: string): Promise<void> {
   const { values } = parseArgs({
@@ -52,7 +51,7 @@ async function release(scratch: string): Promise<void> {
   await writeExecutable(join(directory, 'etcd'), files, scratch, target);
   for (const link of LINKS) linkSync(join(directory, 'etcd'), join(directory, link));
   await tryRelease(directory, scratch, target);
-  for (const path of DOCUMENTS) copyFileSync(path, join(directory, basename(path)));
+  copyDocuments('.', directory);
   writeFileSync(
     join(directory, 'THIRD-PARTY-LICENSES.txt'),
     joinNotices([`Node.js ${nodeVersion}\n\n${licence}`, ...notices]),
