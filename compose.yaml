@@ -5,7 +5,7 @@
 # The client ports are published on all interfaces, without authentication. For this host only:
 #   PUBLISH_IP=127.0.0.1 docker compose up --build
 # The web console of a is at http://localhost:2382, those of b and c at ports 22382 and 32382.
-# With TLS: compose.tls.yaml.
+# With TLS: compose.tls.yaml. To upgrade one member at a time: docs/upgrading.md.
 x-member: &member
   image: etcd-ts
   pull_policy: never

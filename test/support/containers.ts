@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, readFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { skipWithout } from './prerequisites.ts';
 import { ETCDCTL_TIMEOUTS, ROOT, type RunResult, realTool, run } from './processes.ts';
@@ -41,11 +41,13 @@ const ENVIRONMENT = {
  * Copies what the commands need of a checkout to `folder`, and leaves the engine without the image.
  * Its layers are cached, since an engine without a default network can build only on the host's.
  */
-export async function prepareCheckout(folder: string): Promise<void> {
-  const context = readFileSync(join(ROOT, '.dockerignore'), 'utf8').match(/(?<=^!).*/gm) ?? [];
+export async function prepareCheckout(folder: string, from: string = ROOT): Promise<void> {
+  const context = readFileSync(join(from, '.dockerignore'), 'utf8').match(/(?<=^!).*/gm) ?? [];
   const files = ['Dockerfile', '.dockerignore', 'compose.yaml', 'compose.tls.yaml', 'contrib/tls'];
-  for (const name of [...context, ...files])
-    cpSync(join(ROOT, name), join(folder, name), { recursive: true });
+  for (const name of [...context, ...files]) {
+    rmSync(join(folder, name), { recursive: true, force: true });
+    cpSync(join(from, name), join(folder, name), { recursive: true });
+  }
   const args = ['build', '--quiet', '--network=host', '--tag=etcd-ts-test-layers', folder];
   const { code, stderr } = await run('docker', args, { env: ENVIRONMENT, timeoutMs: BUILD_MS_MAX });
   assert.equal(code, 0, stderr);

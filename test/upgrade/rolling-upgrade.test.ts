@@ -1,14 +1,14 @@
 /** `npm run test:upgrade`: from the built checkout in `PREVIOUS_RELEASE` to this build and back, under load. */
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { it } from 'node:test';
 import { ClusterLoad } from '../support/cluster-load.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { ROOT, temporaryFolder } from '../support/processes.ts';
+import { PREVIOUS } from '../support/releases.ts';
 import { until } from '../support/until.ts';
 
-const PREVIOUS = resolve(process.env['PREVIOUS_RELEASE'] ?? assert.fail('set PREVIOUS_RELEASE'));
 /** A member that misses {@link WRITES} needs a snapshot, so each build receives one from the other. */
 const FLAGS = ['--snapshot-count=20', '--snapshot-catchup-entries=10'];
 const WRITES = 100;
