@@ -225,7 +225,7 @@ function featureImporters(files: readonly SourceFile[]): string[] {
 
 /** The directories of `member/` from the bottom up. The files at its top are shared by all. */
 const MEMBER_PARTS =
-  'node writes peers leases state catch-up health corruption divergence leadership tasks'.split(
+  'node writes peers leases state catch-up health corruption divergence etcd-comparison leadership tasks'.split(
     ' ',
   );
 

@@ -443,6 +443,11 @@ export class Store implements History {
     return this.#restoredBytes + this.#ports.buffer.rowBytesWritten - this.#compactor.removedBytes;
   }
 
+  /** The number of revisions in the key index. */
+  get rowCount(): number {
+    return this.#ports.index.heldRevisions;
+  }
+
   unchangedUntil(keys: Uint8Array | KeySpan, from: Revision): Revision {
     return this.#history.unchangedUntil(keys, from);
   }

@@ -2106,6 +2106,8 @@ export interface MemberFacts {
   leaderPriority: number;
   /** Pauses of the process explain its slowest fsyncs, so sync_p99_us says nothing about the disk. */
   isStarved: boolean;
+  /** Unset if no connected member runs etcd, and nothing has been compared. */
+  comparison: EtcdComparison | undefined;
 }
 
 export const MemberFacts: MessageCodec<MemberFacts> = {
@@ -2131,8 +2133,9 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
     { protoName: 'conditions', name: 'conditions', number: 18, kind: 'message', presence: 'repeated', message: () => ActiveCondition },
     { protoName: 'leader_priority', name: 'leaderPriority', number: 19, kind: 'int64', presence: 'implicit', counter: true },
     { protoName: 'is_starved', name: 'isStarved', number: 20, kind: 'bool', presence: 'implicit' },
+    { protoName: 'comparison', name: 'comparison', number: 21, kind: 'message', presence: 'optional', message: () => EtcdComparison },
   ],
-  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [], productVersion: given.productVersion ?? '', synced: given.synced ?? 0, conditions: given.conditions ?? [], leaderPriority: given.leaderPriority ?? 0, isStarved: given.isStarved ?? false }),
+  create: (given = {}) => ({ version: given.version ?? '', size: given.size ?? 0, sizeInUse: given.sizeInUse ?? 0, quota: given.quota ?? 0, applied: given.applied ?? 0, syncP99Us: given.syncP99Us ?? 0, tasks: given.tasks ?? [], isRepairing: given.isRepairing ?? false, isBackupFailing: given.isBackupFailing ?? false, backupError: given.backupError ?? '', redirectReason: given.redirectReason ?? '', rollbackSize: given.rollbackSize ?? 0, expiring: given.expiring ?? [], isDiverged: given.isDiverged ?? false, differing: given.differing ?? [], productVersion: given.productVersion ?? '', synced: given.synced ?? 0, conditions: given.conditions ?? [], leaderPriority: given.leaderPriority ?? 0, isStarved: given.isStarved ?? false, comparison: given.comparison }),
   decode: (bytes) => MemberFacts.decodeFrom(new Reader(bytes)),
   decodeFrom(reader) {
     const message = newMemberFacts();
@@ -2148,10 +2151,10 @@ export const MemberFacts: MessageCodec<MemberFacts> = {
 };
 
 export function newMemberFacts(): MemberFacts {
-  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [], productVersion: '', synced: 0, conditions: [], leaderPriority: 0, isStarved: false };
+  return { version: '', size: 0, sizeInUse: 0, quota: 0, applied: 0, syncP99Us: 0, tasks: [], isRepairing: false, isBackupFailing: false, backupError: '', redirectReason: '', rollbackSize: 0, expiring: [], isDiverged: false, differing: [], productVersion: '', synced: 0, conditions: [], leaderPriority: 0, isStarved: false, comparison: undefined };
 }
 
-const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20];
+const MemberFacts_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21];
 
 export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
   while (!r.done) {
@@ -2255,6 +2258,13 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
         m.isStarved = r.bool();
         break;
       }
+      case 170: {
+        if (m.comparison === undefined) m.comparison = newEtcdComparison();
+        const outer = r.enter();
+        mergeEtcdComparison(m.comparison, r);
+        r.leave(outer);
+        break;
+      }
       default:
         r.skipUnknown(tag, MemberFacts_NUMBERS);
     }
@@ -2262,6 +2272,12 @@ export function mergeMemberFacts(m: MemberFacts, r: Reader): void {
 }
 
 export function writeMemberFacts(m: MemberFacts, w: Writer): void {
+  if (m.comparison !== undefined) {
+    const mark = w.length;
+    writeEtcdComparison(m.comparison, w);
+    w.delimit(mark);
+    w.tag(170);
+  }
   if (m.isStarved) {
     w.bool(m.isStarved);
     w.tag(160);
@@ -2351,6 +2367,123 @@ export function writeMemberFacts(m: MemberFacts, w: Writer): void {
   if (m.version !== '') {
     w.string(m.version);
     w.tag(10);
+  }
+}
+
+/**
+ * A member's comparisons with the members that run etcd, since it has caught up.
+ * etcdts.EtcdComparison.
+ */
+export interface EtcdComparison {
+  sinceMs: number;
+  appliedEntries: number;
+  equal: number;
+  different: number;
+  /** 0 if there has been no comparison. */
+  lastMs: number;
+  lastRevision: number;
+  /** Nothing can be compared until the cluster is compacted. */
+  needsCompaction: boolean;
+}
+
+export const EtcdComparison: MessageCodec<EtcdComparison> = {
+  typeName: 'etcdts.EtcdComparison',
+  fields: [
+    { protoName: 'since_ms', name: 'sinceMs', number: 1, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'applied_entries', name: 'appliedEntries', number: 2, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'equal', name: 'equal', number: 3, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'different', name: 'different', number: 4, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'last_ms', name: 'lastMs', number: 5, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'last_revision', name: 'lastRevision', number: 6, kind: 'int64', presence: 'implicit', counter: true },
+    { protoName: 'needs_compaction', name: 'needsCompaction', number: 7, kind: 'bool', presence: 'implicit' },
+  ],
+  create: (given = {}) => ({ sinceMs: given.sinceMs ?? 0, appliedEntries: given.appliedEntries ?? 0, equal: given.equal ?? 0, different: given.different ?? 0, lastMs: given.lastMs ?? 0, lastRevision: given.lastRevision ?? 0, needsCompaction: given.needsCompaction ?? false }),
+  decode: (bytes) => EtcdComparison.decodeFrom(new Reader(bytes)),
+  decodeFrom(reader) {
+    const message = newEtcdComparison();
+    mergeEtcdComparison(message, reader);
+    return message;
+  },
+  encode(message) {
+    sharedWriter.reset();
+    writeEtcdComparison(message, sharedWriter);
+    return sharedWriter.finish();
+  },
+  write: writeEtcdComparison,
+};
+
+export function newEtcdComparison(): EtcdComparison {
+  return { sinceMs: 0, appliedEntries: 0, equal: 0, different: 0, lastMs: 0, lastRevision: 0, needsCompaction: false };
+}
+
+const EtcdComparison_NUMBERS: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function mergeEtcdComparison(m: EtcdComparison, r: Reader): void {
+  while (!r.done) {
+    const tag = r.tag();
+    switch (tag) {
+      case 8: {
+        m.sinceMs = r.int64Counter();
+        break;
+      }
+      case 16: {
+        m.appliedEntries = r.int64Counter();
+        break;
+      }
+      case 24: {
+        m.equal = r.int64Counter();
+        break;
+      }
+      case 32: {
+        m.different = r.int64Counter();
+        break;
+      }
+      case 40: {
+        m.lastMs = r.int64Counter();
+        break;
+      }
+      case 48: {
+        m.lastRevision = r.int64Counter();
+        break;
+      }
+      case 56: {
+        m.needsCompaction = r.bool();
+        break;
+      }
+      default:
+        r.skipUnknown(tag, EtcdComparison_NUMBERS);
+    }
+  }
+}
+
+export function writeEtcdComparison(m: EtcdComparison, w: Writer): void {
+  if (m.needsCompaction) {
+    w.bool(m.needsCompaction);
+    w.tag(56);
+  }
+  if (m.lastRevision !== 0) {
+    w.int64Counter(m.lastRevision);
+    w.tag(48);
+  }
+  if (m.lastMs !== 0) {
+    w.int64Counter(m.lastMs);
+    w.tag(40);
+  }
+  if (m.different !== 0) {
+    w.int64Counter(m.different);
+    w.tag(32);
+  }
+  if (m.equal !== 0) {
+    w.int64Counter(m.equal);
+    w.tag(24);
+  }
+  if (m.appliedEntries !== 0) {
+    w.int64Counter(m.appliedEntries);
+    w.tag(16);
+  }
+  if (m.sinceMs !== 0) {
+    w.int64Counter(m.sinceMs);
+    w.tag(8);
   }
 }
 

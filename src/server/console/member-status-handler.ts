@@ -36,7 +36,7 @@ export type StatusRpc = 'facts' | 'series' | 'origin' | 'slow' | 'defragment' | 
 
 export interface MemberStatusPorts {
   readonly member: MemberView &
-    Pick<Member, 'raft'> & { readonly tasks: Pick<MemberTasks, 'rollbackSize'> };
+    Pick<Member, 'raft' | 'etcdComparison'> & { readonly tasks: Pick<MemberTasks, 'rollbackSize'> };
   readonly disk: DiskMeters;
   readonly certificates: CertificateExpiry;
   /** Brings the member's meters up to date. */
@@ -103,6 +103,22 @@ export class MemberStatusHandler {
       isBackupFailing: conditions.backup !== undefined,
       backupError: conditions.backup ?? '',
       expiring: this.#ports.certificates.expiring(),
+      comparison: this.#comparison(),
+    };
+  }
+
+  #comparison(): MemberFacts['comparison'] {
+    const { counts, method } = this.#member.etcdComparison;
+    const { sinceMs, appliedEntries, equal, different, last } = counts;
+    if (sinceMs === undefined || (method === 'nothing' && last === undefined)) return undefined;
+    return {
+      sinceMs,
+      appliedEntries,
+      equal,
+      different,
+      lastMs: last?.timeMs ?? 0,
+      lastRevision: last?.revision ?? 0,
+      needsCompaction: method === 'no compaction',
     };
   }
 

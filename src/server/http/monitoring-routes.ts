@@ -5,17 +5,26 @@ import { activeConditions } from '../member/health/conditions.ts';
 import { type HealthProbe, serveHealth } from './health.ts';
 import { CHECKS, serveChecks } from './health-checks.ts';
 import { type MetricsSource, serveMetrics } from './metrics.ts';
+import { sendText } from './responses.ts';
 import { dispatchByPath, onGet, type Route } from './routes.ts';
 
 export interface MonitoringPorts {
   readonly health: HealthProbe;
   readonly metrics: MetricsSource;
+  /** The state of the comparison with etcd's members; undefined before the member runs. */
+  readonly trialReport?: () => string;
 }
 
-export function monitoringRoutes({ health, metrics }: MonitoringPorts): readonly Route[] {
+export function monitoringRoutes({
+  health,
+  metrics,
+  trialReport,
+}: MonitoringPorts): readonly Route[] {
+  const report = (): string => trialReport?.() ?? 'no comparisons: the member is starting\n';
   return [
     ['/metrics', ({ request, response }) => serveMetrics(request, response, metrics)],
     ['/health', onGet((exchange) => serveHealth(exchange, health))],
+    ['/trial', onGet(({ response }) => sendText(response, 200, report()))],
     ...checkRoutes('livez', health),
     ...checkRoutes('readyz', health),
   ];

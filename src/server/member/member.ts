@@ -23,6 +23,7 @@ import { closeStorage, type OpenedStorage } from '../storage/open-storage.ts';
 import { removePendingV2Rows } from '../storage/pending-v2-import.ts';
 import { assembleMember, type MemberParts } from './assemble-member.ts';
 import type { DivergenceCheck } from './divergence/divergence-check.ts';
+import { EtcdComparison } from './etcd-comparison/etcd-comparison.ts';
 import { isFatal } from './fatal-errors.ts';
 import type { HealthConditions } from './health/conditions.ts';
 import type { Health } from './health/health.ts';
@@ -66,6 +67,7 @@ export class Member implements MemberView {
   readonly leadership: Leadership;
   readonly leaderPriority: LeaderPriority;
   readonly divergence: DivergenceCheck;
+  readonly etcdComparison: EtcdComparison;
   readonly logTail: MemberView['logTail'];
   readonly peers: MemberPeers;
   readonly removal: Removal;
@@ -208,6 +210,16 @@ export class Member implements MemberView {
       forceSnapshot: () => state.machine.forceSnapshot(),
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
+    });
+    this.etcdComparison = new EtcdComparison(options, {
+      member: this,
+      activeSince: (id) => parts.transport.activeSince(id),
+      readAtPeer: ports.readAtPeer,
+      fetchPeerVersions: ports.fetchPeerVersions,
+      remoteHashes: ports.remoteHashes,
+      events,
+      conditions,
+      logger,
     });
     // A member that lacks restored data lacks the cluster version too, until it is repaired.
     const outvoted = new Promise<void>((resolve) => {
@@ -388,6 +400,7 @@ export class Member implements MemberView {
     void this.published.then(() => {
       this.redirection.start();
       this.leadership.start();
+      if (options.divergenceCheck) this.etcdComparison.start(periodic);
       // Entries that a start replays are not recent writes.
       periodic.atFixedRate(this.tasks.usage, { runsNow: true });
     });

@@ -35,6 +35,7 @@ export type ServerFacts = Pick<
   | 'redirection'
   | 'leaderPriority'
   | 'divergence'
+  | 'etcdComparison'
   | 'health'
   | 'conditions'
 >;
@@ -49,6 +50,7 @@ export function serverSeries(member: ServerFacts): SeriesGroup {
       ...prioritySeries(member),
       ...redirectionSeries(member),
       ...divergenceSeries(member),
+      ...comparisonSeries(member),
       ...promotionSeries(member),
       ...proposalSeries(member),
       gauge(
@@ -227,6 +229,31 @@ function divergenceSeries({ divergence }: ServerFacts): NumberSeries[] {
       'etcd_ts_state_differing_peers',
       "The number of other members whose state differed from this member's when it was last compared.",
       () => divergence.differing.size,
+    ),
+  ];
+}
+
+function comparisonSeries({ etcdComparison: { counts, differing } }: ServerFacts): NumberSeries[] {
+  return [
+    gauge(
+      'etcd_ts_etcd_differing_peers',
+      "The number of etcd members whose data differed from this member's when it was last compared.",
+      () => differing.size,
+    ),
+    {
+      type: 'counter',
+      name: 'etcd_ts_etcd_comparisons_total',
+      help: "The number of comparisons of this member's data with that of an etcd member.",
+      read: () =>
+        (['equal', 'different'] as const).map((result) => ({
+          labels: { result },
+          value: counts[result],
+        })),
+    },
+    gauge(
+      'etcd_ts_etcd_comparison_timestamp_seconds',
+      'The time of the last comparison with an etcd member; 0 if there has been none.',
+      () => (counts.last?.timeMs ?? 0) / 1000,
     ),
   ];
 }

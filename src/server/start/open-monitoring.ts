@@ -2,6 +2,7 @@
 import type { Backups } from '../backup/backups.ts';
 import type { Config } from '../config/config.ts';
 import { memberHealth } from '../http/health.ts';
+import { comparisonReport } from '../member/etcd-comparison/comparison-report.ts';
 import { backupSeries } from '../metrics/backup-series.ts';
 import { certificateSeries } from '../metrics/certificate-series.ts';
 import { memberMetrics } from '../metrics/member-metrics.ts';
@@ -24,6 +25,7 @@ export interface OpenedServices {
 interface Monitoring {
   readonly health: ReturnType<typeof memberHealth>;
   readonly metrics: ReturnType<typeof memberMetrics>;
+  readonly trialReport: () => string;
 }
 
 export function openMonitoring(
@@ -35,6 +37,11 @@ export function openMonitoring(
   const { table, counters, requests, threads, limits, autoReload } = services;
   return {
     health: memberHealth(member, logger.named('health'), parts.isStarting),
+    trialReport: () =>
+      comparisonReport(member.etcdComparison, {
+        isLearner: member.cluster.isLearner,
+        difference: member.conditions.comparison,
+      }),
     metrics: memberMetrics({
       member,
       table,

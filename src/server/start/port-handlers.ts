@@ -24,7 +24,7 @@ export function portHandlers(
   const { member, transport, profiler, logger } = parts;
   const { table, counters, threads, requestLog, onHandlerError } = opened.services;
   const version = versionView(member);
-  const { health, metrics } = openMonitoring(config, parts, opened);
+  const { health, metrics, trialReport } = openMonitoring(config, parts, opened);
   const calls = config.logLevel === 'debug' ? { table, counters } : undefined;
   return {
     table,
@@ -39,10 +39,11 @@ export function portHandlers(
         gateway: config.enableGrpcGateway ? new JsonGateway(config, grpc) : undefined,
         health,
         metrics,
+        trialReport,
         version,
         debug: { raft: member.raft.status, profiler, calls },
       }),
-    metricsHttp: monitoringHandler({ health, metrics }),
+    metricsHttp: monitoringHandler({ health, metrics, trialReport }),
     peerHttp: peerHttpHandler({
       transport,
       handleExtensionRpc: serveExtensionRpc,

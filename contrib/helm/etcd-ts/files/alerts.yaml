@@ -65,6 +65,13 @@ groups:
         annotations:
           summary: Members have different data.
           description: The data of {{ $labels.instance }} differs from that of {{ $value }} other members. Its log has the details.
+      - alert: EtcdTsDiffersFromEtcd
+        expr: etcd_ts_etcd_differing_peers > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: A member's data differs from that of etcd.
+          description: The data of {{ $labels.instance }} differs from that of {{ $value }} etcd members. Either side may be wrong. Its log has the revision.
       - alert: EtcdTsMemberDiverged
         expr: etcd_ts_state_repairing == 1
         for: 5m

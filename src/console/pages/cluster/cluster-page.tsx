@@ -8,6 +8,7 @@ import { Loaded } from '../../parts/states.tsx';
 import { brief } from '../../texts/numbers.ts';
 import { t } from '../../texts/texts.ts';
 import { BackupStatus } from './backup-status.tsx';
+import { EtcdComparisons } from './etcd-comparisons.tsx';
 import { MemberTable } from './member-table.tsx';
 import { SlowRequests } from './slow-requests.tsx';
 import { SpaceUsage } from './space-usage.tsx';
@@ -28,6 +29,7 @@ export function ClusterPage() {
               <h2>{t.members}</h2>
               <MemberTable cluster={cluster} />
             </section>
+            <EtcdComparisons cluster={cluster} />
             <Activity />
             {session().isRoot && (
               <>

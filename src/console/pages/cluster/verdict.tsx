@@ -117,6 +117,8 @@ function conditionWords(
       const all = tiedMembers(cluster);
       return all[0] === member && t.findings.differing(all.map(nameOf).sort().join(', '));
     }
+    case 'comparison':
+      return t.findings.differsFromEtcd(name);
     case 'redirect':
       return t.findings.redirecting(name, member.facts?.redirectReason ?? '');
     case 'backup':

@@ -92,6 +92,10 @@ export const cluster = {
       `The data of ${name} differs from that of a quorum`,
       'It rejects clients. Unless automatic repair is on, keep a copy of its data directory, and replace the member.',
     ],
+    differsFromEtcd: (name: string) => [
+      `The data of ${name} differs from etcd's`,
+      'Either side may be wrong, and both keep serving. Keep their data directories, and see the manual on comparing with etcd.',
+    ],
     differing: (names: string) => [
       `Members have different data: ${names}`,
       'They all keep serving, so clients may get different results. Start any member that is down, and see the manual on divergence.',
@@ -165,6 +169,16 @@ export const cluster = {
     took: 'Duration',
     response: 'Response size',
   },
+  comparisonOf: (name: string) => `${name}, compared with etcd`,
+  followingSince: 'Following since',
+  entriesApplied: 'Entries applied',
+  comparisons: 'Comparisons',
+  comparisonCounts: (equal: number, different: number) =>
+    `${count(equal)} equal, ${count(different)} different`,
+  lastComparison: 'Last comparison',
+  comparedAt: (age: string, revision: number) => `${age}, at revision ${count(revision)}`,
+  needsCompaction:
+    'Nothing is compared until the cluster is compacted, since a scan would delay writes at etcd.',
   backups: 'Backups',
   noBackupUrl:
     'Continuous backup is not configured on this member.\nSet --backup-url for point-in-time restore.',

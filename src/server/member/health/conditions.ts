@@ -49,6 +49,11 @@ export const CONDITIONS = {
     console: 'bad',
     log: "another member's state differs from this member's",
   },
+  comparison: {
+    ...WARNING,
+    console: 'bad',
+    log: "this member's data differs from that of an etcd member",
+  },
   members: { ...WARNING, log: 'a member is unreachable or has not started' },
   disk: { ...WARNING, log: 'WAL fsync latency is above --slow-disk-threshold' },
   backup: { ...WARNING, log: 'the backup is failing' },

@@ -43,6 +43,8 @@ export class PeerHealth {
   priority = 0;
   /** Whether it rejected clients because of its state, when it last reported. */
   rejectsClients = false;
+  /** Whether its last response was that of etcd, which has no report. */
+  runsEtcd = false;
   /** Whether it had synced what was due, by its last report; undefined if that does not say. */
   isSynced: boolean | undefined;
   /** The monotonic time since which it has been disconnected or silent. */
@@ -114,6 +116,7 @@ export class PeerHealth {
     this.report = report ?? {};
     this.reportTicks = 0;
     if (report === undefined) return;
+    this.runsEtcd = report.waitMs === undefined;
     this.rejectsClients = report.waitMs === Infinity;
     this.priority = report.leadership?.priority ?? 0;
   }

@@ -1,0 +1,124 @@
+/**
+ * Chooses which KV hash to request from one etcd process, and when. etcd returns the hash of a
+ * recent compaction at once. For any other hash it scans its keys, and applies no write meanwhile.
+ */
+import type { Revision } from '../../../base/ids.ts';
+import type { Store } from '../../../mvcc/index.ts';
+
+/** The revision that requests a scan at the peer's current revision. */
+export const SCAN: Revision = 0;
+
+/** A scan should take less, and all scans together at most 1% of a peer's time. */
+const SCAN_MS_MAX = 100;
+const SCAN_PAUSE_FACTOR = 100;
+const PAUSE_MS_MAX = 6 * 3_600_000;
+
+/** Upper estimates of etcd's speed; the README has the measurements. */
+const SCAN_BYTES_PER_MS = 250_000;
+const SCAN_ROWS_PER_MS = 2500;
+const COMPACTION_BASE_MS = 5000;
+const COMPACTION_BYTES_PER_MS = 50_000;
+const COMPACTION_COMMIT_MS = 40;
+
+export type PlannedStore = Pick<
+  Store,
+  'rowBytes' | 'rowCount' | 'compactRevision' | 'compactionHashes'
+>;
+
+/** This member's settings, which are assumed to be etcd's too. */
+export interface HashPlanOptions {
+  readonly compactionBatchLimit: number;
+  readonly compactionSleepIntervalMs: number;
+}
+
+/** `the only one` is a leader without a follower that runs etcd. */
+export type PeerRole = 'follower' | 'leader' | 'the only one';
+
+export function isQuickToScan({ rowBytes, rowCount }: PlannedStore): boolean {
+  return rowBytes / SCAN_BYTES_PER_MS + rowCount / SCAN_ROWS_PER_MS < SCAN_MS_MAX;
+}
+
+/** 3.5.5 to 3.5.9 store hashes too, but a wrong one after an interrupted compaction (etcd#15919). */
+function storesHashes(serverVersion: string): boolean {
+  return !/^3\.(?:[0-4]\.|5\.\d(?!\d))/.test(serverVersion);
+}
+
+export class HashPlan {
+  readonly #storesHashes: boolean;
+  readonly #options: HashPlanOptions;
+  /** When the peer will very likely have finished all compactions. */
+  #idleMs = -Infinity;
+  /** The same for those of a large database, which stays large at the peer until then. */
+  #smallMs = -Infinity;
+  /** The last compaction, if the peer will very likely store its hash. */
+  #promised: Revision | undefined;
+  /** The newest compaction whose hash was requested. */
+  #requested: Revision = 0;
+  /** The newest compaction whose hash the peer has returned. */
+  #stored: Revision | undefined;
+  #pausedUntilMs = -Infinity;
+
+  /**
+   * `store` must have all compactions that were committed before the peer's process started. The
+   * peer has no hash of those, and may still be running the last.
+   */
+  constructor(options: HashPlanOptions, serverVersion: string, store: PlannedStore, nowMs: number) {
+    this.#options = options;
+    this.#storesHashes = storesHashes(serverVersion);
+    if (store.compactRevision > 0) this.#addCompaction(store, nowMs);
+  }
+
+  /** To be called when this member applies a compaction, before it removes any row. */
+  noteCompaction(store: PlannedStore, nowMs: number): void {
+    // etcd stores no hash if the previous compaction is still running.
+    this.#promised = nowMs >= this.#idleMs ? store.compactRevision : undefined;
+    this.#addCompaction(store, nowMs);
+  }
+
+  /** The revision to request from a peer that has applied all that `store` has; undefined for none. */
+  choose(store: PlannedStore, role: PeerRole, nowMs: number): Revision | undefined {
+    if (nowMs < this.#pausedUntilMs) return undefined;
+    if (role === 'follower' && nowMs >= this.#smallMs && isQuickToScan(store)) return SCAN;
+    if (!this.#storesHashes) return undefined;
+    const isPromised = role !== 'leader' && nowMs >= this.#idleMs;
+    // Below its compact revision, etcd has the hash or returns an error, but never scans.
+    const newest = store.compactionHashes.findLast(
+      ({ revision }) =>
+        revision < store.compactRevision || (isPromised && revision === this.#promised),
+    );
+    // A hash that is requested again still brings the peer's current revision.
+    return newest !== undefined && newest.revision > this.#requested
+      ? newest.revision
+      : this.#stored;
+  }
+
+  /**
+   * `isStored` is false after a scan or a failure. `requesters` members may each have a plan for
+   * this peer. The pause grows with the square of a slow response: 1 s leads to 17 minutes.
+   */
+  noteResponse(
+    revision: Revision,
+    response: { readonly isStored: boolean; readonly tookMs: number; readonly requesters: number },
+    nowMs: number,
+  ): void {
+    const { isStored, tookMs, requesters } = response;
+    this.#requested = Math.max(this.#requested, revision);
+    if (isStored) this.#stored = revision;
+    else if (revision === this.#stored) this.#stored = undefined;
+    const factor = SCAN_PAUSE_FACTOR * Math.max(1, tookMs / SCAN_MS_MAX);
+    const pauseMs = Math.min(PAUSE_MS_MAX, requesters * factor * tookMs);
+    this.#pausedUntilMs = Math.max(this.#pausedUntilMs, nowMs + pauseMs);
+  }
+
+  /** etcd's compaction reads all rows, and commits and sleeps after each batch of them. */
+  #addCompaction(store: PlannedStore, nowMs: number): void {
+    const { compactionBatchLimit, compactionSleepIntervalMs } = this.#options;
+    const batches = store.rowCount / compactionBatchLimit;
+    const workMs =
+      batches * (compactionSleepIntervalMs + COMPACTION_COMMIT_MS) +
+      store.rowBytes / COMPACTION_BYTES_PER_MS;
+    // Not a sum: under frequent compactions, the margins of the estimates would add up for ever.
+    this.#idleMs = Math.max(this.#idleMs, nowMs + COMPACTION_BASE_MS + workMs);
+    if (!isQuickToScan(store)) this.#smallMs = this.#idleMs;
+  }
+}

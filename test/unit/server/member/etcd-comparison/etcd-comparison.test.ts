@@ -1,0 +1,161 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import type { LocalHash } from '../../../../../src/mvcc/index.ts';
+import type { HashRequest } from '../../../../../src/server/member/corruption/peer-hashes.ts';
+import { comparisonReport } from '../../../../../src/server/member/etcd-comparison/comparison-report.ts';
+import {
+  EtcdComparison,
+  PEER_INTERVAL_MS,
+} from '../../../../../src/server/member/etcd-comparison/etcd-comparison.ts';
+import type { HealthConditions } from '../../../../../src/server/member/health/conditions.ts';
+import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
+import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { clusterOf } from '../../../../support/server/hash-comparison.ts';
+
+/** Member 1 of three. Member 2 is a follower that runs etcd, and member 3 leads, and runs etcd-ts. */
+function mixed(rowBytes = 1000) {
+  let nowMs = 0;
+  const etcd = {
+    runsEtcd: true,
+    activeSince: 0,
+    servesReads: true,
+    requests: [] as number[],
+    response: { currentRevision: 10, hash: 7, compactRevision: -1, hashRevision: 0 },
+    onRequest: (): void => undefined,
+  };
+  const store = {
+    rowBytes,
+    rowCount: 1,
+    currentRevision: 10,
+    compactRevision: -1,
+    compactionHashes: [] as LocalHash[],
+    isComparable: true,
+    scanHashKv: async (revision: number) => ({ ...store, revision, hash: 7 }),
+  };
+  const raft = { leader: 3n, appliedIndex: 1 };
+  const [events, logger] = [new MemberEvents(), new RecordingLogger()];
+  const conditions: HealthConditions = {};
+  const member = {
+    store,
+    raft,
+    cluster: clusterOf(3),
+    health: { peers: new Map([[2n, etcd]]) },
+    clock: { monotonicMs: () => nowMs, wallMs: () => nowMs },
+    linearizable: ({ run }: { run: () => void }) => run(),
+  };
+  const comparison = new EtcdComparison(
+    { compactionBatchLimit: 1000, compactionSleepIntervalMs: 10 },
+    {
+      member: member as never,
+      events,
+      conditions,
+      logger,
+      activeSince: () => etcd.activeSince,
+      readAtPeer: async () => etcd.servesReads,
+      fetchPeerVersions: (_, done) => done(['3.6.0']),
+      remoteHashes: {
+        hashAt: async (_: string, { revision }: HashRequest) => {
+          etcd.requests.push(revision);
+          etcd.onRequest();
+          return etcd.response;
+        },
+      },
+    },
+  );
+  comparison.start({ atFixedRate: () => undefined } as never);
+  const next = async ({ applies = true, afterMs = PEER_INTERVAL_MS } = {}): Promise<number[]> => {
+    nowMs += afterMs;
+    if (applies) raft.appliedIndex++;
+    await comparison.run();
+    return [comparison.counts.equal, comparison.counts.different];
+  };
+  const compact = (revision: number): void => {
+    const { compactRevision } = store;
+    store.compactRevision = revision;
+    events.requestApplied.emit({ kind: 'compaction' } as never);
+    store.compactionHashes.push({ revision, compactRevision, hash: 7, isComparable: true });
+  };
+  const errors = () => logger.lines.filter(({ level }) => level === 'error');
+  return { comparison, etcd, store, conditions, next, compact, errors };
+}
+
+describe('EtcdComparison', () => {
+  it('equal data -> counted, and an idle member requests nothing more', async () => {
+    const { etcd, next } = mixed();
+    assert.deepEqual(await next(), [1, 0]);
+    await next({ applies: false });
+    await next({ afterMs: 0, applies: false });
+    assert.deepEqual(etcd.requests, [0]);
+  });
+
+  for (const change of [{ hash: 8 }, { currentRevision: 9 }, { currentRevision: 11 }]) {
+    it(`COMPARE-I3: ${JSON.stringify(change)} -> logged once, until a later hash is equal`, async () => {
+      const { etcd, store, conditions, next, errors } = mixed();
+      Object.assign(etcd.response, change);
+      await next();
+      assert.deepEqual(await next(), [0, 2]);
+      assert.deepEqual(
+        errors().map(({ fields }) => fields['revision']),
+        [10],
+      );
+      assert.match(conditions.comparison ?? '', /: m at revision 10$/);
+      store.currentRevision = 12;
+      Object.assign(etcd.response, { hash: 7, currentRevision: 12 });
+      assert.deepEqual(await next(), [1, 2]);
+      assert.equal(conditions.comparison, undefined);
+    });
+  }
+
+  it('COMPARE-I2: a peer that cannot catch up is not asked', async () => {
+    const { etcd, next } = mixed();
+    etcd.servesReads = false;
+    await next();
+    assert.deepEqual(etcd.requests, []);
+  });
+
+  it('COMPARE-I2: writes during the request, or hashes of other rows, are no difference', async () => {
+    const { etcd, store, next } = mixed();
+    etcd.onRequest = () => void (store.currentRevision = 20);
+    etcd.response.currentRevision = 15;
+    assert.deepEqual(await next(), [1, 0]);
+    Object.assign(etcd.response, { currentRevision: 20, hash: 8, compactRevision: 3 });
+    assert.deepEqual(await next(), [1, 0]);
+    Object.assign(store, { compactRevision: 3, isComparable: false });
+    assert.deepEqual(await next(), [1, 0]);
+  });
+
+  it("a large database -> a compaction's hash is compared, and then brings the peer's revision", async () => {
+    const { comparison, etcd, store, next, compact } = mixed(1e9);
+    await next();
+    const report = comparisonReport(comparison, { isLearner: true, difference: undefined });
+    assert.match(report, /^comparing: +nothing: .* no compaction/m);
+    compact(5);
+    assert.deepEqual(await next({ afterMs: 60_000 }), [1, 0]);
+    assert.deepEqual(await next(), [1, 0]);
+    store.currentRevision++;
+    assert.deepEqual(await next(), [1, 1]);
+    etcd.response.currentRevision++;
+    await next();
+    assert.deepEqual([...comparison.differing], [[2n, 11]], 'the old hash proves nothing');
+    assert.deepEqual(etcd.requests, [5, 5, 5, 5]);
+  });
+
+  it('a peer that has reconnected is not asked for the last compaction', async () => {
+    const { etcd, next, compact } = mixed(1e9);
+    await next();
+    compact(5);
+    etcd.activeSince++;
+    await next({ afterMs: 60_000 });
+    await next({ afterMs: 60_000 });
+    assert.deepEqual(etcd.requests, []);
+  });
+
+  it('a peer that differed, and now runs etcd-ts, is left to the divergence check', async () => {
+    const { comparison, etcd, next } = mixed();
+    etcd.response.hash = 8;
+    await next();
+    etcd.runsEtcd = false;
+    await next();
+    assert.equal(comparison.differing.size, 0);
+  });
+});

@@ -1,0 +1,100 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { HashPlan, SCAN } from '../../../../../src/server/member/etcd-comparison/hash-plan.ts';
+
+const OPTIONS = { compactionBatchLimit: 1000, compactionSleepIntervalMs: 10 };
+const SMALL = { rowBytes: 10e6, rowCount: 10_000 };
+const LARGE = { rowBytes: 1e9, rowCount: 400_000 };
+const MINUTE = 60_000;
+
+function planned(size: typeof SMALL, { version = '3.5.30', compactRevision = -1 } = {}) {
+  const hashes = [{ revision: compactRevision, compactRevision: -1, hash: 1, isComparable: true }];
+  const store = { ...size, compactRevision, compactionHashes: compactRevision > 0 ? hashes : [] };
+  const plan = new HashPlan(OPTIONS, version, store, 0);
+  const compact = (revision: number, nowMs: number): void => {
+    const { compactRevision: previous } = store;
+    store.compactRevision = revision;
+    plan.noteCompaction(store, nowMs);
+    store.compactionHashes.push({
+      revision,
+      compactRevision: previous,
+      hash: 1,
+      isComparable: true,
+    });
+  };
+  return { store, plan, compact };
+}
+
+describe('HashPlan', () => {
+  it('COMPARE-I1: only a follower with few bytes and few rows is scanned', () => {
+    const choice = (size: typeof SMALL, role: 'follower' | 'leader' | 'the only one') => {
+      const { plan, store } = planned(size);
+      return plan.choose(store, role, 0);
+    };
+    assert.equal(choice(SMALL, 'follower'), SCAN);
+    assert.equal(choice(SMALL, 'leader'), undefined);
+    assert.equal(choice(SMALL, 'the only one'), undefined);
+    assert.equal(choice({ ...SMALL, rowBytes: 30e6 }, 'follower'), undefined);
+    assert.equal(choice({ ...SMALL, rowCount: 300_000 }, 'follower'), undefined);
+  });
+
+  it('COMPARE-I1: a database that has shrunk here is not scanned while etcd may still compact it', () => {
+    const { plan, store, compact } = planned(LARGE);
+    compact(5, 0);
+    Object.assign(store, SMALL);
+    assert.equal(plan.choose(store, 'follower', MINUTE / 2), undefined);
+    assert.equal(plan.choose(store, 'follower', MINUTE), SCAN);
+  });
+
+  it('the last compaction is requested once it has had time to end, but not of a leader with followers', () => {
+    const { plan, store, compact } = planned(LARGE);
+    compact(5, 0);
+    assert.equal(plan.choose(store, 'follower', MINUTE / 2), undefined);
+    assert.equal(plan.choose(store, 'follower', MINUTE), 5);
+    assert.equal(plan.choose(store, 'the only one', MINUTE), 5);
+    assert.equal(plan.choose(store, 'leader', MINUTE), undefined);
+    compact(9, 2 * MINUTE);
+    assert.equal(plan.choose(store, 'leader', 2 * MINUTE), 5);
+  });
+
+  it('a compaction that overlaps the previous one, or precedes the connection, is not requested while it is the last', () => {
+    const overlapping = planned(LARGE);
+    overlapping.compact(5, 0);
+    overlapping.compact(9, 1000);
+    assert.equal(overlapping.plan.choose(overlapping.store, 'follower', 10 * MINUTE), 5);
+    const { plan, store } = planned(LARGE, { compactRevision: 5 });
+    assert.equal(plan.choose(store, 'follower', 10 * MINUTE), undefined);
+  });
+
+  it('stored hashes are requested from 3.5.10 on', () => {
+    const requests = ['3.4.37', '3.5.4', '3.5.9', '3.5.10', '3.6.0', '3.7.1'].map((version) => {
+      const { plan, store, compact } = planned(LARGE, { version });
+      compact(5, 0);
+      return plan.choose(store, 'follower', MINUTE);
+    });
+    assert.deepEqual(requests, [undefined, undefined, undefined, 5, 5, 5]);
+  });
+
+  it('a hash is requested again only if the peer had stored it', () => {
+    for (const isStored of [true, false]) {
+      const { plan, store, compact } = planned(LARGE);
+      compact(5, 0);
+      plan.noteResponse(5, { isStored, tookMs: 1, requesters: 1 }, MINUTE);
+      assert.equal(plan.choose(store, 'follower', 2 * MINUTE), isStored ? 5 : undefined);
+    }
+  });
+
+  it("scans take at most 1% of a peer's time, and a slow one leads to a long pause", () => {
+    for (const [tookMs, requesters, pauseMs] of [
+      [90, 1, 9000],
+      [90, 3, 27_000],
+      [1000, 1, 1e6],
+      [7000, 1, 360 * MINUTE],
+    ] as const) {
+      const { plan, store } = planned(SMALL);
+      plan.noteResponse(SCAN, { isStored: false, tookMs, requesters }, 0);
+      assert.equal(plan.choose(store, 'follower', pauseMs - 1), undefined);
+      assert.equal(plan.choose(store, 'follower', pauseMs), SCAN);
+    }
+  });
+});
