@@ -73,7 +73,7 @@ async function prepareHungDevice(): Promise<Fault> {
   return hangOf(device);
 }
 
-function hangOf(disk: Omit<HangingDevice, 'mount'>): Fault {
+function hangOf(disk: Omit<HangingDevice, 'mount' | 'pause'>): Fault {
   const release = releaseOnce(() => disk.dispose());
   let isDisposing = false;
   return {

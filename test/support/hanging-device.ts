@@ -38,6 +38,10 @@ export class HangingDevice {
       'find mount -ignore_readdir_race -type f -exec dd if={} iflag=nocache count=0 status=none ";"',
     );
     refill?.();
+    this.pause();
+  }
+
+  pause(): void {
     this.#daemon?.kill('SIGSTOP');
   }
 

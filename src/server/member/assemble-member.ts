@@ -31,6 +31,7 @@ import { MemberNode } from './node/member-node.ts';
 import { memberRaft } from './node/member-raft.ts';
 import type { WaitingRead } from './node/reads.ts';
 import { RequestIds } from './node/request-ids.ts';
+import { LearnerSilence } from './peers/learner-silence.ts';
 import { MemberPeers, peerCallbacks } from './peers/member-peers.ts';
 import { Reconfiguration } from './peers/reconfiguration.ts';
 import { Removal } from './peers/removal.ts';
@@ -51,6 +52,7 @@ export interface MemberParts {
   readonly removal: Removal;
   readonly node: MemberNode;
   readonly health: Health;
+  readonly silence: LearnerSilence;
   readonly transport: PeerTransport<Message>;
   readonly walCatchUp: WalCatchUp;
   readonly logTail: LogTail;
@@ -214,11 +216,18 @@ export function assembleMember(
     isNearLimit: () => node.isNearAheadLimit || state.machine.isNearLimit,
   });
 
+  const silence = new LearnerSilence({
+    id: raft.id,
+    isStalledLearner: () => health.disk.stall?.stage === 'WAL' && state.cluster.isLearner,
+    exchange: state.snapshots.exchange,
+    clock,
+    scheduler,
+  });
   const onLeadershipRequested = (term: Term): void => leadership.priority.noteRequest(term);
   const transport = ports.connect(
     peerCallbacks(
-      { node, state, removal, disk: health.disk, onLeadershipRequested, fatal },
-      state.snapshots.exchange,
+      { node, state, removal, disk: health.disk, silence, onLeadershipRequested, fatal },
+      silence,
     ),
   );
   const peers = new MemberPeers(options, {
@@ -310,6 +319,7 @@ export function assembleMember(
     state,
     node,
     health,
+    silence,
     transport,
     peers,
     leases,

@@ -58,6 +58,7 @@ type ConfiguredOptions = Pick<
   | 'authTokenTtlMs'
   | 'quotaBackendBytes'
   | 'backendBatchIntervalMs'
+  | 'compactionBatchLimit'
   | 'compactionSleepIntervalMs'
   | 'warningApplyDurationMs'
   | 'memory'

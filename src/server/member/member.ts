@@ -267,7 +267,7 @@ export class Member implements MemberView {
 
   /** Opens snapshots to send to peers, and saves those received from peers. */
   get snapshots(): SnapshotExchange<Message> {
-    return this.#state.snapshots.exchange;
+    return this.#parts.silence;
   }
 
   moveLeader(to: MemberId, done: TransferDone): void {

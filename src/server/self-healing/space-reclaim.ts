@@ -82,7 +82,8 @@ export class SpaceReclaim implements PeriodicTask {
   async #reclaim(): Promise<void> {
     const { member, logger } = this.#ports;
     const revision = this.#expired;
-    if (revision > Math.max(1, member.store.compactRevision)) {
+    // A learner raises no NOSPACE, so its quota is no reason to discard the cluster's history.
+    if (revision > Math.max(1, member.store.compactRevision) && !member.cluster.isLearner) {
       const retention = goDurationText(this.#autoReclaimRetentionMs);
       logger.warn('compacting, since the database is near its quota', {
         revision,

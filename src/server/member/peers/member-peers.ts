@@ -96,6 +96,7 @@ export function peerCallbacks(
     state,
     removal,
     disk,
+    silence,
     onLeadershipRequested,
     fatal,
   }: {
@@ -103,6 +104,7 @@ export function peerCallbacks(
     readonly state: { readonly cluster: Cluster };
     readonly removal: Removal;
     readonly disk: { readonly blocksApply: boolean };
+    readonly silence: { readonly isSilent: boolean };
     /** The leader of `term` transfers leadership to this member, at an operator's request. */
     readonly onLeadershipRequested: (term: Term) => void;
     readonly fatal: (error: unknown) => void;
@@ -116,6 +118,7 @@ export function peerCallbacks(
       ? messages.filter(({ type }) => type !== MessageType.MsgApp)
       : messages;
   const receive = (messages: readonly Message[]): void => {
+    if (silence.isSilent) return;
     const request = messages.find(isRequested);
     if (request !== undefined) onLeadershipRequested(request.term);
     node.received(acceptable(messages));

@@ -22,7 +22,7 @@ const COMPACTING_QUOTA_FACTOR = 2;
 
 export interface QuotaPorts {
   readonly state: () => {
-    readonly cluster: { readonly localId: MemberId };
+    readonly cluster: { readonly localId: MemberId; readonly isLearner: boolean };
     readonly size: { readonly totalBytes: number; readonly inUseBytes: number };
     readonly alarms: Pick<Alarms, 'has'>;
   };
@@ -73,10 +73,13 @@ export class Quota implements SpaceCheck {
     return this.bytes - Math.max(inUseBytes, totalBytes - GARBAGE_QUOTA_SHARE * this.bytes);
   }
 
-  /** Raises this member's NOSPACE alarm; `done` is called when that is applied, or has failed. */
+  /**
+   * Raises this member's NOSPACE alarm; `done` is called when that is applied, or has failed. Unlike
+   * in etcd, a learner raises none: the cluster does not depend on it, and must not stop for it.
+   */
   raiseAlarm(done: () => void): void {
     const { alarms, cluster } = this.#ports.state();
-    if (alarms.has(cluster.localId, AlarmType.NOSPACE)) {
+    if (cluster.isLearner || alarms.has(cluster.localId, AlarmType.NOSPACE)) {
       done();
       return;
     }
@@ -92,6 +95,7 @@ export class Quota implements SpaceCheck {
    * Raises the alarm for a request that was beyond the quota when it was applied, and took effect.
    */
   raiseAlarmAfterApply(done: () => void): void {
+    if (this.#ports.state().cluster.isLearner) return done();
     this.#ports.logger.warn('message exceeded backend quota; raising alarm', {
       'quota-size-bytes': this.bytes,
       'quota-size': humanBytes(this.bytes),

@@ -11,6 +11,9 @@ import { headerValue } from './request-checks.ts';
 /** Maximum size of the request body, which holds one number. A larger body gets 413. */
 export const HASH_REQUEST_BYTES_MAX: number = 64 * 1024;
 
+/** etcd-ts sends no User-Agent. */
+const ETCD_AGENT = 'Go-http-client/';
+
 /** The response text for a revision that cannot be hashed, by error code. Peers match on it. */
 const REJECTIONS: ReadonlyMap<string, string> = new Map([
   ['MVCC_COMPACTED', 'mvcc: required revision has been compacted'],
@@ -23,6 +26,11 @@ export async function serveHashKv(call: PeerCall): Promise<void> {
   const clusterId = hexId(transport.identity.clusterId);
   if ((headerValue(request, 'x-etcd-cluster-id') ?? clusterId) !== clusterId) {
     sendText(response, 412, 'cluster ID mismatch\n');
+    return;
+  }
+  // A mismatch would make etcd raise CORRUPT for the whole cluster, or fail a member's start.
+  if (services.isLearner() && headerValue(request, 'user-agent')?.startsWith(ETCD_AGENT) === true) {
+    sendText(response, 503, "a learner of etcd-ts takes no part in etcd's corruption checks\n");
     return;
   }
   const body = await readWholeBody(call, HASH_REQUEST_BYTES_MAX);

@@ -20,6 +20,8 @@ export interface PeerServices {
   /** Serves the `ExtensionRpc`s that need no flag. Undefined for any other request. */
   readonly respond: (rpc: string, text: string) => string | Promise<string> | undefined;
   readonly isStalled: () => boolean;
+  /** Also true until a joining member finds itself in the membership. */
+  readonly isLearner: () => boolean;
   /**
    * Serves `/downgrade/enabled` after a linearizable read, and rejects if the read fails. A joining
    * member that receives `true` starts only if the cluster version is one minor above its own.
@@ -96,6 +98,7 @@ export function memberServices(member: MemberView, version: VersionView): PeerSe
     },
     respond: (rpc, text) => respond(member, rpc, text),
     isStalled: () => member.health.disk.stall !== undefined,
+    isLearner: () => member.cluster.member(member.cluster.localId)?.isLearner !== false,
     // Always false, after the read. With `true`, etcd 3.5 members could join only before the
     // cluster version is lowered, and would then exit while replaying the raft log
     // (docs/decisions/0007).

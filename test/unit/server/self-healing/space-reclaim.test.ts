@@ -14,6 +14,7 @@ function fullMember() {
     conditions: { space: undefined },
     clock: { monotonicMs: () => 0 },
     raft: { id: 1n },
+    cluster: { isLearner: false },
     size: { totalBytes: 8e6, inUseBytes: 1e6 },
     quota: { bytes: 8e6 },
     alarms: { isActive: () => alarms.length > 0, list: () => [...alarms] },
@@ -58,4 +59,11 @@ it('an alarm that stays -> one count adds the prefixes to the condition, and log
   await count;
   await reclaim.report.run();
   assert.deepEqual([member.conditions.space, reasons()], [REASON, [REASON]]);
+});
+
+it("a learner near its quota -> defragments, and leaves the cluster's history alone", async () => {
+  const { member, reclaim } = fullMember();
+  member.cluster.isLearner = true;
+  await reclaim.run();
+  assert.deepEqual([reclaim.actions.compact, reclaim.actions.defragment], [0, 1]);
 });

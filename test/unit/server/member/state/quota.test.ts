@@ -73,7 +73,11 @@ describe('quota: writes that outrun a compaction', () => {
       remaining: QUOTA / 2,
     };
     const quota = new Quota(QUOTA, {
-      state: () => ({ cluster: { localId: 1n }, size: state, alarms: { has: () => false } }),
+      state: () => ({
+        cluster: { localId: 1n, isLearner: false },
+        size: state,
+        alarms: { has: () => false },
+      }),
       bytesAfterCompaction: () => state.remaining,
       writes: { propose: () => assert.fail('unexpected alarm') },
       logger: new RecordingLogger(),

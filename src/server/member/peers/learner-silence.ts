@@ -1,0 +1,89 @@
+/**
+ * A learner whose disk hangs or is full ignores raft messages, so that its leader stops sending
+ * snapshots. While an etcd leader sends one, it holds a read transaction and keeps its whole raft
+ * log in memory. It waits without a timeout, and retries without a pause.
+ */
+import type { MemberId } from '../../../base/ids.ts';
+import type { Clock } from '../../../base/ports/clock.ts';
+import { FileError } from '../../../base/ports/file-system.ts';
+import type { SnapshotExchange } from '../../../base/ports/peer-transport.ts';
+import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { Timeout } from '../../../base/running-time.ts';
+import type { Message } from '../../../pb/index.ts';
+
+/** The transfer fails if the disk accepts no part of a snapshot for this long. */
+export const SAVE_STALL_MS = 30_000;
+/** After the last part, the file may also be synced and verified as slowly as this. */
+const FINISH_BYTES_PER_MS = 2000;
+/** How long a learner stays silent after a snapshot did not fit on its disk. */
+export const NO_SPACE_SILENCE_MS = 300_000;
+
+export interface LearnerSilencePorts {
+  readonly id: MemberId;
+  readonly isStalledLearner: () => boolean;
+  readonly exchange: SnapshotExchange<Message>;
+  readonly clock: Clock;
+  readonly scheduler: Scheduler;
+}
+
+export class LearnerSilence implements SnapshotExchange<Message> {
+  readonly #ports: LearnerSilencePorts;
+  /** The saves that have timed out, and still wait for the disk. */
+  readonly #hung = new Set<Message>();
+  #fullUntilMs = -Infinity;
+
+  constructor(ports: LearnerSilencePorts) {
+    this.#ports = ports;
+  }
+
+  get isSilent(): boolean {
+    const { isStalledLearner, clock } = this.#ports;
+    return this.#hung.size > 0 || clock.monotonicMs() < this.#fullUntilMs || isStalledLearner();
+  }
+
+  readonly open: SnapshotExchange<Message>['open'] = (message, format) =>
+    this.#ports.exchange.open(message, format);
+
+  readonly save: SnapshotExchange<Message>['save'] = (message, body, format) => {
+    const { id, exchange } = this.#ports;
+    // A member that joins has no membership yet. A voter's silence could cost the quorum.
+    const isLearner = message.snapshot?.metadata.confState.learners.includes(id) === true;
+    return isLearner && format === 'bbolt'
+      ? this.#saveInTime(message, body)
+      : exchange.save(message, body, format);
+  };
+
+  #saveInTime(message: Message, body: AsyncIterable<Uint8Array>): Promise<void> {
+    const ports = this.#ports;
+    return new Promise((resolve, reject) => {
+      const abort = (): void => {
+        this.#hung.add(message);
+        const reason = 'the disk has stopped accepting the snapshot';
+        reject(new FileError('FILE_IO', { path: 'member/snap', message: reason }));
+      };
+      let timeout = new Timeout(ports, SAVE_STALL_MS, abort);
+      async function* timed(): AsyncGenerator<Uint8Array> {
+        let bytes = 0;
+        for await (const chunk of body) {
+          timeout.touch();
+          bytes += chunk.length;
+          yield chunk;
+        }
+        timeout.cancel();
+        timeout = new Timeout(ports, SAVE_STALL_MS + bytes / FINISH_BYTES_PER_MS, abort);
+      }
+      const fail = (error: unknown): void => {
+        if (error instanceof FileError && error.code === 'FILE_NO_SPACE')
+          this.#fullUntilMs = ports.clock.monotonicMs() + NO_SPACE_SILENCE_MS;
+        reject(error);
+      };
+      void ports.exchange
+        .save(message, timed(), 'bbolt')
+        .then(resolve, fail)
+        .finally(() => {
+          timeout.cancel();
+          this.#hung.delete(message);
+        });
+    });
+  }
+}
