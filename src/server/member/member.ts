@@ -212,24 +212,25 @@ export class Member implements MemberView {
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
     });
     this.etcdComparison = new EtcdComparison(options, {
+      ...ports,
       member: this,
       activeSince: (id) => parts.transport.activeSince(id),
-      readAtPeer: ports.readAtPeer,
-      fetchPeerVersions: ports.fetchPeerVersions,
-      remoteHashes: ports.remoteHashes,
       events,
       conditions,
-      logger,
     });
-    // A member that lacks restored data lacks the cluster version too, until it is repaired.
-    const outvoted = new Promise<void>((resolve) => {
-      const check = (): void => (this.divergence.isDiverged ? resolve() : undefined);
-      events.servingChanged.on(check);
-      check();
-    });
+    const outvoted = this.#whenOutvoted();
     this.published = publisher.applied
       .then(() => this.divergence.start(this.tasks.periodic))
       .then(() => Promise.race([publisher.published, outvoted]));
+  }
+
+  /** A member that lacks restored data lacks the cluster version too, until it is repaired. */
+  #whenOutvoted(): Promise<void> {
+    return new Promise((resolve) => {
+      const check = (): void => (this.divergence.isDiverged ? resolve() : undefined);
+      this.events.servingChanged.on(check);
+      check();
+    });
   }
 
   // Getters, because installing a snapshot can replace the whole state in any turn.

@@ -30,18 +30,21 @@ describe('a learner in a cluster of etcd', { skip: liveSkipReason('etcd') }, () 
   }, async (t) => {
     const device = new HangingDevice();
     const started = await etcdCluster(t, ['--snapshot-count=100'], () => device.resume());
-    const { leader, launchLearner, fill } = started;
+    const { cluster, leader, follower, launchLearner, fill } = started;
     t.after(() => device.dispose());
     await device.mount();
     const learner = await launchLearner({ folder: device.folder });
     await untilLogged(learner, 'ready to serve client requests');
     device.pause();
-    await fill(12_000, 10_000);
+    await fill(100, 10);
     await untilLogged(learner, 'member is stalled');
-    await assertNoMoreSnapshots(leader);
+    // A new leader probes at one index until the learner responds, and meanwhile compacts its log.
+    await cluster.moveLeader(follower, [leader, follower]);
+    await fill(5500, 10);
+    await assertNoMoreSnapshots(follower);
     device.resume();
     const keys = (): Promise<number> => metric(learner, 'etcd_debugging_mvcc_keys_total');
-    await until('all keys', async () => (await keys()) === 12_000);
+    await until('all keys', async () => (await keys()) === 5500);
   });
 
   it('a disk that hangs during a snapshot -> the leader is released; the learner joins later', {

@@ -171,36 +171,44 @@ export class EtcdComparison implements PeriodicTask {
     return peer;
   }
 
+  #choose(etcd: ClusterMember, { plan }: Peer): Revision | undefined {
+    const { store, clock } = this.#ports.member;
+    return plan.choose(store, this.#roleOf(etcd.id), clock.monotonicMs());
+  }
+
+  async #compareIfDue(etcd: ClusterMember, peer: Peer): Promise<void> {
+    const { clock, raft } = this.#ports.member;
+    const { appliedIndex } = raft;
+    const revision = clock.monotonicMs() < peer.dueMs ? undefined : this.#choose(etcd, peer);
+    if (revision === undefined) return;
+    if (revision <= peer.comparedRevision && appliedIndex === peer.appliedIndex) return;
+    peer.dueMs = clock.monotonicMs() + PEER_INTERVAL_MS;
+    const result = await this.#compare(etcd, peer, revision);
+    if (result === undefined) return;
+    peer.appliedIndex = appliedIndex;
+    if (result.isEqual && result.revision <= peer.comparedRevision) return;
+    peer.comparedRevision = Math.max(peer.comparedRevision, result.revision);
+    this.#record(etcd, result);
+  }
+
   /**
    * The peer's revision must be between those that this member has before and after the request. Both
    * bounds are exact, since each side first serves a linearizable read.
    */
-  async #compareIfDue(etcd: ClusterMember, peer: Peer): Promise<void> {
+  async #compare(etcd: ClusterMember, peer: Peer, revision: Revision): Promise<Result | undefined> {
     const { member, readAtPeer } = this.#ports;
-    const { store, clock, raft } = member;
-    const choose = (): Revision | undefined =>
-      peer.plan.choose(store, this.#roleOf(etcd.id), clock.monotonicMs());
-    const revision = clock.monotonicMs() < peer.dueMs ? undefined : choose();
-    if (revision === undefined) return;
-    const isNewHash = revision > peer.comparedRevision;
-    const { appliedIndex } = raft;
-    if (!isNewHash && appliedIndex === peer.appliedIndex) return;
-    peer.dueMs = clock.monotonicMs() + PEER_INTERVAL_MS;
+    const { store } = member;
     const lowest = store.currentRevision;
-    if (!(await this.#catchUp()) || !(await readAtPeer(etcd))) return;
+    if (!(await this.#catchUp()) || !(await readAtPeer(etcd))) return undefined;
     // Meanwhile the peer may have restarted, or have become the leader.
-    if (this.#peerOf(etcd.id) !== peer || (revision === SCAN && choose() !== SCAN)) return;
+    if (this.#peerOf(etcd.id) !== peer || this.#choose(etcd, peer) !== revision) return undefined;
     const response = await this.#request(etcd, peer.plan, revision);
-    if (response === undefined || !(await this.#catchUp()) || store !== member.store) return;
-    const result =
+    if (response === undefined || !(await this.#catchUp()) || store !== member.store)
+      return undefined;
+    return (
       compareRevisions(response, lowest, store.currentRevision) ??
-      (await compareHashes(response, revision, store));
-    if (result === undefined && revision === SCAN) return;
-    peer.appliedIndex = appliedIndex;
-    if (result === undefined || (result.isEqual && result.revision <= peer.comparedRevision))
-      return;
-    peer.comparedRevision = Math.max(peer.comparedRevision, result.revision);
-    this.#record(etcd, result);
+      compareHashes(response, revision, store)
+    );
   }
 
   /** Resolves to undefined if the peer has no such hash, or does not respond. */
@@ -215,7 +223,9 @@ export class EtcdComparison implements PeriodicTask {
       const sinceMs = clock.monotonicMs();
       const hash = await remoteHashes
         .hashAt(peerURL, { cluster: cluster.id, revision })
-        .catch((error: unknown) => void logger.debug('failed hash kv request', { error }));
+        .catch((error: unknown): undefined => {
+          logger.debug('failed hash kv request', { error });
+        });
       const tookMs = clock.monotonicMs() - sinceMs;
       // A compaction's hash has the previous compact revision; a scan has the current one.
       const isStored = hash !== undefined && revision !== SCAN && hash.compactRevision < revision;
