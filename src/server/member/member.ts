@@ -211,17 +211,17 @@ export class Member implements MemberView {
       onTakenOver: () => void publisher.published.then(() => state.startCopies()),
       checkpointed: () => publisher.published.then(() => state.machine.state.buffer.flush()),
     });
-    this.etcdComparison = new EtcdComparison(options, {
-      ...ports,
-      member: this,
-      activeSince: (id) => parts.transport.activeSince(id),
-      events,
-      conditions,
-    });
+    this.etcdComparison = this.#newComparison(options, ports);
     const outvoted = this.#whenOutvoted();
     this.published = publisher.applied
       .then(() => this.divergence.start(this.tasks.periodic))
       .then(() => Promise.race([publisher.published, outvoted]));
+  }
+
+  #newComparison(options: MemberOptions, ports: MemberPorts): EtcdComparison {
+    const { events, conditions } = this;
+    const activeSince = (id: MemberId) => this.#parts.transport.activeSince(id);
+    return new EtcdComparison(options, { ...ports, member: this, activeSince, events, conditions });
   }
 
   /** A member that lacks restored data lacks the cluster version too, until it is repaired. */
