@@ -8,13 +8,14 @@ import { allowMethod, sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
 import type { PeerCounters } from '../peer-meters.ts';
 import { ByteQueue } from '../wire/byte-queue.ts';
+import { FRAME_BYTES_MAX } from '../wire/message-bytes.ts';
 import { takeMessage } from '../wire/message-stream.ts';
 import type { PeerCall } from './peer-call.ts';
 import { bodyChunks, closeAfterResponse } from './request-body.ts';
 import { addSender, checkClusterCompatibility } from './request-checks.ts';
 
-/** Maximum size of the MsgSnap, which holds the membership. The database is not limited here. */
-export const SNAPSHOT_MESSAGE_BYTES_MAX: number = 64 * 1024 * 1024;
+/** Maximum size of the MsgSnap, which holds etcd's whole v2 store. The database is not limited here. */
+export const SNAPSHOT_MESSAGE_BYTES_MAX: number = FRAME_BYTES_MAX;
 /** Maximum number of concurrent incoming snapshots. Another one gets 503. */
 export const SNAPSHOTS_RECEIVING_MAX = 4;
 

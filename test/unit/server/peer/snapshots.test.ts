@@ -274,6 +274,13 @@ describe('snapshot transfer between peers', () => {
     assert.equal(b.snapshots.saved.length, SNAPSHOTS_RECEIVING_MAX);
   });
 
+  it('a v2 store of more than 64 MiB in the message -> saved', async () => {
+    const metadata = SnapshotMetadata.create({ index: 9, term: 1 });
+    const snapshot = Snapshot.create({ metadata, data: new Uint8Array(65 << 20) });
+    const [status] = await post((req) => req.end(framed(snapshotMessage({ snapshot }))));
+    assert.deepEqual([status, b.snapshots.saved.length], [204, 1]);
+  });
+
   const length = Buffer.alloc(8);
   length.writeBigUInt64BE(BigInt(SNAPSHOT_MESSAGE_BYTES_MAX) + 1n);
   for (const [situation, body, expected] of [
