@@ -2,8 +2,8 @@
 import { equalBytes, readU64Be, writeU64Be } from '../base/bytes.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
-import { utf8Bytes, utf8Text } from '../base/utf8.ts';
-import { Role, User, WireError } from '../pb/index.ts';
+import { losslessBytes, losslessText, utf8Bytes } from '../base/utf8.ts';
+import { type MessageCodec, Reader, Role, User, WireError, Writer } from '../pb/index.ts';
 
 /** All rows of the three buckets. */
 export interface AuthBuckets {
@@ -24,6 +24,8 @@ export interface StoredAuth {
 
 const ENABLED = utf8Bytes('authEnabled');
 const REVISION = utf8Bytes('authRevision');
+/** Field 3 of User, length-delimited. */
+const ROLES_TAG = 26;
 
 /** Decodes the rows into objects that share no memory with them. Throws WireError if corrupt. */
 export function storedAuth({ auth, users, roles }: AuthBuckets): StoredAuth {
@@ -42,18 +44,26 @@ function storedRevision(value: Uint8Array): number {
   return readU64Be(value, 0);
 }
 
-function byName<Row>(
+function byName<Row extends object>(
   rows: Iterable<BackendRow>,
-  codec: { decode(bytes: Uint8Array): Row },
+  codec: MessageCodec<Row>,
 ): Map<string, Row> {
   const found = new Map<string, Row>();
-  for (const { key, value } of rows) {
-    const name = utf8Text(key);
-    if (name === undefined)
-      throw new WireError('WIRE_UTF8', 'a stored user or role name is not valid UTF-8');
-    found.set(name, codec.decode(Uint8Array.from(value)));
-  }
+  for (const { key, value } of rows)
+    found.set(losslessText(key), codec.decodeFrom(Reader.lenient(Uint8Array.from(value))));
   return found;
+}
+
+/** `User.encode`, but it keeps the bytes of a role name that is not UTF-8. The writer works backwards. */
+function encodeUser({ name, password, roles, options }: User): Uint8Array {
+  const writer = new Writer();
+  User.write(User.create({ options }), writer);
+  for (const role of roles.toReversed()) {
+    writer.bytes(losslessBytes(role));
+    writer.tag(ROLES_TAG);
+  }
+  User.write(User.create({ name, password }), writer);
+  return writer.finish();
 }
 
 export class AuthRows {
@@ -74,7 +84,7 @@ export class AuthRows {
   }
 
   putUser(user: User): void {
-    this.#writer.put(Bucket.authUsers, user.name, User.encode(user));
+    this.#writer.put(Bucket.authUsers, user.name, encodeUser(user));
   }
 
   removeUser(user: User): void {

@@ -3,11 +3,11 @@
  * fails throws AuthError and changes nothing. Permission checks return their error instead of
  * throwing it.
  */
-import { assert, defined } from '../base/assert.ts';
+import { assert } from '../base/assert.ts';
 import { fromBase64 } from '../base/base64.ts';
 import { compareBytes } from '../base/bytes.ts';
 import type { BucketWriter } from '../base/ports/bucket-writer.ts';
-import { utf8Bytes, utf8Text } from '../base/utf8.ts';
+import { losslessBytes, losslessText } from '../base/utf8.ts';
 import {
   type AuthRoleGrantPermissionRequest,
   type AuthRoleRevokePermissionRequest,
@@ -151,7 +151,7 @@ export class AuthStore {
     const { name, options = UserAddOptions.create({}) } = request;
     if (name === '') throw new AuthError('AUTH_USER_EMPTY', 'user name is empty');
     if (this.#users.has(name)) throw new AuthError('AUTH_USER_EXISTS', 'user name already exists');
-    const user = User.create({ name: utf8Bytes(name), options });
+    const user = User.create({ name: losslessBytes(name), options });
     this.#putUser(hasNoPassword(user) ? user : { ...user, password: passwordOf(request) });
     this.#bumpRevision();
   }
@@ -222,7 +222,7 @@ export class AuthStore {
   addRole(name: string): void {
     if (name === '') throw new AuthError('AUTH_ROLE_EMPTY', 'role name is empty');
     if (this.#roles.has(name)) throw new AuthError('AUTH_ROLE_EXISTS', 'role name already exists');
-    this.#putRole(Role.create({ name: utf8Bytes(name) }));
+    this.#putRole(Role.create({ name: losslessBytes(name) }));
     this.#bumpRevision();
   }
 
@@ -396,7 +396,7 @@ const EVERYTHING = Permission.create({
 });
 
 function nameOf({ name }: User | Role): string {
-  return defined(utf8Text(name), 'auth: a name must be valid UTF-8');
+  return losslessText(name);
 }
 
 function isRoot(user: User): boolean {
@@ -423,7 +423,7 @@ function passwordOf({ hashedPassword }: { readonly hashedPassword: string }): Ui
 /** Orders names as etcd does, by their UTF-8 bytes; JavaScript's order differs beyond U+FFFF. */
 function inByteOrder(names: readonly string[]): string[] {
   return names
-    .map((name) => ({ name, bytes: utf8Bytes(name) }))
+    .map((name) => ({ name, bytes: losslessBytes(name) }))
     .sort((a, b) => compareBytes(a.bytes, b.bytes))
     .map(({ name }) => name);
 }

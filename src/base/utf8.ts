@@ -54,6 +54,26 @@ export function* utf8Characters(bytes: Uint8Array): Generator<string | number, v
   }
 }
 
+/** A byte that is not valid UTF-8 is read as this plus the byte: a lone surrogate, as in PEP 383. */
+const ESCAPE = 0xdc00;
+
+/** Like {@link utf8Text} for any bytes, which {@link losslessBytes} restores. */
+export function losslessText(bytes: Uint8Array): string {
+  const escape = (one: string | number) =>
+    typeof one === 'string' ? one : String.fromCharCode(ESCAPE + one);
+  return utf8Text(bytes) ?? Array.from(utf8Characters(bytes), escape).join('');
+}
+
+export function losslessBytes(text: string): Uint8Array {
+  const bytes: number[] = [];
+  for (const character of text) {
+    const code = character.codePointAt(0) as number;
+    if (code >= ESCAPE + 0x80 && code <= ESCAPE + 0xff) bytes.push(code - ESCAPE);
+    else bytes.push(...utf8Bytes(character));
+  }
+  return Uint8Array.from(bytes);
+}
+
 function isAscii(bytes: Uint8Array): boolean {
   for (let i = 0; i < bytes.length; i++) if ((bytes[i] as number) >= 0x80) return false;
   return true;

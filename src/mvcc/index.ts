@@ -35,7 +35,7 @@ export {
 export { readsRow } from './txn/compare.ts';
 export { delimited, encodeResponse, responseBytes } from './txn/long-responses.ts';
 export { type NamedKeys, readsPrevious } from './txn/previous-values.ts';
-export { isReadTxn, isSerializableTxn } from './txn/txn-request.ts';
+export { isReadTxn, isSerializableTxn, txnsIn } from './txn/txn-request.ts';
 export { type Usage, usedBytes, type VisitUsage, walkUsage } from './usage/key-usage.ts';
 export { type PrefixShare, PrefixShares, prefixText } from './usage/prefix-shares.ts';
 export { UsageReporter } from './usage/usage-reporter.ts';

@@ -80,7 +80,9 @@ function readOne(field: Field): string[] {
   return [
     ...prepare,
     '        const outer = r.enter();',
-    `        merge${type}(${value}, r);`,
+    field.recursive
+      ? `        r.recurse(merge${type}, ${value});`
+      : `        merge${type}(${value}, r);`,
     '        r.leave(outer);',
     ...(repeated ? [`        ${target}.push(item);`] : []),
   ];

@@ -34,6 +34,8 @@ export interface Field {
   /** A message kept in its encoding: `[lazy = true]`. */
   readonly lazy: boolean;
   readonly oneof: string | undefined;
+  /** A member of a oneof whose type lists the oneof's own message, as a nested txn does. */
+  readonly recursive: boolean;
   /** A string that must be UTF-8: all but those of proto2. */
   readonly checked: boolean;
   readonly comment: string | undefined;
@@ -143,6 +145,10 @@ function readField(field: protobuf.Field, proto2: boolean): Field {
     counter,
     lazy,
     oneof,
+    recursive:
+      oneof !== undefined &&
+      resolved instanceof protobuf.Type &&
+      resolved.fieldsArray.some(({ resolvedType }) => resolvedType === field.parent),
     checked: !proto2,
     comment: field.comment ?? undefined,
   };

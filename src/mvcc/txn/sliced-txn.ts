@@ -31,12 +31,18 @@ import type { ScanPart } from '../range/scan.ts';
 import { SLICE_BYTES_MAX } from '../slice-size.ts';
 import { CompareScan } from './compare-scan.ts';
 import { PrevKvResponse, PrevKvsResponse } from './long-responses.ts';
-import type { DecidedTxn, ExecutorParts, TxnExecutor } from './txn-executor.ts';
+import type { ExecutorParts, TxnExecutor } from './txn-executor.ts';
 import { TxnSlice } from './txn-slice.ts';
 import { MISS, type WriteTxn } from './write-txn.ts';
 
 /** An entry is always applied completely, even if its client cancels. */
 const WAITING_CLIENT = { cancelled: false };
+
+/** Operations, and at the same positions their responses, which are empty until they have run. */
+interface Operations {
+  readonly ops: RequestOp[];
+  readonly responses: ResponseOp[];
+}
 
 /** Applies one entry: one of the public methods is called, once, and commits the txn. */
 export class SlicedTxn {
@@ -55,12 +61,13 @@ export class SlicedTxn {
 
   *txn(request: TxnRequest): Steps<OrMvccError<TxnResponse>> {
     const { counters } = this.#parts;
-    const decided = yield* this.#decide(request);
+    const decided: Operations = { ops: [], responses: [] };
+    const response = yield* this.#decide(request, decided);
     counters.end();
-    const error = this.#executor.check(decided);
+    const error = this.#executor.check(decided.ops);
     if (error !== undefined) return error;
     counters.begin();
-    const response = yield* this.#execute(decided);
+    yield* this.#execute(decided);
     response.header = this.#commit();
     return response;
   }
@@ -104,7 +111,30 @@ export class SlicedTxn {
     return ResponseHeader.create({ revision: this.#txn.commit() });
   }
 
-  *#decide({ compare, success, failure }: TxnRequest): Steps<DecidedTxn> {
+  /**
+   * Evaluates all compares, adds the operations on the chosen path to `decided`, and returns the
+   * response that they will fill. It does not recurse, since etcd can commit a txn of any depth.
+   */
+  *#decide(request: TxnRequest, decided: Operations): Steps<TxnResponse> {
+    const stack: Operations = { ops: [], responses: [] };
+    const outermost = yield* this.#pushBranch(request, stack);
+    for (let op = stack.ops.pop(); op !== undefined; op = stack.ops.pop()) {
+      const response = stack.responses.pop() as ResponseOp;
+      if (op.requestTxn === undefined) {
+        decided.ops.push(op);
+        decided.responses.push(response);
+        continue;
+      }
+      this.#slice.add(1);
+      const nested = yield* this.#pushBranch(op.requestTxn, stack);
+      // Encoding a response recurses. Only this member's own clients are limited in depth.
+      if (this.#txn.isAwaited) response.responseTxn = nested;
+    }
+    return outermost;
+  }
+
+  /** Pushes the branch that the compares choose, with its first operation on top. */
+  *#pushBranch({ compare, success, failure }: TxnRequest, stack: Operations): Steps<TxnResponse> {
     const { counters, ranges } = this.#parts;
     if (this.#slice.isFull) yield* this.#slice.pause();
     const compares = new CompareScan(ranges.sources, compare);
@@ -113,33 +143,29 @@ export class SlicedTxn {
     counters.ranges += compares.evaluated;
     const succeeded = compares.failed === Infinity;
     const ops = succeeded ? success : failure;
-    const nested: (DecidedTxn | undefined)[] = [];
-    for (const { requestTxn } of ops) {
-      nested.push(requestTxn === undefined ? undefined : yield* this.#decide(requestTxn));
+    const responses = ops.map(() => ResponseOp.create());
+    for (let at = ops.length - 1; at >= 0; at--) {
+      stack.ops.push(ops[at] as RequestOp);
+      stack.responses.push(responses[at] as ResponseOp);
     }
-    return { succeeded, ops, nested };
+    // The outermost header is filled in at the end; those of nested txns stay empty.
+    return TxnResponse.create({ header: ResponseHeader.create(), succeeded, responses });
   }
 
-  *#execute({ succeeded, ops, nested }: DecidedTxn): Steps<TxnResponse> {
-    const responses: ResponseOp[] = [];
+  *#execute({ ops, responses }: Operations): Steps {
     for (let at = 0; at < ops.length; at++) {
       if (this.#slice.isFull) yield* this.#slice.pause();
       const { requestRange, requestPut, requestDeleteRange } = ops[at] as RequestOp;
-      const decided = nested[at];
-      const response = ResponseOp.create();
+      const response = responses[at] as ResponseOp;
       this.#slice.add(1);
-      if (decided !== undefined) response.responseTxn = yield* this.#execute(decided);
-      else if (requestRange !== undefined) {
+      if (requestRange !== undefined) {
         if (this.#txn.isAwaited) response.responseRange = yield* this.#range(requestRange);
       } else if (requestPut !== undefined) {
         response.responsePut = this.#spooledIfLong(yield* this.#put(requestPut));
       } else if (requestDeleteRange !== undefined) {
         response.responseDeleteRange = yield* this.#deleteRange(requestDeleteRange);
       }
-      responses.push(response);
     }
-    // The outermost header is filled in at the end; those of nested txns stay empty.
-    return TxnResponse.create({ header: ResponseHeader.create(), succeeded, responses });
   }
 
   *#range(request: RangeRequest): Steps<RangeResponse> {

@@ -22,14 +22,6 @@ import type { StoreCounters } from '../store-counters.ts';
 import { type PreviousValues, readsPrevious } from './previous-values.ts';
 import { MISS, type WriteTxn } from './write-txn.ts';
 
-/** A txn whose compares are evaluated: the branch to run, and the same for each nested txn. */
-export interface DecidedTxn {
-  readonly succeeded: boolean;
-  readonly ops: readonly RequestOp[];
-  /** The nested txns by position in `ops`; undefined for other operations. */
-  readonly nested: readonly (DecidedTxn | undefined)[];
-}
-
 export interface ExecutorParts {
   readonly index: KeyIndex;
   readonly leases: LeaseAttacher;
@@ -46,17 +38,16 @@ export class TxnExecutor {
     this.parts = parts;
   }
 
-  /** The error of the first operation on the chosen path that cannot run. */
-  check({ ops, nested }: DecidedTxn): MvccError | undefined {
-    for (const [i, op] of ops.entries()) {
-      const error = this.#checkOp(op, nested[i]);
+  /** The error of the first operation that cannot run. Nested txns must have been resolved. */
+  check(ops: readonly RequestOp[]): MvccError | undefined {
+    for (const op of ops) {
+      const error = this.#checkOp(op);
       if (error !== undefined) return error;
     }
     return undefined;
   }
 
-  #checkOp(op: RequestOp, nested: DecidedTxn | undefined): MvccError | undefined {
-    if (nested !== undefined) return this.check(nested);
+  #checkOp(op: RequestOp): MvccError | undefined {
     if (op.requestRange !== undefined) return this.#checkRange(op.requestRange);
     if (op.requestPut !== undefined) return this.checkPut(op.requestPut);
     return undefined;

@@ -43,8 +43,6 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
   constructor(executor: TxnExecutor, request: TxnRequest, reading: Reading) {
     const { compare, success, failure } = request;
     const { sources } = executor.parts.ranges;
-    const check = (ops: readonly RequestOp[]) =>
-      executor.check({ succeeded: true, ops, nested: [] });
     this.isPoint =
       compare.length + success.length + failure.length <= POINT_KEYS_MAX &&
       [...compare, ...rangesOf(request)].every(({ rangeEnd }) => rangeEnd.length === 0);
@@ -52,7 +50,7 @@ export class TxnScan implements Scan<OrMvccError<TxnResponse>> {
     this.#request = request;
     this.#reading = reading;
     this.#header = ResponseHeader.create({ revision: sources.revisions.current });
-    this.#errors = { success: check(success), failure: check(failure) };
+    this.#errors = { success: executor.check(success), failure: executor.check(failure) };
     this.#compares = new CompareScan(sources, compare);
     this.#parts = [this.#compares];
   }

@@ -883,7 +883,7 @@ export function mergeRequestOp(m: RequestOp, r: Reader): void {
         m.requestDeleteRange = undefined;
         if (m.requestTxn === undefined) m.requestTxn = newTxnRequest();
         const outer = r.enter();
-        mergeTxnRequest(m.requestTxn, r);
+        r.recurse(mergeTxnRequest, m.requestTxn);
         r.leave(outer);
         break;
       }
@@ -1001,7 +1001,7 @@ export function mergeResponseOp(m: ResponseOp, r: Reader): void {
         m.responseDeleteRange = undefined;
         if (m.responseTxn === undefined) m.responseTxn = newTxnResponse();
         const outer = r.enter();
-        mergeTxnResponse(m.responseTxn, r);
+        r.recurse(mergeTxnResponse, m.responseTxn);
         r.leave(outer);
         break;
       }

@@ -20,20 +20,24 @@ const SECRETS: ReadonlySet<string> = new Set([
  * passwords and tokens are omitted.
  */
 export function messageText<T extends object>(codec: MessageCodec<T>, message: T): string {
-  const text = fieldsText(codec, message);
+  const text = appendFields('', codec, message);
   return text.length <= MESSAGE_TEXT_CHARACTERS_MAX
     ? text
     : `${text.slice(0, MESSAGE_TEXT_CHARACTERS_MAX)}...`;
 }
 
-function fieldsText(codec: MessageCodec<object>, message: object): string {
+/** Stops at the maximum length, which also bounds the recursion. */
+function appendFields(before: string, codec: MessageCodec<object>, message: object): string {
   const properties = new Map<string, unknown>(Object.entries(message));
-  let text = '';
+  let text = before;
   for (const field of codec.fields) {
     const value = properties.get(field.name);
     for (const one of Array.isArray(value) ? value : [value]) {
       if (text.length > MESSAGE_TEXT_CHARACTERS_MAX) return text;
-      if (!isLeftOut(field, one)) text += fieldText(field, one);
+      if (isLeftOut(field, one)) continue;
+      if (field.message === undefined || one instanceof Uint8Array) text += fieldText(field, one);
+      else
+        text = `${appendFields(`${text}${field.protoName}:<`, field.message(), one as object)}> `;
     }
   }
   return text;
@@ -45,15 +49,12 @@ function isLeftOut({ protoName, presence }: FieldDescriptor, value: unknown): bo
   return value instanceof Uint8Array ? value.length === 0 : !value;
 }
 
-function fieldText({ protoName, message, values, lazy }: FieldDescriptor, value: unknown): string {
+function fieldText({ protoName, values, lazy }: FieldDescriptor, value: unknown): string {
   if (value instanceof Uint8Array) {
     const isHidden = protoName === 'value' || lazy === true;
     return `${protoName}${isHidden ? `_size:${value.length}` : `:${quoted(value)}`} `;
   }
   if (typeof value === 'string') return `${protoName}:${quoted(utf8Bytes(value))} `;
-  if (typeof value === 'object' && value !== null && message !== undefined) {
-    return `${protoName}:<${fieldsText(message(), value)}> `;
-  }
   const name = Object.entries(values ?? {}).find(([, number]) => number === value)?.[0];
   return `${protoName}:${name ?? String(value)} `;
 }

@@ -1,14 +1,14 @@
 /**
  * Reads the protobuf wire format, https://protobuf.dev/programming-guides/encoding/. It rejects the
- * malformed input that etcd 3.6's Go decoder rejects.
+ * malformed input that etcd 3.7's Go decoder rejects.
  */
 import { latin1 } from '../../base/bytes.ts';
 import { int64Of, uint64Of } from '../../base/halves.ts';
-import { utf8Text } from '../../base/utf8.ts';
+import { losslessText, utf8Text } from '../../base/utf8.ts';
 import { WireError } from './wire-error.ts';
 
 /**
- * Maximum nesting of messages or groups; deeper input throws WIRE_DEPTH. Go allows 10,000, but each
+ * Maximum nesting in a client's message; deeper input throws WIRE_DEPTH. Go allows 10,000, but each
  * level costs stack, here and in code that walks the result. Node's default stack overflows at
  * about 7,000 levels, so this leaves a sevenfold margin.
  */
@@ -18,6 +18,9 @@ const FIELD_NUMBER_MAX = 0x1fff_ffff;
 const TWO_TO_32 = 0x1_0000_0000;
 
 const WireType = { varint: 0, fixed64: 1, delimited: 2, groupStart: 3, groupEnd: 4, fixed32: 5 };
+
+type Merge<Message> = (message: Message, reader: Reader) => void;
+type Postponed = readonly [merge: Merge<never>, message: unknown, start: number, end: number];
 
 /**
  * A cursor over one message. Methods throw {@link WireError}, after which the reader is unusable.
@@ -29,6 +32,9 @@ export class Reader {
   /** End of the innermost message being read, exclusive. Invariant: at <= end <= bytes.length. */
   #end: number;
   #depth = 0;
+  #isLenient = false;
+  /** The nested messages that the outermost {@link recurse} has yet to read. */
+  #postponed: Postponed[] | undefined;
   /** Halves of the last varint read by #varint, as unsigned 32-bit numbers. */
   #low = 0;
   #high = 0;
@@ -40,10 +46,14 @@ export class Reader {
     this.#end = end;
   }
 
-  /** Reads a message that wraps others, each of which may be as deep as if it were read alone. */
-  static ofEnvelope(bytes: Uint8Array): Reader {
+  /**
+   * Reads replicated data, which a member must accept if any etcd did. Up to 3.6, etcd limits
+   * nesting only by `--max-txn-ops`, does not validate strings, and passes on unknown fields that it
+   * has hardly checked. Invalid UTF-8 is read with {@link losslessText}.
+   */
+  static lenient(bytes: Uint8Array): Reader {
     const reader = new Reader(bytes);
-    reader.#depth = -1;
+    reader.#isLenient = true;
     return reader;
   }
 
@@ -62,6 +72,8 @@ export class Reader {
       }
     }
     this.#varint();
+    if (this.#high !== 0 && this.#isLenient)
+      return ((FIELD_NUMBER_MAX << 3) | (this.#low & 7)) >>> 0;
     const number = this.#low >>> 3;
     if (this.#high !== 0 || number === 0) {
       throw new WireError('WIRE_FIELD_NUMBER', `field number must be in [1, ${FIELD_NUMBER_MAX}]`);
@@ -83,6 +95,27 @@ export class Reader {
   /** Returns to the outer message. Call it once `done` is true. */
   leave(outerEnd: number): void {
     this.#depth--;
+    this.#end = outerEnd;
+  }
+
+  /**
+   * Reads the entered message, which can contain its own type. A lenient reader reads such messages
+   * one after another, so that their depth costs no stack.
+   */
+  recurse<Message>(merge: Merge<Message>, message: Message): void {
+    if (!this.#isLenient) return merge(message, this);
+    const outerEnd = this.#end;
+    const entered: Postponed = [merge, message, this.#at, outerEnd];
+    if (this.#postponed === undefined) {
+      this.#postponed = [entered];
+      for (const [mergeNext, next, start, end] of this.#postponed) {
+        this.#at = start;
+        this.#end = end;
+        mergeNext(next as never, this);
+      }
+      this.#postponed = undefined;
+    } else this.#postponed.push(entered);
+    this.#at = outerEnd;
     this.#end = outerEnd;
   }
 
@@ -136,6 +169,7 @@ export class Reader {
   }
 
   string(): string {
+    if (this.#isLenient) return losslessText(this.bytes());
     const text = utf8Text(this.bytes());
     if (text === undefined) throw new WireError('WIRE_UTF8', 'string is not valid UTF-8');
     return text;
@@ -170,7 +204,8 @@ export class Reader {
         this.#advance(this.#length());
         return;
       case WireType.groupStart:
-        this.#skipGroup(tag >>> 3);
+        if (this.#isLenient) this.#skipUncheckedGroup();
+        else this.#skipGroup(tag >>> 3);
         return;
       case WireType.groupEnd:
         throw new WireError('WIRE_GROUP', `end of group ${tag >>> 3} without a start`);
@@ -189,6 +224,17 @@ export class Reader {
     const end = ((number << 3) | WireType.groupEnd) >>> 0;
     for (let tag = this.tag(); tag !== end; tag = this.tag()) this.#skip(tag);
     this.#depth--;
+  }
+
+  /** Ignores field numbers, so any end matches any start. */
+  #skipUncheckedGroup(): void {
+    for (let open = 1; open > 0; ) {
+      this.#varint();
+      const type = this.#low & 7;
+      if (type === WireType.groupStart) open++;
+      else if (type === WireType.groupEnd) open--;
+      else this.#skip(type);
+    }
   }
 
   #advance(length: number): void {
@@ -220,7 +266,8 @@ export class Reader {
         low |= part << 28;
         high = part >>> 4;
       } else if (shift < 63) high |= part << (shift - 32);
-      else if (byte > 1) throw new WireError('WIRE_VARINT', 'varint is longer than 64 bits');
+      else if (byte > (this.#isLenient ? 0x7f : 1))
+        throw new WireError('WIRE_VARINT', 'varint is longer than 64 bits');
       else high |= byte << 31;
     }
     this.#at = at;

@@ -54,7 +54,8 @@ const COMMANDS: { readonly [Kind in AuthKind]: Command<Kind> } = {
     },
   },
   authUserAdd: rootCommand((auth, request) => {
-    checkHashed(request);
+    // etcd neither hashes nor removes a password that it will ignore.
+    if (request.options?.noPassword !== true) checkHashed(request);
     auth.addUser(request);
   }),
   authUserGet: {

@@ -102,8 +102,7 @@ export function decodeEntry(data: Uint8Array): LoggedRequest | undefined {
  * InternalRaftRequest, which has a field for every kind of request. Returns undefined otherwise.
  */
 function decodeFastPath(data: Uint8Array): LoggedRequest | undefined {
-  // A request that the API could decode must be decodable here, or its entry stops every member.
-  const reader = Reader.ofEnvelope(data);
+  const reader = Reader.lenient(data);
   let header: RequestHeader | undefined;
   let found: AnyRequest | undefined;
   while (!reader.done) {
@@ -176,7 +175,7 @@ function identityOf({ username, authRevision }: RequestHeader): Identity {
 export function decodeRequest(data: Uint8Array): InternalRaftRequest | V2Request {
   let request: InternalRaftRequest;
   try {
-    request = InternalRaftRequest.decodeFrom(Reader.ofEnvelope(data));
+    request = InternalRaftRequest.decodeFrom(Reader.lenient(data));
   } catch (error) {
     if (!(error instanceof WireError)) throw error;
     return V2Request.decode(data);

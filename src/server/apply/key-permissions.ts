@@ -5,6 +5,7 @@
 import type { AuthError, Identity, KeyAccess, KeyRange } from '../../auth/index.ts';
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { LeaseId } from '../../base/ids.ts';
+import { txnsIn } from '../../mvcc/index.ts';
 import type {
   DeleteRangeRequest,
   PutRequest,
@@ -30,7 +31,7 @@ export function keyDenial({ kind, request }: KeyRequest, identity: Identity, sta
     case 'put':
       return checks.put(request);
     case 'txn':
-      return checks.txn(request);
+      return firstDenial(txnsIn(request), (txn) => checks.txn(txn));
     case 'deleteRange':
       return checks.deleteRange(request);
     case 'leaseRevoke':
@@ -79,6 +80,7 @@ class KeyPermissions {
     );
   }
 
+  /** Leaves out nested txns. */
   txn({ compare, success, failure }: TxnRequest): Denial {
     return (
       firstDenial(compare, (one: KeyRange) => this.#access.readDenial(one)) ??
@@ -87,11 +89,10 @@ class KeyPermissions {
     );
   }
 
-  #op({ requestRange, requestPut, requestDeleteRange, requestTxn }: RequestOp): Denial {
+  #op({ requestRange, requestPut, requestDeleteRange }: RequestOp): Denial {
     if (requestRange !== undefined) return this.#access.readDenial(requestRange);
     if (requestPut !== undefined) return this.put(requestPut);
-    if (requestDeleteRange !== undefined) return this.deleteRange(requestDeleteRange);
-    return requestTxn === undefined ? undefined : this.txn(requestTxn);
+    return requestDeleteRange === undefined ? undefined : this.deleteRange(requestDeleteRange);
   }
 
   /** Requires read permission on all keys of the lease. An unknown lease passes. */

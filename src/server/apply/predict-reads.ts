@@ -1,6 +1,6 @@
 /** Names the keys of committed entries before they are applied. A wrong guess only costs time. */
 import type { Lessor } from '../../lease/index.ts';
-import { type NamedKeys, readsPrevious, readsRow } from '../../mvcc/index.ts';
+import { type NamedKeys, readsPrevious, readsRow, txnsIn } from '../../mvcc/index.ts';
 import { type Entry, EntryType, type TxnRequest, WireError } from '../../pb/index.ts';
 import { decodeEntry } from './entry-data.ts';
 import { UnsupportedEntryError } from './entry-errors.ts';
@@ -15,7 +15,8 @@ export function* predictReads(
     const logged = loggedRequestOf(entry);
     if (logged?.kind === 'put')
       yield [logged.request, readsPrevious(logged.request, isAwaited(logged))];
-    else if (logged?.kind === 'txn') yield* keysOfTxn(logged.request, isAwaited(logged));
+    else if (logged?.kind === 'txn')
+      for (const txn of txnsIn(logged.request)) yield* keysOfTxn(txn, isAwaited(logged));
     else if (logged?.kind === 'deleteRange')
       yield [logged.request, logged.request.prevKv && isAwaited(logged)];
     else if (logged?.kind === 'leaseRevoke' && lessor.exists(logged.request.ID))
@@ -23,17 +24,16 @@ export function* predictReads(
   }
 }
 
-/** Both branches. */
+/** Both branches, without nested txns. */
 function* keysOfTxn(
   { compare, success, failure }: TxnRequest,
   isAwaited: boolean,
 ): Iterable<NamedKeys> {
   for (const one of compare) if (readsRow(one)) yield [one, true];
   for (const op of [...success, ...failure]) {
-    const { requestPut, requestDeleteRange: deletion, requestRange: range, requestTxn } = op;
+    const { requestPut, requestDeleteRange: deletion, requestRange: range } = op;
     if (requestPut !== undefined) yield [requestPut, readsPrevious(requestPut, isAwaited)];
     else if (deletion !== undefined) yield [deletion, deletion.prevKv && isAwaited];
-    else if (requestTxn !== undefined) yield* keysOfTxn(requestTxn, isAwaited);
     else if (range !== undefined && isAwaited && !range.countOnly && !range.keysOnly)
       yield [range, true];
   }

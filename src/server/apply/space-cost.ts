@@ -1,4 +1,5 @@
 /** The cost of a request against the backend quota, as in etcd: key, value and an overhead. */
+import { txnsIn } from '../../mvcc/index.ts';
 import type { PutRequest, RequestOp, TxnRequest } from '../../pb/index.ts';
 import type { AnyRequest } from './requests.ts';
 
@@ -42,15 +43,24 @@ function putCost({ key, value }: PutRequest): number {
 }
 
 /** Charges for the larger branch, whichever will run. */
-function txnCost({ success, failure }: TxnRequest): number {
-  return Math.max(branchCost(success), branchCost(failure));
+function txnCost(txn: TxnRequest): number {
+  let costs: Map<TxnRequest, number> | undefined;
+  let cost = 0;
+  for (const one of txnsIn(txn).reverse()) {
+    cost = Math.max(branchCost(one.success, costs), branchCost(one.failure, costs));
+    if (one !== txn) (costs ??= new Map()).set(one, cost);
+  }
+  return cost;
 }
 
-function branchCost(ops: readonly RequestOp[]): number {
+function branchCost(
+  ops: readonly RequestOp[],
+  nestedCosts?: ReadonlyMap<TxnRequest, number>,
+): number {
   let cost = 0;
   for (const { requestPut, requestTxn } of ops) {
     if (requestPut !== undefined) cost += putCost(requestPut);
-    if (requestTxn !== undefined) cost += txnCost(requestTxn);
+    if (requestTxn !== undefined) cost += nestedCosts?.get(requestTxn) ?? 0;
   }
   return cost;
 }

@@ -335,10 +335,10 @@ describe('auth store: permission checks', () => {
 });
 
 describe('auth store: corrupt rows', () => {
-  it('a malformed user, a non-UTF-8 name or a truncated revision -> WireError', () => {
+  it('a malformed user or role, or a truncated revision -> WireError', () => {
     for (const [bucket, key, value] of [
       [Bucket.authUsers, 'a', '\xff'],
-      [Bucket.authRoles, '\xff', ''],
+      [Bucket.authRoles, 'a', '\xff'],
       [Bucket.auth, 'authRevision', '\x01'],
     ] as const) {
       const rows = new FakeAuthBuckets();

@@ -3,7 +3,7 @@ import { readU64Be } from '../../../base/bytes.ts';
 import { CodedError } from '../../../base/coded-error.ts';
 import { utf8Text } from '../../../base/utf8.ts';
 import { readRevisionKey } from '../../../mvcc/index.ts';
-import { AlarmMember, AlarmType, Lease, Role, User } from '../../../pb/index.ts';
+import { AlarmMember, AlarmType, Lease, Reader, Role, User } from '../../../pb/index.ts';
 import { parseConfState } from '../../apply/conf-state-json.ts';
 import { parseDowngrade } from '../../cluster/downgrade.ts';
 import { type ClusterMember, hexId, parseMember } from '../../cluster/member.ts';
@@ -101,11 +101,11 @@ const CHECKS: Readonly<Record<string, CheckRow>> = {
     if (name === 'authRevision') counter(value);
   },
   authRoles: ({ key, value }, facts) => {
-    checkName(key, Role.decode(value).name);
+    checkName(key, Role.decodeFrom(Reader.lenient(value)).name);
     facts.roles++;
   },
   authUsers: ({ key, value }, facts) => {
-    checkName(key, User.decode(value).name);
+    checkName(key, User.decodeFrom(Reader.lenient(value)).name);
     facts.users++;
   },
   cluster: ({ key, value }, facts) => {
