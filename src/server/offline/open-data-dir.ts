@@ -6,7 +6,7 @@
  * file locks, on systems that list them.
  */
 
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { LogIndex } from '../../base/ids.ts';
 import { type Backend, BackendError } from '../../base/ports/backend.ts';
 import { utf8Text } from '../../base/utf8.ts';
@@ -14,6 +14,7 @@ import { BboltError, BboltFile } from '../../bbolt/index.ts';
 import { readPointer } from '../backend/state-dir-pointer.ts';
 import { backendSource, type DatabaseSource } from '../snapshot/backend-source.ts';
 import { readAnyFacts } from '../snapshot/snapshot-facts.ts';
+import { dataNearby } from '../storage/data-nearby.ts';
 import { fileSource } from './database-source.ts';
 import { InUseError, OfflineError } from './errors.ts';
 import type { StoppedPorts } from './ports.ts';
@@ -77,7 +78,12 @@ export async function layoutOf(paths: DataDirPaths, ports: StoppedPorts): Promis
   const hasDatabase = files.stat(paths.database) !== undefined;
   if (!hasOwn && !hasDatabase) {
     const text = `stat ${paths.database}: no such file or directory`;
-    throw new OfflineError('OFFLINE_REFUSED', text);
+    const [found] = dataNearby(resolve(paths.dataDir), files);
+    const hint =
+      found === undefined
+        ? undefined
+        : `${found} has a member's data; is that the intended --data-dir?`;
+    throw Object.assign(new OfflineError('OFFLINE_REFUSED', text), { hint });
   }
   if (!hasDatabase) return 'etcd-ts';
   if (!hasOwn) return 'etcd';
