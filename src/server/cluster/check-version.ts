@@ -1,6 +1,6 @@
 import { CLUSTER_VERSION } from './release.ts';
 import { ServerError } from './server-error.ts';
-import { CLUSTER_VERSION_UNDECIDED, isLower, versionText } from './versions.ts';
+import { isDecided, isLower } from './versions.ts';
 
 /** The lowest supported cluster version. Older members cannot apply this server's proposals. */
 export const CLUSTER_VERSION_MIN = '3.5.0';
@@ -20,8 +20,7 @@ export function checkServerVersion(clusterVersion: string | undefined, isAlone =
 
 /** Whether the cluster version is decided and too low for this server. */
 export function isTooOld(clusterVersion: string | undefined, isAlone: boolean): boolean {
-  const isDecided = isLower(versionText(CLUSTER_VERSION_UNDECIDED), clusterVersion);
-  return isDecided && isLower(clusterVersion, versionMin(isAlone));
+  return isDecided(clusterVersion) && isLower(clusterVersion, versionMin(isAlone));
 }
 
 function versionMin(isAlone: boolean): string {

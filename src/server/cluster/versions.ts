@@ -54,6 +54,10 @@ export function minorText(version: string): string {
 /** The placeholder cluster version until all members have reported their server versions. */
 export const CLUSTER_VERSION_UNDECIDED: Version = { major: 3, minor: 0 };
 
+export function isDecided(version: string | undefined): version is string {
+  return isLower(versionText(CLUSTER_VERSION_UNDECIDED), version);
+}
+
 /** The inputs for deciding the next cluster version. */
 export interface VersionFacts {
   /** The cluster version; undefined until it is decided. */
@@ -97,12 +101,14 @@ export function peerServerVersion(limit: string | undefined, cluster: string | u
 /** The oldest etcd that the data can be converted for. */
 const ROLLBACK_VERSION_MIN = '3.5.0';
 
-/** How to keep or regain a way back to etcd, for a cluster that is about to rise from `version`. */
-export function rollbackAdvice(version: string): string {
+/** How to keep or regain a way back to etcd, for a cluster that is about to rise from `version` to `limit`. */
+export function rollbackAdvice(version: string, limit: string): string {
   const old = minorText(version);
   if (isLower(version, ROLLBACK_VERSION_MIN)) {
     const oldest = minorText(ROLLBACK_VERSION_MIN);
-    return `only a snapshot that etcd ${old} has saved leads back to it; --max-cluster-version=${oldest} keeps a way back to etcd ${oldest}`;
+    const snapshot = `only a snapshot that etcd ${old} has saved leads back to it`;
+    if (isSameMinor(limit, ROLLBACK_VERSION_MIN)) return snapshot;
+    return `${snapshot}; --max-cluster-version=${oldest} keeps a way back to etcd ${oldest}`;
   }
   return (
     `set --max-cluster-version=${old} for a trial period; to go back after the rise, run ` +

@@ -2,11 +2,20 @@
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '../../base/error-text.ts';
 import { readRootPassword } from '../authn/root-password.ts';
-import { type ClusterMember, hexId } from '../cluster/member.ts';
+import { CLUSTER_VERSION_MIN } from '../cluster/check-version.ts';
+import { type ClusterMember, nameOf } from '../cluster/member.ts';
 import { CLUSTER_VERSION } from '../cluster/release.ts';
-import { isLower, minorText, rollbackAdvice } from '../cluster/versions.ts';
+import {
+  isDecided,
+  isLower,
+  type MemberVersions,
+  minorText,
+  nextClusterVersion,
+  rollbackAdvice,
+} from '../cluster/versions.ts';
 import type { Config } from '../config/config.ts';
-import type { RemoteCluster } from '../storage/remote-cluster.ts';
+import type { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
+import { warnOfOldReleases } from '../start/preconditions.ts';
 import type { EtcdData } from './check-data.ts';
 import type { Report } from './report.ts';
 
@@ -14,8 +23,21 @@ export const PEER_TIMEOUT_MS = 3000;
 /** Go's and OpenSSL's texts for a handshake that either side has rejected. */
 const TLS_FAILURE = /\b(?:tls|x509): |certificate|SSL routines/;
 
+/** A young cluster has not decided its version, and will take that of its oldest member. */
+export function currentVersion(
+  stored: string | undefined,
+  reported: readonly MemberVersions[],
+): string | undefined {
+  const oldest = nextClusterVersion({
+    current: undefined,
+    servers: reported.map(({ server }) => server),
+  });
+  return [stored, ...reported.map(({ cluster }) => cluster), oldest].find(isDecided);
+}
+
 export function checkVersion(version: string | undefined, config: Config, report: Report): void {
-  if (version === undefined) return;
+  if (version === undefined)
+    return report.skip('version: neither the data nor a member has the cluster version');
   const limit = config.maxClusterVersion ?? CLUSTER_VERSION;
   const text = `version: the cluster is at ${minorText(version)}`;
   if (isLower(limit, version)) {
@@ -23,31 +45,87 @@ export function checkVersion(version: string | undefined, config: Config, report
   } else if (isLower(version, limit)) {
     report.warn(
       `${text}, and will rise to ${minorText(limit)} once all members have migrated. The old etcd ` +
-        `cannot start after that: ${rollbackAdvice(version)}`,
+        `cannot start after that: ${rollbackAdvice(version, limit)}`,
     );
   } else report.ok(`${text}, and stays there`);
 }
 
-/** Requests each member's version, which also tests the peer certificates of both sides. */
+/** Checks each member's release and health, which also tests the peer certificates of both sides. */
 export async function checkPeers(
   members: readonly ClusterMember[],
-  remote: RemoteCluster,
+  {
+    config,
+    data,
+    remote,
+  }: { config: Config; data: EtcdData | undefined; remote: HttpRemoteCluster },
   report: Report,
-): Promise<void> {
-  const requests = members.map(({ peerURLs }) =>
-    Promise.any(peerURLs.map((url) => remote.versions(url, PEER_TIMEOUT_MS))),
-  );
-  for (const [at, result] of (await Promise.allSettled(requests)).entries()) {
-    const { name, id } = members[at] as ClusterMember;
-    const topic = `member ${JSON.stringify(name || hexId(id))}`;
-    if (result.status === 'fulfilled') {
-      report.ok(`${topic}: reports version ${JSON.stringify(result.value.server)}`);
-      continue;
-    }
-    const causes = (result.reason as AggregateError).errors.map(messageOf).join('; ');
+): Promise<MemberVersions[]> {
+  const states = await Promise.all(members.map((member) => stateOf(member, remote)));
+  for (const state of states) reportState(state, report);
+  const responding = states.filter(({ versions }) => versions !== undefined);
+  const voters = states.filter(({ member }) => !member.isLearner);
+  const staying = voters.filter(({ member, isHealthy }) => isHealthy && member.id !== data?.local);
+  const isVoter = voters.some(({ member }) => member.id === data?.local);
+  if (isVoter && voters.length > 1 && staying.length <= voters.length / 2)
+    report.warn(
+      `quorum: while this member is stopped, only ${staying.length} of ${voters.length} voters are healthy, and the cluster does not serve`,
+    );
+  // Only etcd's database shows that auth is off.
+  if (data?.isAuthEnabled !== false || config.rootPasswordFile !== '')
+    await warnOfOldReleases(
+      responding.map(({ member }) => member),
+      PEER_TIMEOUT_MS,
+      { remote, logger: report.logger },
+    );
+  return states.flatMap(({ versions }) => versions ?? []);
+}
+
+interface PeerState {
+  readonly member: ClusterMember;
+  readonly isHealthy: boolean;
+  readonly versions?: MemberVersions;
+  /** Why there are no versions. */
+  readonly causes?: string;
+}
+
+async function stateOf(member: ClusterMember, remote: HttpRemoteCluster): Promise<PeerState> {
+  const { peerURLs, isLearner } = member;
+  try {
+    const versions = await Promise.any(
+      peerURLs.map((url) => remote.versions(url, PEER_TIMEOUT_MS)),
+    );
+    return {
+      member,
+      versions,
+      isHealthy: isLearner || (await remote.servesRead(peerURLs, PEER_TIMEOUT_MS)),
+    };
+  } catch (error) {
+    return {
+      member,
+      isHealthy: false,
+      causes: (error as AggregateError).errors.map(messageOf).join('; '),
+    };
+  }
+}
+
+function reportState(
+  { member, isHealthy, versions, causes = '' }: PeerState,
+  report: Report,
+): void {
+  const topic = `member ${JSON.stringify(nameOf(member))}`;
+  if (versions === undefined) {
     if (TLS_FAILURE.test(causes)) report.error(`${topic}: ${causes}`);
     else report.warn(`${topic}: unreachable: ${causes}`);
+    return;
   }
+  const text = `${topic}: reports version ${JSON.stringify(versions.server)}`;
+  const supported = `${minorText(CLUSTER_VERSION_MIN)} to ${minorText(CLUSTER_VERSION)}`;
+  if (isLower(versions.server, CLUSTER_VERSION_MIN))
+    report.error(`${text}; upgrade it to etcd ${supported} first`);
+  else if (isLower(CLUSTER_VERSION, versions.server))
+    report.warn(`${text}, but only etcd ${supported} is supported`);
+  else if (isHealthy) report.ok(text);
+  else report.warn(`${text}, but is not healthy: it serves no linearizable read`);
 }
 
 /** Warns of settings with which this one member changes the whole cluster. */

@@ -1,20 +1,25 @@
-import { statfsSync } from 'node:fs';
+import { existsSync, statfsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { MemberId } from '../../base/ids.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
+import { AlarmMember } from '../../pb/index.ts';
 import { walExists } from '../../wal/index.ts';
 import type { Membership } from '../cluster/stored-membership.ts';
 import type { Config } from '../config/config.ts';
 import { linuxFileLocks } from '../platform/linux-file-locks.ts';
+import { warnOfAlarms } from '../start/preconditions.ts';
 import { walDirectory as walDirectoryOf } from '../start/storage.ts';
 import { EtcdDbFiles } from '../storage/etcd-db-files.ts';
 import { missingWal, newestSnapshot } from '../storage/open-storage.ts';
 import { checkTakeOver } from '../storage/take-over.ts';
 import { checkNotUnfinished } from '../storage/unfinished-directory.ts';
-import { checkDiskSpace, checkMemory } from './check-resources.ts';
+import { checkDiskSpace, checkMemory, checkQuota } from './check-resources.ts';
 import { measureDatabase, readBucket } from './database-size.ts';
 import { ReadOnlyFiles, readConsistently } from './live-files.ts';
 import type { Report } from './report.ts';
+
+const ALARMS_SHOWN_MAX = 100;
+const ENABLED_UNIT = '/etc/systemd/system/multi-user.target.wants/etcd-ts.service';
 
 export interface EtcdData {
   readonly local: MemberId;
@@ -42,7 +47,7 @@ export async function checkData(
     report.warn(
       `data: not checked, since etcd-ts has run on ${memberDirectory}; use etcdutl-ts check`,
     );
-    report.skip('data: its integrity, the memory that it needs, its members and its version');
+    report.skip('data: its integrity, the memory that it needs, and its alarms');
     return undefined;
   }
   const hasWal = walExists(files, paths.walDirectory);
@@ -70,6 +75,18 @@ export async function checkData(
   const { bavail, bsize } = statfsSync(memberDirectory);
   checkDiskSpace(size, bavail * bsize, report);
   checkMemory(size, config.memory, report);
+  checkQuota(size, config.quotaBackendBytes, report);
+  const alarms = await readBucket(path, 'alarm', (bucket) =>
+    bucket
+      .rows()
+      .next(ALARMS_SHOWN_MAX)
+      .map(({ key }) => AlarmMember.decode(key)),
+  );
+  warnOfAlarms(alarms ?? [], report.logger);
+  if (isEtcdRunning && existsSync(ENABLED_UNIT))
+    report.warn(
+      "service: etcd-ts.service is enabled, and can take over the data at etcd's next stop; disable it until this member's turn",
+    );
   const authEnabled = await readBucket(path, 'auth', (auth) => auth.get(utf8Bytes('authEnabled')));
   return { local, membership, isAuthEnabled: authEnabled?.[0] === 1 };
 }

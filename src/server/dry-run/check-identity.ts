@@ -1,28 +1,26 @@
 /** Checks whether the cluster would accept this member: as a new one, or with the ID in its WAL. */
-import { existsSync, readdirSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
 import type { MemberId } from '../../base/ids.ts';
+import { memberId } from '../cluster/ids.ts';
 import { type ClusterMember, hexId } from '../cluster/member.ts';
 import type { Config } from '../config/config.ts';
 import { initialClusterOf } from '../config/initial-cluster.ts';
+import { type MemberUrl, urlTexts } from '../config/member-url.ts';
 import { type BootstrapPorts, planBootstrap } from '../storage/bootstrap-plan.ts';
-import type { FoundCluster, RemoteCluster } from '../storage/remote-cluster.ts';
+import { type FoundCluster, firstResponse, type RemoteCluster } from '../storage/remote-cluster.ts';
 import { PEER_TIMEOUT_MS } from './check-cluster.ts';
 import type { EtcdData } from './check-data.ts';
 import type { Report } from './report.ts';
 
-/** The phase `plan`, which only reads, for a member without a WAL. */
+/** The phase `plan`, which only reads, for a member without a WAL. Returns the members that it would join. */
 export async function checkNewMember(
   config: Config,
   ports: BootstrapPorts,
   report: Report,
-): Promise<void> {
-  for (const directory of dataNearby(resolve(config.dataDir)))
-    report.warn(`data: ${directory} has a member's data; is that the intended --data-dir?`);
+): Promise<readonly ClusterMember[]> {
   if (config.discovery !== undefined || config.selfHealing.autoRejoin) {
     await initialClusterOf(config, ports.names);
     report.skip('new member: the outcome of discovery or auto-rejoin, which change the cluster');
-    return;
+    return [];
   }
   const plan = await planBootstrap(config, ports);
   const views = await clusterViews(plan.others, ports.remote);
@@ -31,14 +29,7 @@ export async function checkNewMember(
     report.error(`new member: ${hexId(plan.member)} has run before, and its data is not here`);
   else if (plan.others.length > 0 && views.length === 0)
     report.skip('new member: whether it has run before, since no other member responds');
-}
-
-/** The usual mistake is a `--data-dir` that is one level off. */
-function dataNearby(dataDir: string): string[] {
-  const children = existsSync(dataDir) ? readdirSync(dataDir) : [];
-  return [dirname(dataDir), ...children.map((name) => resolve(dataDir, name))].filter((path) =>
-    existsSync(resolve(path, 'member/snap')),
-  );
+  return plan.initialMembers === undefined ? plan.others : [];
 }
 
 /** A member that was removed while it was down learns that only from the others. */
@@ -62,6 +53,37 @@ export async function checkMembership(
   const learners = members.filter(({ isLearner }) => isLearner).length;
   if (learners > config.maxLearners)
     report.warn(`membership: ${learners} learners, but max-learners is ${config.maxLearners}`);
+}
+
+/** Flags that differ from what etcd has published suggest that some of its settings are missing. */
+export function checkSameSettings(config: Config, data: EtcdData, report: Report): void {
+  const own = data.membership.members.find(({ id }) => id === data.local);
+  if (own === undefined || own.clientURLs.length === 0) return;
+  for (const [flag, published, given] of [
+    ['name', own.name, config.name],
+    ['advertise-client-urls', own.clientURLs.join(), urlTexts(config.advertiseClientUrls).join()],
+  ])
+    if (published !== given)
+      report.warn(
+        `settings: ${flag} is ${given}, but etcd had ${published}; give etcd-ts all of etcd's settings`,
+      );
+  if (memberId(own.peerURLs, config.initialClusterToken) === own.id)
+    report.note(
+      'settings: with a new initial-cluster-token, no later bootstrap or restore gets the ID of this cluster',
+    );
+}
+
+/** The members as this member lists them, if it is running. */
+export async function runningMembers(
+  config: Config,
+  remote: RemoteCluster,
+): Promise<readonly ClusterMember[]> {
+  // An advertised URL that was left at its default may lead to another member.
+  const portOf = (url: MemberUrl) => ('port' in url ? url.port : url.text);
+  const ports = config.listenPeerUrls.map(portOf);
+  const advertised = config.initialAdvertisePeerUrls.filter((url) => ports.includes(portOf(url)));
+  const urls = urlTexts([...advertised, ...config.listenPeerUrls]);
+  return (await firstResponse(urls, (url) => remote.cluster(url, PEER_TIMEOUT_MS)))?.members ?? [];
 }
 
 /** The member lists of those that respond. */

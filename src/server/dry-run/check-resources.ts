@@ -16,6 +16,7 @@ const RUNTIME_BYTES = 350 * MIB;
 const ROW_OVERHEAD_BYTES = 50;
 /** The next WAL segment, and the backend's reserve. */
 const START_DISK_BYTES = 70 * MIB;
+const QUOTA_WARNING_SHARE = 0.8;
 
 export function checkDiskSpace(size: DatabaseSize, freeBytes: number, report: Report): void {
   const rowOverhead = ROW_OVERHEAD_BYTES + size.keyBytes / Math.max(1, size.keys);
@@ -23,6 +24,14 @@ export function checkDiskSpace(size: DatabaseSize, freeBytes: number, report: Re
   const text = `disk: the import needs about ${humanBytes(neededBytes)}; ${humanBytes(freeBytes)} are free`;
   if (freeBytes < neededBytes) report.error(text);
   else report.ok(text);
+}
+
+/** A quota that was not copied from etcd's settings would stop the writes of the whole cluster. */
+export function checkQuota({ rowBytes }: DatabaseSize, quotaBytes: number, report: Report): void {
+  if (quotaBytes < 0 || rowBytes < QUOTA_WARNING_SHARE * quotaBytes) return;
+  report.warn(
+    `quota: the data takes ${humanBytes(rowBytes)}, and quota-backend-bytes is ${humanBytes(quotaBytes)}; one member above its quota stops all writes`,
+  );
 }
 
 export function checkMemory(

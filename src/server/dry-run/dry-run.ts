@@ -1,13 +1,26 @@
 /** `etcd-ts dry-run FLAGS`: whether a member would start. It writes nothing. */
 import type { CommandHost, Ending } from '../cli/command-host.ts';
 import { checkDataDir } from '../cli/member-or-proxy.ts';
+import type { MemberVersions } from '../cluster/versions.ts';
 import type { Config } from '../config/config.ts';
 import { loadConfig, type RunInvocation } from '../config/load-config.ts';
+import { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
+import type { Prepared } from '../start/prepare.ts';
 import { checkAddresses } from './check-addresses.ts';
-import { checkClusterWideSettings, checkPeers, checkVersion } from './check-cluster.ts';
-import { checkData } from './check-data.ts';
+import {
+  checkClusterWideSettings,
+  checkPeers,
+  checkVersion,
+  currentVersion,
+} from './check-cluster.ts';
+import { checkData, type EtcdData } from './check-data.ts';
 import { checkFiles, checkPermissions } from './check-files.ts';
-import { checkMembership, checkNewMember } from './check-identity.ts';
+import {
+  checkMembership,
+  checkNewMember,
+  checkSameSettings,
+  runningMembers,
+} from './check-identity.ts';
 import { ReadOnlyFiles } from './live-files.ts';
 import { Report } from './report.ts';
 
@@ -22,6 +35,8 @@ Exits with 1 if there is an error, and else with 0.
 const SIDECAR =
   "tools: Gardener's etcd-backup-restore (etcd-druid) is unsupported. member/snap/db is missing after " +
   'a crash, and that sidecar then deletes the data directory. Remove any tool that checks this file before a start';
+const ROLLBACK =
+  "rollback: that you have saved a snapshot, and kept the previous release's programs";
 const SURROUNDINGS =
   'service: the user, writable paths and memory limit of a unit or container, unless this runs inside it';
 
@@ -50,17 +65,39 @@ async function checkMember({ config, notices }: RunInvocation, report: Report): 
     return config.v2Proxy.mode === 'off' ? checkData(config, report) : undefined;
   });
   const data = typeof found === 'object' ? found : undefined;
-  const ports = prepared?.bootstrapPorts;
-  if (ports !== undefined && found === 'empty')
-    await report.check('new member', () => checkNewMember(config, ports, report));
-  if (ports !== undefined && data !== undefined) {
-    const { members } = data.membership;
-    if (members.length > 1) await checkPeers(members, ports.remote, report);
-    await checkMembership(config, data, ports.remote, report);
-  }
-  checkVersion(data?.membership.version, config, report);
+  if (data !== undefined) checkSameSettings(config, data, report);
+  const reported =
+    prepared && config.v2Proxy.mode === 'off'
+      ? await checkCluster({ ...prepared, config }, found, report)
+      : [];
+  if (data !== undefined || reported.length > 0)
+    checkVersion(currentVersion(data?.membership.version, reported), config, report);
   await report.check('settings', () => checkClusterWideSettings(config, data, report));
   listOutOfReach(config, report);
+}
+
+/** Returns the versions that the members report. */
+async function checkCluster(
+  { config, bootstrapPorts, dialTls }: Prepared,
+  found: EtcdData | 'empty' | undefined,
+  report: Report,
+): Promise<MemberVersions[]> {
+  const remote = new HttpRemoteCluster(dialTls);
+  if (typeof found === 'object') {
+    await checkMembership(config, found, remote, report);
+    const { members } = found.membership;
+    return members.length > 1 ? checkPeers(members, { config, data: found, remote }, report) : [];
+  }
+  if (found === 'empty') {
+    const others = await report.check('new member', () =>
+      checkNewMember(config, bootstrapPorts, report),
+    );
+    return checkPeers(others ?? [], { config, data: undefined, remote }, report);
+  }
+  const members = await runningMembers(config, remote);
+  if (members.length === 0)
+    report.skip('cluster: its members and its version, since this member is not running');
+  return checkPeers(members, { config, data: undefined, remote }, report);
 }
 
 function listOutOfReach(config: Config, report: Report): void {
@@ -73,5 +110,6 @@ function listOutOfReach(config: Config, report: Report): void {
   if (config.initialCorruptCheck || config.selfHealing.autoRejoin)
     report.skip("state: the comparison with the other members' state");
   if (config.backup !== undefined) report.skip('backup: its location and credentials');
+  report.skip(ROLLBACK);
   report.skip(SIDECAR);
 }

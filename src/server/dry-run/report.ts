@@ -28,6 +28,11 @@ export class Report {
     this.#print(`ok       ${text}\n`);
   }
 
+  /** Advice that is no precondition. */
+  note(text: string): void {
+    this.#print(`note     ${text}\n`);
+  }
+
   warn(text: string, fields: LogFields = {}): void {
     const details = Object.keys(fields).length === 0 ? '' : ` ${JSON.stringify(fields)}`;
     this.#print(`warning  ${text}${details}\n`);

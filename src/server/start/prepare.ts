@@ -10,6 +10,7 @@ import type { NamedLogger } from '../platform/logging/logger.ts';
 import { type LiveSettings, openLiveSettings } from '../reload/live-settings.ts';
 import type { BootstrapPorts } from '../storage/bootstrap-plan.ts';
 import { loadOptionalCode, type OptionalCode } from './optional-code.ts';
+import { warnOfFiles } from './preconditions.ts';
 
 export interface Prepared {
   readonly code: OptionalCode;
@@ -27,6 +28,7 @@ export async function prepare(
   logger: NamedLogger,
   names: NameResolver,
 ): Promise<Prepared> {
+  warnOfFiles(config, logger);
   const code = await loadOptionalCode(config);
   await checkRecipients(config.backup?.recipients ?? []);
   const peerTls = await PeerTls.open(config.peerTls, logger);

@@ -4,6 +4,7 @@ import { askPeersOver } from '../member/corruption/peer-hashes.ts';
 import { DataVolumes } from '../platform/data-volumes.ts';
 import { awaitPeers } from './await-peers.ts';
 import type { Joined } from './member.ts';
+import { warnOfCluster } from './preconditions.ts';
 import { Serving } from './serving.ts';
 
 /** How long calls in flight may continue when the member stops. */
@@ -37,6 +38,10 @@ export async function serve(joined: Joined): Promise<Served> {
     awaitPeers(joined, step, handlers.metricsHttp);
   await wait(member.published);
   await wait(selfHealing.start());
+  warnOfCluster(config, member, {
+    remote: joined.peerClients.remoteCluster,
+    logger: joined.logger,
+  });
   backups?.start();
   if (config.rootPasswordFile !== '') await wait(serving.services.enableAuth());
   if (awaitsAuth) serving.openConsole(listeners);

@@ -96,7 +96,7 @@ export async function takeOver(
 
 /**
  * Runs the checks of {@link takeOver} without importing. Returns the file that it would import,
- * the member's ID and the membership there, or undefined if there is none.
+ * the member's ID and the membership at the end of the WAL, or undefined if there is no such file.
  */
 export function checkTakeOver(
   { etcdDb, ...options }: Omit<TakeOverOptions, 'etcdDb'> & { etcdDb: EtcdDbFiles | undefined },
@@ -110,8 +110,12 @@ export function checkTakeOver(
   if (found === undefined) return undefined;
   const { path, state } = found;
   try {
-    const { local, membership } = replayWalTo(state.facts.index, state, options, ports);
-    return { path, local, membership };
+    const { local, membership, latest } = replayWalTo(state.facts.index, state, options, ports);
+    return {
+      path,
+      local,
+      membership: { ...latest, version: latest.version ?? membership.version },
+    };
   } finally {
     state.close();
   }
@@ -164,7 +168,7 @@ function replayWalTo(
   state: OpenedSnapshot,
   { walDirectory, snapshot, maxLearners, ...v2Options }: Omit<TakeOverOptions, 'etcdDb'>,
   { files, logger }: Pick<TakeOverPorts, 'files' | 'logger'>,
-): Replayed & { readonly local: MemberId } {
+): Replayed & { readonly local: MemberId; readonly latest: Membership } {
   checkStorageVersion(state.facts.storageVersion);
   const { index: begins, term } = snapshot?.metadata ?? { index: 0, term: 0 };
   const log = readWal({ files, directory: walDirectory, start: { index: begins, term } });
@@ -195,7 +199,7 @@ function replayWalTo(
   if (maxLearners !== undefined) checkLearners(state, membership, maxLearners);
   logPromotions(replay, state.file, { atSnapshot, membership, promoted }, logger);
   const version = membership.version ?? storedClusterVersion(state);
-  return { local, place, membership: { ...membership, version }, tree };
+  return { local, place, membership: { ...membership, version }, tree, latest: replay.membership };
 }
 
 /**

@@ -8,12 +8,11 @@ import { checkServerVersion } from '../../cluster/check-version.ts';
 import { hexId } from '../../cluster/member.ts';
 import { CLUSTER_VERSION } from '../../cluster/release.ts';
 import {
-  CLUSTER_VERSION_UNDECIDED,
+  isDecided,
   isLower,
   isSameMinor,
   minorText,
   rollbackAdvice,
-  versionText,
 } from '../../cluster/versions.ts';
 import type { FetchPeerVersions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
@@ -30,10 +29,6 @@ export interface MemberVersioningPorts {
   readonly onSettled: () => void;
   /** Takes a log snapshot, so that no server is sent entries that its version cannot apply. */
   readonly forceSnapshot: () => void;
-}
-
-function isDecided(version: string | undefined): boolean {
-  return isLower(versionText(CLUSTER_VERSION_UNDECIDED), version);
 }
 
 export class MemberVersioning {
@@ -116,7 +111,7 @@ export class MemberVersioning {
     if (!isDecided(version) || !isLower(version, limit) || downgradeTarget !== undefined) return;
     this.#ports.logger.warn(
       'the cluster version will rise once all members allow it, and the old etcd cannot start after that',
-      { from: minorText(version), to: minorText(limit), advice: rollbackAdvice(version) },
+      { from: minorText(version), to: minorText(limit), advice: rollbackAdvice(version, limit) },
     );
   }
 

@@ -13,6 +13,7 @@ import {
   firstResponse,
   type RemoteCluster,
 } from '../../storage/remote-cluster.ts';
+import { EXTENSION_PREFIX } from './extension-rpc-client.ts';
 
 interface TextResponse {
   readonly body: string;
@@ -62,16 +63,24 @@ export class HttpRemoteCluster implements RemoteCluster {
     return (await firstResponse(peerURLs, get)) !== undefined;
   }
 
+  /** etcd has no such path, whereas etcd-ts serves it with another method. */
+  async runsEtcdTs(peerURL: string, timeoutMs: number): Promise<boolean> {
+    return (await this.#request(peerURL, EXTENSION_PREFIX, timeoutMs)).status === 405;
+  }
+
   /** Aborts the requests in flight, and rejects all later ones. */
   close(): void {
     this.#isClosed = true;
     this.#agents.destroy();
   }
 
-  async #get(peerURL: string, path: string, timeoutMs: number): Promise<TextResponse> {
+  async #request(peerURL: string, path: string, timeoutMs: number) {
     if (this.#isClosed) throw new ServerError('SERVER_STOPPED', 'the member has stopped');
-    const request = { peerURL, path, method: 'GET', timeoutMs } as const;
-    const { status, headers, body } = await requestPeer(request, this.#agents);
+    return requestPeer({ peerURL, path, method: 'GET', timeoutMs }, this.#agents);
+  }
+
+  async #get(peerURL: string, path: string, timeoutMs: number): Promise<TextResponse> {
+    const { status, headers, body } = await this.#request(peerURL, path, timeoutMs);
     if (status !== 200) throw invalidResponse(`the peer responded with HTTP status ${status}`);
     return { body: body.toString(), headers };
   }

@@ -6,13 +6,16 @@
 import {
   close,
   closeSync,
+  constants,
   createReadStream,
   createWriteStream,
   fstat,
   fstatSync,
   open,
   openSync,
+  readdirSync,
   renameSync,
+  statSync,
 } from 'node:fs';
 import { readdir, rename, stat, unlink } from 'node:fs/promises';
 import { basename, dirname, extname, join } from 'node:path';
@@ -154,6 +157,19 @@ async function compress(path: string): Promise<void> {
     createWriteStream(path + COMPRESSED, { mode }),
   );
   await unlink(path);
+}
+
+/** The rotated files of the log at `path` that all users may read. */
+export function exposedBackups(path: string): string[] {
+  if (process.platform === 'win32') return [];
+  try {
+    return backupsOf(path, readdirSync(dirname(path)))
+      .flatMap(({ names }) => names.map((name) => join(dirname(path), name)))
+      .filter((file) => (statSync(file).mode & constants.S_IROTH) !== 0);
+  } catch {
+    // Opening the log reports a directory that is unusable.
+    return [];
+  }
 }
 
 /** A rotated log file. */

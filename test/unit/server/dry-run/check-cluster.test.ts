@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Config } from '../../../../src/server/config/config.ts';
-import { checkVersion } from '../../../../src/server/dry-run/check-cluster.ts';
+import { checkVersion, currentVersion } from '../../../../src/server/dry-run/check-cluster.ts';
 import { Report } from '../../../../src/server/dry-run/report.ts';
 
 function finding(version: string, maxClusterVersion?: string): string {
@@ -16,6 +16,17 @@ describe('the cluster version in a dry run', () => {
       finding('3.5.0'),
       /^warning .*will rise to 3\.7.*--max-cluster-version=3\.5 .*etcdutl-ts downgrade 3\.5/,
     );
+  });
+
+  it('the flag is set -> it is not recommended', () => {
+    assert.doesNotMatch(finding('3.4.0', '3.5.0'), /max-cluster-version/);
+  });
+
+  it('a young cluster -> the version that its members report, or will decide', () => {
+    const young = (server: string, cluster = '3.0.0') => ({ server, cluster });
+    assert.equal(currentVersion('3.0.0', [young('3.6.1'), young('3.5.30')]), '3.5.0');
+    assert.equal(currentVersion(undefined, [young('3.7.1'), young('3.7.1', '3.6.0')]), '3.6.0');
+    assert.equal(currentVersion('3.0.0', []), undefined);
   });
 
   it('a trial period -> no warning', () => {

@@ -1,0 +1,82 @@
+/** Warns of what the migration and upgrade pages require. A start and the dry run share these checks. */
+import { resolve } from 'node:path';
+import type { Logger } from '../../base/ports/logger.ts';
+import { type AlarmMember, AlarmType } from '../../pb/index.ts';
+import { alarmName } from '../api/maintenance.ts';
+import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
+import { type Config, requestTimeoutMs } from '../config/config.ts';
+import type { Member } from '../member/member.ts';
+import type { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
+import { DataVolumes } from '../platform/data-volumes.ts';
+import { exposedBackups } from '../platform/logging/rotating-file.ts';
+import { NodeFileSystem } from '../platform/node-file-system.ts';
+import { dataNearby } from '../storage/data-nearby.ts';
+import { firstResponse } from '../storage/remote-cluster.ts';
+
+/** The first patch release of each line that checks the permissions of a txn as etcd-ts does. */
+const SAME_PERMISSIONS_SINCE: Readonly<Record<string, number>> = { '3.5': 30, '3.6': 11 };
+
+export function warnOfFiles(config: Config, logger: Logger): void {
+  const dataDir = resolve(config.dataDir);
+  const isNew = config.v2Proxy.mode === 'off' && !new DataVolumes(config).hasWal();
+  for (const found of isNew ? dataNearby(dataDir, new NodeFileSystem()) : [])
+    logger.warn(
+      `this member starts with a NEW, EMPTY database, although ${found} has a member's data`,
+      { 'data-dir': dataDir, advice: `to serve that data, set --data-dir=${found}` },
+    );
+  const exposed = config.auditLog === undefined ? [] : exposedBackups(config.auditLog.path);
+  if (exposed.length > 0)
+    logger.warn('all local users can read rotated audit logs; run chmod 600 on them', {
+      files: exposed,
+    });
+}
+
+export function warnOfAlarms(alarms: readonly AlarmMember[], logger: Logger): void {
+  if (alarms.length === 0) return;
+  logger.warn(
+    'alarms are active; disarm them before a migration or an upgrade, since releases apply different writes during an alarm',
+    { alarms: alarms.map(({ alarm, memberID }) => `${alarmName(alarm)} at ${hexId(memberID)}`) },
+  );
+}
+
+/** Warns of each member whose release of etcd diverges from etcd-ts under auth. Never rejects. */
+export async function warnOfOldReleases(
+  members: readonly ClusterMember[],
+  timeoutMs: number,
+  { remote, logger }: { readonly remote: HttpRemoteCluster; readonly logger: Logger },
+): Promise<void> {
+  const check = async (member: ClusterMember, url: string): Promise<true> => {
+    const { server } = await remote.versions(url, timeoutMs);
+    const [, line = '', patch] = /^(\d+\.\d+)\.(\d+)/.exec(server) ?? [];
+    const since = SAME_PERMISSIONS_SINCE[line];
+    if (since === undefined || Number(patch) >= since) return true;
+    // With `--max-cluster-version`, etcd-ts reports patch 0 of that version.
+    if (patch === '0' && (await remote.runsEtcdTs(url, timeoutMs))) return true;
+    logger.warn(
+      'if auth is enabled, the data of etcd-ts can diverge from that of an old etcd member',
+      { member: nameOf(member), release: server, advice: `first upgrade it to ${line}.${since}` },
+    );
+    return true;
+  };
+  await Promise.all(
+    members.map((member) => firstResponse(member.peerURLs, (url) => check(member, url))),
+  );
+}
+
+/** To be called when the member has caught up. Checks the releases again whenever auth is enabled. */
+export function warnOfCluster(
+  config: Config,
+  member: Member,
+  ports: Parameters<typeof warnOfOldReleases>[2],
+): void {
+  const checkReleases = (): void => {
+    const { members, localId } = member.cluster;
+    const others = members.filter(({ id }) => id !== localId);
+    if (member.auth.isEnabled) void warnOfOldReleases(others, requestTimeoutMs(config), ports);
+  };
+  warnOfAlarms(member.alarms.list(AlarmType.NONE), ports.logger);
+  checkReleases();
+  member.events.requestApplied.on(({ kind }) => {
+    if (kind === 'authEnable') checkReleases();
+  });
+}
