@@ -11,7 +11,7 @@ import { ROOT } from './processes.ts';
 /** A page of the manual, with its absolute paths moved into the current machine, or the shared directory. */
 function readPage(name: string): string {
   return readFileSync(join(ROOT, 'docs', name), 'utf8')
-    .replaceAll(/ \/(?=etc\/|var\/)/g, ' ')
+    .replaceAll(/(?<=[ =])\/(?=etc\/|var\/)/g, '')
     .replaceAll(' /mnt/', ' ../mnt/');
 }
 

@@ -51,5 +51,5 @@ for target in test sysinit basic shutdown; do
 done
 echo "$pid"
 exec env -i container=test PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
-  SYSTEMD_UNIT_PATH="/etc/systemd/system:$units" \
+  SYSTEMD_UNIT_PATH="/etc/systemd/system:/run/systemd/system:$units" \
   /lib/systemd/systemd --system --unit=test.target --show-status=no >/dev/null

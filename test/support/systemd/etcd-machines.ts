@@ -26,6 +26,13 @@ Restart=on-failure
 [Install]
 WantedBy=multi-user.target
 `;
+/** The settings that matter of the unit in Debian's `etcd-server`. */
+const DEBIAN_UNIT = ETCD_UNIT.replace(
+  /^ExecStart=.*/m,
+  `Environment=ETCD_NAME=%H ETCD_DATA_DIR=/var/lib/etcd/default
+EnvironmentFile=-/etc/default/etcd
+ExecStart=/usr/local/bin/etcd`,
+);
 const LOG = '[Service]\nStandardError=append:/run/members.log\n';
 const SUDO = `#!/bin/sh
 if [ "$1" != -u ]; then exec "$@"; fi
@@ -45,7 +52,7 @@ export class EtcdMachines {
   }
 
   /** Boots one or three machines, and starts etcd on them. The test's end shuts them down. */
-  static async boot(t: TestContext, count: 1 | 3): Promise<EtcdMachines> {
+  static async boot(t: TestContext, count: 1 | 3, layout?: 'debian'): Promise<EtcdMachines> {
     const ports = new Map<string, number>();
     for (const port of ['2379', '2380', '2381']) ports.set(port, await freePort());
     const machines = new EtcdMachines(count, ports);
@@ -53,7 +60,8 @@ export class EtcdMachines {
     // Connections to the loopback interface come from 127.0.0.1, which peers look for in the SANs.
     const names = ['127.0.0.1', ...machines.hosts].map((host) => `IP:${host}`).join();
     await machines.sh(`${ROOT}/contrib/tls/make-certificates . member=${names} root=DNS:root`);
-    for (const [at, host] of machines.hosts.entries()) await machines.#bootOne(host, 'abc'[at]);
+    for (const [at, host] of machines.hosts.entries())
+      await machines.#bootOne(host, 'abc'[at], layout);
     return machines;
   }
 
@@ -101,7 +109,7 @@ export class EtcdMachines {
     return this.sh(`ssh ${host} bash -e <<'ON_MACHINE'\n${script}\nON_MACHINE`);
   }
 
-  async #bootOne(host: string, name = ''): Promise<void> {
+  async #bootOne(host: string, name = '', layout?: 'debian'): Promise<void> {
     const [, production = ''] =
       /^```yaml\n(.*?)^```/ms.exec(this.page('docs/production.md')) ?? assert.fail();
     const initial = this.hosts.map(
@@ -121,7 +129,8 @@ export class EtcdMachines {
       ...Object.fromEntries(pki),
       'etc/etcd/etcd.yaml': configuration,
       'etc/etcd/root-password': 'secret',
-      'etc/systemd/system/etcd.service': ETCD_UNIT,
+      'etc/systemd/system/etcd.service': layout === 'debian' ? DEBIAN_UNIT : ETCD_UNIT,
+      ...(layout === 'debian' && { 'etc/default/etcd': variablesOf(configuration) }),
       'etc/systemd/system/service.d/log.conf': LOG,
       'usr/local/bin/etcd': { copy: realTool('etcd') ?? assert.fail() },
       'usr/local/bin/etcdutl-ts': { link: 'etcd-ts.d/dist/bin/etcdutl-ts.js' },
@@ -140,6 +149,24 @@ export class EtcdMachines {
     await Promise.all([...this.#machines.values()].map((machine) => machine.dispose()));
     rmSync(this.#folder, { recursive: true });
   }
+}
+
+/** The name, the URLs and the client TLS of a configuration file, with plain HTTP between peers. */
+function variablesOf(configuration: string): string {
+  const lines = configuration.matchAll(/^(name|initial-cluster|[\w-]+-urls): (\S+)/gm);
+  return [...lines]
+    .filter(([, key = '']) => !key.includes('console'))
+    .map(([, key = '', value = '']) => {
+      const plain = key.includes('client') ? value : value.replaceAll('https', 'http');
+      return `ETCD_${key.toUpperCase().replaceAll('-', '_')}="${plain}"`;
+    })
+    .concat(
+      'ETCD_CERT_FILE=/etc/etcd/pki/member.crt',
+      'ETCD_KEY_FILE=/etc/etcd/pki/member.key',
+      'ETCD_TRUSTED_CA_FILE=/etc/etcd/pki/ca.crt',
+      'ETCD_CLIENT_CERT_AUTH=true',
+    )
+    .join('\n');
 }
 
 function anchorOf(section: string): string {
