@@ -30,7 +30,7 @@ describe('a learner in a cluster of etcd', { skip: liveSkipReason('etcd') }, () 
   }, async (t) => {
     const device = new HangingDevice();
     const started = await etcdCluster(t, ['--snapshot-count=100'], () => device.resume());
-    const { cluster, leader, follower, launchLearner, fill } = started;
+    const { leader, launchLearner, fill } = started;
     t.after(() => device.dispose());
     await device.mount();
     const learner = await launchLearner({ folder: device.folder });
@@ -38,13 +38,14 @@ describe('a learner in a cluster of etcd', { skip: liveSkipReason('etcd') }, () 
     device.pause();
     await fill(100, 10);
     await untilLogged(learner, 'member is stalled');
-    // A new leader probes at one index until the learner responds, and meanwhile compacts its log.
-    await cluster.moveLeader(follower, [leader, follower]);
-    await fill(5500, 10);
-    await assertNoMoreSnapshots(follower);
+    // As after a network outage: the leader no longer has the entries that the learner lacks.
+    learner.signal('SIGSTOP');
+    await fill(7000, 10);
+    learner.signal('SIGCONT');
+    await assertNoMoreSnapshots(leader);
     device.resume();
     const keys = (): Promise<number> => metric(learner, 'etcd_debugging_mvcc_keys_total');
-    await until('all keys', async () => (await keys()) === 5500);
+    await until('all keys', async () => (await keys()) === 7000);
   });
 
   it('a disk that hangs during a snapshot -> the leader is released; the learner joins later', {

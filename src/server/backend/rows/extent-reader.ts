@@ -8,6 +8,8 @@ export const READ_BUFFER_BYTES: number = 1024 * 1024;
 const PARALLEL_READS = 32;
 /** Reading across a gap of up to this size is cheaper than another call. */
 const GAP_BYTES_MAX = 4096;
+/** The same, if a reused buffer has space for the gap: then only the copy is saved. */
+const BUFFERED_GAP_BYTES_MAX = 64 * 1024;
 
 export interface Extent {
   readonly file: number;
@@ -23,7 +25,7 @@ interface Run extends Extent {
 
 /**
  * Returns the bytes of each extent, in order; a result is short if its file ends early. Results are
- * views of `target` as long as they fit in it. After compactions, extents alternate between files.
+ * views of `target` as long as they fit in it.
  */
 export async function readExtents(
   extents: readonly Extent[],
@@ -31,20 +33,7 @@ export async function readExtents(
   target: Uint8Array = EMPTY_BYTES,
   onRead?: () => void,
 ): Promise<Uint8Array[]> {
-  const lastRunOf = new Map<number, Run>();
-  const runOfExtent = extents.map(({ file, offset, length }) => {
-    let run = lastRunOf.get(file);
-    const gap = run === undefined ? -1 : offset - run.offset - run.length;
-    if (
-      run === undefined ||
-      gap < 0 ||
-      gap > GAP_BYTES_MAX ||
-      run.length + length > READ_BUFFER_BYTES
-    )
-      lastRunOf.set(file, (run = { file, offset, length, bytes: EMPTY_BYTES }));
-    else run.length += gap + length;
-    return run;
-  });
+  const runOfExtent = runsOf(extents, target.length);
   let used = 0;
   const read = async (run: Run): Promise<void> => {
     const { file, offset, length } = run;
@@ -58,4 +47,30 @@ export async function readExtents(
     const { offset, length } = extents[at] as Extent;
     return bytes.subarray(offset - start, offset - start + length);
   });
+}
+
+/**
+ * The run of each extent. Each compaction rewrites some chunks, so consecutive extents alternate
+ * between regions, also within one file, and have garbage between them.
+ */
+function runsOf(extents: readonly Extent[], bufferBytes: number): Run[] {
+  const sorted = extents
+    .map((extent, at) => ({ extent, at }))
+    .sort(({ extent: a }, { extent: b }) => a.file - b.file || a.offset - b.offset);
+  let spareBytes = extents.reduce((left, { length }) => left - length, bufferBytes);
+  const runs = new Array<Run>(extents.length);
+  let run: Run | undefined;
+  for (const { extent, at } of sorted) {
+    const { file, offset, length } = extent;
+    const gap = run?.file === file ? offset - run.offset - run.length : -1;
+    const gapMax = Math.max(GAP_BYTES_MAX, Math.min(spareBytes, BUFFERED_GAP_BYTES_MAX));
+    if (run === undefined || gap < 0 || gap > gapMax || run.length + length > READ_BUFFER_BYTES) {
+      run = { file, offset, length, bytes: EMPTY_BYTES };
+    } else {
+      run.length += gap + length;
+      spareBytes -= gap;
+    }
+    runs[at] = run;
+  }
+  return runs;
 }
