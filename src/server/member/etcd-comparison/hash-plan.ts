@@ -13,12 +13,12 @@ const SCAN_MS_MAX = 100;
 const SCAN_PAUSE_FACTOR = 100;
 const PAUSE_MS_MAX = 6 * 3_600_000;
 
-/** Upper estimates of etcd's speed; the README has the measurements. */
+/** Pessimistic estimates of etcd's speed. A compaction of 1 GB took 8 s, and 65 s on an overloaded host. */
 const SCAN_BYTES_PER_MS = 250_000;
 const SCAN_ROWS_PER_MS = 2500;
 const COMPACTION_BASE_MS = 5000;
-const COMPACTION_BYTES_PER_MS = 50_000;
-const COMPACTION_COMMIT_MS = 40;
+const COMPACTION_BYTES_PER_MS = 25_000;
+const COMPACTION_COMMIT_MS = 200;
 
 export type PlannedStore = Pick<
   Store,

@@ -130,7 +130,7 @@ describe('EtcdComparison', () => {
     const report = comparisonReport(comparison, { isLearner: true, difference: undefined });
     assert.match(report, /^comparing: +nothing: .* no compaction/m);
     compact(5);
-    assert.deepEqual(await next({ afterMs: 60_000 }), [1, 0]);
+    assert.deepEqual(await next({ afterMs: 180_000 }), [1, 0]);
     assert.deepEqual(await next(), [1, 0]);
     store.currentRevision++;
     assert.deepEqual(await next(), [1, 1]);
@@ -145,8 +145,8 @@ describe('EtcdComparison', () => {
     await next();
     compact(5);
     etcd.activeSince++;
-    await next({ afterMs: 60_000 });
-    await next({ afterMs: 60_000 });
+    await next({ afterMs: 180_000 });
+    await next({ afterMs: 180_000 });
     assert.deepEqual(etcd.requests, []);
   });
 

@@ -6,6 +6,8 @@ const OPTIONS = { compactionBatchLimit: 1000, compactionSleepIntervalMs: 10 };
 const SMALL = { rowBytes: 10e6, rowCount: 10_000 };
 const LARGE = { rowBytes: 1e9, rowCount: 400_000 };
 const MINUTE = 60_000;
+/** Longer than the estimate for a compaction of `LARGE`, and less than twice that. */
+const WAIT = 3 * MINUTE;
 
 function planned(size: typeof SMALL, { version = '3.5.30', compactRevision = -1 } = {}) {
   const hashes = [{ revision: compactRevision, compactRevision: -1, hash: 1, isComparable: true }];
@@ -42,35 +44,35 @@ describe('HashPlan', () => {
     const { plan, store, compact } = planned(LARGE);
     compact(5, 0);
     Object.assign(store, SMALL);
-    assert.equal(plan.choose(store, 'follower', MINUTE / 2), undefined);
-    assert.equal(plan.choose(store, 'follower', MINUTE), SCAN);
+    assert.equal(plan.choose(store, 'follower', WAIT / 2), undefined);
+    assert.equal(plan.choose(store, 'follower', WAIT), SCAN);
   });
 
   it('the last compaction is requested once it has had time to end, but not of a leader with followers', () => {
     const { plan, store, compact } = planned(LARGE);
     compact(5, 0);
-    assert.equal(plan.choose(store, 'follower', MINUTE / 2), undefined);
-    assert.equal(plan.choose(store, 'follower', MINUTE), 5);
-    assert.equal(plan.choose(store, 'the only one', MINUTE), 5);
-    assert.equal(plan.choose(store, 'leader', MINUTE), undefined);
-    compact(9, 2 * MINUTE);
-    assert.equal(plan.choose(store, 'leader', 2 * MINUTE), 5);
+    assert.equal(plan.choose(store, 'follower', WAIT / 2), undefined);
+    assert.equal(plan.choose(store, 'follower', WAIT), 5);
+    assert.equal(plan.choose(store, 'the only one', WAIT), 5);
+    assert.equal(plan.choose(store, 'leader', WAIT), undefined);
+    compact(9, 2 * WAIT);
+    assert.equal(plan.choose(store, 'leader', 2 * WAIT), 5);
   });
 
   it('a compaction that overlaps the previous one, or precedes the connection, is not requested while it is the last', () => {
     const overlapping = planned(LARGE);
     overlapping.compact(5, 0);
     overlapping.compact(9, 1000);
-    assert.equal(overlapping.plan.choose(overlapping.store, 'follower', 10 * MINUTE), 5);
+    assert.equal(overlapping.plan.choose(overlapping.store, 'follower', 10 * WAIT), 5);
     const { plan, store } = planned(LARGE, { compactRevision: 5 });
-    assert.equal(plan.choose(store, 'follower', 10 * MINUTE), undefined);
+    assert.equal(plan.choose(store, 'follower', 10 * WAIT), undefined);
   });
 
   it('stored hashes are requested from 3.5.10 on', () => {
     const requests = ['3.4.37', '3.5.4', '3.5.9', '3.5.10', '3.6.0', '3.7.1'].map((version) => {
       const { plan, store, compact } = planned(LARGE, { version });
       compact(5, 0);
-      return plan.choose(store, 'follower', MINUTE);
+      return plan.choose(store, 'follower', WAIT);
     });
     assert.deepEqual(requests, [undefined, undefined, undefined, 5, 5, 5]);
   });
@@ -79,8 +81,8 @@ describe('HashPlan', () => {
     for (const isStored of [true, false]) {
       const { plan, store, compact } = planned(LARGE);
       compact(5, 0);
-      plan.noteResponse(5, { isStored, tookMs: 1, requesters: 1 }, MINUTE);
-      assert.equal(plan.choose(store, 'follower', 2 * MINUTE), isStored ? 5 : undefined);
+      plan.noteResponse(5, { isStored, tookMs: 1, requesters: 1 }, WAIT);
+      assert.equal(plan.choose(store, 'follower', 2 * WAIT), isStored ? 5 : undefined);
     }
   });
 
