@@ -67,7 +67,7 @@ export function crc32c(bytes: Uint8Array, crc = 0, start = 0, end: number = byte
 /** The CRC of a sequence of parts. Short parts are collected, so that they are accelerated too. */
 export class RunningCrc32c {
   #crc: number;
-  readonly #pending = new Uint8Array(16 * 1024);
+  readonly #pending = new Uint8Array(64 * 1024);
   #pendingBytes = 0;
 
   constructor(crc = 0) {

@@ -25,6 +25,12 @@ export interface PlacedChunk {
   readonly address: ChunkAddress;
 }
 
+/** Consecutive chunks. `next` is the key of the following one, unless they are the last. */
+export interface ChunkList {
+  readonly addresses: ChunkAddress[];
+  readonly next: Uint8Array | undefined;
+}
+
 /** A version of the directory, for detecting later changes. */
 export interface DirectoryMark {
   /** The number of changes so far, other than appends. */

@@ -28,7 +28,7 @@ import { KeyCursor } from './key-cursor.ts';
 import { KeyFiles } from './key-files.ts';
 import { type Machine, realMachine } from './machine.ts';
 import type { OpenRead } from './open-reads.ts';
-import { PackedCursor } from './packed-cursor.ts';
+import { PackedCursor, type PackedCursorPorts } from './packed-cursor.ts';
 import { type EntryStore, PackedRows, type PackedView, type RowsMark } from './packed-rows.ts';
 import type { RowChanges } from './row-changes.ts';
 import { RowFiles } from './row-files.ts';
@@ -200,7 +200,11 @@ export class PackedBackend implements Backend, SharedStore {
     const pinned = own ?? openView(view as BackendView);
     const start = span.from === undefined ? undefined : this.#rows.chunkOf(span.from, pinned);
     const scan = { reverse: false, ...span, isTransient, start, bucket, view: pinned.entries };
-    const ports = { entries: this.#entries, files: this.#files };
+    // A whole scan also verifies LevelDB's entries against their digest.
+    const isListed = span.to !== undefined && !scan.reverse;
+    const list: PackedCursorPorts['list'] = (from, count) =>
+      isListed ? this.#rows.listChunks({ from, to: span.to }, count, pinned) : undefined;
+    const ports = { entries: this.#entries, files: this.#files, list };
     return new PackedCursor(ports, scan, async () => own?.close());
   }
 

@@ -10,7 +10,7 @@ import {
 } from '../../../base/ports/backend.ts';
 import { rowsOf, rowsWithin } from './chunk.ts';
 import { type ChunkAddress, readAddress } from './chunk-address.ts';
-import type { ChunkSpan } from './chunk-directory.ts';
+import type { ChunkList, ChunkSpan } from './chunk-directory.ts';
 import { READ_BUFFER_BYTES } from './extent-reader.ts';
 import type { RowFiles } from './row-files.ts';
 
@@ -31,13 +31,23 @@ export interface PackedScan extends ChunkSpan {
   readonly start: Uint8Array | undefined;
 }
 
+export interface PackedCursorPorts {
+  readonly entries: Backend;
+  readonly files: RowFiles;
+  /** The next chunks, from memory. Once it returns undefined, the scan continues in LevelDB. */
+  readonly list: (from: Uint8Array | undefined, count: number) => ChunkList | undefined;
+}
+
 export class PackedCursor implements BackendCursor {
   readonly #entries: Backend;
   readonly #files: RowFiles;
+  readonly #list: PackedCursorPorts['list'];
   readonly #scan: PackedScan;
   readonly #onClose: () => Promise<void>;
-  /** Iterates over the chunk addresses in LevelDB. Created by the first call of {@link next}. */
+  /** Iterates over the chunk addresses in LevelDB. Created when it is first needed. */
   #cursor: BackendCursor | undefined;
+  /** The chunks that were last taken from memory. */
+  #listed: ChunkList | undefined;
   /** The addresses of the next chunks to read. */
   #addresses: ChunkAddress[] = [];
   /** The chunks that were read. `#at` is the index of the next one to decode. */
@@ -50,12 +60,13 @@ export class PackedCursor implements BackendCursor {
   #state: 'open' | 'ended' | 'closed' = 'open';
 
   constructor(
-    { entries, files }: { readonly entries: Backend; readonly files: RowFiles },
+    { entries, files, list }: PackedCursorPorts,
     scan: PackedScan,
     onClose: () => Promise<void>,
   ) {
     this.#entries = entries;
     this.#files = files;
+    this.#list = list;
     this.#scan = scan;
     this.#onClose = onClose;
   }
@@ -95,11 +106,10 @@ export class PackedCursor implements BackendCursor {
 
   /** Reads the next chunks, more of them if many rows are asked for. */
   async #read(rowsMax: number): Promise<void> {
-    this.#cursor ??= await this.#openCursor();
     if (this.#addresses.length === 0) {
-      const entries = await this.#cursor.next(rowsMax < READ_AHEAD_ROWS_MIN ? 1 : CHUNKS_PER_READ);
-      if (entries.length === 0) this.#state = 'ended';
-      this.#addresses = entries.map(({ value }) => readAddress(value));
+      const count = rowsMax < READ_AHEAD_ROWS_MIN ? 1 : CHUNKS_PER_READ;
+      this.#addresses = this.#listAddresses(count) ?? (await this.#scanAddresses(count));
+      if (this.#addresses.length === 0) this.#state = 'ended';
     }
     const buffer = this.#scan.isTransient
       ? (this.#buffer ?? this.#files.buffers.take(READ_BUFFER_BYTES))
@@ -108,6 +118,19 @@ export class PackedCursor implements BackendCursor {
     this.#chunks = await this.#files.read(this.#takeAddresses(), buffer);
     this.#buffer = buffer;
     this.#at = 0;
+  }
+
+  #listAddresses(count: number): ChunkAddress[] | undefined {
+    if (this.#cursor !== undefined) return undefined;
+    if (this.#listed !== undefined && this.#listed.next === undefined) return [];
+    const list = this.#list(this.#listed?.next ?? this.#scan.from, count);
+    this.#listed = list ?? this.#listed;
+    return list?.addresses;
+  }
+
+  async #scanAddresses(count: number): Promise<ChunkAddress[]> {
+    this.#cursor ??= await this.#openCursor();
+    return (await this.#cursor.next(count)).map(({ value }) => readAddress(value));
   }
 
   /** The addresses of the chunks to read now: as many as fit into one read, and at least one. */
@@ -120,10 +143,10 @@ export class PackedCursor implements BackendCursor {
     return this.#addresses.splice(0, beyond < 0 ? this.#addresses.length : Math.max(1, beyond));
   }
 
-  /** Opens the LevelDB cursor at the chunk that contains `from`, whose key may be lower. */
+  /** Opens the LevelDB cursor after the listed chunks, or at the chunk that contains `from`. */
   async #openCursor(): Promise<BackendCursor> {
     const { bucket, from, to, reverse, view } = this.#scan;
-    const start = this.#scan.start ?? (await this.#floorOf(from));
+    const start = this.#listed?.next ?? this.#scan.start ?? (await this.#floorOf(from));
     return this.#entries.scan({
       bucket,
       view,

@@ -24,7 +24,7 @@ import type { SharedStore } from '../shared-store.ts';
 import { rowsOf, valueIn } from './chunk.ts';
 import { addressBytes, type ChunkAddress, readAddress } from './chunk-address.ts';
 import { type Page, PagePool } from './chunk-builder.ts';
-import type { ChunkDirectory, ChunkSpan, DirectoryMark } from './chunk-directory.ts';
+import type { ChunkDirectory, ChunkList, ChunkSpan, DirectoryMark } from './chunk-directory.ts';
 import { ChunkUpdates } from './chunk-updates.ts';
 import { GarbageCollector } from './garbage-collector.ts';
 import { isReclaimError } from './reclaim-error.ts';
@@ -66,6 +66,8 @@ export interface PackedView {
 export interface RowsMark extends DirectoryMark {
   /** Whether chunks were being moved: some in the directory may already be merged in LevelDB. */
   readonly isMoving: boolean;
+  /** Whether a commit was in flight, which the LevelDB snapshot may or may not include. */
+  readonly isUnsettled: boolean;
 }
 
 export class PackedRows {
@@ -126,7 +128,7 @@ export class PackedRows {
 
   /** The mark for a {@link PackedView}. Take it in the same event loop turn as the LevelDB view. */
   get mark(): RowsMark {
-    return { ...this.#directory.mark, isMoving: this.#isMoving };
+    return { ...this.#directory.mark, isMoving: this.#isMoving, isUnsettled: this.#isUnsettled };
   }
 
   /** See `Backend.reclaimedBytes`. */
@@ -213,6 +215,19 @@ export class PackedRows {
     const isKnown = !mark.isMoving && this.#directory.hasOnlyGrown(mark);
     const number = isKnown ? this.#directory.floor(key) : -1;
     return number < 0 ? undefined : copyBytes(this.#directory.keyAt(number));
+  }
+
+  /** Up to `count` of the view's chunks that overlap `span`; undefined if LevelDB must be queried. */
+  listChunks({ from, to }: ChunkSpan, count: number, { mark }: PackedView): ChunkList | undefined {
+    const directory = this.#directory;
+    // A backend that another thread owns has no directory here.
+    if (mark.isUnsettled || mark.size === 0 || !directory.hasOnlyGrown(mark)) return undefined;
+    const end = to === undefined ? mark.size : Math.min(mark.size, directory.floor(to) + 1);
+    const addresses: ChunkAddress[] = [];
+    let number = directory.next(from === undefined ? -1 : Math.max(0, directory.floor(from)) - 1);
+    for (; number < end && addresses.length < count; number = directory.next(number))
+      addresses.push(directory.addressAt(number));
+    return { addresses, next: number < end ? directory.keyAt(number) : undefined };
   }
 
   /** Resolves when the commits in flight have completed. */
