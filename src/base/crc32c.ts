@@ -83,6 +83,12 @@ export class RunningCrc32c {
     this.#pendingBytes += bytes.length;
   }
 
+  /** Discards all parts, and continues from `crc`. */
+  restart(crc: number): void {
+    this.#crc = crc;
+    this.#pendingBytes = 0;
+  }
+
   /** Adds a part of which only the CRC and the length are known. */
   combine(crc: number, length: number): void {
     this.#crc = combineCrc32c(this.digest(), crc, length);

@@ -11,7 +11,9 @@ import { MetaKey } from './backend/meta.ts';
 import { revisionKey } from './backend/revision-key.ts';
 import { MvccError } from './errors.ts';
 import type { Hashes } from './hash/hashes.ts';
+import { KeptRows } from './hash/kept-rows.ts';
 import type { Stretches } from './hash/stretches.ts';
+import { SupersededFilter } from './hash/superseded-filter.ts';
 import type { RevisionPair, Slot } from './key-index.ts';
 import { RemovalPass } from './removal-pass.ts';
 import type { StorePorts, StoreTask } from './store-ports.ts';
@@ -197,6 +199,9 @@ export class Compactor {
       await this.#ports.compactionPause();
     }
     compactionObserver.began();
+    const { index, yieldTurn } = this.#ports;
+    const nextSlice = (): Promise<boolean> => yieldTurn().then(() => !this.#isClosed);
+    const superseded = await SupersededFilter.of(index, compactRev, nextSlice);
     await this.#compactIndex(compactRev);
     await buffer.flush();
     let removedRows = 0;
@@ -204,6 +209,7 @@ export class Compactor {
     const pass = new RemovalPass(
       {
         span,
+        kept: new KeptRows(index, compactRev, superseded),
         intactRuns: this.#stretches?.intactRuns() ?? [],
         batchLimit: this.#options.batchLimit,
         rowBytes: this.#options.rowBytes(),
@@ -219,6 +225,7 @@ export class Compactor {
     );
     this.#pass = pass;
     if (!(await pass.run())) return;
+    pass.stretches.finish();
     this.#stretches = pass.stretches;
     buffer.put(Bucket.meta, MetaKey.finishedCompactRev, revisionKey(compactRev, 0));
     this.#removalsEnd = buffer.bytesWritten;

@@ -293,6 +293,11 @@ export class KeyIndex {
     return this.#history.every(this.#columns.page(slot).older(rowOf(slot)), revision, visit);
   }
 
+  /** Visits every revision that is not the newest of its key now, and some that are already removed. */
+  visitOlderRevisions(visit: (main: Revision, sub: number) => void): Steps {
+    return this.#history.visitNodes(visit);
+  }
+
   /** Live keys in the span, in O(log n). */
   countLive(span: KeySpan): number {
     return Math.max(this.#rank(span.end) - this.#rank(span.start), 0);

@@ -10,7 +10,7 @@ import { copyBytes, keySuccessor } from '../base/bytes.ts';
 import type { Revision } from '../base/ids.ts';
 import { type BackendRow, Bucket } from '../base/ports/backend.ts';
 import { readRevisionKey, revisionKey } from './backend/revision-key.ts';
-import { KeptRows } from './hash/kept-rows.ts';
+import type { KeptRows } from './hash/kept-rows.ts';
 import { type HashSpan, KvHash } from './hash/kv-hash.ts';
 import { SCAN_ROWS } from './hash/row-scan.ts';
 import { type IntactRun, Stretches } from './hash/stretches.ts';
@@ -36,6 +36,7 @@ const STRETCHES_PER_TURN = 512;
 
 export interface RemovalPassOptions {
   readonly span: HashSpan;
+  readonly kept: KeptRows;
   /** The rows that need not be read, by ascending revision. */
   readonly intactRuns: readonly IntactRun[];
   /** Rows scanned between two pauses. */
@@ -71,7 +72,7 @@ export class RemovalPass {
   constructor(options: RemovalPassOptions, ports: StorePorts) {
     this.#options = options;
     this.#ports = ports;
-    this.#kept = new KeptRows(ports.index, options.span.revision);
+    this.#kept = options.kept;
     this.#hash = new KvHash(options.span);
     const { batchLimit, rowBytes } = options;
     const rows = ports.index.heldRevisions;

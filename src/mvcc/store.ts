@@ -110,7 +110,7 @@ export class Store implements History {
     });
     this.#slices = slices;
     this.#history = new HistoryReader(ports, this.#values, revisions);
-    this.#hashes = new Hashes(ports, revisions);
+    this.#hashes = new Hashes(ports, revisions, () => this.#compactor.task !== undefined);
     this.#defragmenter = new Defragmenter(ports, revisions);
     this.#compactor = new Compactor(
       {

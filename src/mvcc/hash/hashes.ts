@@ -15,6 +15,7 @@ import { KeptRows } from './kept-rows.ts';
 import { type HashSpan, KvHash } from './kv-hash.ts';
 import { scanRows } from './row-scan.ts';
 import { hashState } from './state-hash.ts';
+import { SupersededFilter } from './superseded-filter.ts';
 
 /** Maximum number of stored compaction hashes. The oldest is evicted first. */
 export const COMPACTION_HASHES_MAX = 10;
@@ -52,9 +53,11 @@ export class Hashes {
   /** For each queued or running request: whether it should continue. */
   readonly #requests = new Set<() => boolean>();
   readonly #queue = new SerialQueue();
+  readonly #isCompacting: () => boolean;
   #isClosed = false;
 
-  constructor(ports: StorePorts, revisions: RevisionState) {
+  constructor(ports: StorePorts, revisions: RevisionState, isCompacting: () => boolean) {
+    this.#isCompacting = isCompacting;
     this.#ports = ports;
     this.#revisions = revisions;
   }
@@ -121,11 +124,16 @@ export class Hashes {
     const { backend, buffer, index } = this.#ports;
     const { current, compact } = this.#revisions;
     const span = { compactRevision: compact, revision: revision === 0 ? current : revision };
-    const kept = new KeptRows(index, span.revision);
     const hash = new KvHash(span);
     try {
       // No later compaction may remove a row before the cursor has its view.
       this.#readRevision = compact;
+      // During a compaction, the backend has rows that the index has already dropped.
+      const superseded =
+        compact < 0 || this.#isCompacting()
+          ? undefined
+          : await SupersededFilter.of(index, span.revision, nextSlice);
+      const kept = new KeptRows(index, span.revision, superseded);
       // The backend then has the whole span, and no row that a compaction has deleted.
       await buffer.flush();
       const to = revisionKey(Math.max(0, span.revision + 1), 0);

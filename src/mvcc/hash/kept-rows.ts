@@ -1,5 +1,5 @@
 /**
- * Determines which rows a compaction at a revision keeps, by querying the index for each row. etcd
+ * Determines which rows a compaction at a revision keeps, by querying the index. etcd
  * builds a set of them, which here would cost an object per key.
  *
  * The results are stable during a scan, despite concurrent writes and compactions: index lookups at
@@ -13,13 +13,19 @@ import { WireError } from '../../pb/index.ts';
 import { storedKey } from '../backend/stored-key.ts';
 import { type KeyIndex, NO_SLOT } from '../key-index.ts';
 import type { KeyRow } from './kv-hash.ts';
+import type { SupersededFilter } from './superseded-filter.ts';
 
 export class KeptRows {
   readonly #index: KeyIndex;
   readonly #revision: Revision;
+  readonly #superseded: SupersededFilter | undefined;
 
-  /** `revision` must be between the compact revision and the current revision, inclusive. */
-  constructor(index: KeyIndex, revision: Revision) {
+  /**
+   * `revision` must be between the compact revision and the current revision, inclusive. Without
+   * `superseded`, every row is looked up.
+   */
+  constructor(index: KeyIndex, revision: Revision, superseded?: SupersededFilter) {
+    this.#superseded = superseded;
     this.#index = index;
     this.#revision = revision;
   }
@@ -27,6 +33,7 @@ export class KeptRows {
   /** Whether the row is its key's value at the revision. False for tombstones. */
   isLive(row: KeyRow): boolean {
     if (row.tombstone) return false;
+    if (this.#superseded?.mayHave(row) === false) return true;
     const key = keyOf(row);
     // The keyless row written by `--bump-revision`. It is in etcd's index, but not in this one.
     if (key.length === 0) return true;

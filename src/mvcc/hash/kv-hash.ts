@@ -89,6 +89,6 @@ export class KvHash {
   }
 }
 
-export function withRow(crc: number, { rowKey, value }: KeyRow): number {
+function withRow(crc: number, { rowKey, value }: KeyRow): number {
   return crc32c(value, crc32c(rowKey, crc));
 }

@@ -4,9 +4,9 @@
  *
  * Stretches are kept in memory only, so the first compaction of a store reads all rows.
  */
-import { combineCrc32c } from '../../base/crc32c.ts';
+import { RunningCrc32c } from '../../base/crc32c.ts';
 import type { Revision } from '../../base/ids.ts';
-import { type KeyRow, type RowsSum, withRow } from './kv-hash.ts';
+import type { KeyRow, RowsSum } from './kv-hash.ts';
 
 /** Skipping fewer bytes saves less than it costs to start another scan after them. */
 const STRETCH_BYTES_MIN = 128 * 1024;
@@ -42,6 +42,8 @@ export class Stretches {
   readonly #rowsMin: number;
   /** By ascending revision. */
   readonly #stretches: Stretch[] = [];
+  /** The CRC of the last stretch, whose own field is not up to date before {@link finish}. */
+  readonly #crc = new RunningCrc32c();
 
   constructor({ rowBytes, rows, stretchRowsMin }: StretchOptions) {
     this.#bytesMin = Math.max(STRETCH_BYTES_MIN, rowBytes / STRETCHES_PER_STORE);
@@ -54,10 +56,11 @@ export class Stretches {
     let open = this.#stretches.at(-1);
     if (open === undefined || (open.last < main && this.#isFull(open.bytes, open.rows))) {
       open = { first: main, last: main, crc: 0, bytes: 0, rows: 0, hasGarbage: false };
-      this.#stretches.push(open);
+      this.#push(open);
     }
     open.last = main;
-    open.crc = withRow(open.crc, row);
+    this.#crc.add(row.rowKey);
+    this.#crc.add(row.value);
     open.bytes += row.rowKey.length + row.value.length;
     open.rows++;
     // The next compaction removes every tombstone, also one that the index no longer has.
@@ -68,13 +71,25 @@ export class Stretches {
   addStretch(stretch: Stretch): void {
     const open = this.#stretches.at(-1);
     if (open === undefined || this.#isFull(open.bytes + stretch.bytes, open.rows + stretch.rows)) {
-      this.#stretches.push(stretch);
+      this.#push(stretch);
       return;
     }
     open.last = stretch.last;
-    open.crc = combineCrc32c(open.crc, stretch.crc, stretch.bytes);
+    this.#crc.combine(stretch.crc, stretch.bytes);
     open.bytes += stretch.bytes;
     open.rows += stretch.rows;
+  }
+
+  /** Call after the last row or stretch. */
+  finish(): void {
+    const last = this.#stretches.at(-1);
+    if (last !== undefined) last.crc = this.#crc.digest();
+  }
+
+  #push(stretch: Stretch): void {
+    this.finish();
+    this.#stretches.push(stretch);
+    this.#crc.restart(stretch.crc);
   }
 
   /** Call for each revision that the next compaction removes from the index. */

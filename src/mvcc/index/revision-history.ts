@@ -8,9 +8,11 @@
  */
 import { assert } from '../../base/assert.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Steps } from '../../base/steps.ts';
+import { inSteps } from './in-steps.ts';
 import { RecordPage } from './record-page.ts';
 import type { RevisionTag } from './revision-tag.ts';
-import { isTombstone } from './revision-tag.ts';
+import { isTombstone, subOf } from './revision-tag.ts';
 
 export type VisitRevision = (main: Revision, isTombstone: boolean, rowBytes: number) => boolean;
 
@@ -119,6 +121,13 @@ export class RevisionHistory {
       if (!visit(this.main(node), isTombstone(this.tag(node)), this.rowBytes(node))) return false;
     }
     return true;
+  }
+
+  /** Visits all nodes in the order of their memory, also free ones, which keep their last revision. */
+  visitNodes(visit: (main: Revision, sub: number) => void): Steps {
+    return inSteps(0, this.#pages.length * PAGE_NODES, (from, to) => {
+      for (let node = from; node < to; node++) visit(this.main(node), subOf(this.tag(node)));
+    });
   }
 
   /** Prepends a revision to the list at `head` (NO_NODE if empty). Returns the new head. */

@@ -1,0 +1,53 @@
+/**
+ * A bit set of the revisions that a later one of their key may have superseded. Most rows are not
+ * in it, and a scan then needs no lookup of their keys, which would miss the CPU's cache.
+ */
+import type { Revision } from '../../base/ids.ts';
+import type { KeyIndex, RevisionPair } from '../key-index.ts';
+
+const BITS_PER_ROW = 2;
+/** Spreads the changes of a txn, whereas consecutive main revisions share a cache line. */
+const SUB_FACTOR = 0x9e3779b1;
+
+export class SupersededFilter {
+  readonly #words: Int32Array;
+
+  private constructor(rows: number) {
+    this.#words = new Int32Array(2 ** Math.ceil(Math.log2(1 + (BITS_PER_ROW * rows) / 32)));
+  }
+
+  /**
+   * Has every put that was superseded at `revision`, provided that the index has all rows of the
+   * backend, and is not compacted meanwhile. Undefined if `nextSlice` resolves to false.
+   */
+  static async of(
+    index: KeyIndex,
+    revision: Revision,
+    nextSlice: () => Promise<boolean>,
+  ): Promise<SupersededFilter | undefined> {
+    const filter = new SupersededFilter(index.heldRevisions);
+    const steps = index.visitOlderRevisions((main, sub) => {
+      if (main <= revision) filter.#add(bitOf(main, sub));
+    });
+    while (steps.next().done !== true) if (!(await nextSlice())) return undefined;
+    return filter;
+  }
+
+  mayHave({ main, sub }: RevisionPair): boolean {
+    const bit = bitOf(main, sub);
+    return ((this.#words[this.#wordOf(bit)] as number) & (1 << bit)) !== 0;
+  }
+
+  #add(bit: number): void {
+    const word = this.#wordOf(bit);
+    this.#words[word] = (this.#words[word] as number) | (1 << bit);
+  }
+
+  #wordOf(bit: number): number {
+    return (bit >>> 5) & (this.#words.length - 1);
+  }
+}
+
+function bitOf(main: Revision, sub: number): number {
+  return ((main | 0) + Math.imul(sub, SUB_FACTOR)) | 0;
+}
