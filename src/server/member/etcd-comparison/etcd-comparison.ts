@@ -14,10 +14,10 @@ import type { MemberEvents } from '../member-events.ts';
 import type { FetchPeerVersions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTask, PeriodicTasks } from '../periodic-tasks.ts';
-import { HashPlan, type HashPlanOptions, isQuickToScan, type PeerRole, SCAN } from './hash-plan.ts';
+import { HashPlan, type HashPlanOptions, isQuickToScan, SCAN } from './hash-plan.ts';
 
-/** The least time between two comparisons with one peer. */
-export const PEER_INTERVAL_MS = 15_000;
+/** The least time between two rounds of requests. */
+export const ROUND_INTERVAL_MS = 15_000;
 
 const REMEDY =
   'keep both data directories, since either side may be wrong (etcd#18667). Find the keys that differ with "etcdctl get --consistency=s" at each member, and replace the members with the wrong data; see docs/corruption.md';
@@ -54,7 +54,6 @@ export interface ComparisonCounts {
 interface Peer {
   readonly activeSince: number;
   readonly plan: HashPlan;
-  dueMs: number;
   /** This member's applied index at the last request. */
   appliedIndex: LogIndex;
   /** A hash that ends at or below this revision is no news. */
@@ -84,6 +83,7 @@ export class EtcdComparison implements PeriodicTask {
   readonly #peers = new Map<MemberId, Peer>();
   #compactRevision: Revision = 0;
   #hasSeenCompaction = false;
+  #dueMs = -Infinity;
 
   constructor(options: HashPlanOptions, ports: EtcdComparisonPorts) {
     this.#options = options;
@@ -91,9 +91,10 @@ export class EtcdComparison implements PeriodicTask {
   }
 
   get method(): ComparisonMethod {
-    const roles = this.#etcdPeers().map(({ id }) => this.#roleOf(id));
-    if (roles.length === 0) return 'nothing';
-    if (roles.includes('follower') && isQuickToScan(this.#ports.member.store)) return 'scans';
+    const peers = this.#etcdPeers();
+    if (peers.length === 0) return 'nothing';
+    if (peers.some(({ id }) => this.#isFollower(id)) && isQuickToScan(this.#ports.member.store))
+      return 'scans';
     return this.#hasSeenCompaction ? 'compactions' : 'no compaction';
   }
 
@@ -123,10 +124,14 @@ export class EtcdComparison implements PeriodicTask {
     return peers.length === 0 ? undefined : this.#visit(peers);
   }
 
+  /** The leader comes last: a follower's response can show that the hash is not stored yet. */
   async #visit(members: readonly ClusterMember[]): Promise<void> {
-    for (const member of members) {
-      const peer = this.#peerOf(member.id) ?? (await this.#meet(member));
-      if (peer !== undefined) await this.#compareIfDue(member, peer);
+    for (const etcd of members) if (this.#peerOf(etcd.id) === undefined) await this.#meet(etcd);
+    if (this.#ports.member.clock.monotonicMs() < this.#dueMs) return;
+    const rank = ({ id }: ClusterMember): number => Number(!this.#isFollower(id));
+    for (const etcd of members.toSorted((a, b) => rank(a) - rank(b))) {
+      const peer = this.#peerOf(etcd.id);
+      if (peer !== undefined) await this.#compareIfNew(etcd, peer);
     }
   }
 
@@ -143,10 +148,9 @@ export class EtcdComparison implements PeriodicTask {
   }
 
   /** While no leader is known, any peer may be the leader. */
-  #roleOf(id: MemberId): PeerRole {
+  #isFollower(id: MemberId): boolean {
     const { leader } = this.#ports.member.raft;
-    if (leader !== id) return leader === 0n ? 'leader' : 'follower';
-    return this.#etcdPeers().length > 1 ? 'leader' : 'the only one';
+    return leader !== id && leader !== 0n;
   }
 
   #compacted(): void {
@@ -157,32 +161,30 @@ export class EtcdComparison implements PeriodicTask {
     for (const { plan } of this.#peers.values()) plan.noteCompaction(store, clock.monotonicMs());
   }
 
-  async #meet(etcd: ClusterMember): Promise<Peer | undefined> {
+  async #meet(etcd: ClusterMember): Promise<void> {
     const { member, fetchPeerVersions } = this.#ports;
     const activeSince = this.#ports.activeSince(etcd.id);
-    if (activeSince === undefined || !(await this.#catchUp())) return undefined;
+    if (activeSince === undefined || !(await this.#catchUp())) return;
     const [version] = await new Promise<readonly (string | undefined)[]>((resolve) =>
       fetchPeerVersions([etcd], resolve),
     );
-    if (version === undefined) return undefined;
+    if (version === undefined) return;
     const plan = new HashPlan(this.#options, version, member.store, member.clock.monotonicMs());
-    const peer = { activeSince, plan, dueMs: -Infinity, appliedIndex: 0, comparedRevision: 0 };
-    this.#peers.set(etcd.id, peer);
-    return peer;
+    this.#peers.set(etcd.id, { activeSince, plan, appliedIndex: 0, comparedRevision: 0 });
   }
 
   #choose(etcd: ClusterMember, { plan }: Peer): Revision | undefined {
     const { store, clock } = this.#ports.member;
-    return plan.choose(store, this.#roleOf(etcd.id), clock.monotonicMs());
+    return plan.choose(store, this.#isFollower(etcd.id), clock.monotonicMs());
   }
 
-  async #compareIfDue(etcd: ClusterMember, peer: Peer): Promise<void> {
+  async #compareIfNew(etcd: ClusterMember, peer: Peer): Promise<void> {
     const { clock, raft } = this.#ports.member;
     const { appliedIndex } = raft;
-    const revision = clock.monotonicMs() < peer.dueMs ? undefined : this.#choose(etcd, peer);
+    const revision = this.#choose(etcd, peer);
     if (revision === undefined) return;
     if (revision <= peer.comparedRevision && appliedIndex === peer.appliedIndex) return;
-    peer.dueMs = clock.monotonicMs() + PEER_INTERVAL_MS;
+    this.#dueMs = clock.monotonicMs() + ROUND_INTERVAL_MS;
     const result = await this.#compare(etcd, peer, revision);
     if (result === undefined) return;
     peer.appliedIndex = appliedIndex;
@@ -231,6 +233,7 @@ export class EtcdComparison implements PeriodicTask {
       const isStored = hash !== undefined && revision !== SCAN && hash.compactRevision < revision;
       const requesters = cluster.members.length - this.#etcdPeers().length;
       plan.noteResponse(revision, { isStored, tookMs, requesters }, clock.monotonicMs());
+      if (!isStored) for (const other of this.#peers.values()) other.plan.doubt(revision);
       // After a timeout, the peer may still be scanning.
       if (hash !== undefined || tookMs >= this.intervalMs) return hash;
     }

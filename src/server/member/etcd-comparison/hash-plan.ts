@@ -31,9 +31,6 @@ export interface HashPlanOptions {
   readonly compactionSleepIntervalMs: number;
 }
 
-/** `the only one` is a leader without a follower that runs etcd. */
-export type PeerRole = 'follower' | 'leader' | 'the only one';
-
 export function isQuickToScan({ rowBytes, rowCount }: PlannedStore): boolean {
   return rowBytes / SCAN_BYTES_PER_MS + rowCount / SCAN_ROWS_PER_MS < SCAN_MS_MAX;
 }
@@ -75,12 +72,17 @@ export class HashPlan {
     this.#addCompaction(store, nowMs);
   }
 
+  /** Another peer had not stored this hash in time, so this one may lack it too. */
+  doubt(revision: Revision): void {
+    if (this.#promised === revision) this.#promised = undefined;
+  }
+
   /** The revision to request from a peer that has applied all that `store` has; undefined for none. */
-  choose(store: PlannedStore, role: PeerRole, nowMs: number): Revision | undefined {
+  choose(store: PlannedStore, isFollower: boolean, nowMs: number): Revision | undefined {
     if (nowMs < this.#pausedUntilMs) return undefined;
-    if (role === 'follower' && nowMs >= this.#smallMs && isQuickToScan(store)) return SCAN;
+    if (isFollower && nowMs >= this.#smallMs && isQuickToScan(store)) return SCAN;
     if (!this.#storesHashes) return undefined;
-    const isPromised = role !== 'leader' && nowMs >= this.#idleMs;
+    const isPromised = nowMs >= this.#idleMs;
     // Below its compact revision, etcd has the hash or returns an error, but never scans.
     const newest = store.compactionHashes.findLast(
       ({ revision }) =>

@@ -5,7 +5,7 @@ import type { HashRequest } from '../../../../../src/server/member/corruption/pe
 import { comparisonReport } from '../../../../../src/server/member/etcd-comparison/comparison-report.ts';
 import {
   EtcdComparison,
-  PEER_INTERVAL_MS,
+  ROUND_INTERVAL_MS,
 } from '../../../../../src/server/member/etcd-comparison/etcd-comparison.ts';
 import type { HealthConditions } from '../../../../../src/server/member/health/conditions.ts';
 import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
@@ -63,7 +63,7 @@ function mixed(rowBytes = 1000) {
     },
   );
   comparison.start({ atFixedRate: () => undefined } as never);
-  const next = async ({ applies = true, afterMs = PEER_INTERVAL_MS } = {}): Promise<number[]> => {
+  const next = async ({ applies = true, afterMs = ROUND_INTERVAL_MS } = {}): Promise<number[]> => {
     nowMs += afterMs;
     if (applies) raft.appliedIndex++;
     await comparison.run();
@@ -76,7 +76,7 @@ function mixed(rowBytes = 1000) {
     store.compactionHashes.push({ revision, compactRevision, hash: 7, isComparable: true });
   };
   const errors = () => logger.lines.filter(({ level }) => level === 'error');
-  return { comparison, etcd, store, conditions, next, compact, errors };
+  return { comparison, member, etcd, store, conditions, next, compact, errors };
 }
 
 describe('EtcdComparison', () => {
@@ -138,6 +138,21 @@ describe('EtcdComparison', () => {
     await next();
     assert.deepEqual([...comparison.differing], [[2n, 11]], 'the old hash proves nothing');
     assert.deepEqual(etcd.requests, [5, 5, 5, 5]);
+  });
+
+  it("the leader is asked for the last compaction's hash only if the follower had stored it", async () => {
+    for (const [compactRevision, requests] of [
+      [-1, [5, 5]],
+      [5, [5]],
+    ] as const) {
+      const { member, etcd, next, compact } = mixed(1e9);
+      member.health.peers.set(3n, etcd);
+      await next();
+      compact(5);
+      etcd.response.compactRevision = compactRevision;
+      await next({ afterMs: 180_000 });
+      assert.deepEqual(etcd.requests, requests);
+    }
   });
 
   it('a peer that has reconnected is not asked for the last compaction', async () => {

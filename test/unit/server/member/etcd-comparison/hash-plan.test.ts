@@ -29,50 +29,50 @@ function planned(size: typeof SMALL, { version = '3.5.30', compactRevision = -1 
 
 describe('HashPlan', () => {
   it('COMPARE-I1: only a follower with few bytes and few rows is scanned', () => {
-    const choice = (size: typeof SMALL, role: 'follower' | 'leader' | 'the only one') => {
+    const choice = (size: typeof SMALL, isFollower: boolean) => {
       const { plan, store } = planned(size);
-      return plan.choose(store, role, 0);
+      return plan.choose(store, isFollower, 0);
     };
-    assert.equal(choice(SMALL, 'follower'), SCAN);
-    assert.equal(choice(SMALL, 'leader'), undefined);
-    assert.equal(choice(SMALL, 'the only one'), undefined);
-    assert.equal(choice({ ...SMALL, rowBytes: 30e6 }, 'follower'), undefined);
-    assert.equal(choice({ ...SMALL, rowCount: 300_000 }, 'follower'), undefined);
+    assert.equal(choice(SMALL, true), SCAN);
+    assert.equal(choice(SMALL, false), undefined);
+    assert.equal(choice({ ...SMALL, rowBytes: 30e6 }, true), undefined);
+    assert.equal(choice({ ...SMALL, rowCount: 300_000 }, true), undefined);
   });
 
   it('COMPARE-I1: a database that has shrunk here is not scanned while etcd may still compact it', () => {
     const { plan, store, compact } = planned(LARGE);
     compact(5, 0);
     Object.assign(store, SMALL);
-    assert.equal(plan.choose(store, 'follower', WAIT / 2), undefined);
-    assert.equal(plan.choose(store, 'follower', WAIT), SCAN);
+    assert.equal(plan.choose(store, true, WAIT / 2), undefined);
+    assert.equal(plan.choose(store, true, WAIT), SCAN);
   });
 
-  it('the last compaction is requested once it has had time to end, but not of a leader with followers', () => {
+  it('the last compaction is requested once it has had time to end, unless another peer has lacked it', () => {
     const { plan, store, compact } = planned(LARGE);
     compact(5, 0);
-    assert.equal(plan.choose(store, 'follower', WAIT / 2), undefined);
-    assert.equal(plan.choose(store, 'follower', WAIT), 5);
-    assert.equal(plan.choose(store, 'the only one', WAIT), 5);
-    assert.equal(plan.choose(store, 'leader', WAIT), undefined);
+    assert.equal(plan.choose(store, true, WAIT / 2), undefined);
+    assert.equal(plan.choose(store, true, WAIT), 5);
+    assert.equal(plan.choose(store, false, WAIT), 5);
+    plan.doubt(5);
+    assert.equal(plan.choose(store, false, WAIT), undefined);
     compact(9, 2 * WAIT);
-    assert.equal(plan.choose(store, 'leader', 2 * WAIT), 5);
+    assert.equal(plan.choose(store, false, 2 * WAIT), 5);
   });
 
   it('a compaction that overlaps the previous one, or precedes the connection, is not requested while it is the last', () => {
     const overlapping = planned(LARGE);
     overlapping.compact(5, 0);
     overlapping.compact(9, 1000);
-    assert.equal(overlapping.plan.choose(overlapping.store, 'follower', 10 * WAIT), 5);
+    assert.equal(overlapping.plan.choose(overlapping.store, true, 10 * WAIT), 5);
     const { plan, store } = planned(LARGE, { compactRevision: 5 });
-    assert.equal(plan.choose(store, 'follower', 10 * WAIT), undefined);
+    assert.equal(plan.choose(store, true, 10 * WAIT), undefined);
   });
 
   it('stored hashes are requested from 3.5.10 on', () => {
     const requests = ['3.4.37', '3.5.4', '3.5.9', '3.5.10', '3.6.0', '3.7.1'].map((version) => {
       const { plan, store, compact } = planned(LARGE, { version });
       compact(5, 0);
-      return plan.choose(store, 'follower', WAIT);
+      return plan.choose(store, true, WAIT);
     });
     assert.deepEqual(requests, [undefined, undefined, undefined, 5, 5, 5]);
   });
@@ -82,7 +82,7 @@ describe('HashPlan', () => {
       const { plan, store, compact } = planned(LARGE);
       compact(5, 0);
       plan.noteResponse(5, { isStored, tookMs: 1, requesters: 1 }, WAIT);
-      assert.equal(plan.choose(store, 'follower', 2 * WAIT), isStored ? 5 : undefined);
+      assert.equal(plan.choose(store, true, 2 * WAIT), isStored ? 5 : undefined);
     }
   });
 
@@ -95,8 +95,8 @@ describe('HashPlan', () => {
     ] as const) {
       const { plan, store } = planned(SMALL);
       plan.noteResponse(SCAN, { isStored: false, tookMs, requesters }, 0);
-      assert.equal(plan.choose(store, 'follower', pauseMs - 1), undefined);
-      assert.equal(plan.choose(store, 'follower', pauseMs), SCAN);
+      assert.equal(plan.choose(store, true, pauseMs - 1), undefined);
+      assert.equal(plan.choose(store, true, pauseMs), SCAN);
     }
   });
 });
