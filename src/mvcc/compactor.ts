@@ -199,8 +199,8 @@ export class Compactor {
       await this.#ports.compactionPause();
     }
     compactionObserver.began();
-    const { index, yieldTurn } = this.#ports;
-    const nextSlice = (): Promise<boolean> => yieldTurn().then(() => !this.#isClosed);
+    const { index } = this.#ports;
+    const nextSlice = (): Promise<boolean> => this.#ports.yieldTurn().then(() => !this.#isClosed);
     const superseded = await SupersededFilter.of(index, compactRev, nextSlice);
     await this.#compactIndex(compactRev);
     await buffer.flush();
@@ -225,7 +225,6 @@ export class Compactor {
     );
     this.#pass = pass;
     if (!(await pass.run())) return;
-    pass.stretches.finish();
     this.#stretches = pass.stretches;
     buffer.put(Bucket.meta, MetaKey.finishedCompactRev, revisionKey(compactRev, 0));
     this.#removalsEnd = buffer.bytesWritten;

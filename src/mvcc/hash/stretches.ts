@@ -42,7 +42,7 @@ export class Stretches {
   readonly #rowsMin: number;
   /** By ascending revision. */
   readonly #stretches: Stretch[] = [];
-  /** The CRC of the last stretch, whose own field is not up to date before {@link finish}. */
+  /** The CRC of the last stretch, whose own field is not up to date before it is closed. */
   readonly #crc = new RunningCrc32c();
 
   constructor({ rowBytes, rows, stretchRowsMin }: StretchOptions) {
@@ -80,14 +80,13 @@ export class Stretches {
     open.rows += stretch.rows;
   }
 
-  /** Call after the last row or stretch. */
-  finish(): void {
+  #closeLast(): void {
     const last = this.#stretches.at(-1);
     if (last !== undefined) last.crc = this.#crc.digest();
   }
 
   #push(stretch: Stretch): void {
-    this.finish();
+    this.#closeLast();
     this.#stretches.push(stretch);
     this.#crc.restart(stretch.crc);
   }
@@ -107,6 +106,7 @@ export class Stretches {
 
   /** The runs that are worth skipping, by ascending revision. */
   intactRuns(): IntactRun[] {
+    this.#closeLast();
     const all = this.#stretches;
     const runs: IntactRun[] = [];
     for (let start = 0; start < all.length; ) {

@@ -58,7 +58,8 @@ function runsOf(extents: readonly Extent[], bufferBytes: number): Run[] {
     .map((extent, at) => ({ extent, at }))
     .sort(({ extent: a }, { extent: b }) => a.file - b.file || a.offset - b.offset);
   let spareBytes = extents.reduce((left, { length }) => left - length, bufferBytes);
-  const runs = new Array<Run>(extents.length);
+  const runs: Run[] = [];
+  runs.length = extents.length;
   let run: Run | undefined;
   for (const { extent, at } of sorted) {
     const { file, offset, length } = extent;

@@ -143,6 +143,21 @@ describe('HashKV: concurrent operations', () => {
     await harness.close();
   });
 
+  it('rows that a running compaction has dropped from the index are left out (MVCC-I8)', async () => {
+    const harness = await StoreHarness.open({ store: { compactionBatchLimit: 10 } });
+    const { store } = harness;
+    for (let at = 0; at < 2000; at++) harness.put(`k${at % 1000}`, `${at}`);
+    ok(harness.compact(2001));
+    while (store.rowCount > 1000) await turn();
+    // These revisions take the memory of the dropped ones.
+    for (let at = 0; at < 1000; at++) harness.put('later', `${at}`);
+    assert.equal(store.tasks.length, 1);
+    const during = shown(await store.hashKv(2002));
+    await store.compactionsSettled();
+    assert.equal(during, shown(await store.hashKv(2002)));
+    await harness.close();
+  });
+
   it('a compaction above the revision waits until it is hashed (MVCC-I8)', async () => {
     const harness = await StoreHarness.open();
     writeGolden(harness);
