@@ -242,7 +242,7 @@ export class KeyIndex {
 
   /** To be called once for each revision, after it is added. */
   setRowBytes(slot: Slot, bytes: number): void {
-    if (!this.isLive(slot)) this.superseded.add(this.modMain(slot), bytes);
+    if (!this.isLive(slot)) this.superseded.add(this.modMain(slot), bytes, true);
     this.#columns.page(slot).setRowBytes(rowOf(slot), bytes);
   }
 

@@ -24,14 +24,15 @@ export class SupersededBytes {
   #fullTotal = 0;
 
   /** Adds a row whose value has `valueBytes`. Revisions must not descend. */
-  add(revision: Revision, valueBytes: number): void {
+  add(revision: Revision, valueBytes: number, isTombstone = false): void {
     const { total } = this.#last;
     if (total >= this.#fullTotal && revision > this.#revision) {
       this.#steps.push((this.#last = { from: revision, total }));
       this.#fullTotal = total + STEP_SHARE * (total - this.#compactedTotal);
     }
     this.#revision = revision;
-    this.#last.total += REVISION_KEY_BYTES + valueBytes;
+    // A tombstone's key has one more byte, its mark.
+    this.#last.total += REVISION_KEY_BYTES + Number(isTombstone) + valueBytes;
   }
 
   /**

@@ -135,6 +135,23 @@ describe('quota: writes that outrun a compaction', () => {
     assert.ok(remaining > LARGE.length && remaining < QUOTA, `${remaining} bytes`);
   });
 
+  it('NODE-I8: keys that earlier compactions have removed leave nothing in the estimate', async () => {
+    const sim = await startMember();
+    const { store } = sim.member;
+    for (let round = 0; round < 3; round++) {
+      await written(sim, 'gone', 'v');
+      const deletion = DeleteRangeRequest.create({ key: utf8Bytes('gone') });
+      const deleted = sim.unary('/etcdserverpb.KV/DeleteRange', DeleteRangeRequest, deletion);
+      await answered(sim, deleted, DeleteRangeResponse);
+      const request = { revision: await written(sim, 'kept', 'v'), physical: true };
+      const compaction = sim.unary('/etcdserverpb.KV/Compact', CompactionRequest, request);
+      let estimate: number | undefined;
+      await sim.until(() => (estimate = store.bytesAfterCompaction) !== undefined);
+      await answered(sim, compaction, CompactionResponse);
+      assert.equal(estimate, store.rowBytes);
+    }
+  });
+
   for (const history of ['written', 'restored'])
     it(`NODE-I8: a slow compaction keeps most of the ${history} history -> that counts against the quota`, async () => {
       const sim = new SimMember(1, {
