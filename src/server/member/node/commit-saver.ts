@@ -48,7 +48,7 @@ export class CommitSaver {
   #syncDue: LogIndex = 0;
   /** One write of the index alone is in flight at a time. All that falls due meanwhile shares the next. */
   #isWriting = false;
-  #writes = 0;
+  #completedWrites = 0;
   #isStopped = false;
 
   constructor(ports: CommitSaverPorts) {
@@ -60,9 +60,14 @@ export class CommitSaver {
     return this.#waiters.length > 0;
   }
 
-  /** Differs for each write of the index alone, and from any log index. Undefined if none is in flight. */
-  get writePosition(): number | undefined {
-    return this.#isWriting ? -this.#writes : undefined;
+  /** Whether a write of the index alone is in flight. */
+  get isWriting(): boolean {
+    return this.#isWriting;
+  }
+
+  /** Increases when a write completes, with or without entries, but never when one begins. */
+  get completedWrites(): number {
+    return this.#completedWrites;
   }
 
   /** To be called with each HardState from raft. */
@@ -82,6 +87,7 @@ export class CommitSaver {
   }
 
   synced(commit: LogIndex): void {
+    this.#completedWrites++;
     this.#synced = commit;
     this.#release(commit);
   }
@@ -148,12 +154,12 @@ export class CommitSaver {
     const commit = this.#known;
     if (mustSync) this.#syncing = commit;
     this.#isWriting = true;
-    this.#writes++;
     log.append({ ...encodeBatch([], this.#take()), mustSync }, (error) => {
       if (error !== undefined) return fatal(error);
       this.#isWriting = false;
       guarded(() => {
         if (mustSync) this.synced(commit);
+        else this.#completedWrites++;
         this.writeDue();
       }, fatal);
     });

@@ -159,7 +159,8 @@ export class MemberNode {
 
   /** Changes with each completed write of the WAL; undefined if none is outstanding. */
   get walPosition(): number | undefined {
-    return this.#afterPersist.writingAfter ?? this.wal.commits.writePosition;
+    const { commits } = this.wal;
+    return this.#afterPersist.isWriting || commits.isWriting ? commits.completedWrites : undefined;
   }
 
   /**

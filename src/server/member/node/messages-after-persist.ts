@@ -28,9 +28,9 @@ export class MessagesAfterPersist {
     this.#transport = transport;
   }
 
-  /** The number of the last durable Ready, if a later one is being written. */
-  get writingAfter(): number | undefined {
-    return this.#lastWrite > this.#persisted ? this.#persisted : undefined;
+  /** Whether the write of a Ready is in flight. */
+  get isWriting(): boolean {
+    return this.#lastWrite > this.#persisted;
   }
 
   /**

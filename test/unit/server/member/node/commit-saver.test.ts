@@ -117,6 +117,20 @@ for (const moment of ['entry', 'commit index'])
     await sim.run(() => causeOf(sick) === undefined, 2000, 'the end of the redirection');
   });
 
+it('NODE-I32: the WAL hangs at a commit index, and then an entry arrives -> the member stays stalled', async () => {
+  const { sim, sick } = await start(LAZY);
+  const { log, member } = sick.process;
+  await sim.pass(500);
+  const { lastIndex } = member.raft;
+  void grant(sick, 7n);
+  await sim.run(() => member.health.report.syncedIndex > lastIndex, 1000, 'the sync', EVERY_STEP);
+  log.isStalled = true;
+  await sim.run(() => member.health.disk.stall !== undefined, 2000, 'the stall');
+  await sim.settled(grant(sick, 8n));
+  await sim.pass(300);
+  assert.equal(member.health.disk.stall?.stage, 'WAL');
+});
+
 it('NODE-I46: a stalled member acknowledges each change at once, and waits again when it has recovered', async () => {
   const { sim, sick } = await start(LAZY);
   const { log, member } = sick.process;
