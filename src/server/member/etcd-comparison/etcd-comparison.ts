@@ -170,7 +170,9 @@ export class EtcdComparison implements PeriodicTask {
     );
     if (version === undefined) return;
     const plan = new HashPlan(this.#options, version, member.store, member.clock.monotonicMs());
-    this.#peers.set(etcd.id, { activeSince, plan, appliedIndex: 0, comparedRevision: 0 });
+    // A finding outlives the connection, and the peer still has the equal hashes that preceded it.
+    const comparedRevision = this.differing.get(etcd.id) ?? 0;
+    this.#peers.set(etcd.id, { activeSince, plan, appliedIndex: 0, comparedRevision });
   }
 
   #choose(etcd: ClusterMember, { plan }: Peer): Revision | undefined {

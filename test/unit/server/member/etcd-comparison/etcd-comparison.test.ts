@@ -165,6 +165,21 @@ describe('EtcdComparison', () => {
     assert.deepEqual(etcd.requests, []);
   });
 
+  it('COMPARE-I3: after a reconnection, the equal hash of an older compaction ends no finding', async () => {
+    const { comparison, etcd, store, next, compact } = mixed(1e9);
+    await next();
+    compact(3);
+    await next({ afterMs: 60_000 });
+    compact(5);
+    Object.assign(etcd.response, { hash: 8, compactRevision: 3 });
+    assert.deepEqual(await next({ afterMs: 60_000 }), [1, 1]);
+    etcd.activeSince++;
+    Object.assign(etcd.response, { hash: 7, compactRevision: -1 });
+    await next({ afterMs: 60_000 });
+    assert.deepEqual([etcd.requests, store.compactRevision], [[3, 5, 3], 5]);
+    assert.deepEqual([...comparison.differing], [[2n, 5]]);
+  });
+
   it('a peer that differed, and now runs etcd-ts, is left to the divergence check', async () => {
     const { comparison, etcd, next } = mixed();
     etcd.response.hash = 8;
