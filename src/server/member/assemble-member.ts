@@ -218,7 +218,10 @@ export function assembleMember(
 
   const silence = new LearnerSilence({
     id: raft.id,
-    isStalledLearner: () => health.disk.stall?.stage === 'WAL' && state.cluster.isLearner,
+    learnerStallMs: () =>
+      health.disk.stall?.stage === 'WAL' && state.cluster.isLearner
+        ? health.disk.stall.durationMs
+        : 0,
     exchange: state.snapshots.exchange,
     clock,
     scheduler,

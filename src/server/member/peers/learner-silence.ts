@@ -11,8 +11,11 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { Timeout } from '../../../base/running-time.ts';
 import type { Message } from '../../../pb/index.ts';
 
-/** The transfer fails if the disk accepts no part of a snapshot for this long. */
-export const SAVE_STALL_MS = 30_000;
+/**
+ * A disk hangs if it accepts no write of the WAL, or no part of a snapshot, for this long. On a disk
+ * that is merely slow, silence would make the learner fall behind until it needs a snapshot.
+ */
+export const HUNG_MS = 30_000;
 /** After the last part, the file may also be synced and verified as slowly as this. */
 const FINISH_BYTES_PER_MS = 2000;
 /** How long a learner stays silent after a snapshot did not fit on its disk. */
@@ -20,7 +23,8 @@ export const NO_SPACE_SILENCE_MS = 300_000;
 
 export interface LearnerSilencePorts {
   readonly id: MemberId;
-  readonly isStalledLearner: () => boolean;
+  /** For how long the WAL has been stalled; 0 on a voter. */
+  readonly learnerStallMs: () => number;
   readonly exchange: SnapshotExchange<Message>;
   readonly clock: Clock;
   readonly scheduler: Scheduler;
@@ -37,8 +41,9 @@ export class LearnerSilence implements SnapshotExchange<Message> {
   }
 
   get isSilent(): boolean {
-    const { isStalledLearner, clock } = this.#ports;
-    return this.#hung.size > 0 || clock.monotonicMs() < this.#fullUntilMs || isStalledLearner();
+    const { learnerStallMs, clock } = this.#ports;
+    const isHung = this.#hung.size > 0 || learnerStallMs() >= HUNG_MS;
+    return isHung || clock.monotonicMs() < this.#fullUntilMs;
   }
 
   readonly open: SnapshotExchange<Message>['open'] = (message, format) =>
@@ -61,7 +66,7 @@ export class LearnerSilence implements SnapshotExchange<Message> {
         const reason = 'the disk has stopped accepting the snapshot';
         reject(new FileError('FILE_IO', { path: 'member/snap', message: reason }));
       };
-      let timeout = new Timeout(ports, SAVE_STALL_MS, abort);
+      let timeout = new Timeout(ports, HUNG_MS, abort);
       async function* timed(): AsyncGenerator<Uint8Array> {
         let bytes = 0;
         for await (const chunk of body) {
@@ -70,7 +75,7 @@ export class LearnerSilence implements SnapshotExchange<Message> {
           yield chunk;
         }
         timeout.cancel();
-        timeout = new Timeout(ports, SAVE_STALL_MS + bytes / FINISH_BYTES_PER_MS, abort);
+        timeout = new Timeout(ports, HUNG_MS + bytes / FINISH_BYTES_PER_MS, abort);
       }
       const fail = (error: unknown): void => {
         if (error instanceof FileError && error.code === 'FILE_NO_SPACE')

@@ -2,13 +2,16 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FileError } from '../../../../../src/base/ports/file-system.ts';
+import { MemberAddRequest } from '../../../../../src/pb/index.ts';
 import {
+  HUNG_MS,
   LearnerSilence,
   NO_SPACE_SILENCE_MS,
-  SAVE_STALL_MS,
 } from '../../../../../src/server/member/peers/learner-silence.ts';
+import { call } from '../../../../sim/planned/episodes.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
+import { start } from '../../../../support/server/sick-member.ts';
 
 /** Member 1 receives three chunks of 1 MB. The disk accepts each, and then the file, at `step`. */
 function receiving(learners: bigint[]) {
@@ -22,7 +25,7 @@ function receiving(learners: bigint[]) {
   };
   const silence = new LearnerSilence({
     id: 1n,
-    isStalledLearner: () => false,
+    learnerStallMs: () => 0,
     exchange: { save } as never,
     clock: scheduler,
     scheduler,
@@ -56,7 +59,7 @@ describe('LearnerSilence', () => {
   it('a slow disk that makes progress -> the snapshot is saved', async () => {
     const { silence, result, wait, step } = receiving([1n]);
     for (let at = 0; at < 4; at++) {
-      await wait(SAVE_STALL_MS - 1);
+      await wait(HUNG_MS - 1);
       await step();
     }
     assert.deepEqual([result.outcome, silence.isSilent], ['saved', false]);
@@ -66,7 +69,7 @@ describe('LearnerSilence', () => {
     it(`the disk hangs after ${chunks} chunks -> the transfer fails; silent until the disk recovers`, async () => {
       const { silence, result, wait, step } = receiving([1n]);
       for (let at = 0; at < chunks; at++) await step();
-      await wait(SAVE_STALL_MS + 2000);
+      await wait(HUNG_MS + 2000);
       assert.deepEqual([result.outcome, silence.isSilent], ['FILE_IO', true]);
       for (let at = chunks; at < 4; at++) await step();
       assert.equal(silence.isSilent, false);
@@ -83,9 +86,32 @@ describe('LearnerSilence', () => {
     }
   });
 
+  it('a slow WAL -> the learner keeps up; one that hangs -> it ignores the leader until it recovers', async () => {
+    const { sim, leader, write } = await start();
+    const learner = sim.addMachine({ rate: 1, wallOffsetMs: 0 });
+    const added = { peerURLs: [learner.peerUrl], isLearner: true };
+    await sim.pass(5000);
+    await sim.settled(call(leader, 'Cluster/MemberAdd', MemberAddRequest, added));
+    await sim.pass(200);
+    learner.boot();
+    await sim.run(() => learner.isPublished, 20_000, 'the learner');
+    const { log, member } = learner.process;
+    const lagAfter = async (ms: number): Promise<number> => {
+      await sim.pass(ms);
+      await write('v');
+      await sim.pass(500);
+      return leader.process.member.store.currentRevision - member.store.currentRevision;
+    };
+    log.isStalled = true;
+    assert.deepEqual([await lagAfter(0), await lagAfter(5000)], [0, 0]);
+    assert.equal(await lagAfter(HUNG_MS), 1);
+    log.isStalled = false;
+    assert.equal(await lagAfter(2000), 0);
+  });
+
   it('a voter waits for its disk', async () => {
     const { silence, result, wait } = receiving([2n]);
-    await wait(10 * SAVE_STALL_MS);
+    await wait(10 * HUNG_MS);
     assert.deepEqual([result.outcome, silence.isSilent], ['pending', false]);
   });
 });
