@@ -116,7 +116,8 @@ describe('transport events', () => {
     const delivered = (blocksApply: boolean, isLogFull: boolean) => {
       let seen: Message[] = [];
       const node = { status: { isLogFull }, received: (messages: Message[]) => (seen = messages) };
-      peerCallbacks({ node, disk: { blocksApply } } as never, {} as never).events.received(
+      const member = { node, disk: { blocksApply }, silence: { isSilent: false } };
+      peerCallbacks(member as never, {} as never).events.received(
         types.map((type) => Message.create({ type })),
       );
       return seen.map(({ type }) => type);
@@ -138,6 +139,7 @@ describe('transport events', () => {
         },
       },
       state: { cluster: { isRemoved: (id: bigint) => id === 3n } },
+      silence: { isSilent: false },
       disk: {},
       removal: { reportedByPeer: () => calls.push('removed') },
       fatal: (error: unknown) => fatals.push(error),
