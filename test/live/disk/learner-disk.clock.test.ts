@@ -3,6 +3,8 @@
 /** A learner's disk must not burden etcd's leader. It runs alone, since another test's `mount` could wait for a hung device. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { HUNG_MS } from '../../../src/server/member/peers/learner-silence.ts';
 import { HangingDevice, hangingDeviceSkipReason } from '../../support/hanging-device.ts';
 import { assertNoMoreSnapshots, etcdCluster, metric } from '../../support/learner-trial.ts';
 import { untilLogged } from '../../support/member-log.ts';
@@ -38,6 +40,7 @@ describe('a learner in a cluster of etcd', { skip: liveSkipReason('etcd') }, () 
     device.pause();
     await fill(100, 10);
     await untilLogged(learner, 'member is stalled');
+    await sleep(HUNG_MS);
     // As after a network outage: the leader no longer has the entries that the learner lacks.
     learner.signal('SIGSTOP');
     await fill(7000, 10);

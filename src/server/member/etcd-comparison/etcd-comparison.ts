@@ -104,7 +104,9 @@ export class EtcdComparison implements PeriodicTask {
     this.counts.sinceMs = member.clock.wallMs();
     this.#compactRevision = member.store.compactRevision;
     events.entryApplied.on(() => void this.counts.appliedEntries++);
-    events.requestApplied.on(({ kind }) => (kind === 'compaction' ? this.#compacted() : undefined));
+    events.requestApplied.on((logged) => {
+      if (logged.kind === 'compaction') this.#compacted(logged.request.revision);
+    });
     events.stateReplaced.on(() => {
       this.#peers.clear();
       this.#compactRevision = member.store.compactRevision;
@@ -153,8 +155,11 @@ export class EtcdComparison implements PeriodicTask {
     return leader !== id && leader !== 0n;
   }
 
-  #compacted(): void {
+  #compacted(revision: Revision): void {
     const { store, clock } = this.#ports.member;
+    if (revision > store.currentRevision)
+      for (const { plan } of this.#peers.values())
+        plan.noteRejected(revision, store, clock.monotonicMs());
     if (store.compactRevision === this.#compactRevision) return;
     this.#compactRevision = store.compactRevision;
     this.#hasSeenCompaction = true;

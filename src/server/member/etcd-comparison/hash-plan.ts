@@ -22,7 +22,7 @@ const COMPACTION_COMMIT_MS = 200;
 
 export type PlannedStore = Pick<
   Store,
-  'rowBytes' | 'rowCount' | 'compactRevision' | 'compactionHashes'
+  'rowBytes' | 'rowCount' | 'currentRevision' | 'compactRevision' | 'compactionHashes'
 >;
 
 /** This member's settings, which are assumed to be etcd's too. */
@@ -49,6 +49,8 @@ export class HashPlan {
   #smallMs = -Infinity;
   /** The last compaction, if the peer will very likely store its hash. */
   #promised: Revision | undefined;
+  /** The same for a compaction that this member has rejected as a future revision. */
+  #rejected: Revision | undefined;
   /** The newest compaction whose hash was requested. */
   #requested: Revision = 0;
   /** The newest compaction whose hash the peer has returned. */
@@ -72,6 +74,12 @@ export class HashPlan {
     this.#addCompaction(store, nowMs);
   }
 
+  /** A peer that has a write which this member lacks may have accepted this compaction. */
+  noteRejected(revision: Revision, store: PlannedStore, nowMs: number): void {
+    this.#rejected = nowMs >= this.#idleMs ? revision : undefined;
+    this.#addCompaction(store, nowMs);
+  }
+
   /** Another peer had not stored this hash in time, so this one may lack it too. */
   doubt(revision: Revision): void {
     if (this.#promised === revision) this.#promised = undefined;
@@ -83,6 +91,8 @@ export class HashPlan {
     if (isFollower && nowMs >= this.#smallMs && isQuickToScan(store)) return SCAN;
     if (!this.#storesHashes) return undefined;
     const isPromised = nowMs >= this.#idleMs;
+    // While it is a future revision here, a peer with the same data returns an error, and does not scan.
+    if (isPromised && (this.#rejected ?? 0) > store.currentRevision) return this.#rejected;
     // Below its compact revision, etcd has the hash or returns an error, but never scans.
     const newest = store.compactionHashes.findLast(
       ({ revision }) =>
@@ -104,7 +114,8 @@ export class HashPlan {
     nowMs: number,
   ): void {
     const { isStored, tookMs, requesters } = response;
-    this.#requested = Math.max(this.#requested, revision);
+    if (revision === this.#rejected) this.#rejected = undefined;
+    else this.#requested = Math.max(this.#requested, revision);
     if (isStored) this.#stored = revision;
     else if (revision === this.#stored) this.#stored = undefined;
     const factor = SCAN_PAUSE_FACTOR * Math.max(1, tookMs / SCAN_MS_MAX);

@@ -71,8 +71,10 @@ function mixed(rowBytes = 1000) {
   };
   const compact = (revision: number): void => {
     const { compactRevision } = store;
-    store.compactRevision = revision;
-    events.requestApplied.emit({ kind: 'compaction' } as never);
+    const isAccepted = revision <= store.currentRevision;
+    if (isAccepted) store.compactRevision = revision;
+    events.requestApplied.emit({ kind: 'compaction', request: { revision } } as never);
+    if (!isAccepted) return;
     store.compactionHashes.push({ revision, compactRevision, hash: 7, isComparable: true });
   };
   const errors = () => logger.lines.filter(({ level }) => level === 'error');
@@ -152,6 +154,22 @@ describe('EtcdComparison', () => {
       etcd.response.compactRevision = compactRevision;
       await next({ afterMs: 180_000 });
       assert.deepEqual(etcd.requests, requests);
+    }
+  });
+
+  it('etcd compacts at a revision that this member lacks -> found, unless the request could start a scan', async () => {
+    for (const [ownRevision, counts] of [
+      [10, [0, 1]],
+      [11, [0, 0]],
+    ] as const) {
+      const { etcd, store, next, compact } = mixed(1e9);
+      await next();
+      compact(11);
+      etcd.response.currentRevision = ownRevision + 1;
+      await next();
+      assert.deepEqual(etcd.requests, []);
+      store.currentRevision = ownRevision;
+      assert.deepEqual(await next({ afterMs: 180_000 }), counts);
     }
   });
 

@@ -11,7 +11,12 @@ const WAIT = 3 * MINUTE;
 
 function planned(size: typeof SMALL, { version = '3.5.30', compactRevision = -1 } = {}) {
   const hashes = [{ revision: compactRevision, compactRevision: -1, hash: 1, isComparable: true }];
-  const store = { ...size, compactRevision, compactionHashes: compactRevision > 0 ? hashes : [] };
+  const store = {
+    ...size,
+    currentRevision: 10,
+    compactRevision,
+    compactionHashes: compactRevision > 0 ? hashes : [],
+  };
   const plan = new HashPlan(OPTIONS, version, store, 0);
   const compact = (revision: number, nowMs: number): void => {
     const { compactRevision: previous } = store;
