@@ -12,14 +12,28 @@ export const SHORT_BYTES_MAX = 65_536;
 /** A larger buffer is not reused, or a stream of smaller messages could keep it alive. */
 export const REUSED_BYTES_MAX: number = 4 * 1024 * 1024;
 
+/**
+ * Holds a spare buffer, and is itself held weakly meanwhile. A transferred buffer arrives as a new object,
+ * and Node.js 26 clears a weak reference to a new object in any minor collection. A slot is reused, and so ages.
+ */
+class Slot {
+  buffer: ArrayBufferLike | undefined = undefined;
+  readonly weakly: WeakRef<Slot> = new WeakRef(this);
+}
+
 /** For buffers of which several are in use at a time. */
 export class BufferPool {
-  readonly #free: WeakRef<ArrayBufferLike>[] = [];
+  readonly #free: WeakRef<Slot>[] = [];
+  readonly #emptySlots: Slot[] = [];
 
   /** A whole buffer of at least `length` bytes. Drops the shorter ones that it passes. */
   take(length: number): Uint8Array {
     while (this.#free.length > 0) {
-      const buffer = this.#free.pop()?.deref();
+      const slot = this.#free.pop()?.deref();
+      if (slot === undefined) continue;
+      const { buffer } = slot;
+      slot.buffer = undefined;
+      this.#emptySlots.push(slot);
       if (buffer !== undefined && buffer.byteLength >= length) return new Uint8Array(buffer);
     }
     return new Uint8Array(length);
@@ -27,7 +41,10 @@ export class BufferPool {
 
   /** Takes back the buffer of a view. Nothing may use any part of that buffer again. */
   release({ buffer }: Uint8Array): void {
-    if (buffer.byteLength <= REUSED_BYTES_MAX) this.#free.push(new WeakRef(buffer));
+    if (buffer.byteLength > REUSED_BYTES_MAX) return;
+    const slot = this.#emptySlots.pop() ?? new Slot();
+    slot.buffer = buffer;
+    this.#free.push(slot.weakly);
   }
 }
 

@@ -15,11 +15,11 @@ import { FrameBuffer } from '../../../src/server/peer/wire/frame-buffer.ts';
 
 const LONG = 1_000_000;
 
-async function collectGarbage() {
+async function collectGarbage(...options: { type: 'minor' }[]) {
   // A WeakRef keeps its target until the end of the turn in which it was used.
   await nextTurn();
   setFlagsFromString('--expose-gc');
-  runInNewContext('gc')();
+  runInNewContext('gc')(...options);
 }
 
 describe('spare buffers', () => {
@@ -33,6 +33,17 @@ describe('spare buffers', () => {
     assert.notEqual(pool.take(80).buffer, first.buffer);
     pool.release(again);
     assert.equal(pool.take(101).length, 101);
+  });
+
+  it('a new buffer in a pool that has been in use -> outlasts a minor collection', async () => {
+    const pool = new BufferPool();
+    pool.release(pool.take(100));
+    pool.take(100);
+    await collectGarbage();
+    await collectGarbage();
+    pool.release(new Uint8Array(101));
+    await collectGarbage({ type: 'minor' });
+    assert.equal(pool.take(100).length, 101);
   });
 
   it('a long scratch buffer -> is reused only after its release', () => {
