@@ -9,8 +9,11 @@ export type Written = 'sent' | 'kept' | 'full';
 
 /** A connection's interface to its socket. Its methods never call back synchronously. */
 export interface ByteSink {
-  /** Always accepts all of `bytes`, even under backpressure. */
-  write(bytes: Uint8Array): Written;
+  /**
+   * Always accepts all of `bytes`, even under backpressure. Unless it returns `sent`, it may call
+   * `onWritten` once, later, when the caller may reuse the buffer.
+   */
+  write(bytes: Uint8Array, onWritten: () => void): Written;
   /** Stops calls to the connection's `receive` until `resume`. */
   pause(): void;
   resume(): void;

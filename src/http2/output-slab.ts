@@ -2,9 +2,10 @@
  * An output buffer shared by all connections. Each flush fills a contiguous region, which goes to
  * the sink without another copy. If the sink writes it synchronously, as sockets usually do, the
  * region is reused. A region that the sink retains is never overwritten: a full slab is replaced,
- * and the old one lives as long as a sink refers to it.
+ * and the old one is reused only after the sinks have reported all its retained regions as written.
  */
 import { assert } from '../base/assert.ts';
+import { BufferPool } from '../base/spare-buffers.ts';
 import type { ByteSink } from './byte-sink.ts';
 import { FRAME_HEADER_BYTES, FRAME_PAYLOAD_BYTES_MAX } from './frame.ts';
 
@@ -16,9 +17,27 @@ export const SLAB_BYTES: number = 7 * (FRAME_HEADER_BYTES + FRAME_PAYLOAD_BYTES_
 /** Minimum free space at the start of a flush, so that most flushes need only one write. */
 const REGION_BYTES_MIN = 16_384;
 
+/** Counts the users of a slab: the `OutputSlab` while it fills the slab, and each retained region. */
+class SlabUsers {
+  #count = 1;
+  readonly remove: () => void;
+
+  constructor(bytes: Uint8Array, pool: BufferPool) {
+    this.remove = () => {
+      if (--this.#count === 0) pool.release(bytes);
+    };
+  }
+
+  add(): void {
+    this.#count++;
+  }
+}
+
 export class OutputSlab {
   /** The current slab. Callers write into it at the offset that {@link take} returns. */
   bytes: Uint8Array = new Uint8Array(SLAB_BYTES);
+  readonly #pool = new BufferPool();
+  #users = new SlabUsers(this.bytes, this.#pool);
   /** The open region is `bytes[#start, #fill)`. */
   #start = 0;
   #fill = 0;
@@ -68,14 +87,20 @@ export class OutputSlab {
     const length = this.#fill - start;
     if (length === 0) return;
     this.#written += length;
-    const written = this.#sink.write(new Uint8Array(this.bytes.buffer, start, length));
+    const region = new Uint8Array(this.bytes.buffer, start, length);
+    const written = this.#sink.write(region, this.#users.remove);
     if (written === 'sent') this.#fill = start;
-    else this.#start = this.#fill;
+    else {
+      this.#start = this.#fill;
+      this.#users.add();
+    }
     if (written === 'full') this.#isSinkWritable = false;
   }
 
   #allocate(size: number): void {
-    this.bytes = new Uint8Array(size);
+    this.#users.remove();
+    this.bytes = this.#pool.take(size);
+    this.#users = new SlabUsers(this.bytes, this.#pool);
     this.#start = 0;
     this.#fill = 0;
   }

@@ -80,9 +80,11 @@ export class Http2Server {
 class Http2Socket implements ByteSink {
   readonly connection: Http2Connection;
   readonly #socket: Socket;
+  readonly #isTls: boolean;
 
   constructor(socket: Socket, acceptor: StreamAcceptor, shared: Http2Shared) {
     this.#socket = socket;
+    this.#isTls = 'encrypted' in socket;
     this.connection = new Http2Connection(this, acceptor, shared);
     socket.setNoDelay(true);
     socket.on('data', (chunk: Buffer) => this.#onData(chunk));
@@ -92,10 +94,11 @@ class Http2Socket implements ByteSink {
     socket.once('close', () => this.connection.onSinkClosed());
   }
 
-  write(bytes: Uint8Array): Written {
-    const isWritable = this.#socket.write(bytes);
+  write(bytes: Uint8Array, onWritten: () => void): Written {
+    // Every TLS write completes later. Others seldom do, and a callback would cost each of them a tick.
+    const isWritable = this.#socket.write(bytes, this.#isTls ? onWritten : undefined);
     // `write` returns false for a large chunk even if the kernel accepted all of it synchronously.
-    if (this.#socket.writableLength === 0) return 'sent';
+    if (!this.#isTls && this.#socket.writableLength === 0) return 'sent';
     if (isWritable) return 'kept';
     this.#socket.once('drain', () => this.connection.onSinkDrained());
     return 'full';
