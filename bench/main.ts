@@ -8,6 +8,7 @@ const MODULES: Record<
   () => Promise<{ run(args: readonly string[]): Promise<void> | void }>
 > = {
   workloads: () => import('./suites/workloads.ts'),
+  'connection-threads': () => import('./suites/connection-threads.ts'),
   distance: () => import('./suites/distance.ts'),
   'etcd-tool': () => import('./suites/etcd-tool.ts'),
   fairness: () => import('./suites/fairness.ts'),

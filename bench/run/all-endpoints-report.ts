@@ -23,7 +23,7 @@ export function allEndpointsLoadText(options: BenchOptions): string {
   const route = options.proxy ? "behind each server's gRPC proxy" : 'with all endpoints';
   const concurrent = parallel === 1 ? 'one' : `${Math.min(parallel, rounds)} of each server`;
   return [
-    `etcd's Go client ${route}: 20 puts of ${objectBytes} bytes and 20 linearizable gets per`,
+    `etcd's Go client ${route}${options.tls ? ', over TLS' : ''}: 20 puts of ${objectBytes} bytes and 20 linearizable gets per`,
     `second, 6 watches and 3 leases, through a fault of ${faultMs / 1000} s; ${rounds} trials,`,
     `${concurrent} at a time. Medians (least-greatest).`,
   ].join(' ');

@@ -41,6 +41,7 @@ export function checkServers(options: BenchOptions): void {
       '--first is of servers that are started, not of --endpoint',
     ],
     [endpoint !== undefined && options.syncDelayMs > 0, '--sync-delay does not go with --endpoint'],
+    [options.proxy && tls, '--proxy does not support --tls'],
     [endpoint !== undefined && tls, '--endpoint is spoken to in plain text, without --tls'],
   ];
   const conflict = conflicts.find(([isSo]) => isSo);

@@ -36,7 +36,7 @@ const OBSTACLES: Readonly<Record<Workload['kind'], readonly Obstacle[]>> = {
   restart: ['running', 'cluster', 'oneLoaded', 'auth'],
   // It would compact the history of somebody else's server.
   compaction: ['running', 'oneLoaded', 'auth'],
-  'all-endpoints': [...REAL_SIZE, 'tls'],
+  'all-endpoints': REAL_SIZE,
   'cluster-maintenance': REAL_SIZE,
   'member-maintenance': [...REAL_SIZE, 'cluster'],
   'kubernetes-model': REAL_SIZE,

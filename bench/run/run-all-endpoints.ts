@@ -6,6 +6,7 @@ import { buildGoClient, goSkipReason } from '../../test/support/go-client.ts';
 import { type MemberProcess, temporaryFolder } from '../../test/support/processes.ts';
 import { ProxyProcess } from '../../test/support/proxy/proxy-process.ts';
 import { type Outcome, SteadyGoClient } from '../../test/support/steady-go-client.ts';
+import { TlsFiles } from '../../test/support/tls/tls-files.ts';
 import { BenchError } from '../bench-error.ts';
 import type { FaultName } from './faults.ts';
 import { batchedRounds, separateRounds } from './interleaved-rounds.ts';
@@ -125,7 +126,11 @@ async function runTrial(
   const [sick, second] = cluster.members as [MemberProcess, MemberProcess];
   const leader = scenario.startsWith('leader') ? sick : second;
   await cluster.moveLeader(leader);
+  const files = new TlsFiles();
+  const ca = endpoints[0]?.ca;
+  if (ca !== undefined) files.write(files.caFile, ca);
   const client = new SteadyGoClient(program, [
+    ...(ca === undefined ? [] : [`-ca-file=${files.caFile}`]),
     `-value-bytes=${objectBytes ?? ALL_ENDPOINTS_VALUE_BYTES}`,
     `-old-values=${SCENARIO_FAULTS[scenario] === 'hung-device' ? OLD_VALUES : 0}`,
     ...endpoints.map(({ host, port }) => `${host}:${port}`),
@@ -143,6 +148,7 @@ async function runTrial(
     return trialOf(client.outcomes, faultAtMs);
   } finally {
     client.kill();
+    files.remove();
   }
 }
 

@@ -84,15 +84,26 @@ export async function startServer(kind: ServerKind, options: ServerOptions): Pro
 }
 
 async function startAnonymous(kind: ServerKind, options: ServerOptions): Promise<Server> {
-  if (!options.tls) return kind === 'trivial' ? startTrivial(options) : startStore(kind, options);
+  const fault = options.fault === undefined ? undefined : await prepareFault(options.fault);
+  if (!options.tls)
+    return kind === 'trivial' ? startTrivial(options) : startStore(kind, options, fault);
   const authority = await Authority.make('etcd-ts-bench');
   const files = new TlsFiles();
-  files.writePair(await authority.signServer());
+  const places = fault?.clusterOptions?.places ?? [];
+  const ips = ['127.0.0.1', ...places.map(({ address }) => address)];
+  files.writePair(
+    await authority.sign({
+      commonName: 'server',
+      dnsNames: ['localhost'],
+      ips,
+      usages: ['server'],
+    }),
+  );
   const { certificate: ca } = authority;
   try {
     const server = await (kind === 'trivial'
       ? startTrivial(options, files)
-      : startStore(kind, options, files));
+      : startStore(kind, options, fault, files));
     return {
       ...server,
       endpoints: server.endpoints.map((endpoint) => ({ ...endpoint, ca })),
@@ -116,6 +127,7 @@ function startTrivial({ valueBytes }: ServerOptions, tls?: TlsFiles): Promise<Se
 async function startStore(
   kind: 'etcd' | 'etcd-ts',
   options: ServerOptions,
+  fault: Fault | undefined,
   tls?: TlsFiles,
 ): Promise<Server> {
   const { members, syncDelayMs = 0 } = options;
@@ -127,7 +139,6 @@ async function startStore(
     servesTls: tls !== undefined,
     syncDelayMs,
   };
-  const fault = options.fault === undefined ? undefined : await prepareFault(options.fault);
   const cluster = await launchCluster(kind, {
     ...memberOptions,
     members,

@@ -42,7 +42,7 @@ export function tableText<Round>(
 }
 
 export function rowText(title: string, cells: readonly string[]): string {
-  return title.padEnd(TITLE_WIDTH) + cells.map((text) => text.padStart(CELL_WIDTH)).join('');
+  return title.padEnd(TITLE_WIDTH) + cells.map((text) => `  ${text}`.padStart(CELL_WIDTH)).join('');
 }
 
 /** Ratio to the base in each round, `server / base`; undefined where a figure is missing. */

@@ -27,8 +27,8 @@ export interface ClusterOptions {
 }
 
 export class SmallCluster {
-  /** By row title. */
-  readonly results = new Map<string, number>();
+  /** By row title; undefined if the row does not apply to this server. */
+  readonly results = new Map<string, number | undefined>();
   readonly #server: string;
   readonly #options: ClusterOptions;
   /** Has no members until `start` has succeeded. */
@@ -55,6 +55,24 @@ export class SmallCluster {
     return (
       this.#pids.flatMap((pid) => [...threadRunNs(pid).values()]).reduce((a, b) => a + b) / 1e6
     );
+  }
+
+  get mainThreadCpuMs(): number {
+    return this.#pids.reduce((sum, pid) => sum + (threadRunNs(pid).get(String(pid)) ?? 0), 0) / 1e6;
+  }
+
+  get isEtcd(): boolean {
+    return this.#server.split(' ')[0] === 'etcd';
+  }
+
+  /** The flags with which etcd's tools reach the members. */
+  get clientFlags(): string[] {
+    const urls = this.#live.members.map(({ endpoint, secureEndpoint }) =>
+      secureEndpoint === undefined ? endpoint : `https://${secureEndpoint}`,
+    );
+    const { caFile, certFile, keyFile } = this.#files;
+    const tls = [`--cacert=${caFile}`, `--cert=${certFile}`, `--key=${keyFile}`];
+    return [`--endpoints=${urls.join()}`, ...(this.#options.hasTls ? tls : [])];
   }
 
   get meanMemoryBytes(): number {
@@ -99,6 +117,11 @@ export class SmallCluster {
     }
     for (let at = 0; at < this.#group.size; at++)
       await this.#data.watch(this.#group.connection(at));
+  }
+
+  async put(key: string): Promise<void> {
+    const call = createCaller(this.#group.connection(0));
+    await call(KVService.methods.Put, { key: Buffer.from(key), value: this.#value });
   }
 
   /** Resolves to the call's duration in milliseconds. Rejects if it fails. */

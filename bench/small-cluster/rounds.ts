@@ -11,7 +11,7 @@ export async function printRounds(
 ): Promise<void> {
   const servers = list
     .split(',')
-    .map((server) => ({ server, version: undefined, rounds: [] as Map<string, number>[] }));
+    .map((server) => ({ server, version: undefined, rounds: [] as SmallCluster['results'][] }));
   for (let round = 0; round < rounds; round++) {
     const clusters = servers.map(({ server }) => new SmallCluster(server, options));
     try {
@@ -25,7 +25,7 @@ export async function printRounds(
   const figures = [...(servers[0]?.rounds[0]?.keys() ?? [])].map((title) => ({
     title,
     digits: 2,
-    of: (round: Map<string, number>) => round.get(title),
+    of: (round: SmallCluster['results']) => round.get(title),
   }));
   console.log(tableText('lower is better', servers, figures));
 }

@@ -1,8 +1,6 @@
 /** `npm run bench -- etcd-tool`: puts on three members, measured by etcd's own `benchmark` from the PATH. */
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { BenchError } from '../bench-error.ts';
 import { parseSuiteOptions } from '../run/chosen.ts';
+import { runEtcdBenchmark } from '../run/etcd-benchmark.ts';
 import { interleavedRounds } from '../run/interleaved-rounds.ts';
 import { type Server, startServer } from '../run/servers.ts';
 import { tableText } from '../run/table.ts';
@@ -20,20 +18,13 @@ const OPTIONS = {
   'sync-delay': { type: 'string', default: '0' },
 } as const;
 
-async function put(
+function put(
   { endpoints }: Server,
   load: typeof WARM_UP,
 ): Promise<{ rate: number; p99Ms: number }> {
   const flags = Object.entries(load).map(([name, value]) => `--${name}=${value}`);
   const to = `--endpoints=${endpoints.map(({ host, port }) => `${host}:${port}`).join()}`;
-  const { stdout } = await promisify(execFile)('benchmark', ['put', to, ...KEYS, ...flags]);
-  const [rate, p99] = [
-    /Requests\/sec:\s+([\d.]+)/.exec(stdout),
-    / 99% in ([\d.]+) secs/.exec(stdout),
-  ];
-  if (rate === null || p99 === null || stdout.includes('Error distribution'))
-    throw new BenchError('BENCH_ANSWER', `benchmark did not complete all puts:\n${stdout}`);
-  return { rate: Number(rate[1]), p99Ms: 1000 * Number(p99[1]) };
+  return runEtcdBenchmark(['put', to, ...KEYS, ...flags]);
 }
 
 export async function run(args: readonly string[]): Promise<void> {

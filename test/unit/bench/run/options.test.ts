@@ -56,7 +56,7 @@ describe('parseOptions', () => {
     const { workloads } = parseOptions(['--tls']);
     assert.ok(workloads.includes('put') && !workloads.includes('no-op'));
     refuses('--tls', '--workloads', 'no-op');
-    refuses('--tls', '--workloads', 'all-endpoints');
+    refuses('--tls', '--proxy', '--workloads', 'all-endpoints');
     refuses('--tls', '--endpoint', 'h:1');
     refuses('--auth', '--endpoint', 'h:1');
     refuses('--auth', '--workloads', 'snapshot');
