@@ -43,23 +43,29 @@ export interface EndedCall {
 /** Receives each call once, after its response is queued. The response is valid until it returns. `endMs` is monotonic time. */
 export type CallRecorder = (calls: readonly EndedCall[], endMs: number) => void;
 
+export interface EndedCallsPorts {
+  readonly clock: Pick<Clock, 'monotonicMs'>;
+  readonly scheduler: Pick<Scheduler, 'defer'>;
+  /**
+   * Takes ownership of the pages that were sent in a turn, to return them to the thread that fills
+   * them. Without it, they are reused on this thread.
+   */
+  readonly returnPages?: ((pages: ArrayBuffer[]) => void) | undefined;
+}
+
 export class EndedCalls {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
   readonly #scheduler: Pick<Scheduler, 'defer'>;
   readonly #record: CallRecorder | undefined;
+  readonly #returnPages: EndedCallsPorts['returnPages'];
   #calls: EndedCall[] = [];
   readonly #sentPages: Uint8Array[] = [];
   /** Caches `turnMs` until the end of the turn. */
   #turnMs: number | undefined;
   #isTurnEnding = false;
 
-  constructor(
-    ports: {
-      readonly clock: Pick<Clock, 'monotonicMs'>;
-      readonly scheduler: Pick<Scheduler, 'defer'>;
-    },
-    record: CallRecorder | undefined,
-  ) {
+  constructor(ports: EndedCallsPorts, record: CallRecorder | undefined) {
+    this.#returnPages = ports.returnPages;
     this.#clock = ports.clock;
     this.#scheduler = ports.scheduler;
     this.#record = record;
@@ -101,6 +107,9 @@ export class EndedCalls {
       this.#calls = [];
       this.#record?.(calls, this.#clock.monotonicMs());
     }
-    while (this.#sentPages.length > 0) responsePages.release(this.#sentPages.pop() as Uint8Array);
+    if (this.#sentPages.length === 0) return;
+    const pages = this.#sentPages.splice(0);
+    if (this.#returnPages === undefined) for (const page of pages) responsePages.release(page);
+    else this.#returnPages(pages.map(({ buffer }) => buffer as ArrayBuffer));
   }
 }

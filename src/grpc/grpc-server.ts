@@ -9,7 +9,7 @@ import { BidiReceiver } from './bidi-call.ts';
 import type { ServiceMethod, ServiceTable } from './call.ts';
 import type { CallCounters } from './call-counters.ts';
 import { Deadlines } from './deadlines.ts';
-import { type CallRecorder, EndedCalls } from './ended-calls.ts';
+import { type CallRecorder, EndedCalls, type EndedCallsPorts } from './ended-calls.ts';
 import { quotedText, unquotedText } from './go-text.ts';
 import type { GzipCodec } from './gzip-codec.ts';
 import { RequestHeader } from './request-header.ts';
@@ -41,6 +41,7 @@ export interface GrpcServerPorts {
   readonly counters: CallCounters;
   /** Receives the completed calls that reached a handler, in one batch per turn. */
   readonly record?: CallRecorder | undefined;
+  readonly returnPages?: EndedCallsPorts['returnPages'];
   /** Receives exceptions that escape a handler. The call fails with Internal. */
   readonly onHandlerError: (error: unknown, path: string) => void;
 }

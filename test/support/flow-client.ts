@@ -17,9 +17,14 @@ export const prefix = (text: string): Fields => ({ key: text, rangeEnd: `${text.
 export class FlowClient {
   readonly #session: ClientHttp2Session;
 
-  constructor(endpoint: string) {
+  /** With the certificate of a CA, the client uses TLS. */
+  constructor(endpoint: string, ca?: string) {
     const settings = { initialWindowSize: 1 << 20 };
-    const session = connect(`http://${endpoint}`, { maxSessionMemory: 2000, settings });
+    const session = connect(`${ca === undefined ? 'http' : 'https'}://${endpoint}`, {
+      maxSessionMemory: 2000,
+      settings,
+      ca,
+    });
     // Each stream reports its own end.
     session.on('error', () => undefined).on('connect', () => session.setLocalWindowSize(16 << 20));
     this.#session = session;

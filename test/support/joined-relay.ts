@@ -9,6 +9,7 @@ import {
   type ServiceTable,
   type SharedMessages,
 } from '../../src/grpc/index.ts';
+import type { Posting } from '../../src/grpc/relay/batch-queue.ts';
 import { RELAYED_METADATA } from '../../src/server/api/relayed/main-thread-methods.ts';
 import { failureOf } from '../../src/server/api/rpc-errors.ts';
 
@@ -22,16 +23,16 @@ export interface JoinedRelayPorts {
 
 export function joinedRelay(table: ServiceTable, ports: JoinedRelayPorts): CallForwarder {
   const { time, shared, delay, onHandlerError } = ports;
-  const way = (receive: (batch: Uint8Array) => void) => {
-    const queue: Uint8Array[] = [];
-    const post = (batch: Uint8Array): void => {
-      queue.push(batch);
-      delay(() => receive(queue.shift() as Uint8Array));
+  const way = (receive: (...posting: Posting) => void) => {
+    const queue: Posting[] = [];
+    const post = (...posting: Posting): void => {
+      queue.push(posting);
+      delay(() => receive(...(queue.shift() as Posting)));
     };
     return { clock: time, scheduler: time, post };
   };
   const core: RelayServer = new RelayServer(table, RELAYED_METADATA, {
-    ...way((batch) => thread.receive(batch)),
+    ...way((batch, chunks) => thread.receive(batch, chunks)),
     shared,
     onHandlerError,
   });

@@ -11,13 +11,23 @@
  * - from the main thread: any of USER, READS, CHANGED, MESSAGE, SHARED, AGAIN, PART and CREDIT, then
  *   exactly one of REPLY, FAIL and END.
  *
+ * A long response is not copied into a record. Its chunks are _attached_ to the batch of its REPLY, and
+ * to batches without records directly before that one. Their buffers are transferred.
+ *
  * Streams have credit-based flow control in each direction, like HTTP/2. It is counted in *weight*:
  * a message's length plus {@link MESSAGE_WEIGHT}.
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import { type Chunks, lengthOf } from '../../base/chunks.ts';
 import { runSteps, type Steps } from '../../base/steps.ts';
-import { BatchQueue, type RelayPort, STEP_BYTES } from './batch-queue.ts';
+import {
+  BatchQueue,
+  type Posting,
+  type PostingSteps,
+  type RelayPort,
+  STEP_BYTES,
+} from './batch-queue.ts';
+import { movableChunks } from './movable-chunks.ts';
 
 /**
  * The record kinds. Those that complete a call must stay last: `CallForwarder` tests `>= REPLY`.
@@ -63,7 +73,10 @@ export const Relayed = {
    * main thread, the record has no body, and requests the next part.
    */
   PART: 12,
-  /** From the main thread; completes the call. Body: the response. */
+  /**
+   * From the main thread; completes the call. With argument 0, the body is the response. With
+   * {@link ATTACHED}, the response consists of the attached chunks.
+   */
   REPLY: 13,
   /** From the main thread; completes the call. Body: the gRPC status code and message, as JSON. */
   FAIL: 14,
@@ -74,6 +87,9 @@ export const Relayed = {
   END: 15,
 } as const;
 export type RelayedKind = (typeof Relayed)[keyof typeof Relayed];
+
+/** An argument of REPLY. */
+export const ATTACHED = 1;
 
 /** Per-stream flow-control window for the client's messages to the main thread. */
 export const REQUEST_WINDOW_BYTES = 131_072;
@@ -142,12 +158,25 @@ export class BatchWriter {
     this.#queue.add(singleRecord([kind, id, 0], body));
   }
 
+  /** Posts a REPLY now, with `response` attached. The caller must not read `response` again. */
+  attachReply(id: number, response: Chunks): void {
+    const chunks = [...movableChunks(response)];
+    this.write(Relayed.REPLY, id, ATTACHED);
+    this.flush(chunks);
+  }
+
+  /** As {@link attachReply}, but over several turns. Later records wait for this one. */
+  attachReplyInSlices(id: number, response: Chunks): void {
+    this.flush();
+    this.#queue.add(attachedReply(id, response));
+  }
+
   /** Posts a copy of the buffered records now. */
-  flush(): void {
+  flush(attached?: Chunks): void {
     if (this.#fill === 0) return;
     const batch = this.#bytes.slice(0, 4 * this.#fill);
     this.#fill = 0;
-    this.#queue.add(batch);
+    this.#queue.add([batch, attached]);
   }
 
   readonly #endTurn = (): void => {
@@ -181,14 +210,14 @@ export function readBatch({ buffer }: Uint8Array, handle: RecordHandler): void {
  * Returns a generator that fills a batch with one record; `head` is its kind, call ID and argument.
  * The batch is allocated now, so that an allocation failure reaches the caller.
  */
-function singleRecord(head: readonly number[], body: Chunks): Steps<Uint8Array> {
+function singleRecord(head: readonly number[], body: Chunks): Steps<Posting> {
   const length = lengthOf(body);
   const batch = new Uint8Array(4 * wordsFor(length));
   new Uint32Array(batch.buffer).set([...head, length]);
   return copyBody(body, batch);
 }
 
-function* copyBody(body: Chunks, batch: Uint8Array): Steps<Uint8Array> {
+function* copyBody(body: Chunks, batch: Uint8Array): Steps<Posting> {
   let at = 4 * HEAD_WORDS;
   let stepEnd = STEP_BYTES;
   for (const chunk of body) {
@@ -199,7 +228,21 @@ function* copyBody(body: Chunks, batch: Uint8Array): Steps<Uint8Array> {
     batch.set(chunk, at);
     at += chunk.length;
   }
-  return batch;
+  return [batch];
+}
+
+function* attachedReply(id: number, response: Chunks): PostingSteps {
+  let chunks: Uint8Array[] = [];
+  let bytes = 0;
+  for (const chunk of movableChunks(response)) {
+    if (bytes >= STEP_BYTES) {
+      yield [new Uint8Array(0), chunks];
+      [chunks, bytes] = [[], 0];
+    }
+    chunks.push(chunk);
+    bytes += chunk.length;
+  }
+  return [new Uint8Array(Int32Array.of(Relayed.REPLY, id, ATTACHED, 0).buffer), chunks];
 }
 
 function wordsFor(bodyBytes: number): number {

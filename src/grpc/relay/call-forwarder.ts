@@ -1,7 +1,9 @@
 /** The connection thread's side of a relay; `batch.ts` describes the protocol. */
 import { assert, defined } from '../../base/assert.ts';
 import { EMPTY_BYTES, readU32Be } from '../../base/bytes.ts';
+import type { Chunks } from '../../base/chunks.ts';
 import { fromJsonBytes } from '../../base/json-bytes.ts';
+import { responsePages } from '../../base/response-pages.ts';
 import { utf8Text } from '../../base/utf8.ts';
 import type {
   BidiCall,
@@ -14,6 +16,7 @@ import type {
 import type { MessageBatch } from '../message-batch.ts';
 import type { RpcFailure } from '../status.ts';
 import {
+  ATTACHED,
   BatchWriter,
   CREDIT_SHARE,
   MESSAGE_WEIGHT,
@@ -25,6 +28,7 @@ import {
 } from './batch.ts';
 import type { RelayPort } from './batch-queue.ts';
 import { CallerSlots } from './caller-slots.ts';
+import { isPage } from './movable-chunks.ts';
 import { SharedMessagesReader } from './shared-messages.ts';
 
 /**
@@ -96,6 +100,8 @@ export class CallForwarder {
   readonly #calls: (Forwarded | undefined)[] = [];
   readonly #freeIds: number[] = [];
   #weight = 0;
+  /** The chunks that have arrived for the next REPLY with `ATTACHED`. */
+  readonly #attached: Uint8Array[] = [];
   /** The message of the last MESSAGE or SHARED record, which AGAIN repeats. */
   #lastMessage = EMPTY_BYTES;
   /** Set if `#lastMessage` holds several framed messages. */
@@ -118,8 +124,12 @@ export class CallForwarder {
     this.table = new Map(methods.map(([path, kind], at) => [path, this.#method(kind, at)]));
   }
 
-  /** Handles a batch from the main thread. */
-  receive(batch: Uint8Array): void {
+  /** Handles a batch from the main thread, and the chunks that are attached to it. */
+  receive(batch: Uint8Array, chunks: Chunks = []): void {
+    for (const chunk of chunks) {
+      if (isPage(chunk)) responsePages.complete(chunk, chunk.length);
+      this.#attached.push(chunk);
+    }
     readBatch(batch, this.#handleRecord);
   }
 
@@ -196,7 +206,7 @@ export class CallForwarder {
     if (kind >= Relayed.REPLY) this.#release(forwarded);
     switch (kind) {
       case Relayed.REPLY:
-        return (call as UnaryCall).reply(body);
+        return (call as UnaryCall).reply(argument === ATTACHED ? this.#attached.splice(0) : body);
       case Relayed.MESSAGE:
         return this.#sendNew(forwarded, body, argument);
       case Relayed.SHARED:

@@ -4,9 +4,10 @@
  */
 import { assert } from '../../base/assert.ts';
 import { copyBytes, writeU32Be } from '../../base/bytes.ts';
-import { lengthOf, type MaybeChunked } from '../../base/chunks.ts';
+import { type Chunks, lengthOf, type MaybeChunked } from '../../base/chunks.ts';
 import { jsonBytes } from '../../base/json-bytes.ts';
 import type { Clock } from '../../base/ports/clock.ts';
+import { PAGE_BYTES, responsePages } from '../../base/response-pages.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import type { BidiCall, ServerStreamCall, UnaryCall } from '../call.ts';
 import type { MessageBatch } from '../message-batch.ts';
@@ -22,7 +23,9 @@ import {
 import type { RelayedCaller } from './caller-slots.ts';
 import type { SharedMessages } from './shared-messages.ts';
 
-/** A chunked response larger than this is copied into its batch over several event loop turns. */
+/** A shorter response is copied into its batch, which costs less than to transfer and return a page. */
+export const ATTACHED_BYTES_MIN: number = 2 * PAGE_BYTES;
+/** A chunked response larger than this is posted over several event loop turns. */
 const REPLY_BYTES_MAX = 4 * 1024 * 1024;
 
 /** Scratch space for the body of a SHARED record; `BatchWriter.write` copies it. */
@@ -137,12 +140,18 @@ export class RelayedCall implements UnaryCall {
 
   reply(response: MaybeChunked): void {
     if (!this.isOpen) return;
-    const { out } = this.scope;
-    if (response instanceof Uint8Array) out.write(Relayed.REPLY, this.id, 0, response);
-    else if (lengthOf(response) > REPLY_BYTES_MAX)
-      out.writeInSlices(Relayed.REPLY, this.id, response);
-    else out.writeChunks(Relayed.REPLY, this.id, 0, response);
+    if (response instanceof Uint8Array) this.scope.out.write(Relayed.REPLY, this.id, 0, response);
+    else this.#replyInChunks(response);
     this.#close();
+  }
+
+  #replyInChunks(response: Chunks): void {
+    const { out } = this.scope;
+    const bytes = lengthOf(response);
+    if (bytes > REPLY_BYTES_MAX) return out.attachReplyInSlices(this.id, response);
+    if (bytes >= ATTACHED_BYTES_MIN) return out.attachReply(this.id, response);
+    out.writeChunks(Relayed.REPLY, this.id, 0, response);
+    for (const chunk of response) responsePages.release(chunk);
   }
 
   sendPart(part: Uint8Array): Promise<boolean> {

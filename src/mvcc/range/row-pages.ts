@@ -3,13 +3,14 @@
  * pages. A response of any size thus takes few objects, and is never concatenated. A large
  * immutable row (see `isLasting`) is not copied, but becomes a chunk of its own.
  *
- * Once the parts are passed to a call's `reply`, they must not be read again: their pages are reused.
+ * Once the parts are passed to a call's `reply`, they must not be read again: their pages are reused,
+ * or transferred to a connection thread.
  */
 import { assert } from '../../base/assert.ts';
 import { briefBytes } from '../../base/byte-arena.ts';
 import { concatBytes, EMPTY_BYTES } from '../../base/bytes.ts';
 import { isLasting } from '../../base/owned-bytes.ts';
-import { PAGE_BYTES, responsePages } from '../../base/response-pages.ts';
+import { PAGE_BYTES, PAGE_FILL_MIN, responsePages } from '../../base/response-pages.ts';
 import { isInMemory, type Part, type Spool, settleParts } from '../../base/spool.ts';
 import { RangeResponse } from '../../pb/index.ts';
 import { valueEnd, valueStart } from './value-field.ts';
@@ -94,7 +95,7 @@ export class RowPages {
 
   /** Like {@link parts}, while the spool may still get or lose its file. They need `settleParts`. */
   unsettledParts(): readonly Part[] {
-    this.#endChunk();
+    this.#endPage();
     return this.#spooled === undefined ? this.#chunks : [...this.#spooled, ...this.#chunks];
   }
 
@@ -130,9 +131,18 @@ export class RowPages {
   }
 
   #newPage(size: number, bytesToFollow: number): void {
-    this.#endChunk();
     const length = Math.max(size, Math.min(size + bytesToFollow, PAGE_BYTES));
-    this.#page = length === PAGE_BYTES ? responsePages.take() : briefBytes.take(length);
+    // A response that fits into one page is copied when it is encoded, which frees no page.
+    const pooledBytesMin = this.#page.length === PAGE_BYTES ? PAGE_FILL_MIN : PAGE_BYTES;
+    const isPooled = length >= pooledBytesMin && length <= PAGE_BYTES;
+    this.#endPage();
+    this.#page = isPooled ? responsePages.take() : briefBytes.take(length);
+  }
+
+  #endPage(): void {
+    this.#endChunk();
+    if (this.#page.length === PAGE_BYTES) responsePages.complete(this.#page, this.#fill);
+    this.#page = EMPTY_BYTES;
     this.#start = 0;
     this.#fill = 0;
   }

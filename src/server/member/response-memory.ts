@@ -51,7 +51,7 @@ export class ResponseMemory implements ResponseRoom {
   });
   readonly #ports: ResponseMemoryPorts;
   readonly #spoolPorts: SpoolPorts = {
-    // Doubled for the copy to a connection thread, which also leaves space for small responses.
+    // Doubled, since cached values are copied for a connection thread, and small responses need space.
     fitsInMemory: (bytes) => this.#ports.buffers.bytes + 2 * bytes <= this.#unreadBytesMax,
     createFile: () => this.#ports.files.create(),
   };

@@ -19,6 +19,12 @@ export function transferList({ length, buffer }: Uint8Array, requests = 1): Tran
   return hasTransferred && length >= TRANSFER_BYTES_MIN ? [buffer as ArrayBuffer] : [];
 }
 
+/** The second argument of `postMessage`, for buffers that must change their owner, whatever it costs. */
+export function transferAll(buffers: readonly ArrayBuffer[]): TransferListItem[] {
+  hasTransferred = true;
+  return buffers.filter(({ byteLength }) => byteLength >= TRANSFER_BYTES_MIN);
+}
+
 let closedPort: MessagePort | undefined;
 
 /**

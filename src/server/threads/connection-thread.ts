@@ -6,8 +6,10 @@ import type { Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Worker } from 'node:worker_threads';
 import { defined } from '../../base/assert.ts';
+import { lengthOf } from '../../base/chunks.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import { responsePages } from '../../base/response-pages.ts';
 import { type RelayedTable, RelayServer, type SharedMessages } from '../../grpc/index.ts';
 import { MemoryBudget } from '../../http2/index.ts';
 import { RELAYED_METADATA } from '../api/relayed/main-thread-methods.ts';
@@ -90,9 +92,10 @@ export class ConnectionThread {
     this.#relay = new RelayServer(ports.table, RELAYED_METADATA, {
       clock: realClock,
       scheduler: realScheduler,
-      post: (batch) => {
-        held.add(batch.length, true);
-        postBatch(defined(this.#worker, 'a thread must be started before it relays calls'), batch);
+      post: (batch, chunks) => {
+        held.add(batch.length + (chunks === undefined ? 0 : lengthOf(chunks)), true);
+        const worker = defined(this.#worker, 'a thread must be started before it relays calls');
+        postBatch(worker, batch, chunks);
       },
       shared: ports.shared,
       onHandlerError: ports.onHandlerError,
@@ -200,6 +203,9 @@ export class ConnectionThread {
     switch (message.kind) {
       case 'log':
         return loggers[message.caller][message.level](message.text, message.fields);
+      case 'pages':
+        for (const page of message.pages) responsePages.takeBack(page);
+        return;
       case 'audit':
         return writeAudit(message.lines);
       case 'counts':

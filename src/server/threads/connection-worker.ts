@@ -6,6 +6,7 @@
 import { MessageChannel, workerData } from 'node:worker_threads';
 import { InvariantError } from '../../base/assert.ts';
 import { REPEATED_LINES_MAX } from '../../base/bounded-log.ts';
+import { type Chunks, lengthOf } from '../../base/chunks.ts';
 import { messageOf } from '../../base/error-text.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import { CallCounters, CallForwarder, GrpcServer } from '../../grpc/index.ts';
@@ -30,6 +31,7 @@ import { nodeGzip } from '../platform/node-gzip.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
 import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
 import { reportLoaded, threadPort } from '../platform/thread-port.ts';
+import { transferAll } from '../platform/transfer-list.ts';
 import { openRequestLog } from '../request-log/request-log.ts';
 import { PortSocket } from './port-socket.ts';
 import { receiveSockets } from './socket-passing.ts';
@@ -38,6 +40,7 @@ import { threadHttpServer } from './thread-http.ts';
 import {
   type ConnectionThreadData,
   type FromThread,
+  type PostedBatch,
   postBatch,
   type ToThread,
 } from './thread-messages.ts';
@@ -76,6 +79,8 @@ const grpc = new GrpcServer(threadTable(reads, config, fastPathPorts), config, {
   counters,
   gzip: nodeGzip,
   record: records.record,
+  returnPages: (pages) =>
+    parent.postMessage({ kind: 'pages', pages } satisfies FromThread, transferAll(pages)),
   onHandlerError: (error, path) => {
     logger.error('a request handler failed', { path, error });
     // Rethrown outside the handler's try block, so that the worker dies and the member exits.
@@ -113,12 +118,18 @@ async function serve(): Promise<void> {
     if (socket === undefined) return closed();
     if (reserve.admits(socket.once('close', closed))) port.adopt(socket, point);
   });
-  parent.on('message', (message: ArrayBuffer | ToThread) => {
-    if (!(message instanceof ArrayBuffer)) return handle(message);
-    main.receive(new Uint8Array(message));
-    held.add(-message.byteLength, true);
+  parent.on('message', (message: PostedBatch | ToThread) => {
+    if (message instanceof ArrayBuffer) receive(message);
+    else if (Array.isArray(message)) receive(...message);
+    else handle(message);
   });
   reportLoaded();
+}
+
+function receive(batch: ArrayBuffer, chunks: Chunks = []): void {
+  const bytes = batch.byteLength + lengthOf(chunks);
+  main.receive(new Uint8Array(batch), chunks);
+  held.add(-bytes, true);
 }
 
 function handle(message: ToThread): void {

@@ -1,15 +1,16 @@
 /**
  * The control messages between the main thread and a connection thread. They share the worker's
- * port with the relay's batches, which are posted as bare ArrayBuffers, so the two are ordered.
+ * port with the relay's batches, which are posted as {@link PostedBatch}es, so the two are ordered.
  */
 import type { MessagePort } from 'node:worker_threads';
+import type { Chunks } from '../../base/chunks.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import type { RelayPlan } from '../../grpc/index.ts';
 import type { Config } from '../config/config.ts';
 import type { CertificateFiles } from '../config/tls-config.ts';
 import type { SharedMember } from '../member/state/thread-mirror.ts';
 import type { ConnectionOrigin } from '../net/connection-origin.ts';
-import { transferList } from '../platform/transfer-list.ts';
+import { transferAll, transferList } from '../platform/transfer-list.ts';
 import type { HandoffSocket } from './socket-passing.ts';
 import type { ThreadCounts } from './thread-counts.ts';
 
@@ -46,11 +47,12 @@ export type ToThread =
 /**
  * `counts` carries metric deltas, and in `reads` the reads served on the fast path. `http` opens a
  * `PortSocket` to the main thread's HTTP server. `audit` and `log` carry lines for the main thread
- * to write. After `closed`, the main thread terminates the worker.
+ * to write. `pages` returns the pages of responses that have been sent. After `closed`, the main thread terminates the worker.
  */
 export type FromThread =
   | { readonly kind: 'counts'; readonly counts: ThreadCounts; readonly reads: number }
   | { readonly kind: 'http'; readonly port: MessagePort; readonly origin: ConnectionOrigin }
+  | { readonly kind: 'pages'; readonly pages: readonly ArrayBuffer[] }
   | { readonly kind: 'audit'; readonly lines: string }
   | {
       readonly kind: 'log';
@@ -61,7 +63,18 @@ export type FromThread =
     }
   | { readonly kind: 'closed' };
 
-/** Posts a relay batch, which must span its whole buffer and must not be used afterwards. */
-export function postBatch(port: Pick<MessagePort, 'postMessage'>, batch: Uint8Array): void {
-  port.postMessage(batch.buffer, transferList(batch));
+/** A relay batch, alone or with its attached chunks. */
+export type PostedBatch = ArrayBuffer | [batch: ArrayBuffer, chunks: Chunks];
+
+/** Posts a relay batch, which must span its whole buffer. Neither it nor `chunks` may be used afterwards. */
+export function postBatch(
+  port: Pick<MessagePort, 'postMessage'>,
+  batch: Uint8Array,
+  chunks?: Chunks,
+): void {
+  if (chunks === undefined) return port.postMessage(batch.buffer, transferList(batch));
+  port.postMessage(
+    [batch.buffer, chunks],
+    transferAll(chunks.map(({ buffer }) => buffer as ArrayBuffer)),
+  );
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { responsePages } from '../../../src/base/response-pages.ts';
+import { type EndedCall, EndedCalls } from '../../../src/grpc/ended-calls.ts';
 import { RpcError, type ServiceTable, type UnaryCall } from '../../../src/grpc/index.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
 import { FakeServer } from '../../support/grpc/fake-server.ts';
@@ -15,6 +16,12 @@ function serving(): { server: FakeServer; calls: UnaryCall[] } {
     ['/t.T/M', { kind: 'unary', handler: (call) => calls.push(call) }],
   ]);
   return { server: new FakeServer(table), calls };
+}
+
+function fullPage(): Uint8Array {
+  const page = responsePages.take();
+  responsePages.complete(page, page.length);
+  return page;
 }
 
 describe('ended calls', () => {
@@ -52,7 +59,7 @@ describe('ended calls', () => {
 
   it('GRPC-I10: the pages of a unary response are freed after the log has read it', (t) => {
     const { server, calls } = serving();
-    const page = responsePages.take();
+    const page = fullPage();
     const logged: number[] = [];
     t.mock.method(responsePages, 'release', () => logged.push(server.records.length));
     server.call(BODY);
@@ -62,8 +69,24 @@ describe('ended calls', () => {
     assert.deepEqual(logged, [1]);
   });
 
+  it('GRPC-I10: on a connection thread -> sent pages are returned together, after the log has read them', () => {
+    const { time } = serving().server;
+    const events: unknown[] = [];
+    const returnPages = (pages: ArrayBuffer[]) => events.push(pages);
+    const ended = new EndedCalls({ clock: time, scheduler: time, returnPages }, () =>
+      events.push('log'),
+    );
+    const [first, second] = [fullPage(), fullPage()];
+    for (const chunk of [first.subarray(0, 9), first.subarray(9), Uint8Array.of(1), second])
+      ended.releasePage(chunk);
+    ended.add({} as EndedCall);
+    time.endTurn();
+    assert.deepEqual(events, ['log', [first.buffer, second.buffer]]);
+    assert.notEqual(responsePages.take().buffer, second.buffer);
+  });
+
   it("GRPC-I10: a stream's message, which others may share, frees no page", () => {
-    const page = responsePages.take();
+    const page = fullPage();
     const server = new FakeServer(
       new Map([['/t.T/M', { kind: 'server-stream', handler: (call) => call.sendChunks([page]) }]]),
     );

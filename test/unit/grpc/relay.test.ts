@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { concatBytes } from '../../../src/base/bytes.ts';
+import { owned } from '../../../src/base/owned-bytes.ts';
 import {
   type BidiCall,
   CallForwarder,
@@ -20,6 +21,7 @@ import {
   SMALL_REQUEST_RESERVE_BYTES,
 } from '../../../src/grpc/relay/call-forwarder.ts';
 import { CALLER_SLOTS_MAX } from '../../../src/grpc/relay/caller-slots.ts';
+import { RowPages } from '../../../src/mvcc/index.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
 import { FakeBidiCall, FakeUnaryCall, runOf } from '../../support/server/fake-calls.ts';
 
@@ -34,9 +36,11 @@ function relayTo(method: ServiceMethod, shared = new SharedMessages(200_000)) {
     scheduler,
     shared,
     clock: { monotonicMs: () => seen.nowMs, pausedMsSince: () => 0, wallMs: () => 0 },
-    post: (batch) => {
+    post: (batch, chunks = []) => {
       seen.bytesBack += batch.length;
-      queues[1]?.push(() => thread.receive(batch));
+      const transfer = chunks.map(({ buffer }) => buffer as ArrayBuffer);
+      const moved = structuredClone(chunks, { transfer });
+      queues[1]?.push(() => thread.receive(batch, moved));
     },
     onHandlerError: (error) => seen.errors.push(error),
   });
@@ -130,7 +134,7 @@ describe('a relay between threads', () => {
     assert.deepEqual(next.response, Uint8Array.of(2));
   });
 
-  it('RELAY-I5: a long response -> copied over several turns; a later one waits for it', () => {
+  it('RELAY-I5: a long response -> posted over several turns; a later one waits for it', () => {
     const chunks = Array.from({ length: 4 * TURN_STEPS_MAX }, (_, at) =>
       new Uint8Array(STEP_BYTES).fill(at),
     );
@@ -145,11 +149,63 @@ describe('a relay between threads', () => {
     for (; relay.seen.bytesBack === 0 && tasks < 100; tasks++) relay.step(0);
     // One task ends the turn in which the calls ran, and four tasks copy the response.
     assert.equal(tasks, 5);
-    relay.step(1);
+    for (let step = 0; step < chunks.length; step++) relay.step(1);
     assert.ok(Buffer.concat(chunks).equals(long.response ?? Buffer.of()));
     assert.equal(short.isOver, false);
     relay.settle();
     assert.deepEqual(short.response, Uint8Array.of(1));
+  });
+
+  it('RELAY-I6: whole pages -> transferred, not copied; a cached value stays on the main thread', () => {
+    const cached = owned(new Uint8Array(50_000).fill(7));
+    const rows = new RowPages();
+    for (let at = 0; at < 100; at++) rows.add(new Uint8Array(2500).fill(at), 99 - at);
+    const pages = rows.chunks();
+    // A spool cuts pages in two.
+    const response = [
+      Uint8Array.of(1),
+      ...pages.flatMap((page) => [page.subarray(0, 9), page.subarray(9)]),
+      cached,
+    ];
+    const expected = concatBytes(response);
+    const relay = relayTo({ kind: 'unary', handler: (call) => call.reply(response) });
+    const call = relay.open(new FakeUnaryCall());
+    relay.settle();
+    assert.deepEqual(call.response, expected);
+    assert.deepEqual(
+      pages.map(({ buffer }) => buffer.byteLength),
+      [0, 0, 0, 0],
+    );
+    assert.equal(cached.length, 50_000);
+  });
+
+  it('RELAY-I6: rows of any sizes, cached or not, and cancelled calls -> each response is intact', () => {
+    const random = new SeededRandom(1);
+    const expected: Uint8Array[] = [];
+    const handler = (call: UnaryCall, [number = 0]: Uint8Array): void => {
+      const rows = new RowPages();
+      const count = 1 + random.below(number % 10 === 0 ? 3000 : 150);
+      for (let at = 0; at < count; at++) {
+        const row = new Uint8Array(random.below(random.below(20) === 0 ? 90_000 : 4000)).fill(
+          number + at,
+        );
+        rows.add(random.below(2) === 0 ? owned(row) : row, random.below(2 * (count - at)));
+      }
+      expected[number] = concatBytes(rows.chunks());
+      call.reply(rows.chunks());
+    };
+    const relay = relayTo({ kind: 'unary', handler });
+    const calls = Array.from({ length: 60 }, (_, number) => {
+      const call = relay.open(new FakeUnaryCall(), Uint8Array.of(number));
+      for (let step = random.below(20); step > 0; step--) relay.step(random.below(3));
+      if (number % 7 === 3) call.cancel();
+      return call;
+    });
+    relay.settle();
+    assert.deepEqual(relay.seen.errors, []);
+    for (const [number, { response = Buffer.of() }] of calls.entries())
+      if (number % 7 !== 3)
+        assert.equal(Buffer.compare(response, expected[number] as Uint8Array), 0, `${number}`);
   });
 
   it('RELAY-I5: a message in chunks for several streams -> copied once, and sent in order', () => {
