@@ -51,7 +51,8 @@ export class HashPlan {
   #promised: Revision | undefined;
   /** The same for a compaction that this member has rejected as a future revision. */
   #rejected: Revision | undefined;
-  /** The newest compaction whose hash was requested. */
+  #compactRevision: Revision = 0;
+  /** The newest compaction whose hash was requested. Never a rejected one, which would hide later ones. */
   #requested: Revision = 0;
   /** The newest compaction whose hash the peer has returned. */
   #stored: Revision | undefined;
@@ -115,7 +116,7 @@ export class HashPlan {
   ): void {
     const { isStored, tookMs, requesters } = response;
     if (revision === this.#rejected) this.#rejected = undefined;
-    else this.#requested = Math.max(this.#requested, revision);
+    if (revision <= this.#compactRevision) this.#requested = Math.max(this.#requested, revision);
     if (isStored) this.#stored = revision;
     else if (revision === this.#stored) this.#stored = undefined;
     const factor = SCAN_PAUSE_FACTOR * Math.max(1, tookMs / SCAN_MS_MAX);
@@ -126,6 +127,7 @@ export class HashPlan {
   /** etcd's compaction reads all rows, and commits and sleeps after each batch of them. */
   #addCompaction(store: PlannedStore, nowMs: number): void {
     const { compactionBatchLimit, compactionSleepIntervalMs } = this.#options;
+    this.#compactRevision = store.compactRevision;
     const batches = store.rowCount / compactionBatchLimit;
     const workMs =
       batches * (compactionSleepIntervalMs + COMPACTION_COMMIT_MS) +

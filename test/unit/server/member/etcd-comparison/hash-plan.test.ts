@@ -91,6 +91,17 @@ describe('HashPlan', () => {
     }
   });
 
+  it('a request for a future revision that fails at two peer URLs does not hide later compactions', () => {
+    const { plan, store, compact } = planned(LARGE);
+    plan.noteRejected(1e9, store, 0);
+    assert.equal(plan.choose(store, true, WAIT), 1e9);
+    const failed = { isStored: false, tookMs: 1, requesters: 1 };
+    plan.noteResponse(1e9, failed, WAIT);
+    plan.noteResponse(1e9, failed, WAIT);
+    compact(5, WAIT);
+    assert.equal(plan.choose(store, true, 2 * WAIT), 5);
+  });
+
   it("scans take at most 1% of a peer's time, and a slow one leads to a long pause", () => {
     for (const [tookMs, requesters, pauseMs] of [
       [90, 1, 9000],
