@@ -5,9 +5,12 @@ import assert from 'node:assert/strict';
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { COMMIT_CHECK_MS } from '../../../src/server/member/node/commit-saver.ts';
 import { call, KV } from '../../support/grpc-client.ts';
 import { HangingDevice, hangingDeviceSkipReason } from '../../support/hanging-device.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
+import { untilLogged } from '../../support/member-log.ts';
 import {
   ETCDCTL_TIMEOUTS,
   liveSkipReason,
@@ -45,6 +48,8 @@ it("the leader's device hangs -> it hands over, redirects, and responds to probe
   for (let at = 0; at < KEYS; at++) await KV.put(client, key(at), Buffer.from(value(at)));
   // It commits the write buffer, so that nothing but the read waits for the device.
   await call(client, '/etcdserverpb.Maintenance/Hash', {});
+  // The commit index of the last put reaches the WAL later. A hang of that write is another stall.
+  await sleep(5 * COMMIT_CHECK_MS);
   const page = (path: string): Promise<Response> =>
     fetch(`http://${sick.endpoint}${path}`, { signal: AbortSignal.timeout(TIMEOUT_MS) });
 
@@ -53,7 +58,7 @@ it("the leader's device hangs -> it hands over, redirects, and responds to probe
   void KV.get(client, key(100))
     .catch(String)
     .then((result) => (outcome = result));
-  await until('a stalled read', () => /member is stalled.*"stage":"read"/.test(sick.log));
+  await untilLogged(sick, /member is stalled.*"stage":"read"/);
   await until('another leader', async () => {
     const metrics = await (await page('/metrics')).text();
     return /^etcd_server_is_leader 0$/m.test(metrics) && /^etcd_ts_redirecting.* 1$/m.test(metrics);
