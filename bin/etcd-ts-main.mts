@@ -5,13 +5,13 @@ import {
   type Ending,
   exitProcess,
   processHost,
-} from '../src/server/cli/command-host.ts';
-import type { StartServer } from '../src/server/cli/member-or-proxy.ts';
-import { DRY_RUN, runEtcd } from '../src/server/cli/run-etcd.ts';
+} from '../src/cli/command-host.ts';
+import type { StartServer } from '../src/daemon/command/member-or-proxy.ts';
+import { DRY_RUN, runEtcd } from '../src/daemon/command/run-etcd.ts';
+import { Server } from '../src/daemon/server.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
-import { ProcessMemory } from '../src/server/platform/process-memory.ts';
+import { ProcessMemory } from '../src/server/platform/memory/process-memory.ts';
 import { nameProcess } from '../src/server/platform/process-name.ts';
-import { Server } from '../src/server/server.ts';
 
 nameProcess('etcd');
 const memory = new ProcessMemory();
@@ -30,6 +30,6 @@ const [command, ...argv] = host.argv;
 void (command === DRY_RUN.name ? runDry() : runEtcd(host, startMember)).then(exitProcess);
 
 async function runDry(): Promise<Ending> {
-  const { dryRun } = await import('../src/server/dry-run/dry-run.ts');
+  const { dryRun } = await import('../src/daemon/dry-run/dry-run.ts');
   return dryRun({ ...host, argv });
 }

@@ -1,8 +1,8 @@
 /** The command `etcdutl-ts`, after the checks of `etcdutl-ts.ts`. */
 
-import { exitAfterOutput, processHost } from '../src/server/cli/command-host.ts';
-import { processPorts } from '../src/server/cli/etcdutl/process-ports.ts';
-import { runEtcdutl } from '../src/server/cli/run-etcdutl.ts';
+import { exitAfterOutput, processHost } from '../src/cli/command-host.ts';
+import { processPorts } from '../src/etcdutl/commands/process-ports.ts';
+import { runEtcdutl } from '../src/etcdutl/run-etcdutl.ts';
 import { useHardwareCrc } from '../src/server/platform/hardware-crc.ts';
 import { nameProcess } from '../src/server/platform/process-name.ts';
 

@@ -1,7 +1,7 @@
 /** The `all-endpoints` results as bars: a row for each scenario, and a panel for each figure. */
 
 import { type Summary, summarize } from '../statistics.ts';
-import type { AllEndpointsResult, AllEndpointsTrial } from './run-all-endpoints.ts';
+import type { AllEndpointsResult, AllEndpointsTrial } from './scenarios/run-all-endpoints.ts';
 
 const PANELS: readonly (readonly [string, (trial: AllEndpointsTrial) => number])[] = [
   ['failed calls', ({ failedPuts, failedGets }) => failedPuts + failedGets],

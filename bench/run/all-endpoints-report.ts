@@ -4,7 +4,7 @@ import {
   ALL_ENDPOINTS_VALUE_BYTES,
   type AllEndpointsResult,
   type AllEndpointsTrial,
-} from './run-all-endpoints.ts';
+} from './scenarios/run-all-endpoints.ts';
 import { type Figure, tableText } from './table.ts';
 
 const ALL_ENDPOINTS_FIGURES: readonly Figure<AllEndpointsTrial>[] = [

@@ -2,11 +2,11 @@
 import type { Endpoint } from '../load/connection-group.ts';
 import type { Role } from './members.ts';
 import type { RealSizeOptions } from './real-size.ts';
-import type { AllEndpointsOptions } from './run-all-endpoints.ts';
-import type { CompactionOptions } from './run-compaction.ts';
-import type { RestartOptions } from './run-restart.ts';
-import type { SnapshotOptions } from './run-snapshot.ts';
-import type { WorkloadOptions } from './run-workload.ts';
+import type { AllEndpointsOptions } from './scenarios/run-all-endpoints.ts';
+import type { CompactionOptions } from './scenarios/run-compaction.ts';
+import type { RestartOptions } from './scenarios/run-restart.ts';
+import type { SnapshotOptions } from './scenarios/run-snapshot.ts';
+import type { WorkloadOptions } from './scenarios/run-workload.ts';
 import type { ServerKind, TransportKind } from './servers.ts';
 
 export interface BenchOptions

@@ -2,7 +2,7 @@
 import yargs from 'yargs';
 import { BenchError } from '../bench-error.ts';
 import { WORKLOADS } from '../workloads/index.ts';
-import { SCENARIOS } from './run-all-endpoints.ts';
+import { SCENARIOS } from './scenarios/run-all-endpoints.ts';
 import { SUITES } from './suite-names.ts';
 
 const COLUMNS = 100;

@@ -1,10 +1,16 @@
 /** The faults of `all-endpoints`, and what a cluster must be started with to suffer them. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { FreezableDisk, freezableDiskSkipReason } from '../../test/support/freezable-disk.ts';
-import { HangingDevice, hangingDeviceSkipReason } from '../../test/support/hanging-device.ts';
+import {
+  FreezableDisk,
+  freezableDiskSkipReason,
+} from '../../test/support/faults/freezable-disk.ts';
+import {
+  HangingDevice,
+  hangingDeviceSkipReason,
+} from '../../test/support/faults/hanging-device.ts';
+import { networkSkipReason, SwitchedNetwork } from '../../test/support/faults/switched-network.ts';
 import type { MemberProcess } from '../../test/support/processes.ts';
-import { networkSkipReason, SwitchedNetwork } from '../../test/support/switched-network.ts';
 import { BenchError } from '../bench-error.ts';
 import { type LaunchOptions, requireStrace } from './launch-cluster.ts';
 

@@ -6,7 +6,7 @@ import { parseCommandLine } from './command-line.ts';
 import { ROLES } from './members.ts';
 import { checkOptions, checkServers } from './option-checks.ts';
 import { type Circumstances, isPossible } from './possible-workloads.ts';
-import { SCENARIOS } from './run-all-endpoints.ts';
+import { SCENARIOS } from './scenarios/run-all-endpoints.ts';
 import { parseEndpoint, SERVER_KINDS, TRANSPORT_KINDS } from './servers.ts';
 
 type Given = ReturnType<typeof parseCommandLine>;

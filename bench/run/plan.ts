@@ -4,7 +4,7 @@ import { LOGINS_MAX } from '../workloads/login.ts';
 import { OBJECT_BYTES, OBJECTS_MAX } from '../workloads/registry.ts';
 import type { RealSizeWorkload, Workload } from '../workloads/workload.ts';
 import type { BenchOptions } from './bench-options.ts';
-import { SCENARIO_FAULTS } from './run-all-endpoints.ts';
+import { SCENARIO_FAULTS } from './scenarios/run-all-endpoints.ts';
 
 export interface Step {
   readonly workload: Workload;

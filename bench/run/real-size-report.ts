@@ -10,18 +10,18 @@ import {
   type ClusterMaintenanceFigures,
   type ClusterMaintenanceResult,
   type StepFigures,
-} from './run-cluster-maintenance.ts';
+} from './scenarios/run-cluster-maintenance.ts';
 import {
   type KubernetesModelFigures,
   type KubernetesModelResult,
   MODEL_PHASES,
-} from './run-kubernetes-model.ts';
+} from './scenarios/run-kubernetes-model.ts';
 import {
   MAINTENANCE_PHASES,
   type MaintenancePhaseFigures,
   type MemberMaintenanceFigures,
   type MemberMaintenanceResult,
-} from './run-member-maintenance.ts';
+} from './scenarios/run-member-maintenance.ts';
 import { type Figure, mebibytes, tableText } from './table.ts';
 
 export type RealSizeResult =

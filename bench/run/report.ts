@@ -5,17 +5,17 @@ import type { Workload } from '../workloads/workload.ts';
 import { allEndpointsLoadText, allEndpointsText } from './all-endpoints-report.ts';
 import type { BenchOptions } from './bench-options.ts';
 import { type RealSizeResult, realSizeLoadText, realSizeText } from './real-size-report.ts';
-import type { AllEndpointsResult } from './run-all-endpoints.ts';
-import type { CompactionFigures, CompactionResult } from './run-compaction.ts';
+import type { AllEndpointsResult } from './scenarios/run-all-endpoints.ts';
+import type { CompactionFigures, CompactionResult } from './scenarios/run-compaction.ts';
 import {
   KUBERNETES_PHASES,
   type KubernetesFigures,
   type KubernetesResult,
-} from './run-kubernetes.ts';
-import type { RestartFigures, RestartResult } from './run-restart.ts';
-import type { SnapshotFigures, SnapshotResult, UnderLoad } from './run-snapshot.ts';
-import type { StartFigures, StartResult } from './run-start.ts';
-import type { LoadFigures, LoadResult } from './run-workload.ts';
+} from './scenarios/run-kubernetes.ts';
+import type { RestartFigures, RestartResult } from './scenarios/run-restart.ts';
+import type { SnapshotFigures, SnapshotResult, UnderLoad } from './scenarios/run-snapshot.ts';
+import type { StartFigures, StartResult } from './scenarios/run-start.ts';
+import type { LoadFigures, LoadResult } from './scenarios/run-workload.ts';
 import { type Figure, mebibytes, tableText } from './table.ts';
 import { firstRows, memberRows, SPEED_ROWS, THREAD_ROWS } from './window-rows.ts';
 

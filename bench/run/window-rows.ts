@@ -1,5 +1,5 @@
 /** Table rows for the results of a measurement window. */
-import type { LoadFigures } from './run-workload.ts';
+import type { LoadFigures } from './scenarios/run-workload.ts';
 import type { Figure, ServerRounds } from './table.ts';
 import type { WindowFigures } from './window.ts';
 

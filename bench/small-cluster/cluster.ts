@@ -12,7 +12,7 @@ import { DataSet } from '../large-database/data-set.ts';
 import { ConnectionGroup } from '../load/connection-group.ts';
 import { launchCluster } from '../run/launch-cluster.ts';
 import { anonymousBytes, threadRunNs } from '../run/process-metrics.ts';
-import { restart } from '../run/run-restart.ts';
+import { restart } from '../run/scenarios/run-restart.ts';
 import { parseEndpoint } from '../run/servers.ts';
 
 export type Load = 'put' | 'update' | 'get';

@@ -11,16 +11,16 @@ import {
   type Result,
   resultText,
 } from '../run/report.ts';
-import { runAllEndpoints } from '../run/run-all-endpoints.ts';
-import { runClusterMaintenance } from '../run/run-cluster-maintenance.ts';
-import { runCompaction } from '../run/run-compaction.ts';
-import { runKubernetes } from '../run/run-kubernetes.ts';
-import { runKubernetesModel } from '../run/run-kubernetes-model.ts';
-import { runMemberMaintenance } from '../run/run-member-maintenance.ts';
-import { runRestart } from '../run/run-restart.ts';
-import { runSnapshot } from '../run/run-snapshot.ts';
-import { runStart } from '../run/run-start.ts';
-import { runWorkload } from '../run/run-workload.ts';
+import { runAllEndpoints } from '../run/scenarios/run-all-endpoints.ts';
+import { runClusterMaintenance } from '../run/scenarios/run-cluster-maintenance.ts';
+import { runCompaction } from '../run/scenarios/run-compaction.ts';
+import { runKubernetes } from '../run/scenarios/run-kubernetes.ts';
+import { runKubernetesModel } from '../run/scenarios/run-kubernetes-model.ts';
+import { runMemberMaintenance } from '../run/scenarios/run-member-maintenance.ts';
+import { runRestart } from '../run/scenarios/run-restart.ts';
+import { runSnapshot } from '../run/scenarios/run-snapshot.ts';
+import { runStart } from '../run/scenarios/run-start.ts';
+import { runWorkload } from '../run/scenarios/run-workload.ts';
 import { runningServer, type Server, startServer, startTransport } from '../run/servers.ts';
 import type { AllEndpointsWorkload, RealSizeWorkload, Workload } from '../workloads/workload.ts';
 

@@ -2,15 +2,15 @@
 
 import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
-import type { MemoryPlan } from '../config/memory-plan.ts';
-import { findDefaultHost } from '../platform/default-host.ts';
-import { flushLogs } from '../platform/logging/last-lines.ts';
+import type { MemoryPlan } from '../member/config/memory-plan.ts';
+import { findDefaultHost } from '../server/platform/dns/default-host.ts';
+import { flushLogs } from '../server/platform/logging/last-lines.ts';
 import {
   type Notified,
   notifySystemd,
   type ServiceState,
   startWatchdogPings,
-} from '../platform/systemd-notify.ts';
+} from '../server/platform/systemd-notify.ts';
 
 export type StopSignal = 'SIGINT' | 'SIGTERM';
 

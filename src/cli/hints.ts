@@ -1,5 +1,5 @@
 /** Prints an error's hint separately, so that its message stays identical to etcd's. */
-import type { LogFields } from '../../base/ports/logger.ts';
+import type { LogFields } from '../base/ports/logger.ts';
 
 /** A line for plain output; empty if the error has no hint. */
 export function hintLine(error: unknown): string {

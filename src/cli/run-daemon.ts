@@ -3,12 +3,12 @@
  * process must exit.
  */
 
-import type { LogFields } from '../../base/ports/logger.ts';
-import { ServerError } from '../cluster/server-error.ts';
-import type { LogLevel } from '../config/log-options.ts';
-import { withoutPasswords } from '../config/secrets.ts';
-import { makeLogger, type NamedLogger } from '../platform/logging/logger.ts';
-import type { Reloadable } from '../reload/reloader.ts';
+import type { LogFields } from '../base/ports/logger.ts';
+import { ServerError } from '../member/cluster/server-error.ts';
+import type { LogLevel } from '../member/config/log-options.ts';
+import { withoutPasswords } from '../member/config/secrets.ts';
+import { makeLogger, type NamedLogger } from '../server/platform/logging/logger.ts';
+import type { Reloadable } from '../server/reload/reloader.ts';
 import type { CommandHost, Ending } from './command-host.ts';
 import { errorFields } from './hints.ts';
 import type { MemberAccess } from './welcome.ts';

@@ -1,14 +1,14 @@
 /** Defines and runs subcommands such as `etcd-ts gateway start`, which etcd builds with cobra. */
 
-import { ConfigError } from '../config/errors.ts';
-import type { LogLevel } from '../config/log-options.ts';
-import type { NamedLogger } from '../platform/logging/logger.ts';
+import { ConfigError } from '../member/config/errors.ts';
+import type { LogLevel } from '../member/config/log-options.ts';
+import type { NamedLogger } from '../server/platform/logging/logger.ts';
 import { CommandError, type CommandFlagValues, ExitCode } from './cobra/flag.ts';
 import { type ParsedFlags, parseFlags, plainWords } from './cobra/flag-values.ts';
 import { type CommandOutline, helpFlag, usageOf } from './cobra/usage.ts';
 import type { CommandHost, Ending } from './command-host.ts';
-import { defaultLogger, type RunningServer, runDaemon } from './daemon.ts';
 import { hintLine } from './hints.ts';
+import { defaultLogger, type RunningServer, runDaemon } from './run-daemon.ts';
 
 export interface Subcommand extends CommandOutline {
   readonly commands: readonly Subcommand[];

@@ -1,12 +1,13 @@
 /** One member, as the command line program and the library run it. The phases are in `start/`. */
 import type { MemberId } from '../base/ids.ts';
-import type { Config } from './config/config.ts';
-import type { NameResolver } from './config/name-resolver.ts';
-import { awaitReadIndex } from './member/tasks/async-calls.ts';
-import type { BoundPoints } from './net/member-listeners.ts';
-import { dnsResolver } from './platform/dns-resolver.ts';
-import type { NamedLogger } from './platform/logging/logger.ts';
-import type { Reloadable } from './reload/reloader.ts';
+import type { Config } from '../member/config/config.ts';
+import type { NameResolver } from '../member/config/name-resolver.ts';
+import type { BootstrapPlan } from '../member/data-dir/bootstrap-plan.ts';
+import { awaitReadIndex } from '../member/runtime/tasks/async-calls.ts';
+import type { BoundPoints } from '../server/net/member-listeners.ts';
+import { dnsResolver } from '../server/platform/dns/dns-resolver.ts';
+import type { NamedLogger } from '../server/platform/logging/logger.ts';
+import type { Reloadable } from '../server/reload/reloader.ts';
 import { Attempt } from './start/attempt.ts';
 import { listen } from './start/listen.ts';
 import { startMember } from './start/member.ts';
@@ -15,7 +16,6 @@ import { type Prepared, prepare } from './start/prepare.ts';
 import { replaceCorruptMember } from './start/replace-corrupt.ts';
 import { type Served, serve } from './start/serve.ts';
 import { openDataDirectory } from './start/storage.ts';
-import type { BootstrapPlan } from './storage/bootstrap-plan.ts';
 
 export interface StartOptions {
   readonly names?: NameResolver;

@@ -1,19 +1,19 @@
 /** The `etcdutl-ts` program: finds the subcommand, runs it, and returns the exit code. */
-import { CodedError } from '../../base/coded-error.ts';
-import type { OfflinePorts } from '../offline/ports.ts';
-import { makeLogger, type NamedLogger } from '../platform/logging/logger.ts';
-import { CommandError, ExitCode } from './cobra/flag.ts';
-import { type ParsedFlags, parseFlags } from './cobra/flag-values.ts';
-import { helpFlag, usageOf } from './cobra/usage.ts';
-import type { CommandHost, Ending } from './command-host.ts';
-import type { Command } from './etcdutl/command.ts';
-import { GLOBAL_FLAGS, ROOT } from './etcdutl/commands.ts';
-import { errorText } from './etcdutl/file-errors.ts';
-import { checkFound, type FoundCommand, findCommand } from './etcdutl/find-command.ts';
-import { withLockTimeout } from './etcdutl/lock-timeout.ts';
-import { printerOf } from './etcdutl/printer.ts';
-import { ProgressLine } from './etcdutl/progress.ts';
-import { hintLine } from './hints.ts';
+import { CodedError } from '../base/coded-error.ts';
+import { CommandError, ExitCode } from '../cli/cobra/flag.ts';
+import { type ParsedFlags, parseFlags } from '../cli/cobra/flag-values.ts';
+import { helpFlag, usageOf } from '../cli/cobra/usage.ts';
+import type { CommandHost, Ending } from '../cli/command-host.ts';
+import { hintLine } from '../cli/hints.ts';
+import { makeLogger, type NamedLogger } from '../server/platform/logging/logger.ts';
+import type { Command } from './commands/command.ts';
+import { GLOBAL_FLAGS, ROOT } from './commands/commands.ts';
+import { errorText } from './commands/file-errors.ts';
+import { checkFound, type FoundCommand, findCommand } from './commands/find-command.ts';
+import { withLockTimeout } from './commands/lock-timeout.ts';
+import { printerOf } from './commands/printer.ts';
+import { ProgressLine } from './commands/progress.ts';
+import type { OfflinePorts } from './offline/ports.ts';
 
 type UtilityHost = Pick<CommandHost, 'print' | 'printError' | 'hasTerminal'> &
   Partial<Pick<CommandHost, 'environment'>>;

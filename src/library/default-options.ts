@@ -2,8 +2,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
-import { backupLocation } from '../server/config/backup-url.ts';
-import type { CloseStack } from '../server/start/close-stack.ts';
+import type { CloseStack } from '../daemon/start/close-stack.ts';
+import { backupLocation } from '../member/config/backup-url.ts';
 import type { FlagOptions } from './flag-options.ts';
 import { LOOPBACK, releasePort, reservePort } from './free-ports.ts';
 import type { MemberGroup } from './member-group.ts';

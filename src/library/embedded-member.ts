@@ -1,12 +1,13 @@
 /** A member in the caller's process, which can be stopped and started again. */
-import { logStart } from '../server/cli/start-report.ts';
-import { endpointOf } from '../server/cli/welcome.ts';
-import { ServerError } from '../server/cluster/server-error.ts';
-import type { RunInvocation } from '../server/config/load-config.ts';
+
+import { endpointOf } from '../cli/welcome.ts';
+import { logStart } from '../daemon/command/start-report.ts';
+import { Server } from '../daemon/server.ts';
+import { ServerError } from '../member/cluster/server-error.ts';
+import type { RunInvocation } from '../member/config/load-config.ts';
 import { makeLogger, type NamedLogger } from '../server/platform/logging/logger.ts';
 import { keepIdleWalWorkers } from '../server/platform/wal-thread/wal-workers.ts';
 import { Reloader } from '../server/reload/reloader.ts';
-import { Server } from '../server/server.ts';
 import type { EtcdMember, EtcdOptions } from './api.ts';
 
 /** From one start to the next stop. */

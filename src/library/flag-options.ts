@@ -1,4 +1,4 @@
-// Generated from src/server/config/flags/ by npm run generate. Do not edit.
+// Generated from src/member/config/flags/ by npm run generate. Do not edit.
 
 export interface FlagOptions {
   /** `--name`: Name of this member. Must be unique in the cluster. */

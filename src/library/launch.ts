@@ -1,8 +1,8 @@
 /** Plans the members of `startEtcd` and `startCluster`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { retry } from '../base/retry.ts';
-import { ServerError } from '../server/cluster/server-error.ts';
-import { ConfigError } from '../server/config/errors.ts';
+import { ServerError } from '../member/cluster/server-error.ts';
+import { ConfigError } from '../member/config/errors.ts';
 import { ListenError } from '../server/net/listen-on.ts';
 import { useHardwareCrc } from '../server/platform/hardware-crc.ts';
 import type { ClusterOptions, Etcd, EtcdCluster, EtcdMember, EtcdOptions } from './api.ts';

@@ -1,7 +1,8 @@
 /** The members of one `startEtcd` or `startCluster`, with the ports and directories they were given. */
-import { ConfigError } from '../server/config/errors.ts';
+
+import { CloseStack } from '../daemon/start/close-stack.ts';
+import { ConfigError } from '../member/config/errors.ts';
 import { flushLogs } from '../server/platform/logging/last-lines.ts';
-import { CloseStack } from '../server/start/close-stack.ts';
 import type { Etcd, EtcdOptions } from './api.ts';
 import { EmbeddedMember } from './embedded-member.ts';
 import type { FlagOptions } from './flag-options.ts';

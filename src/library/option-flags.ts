@@ -1,11 +1,11 @@
 /** Turns options into flags, so that they are validated as a command line is. */
 import { readFileSync } from 'node:fs';
 import { assert } from '../base/assert.ts';
-import { ConfigError } from '../server/config/errors.ts';
-import { FLAGS } from '../server/config/flag-table.ts';
-import { loadConfig, type RunInvocation } from '../server/config/load-config.ts';
-import { nearestName } from '../server/config/nearest-name.ts';
-import { findDefaultHost } from '../server/platform/default-host.ts';
+import { ConfigError } from '../member/config/errors.ts';
+import { FLAGS } from '../member/config/flag-table.ts';
+import { loadConfig, type RunInvocation } from '../member/config/load-config.ts';
+import { nearestName } from '../member/config/nearest-name.ts';
+import { findDefaultHost } from '../server/platform/dns/default-host.ts';
 import type { FlagOptions } from './flag-options.ts';
 import { OPTION_FLAGS } from './option-names.ts';
 

@@ -1,4 +1,4 @@
-import { FLAG_NAMES, FLAGS, type FlagName } from '../server/config/flag-table.ts';
+import { FLAG_NAMES, FLAGS, type FlagName } from '../member/config/flag-table.ts';
 
 /** Flags that concern the process and not the member, or that would make it a proxy. */
 const COMMAND_LINE_ONLY =

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { below } from '../../src/console/bytes/ranges.ts';
+import { below } from '../../src/features/console/front-end/bytes/ranges.ts';
 import { fill, putAll } from '../../tools/console/demo-data.ts';
 import { ConsoleMember } from '../support/console/console-member.ts';
 import { type Cases, runCases } from '../support/console/shared-cases.ts';

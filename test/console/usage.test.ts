@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { grpcClient, KV } from '../support/clients/grpc-client.ts';
 import { ConsoleMember } from '../support/console/console-member.ts';
 import { Visitor } from '../support/console/visitor.ts';
-import { grpcClient, KV } from '../support/grpc-client.ts';
 
 it('the NOSPACE banner leads to the picture, a block to its prefix, and a key to its history', async (t) => {
   const member = await ConsoleMember.start(t, ['--quota-backend-bytes=4000000']);

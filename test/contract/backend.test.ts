@@ -13,8 +13,8 @@ import {
   Bucket,
 } from '../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../src/base/utf8.ts';
-import { LevelBackend } from '../../src/server/backend/level-backend.ts';
-import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
+import { LevelBackend } from '../../src/server/disk-backend/level-backend.ts';
+import { PackedBackend } from '../../src/server/disk-backend/rows/packed-backend.ts';
 import { MemoryBackend, MemoryBackendDisk } from '../sim/memory-backend.ts';
 
 /** Opens the same backend each time it is called. */

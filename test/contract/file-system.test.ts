@@ -4,7 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { FileError } from '../../src/base/ports/file-system.ts';
-import { asFileError, NodeFileSystem } from '../../src/server/platform/node-file-system.ts';
+import { asFileError, NodeFileSystem } from '../../src/server/platform/files/node-file-system.ts';
 import { MemoryFileSystem } from '../sim/memory-file-system.ts';
 import { fileSystemSuite } from './file-system-suite.ts';
 

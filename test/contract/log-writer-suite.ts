@@ -12,7 +12,7 @@ import {
   validSnapshots,
   type WalError,
 } from '../../src/wal/index.ts';
-import { RecordingLogger } from '../support/recording-logger.ts';
+import { RecordingLogger } from '../support/fakes/recording-logger.ts';
 import { entries, entry, hardState, SEGMENT_BYTES, snapshot } from '../support/wal-fixture.ts';
 
 export interface LogWriterUnderTest {

@@ -5,13 +5,13 @@ import os from 'node:os';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import type { Worker } from 'node:worker_threads';
-import { WalMeters } from '../../src/server/meters/disk-meters.ts';
-import { NodeFileSystem } from '../../src/server/platform/node-file-system.ts';
-import { WalLock } from '../../src/server/platform/wal-lock.ts';
+import { WalMeters } from '../../src/member/meters/disk-meters.ts';
+import { NodeFileSystem } from '../../src/server/platform/files/node-file-system.ts';
+import { WalLock } from '../../src/server/platform/files/wal-lock.ts';
 import { WalThread } from '../../src/server/platform/wal-thread/wal-thread.ts';
 import { createWal, encodeBatch, type WalError, type WalPosition } from '../../src/wal/index.ts';
 import { DirectLogWriter } from '../sim/direct-log-writer.ts';
-import { RecordingLogger } from '../support/recording-logger.ts';
+import { RecordingLogger } from '../support/fakes/recording-logger.ts';
 import { until } from '../support/until.ts';
 import {
   create,

@@ -5,7 +5,7 @@
 
 import assert from 'node:assert/strict';
 import { runSteps } from '../../src/base/steps.ts';
-import type { MemberOptions } from '../../src/server/member/member-options.ts';
+import type { MemberOptions } from '../../src/member/runtime/member-options.ts';
 import { PowerLossError } from '../sim/memory-file-system.ts';
 import type { SimDisks } from '../sim/sim-disks.ts';
 import type { RowFileSettings } from '../sim/sim-row-files.ts';

@@ -6,6 +6,14 @@ import { fromLatin1 } from '../../src/base/bytes.ts';
 import { CodedError } from '../../src/base/coded-error.ts';
 import type { Bucket } from '../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../src/base/utf8.ts';
+import { processPorts } from '../../src/etcdutl/commands/process-ports.ts';
+import { checkDataDir } from '../../src/etcdutl/offline/check/check-data-dir.ts';
+import { OfflineError } from '../../src/etcdutl/offline/errors.ts';
+import { dataDirPaths } from '../../src/etcdutl/offline/open-data-dir.ts';
+import { bootstrap } from '../../src/member/data-dir/bootstrap.ts';
+import { DatabaseFile } from '../../src/member/data-dir/database-file.ts';
+import { type OpenedStorage, openStorage } from '../../src/member/data-dir/open-storage.ts';
+import { Member } from '../../src/member/runtime/member.ts';
 import { loadMeta, WriteBuffer } from '../../src/mvcc/index.ts';
 import {
   CompactionRequest,
@@ -14,33 +22,25 @@ import {
   LeaseRevokeRequest,
   RangeRequest,
 } from '../../src/pb/index.ts';
-import { writeBackend } from '../../src/server/backend/database-writer.ts';
-import { leftoverLogs } from '../../src/server/backend/leftover-logs.ts';
-import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
+import { writeBackend } from '../../src/server/disk-backend/database-writer.ts';
+import { leftoverLogs } from '../../src/server/disk-backend/leftover-logs.ts';
+import { PackedBackend } from '../../src/server/disk-backend/rows/packed-backend.ts';
 import {
   keptStates,
   type OpenBackend,
   openStateDir,
   stageState,
-} from '../../src/server/backend/state-dir.ts';
-import { processPorts } from '../../src/server/cli/etcdutl/process-ports.ts';
-import { Member } from '../../src/server/member/member.ts';
-import { checkDataDir } from '../../src/server/offline/check/check-data-dir.ts';
-import { OfflineError } from '../../src/server/offline/errors.ts';
-import { dataDirPaths } from '../../src/server/offline/open-data-dir.ts';
-import { NodeFileSystem } from '../../src/server/platform/node-file-system.ts';
+} from '../../src/server/disk-backend/state-dir.ts';
+import { NodeFileSystem } from '../../src/server/platform/files/node-file-system.ts';
 import { realClock, realScheduler } from '../../src/server/platform/real-ports.ts';
-import { bootstrap } from '../../src/server/storage/bootstrap.ts';
-import { DatabaseFile } from '../../src/server/storage/database-file.ts';
-import { type OpenedStorage, openStorage } from '../../src/server/storage/open-storage.ts';
 import { LogSession } from '../../src/wal/index.ts';
 import { SEGMENT_BYTES } from '../sim/member-process.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { SimLogWriter } from '../sim/sim-log-writer.ts';
 import { FOUNDER, OPTIONS_DEFAULT, type SimMember } from '../sim/sim-member.ts';
-import { authTextOf } from '../support/auth/auth-text.ts';
-import { type SimUsers, usersMember } from '../support/auth/sim-users.ts';
-import { RecordingLogger } from '../support/recording-logger.ts';
+import { authTextOf } from '../support/core/auth/auth-text.ts';
+import { type SimUsers, usersMember } from '../support/core/auth/sim-users.ts';
+import { RecordingLogger } from '../support/fakes/recording-logger.ts';
 import { written } from '../support/server/requests.ts';
 import { START_PORTS } from '../support/server/start-ports.ts';
 import { PATHS } from '../support/server/stopped-members.ts';

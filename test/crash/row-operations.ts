@@ -1,8 +1,8 @@
 /** The rows of the matrix in which the member stores its history in row files. */
 import assert from 'node:assert/strict';
-import { isFatal } from '../../src/server/member/fatal-errors.ts';
+import { isFatal } from '../../src/member/runtime/fatal-errors.ts';
 import { AMPLE_SPACE, LITTLE_SPACE } from '../sim/sim-row-files.ts';
-import { contentOf, open } from '../support/bbolt/bbolt-files.ts';
+import { contentOf, open } from '../support/core/bbolt/bbolt-files.ts';
 import { finishedCompaction } from './backend-rows.ts';
 import { SNAP_DIR, STATE_DIR } from './disk-paths.ts';
 import {

@@ -1,6 +1,6 @@
 /** The handlers as connection threads see them: behind relays, the n-th of which takes n turns each way. */
 import { type Call, type ServiceTable, SharedMessages } from '../../src/grpc/index.ts';
-import { type JoinedRelayPorts, joinedRelay, routed } from '../support/joined-relay.ts';
+import { type JoinedRelayPorts, joinedRelay, routed } from '../support/faults/joined-relay.ts';
 import type { FuzzHandlers } from './fuzz-handlers.ts';
 
 /** Two of the handlers' large messages fill it. */

@@ -6,16 +6,16 @@ import assert from 'node:assert/strict';
 import { get } from 'node:https';
 import { after, before, describe, it } from 'node:test';
 import { Client, credentials } from '@grpc/grpc-js';
-import { call, type Fields, type GrpcClient, KV } from '../support/grpc-client.ts';
+import { call, type Fields, type GrpcClient, KV } from '../support/clients/grpc-client.ts';
+import { SteadyWriters } from '../support/clients/steady-writers.ts';
+import { S3Server, s3SkipReason } from '../support/fakes/s3-server.ts';
+import { networkSkipReason, SwitchedNetwork } from '../support/faults/switched-network.ts';
 import { ApiServer, kubernetesSkipReason } from '../support/kubernetes/api-server.ts';
 import { CHART, NAMESPACE, Tools } from '../support/kubernetes/helm.ts';
 import type { Pod } from '../support/kubernetes/pod.ts';
 import { StatefulSet } from '../support/kubernetes/stateful-set.ts';
 import { ETCDCTL_TIMEOUTS, liveSkipReason, MemberProcess } from '../support/processes.ts';
-import { S3Server, s3SkipReason } from '../support/s3-server.ts';
 import { STABLE_LEADER } from '../support/stable-leader.ts';
-import { SteadyWriters } from '../support/steady-writers.ts';
-import { networkSkipReason, SwitchedNetwork } from '../support/switched-network.ts';
 import { until } from '../support/until.ts';
 
 const skip =

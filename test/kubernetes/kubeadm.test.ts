@@ -5,11 +5,11 @@
 import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync } from 'node:fs';
 import { after, before, describe, it, type TestContext } from 'node:test';
+import { networkSkipReason, SwitchedNetwork } from '../support/faults/switched-network.ts';
 import { ApiLoad } from '../support/kubernetes/api-load.ts';
 import { ApiServer, kubernetesSkipReason } from '../support/kubernetes/api-server.ts';
 import { ETCD_TS_REPOSITORY, KubeadmNode } from '../support/kubernetes/kubeadm-node.ts';
 import { etcdLine, liveSkipReason, run } from '../support/processes.ts';
-import { networkSkipReason, SwitchedNetwork } from '../support/switched-network.ts';
 import { until } from '../support/until.ts';
 
 const ETCD_TS_IMAGE = { imageRepository: ETCD_TS_REPOSITORY, imageTag: '3.7.1-0' };

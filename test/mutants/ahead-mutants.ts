@@ -1,13 +1,13 @@
 /** The guards of a member that applies and receives entries ahead of its WAL. */
 import type { Mutant, MutantTest } from './mutant.ts';
 
-const NODE_WAL = 'src/server/member/node/node-wal.ts';
+const NODE_WAL = 'src/member/runtime/node/node-wal.ts';
 const RAFT_LOG = 'src/raft/raft-log.ts';
 const FOLLOWER = 'src/raft/follower.ts';
 
 const RAFT: MutantTest = { file: 'unit/raft/ahead-of-wal' };
 const inCluster = (pattern: string): MutantTest => ({
-  file: 'unit/server/member/node/ahead-of-wal',
+  file: 'unit/member/runtime/node/ahead-of-wal',
   pattern,
 });
 const inCrash = (pattern: string): MutantTest => ({ file: 'crash/ahead-of-wal', pattern });
@@ -37,15 +37,15 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'response-before-commit-sync',
-    file: 'src/server/member/node/commit-saver.ts',
+    file: 'src/member/runtime/node/commit-saver.ts',
     text: 'this.#waiters.push({ index, done });',
     replacement: 'done();',
     breaks: 'a forced cluster undoes an acknowledged `auth enable`',
-    test: { file: 'unit/server/member/node/commit-saver', pattern: 'auth enable' },
+    test: { file: 'unit/member/runtime/node/commit-saver', pattern: 'auth enable' },
   },
   {
     name: 'resync-ahead-of-wal',
-    file: 'src/server/member/node/state-resync.ts',
+    file: 'src/member/runtime/node/state-resync.ts',
     text: 'if (raft.persistedIndex < target.index) return;',
     replacement: '',
     breaks: 'swaps in a backend whose index the WAL has not synced',
@@ -69,7 +69,7 @@ export const AHEAD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'failure-leaves-gate-waiting',
-    file: 'src/server/member/member.ts',
+    file: 'src/member/runtime/member.ts',
     text: 'this.raft.wal.abort(serverStopped());',
     replacement: ';',
     breaks: 'a stop after a failed WAL write waits for that write for ever',

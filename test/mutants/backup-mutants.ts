@@ -1,12 +1,12 @@
 /** The safety lines of backups; runs with an operator have to miss them. */
 import type { Mutant } from './mutant.ts';
 
-const BACKUP = 'src/server/backup';
+const BACKUP = 'src/features/backup';
 
 export const BACKUP_MUTANTS: readonly Mutant[] = [
   {
     name: 'restores-newest-series',
-    file: 'src/server/restore/succession.ts',
+    file: 'src/etcdutl/restore/succession.ts',
     text: 'if (replaces(later, earlier)) return true;',
     replacement: 'if (later.tip.number > earlier.tip.number) return true;',
     breaks: 'a restore returns the state of a drill, whose series is the newest',

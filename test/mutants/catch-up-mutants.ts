@@ -2,12 +2,12 @@
 import type { Mutant, MutantTest } from './mutant.ts';
 
 const STORED_LOG = 'src/wal/stored-log.ts';
-const CATCH_UP = 'src/server/member/catch-up/wal-catch-up.ts';
-const LOG_TAIL = 'src/server/member/catch-up/log-tail.ts';
+const CATCH_UP = 'src/member/runtime/catch-up/wal-catch-up.ts';
+const LOG_TAIL = 'src/member/runtime/catch-up/log-tail.ts';
 
 const inWal = (pattern: string): MutantTest => ({ file: 'unit/wal/stored-log', pattern });
 const inPair = (pattern: string): MutantTest => ({
-  file: 'unit/server/member/catch-up/wal-catch-up',
+  file: 'unit/member/runtime/catch-up/wal-catch-up',
   pattern,
 });
 
@@ -131,7 +131,7 @@ export const CATCH_UP_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'replays-beyond-quota',
-    file: 'src/server/member/catch-up/replay-budget.ts',
+    file: 'src/member/runtime/catch-up/replay-budget.ts',
     text: 'this.#quotaBytes > Math.max(0, headroom.quotaBytes)',
     replacement: 'false',
     breaks: 'lets a follower that catches up raise NOSPACE for the whole cluster',

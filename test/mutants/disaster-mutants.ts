@@ -1,11 +1,11 @@
 /** The safeguards against an operator's mistakes after a disaster. */
 import type { Mutant } from './mutant.ts';
 
-const LOG_TAIL = 'src/server/member/catch-up/log-tail.ts';
-const CHECK = 'src/server/member/divergence/divergence-check.ts';
-const JUDGE = 'src/server/member/divergence/judge.ts';
-const CATCH_UP = 'src/server/member/catch-up';
-const LEADERSHIP = 'src/server/member/leadership';
+const LOG_TAIL = 'src/member/runtime/catch-up/log-tail.ts';
+const CHECK = 'src/member/runtime/divergence/divergence-check.ts';
+const JUDGE = 'src/member/runtime/divergence/judge.ts';
+const CATCH_UP = 'src/member/runtime/catch-up';
+const LEADERSHIP = 'src/member/runtime/leadership';
 
 /** A log without a request passes as proof, if its first index meets `condition`. */
 const provesWithoutRequest = (condition: string) => ({
@@ -72,7 +72,7 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'summaries-end-verdict',
-    file: 'src/server/member/divergence/findings.ts',
+    file: 'src/member/runtime/divergence/findings.ts',
     text: 'return findings;',
     replacement: 'return isConfirmed ? NO_FINDINGS : findings;',
     breaks: 'serves again when a compare-and-swap has made the summaries equal',
@@ -100,7 +100,7 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'outvoted-cannot-vote',
-    file: 'src/server/member/health/peer-health.ts',
+    file: 'src/member/runtime/health/peer-health.ts',
     text: 'this.report.diskWaitMs ??',
     replacement: 'this.report.waitMs ??',
     breaks: "keeps a hung leader whose successor needs an outvoted member's vote",

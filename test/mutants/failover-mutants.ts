@@ -1,11 +1,11 @@
 /** The conditions of decision 0025: when a write is proposed again, and when a leader is forgotten. */
 import type { Edit, Mutant } from './mutant.ts';
 
-const NODE = 'src/server/member/node';
-const WRITE = 'src/server/member/writes/write.ts';
-const WRITES = 'src/server/member/writes/writes.ts';
+const NODE = 'src/member/runtime/node';
+const WRITE = 'src/member/runtime/writes/write.ts';
+const WRITES = 'src/member/runtime/writes/writes.ts';
 const RAFT = 'src/raft/proposals.ts';
-const THREAD_PUTS = 'src/server/api/relayed/thread-puts.ts';
+const THREAD_PUTS = 'src/member/api/relayed/thread-puts.ts';
 const TERM_CHECK = 'if (isBound && message.term !== state.term) return;';
 
 /** For a mutant that looks for lost writes in each turn, which must not schedule the next one. */
@@ -84,7 +84,7 @@ const REPETITIONS: readonly Mutant[] = [
   },
   {
     name: 'repeats-outgrown',
-    file: 'src/server/member/state/apply-events.ts',
+    file: 'src/member/runtime/state/apply-events.ts',
     text: 'const respond = writes.applied(id);',
     replacement: 'const respond = (outcome) => writes.applied(id)?.(outcome);',
     breaks: 'an applied write that waits for the NOSPACE alarm is repeated',
@@ -126,7 +126,7 @@ const REPETITIONS: readonly Mutant[] = [
   },
   {
     name: 'thread-repeats-unproven',
-    file: 'src/server/api/relayed/put-bundle.ts',
+    file: 'src/member/api/relayed/put-bundle.ts',
     text: 'NOT_APPLIED.has(outcome.error.code)',
     replacement: 'true',
     breaks: 'a connection thread repeats a put whose outcome is unknown, under a new request ID',

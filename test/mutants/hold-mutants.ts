@@ -20,7 +20,7 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'watch-catch-up-stops',
-    file: 'src/server/member/state/watch-catch-up.ts',
+    file: 'src/member/runtime/state/watch-catch-up.ts',
     text: "    this.#state = 'idle';\n",
     replacement: "if ((this.rounds = (this.rounds ?? 0) + 1) < 3) this.#state = 'idle';",
     breaks: 'after a few catch-up passes, a member schedules no further one',
@@ -28,7 +28,7 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'mismatch-outlives-removal',
-    file: 'src/server/member/divergence/divergence-check.ts',
+    file: 'src/member/runtime/divergence/divergence-check.ts',
     text: 'own.voters.includes(id) && ',
     replacement: '',
     breaks: 'a tie remains after the differing member has been removed',
@@ -36,7 +36,7 @@ export const HOLD_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'tie-outlives-state',
-    file: 'src/server/member/divergence/tied-states.ts',
+    file: 'src/member/runtime/divergence/tied-states.ts',
     text: ' || log.lastIndex < state.syncedIndex',
     replacement: '',
     breaks: 'a leader withholds its snapshot from a member that was emptied or restored',

@@ -7,7 +7,7 @@ const test: MutantTest = { file: 'live/all-faults/all-faults.live', pattern: '^t
 export const LIVE_MUTANTS: readonly Mutant[] = [
   {
     name: 'reader-wrong-byte',
-    file: 'src/server/backend/rows/row-files.ts',
+    file: 'src/server/disk-backend/rows/row-files.ts',
     text: 'if (!isVerified) this.#verifyChunk(address, bytes);',
     replacement: `if (!isVerified) this.#verifyChunk(address, bytes);
       if (bytes.length > 6000 && this.#meters.fetchedChunks % 20 === 0) bytes[bytes.length - 1] ^= 1;`,

@@ -1,11 +1,11 @@
 /** Safeguards that keep a cluster serving, and its leases correct, while a member is sick. */
 import type { Edit, Mutant } from './mutant.ts';
 
-const TIMERS = 'src/server/member/timers.ts';
-const LEASES = 'src/server/member/leases/leases.ts';
-const CONFIRMATION = 'src/server/member/leases/leader-confirmation.ts';
-const QUICK_ELECTION = 'src/server/member/node/quick-election.ts';
-const SUCCESSION = 'src/server/member/leadership/succession.ts';
+const TIMERS = 'src/member/runtime/timers.ts';
+const LEASES = 'src/member/runtime/leases/leases.ts';
+const CONFIRMATION = 'src/member/runtime/leases/leader-confirmation.ts';
+const QUICK_ELECTION = 'src/member/runtime/node/quick-election.ts';
+const SUCCESSION = 'src/member/runtime/leadership/succession.ts';
 
 const NO_TRANSFER: Edit = {
   file: SUCCESSION,
@@ -81,7 +81,7 @@ const MUTANTS: readonly Mutant[] = [
     ...ALWAYS_WAITS,
     breaks: 'a renewal waits for the hung disk of the leader',
     // The simulator's clients hardly notice: the lease clock stops, and leadership soon moves.
-    test: { file: 'unit/server/member/health/stalled-leases', pattern: 'waits neither' },
+    test: { file: 'unit/member/runtime/health/stalled-leases', pattern: 'waits neither' },
   },
   {
     name: 'lease-clock-ignores-quorum',
@@ -92,7 +92,7 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'backend-stall-unnoticed',
-    file: 'src/server/member/health/disk-health.ts',
+    file: 'src/member/runtime/health/disk-health.ts',
     text: 'apply: 1, backend: 2',
     replacement: 'apply: Infinity, backend: Infinity',
     breaks: 'a leader keeps leading if only its backend hangs',
@@ -113,14 +113,14 @@ const MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'full-wal-queue-silences',
-    file: 'src/server/member/node/member-node.ts',
+    file: 'src/member/runtime/node/member-node.ts',
     text: 'raft.volatileReady()',
     replacement: 'undefined',
     breaks: 'a leader with a full WAL queue sends no heartbeats',
   },
   {
     name: 'renewal-not-retried',
-    file: 'src/server/member/peers/leader-requests.ts',
+    file: 'src/member/runtime/peers/leader-requests.ts',
     text: 'this.#ports.requests?.abortLeaseRequests();',
     replacement: '',
     breaks: 'a forwarded renewal keeps waiting for the leader of an earlier term',
@@ -139,7 +139,7 @@ const MUTANTS: readonly Mutant[] = [
     replacement: 'Math.min(stall.durationMs / WAIT_RATIO_MIN, electionTimeoutMs - 1)',
     breaks: 'a hung leader stays for good if its successor needs the vote of a slow member',
     // The simulator's slow voters sync within an election timeout.
-    test: { file: 'unit/server/member/leadership/leadership', pattern: 'the longer the stall' },
+    test: { file: 'unit/member/runtime/leadership/leadership', pattern: 'the longer the stall' },
   },
   {
     name: 'quick-election-stops',

@@ -27,8 +27,8 @@ const COMPILED = [
   'test/crash',
   'test/unit/raft',
   'test/unit/wal',
-  'test/unit/server/backend',
-  'test/unit/server/member',
+  'test/unit/server/disk-backend',
+  'test/unit/member/runtime',
 ];
 
 /** What a live test, and the bundler of its server, need as well. */

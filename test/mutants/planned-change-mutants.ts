@@ -1,12 +1,12 @@
 /** A planned change of the leader fails no call, and slow disks leave a member ready. */
 import type { Mutant } from './mutant.ts';
 
-const NODE = 'src/server/member/node/member-node.ts';
+const NODE = 'src/member/runtime/node/member-node.ts';
 
 export const PLANNED_CHANGE_MUTANTS: readonly Mutant[] = [
   {
     name: 'v2-write-not-repeated',
-    file: 'src/server/v2/transaction.ts',
+    file: 'src/features/v2/transaction.ts',
     text: ', call: UNCANCELLABLE',
     replacement: '',
     breaks: 'a v2 write times out in a change of the leader',
@@ -14,7 +14,7 @@ export const PLANNED_CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'change-not-repeated',
-    file: 'src/server/member/writes/writes.ts',
+    file: 'src/member/runtime/writes/writes.ts',
     text: 'id }, supportsFailover(raft.leader))',
     replacement: 'id }, false)',
     breaks: 'a membership change times out in a change of the leader',
@@ -30,7 +30,7 @@ export const PLANNED_CHANGE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'slow-disks-are-unready',
-    file: 'src/server/member/health/redirection.ts',
+    file: 'src/member/runtime/health/redirection.ts',
     text: '= this.#isStallTolerated',
     replacement: '= false',
     breaks: 'equally slow members all fail their probes',

@@ -1,10 +1,10 @@
 /** Bugs in `--leader-priority`. */
 import type { Mutant, MutantTest } from './mutant.ts';
 
-const PRIORITY = 'src/server/member/leadership/leader-priority.ts';
+const PRIORITY = 'src/member/runtime/leadership/leader-priority.ts';
 
 const inTest = (pattern: string): MutantTest => ({
-  file: 'unit/server/member/leadership/leader-priority',
+  file: 'unit/member/runtime/leadership/leader-priority',
   pattern,
 });
 

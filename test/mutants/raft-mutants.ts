@@ -53,7 +53,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'sends-late-messages-early',
-    file: 'src/server/member/node/messages-after-persist.ts',
+    file: 'src/member/runtime/node/messages-after-persist.ts',
     text: 'if (this.#lastWrite <= this.#persisted) this.#transport.send(messages);',
     replacement: 'if (messages.length > 0) this.#transport.send(messages);',
     breaks: 'messages that promise something about the disk leave before it is there',
@@ -123,7 +123,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reads-at-once',
-    file: 'src/server/api/kv.ts',
+    file: 'src/member/api/kv.ts',
     text: 'if (serializable) run();',
     replacement: 'if (read !== undefined) run();',
     breaks: 'serves linearizable reads from whatever it has: ReadIndex is ignored',
@@ -149,13 +149,13 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
           const match = at < 0 ? readU64Be(context, 0) : this.#pending[at].number;`,
       },
       {
-        file: 'src/server/member/node/reads.ts',
+        file: 'src/member/runtime/node/reads.ts',
         text: 'const requestId = this.#ports.requestReadIndex();',
         replacement: `const [requestId] = this.#unconfirmed.at(-1).requestIds;
           this.#ports.repeat(readContext(requestId));`,
       },
       {
-        file: 'src/server/member/node/member-node.ts',
+        file: 'src/member/runtime/node/member-node.ts',
         text: 'requestReadIndex: () => this.#requestReadIndex(),',
         replacement: `requestReadIndex: () => this.#requestReadIndex(),
           repeat: (context) => ports.raft.readIndex(context),`,
@@ -172,7 +172,7 @@ export const RAFT_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'reads-before-applied',
-    file: 'src/server/member/node/reads.ts',
+    file: 'src/member/runtime/node/reads.ts',
     text: 'r.index <= index',
     replacement: 'true',
     breaks: 'serves a confirmed read before the entries up to its index are applied',

@@ -1,10 +1,10 @@
 /** The conditions of decision 0026: when a member redirects, and which calls. */
 import type { Mutant } from './mutant.ts';
 
-const WRITES = 'src/server/member/writes/writes.ts';
-const PROBES = 'src/server/member/health/redirection.ts';
-const RETURNING = 'src/server/api/redirect/returning-calls.ts';
-const REDIRECTOR = 'src/server/api/redirect/redirector.ts';
+const WRITES = 'src/member/runtime/writes/writes.ts';
+const PROBES = 'src/member/runtime/health/redirection.ts';
+const RETURNING = 'src/member/api/redirect/returning-calls.ts';
+const REDIRECTOR = 'src/member/api/redirect/redirector.ts';
 
 const MUTANTS: readonly Mutant[] = [
   {

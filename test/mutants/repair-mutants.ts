@@ -1,8 +1,8 @@
 /** The safety lines of auto-repair; runs with an operator have to miss them. */
 import type { Mutant } from './mutant.ts';
 
-const SELF_HEALING = 'src/server/self-healing';
-const PROVENANCE = 'src/server/member/divergence/provenance.ts';
+const SELF_HEALING = 'src/features/self-healing';
+const PROVENANCE = 'src/member/runtime/divergence/provenance.ts';
 
 export const REPAIR_MUTANTS: readonly Mutant[] = [
   {

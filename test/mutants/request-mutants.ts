@@ -22,7 +22,7 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'range-stream-moves-on',
-    file: 'src/server/api/range-stream.ts',
+    file: 'src/member/api/range-stream.ts',
     text: 'revision: revision > 0 ? revision : this.#startRevision',
     replacement: 'revision',
     breaks: 'each chunk of a RangeStream is read at the newest revision',
@@ -38,14 +38,14 @@ export const REQUEST_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'lock-waits-once',
-    file: 'src/server/api/lock-queue.ts',
+    file: 'src/member/api/lock-queue.ts',
     text: 'await this.#waitForDeletion(',
     replacement: 'return this.#waitForDeletion(',
     breaks: 'a waiter gets the lock when the waiter before it gives up',
   },
   {
     name: 'lease-lists-no-keys',
-    file: 'src/server/api/lease.ts',
+    file: 'src/member/api/lease.ts',
     text: '        visit(key);\n',
     replacement: '        if (member.raft.isLeader) visit(key);\n',
     breaks: "a follower omits a lease's keys from LeaseTimeToLive",

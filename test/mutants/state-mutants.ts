@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts';
 export const STATE_MUTANTS: readonly Mutant[] = [
   {
     name: 'proposes-twice',
-    file: 'src/server/member/writes/writes.ts',
+    file: 'src/member/runtime/writes/writes.ts',
     text: 'const outcome = raft.propose(',
     replacement: 'raft.propose(writes.map(({ data }) => data)); const outcome = raft.propose(',
     breaks: 'a request that may have been taken is proposed once more',
@@ -25,7 +25,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'revokes-all-keys-but-one',
-    file: 'src/server/apply/dispatch.ts',
+    file: 'src/member/apply/dispatch.ts',
     text: 'state.store.deleteKeys(keys);',
     replacement: 'state.store.deleteKeys([...keys].slice(1));',
     breaks: 'a lease that ends leaves a key behind',
@@ -39,7 +39,7 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'expires-without-leading',
-    file: 'src/server/member/leases/leases.ts',
+    file: 'src/member/runtime/leases/leases.ts',
     text: "if (role !== 'leader') ports.state.lessor.demote();",
     replacement: '',
     breaks: 'leases expire by the clock of a member that leads no more',
@@ -89,14 +89,14 @@ export const STATE_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'watch-not-attached-again',
-    file: 'src/server/member/state/state-machine-holder.ts',
+    file: 'src/member/runtime/state/state-machine-holder.ts',
     text: '    this.hub.restored(state.store);\n',
     replacement: '',
     breaks: 'watchers stay with the state that an installed one has replaced',
   },
   {
     name: 'rights-unchecked-at-apply',
-    file: 'src/server/apply/dispatch.ts',
+    file: 'src/member/apply/dispatch.ts',
     text: ' ?? keyDenial(logged, identity, state)',
     replacement: '',
     breaks: 'a write is done that its user has lost the right to while it was on its way',

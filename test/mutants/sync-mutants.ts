@@ -1,9 +1,9 @@
 /** One mutant for each sync of the backend. Most show at a single crash point, which seeds rarely hit. */
 import type { Mutant, MutantTest } from './mutant.ts';
 
-const ROW_FILES = 'src/server/backend/rows/row-files.ts';
-const STATE_DIR = 'src/server/backend/state-dir.ts';
-const POINTER = 'src/server/backend/state-dir-pointer.ts';
+const ROW_FILES = 'src/server/disk-backend/rows/row-files.ts';
+const STATE_DIR = 'src/server/disk-backend/state-dir.ts';
+const POINTER = 'src/server/disk-backend/state-dir-pointer.ts';
 
 const SWITCH: MutantTest = { file: 'crash/backend-switch' };
 const EXPORT: MutantTest = { file: 'crash/long/row-files', pattern: '^export.*durable prefix' };
@@ -42,7 +42,7 @@ export const SYNC_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'import-skips-last-sync',
-    file: 'src/server/snapshot/import-snapshot.ts',
+    file: 'src/member/state-transfer/import-snapshot.ts',
     text: 'await this.#completeSyncs?.();',
     replacement: 'void this.#completeSyncs?.();',
     breaks: 'an import completes before its last deferred sync',
@@ -138,15 +138,15 @@ export const SYNC_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'level-batch-unsynced',
-    file: 'src/server/backend/bucket-digests.ts',
+    file: 'src/server/disk-backend/bucket-digests.ts',
     text: '.write({ sync });',
     replacement: '.write({ sync: false });',
     breaks: 'a power loss undoes a commit',
-    test: { file: 'unit/server/backend/level-backend', pattern: 'syncs' },
+    test: { file: 'unit/server/disk-backend/level-backend', pattern: 'syncs' },
   },
   {
     name: 'export-unsynced',
-    file: 'src/server/backend/database-writer.ts',
+    file: 'src/server/disk-backend/database-writer.ts',
     text: 'writing.then(() => file.dataSync())',
     replacement: 'writing',
     breaks: 'a power loss leaves a torn member/snap/db',
@@ -154,7 +154,7 @@ export const SYNC_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'export-rename-unsynced',
-    file: 'src/server/storage/database-file.ts',
+    file: 'src/member/data-dir/database-file.ts',
     text: 'await files.background.syncDirectory(this.#directory);',
     replacement: '',
     breaks: 'a power loss brings back an outdated member/snap/db',

@@ -58,14 +58,14 @@ export const TERM_PROOF_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'renewal-outlives-term',
-    file: 'src/server/member/leases/leases.ts',
+    file: 'src/member/runtime/leases/leases.ts',
     text: 'proof.term !== raft.term',
     replacement: 'false',
     breaks: 'a follower reports a renewal by a leader that it has helped to replace',
   },
   {
     name: 'confirms-later-rounds',
-    file: 'src/server/member/node/reads.ts',
+    file: 'src/member/runtime/node/reads.ts',
     text: 'splice(0, last + 1)',
     replacement: 'splice(0)',
     breaks: 'a read takes the index of a request that was sent before it arrived',

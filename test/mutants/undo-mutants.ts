@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts';
 export const UNDO_MUTANTS: readonly Mutant[] = [
   {
     name: 'undo-reverts-later-write',
-    file: 'src/server/restore/undo.ts',
+    file: 'src/etcdutl/restore/undo.ts',
     text: 'present?.modRevision !== atUpper?.modRevision',
     replacement: 'false',
     breaks: 'an undo overwrites a key that changed after the upper revision',
@@ -12,7 +12,7 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'undo-without-compare',
-    file: 'src/server/restore/write-back.ts',
+    file: 'src/etcdutl/restore/write-back.ts',
     text: 'Compare.create({ key, target: CompareTarget.MOD, modRevision: present?.modRevision ?? 0 })',
     replacement:
       'Compare.create({ key: Uint8Array.of(1), target: CompareTarget.MOD, modRevision: 0 })',
@@ -21,7 +21,7 @@ export const UNDO_MUTANTS: readonly Mutant[] = [
   },
   {
     name: 'undo-reverts-later-delete',
-    file: 'src/server/restore/undo.ts',
+    file: 'src/etcdutl/restore/undo.ts',
     text: 'deleted.has(latin1(key))',
     replacement: 'false',
     breaks: 'a repeated undo recreates a key that a client has deleted since',

@@ -20,8 +20,8 @@ import {
 } from '../../src/pb/index.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { SimMember } from '../sim/sim-member.ts';
-import { damaged } from '../support/damage.ts';
-import { arbitraryMessage } from '../support/pb/arbitrary-message.ts';
+import { arbitraryMessage } from '../support/core/pb/arbitrary-message.ts';
+import { damaged } from '../support/faults/damage.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../support/server/fake-calls.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);

@@ -3,6 +3,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../src/base/utf8.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
+import type { RateLimiter } from '../../src/member/api/rate-limit/rate-limiter.ts';
+import { unaryHandler } from '../../src/member/api/relayed/main-thread-methods.ts';
+import { readLimits } from '../../src/member/config/limits-file.ts';
 import {
   AlarmAction,
   AlarmType,
@@ -15,9 +18,6 @@ import {
   Permission,
   PermissionType,
 } from '../../src/pb/index.ts';
-import type { RateLimiter } from '../../src/server/api/rate-limit/rate-limiter.ts';
-import { unaryHandler } from '../../src/server/api/relayed/main-thread-methods.ts';
-import { readLimits } from '../../src/server/config/limits-file.ts';
 import { ROW_PREFIX } from '../../src/v2/index.ts';
 import { SeededRandom } from '../sim/seeded-random.ts';
 import { OPTIONS_DEFAULT, SimMember } from '../sim/sim-member.ts';

@@ -17,6 +17,8 @@ import { dirname, join, resolve } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { WebSocket } from 'ws';
 import { tryRelease } from '../../tools/release/trial.ts';
+import { S3Server, s3SkipReason } from '../support/fakes/s3-server.ts';
+import { networkSkipReason } from '../support/faults/switched-network.ts';
 import {
   freePort,
   liveSkipReason,
@@ -26,9 +28,7 @@ import {
   run,
   temporaryFolder,
 } from '../support/processes.ts';
-import { S3Server, s3SkipReason } from '../support/s3-server.ts';
 import { comes, ctl, page, utl } from '../support/self-healing.ts';
-import { networkSkipReason } from '../support/switched-network.ts';
 
 const RELEASE = resolve(process.env['ETCD_TS_RELEASE_DIR'] ?? assert.fail('use test/release/run'));
 const skip = liveSkipReason('etcdctl');

@@ -1,9 +1,9 @@
 /** The history of a prefix from one range read per revision, for undo without a watch or a timer. */
 import { latin1 } from '../../src/base/bytes.ts';
+import { keysUnder } from '../../src/etcdutl/restore/differences.ts';
+import type { ReadHistory } from '../../src/etcdutl/restore/key-history.ts';
 import { type KeyValue, KVService } from '../../src/pb/index.ts';
 import type { Session } from '../../src/server/client/session.ts';
-import { keysUnder } from '../../src/server/restore/differences.ts';
-import type { ReadHistory } from '../../src/server/restore/key-history.ts';
 
 export async function keysAt(
   session: Pick<Session, 'call'>,

@@ -9,20 +9,20 @@ import type { Backend } from '../../src/base/ports/backend.ts';
 import type { Logger } from '../../src/base/ports/logger.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import type { ServiceTable } from '../../src/grpc/index.ts';
-import { OpenCalls } from '../../src/server/api/open-calls.ts';
-import type { Redirector } from '../../src/server/api/redirect/redirector.ts';
-import type { ServiceOptions } from '../../src/server/api/service-table.ts';
-import { writeBackend } from '../../src/server/backend/database-writer.ts';
-import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
-import { Member } from '../../src/server/member/member.ts';
-import type { MemberOptions, MemberPorts } from '../../src/server/member/member-options.ts';
-import type { ReadyState } from '../../src/server/snapshot/ports.ts';
-import { DatabaseFile } from '../../src/server/storage/database-file.ts';
+import { OpenCalls } from '../../src/member/api/open-calls.ts';
+import type { Redirector } from '../../src/member/api/redirect/redirector.ts';
+import type { ServiceOptions } from '../../src/member/api/service-table.ts';
+import { DatabaseFile } from '../../src/member/data-dir/database-file.ts';
 import {
   type OpenedStorage,
   openStorage,
   type StorageOptions,
-} from '../../src/server/storage/open-storage.ts';
+} from '../../src/member/data-dir/open-storage.ts';
+import { Member } from '../../src/member/runtime/member.ts';
+import type { MemberOptions, MemberPorts } from '../../src/member/runtime/member-options.ts';
+import type { ReadyState } from '../../src/member/state-transfer/ports.ts';
+import { writeBackend } from '../../src/server/disk-backend/database-writer.ts';
+import { PackedBackend } from '../../src/server/disk-backend/rows/packed-backend.ts';
 import { type LogCommand, LogSession, type LogWriter, type WalBatch } from '../../src/wal/index.ts';
 import { simServices } from '../support/server/sim-services.ts';
 import { START_PORTS } from '../support/server/start-ports.ts';

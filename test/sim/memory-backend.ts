@@ -17,7 +17,7 @@ import {
   type ScanOptions,
   type VisitRow,
 } from '../../src/base/ports/backend.ts';
-import { ReadProgress } from '../../src/server/backend/rows/read-progress.ts';
+import { ReadProgress } from '../../src/server/disk-backend/rows/read-progress.ts';
 
 /** A row key, bucket number first, and its new value; undefined = removed. */
 interface Operation {

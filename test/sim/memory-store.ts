@@ -1,7 +1,7 @@
 /** The place of a backup in memory. */
 import { concatBytes, copyBytes } from '../../src/base/bytes.ts';
-import { BackupError } from '../../src/server/backup/backup-error.ts';
-import type { BackupStore } from '../../src/server/backup/store.ts';
+import { BackupError } from '../../src/features/backup/backup-error.ts';
+import type { BackupStore } from '../../src/features/backup/store.ts';
 
 /** `step` stands before each call and behind each write: it may take time, or fail. */
 export function memoryStore(

@@ -5,13 +5,13 @@
 import { defined } from '../../src/base/assert.ts';
 import { type Backend, BackendError } from '../../src/base/ports/backend.ts';
 import type { Random } from '../../src/base/ports/random.ts';
+import type { KeptStates, StagedState } from '../../src/member/state-transfer/ports.ts';
 import {
   keptStates,
   type OpenBackend,
   openStateDir,
   stageState,
-} from '../../src/server/backend/state-dir.ts';
-import type { KeptStates, StagedState } from '../../src/server/snapshot/ports.ts';
+} from '../../src/server/disk-backend/state-dir.ts';
 import { MemoryBackend, MemoryBackendDisk } from './memory-backend.ts';
 import { MemoryFileSystem } from './memory-file-system.ts';
 import { type BackendHost, openRowFiles, type RowFileSettings } from './sim-row-files.ts';

@@ -9,7 +9,7 @@ import type { Clock } from '../../src/base/ports/clock.ts';
 import type { BackgroundFiles } from '../../src/base/ports/file-system.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import type { Scheduler } from '../../src/base/ports/scheduler.ts';
-import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
+import { PackedBackend } from '../../src/server/disk-backend/rows/packed-backend.ts';
 import { MemoryBackend } from './memory-backend.ts';
 import { type MemoryFileSystem, PowerLossError } from './memory-file-system.ts';
 

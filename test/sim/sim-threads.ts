@@ -8,18 +8,18 @@ import type { Clock } from '../../src/base/ports/clock.ts';
 import type { Random } from '../../src/base/ports/random.ts';
 import type { Scheduler } from '../../src/base/ports/scheduler.ts';
 import { type ServiceTable, SharedMessages } from '../../src/grpc/index.ts';
-import { PutRequest } from '../../src/pb/index.ts';
-import { Callers } from '../../src/server/api/callers.ts';
-import { ClientRequests } from '../../src/server/api/client-requests.ts';
+import { Callers } from '../../src/member/api/callers.ts';
+import { ClientRequests } from '../../src/member/api/client-requests.ts';
 import {
   PUT_PATH,
   withMainThreadMethods,
-} from '../../src/server/api/relayed/main-thread-methods.ts';
-import { ThreadReads } from '../../src/server/api/relayed/thread-reads.ts';
-import { threadTable } from '../../src/server/api/relayed/thread-table.ts';
-import type { ServiceOptions } from '../../src/server/api/service-table.ts';
-import type { Member } from '../../src/server/member/member.ts';
-import { type JoinedRelayPorts, joinedRelay, routed } from '../support/joined-relay.ts';
+} from '../../src/member/api/relayed/main-thread-methods.ts';
+import { ThreadReads } from '../../src/member/api/relayed/thread-reads.ts';
+import { threadTable } from '../../src/member/api/relayed/thread-table.ts';
+import type { ServiceOptions } from '../../src/member/api/service-table.ts';
+import type { Member } from '../../src/member/runtime/member.ts';
+import { PutRequest } from '../../src/pb/index.ts';
+import { type JoinedRelayPorts, joinedRelay, routed } from '../support/faults/joined-relay.ts';
 
 export interface SimThreadPorts {
   readonly time: Clock & Scheduler;

@@ -7,7 +7,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { memoryMib } from '../support/bystander.ts';
+import { memoryMib } from '../support/clients/bystander.ts';
 import type { MemberProcess } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 

@@ -1,17 +1,17 @@
 /** A simulated member whose backup runs when a test says so. */
 import assert from 'node:assert/strict';
 import { setImmediate } from 'node:timers/promises';
-import { Backups } from '../../src/server/backup/backups.ts';
-import type { Manifest } from '../../src/server/backup/manifest.ts';
-import type { RepairPort } from '../../src/server/backup/snapshot-archive.ts';
-import type { BackupStore } from '../../src/server/backup/store.ts';
-import { entriesBeforeSnapshot } from '../../src/server/backup/stored-entries.ts';
-import { NO_PEERS } from '../../src/server/cluster/peer-activity.ts';
-import type { BackupConfig } from '../../src/server/config/backup-config.ts';
+import { Backups } from '../../src/features/backup/backups.ts';
+import type { Manifest } from '../../src/features/backup/manifest.ts';
+import type { RepairPort } from '../../src/features/backup/snapshot-archive.ts';
+import type { BackupStore } from '../../src/features/backup/store.ts';
+import { entriesBeforeSnapshot } from '../../src/features/backup/stored-entries.ts';
+import { NO_PEERS } from '../../src/member/cluster/peer-activity.ts';
+import type { BackupConfig } from '../../src/member/config/backup-config.ts';
 import type { BeginLog } from '../sim/member-process.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimMember } from '../sim/sim-member.ts';
-import { RecordingLogger } from './recording-logger.ts';
+import { RecordingLogger } from './fakes/recording-logger.ts';
 import { written } from './server/requests.ts';
 
 export type Files = Map<string, Uint8Array>;

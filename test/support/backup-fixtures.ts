@@ -1,7 +1,7 @@
 /** Makes the backup of a simulated member, and reads what it contains. */
 import assert from 'node:assert/strict';
-import { catalogOf } from '../../src/server/backup/catalog.ts';
-import { loadCatalog } from '../../src/server/backup/manifest.ts';
+import { catalogOf } from '../../src/features/backup/catalog.ts';
+import { loadCatalog } from '../../src/features/backup/manifest.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimMember } from '../sim/sim-member.ts';
 import { BackedUpMember, type BackupSettings, type Files } from './backed-up-member.ts';

@@ -1,5 +1,5 @@
 /** Membership changes in a cluster that has only just started. */
-import { type CallError, call, type Fields, type GrpcClient } from './grpc-client.ts';
+import { type CallError, call, type Fields, type GrpcClient } from './clients/grpc-client.ts';
 import { until } from './until.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Configuration sources for tests: a command line, an environment and files in memory. */
-import type { Config } from '../../src/server/config/config.ts';
-import { type ConfigSources, loadConfig } from '../../src/server/config/load-config.ts';
-import type { Notice } from '../../src/server/config/notice.ts';
+import type { Config } from '../../src/member/config/config.ts';
+import { type ConfigSources, loadConfig } from '../../src/member/config/load-config.ts';
+import type { Notice } from '../../src/member/config/notice.ts';
 
 export interface GivenSources {
   readonly argv?: readonly string[];

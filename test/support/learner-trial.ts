@@ -1,7 +1,7 @@
 /** A cluster of etcd, to which tests add a learner of etcd-ts. */
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, type Fields, KV } from './grpc-client.ts';
+import { call, type Fields, KV } from './clients/grpc-client.ts';
 import { LiveCluster } from './live-cluster.ts';
 import { freePort, MemberProcess } from './processes.ts';
 import { STABLE_LEADER } from './stable-leader.ts';

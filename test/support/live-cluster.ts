@@ -1,8 +1,8 @@
 /** A cluster of several processes on this machine. */
 import assert from 'node:assert/strict';
 import { Metadata } from '@grpc/grpc-js';
-import { call, type Fields, type GrpcClient, grpcClient } from './grpc-client.ts';
-import { PeerLinks } from './peer-links.ts';
+import { call, type Fields, type GrpcClient, grpcClient } from './clients/grpc-client.ts';
+import { PeerLinks } from './faults/peer-links.ts';
 import { freePort, type MemberOptions, MemberProcess, type Place } from './processes.ts';
 import { until } from './until.ts';
 

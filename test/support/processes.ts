@@ -5,10 +5,10 @@ import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { untilDisconnected } from './client-channels.ts';
+import { untilDisconnected } from './clients/client-channels.ts';
+import { syncDelayPrefix } from './faults/sync-delay.ts';
 import { freePort } from './free-port.ts';
 import { skipWithout } from './prerequisites.ts';
-import { syncDelayPrefix } from './sync-delay.ts';
 
 export { freePort };
 

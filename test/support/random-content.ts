@@ -1,6 +1,6 @@
 /** Seeded content that leaves everything behind that a database can hold. */
 import type { SeededRandom } from '../sim/seeded-random.ts';
-import { call, type Fields, type GrpcClient } from './grpc-client.ts';
+import { call, type Fields, type GrpcClient } from './clients/grpc-client.ts';
 
 const API = '/etcdserverpb.';
 /** Below the default --max-txn-ops. */

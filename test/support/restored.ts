@@ -1,23 +1,23 @@
 /** Restores a moment of a backup in memory. */
 import assert from 'node:assert/strict';
 import { latin1 } from '../../src/base/bytes.ts';
-import { MvccError } from '../../src/mvcc/index.ts';
-import { KeyValue, RangeRequest } from '../../src/pb/index.ts';
-import { catalogOf, MANIFEST, type RestorePoint } from '../../src/server/backup/catalog.ts';
-import { historiesOf } from '../../src/server/backup/history.ts';
-import { decodeManifest, loadCatalog } from '../../src/server/backup/manifest.ts';
-import type { Member } from '../../src/server/member/member.ts';
-import type { StateData } from '../../src/server/member/state/state-data.ts';
-import { rangeOf } from '../../src/server/restore/differences.ts';
-import { PointInTimeState } from '../../src/server/restore/point-in-time-state.ts';
+import { rangeOf } from '../../src/etcdutl/restore/differences.ts';
+import { PointInTimeState } from '../../src/etcdutl/restore/point-in-time-state.ts';
 import {
   planRestore,
   type RestorePlan,
   type Target,
-} from '../../src/server/restore/restore-plan.ts';
+} from '../../src/etcdutl/restore/restore-plan.ts';
+import { catalogOf, MANIFEST, type RestorePoint } from '../../src/features/backup/catalog.ts';
+import { historiesOf } from '../../src/features/backup/history.ts';
+import { decodeManifest, loadCatalog } from '../../src/features/backup/manifest.ts';
+import type { Member } from '../../src/member/runtime/member.ts';
+import type { StateData } from '../../src/member/runtime/state/state-data.ts';
+import { MvccError } from '../../src/mvcc/index.ts';
+import { KeyValue, RangeRequest } from '../../src/pb/index.ts';
 import { memoryStore } from '../sim/memory-store.ts';
 import { SimDisks } from '../sim/sim-disks.ts';
-import { RecordingLogger } from './recording-logger.ts';
+import { RecordingLogger } from './fakes/recording-logger.ts';
 
 export interface RestoreWish extends Partial<Target> {
   readonly series?: string;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import type { CommandHost, Ending } from '../../src/server/cli/command-host.ts';
-import { runEtcd } from '../../src/server/cli/run-etcd.ts';
+import type { CommandHost, Ending } from '../../src/cli/command-host.ts';
+import { runEtcd } from '../../src/daemon/command/run-etcd.ts';
 import { sourcesOf } from './config-sources.ts';
 
 export interface Outcome {

@@ -3,8 +3,8 @@
  * the member does is named by STUB: `run`, `hang` (it never stops) or `crash`.
  */
 import { assert } from '../../src/base/assert.ts';
-import { exitProcess, processHost } from '../../src/server/cli/command-host.ts';
-import { runEtcd } from '../../src/server/cli/run-etcd.ts';
+import { exitProcess, processHost } from '../../src/cli/command-host.ts';
+import { runEtcd } from '../../src/daemon/command/run-etcd.ts';
 import { installSignalHandlers } from '../../src/server/platform/signals.ts';
 
 const KEEP_ALIVE_MS = 60_000;

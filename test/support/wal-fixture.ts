@@ -17,8 +17,8 @@ import { validSnapshots } from '../../src/wal/valid-snapshots.ts';
 import type { WalPosition } from '../../src/wal/wal-position.ts';
 import { WalWriter } from '../../src/wal/wal-writer.ts';
 import { MemoryFileSystem } from '../sim/memory-file-system.ts';
+import { RecordingLogger } from './fakes/recording-logger.ts';
 import type { Step } from './raft-history.ts';
-import { RecordingLogger } from './recording-logger.ts';
 
 export const WAL = '/data/wal';
 export const FIRST_SEGMENT = `${WAL}/0000000000000000-0000000000000000.wal`;

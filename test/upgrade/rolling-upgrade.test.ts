@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
-import { ClusterLoad } from '../support/cluster-load.ts';
+import { ClusterLoad } from '../support/clients/cluster-load.ts';
 import { LiveCluster } from '../support/live-cluster.ts';
 import { ROOT, temporaryFolder } from '../support/processes.ts';
 import { PREVIOUS } from '../support/releases.ts';

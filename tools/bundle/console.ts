@@ -22,8 +22,8 @@ Copyright The Kubernetes Authors. Apache License 2.0: https://www.apache.org/lic
 
 export async function bundleConsole(): Promise<void> {
   const { output } = await build({
-    input: 'src/console/main.tsx',
-    tsconfig: 'src/console/tsconfig.json',
+    input: 'src/features/console/front-end/main.tsx',
+    tsconfig: 'src/features/console/front-end/tsconfig.json',
     platform: 'browser',
     preserveEntrySignatures: false,
     transform: { target: 'es2023', define: { WIRE_SCHEMA: JSON.stringify(wireSchema()) } },
@@ -36,7 +36,7 @@ export async function bundleConsole(): Promise<void> {
     write: false,
   });
   const chunks = output.filter((file) => file.type === 'chunk');
-  const style = styleSheet(resolve('src/console/style.css'));
+  const style = styleSheet(resolve('src/features/console/front-end/style.css'));
   const styleName = `style-${createHash('sha256').update(style).digest('hex').slice(0, 8)}.css`;
   rmSync(OUT, { recursive: true, force: true });
   mkdirSync(OUT);

@@ -1,7 +1,12 @@
 /** Describes the methods of a console port to the page, from the server's own tables. */
-import type { WireField, WireSchema, WireType } from '../../src/console/api/wire.ts';
+
+import { CONSOLE_ROUTES } from '../../src/features/console/api/offered-methods.ts';
+import type {
+  WireField,
+  WireSchema,
+  WireType,
+} from '../../src/features/console/front-end/api/wire.ts';
 import type { FieldDescriptor, MessageCodec } from '../../src/pb/index.ts';
-import { CONSOLE_ROUTES } from '../../src/server/console/offered-methods.ts';
 
 export function wireSchema(): WireSchema {
   const codecs: MessageCodec<object>[] = [];

@@ -1,7 +1,7 @@
 /** Renders the library's option types from the flag table. */
 import { OPTION_FLAGS } from '../../src/library/option-names.ts';
-import type { Flag } from '../../src/server/config/flag.ts';
-import { FLAGS } from '../../src/server/config/flag-table.ts';
+import type { Flag } from '../../src/member/config/flag.ts';
+import { FLAGS } from '../../src/member/config/flag-table.ts';
 
 export const FLAG_OPTIONS = 'src/library/flag-options.ts';
 
@@ -11,7 +11,7 @@ export function flagOptions(): string {
     const help = `\`--${name}\`: ${flag.help}`.replaceAll('*/', '*\\/');
     return `  /** ${help} */\n  readonly ${option}?: ${typeOf(flag)} | undefined;\n`;
   });
-  const header = '// Generated from src/server/config/flags/ by npm run generate. Do not edit.';
+  const header = '// Generated from src/member/config/flags/ by npm run generate. Do not edit.';
   return `${header}\n\nexport interface FlagOptions {\n${fields.join('')}}\n`;
 }
 

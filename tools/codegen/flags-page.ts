@@ -1,13 +1,14 @@
 /** Renders `docs/flags.md` from the flag table, in the form that `biome check` leaves unchanged. */
-import { environmentName } from '../../src/server/config/environment.ts';
-import { type Flag, flagDescription } from '../../src/server/config/flag.ts';
-import { FLAG_GROUPS, KNOWN_FLAGS } from '../../src/server/config/flag-table.ts';
+
+import { type Flag, flagDescription } from '../../src/member/config/flag.ts';
+import { FLAG_GROUPS, KNOWN_FLAGS } from '../../src/member/config/flag-table.ts';
+import { environmentName } from '../../src/member/config/sources/environment.ts';
 
 export const FLAGS_PAGE = 'docs/flags.md';
 
 const INTRODUCTION = `# Flags
 
-<!-- Generated from src/server/config/flags/ by npm run generate. Do not edit. -->
+<!-- Generated from src/member/config/flags/ by npm run generate. Do not edit. -->
 
 All flags of an \`etcd-ts\` member, as in \`etcd-ts --help\`. The commands \`etcd-ts gateway start\`,
 \`etcd-ts grpc-proxy start\` and those of \`etcdutl-ts\` list theirs with \`--help\`.

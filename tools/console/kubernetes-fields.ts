@@ -6,7 +6,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import protobuf from 'protobufjs';
 
-/** Types that JSON has as one value, by the letters of `src/console/bytes/kubernetes.ts`. */
+/** Types that JSON has as one value, by the letters of `src/features/console/front-end/bytes/kubernetes.ts`. */
 const LETTERS: Readonly<Record<string, string>> = {
   string: 's',
   bool: 'b',
@@ -77,6 +77,6 @@ for (const type of types) {
   messages.push(entries.join());
 }
 writeFileSync(
-  'src/console/bytes/kubernetes-fields.json',
+  'src/features/console/front-end/bytes/kubernetes-fields.json',
   `${JSON.stringify({ kinds, messages }, undefined, 2)}\n`,
 );

@@ -1,17 +1,17 @@
 /** What etcd's Go client, with all three endpoints or behind a proxy, sees of a fault of one member. */
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { assert } from '../../src/base/assert.ts';
-import { buildGoClient, goSkipReason } from '../../test/support/go-client.ts';
-import { type MemberProcess, temporaryFolder } from '../../test/support/processes.ts';
-import { ProxyProcess } from '../../test/support/proxy/proxy-process.ts';
-import { type Outcome, SteadyGoClient } from '../../test/support/steady-go-client.ts';
-import { TlsFiles } from '../../test/support/tls/tls-files.ts';
-import { BenchError } from '../bench-error.ts';
-import type { FaultName } from './faults.ts';
-import { batchedRounds, separateRounds } from './interleaved-rounds.ts';
-import { parseEndpoint, type Server } from './servers.ts';
-import type { ServerRounds } from './table.ts';
+import { assert } from '../../../src/base/assert.ts';
+import { type Outcome, SteadyGoClient } from '../../../test/support/clients/steady-go-client.ts';
+import { buildGoClient, goSkipReason } from '../../../test/support/go-client.ts';
+import { type MemberProcess, temporaryFolder } from '../../../test/support/processes.ts';
+import { ProxyProcess } from '../../../test/support/proxy/proxy-process.ts';
+import { TlsFiles } from '../../../test/support/tls/tls-files.ts';
+import { BenchError } from '../../bench-error.ts';
+import type { FaultName } from '../faults.ts';
+import { batchedRounds, separateRounds } from '../interleaved-rounds.ts';
+import { parseEndpoint, type Server } from '../servers.ts';
+import type { ServerRounds } from '../table.ts';
 
 /** The fault of each scenario. It hits the leader or a follower, as the name says. */
 export const SCENARIO_FAULTS = {

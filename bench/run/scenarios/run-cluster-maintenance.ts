@@ -2,19 +2,19 @@
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { MemberProcess } from '../../test/support/processes.ts';
-import { revisionOf, withControl } from '../load/control-client.ts';
-import { SideThread } from '../load/side-thread.ts';
-import { type ObjectSet, objectPuts } from '../workloads/objects.ts';
-import { fill } from './fill.ts';
-import { firstAnswer, POLL_MS, untilAnswered } from './first-answer.ts';
-import { type MeasuredCluster, measureClusters } from './measured-cluster.ts';
-import { removedDirectoryOf, replaceMember } from './member-replacement.ts';
-import { maintenancePutsPerSecond, objectsOf, type RealSizeOptions } from './real-size.ts';
-import type { Server } from './servers.ts';
-import { etcdutlOf, restoreSnapshot } from './snapshot-restore.ts';
-import { type SeenFigures, seenFigures, seenOf, underSteadyLoad } from './steady-load.ts';
-import type { ServerRounds } from './table.ts';
+import type { MemberProcess } from '../../../test/support/processes.ts';
+import { revisionOf, withControl } from '../../load/control-client.ts';
+import { SideThread } from '../../load/side-thread.ts';
+import { type ObjectSet, objectPuts } from '../../workloads/objects.ts';
+import { fill } from '../fill.ts';
+import { firstAnswer, POLL_MS, untilAnswered } from '../first-answer.ts';
+import { type MeasuredCluster, measureClusters } from '../measured-cluster.ts';
+import { removedDirectoryOf, replaceMember } from '../member-replacement.ts';
+import { maintenancePutsPerSecond, objectsOf, type RealSizeOptions } from '../real-size.ts';
+import type { Server } from '../servers.ts';
+import { etcdutlOf, restoreSnapshot } from '../snapshot-restore.ts';
+import { type SeenFigures, seenFigures, seenOf, underSteadyLoad } from '../steady-load.ts';
+import type { ServerRounds } from '../table.ts';
 
 /** In this order. */
 export const CLUSTER_STEPS = [

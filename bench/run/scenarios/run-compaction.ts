@@ -1,24 +1,24 @@
 /** A long history is compacted under a steady load, on each server in turn, in rounds. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { ControlClient, type StoreSize } from '../load/control-client.ts';
-import type { PacedLoop } from '../load/paced-loop.ts';
-import { RequestSet } from '../load/request-set.ts';
-import { KeySpace } from '../workloads/key-space.ts';
-import { writePuts } from '../workloads/preload.ts';
-import { alternating, putRequests, rangeRequests } from '../workloads/requests.ts';
-import type { CompactionWorkload, LoadOptions } from '../workloads/workload.ts';
-import { separateRounds } from './interleaved-rounds.ts';
-import { cpuUsOf, residentBytesOf } from './process-metrics.ts';
-import type { Server } from './servers.ts';
+import { ControlClient, type StoreSize } from '../../load/control-client.ts';
+import type { PacedLoop } from '../../load/paced-loop.ts';
+import { RequestSet } from '../../load/request-set.ts';
+import { KeySpace } from '../../workloads/key-space.ts';
+import { writePuts } from '../../workloads/preload.ts';
+import { alternating, putRequests, rangeRequests } from '../../workloads/requests.ts';
+import type { CompactionWorkload, LoadOptions } from '../../workloads/workload.ts';
+import { separateRounds } from '../interleaved-rounds.ts';
+import { cpuUsOf, residentBytesOf } from '../process-metrics.ts';
+import type { Server } from '../servers.ts';
 import {
   type Seen,
   type SeenFigures,
   seenFigures,
   seenOf,
   underSteadyLoad,
-} from './steady-load.ts';
-import type { ServerRounds } from './table.ts';
-import { checkRevision } from './window.ts';
+} from '../steady-load.ts';
+import type { ServerRounds } from '../table.ts';
+import { checkRevision } from '../window.ts';
 
 export interface CompactionOptions extends LoadOptions {
   readonly rounds: number;

@@ -1,30 +1,30 @@
 /** A cluster under the load of the Kubernetes model, through a list, a snapshot and member changes. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { fromLatin1 } from '../../src/base/bytes.ts';
-import type { MemberProcess } from '../../test/support/processes.ts';
-import { BenchError } from '../bench-error.ts';
-import { ClosedLoop } from '../load/closed-loop.ts';
-import { ConnectionGroup, type Endpoint } from '../load/connection-group.ts';
-import { LONG_STALL_MS, revisionOf, withControl } from '../load/control-client.ts';
-import { withPeriodicCompaction } from '../load/periodic-compaction.ts';
-import { generatedRequests } from '../load/request-set.ts';
-import { SideThread } from '../load/side-thread.ts';
-import { ModelRequests } from '../workloads/model-requests.ts';
-import { prefixEnd } from '../workloads/registry.ts';
-import { type CpuUsed, startCpuMeter } from './cpu-meter.ts';
-import { POLL_MS, untilAnswered } from './first-answer.ts';
-import { type MeasuredCluster, measureClusters } from './measured-cluster.ts';
-import { replaceMember } from './member-replacement.ts';
+import { fromLatin1 } from '../../../src/base/bytes.ts';
+import type { MemberProcess } from '../../../test/support/processes.ts';
+import { BenchError } from '../../bench-error.ts';
+import { ClosedLoop } from '../../load/closed-loop.ts';
+import { ConnectionGroup, type Endpoint } from '../../load/connection-group.ts';
+import { LONG_STALL_MS, revisionOf, withControl } from '../../load/control-client.ts';
+import { withPeriodicCompaction } from '../../load/periodic-compaction.ts';
+import { generatedRequests } from '../../load/request-set.ts';
+import { SideThread } from '../../load/side-thread.ts';
+import { ModelRequests } from '../../workloads/model-requests.ts';
+import { prefixEnd } from '../../workloads/registry.ts';
+import { type CpuUsed, startCpuMeter } from '../cpu-meter.ts';
+import { POLL_MS, untilAnswered } from '../first-answer.ts';
+import { type MeasuredCluster, measureClusters } from '../measured-cluster.ts';
+import { replaceMember } from '../member-replacement.ts';
 import {
   type ModelLoad,
   type ModelPhases,
   type PhaseFigures,
   underModelLoad,
   watchedPrefixes,
-} from './model-load.ts';
-import { modelLoadOf, type RealSizeOptions } from './real-size.ts';
-import type { Server } from './servers.ts';
-import type { ServerRounds } from './table.ts';
+} from '../model-load.ts';
+import { modelLoadOf, type RealSizeOptions } from '../real-size.ts';
+import type { Server } from '../servers.ts';
+import type { ServerRounds } from '../table.ts';
 
 /** In this order. */
 export const MODEL_PHASES = ['steady', 'list', 'snapshot', 'restart', 'replace'] as const;

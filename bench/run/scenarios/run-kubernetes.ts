@@ -1,27 +1,27 @@
 /** What a kube-apiserver asks of etcd, in phases, on all servers in interleaved rounds. */
-import { ClosedLoop } from '../load/closed-loop.ts';
-import { ConnectionGroup, type Endpoint } from '../load/connection-group.ts';
-import { ControlClient } from '../load/control-client.ts';
-import { PrefixWatches } from '../load/prefix-watches.ts';
-import type { RequestSet } from '../load/request-set.ts';
-import { grantRequests, unusedLeaseId } from '../workloads/keep-alive.ts';
-import { KeySpace } from '../workloads/key-space.ts';
-import { preload } from '../workloads/preload.ts';
+import { ClosedLoop } from '../../load/closed-loop.ts';
+import { ConnectionGroup, type Endpoint } from '../../load/connection-group.ts';
+import { ControlClient } from '../../load/control-client.ts';
+import { PrefixWatches } from '../../load/prefix-watches.ts';
+import type { RequestSet } from '../../load/request-set.ts';
+import { grantRequests, unusedLeaseId } from '../../workloads/keep-alive.ts';
+import { KeySpace } from '../../workloads/key-space.ts';
+import { preload } from '../../workloads/preload.ts';
 import {
   EVENT_TTL_S,
   LEASE_OBJECTS,
   PREFIXES,
   prefixEnd,
   Registry,
-} from '../workloads/registry.ts';
-import { sessionOf } from '../workloads/unary.ts';
-import type { KubernetesWorkload, WorkloadSession } from '../workloads/workload.ts';
-import { interleavedRounds } from './interleaved-rounds.ts';
-import { endpointsOf } from './members.ts';
+} from '../../workloads/registry.ts';
+import { sessionOf } from '../../workloads/unary.ts';
+import type { KubernetesWorkload, WorkloadSession } from '../../workloads/workload.ts';
+import { interleavedRounds } from '../interleaved-rounds.ts';
+import { endpointsOf } from '../members.ts';
+import type { Server } from '../servers.ts';
+import type { ServerRounds } from '../table.ts';
+import { measureWindow, type WindowFigures } from '../window.ts';
 import type { WorkloadOptions } from './run-workload.ts';
-import type { Server } from './servers.ts';
-import type { ServerRounds } from './table.ts';
-import { measureWindow, type WindowFigures } from './window.ts';
 
 /** In this order. */
 export const KUBERNETES_PHASES = ['create', 'list', 'update', 'event', 'delete'] as const;

@@ -1,27 +1,27 @@
 /** One member with millions of keys is restarted, then maintained under a steady load. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { fromLatin1 } from '../../src/base/bytes.ts';
-import { BenchError } from '../bench-error.ts';
-import { type ControlClient, withControl } from '../load/control-client.ts';
-import { SideThread } from '../load/side-thread.ts';
-import { type ObjectSet, objectPuts, PODS_PREFIX } from '../workloads/objects.ts';
-import { prefixEnd } from '../workloads/registry.ts';
-import { fill } from './fill.ts';
-import { type MeasuredCluster, measureClusters } from './measured-cluster.ts';
-import type { MemberMemory } from './memory-sampler.ts';
-import { maintenancePutsPerSecond, objectsOf, type RealSizeOptions } from './real-size.ts';
-import { restart } from './run-restart.ts';
-import type { Server } from './servers.ts';
+import { fromLatin1 } from '../../../src/base/bytes.ts';
+import { BenchError } from '../../bench-error.ts';
+import { type ControlClient, withControl } from '../../load/control-client.ts';
+import { SideThread } from '../../load/side-thread.ts';
+import { type ObjectSet, objectPuts, PODS_PREFIX } from '../../workloads/objects.ts';
+import { prefixEnd } from '../../workloads/registry.ts';
+import { fill } from '../fill.ts';
+import { type MeasuredCluster, measureClusters } from '../measured-cluster.ts';
+import type { MemberMemory } from '../memory-sampler.ts';
+import { maintenancePutsPerSecond, objectsOf, type RealSizeOptions } from '../real-size.ts';
+import type { Server } from '../servers.ts';
 import {
   type Seen,
   type SeenFigures,
   seenFigures,
   seenOf,
   underSteadyLoad,
-} from './steady-load.ts';
-import { StopMeter, type Stops } from './stop-meter.ts';
-import type { ServerRounds } from './table.ts';
-import type { WindowFigures } from './window.ts';
+} from '../steady-load.ts';
+import { StopMeter, type Stops } from '../stop-meter.ts';
+import type { ServerRounds } from '../table.ts';
+import type { WindowFigures } from '../window.ts';
+import { restart } from './run-restart.ts';
 
 /** In this order. */
 export const MAINTENANCE_PHASES = ['quiet', 'snapshot', 'compaction', 'defrag'] as const;

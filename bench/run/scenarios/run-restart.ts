@@ -1,19 +1,19 @@
 /** Servers with all keys stop, or are killed, and start again, in interleaved rounds. */
-import type { MemberProcess } from '../../test/support/processes.ts';
-import { BenchError } from '../bench-error.ts';
-import type { Endpoint } from '../load/connection-group.ts';
-import { revisionOf } from '../load/control-client.ts';
-import type { RequestSet } from '../load/request-set.ts';
-import { fewRequests } from '../workloads/few-requests.ts';
-import { KeySpace } from '../workloads/key-space.ts';
-import { preload, writePuts } from '../workloads/preload.ts';
-import { putRequests } from '../workloads/requests.ts';
-import type { LoadOptions, RestartWorkload } from '../workloads/workload.ts';
-import { firstAnswer } from './first-answer.ts';
-import { interleavedRounds } from './interleaved-rounds.ts';
-import { peakResidentBytes } from './process-metrics.ts';
-import type { Server } from './servers.ts';
-import type { ServerRounds } from './table.ts';
+import type { MemberProcess } from '../../../test/support/processes.ts';
+import { BenchError } from '../../bench-error.ts';
+import type { Endpoint } from '../../load/connection-group.ts';
+import { revisionOf } from '../../load/control-client.ts';
+import type { RequestSet } from '../../load/request-set.ts';
+import { fewRequests } from '../../workloads/few-requests.ts';
+import { KeySpace } from '../../workloads/key-space.ts';
+import { preload, writePuts } from '../../workloads/preload.ts';
+import { putRequests } from '../../workloads/requests.ts';
+import type { LoadOptions, RestartWorkload } from '../../workloads/workload.ts';
+import { firstAnswer } from '../first-answer.ts';
+import { interleavedRounds } from '../interleaved-rounds.ts';
+import { peakResidentBytes } from '../process-metrics.ts';
+import type { Server } from '../servers.ts';
+import type { ServerRounds } from '../table.ts';
 
 export interface RestartOptions extends LoadOptions {
   readonly rounds: number;

@@ -1,26 +1,26 @@
 /** Snapshots of servers with all keys, under puts, in interleaved rounds. */
 import { setTimeout as pause } from 'node:timers/promises';
-import { BenchError } from '../bench-error.ts';
-import { ClosedLoop } from '../load/closed-loop.ts';
-import { ConnectionGroup } from '../load/connection-group.ts';
-import { Latencies } from '../load/latencies.ts';
-import { PacedLoop } from '../load/paced-loop.ts';
-import type { RequestSet } from '../load/request-set.ts';
-import { SideThread } from '../load/side-thread.ts';
-import { fewRequests } from '../workloads/few-requests.ts';
-import { KeySpace } from '../workloads/key-space.ts';
-import { preload } from '../workloads/preload.ts';
-import { putRequests } from '../workloads/requests.ts';
-import type { LoadOptions, SnapshotWorkload } from '../workloads/workload.ts';
-import { interleavedRounds } from './interleaved-rounds.ts';
+import { BenchError } from '../../bench-error.ts';
+import { ClosedLoop } from '../../load/closed-loop.ts';
+import { ConnectionGroup } from '../../load/connection-group.ts';
+import { Latencies } from '../../load/latencies.ts';
+import { PacedLoop } from '../../load/paced-loop.ts';
+import type { RequestSet } from '../../load/request-set.ts';
+import { SideThread } from '../../load/side-thread.ts';
+import { fewRequests } from '../../workloads/few-requests.ts';
+import { KeySpace } from '../../workloads/key-space.ts';
+import { preload } from '../../workloads/preload.ts';
+import { putRequests } from '../../workloads/requests.ts';
+import type { LoadOptions, SnapshotWorkload } from '../../workloads/workload.ts';
+import { interleavedRounds } from '../interleaved-rounds.ts';
 import {
   cpuUs,
   peakResidentBytes,
   resetPeakResidentBytes,
   residentBytes,
-} from './process-metrics.ts';
-import type { Server } from './servers.ts';
-import type { ServerRounds } from './table.ts';
+} from '../process-metrics.ts';
+import type { Server } from '../servers.ts';
+import type { ServerRounds } from '../table.ts';
 
 export interface SnapshotOptions extends LoadOptions {
   readonly rounds: number;

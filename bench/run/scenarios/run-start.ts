@@ -1,20 +1,20 @@
 /** Servers start on an empty folder and on one with some keys, one at a time: when do they answer a put? */
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import { PutResponse } from '../../src/pb/index.ts';
-import type { MemberProcess } from '../../test/support/processes.ts';
-import { BenchError } from '../bench-error.ts';
-import { ConnectionGroup, type Endpoint } from '../load/connection-group.ts';
-import { callOnce, revisionOf } from '../load/control-client.ts';
-import type { Request } from '../load/request-set.ts';
-import { KeySpace } from '../workloads/key-space.ts';
-import { preload } from '../workloads/preload.ts';
-import { putRequests } from '../workloads/requests.ts';
-import type { LoadOptions, StartWorkload } from '../workloads/workload.ts';
-import { firstAnswer } from './first-answer.ts';
-import { separateRounds } from './interleaved-rounds.ts';
-import type { Server } from './servers.ts';
-import type { ServerRounds } from './table.ts';
+import { PutResponse } from '../../../src/pb/index.ts';
+import type { MemberProcess } from '../../../test/support/processes.ts';
+import { BenchError } from '../../bench-error.ts';
+import { ConnectionGroup, type Endpoint } from '../../load/connection-group.ts';
+import { callOnce, revisionOf } from '../../load/control-client.ts';
+import type { Request } from '../../load/request-set.ts';
+import { KeySpace } from '../../workloads/key-space.ts';
+import { preload } from '../../workloads/preload.ts';
+import { putRequests } from '../../workloads/requests.ts';
+import type { LoadOptions, StartWorkload } from '../../workloads/workload.ts';
+import { firstAnswer } from '../first-answer.ts';
+import { separateRounds } from '../interleaved-rounds.ts';
+import type { Server } from '../servers.ts';
+import type { ServerRounds } from '../table.ts';
 
 export interface StartOptions extends LoadOptions {
   readonly rounds: number;

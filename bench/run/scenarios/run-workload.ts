@@ -1,13 +1,13 @@
 /** One workload on all servers, in interleaved rounds. */
-import { ControlClient } from '../load/control-client.ts';
-import { preload } from '../workloads/preload.ts';
-import type { LoadOptions, LoadWorkload, OpenSession } from '../workloads/workload.ts';
-import { interleavedRounds, separateRounds } from './interleaved-rounds.ts';
-import { endpointsOf, type Role } from './members.ts';
-import { requireFiles, residentBytesOf } from './process-metrics.ts';
-import type { Server } from './servers.ts';
-import type { ServerRounds } from './table.ts';
-import { measureWindow, type WindowFigures, type WindowOptions } from './window.ts';
+import { ControlClient } from '../../load/control-client.ts';
+import { preload } from '../../workloads/preload.ts';
+import type { LoadOptions, LoadWorkload, OpenSession } from '../../workloads/workload.ts';
+import { interleavedRounds, separateRounds } from '../interleaved-rounds.ts';
+import { endpointsOf, type Role } from '../members.ts';
+import { requireFiles, residentBytesOf } from '../process-metrics.ts';
+import type { Server } from '../servers.ts';
+import type { ServerRounds } from '../table.ts';
+import { measureWindow, type WindowFigures, type WindowOptions } from '../window.ts';
 
 export interface WorkloadOptions extends LoadOptions, WindowOptions {
   /** Windows of each server. */

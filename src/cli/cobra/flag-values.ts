@@ -1,9 +1,19 @@
 /** Reads flags from the words of a command line as Go's pflag package does. */
 
-import { defined } from '../../../base/assert.ts';
-import { messageOf } from '../../../base/error-text.ts';
-import { nanosecondsToMs, readBoolean, readDuration, readInteger } from '../../config/go-values.ts';
-import { BOOLEAN_HINT, durationHint, integerHint, unitHint } from '../../config/value-hints.ts';
+import { defined } from '../../base/assert.ts';
+import { messageOf } from '../../base/error-text.ts';
+import {
+  nanosecondsToMs,
+  readBoolean,
+  readDuration,
+  readInteger,
+} from '../../member/config/go-values.ts';
+import {
+  BOOLEAN_HINT,
+  durationHint,
+  integerHint,
+  unitHint,
+} from '../../member/config/value-hints.ts';
 import {
   CommandError,
   type CommandFlag,

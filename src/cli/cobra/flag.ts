@@ -1,5 +1,5 @@
 /** Flag and error types for the commands that etcd implements with cobra. */
-import { CodedError } from '../../../base/coded-error.ts';
+import { CodedError } from '../../base/coded-error.ts';
 
 /** Types of values by their names in Go. The values of `strings` are separated by commas. */
 export type FlagType = 'string' | 'strings' | 'int' | 'uint' | 'uint32' | 'bool' | 'duration';

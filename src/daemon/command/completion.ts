@@ -1,9 +1,10 @@
 /** `etcd-ts completion SHELL`: a script that completes flags and subcommands of `etcd-ts`. */
-import type { Flag } from '../config/flag.ts';
-import { FLAG_NAMES, FLAGS } from '../config/flag-table.ts';
-import { completionArgsError, completionScript, TAKES_SHELL } from './cobra/completion.ts';
-import { CommandError, type CommandFlag } from './cobra/flag.ts';
-import type { Subcommand } from './subcommand.ts';
+
+import { completionArgsError, completionScript, TAKES_SHELL } from '../../cli/cobra/completion.ts';
+import { CommandError, type CommandFlag } from '../../cli/cobra/flag.ts';
+import type { Subcommand } from '../../cli/subcommand.ts';
+import type { Flag } from '../../member/config/flag.ts';
+import { FLAG_NAMES, FLAGS } from '../../member/config/flag-table.ts';
 
 /** `others` are the other subcommands. */
 export function completionSubcommand(others: readonly Subcommand[]): Subcommand {

@@ -1,7 +1,8 @@
 /** Formats `--help`, and the short usage that is printed after a command-line syntax error. */
-import { type Flag, flagDescription } from '../config/flag.ts';
-import { FLAG_GROUPS, FLAGS, type FlagName } from '../config/flag-table.ts';
-import type { Subcommand } from './subcommand.ts';
+
+import type { Subcommand } from '../../cli/subcommand.ts';
+import { type Flag, flagDescription } from '../../member/config/flag.ts';
+import { FLAG_GROUPS, FLAGS, type FlagName } from '../../member/config/flag-table.ts';
 
 const COLUMNS = 100;
 

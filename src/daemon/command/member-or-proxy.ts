@@ -1,14 +1,14 @@
 /** Decides whether a process is a member or a proxy for the v2 API, and starts it. */
 import { resolve } from 'node:path';
-import { ServerError } from '../cluster/server-error.ts';
-import type { Config } from '../config/config.ts';
-import { ConfigError } from '../config/errors.ts';
-import { DiscoveryError } from '../discovery/errors.ts';
-import type { NamedLogger } from '../platform/logging/logger.ts';
-import { NodeFileSystem } from '../platform/node-file-system.ts';
-import { previousRole } from '../proxy/http/role.ts';
-import type { RunningServer } from './daemon.ts';
-import { shellQuote } from './shell-quote.ts';
+import type { RunningServer } from '../../cli/run-daemon.ts';
+import { shellQuote } from '../../cli/shell-quote.ts';
+import { ServerError } from '../../member/cluster/server-error.ts';
+import type { Config } from '../../member/config/config.ts';
+import { ConfigError } from '../../member/config/errors.ts';
+import { previousRole } from '../../proxy/v2/role.ts';
+import { DiscoveryError } from '../../server/discovery/errors.ts';
+import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
+import type { NamedLogger } from '../../server/platform/logging/logger.ts';
 
 /** Starts a member. The command gets this as a function, so tests run it without a real server. */
 export type StartServer = (config: Config, logger: NamedLogger) => Promise<RunningServer>;
@@ -59,5 +59,5 @@ function isFull(error: unknown): boolean {
 }
 
 async function loadV2Proxy(): Promise<{ readonly start: StartServer }> {
-  return (await import('../proxy/http/v2-proxy-server.ts')).V2ProxyServer;
+  return (await import('../../proxy/v2/v2-proxy-server.ts')).V2ProxyServer;
 }

@@ -1,21 +1,25 @@
 /** The `etcd-ts` command: reads the configuration, opens the log, runs a member or a subcommand. */
 
-import { ConfigError } from '../config/errors.ts';
-import { type Invocation, loadConfig, type RunInvocation } from '../config/load-config.ts';
-import { buildText } from '../platform/build-facts.ts';
-import { type NamedLogger, openLogger } from '../platform/logging/logger.ts';
-import { Reloader } from '../reload/reloader.ts';
-import type { CommandHost, Ending } from './command-host.ts';
+import type { CommandHost, Ending } from '../../cli/command-host.ts';
+import { errorFields, hintLine } from '../../cli/hints.ts';
+import { defaultLogger, type RunningServer, runDaemon } from '../../cli/run-daemon.ts';
+import { runSubcommand, type Subcommand } from '../../cli/subcommand.ts';
+import { type MemberAccess, wantsWelcome, welcomeText } from '../../cli/welcome.ts';
+import { ConfigError } from '../../member/config/errors.ts';
+import {
+  type Invocation,
+  loadConfig,
+  type RunInvocation,
+} from '../../member/config/load-config.ts';
+import { gatewayCommand } from '../../proxy/commands/gateway.ts';
+import { grpcProxyCommand } from '../../proxy/commands/grpc-proxy/command.ts';
+import { buildText } from '../../server/platform/build-facts.ts';
+import { type NamedLogger, openLogger } from '../../server/platform/logging/logger.ts';
+import { Reloader } from '../../server/reload/reloader.ts';
 import { completionSubcommand } from './completion.ts';
-import { defaultLogger, type RunningServer, runDaemon } from './daemon.ts';
-import { gatewayCommand } from './gateway.ts';
-import { grpcProxyCommand } from './grpc-proxy/command.ts';
 import { helpText, usageText } from './help.ts';
-import { errorFields, hintLine } from './hints.ts';
 import { type StartServer, startMemberOrProxy } from './member-or-proxy.ts';
 import { closingFields, logStart } from './start-report.ts';
-import { runSubcommand, type Subcommand } from './subcommand.ts';
-import { type MemberAccess, wantsWelcome, welcomeText } from './welcome.ts';
 
 /** Servers other than the member, selected by the first argument: `etcd-ts gateway start`. */
 const SERVERS: readonly Subcommand[] = [gatewayCommand, grpcProxyCommand];

@@ -2,13 +2,13 @@
 import { availableParallelism, cpus } from 'node:os';
 import { goDurationText } from '../../base/go-duration.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
+import type { Config } from '../../member/config/config.ts';
+import { urlTexts } from '../../member/config/member-url.ts';
+import { namedShares } from '../../member/config/memory-plan.ts';
+import type { SettingTexts } from '../../member/config/setting-texts.ts';
+import { buildFacts } from '../../server/platform/build-facts.ts';
+import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
 import { walExists } from '../../wal/index.ts';
-import type { Config } from '../config/config.ts';
-import { urlTexts } from '../config/member-url.ts';
-import { namedShares } from '../config/memory-plan.ts';
-import type { SettingTexts } from '../config/setting-texts.ts';
-import { buildFacts } from '../platform/build-facts.ts';
-import { NodeFileSystem } from '../platform/node-file-system.ts';
 
 /**
  * Logs `starting an etcd server` with etcd's fields, then all other settings by flag name, then the

@@ -1,10 +1,10 @@
 /** Finds listen URLs that cannot be bound once the running member has stopped. */
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { Config } from '../config/config.ts';
-import { listenPoints } from '../config/listen-points.ts';
-import type { MemberUrl, UnixUrl } from '../config/member-url.ts';
-import { checkSocketPath, ListenError, listenOn } from '../net/listen-on.ts';
+import type { Config } from '../../member/config/config.ts';
+import { listenPoints } from '../../member/config/listen-points.ts';
+import type { MemberUrl, UnixUrl } from '../../member/config/member-url.ts';
+import { checkSocketPath, ListenError, listenOn } from '../../server/net/listen-on.ts';
 import { walSegments } from './check-files.ts';
 import { portHolder } from './port-holder.ts';
 import type { Report } from './report.ts';

@@ -1,10 +1,10 @@
 /** Checks how this member would fit into its cluster, and what it would change there. */
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '../../base/error-text.ts';
-import { readRootPassword } from '../authn/root-password.ts';
-import { CLUSTER_VERSION_MIN } from '../cluster/check-version.ts';
-import { type ClusterMember, nameOf } from '../cluster/member.ts';
-import { CLUSTER_VERSION } from '../cluster/release.ts';
+import { readRootPassword } from '../../member/authn/root-password.ts';
+import { CLUSTER_VERSION_MIN } from '../../member/cluster/check-version.ts';
+import { type ClusterMember, nameOf } from '../../member/cluster/member.ts';
+import { CLUSTER_VERSION } from '../../member/cluster/release.ts';
 import {
   isDecided,
   isLower,
@@ -12,9 +12,9 @@ import {
   minorText,
   nextClusterVersion,
   rollbackAdvice,
-} from '../cluster/versions.ts';
-import type { Config } from '../config/config.ts';
-import type { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
+} from '../../member/cluster/versions.ts';
+import type { Config } from '../../member/config/config.ts';
+import type { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
 import { warnOfOldReleases } from '../start/preconditions.ts';
 import type { EtcdData } from './check-data.ts';
 import type { Report } from './report.ts';

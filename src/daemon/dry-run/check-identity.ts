@@ -1,12 +1,16 @@
 /** Checks whether the cluster would accept this member: as a new one, or with the ID in its WAL. */
 import type { MemberId } from '../../base/ids.ts';
-import { memberId } from '../cluster/ids.ts';
-import { type ClusterMember, hexId } from '../cluster/member.ts';
-import type { Config } from '../config/config.ts';
-import { initialClusterOf } from '../config/initial-cluster.ts';
-import { type MemberUrl, urlTexts } from '../config/member-url.ts';
-import { type BootstrapPorts, planBootstrap } from '../storage/bootstrap-plan.ts';
-import { type FoundCluster, firstResponse, type RemoteCluster } from '../storage/remote-cluster.ts';
+import { memberId } from '../../member/cluster/ids.ts';
+import { type ClusterMember, hexId } from '../../member/cluster/member.ts';
+import type { Config } from '../../member/config/config.ts';
+import { initialClusterOf } from '../../member/config/initial-cluster.ts';
+import { type MemberUrl, urlTexts } from '../../member/config/member-url.ts';
+import { type BootstrapPorts, planBootstrap } from '../../member/data-dir/bootstrap-plan.ts';
+import {
+  type FoundCluster,
+  firstResponse,
+  type RemoteCluster,
+} from '../../member/data-dir/remote-cluster.ts';
 import { PEER_TIMEOUT_MS } from './check-cluster.ts';
 import type { EtcdData } from './check-data.ts';
 import type { Report } from './report.ts';

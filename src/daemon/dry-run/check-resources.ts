@@ -1,6 +1,6 @@
 /** Compares disk space and memory with what the data will need. The terms are those of docs/sizing.md. */
 import { humanBytes } from '../../base/human-bytes.ts';
-import type { MemoryPlan } from '../config/memory-plan.ts';
+import type { MemoryPlan } from '../../member/config/memory-plan.ts';
 import type { DatabaseSize } from './database-size.ts';
 import type { Report } from './report.ts';
 

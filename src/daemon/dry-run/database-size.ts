@@ -2,10 +2,10 @@
 import { compareBytes, keySuccessor } from '../../base/bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { type BboltBucket, type BboltRow, chooseMeta } from '../../bbolt/index.ts';
+import { openSnapshot } from '../../member/state-transfer/snapshot-file.ts';
 import { MetaKey, readRevisionKey } from '../../mvcc/index.ts';
 import { KeyValue } from '../../pb/index.ts';
-import { NodeFileSystem } from '../platform/node-file-system.ts';
-import { openSnapshot } from '../snapshot/snapshot-file.ts';
+import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
 import { DistinctKeys } from './distinct-keys.ts';
 import { readUntilStable } from './live-files.ts';
 

@@ -1,10 +1,10 @@
 /** `etcd-ts dry-run FLAGS`: whether a member would start. It writes nothing. */
-import type { CommandHost, Ending } from '../cli/command-host.ts';
-import { checkDataDir } from '../cli/member-or-proxy.ts';
-import type { MemberVersions } from '../cluster/versions.ts';
-import type { Config } from '../config/config.ts';
-import { loadConfig, type RunInvocation } from '../config/load-config.ts';
-import { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
+import type { CommandHost, Ending } from '../../cli/command-host.ts';
+import type { MemberVersions } from '../../member/cluster/versions.ts';
+import type { Config } from '../../member/config/config.ts';
+import { loadConfig, type RunInvocation } from '../../member/config/load-config.ts';
+import { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
+import { checkDataDir } from '../command/member-or-proxy.ts';
 import type { Prepared } from '../start/prepare.ts';
 import { checkAddresses } from './check-addresses.ts';
 import {

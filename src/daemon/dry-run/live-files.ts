@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { assert } from '../../base/assert.ts';
 import type { FileHandle, OpenMode } from '../../base/ports/file-system.ts';
 import { retry } from '../../base/retry.ts';
-import { NodeFileSystem } from '../platform/node-file-system.ts';
+import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
 
 const ATTEMPTS = 5;
 /** Longer than etcd's batch interval. */

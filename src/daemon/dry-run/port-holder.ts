@@ -1,6 +1,6 @@
 /** Finds out from Linux's `/proc` whether a busy port belongs to the member that is being replaced. */
 import { readdirSync, readFileSync, readlinkSync, statSync } from 'node:fs';
-import { linuxFileLocks } from '../platform/linux-file-locks.ts';
+import { linuxFileLocks } from '../../server/platform/files/linux-file-locks.ts';
 
 export type PortHolder = 'member' | 'other' | 'unknown';
 

@@ -1,7 +1,7 @@
 import { messageOf } from '../../base/error-text.ts';
 import type { LogFields } from '../../base/ports/logger.ts';
-import { hintLine } from '../cli/hints.ts';
-import { makeLogger, type NamedLogger } from '../platform/logging/logger.ts';
+import { hintLine } from '../../cli/hints.ts';
+import { makeLogger, type NamedLogger } from '../../server/platform/logging/logger.ts';
 
 /** The output of a dry run: one line for each finding. */
 export class Report {

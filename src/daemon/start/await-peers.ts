@@ -2,12 +2,12 @@
  * Keeps `/livez` and `/metrics` responding while a start waits for other members or an operator.
  */
 import type { RequestListener } from 'node:http';
-import { HttpAccess } from '../http/http-access.ts';
-import { monitoringHandler } from '../http/monitoring-routes.ts';
-import { sendText } from '../http/responses.ts';
-import { HealthMeters } from '../meters/health-meters.ts';
-import { startingMetrics } from '../metrics/member-metrics.ts';
-import { realScheduler } from '../platform/real-ports.ts';
+import { HealthMeters } from '../../member/meters/health-meters.ts';
+import { HttpAccess } from '../../server/http/http-access.ts';
+import { monitoringHandler } from '../../server/http/monitoring-routes.ts';
+import { sendText } from '../../server/http/responses.ts';
+import { startingMetrics } from '../../server/metrics-page/member-metrics.ts';
+import { realScheduler } from '../../server/platform/real-ports.ts';
 import type { Listening } from './listen.ts';
 
 /**

@@ -1,13 +1,14 @@
 /** Compares a member's state with its peers' before it joins raft, if the flags ask for that. */
-import { requestTimeoutMs } from '../config/config.ts';
-import { CorruptionError } from '../member/corruption/corruption-error.ts';
-import { initialCheck } from '../member/corruption/initial-check.ts';
-import { askPeersOver } from '../member/corruption/peer-hashes.ts';
-import type { Provenance } from '../member/divergence/provenance.ts';
-import type { StateData } from '../member/state/state-data.ts';
-import { DataVolumes } from '../platform/data-volumes.ts';
-import { realClock, realScheduler } from '../platform/real-ports.ts';
-import { checkStart } from '../self-healing/start-check.ts';
+
+import { checkStart } from '../../features/self-healing/start-check.ts';
+import { requestTimeoutMs } from '../../member/config/config.ts';
+import { CorruptionError } from '../../member/runtime/corruption/corruption-error.ts';
+import { initialCheck } from '../../member/runtime/corruption/initial-check.ts';
+import { askPeersOver } from '../../member/runtime/corruption/peer-hashes.ts';
+import type { Provenance } from '../../member/runtime/divergence/provenance.ts';
+import type { StateData } from '../../member/runtime/state/state-data.ts';
+import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
+import { realClock, realScheduler } from '../../server/platform/real-ports.ts';
 import type { PeerClients } from './peer-clients.ts';
 import type { Stored } from './storage.ts';
 

@@ -1,4 +1,4 @@
-import { realClock } from '../platform/real-ports.ts';
+import { realClock } from '../../server/platform/real-ports.ts';
 
 /** `sinceMs` is the monotonic time at which the stack began to close. */
 type Close = (sinceMs: number) => unknown;

@@ -2,11 +2,11 @@
  * Phase 2: binds the ports, before any disk access. Connections wait until their port is served.
  */
 
-import { MemberListeners } from '../net/member-listeners.ts';
-import { EXPIRY_CHECK_MS } from '../net/tls/certificate-expiry.ts';
-import { MainThreadProfiler } from '../platform/profiler.ts';
-import { realScheduler } from '../platform/real-ports.ts';
-import { WalThread } from '../platform/wal-thread/wal-thread.ts';
+import { MemberListeners } from '../../server/net/member-listeners.ts';
+import { EXPIRY_CHECK_MS } from '../../server/net/tls/certificate-expiry.ts';
+import { MainThreadProfiler } from '../../server/platform/profiler.ts';
+import { realScheduler } from '../../server/platform/real-ports.ts';
+import { WalThread } from '../../server/platform/wal-thread/wal-thread.ts';
 import type { Attempt } from './attempt.ts';
 import type { Prepared } from './prepare.ts';
 

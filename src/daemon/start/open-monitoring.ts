@@ -1,18 +1,18 @@
 /** Connects the health checks and the metrics to their sources. */
-import type { Backups } from '../backup/backups.ts';
-import type { Config } from '../config/config.ts';
-import { memberHealth } from '../http/health.ts';
-import { comparisonReport } from '../member/etcd-comparison/comparison-report.ts';
-import { backupSeries } from '../metrics/backup-series.ts';
-import { certificateSeries } from '../metrics/certificate-series.ts';
-import { memberMetrics } from '../metrics/member-metrics.ts';
-import { limitSeries, reloadSeries } from '../metrics/reload-series.ts';
-import { selfHealingSeries } from '../metrics/self-healing-series.ts';
-import { v2Series } from '../metrics/v2-series.ts';
-import type { SelfHealing } from '../self-healing/self-healing.ts';
+import type { Backups } from '../../features/backup/backups.ts';
+import { backupSeries } from '../../features/backup/wiring/backup-series.ts';
+import type { SelfHealing } from '../../features/self-healing/self-healing.ts';
+import { selfHealingSeries } from '../../features/self-healing/wiring/self-healing-series.ts';
+import type { V2Service } from '../../features/v2/wiring/v2-feature.ts';
+import { v2Series } from '../../features/v2/wiring/v2-series.ts';
+import type { Config } from '../../member/config/config.ts';
+import { comparisonReport } from '../../member/runtime/etcd-comparison/comparison-report.ts';
+import { memberHealth } from '../../server/http/health.ts';
+import { certificateSeries } from '../../server/metrics-page/certificate-series.ts';
+import { memberMetrics } from '../../server/metrics-page/member-metrics.ts';
+import { limitSeries, reloadSeries } from '../../server/metrics-page/reload-series.ts';
 import type { ClientServices } from './client-services.ts';
-import type { ServingParts } from './serving-parts.ts';
-import type { V2Service } from './v2-service.ts';
+import type { ServingParts } from './service-dependencies.ts';
 
 /** What `Serving` opens before the handlers of the ports. */
 export interface OpenedServices {

@@ -1,9 +1,9 @@
 import type { Scheduler } from '../../base/ports/scheduler.ts';
-import { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
-import { startingMemberHandler } from '../peer/serve/starting-member.ts';
-import { DataVolumes } from '../platform/data-volumes.ts';
-import { realClock, realRandom, realScheduler } from '../platform/real-ports.ts';
-import { Rejoin } from '../self-healing/rejoin.ts';
+import { Rejoin } from '../../features/self-healing/rejoin.ts';
+import { ExtensionRpcClient } from '../../server/peer/rpc/extension-rpc-client.ts';
+import { startingMemberHandler } from '../../server/peer/serve/starting-member.ts';
+import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
+import { realClock, realRandom, realScheduler } from '../../server/platform/real-ports.ts';
 import type { Listening } from './listen.ts';
 import type { Prepared } from './prepare.ts';
 

@@ -1,13 +1,13 @@
 /** The connections from a member to its peers. */
-import { dialTimeoutMs, electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
-import { urlTexts } from '../config/member-url.ts';
-import type { PeerCallbacks } from '../member/member-options.ts';
-import { HttpPeerTransport } from '../peer/http-peer-transport.ts';
-import { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
-import { HttpLeaderRequests } from '../peer/rpc/http-leader-requests.ts';
-import { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
-import { HttpRemoteHashes } from '../peer/rpc/http-remote-hashes.ts';
-import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { dialTimeoutMs, electionTimeoutMs, requestTimeoutMs } from '../../member/config/config.ts';
+import { urlTexts } from '../../member/config/member-url.ts';
+import type { PeerCallbacks } from '../../member/runtime/member-options.ts';
+import { HttpPeerTransport } from '../../server/peer/http-peer-transport.ts';
+import { ExtensionRpcClient } from '../../server/peer/rpc/extension-rpc-client.ts';
+import { HttpLeaderRequests } from '../../server/peer/rpc/http-leader-requests.ts';
+import { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
+import { HttpRemoteHashes } from '../../server/peer/rpc/http-remote-hashes.ts';
+import { realClock, realScheduler } from '../../server/platform/real-ports.ts';
 import type { Stored } from './storage.ts';
 
 export interface PeerClients {

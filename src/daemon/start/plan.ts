@@ -2,10 +2,10 @@
 
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { startingMemberHandler } from '../peer/serve/starting-member.ts';
-import { DataVolumes } from '../platform/data-volumes.ts';
-import { type BootstrapPlan, planBootstrap } from '../storage/bootstrap-plan.ts';
-import type { StorageIdentity } from '../storage/open-storage.ts';
+import { type BootstrapPlan, planBootstrap } from '../../member/data-dir/bootstrap-plan.ts';
+import type { StorageIdentity } from '../../member/data-dir/open-storage.ts';
+import { startingMemberHandler } from '../../server/peer/serve/starting-member.ts';
+import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
 import { awaitPeers } from './await-peers.ts';
 import type { Listening } from './listen.ts';
 import { openRejoin } from './open-rejoin.ts';

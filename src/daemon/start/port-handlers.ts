@@ -1,19 +1,19 @@
 /** Builds the request handlers of the client, metrics and peer ports. */
-import { peerServerVersion } from '../cluster/versions.ts';
-import type { Config } from '../config/config.ts';
-import { HttpAccess } from '../http/http-access.ts';
-import { clientHttpServer } from '../http/http-server.ts';
-import { JsonGateway } from '../http/json/json-gateway.ts';
-import { monitoringHandler } from '../http/monitoring-routes.ts';
-import type { VersionView } from '../http/responses.ts';
-import { V2DisabledHandler } from '../http/v2/disabled-handler.ts';
-import type { Member } from '../member/member.ts';
-import type { PortHandlers } from '../net/member-listeners.ts';
-import { peerHttpHandler } from '../peer/serve/peer-http-handler.ts';
-import { memberServices } from '../peer/serve/peer-services.ts';
-import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { peerServerVersion } from '../../member/cluster/versions.ts';
+import type { Config } from '../../member/config/config.ts';
+import type { Member } from '../../member/runtime/member.ts';
+import { HttpAccess } from '../../server/http/http-access.ts';
+import { clientHttpServer } from '../../server/http/http-server.ts';
+import { JsonGateway } from '../../server/http/json/json-gateway.ts';
+import { monitoringHandler } from '../../server/http/monitoring-routes.ts';
+import type { VersionView } from '../../server/http/responses.ts';
+import { V2DisabledHandler } from '../../server/http/v2-paths.ts';
+import type { PortHandlers } from '../../server/net/member-listeners.ts';
+import { peerHttpHandler } from '../../server/peer/serve/peer-http-handler.ts';
+import { memberServices } from '../../server/peer/serve/peer-services.ts';
+import { realClock, realScheduler } from '../../server/platform/real-ports.ts';
 import { type OpenedServices, openMonitoring } from './open-monitoring.ts';
-import type { ServingParts } from './serving-parts.ts';
+import type { ServingParts } from './service-dependencies.ts';
 
 export function portHandlers(
   config: Config,

@@ -1,17 +1,17 @@
 /** Warns of what the migration and upgrade pages require. A start and the dry run share these checks. */
 import { resolve } from 'node:path';
 import type { Logger } from '../../base/ports/logger.ts';
+import { alarmName } from '../../member/api/maintenance.ts';
+import { type ClusterMember, hexId, nameOf } from '../../member/cluster/member.ts';
+import { type Config, requestTimeoutMs } from '../../member/config/config.ts';
+import { dataNearby } from '../../member/data-dir/data-nearby.ts';
+import { firstResponse } from '../../member/data-dir/remote-cluster.ts';
+import type { Member } from '../../member/runtime/member.ts';
 import { type AlarmMember, AlarmType } from '../../pb/index.ts';
-import { alarmName } from '../api/maintenance.ts';
-import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
-import { type Config, requestTimeoutMs } from '../config/config.ts';
-import type { Member } from '../member/member.ts';
-import type { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
-import { DataVolumes } from '../platform/data-volumes.ts';
-import { exposedBackups } from '../platform/logging/rotating-file.ts';
-import { NodeFileSystem } from '../platform/node-file-system.ts';
-import { dataNearby } from '../storage/data-nearby.ts';
-import { firstResponse } from '../storage/remote-cluster.ts';
+import type { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
+import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
+import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
+import { exposedBackups } from '../../server/platform/logging/rotating-file.ts';
 
 /** The first patch release of each line that checks the permissions of a txn as etcd-ts does. */
 const SAME_PERMISSIONS_SINCE: Readonly<Record<string, number>> = { '3.5': 30, '3.6': 11 };

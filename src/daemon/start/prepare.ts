@@ -1,14 +1,14 @@
 /** Phase 1: reads the files that the flags name. It opens nothing that has to be closed. */
 import { assert } from '../../base/assert.ts';
-import { checkRecipients } from '../backup/encryption.ts';
-import type { DialTls } from '../client/peer-agents.ts';
-import type { Config } from '../config/config.ts';
-import type { NameResolver } from '../config/name-resolver.ts';
-import { PeerTls } from '../net/tls/peer-tls.ts';
-import { HttpRemoteCluster } from '../peer/rpc/http-remote-cluster.ts';
-import type { NamedLogger } from '../platform/logging/logger.ts';
-import { type LiveSettings, openLiveSettings } from '../reload/live-settings.ts';
-import type { BootstrapPorts } from '../storage/bootstrap-plan.ts';
+import { checkRecipients } from '../../features/backup/encryption.ts';
+import type { Config } from '../../member/config/config.ts';
+import type { NameResolver } from '../../member/config/name-resolver.ts';
+import type { BootstrapPorts } from '../../member/data-dir/bootstrap-plan.ts';
+import type { DialTls } from '../../server/client/peer-agents.ts';
+import { PeerTls } from '../../server/net/tls/peer-tls.ts';
+import { HttpRemoteCluster } from '../../server/peer/rpc/http-remote-cluster.ts';
+import type { NamedLogger } from '../../server/platform/logging/logger.ts';
+import { type LiveSettings, openLiveSettings } from '../../server/reload/live-settings.ts';
 import { loadOptionalCode, type OptionalCode } from './optional-code.ts';
 import { warnOfFiles } from './preconditions.ts';
 

@@ -1,7 +1,8 @@
 /** The only step of a start that moves a whole data directory aside. */
-import { DataVolumes } from '../platform/data-volumes.ts';
-import type { BootstrapPlan } from '../storage/bootstrap-plan.ts';
-import { isDamagedData } from '../storage/quarantine.ts';
+
+import type { BootstrapPlan } from '../../member/data-dir/bootstrap-plan.ts';
+import { isDamagedData } from '../../member/data-dir/quarantine.ts';
+import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
 import { openRejoin } from './open-rejoin.ts';
 import type { Prepared } from './prepare.ts';
 

@@ -1,11 +1,11 @@
 /** Phase 6: serves peers and metrics at once, and clients when the member is ready for them. */
 
-import { askPeersOver } from '../member/corruption/peer-hashes.ts';
-import { DataVolumes } from '../platform/data-volumes.ts';
+import { askPeersOver } from '../../member/runtime/corruption/peer-hashes.ts';
+import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
 import { awaitPeers } from './await-peers.ts';
 import type { Joined } from './member.ts';
 import { warnOfCluster } from './preconditions.ts';
-import { Serving } from './serving.ts';
+import { Serving } from './services.ts';
 
 /** How long calls in flight may continue when the member stops. */
 const SHUTDOWN_GRACE_MS = 2000;

@@ -1,14 +1,15 @@
 /** What the earlier start phases provide to the services of a member. */
+
+import type { SelfHealingPorts } from '../../features/self-healing/self-healing.ts';
+import type { AskPeers } from '../../member/runtime/corruption/peer-hashes.ts';
+import type { Member } from '../../member/runtime/member.ts';
+import type { DiskMeters } from '../../server/metrics-page/disk-series.ts';
+import type { CertificateExpiry } from '../../server/net/tls/certificate-expiry.ts';
+import type { HttpPeerTransport } from '../../server/peer/http-peer-transport.ts';
+import type { ExtensionRpcClient } from '../../server/peer/rpc/extension-rpc-client.ts';
+import type { NamedLogger } from '../../server/platform/logging/logger.ts';
+import type { MainThreadProfiler } from '../../server/platform/profiler.ts';
 import type { Row } from '../../v2/index.ts';
-import type { AskPeers } from '../member/corruption/peer-hashes.ts';
-import type { Member } from '../member/member.ts';
-import type { DiskMeters } from '../metrics/disk-series.ts';
-import type { CertificateExpiry } from '../net/tls/certificate-expiry.ts';
-import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
-import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
-import type { NamedLogger } from '../platform/logging/logger.ts';
-import type { MainThreadProfiler } from '../platform/profiler.ts';
-import type { SelfHealingPorts } from '../self-healing/self-healing.ts';
 import type { OptionalCode } from './optional-code.ts';
 
 export interface ServingParts

@@ -1,19 +1,20 @@
 /** Opens and closes, in order, everything that a running member serves. */
-import { failureOf } from '../api/rpc-errors.ts';
-import type { Backups } from '../backup/backups.ts';
-import type { Config } from '../config/config.ts';
-import { MemberStatusHandler } from '../console/member-status-handler.ts';
-import type { WebConsole } from '../console/web-console.ts';
-import type { ReloadMeters } from '../metrics/reload-series.ts';
-import type { MemberListeners, PortHandlers } from '../net/member-listeners.ts';
-import type { LiveSettings } from '../reload/live-settings.ts';
-import type { Reloadable } from '../reload/reloader.ts';
-import type { SelfHealing } from '../self-healing/self-healing.ts';
+
+import type { Backups } from '../../features/backup/backups.ts';
+import { MemberStatusHandler } from '../../features/console/api/member-status-handler.ts';
+import type { WebConsole } from '../../features/console/api/web-console.ts';
+import type { SelfHealing } from '../../features/self-healing/self-healing.ts';
+import { openSelfHealing } from '../../features/self-healing/wiring/self-healing-feature.ts';
+import { V2Service } from '../../features/v2/wiring/v2-feature.ts';
+import { failureOf } from '../../member/api/rpc-errors.ts';
+import type { Config } from '../../member/config/config.ts';
+import type { ReloadMeters } from '../../server/metrics-page/reload-series.ts';
+import type { MemberListeners, PortHandlers } from '../../server/net/member-listeners.ts';
+import type { LiveSettings } from '../../server/reload/live-settings.ts';
+import type { Reloadable } from '../../server/reload/reloader.ts';
 import { ClientServices } from './client-services.ts';
-import { openSelfHealing } from './open-self-healing.ts';
 import { portHandlers } from './port-handlers.ts';
-import type { ServingParts } from './serving-parts.ts';
-import { V2Service } from './v2-service.ts';
+import type { ServingParts } from './service-dependencies.ts';
 
 export class Serving implements Reloadable {
   readonly services: ClientServices;

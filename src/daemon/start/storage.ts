@@ -2,28 +2,37 @@
 
 import { dirname, resolve } from 'node:path';
 import { isCorruption } from '../../base/ports/backend.ts';
+import { entriesBeforeSnapshot } from '../../features/backup/stored-entries.ts';
+import { checkDisk } from '../../features/self-healing/disk-check.ts';
+import { type ClusterMember, hexId } from '../../member/cluster/member.ts';
+import type { Config } from '../../member/config/config.ts';
+import { urlTexts } from '../../member/config/member-url.ts';
+import { bootstrap } from '../../member/data-dir/bootstrap.ts';
+import { forceNewCluster } from '../../member/data-dir/force-new-cluster.ts';
+import { type OpenedStorage, openStorage } from '../../member/data-dir/open-storage.ts';
+import { setV2BackupGuard } from '../../member/data-dir/v2-backup-guard.ts';
+import { BackendMeters } from '../../member/meters/disk-meters.ts';
 import type { Entry } from '../../pb/index.ts';
+import { importJobs } from '../../server/disk-backend/jobs/import-job.ts';
+import { leftoverLogs } from '../../server/disk-backend/leftover-logs.ts';
+import { PackedBackend } from '../../server/disk-backend/rows/packed-backend.ts';
+import {
+  keptStates,
+  type OpenBackend,
+  openStateDir,
+  stageState,
+} from '../../server/disk-backend/state-dir.ts';
+import type { DiskMeters } from '../../server/metrics-page/disk-series.ts';
+import { linuxFileLocks } from '../../server/platform/files/linux-file-locks.ts';
+import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
+import {
+  chooseResidentReads,
+  type PageCache,
+  type ResidentReads,
+} from '../../server/platform/files/page-cache.ts';
+import { WalLock } from '../../server/platform/files/wal-lock.ts';
+import { realClock, realScheduler } from '../../server/platform/real-ports.ts';
 import type { LogWriter } from '../../wal/index.ts';
-import { importJobs } from '../backend/jobs/import-job.ts';
-import { leftoverLogs } from '../backend/leftover-logs.ts';
-import { PackedBackend } from '../backend/rows/packed-backend.ts';
-import { keptStates, type OpenBackend, openStateDir, stageState } from '../backend/state-dir.ts';
-import { entriesBeforeSnapshot } from '../backup/stored-entries.ts';
-import { type ClusterMember, hexId } from '../cluster/member.ts';
-import type { Config } from '../config/config.ts';
-import { urlTexts } from '../config/member-url.ts';
-import { BackendMeters } from '../meters/disk-meters.ts';
-import type { DiskMeters } from '../metrics/disk-series.ts';
-import { linuxFileLocks } from '../platform/linux-file-locks.ts';
-import { NodeFileSystem } from '../platform/node-file-system.ts';
-import { chooseResidentReads, type PageCache, type ResidentReads } from '../platform/page-cache.ts';
-import { realClock, realScheduler } from '../platform/real-ports.ts';
-import { WalLock } from '../platform/wal-lock.ts';
-import { checkDisk } from '../self-healing/disk-check.ts';
-import { bootstrap } from '../storage/bootstrap.ts';
-import { forceNewCluster } from '../storage/force-new-cluster.ts';
-import { type OpenedStorage, openStorage } from '../storage/open-storage.ts';
-import { setV2BackupGuard } from '../storage/v2-backup-guard.ts';
 import type { Planned } from './plan.ts';
 
 export interface Stored extends Planned {

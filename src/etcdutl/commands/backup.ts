@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { backup } from '../../offline/export/backup.ts';
+import { backup } from '../offline/export/backup.ts';
 import { type Command, type CommandCall, migratePorts } from './command.ts';
 import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
 

@@ -1,11 +1,11 @@
 /** `etcdutl-ts bootstrap`: the one-time permission for empty members to create a cluster. */
-import { messageOf } from '../../../base/error-text.ts';
-import { PeerAgents } from '../../client/peer-agents.ts';
-import { requestPeer } from '../../client/peer-request.ts';
-import { hintOnError } from '../../config/errors.ts';
-import { parseMemberUrl } from '../../config/member-url.ts';
-import { urlsHint } from '../../config/value-hints.ts';
-import { EXTENSION_PREFIX } from '../../peer/rpc/extension-rpc-client.ts';
+import { messageOf } from '../../base/error-text.ts';
+import { hintOnError } from '../../member/config/errors.ts';
+import { parseMemberUrl } from '../../member/config/member-url.ts';
+import { urlsHint } from '../../member/config/value-hints.ts';
+import { PeerAgents } from '../../server/client/peer-agents.ts';
+import { requestPeer } from '../../server/client/peer-request.ts';
+import { EXTENSION_PREFIX } from '../../server/peer/rpc/extension-rpc-client.ts';
 import { CLIENT_FLAGS, clientOptions } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 

@@ -1,7 +1,7 @@
-import { checkDataDir } from '../../offline/check/check-data-dir.ts';
-import { checkV2Store } from '../../offline/check/check-v2-store.ts';
-import { reportJson, reportText } from '../../offline/check/print-report.ts';
-import { CommandError } from '../cobra/flag.ts';
+import { CommandError } from '../../cli/cobra/flag.ts';
+import { checkDataDir } from '../offline/check/check-data-dir.ts';
+import { checkV2Store } from '../offline/check/check-v2-store.ts';
+import { reportJson, reportText } from '../offline/check/print-report.ts';
 import type { Command, CommandCall } from './command.ts';
 import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
 import { unsupportedFormat } from './printer.ts';

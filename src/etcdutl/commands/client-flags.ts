@@ -1,7 +1,8 @@
 /** The flags of commands that talk to a running cluster: etcdctl's, with its `ETCDCTL_` variables. */
-import { clientDialTls } from '../../client/dial-tls.ts';
-import { Session } from '../../client/session.ts';
-import { CommandError, type CommandFlag, ExitCode } from '../cobra/flag.ts';
+
+import { CommandError, type CommandFlag, ExitCode } from '../../cli/cobra/flag.ts';
+import { clientDialTls } from '../../server/client/dial-tls.ts';
+import { Session } from '../../server/client/session.ts';
 import type { CommandCall } from './command.ts';
 
 export const CLIENT_FLAGS: readonly CommandFlag[] = [

@@ -3,11 +3,11 @@
  * command lines and formats help and errors as etcdutl does.
  */
 
-import type { MigratePorts } from '../../offline/export/migrate-own.ts';
-import type { OfflinePorts } from '../../offline/ports.ts';
-import type { NamedLogger } from '../../platform/logging/logger.ts';
-import type { CommandFlagValues } from '../cobra/flag.ts';
-import type { CommandOutline } from '../cobra/usage.ts';
+import type { CommandFlagValues } from '../../cli/cobra/flag.ts';
+import type { CommandOutline } from '../../cli/cobra/usage.ts';
+import type { NamedLogger } from '../../server/platform/logging/logger.ts';
+import type { MigratePorts } from '../offline/export/migrate-own.ts';
+import type { OfflinePorts } from '../offline/ports.ts';
 import type { Printer } from './printer.ts';
 
 export interface Command extends CommandOutline {

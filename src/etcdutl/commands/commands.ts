@@ -1,7 +1,7 @@
 /** All commands of `etcdutl-ts`, as a tree. */
 
-import { CLUSTER_VERSION, ETCD_VERSION } from '../../cluster/release.ts';
-import type { CommandFlag } from '../cobra/flag.ts';
+import type { CommandFlag } from '../../cli/cobra/flag.ts';
+import { CLUSTER_VERSION, ETCD_VERSION } from '../../member/cluster/release.ts';
 import { backupCommand } from './backup.ts';
 import { bootstrapCommand } from './bootstrap.ts';
 import { checkCommand } from './check.ts';

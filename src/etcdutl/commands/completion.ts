@@ -1,5 +1,5 @@
-import { completionArgsError, completionScript, TAKES_SHELL } from '../cobra/completion.ts';
-import type { CommandFlag } from '../cobra/flag.ts';
+import { completionArgsError, completionScript, TAKES_SHELL } from '../../cli/cobra/completion.ts';
+import type { CommandFlag } from '../../cli/cobra/flag.ts';
 import type { Command } from './command.ts';
 
 /** `root` is a function because the command tree contains this command, and is built after it. */

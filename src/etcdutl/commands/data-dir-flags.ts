@@ -1,10 +1,10 @@
 /** The `--data-dir` and `--wal-dir` flags of the commands that work on a stopped member. */
 
 import { resolve } from 'node:path';
-import type { Logger } from '../../../base/ports/logger.ts';
-import { type DataDirPaths, dataDirPaths } from '../../offline/open-data-dir.ts';
-import { otherOwner } from '../../platform/other-owner.ts';
-import type { CommandFlag, CommandFlagValues } from '../cobra/flag.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { CommandFlag, CommandFlagValues } from '../../cli/cobra/flag.ts';
+import { otherOwner } from '../../server/platform/files/other-owner.ts';
+import { type DataDirPaths, dataDirPaths } from '../offline/open-data-dir.ts';
 
 export const DATA_DIR_FLAG: CommandFlag = {
   name: 'data-dir',

@@ -1,7 +1,7 @@
-import { CodedError } from '../../../base/coded-error.ts';
-import { defragment } from '../../offline/defragment.ts';
-import { dataDirPaths } from '../../offline/open-data-dir.ts';
-import { CommandError } from '../cobra/flag.ts';
+import { CodedError } from '../../base/coded-error.ts';
+import { CommandError } from '../../cli/cobra/flag.ts';
+import { defragment } from '../offline/defragment.ts';
+import { dataDirPaths } from '../offline/open-data-dir.ts';
 import type { Command, CommandCall } from './command.ts';
 import { DATA_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
 import { errorText } from './file-errors.ts';

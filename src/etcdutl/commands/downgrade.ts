@@ -2,19 +2,19 @@
  * `etcdutl-ts downgrade`. It exists because etcdctl 3.5 has no such command, and the JSON gateway
  * rejects client certificates.
  */
-import { messageOf } from '../../../base/error-text.ts';
-import { RpcError } from '../../../grpc/index.ts';
+import { messageOf } from '../../base/error-text.ts';
+import { CommandError } from '../../cli/cobra/flag.ts';
+import { RpcError } from '../../grpc/index.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import { isLower, isSameMinor, parseVersion, versionText } from '../../member/cluster/versions.ts';
 import {
   ClusterService,
   DowngradeAction,
   MaintenanceService,
   type Member,
-} from '../../../pb/index.ts';
-import { Session } from '../../client/session.ts';
-import { hexId } from '../../cluster/member.ts';
-import { isLower, isSameMinor, parseVersion, versionText } from '../../cluster/versions.ts';
-import { minorsTo, shortText } from '../../offline/export/target-version.ts';
-import { CommandError } from '../cobra/flag.ts';
+} from '../../pb/index.ts';
+import { Session } from '../../server/client/session.ts';
+import { minorsTo, shortText } from '../offline/export/target-version.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 import { parseTargetVersion } from './migrate.ts';

@@ -1,7 +1,7 @@
 /** Formats file system errors with Go's wording. */
-import { FileError, type FileSystem } from '../../../base/ports/file-system.ts';
-import { BboltError } from '../../../bbolt/index.ts';
-import { CommandError, ExitCode } from '../cobra/flag.ts';
+import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
+import { BboltError } from '../../bbolt/index.ts';
+import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
 
 const ERRNO_TEXTS: Readonly<Record<string, string>> = {
   EACCES: 'permission denied',

@@ -1,8 +1,8 @@
 /** Finds the command that a command line calls, by cobra's rules. */
 
-import { editDistance } from '../../config/nearest-name.ts';
-import { CommandError, type CommandFlag } from '../cobra/flag.ts';
-import { plainWords } from '../cobra/flag-values.ts';
+import { CommandError, type CommandFlag } from '../../cli/cobra/flag.ts';
+import { plainWords } from '../../cli/cobra/flag-values.ts';
+import { editDistance } from '../../member/config/nearest-name.ts';
 import type { Command } from './command.ts';
 
 /** Maximum edit distance at which a command is suggested for a mistyped word. */

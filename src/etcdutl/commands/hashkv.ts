@@ -1,6 +1,6 @@
-import { MvccError, type RevisionHash } from '../../../mvcc/index.ts';
-import { hashKv } from '../../offline/hash-kv.ts';
-import { CommandError } from '../cobra/flag.ts';
+import { CommandError } from '../../cli/cobra/flag.ts';
+import { MvccError, type RevisionHash } from '../../mvcc/index.ts';
+import { hashKv } from '../offline/hash-kv.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 import { checkExists } from './file-errors.ts';
 import type { PrintedValue } from './printer.ts';

@@ -1,7 +1,7 @@
-import { BackendError } from '../../../base/ports/backend.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
-import { retry } from '../../../base/retry.ts';
-import type { OfflinePorts } from '../../offline/ports.ts';
+import { BackendError } from '../../base/ports/backend.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import { retry } from '../../base/retry.ts';
+import type { OfflinePorts } from '../offline/ports.ts';
 
 /** Interval between attempts to take a file lock, as in bbolt. */
 const RETRY_MS = 50;

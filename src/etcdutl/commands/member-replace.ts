@@ -1,10 +1,10 @@
-import type { Session } from '../../client/session.ts';
-import { hexId } from '../../cluster/member.ts';
-import { hintOnError } from '../../config/errors.ts';
-import { parseMemberUrl } from '../../config/member-url.ts';
-import { urlsHint } from '../../config/value-hints.ts';
-import { memberProbe } from '../../member-replace/member-probe.ts';
-import { replaceMember } from '../../member-replace/replace-member.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import { hintOnError } from '../../member/config/errors.ts';
+import { parseMemberUrl } from '../../member/config/member-url.ts';
+import { urlsHint } from '../../member/config/value-hints.ts';
+import type { Session } from '../../server/client/session.ts';
+import { memberProbe } from '../member-replace/member-probe.ts';
+import { replaceMember } from '../member-replace/replace-member.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 

@@ -1,16 +1,16 @@
-import { defined } from '../../../base/assert.ts';
-import { CLUSTER_VERSION } from '../../cluster/release.ts';
-import { compareVersions, parseVersion, type Version } from '../../cluster/versions.ts';
-import { checkMigration } from '../../offline/export/check-migration.ts';
-import { migrateEtcd } from '../../offline/export/migrate-etcd.ts';
+import { defined } from '../../base/assert.ts';
+import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
+import { CLUSTER_VERSION } from '../../member/cluster/release.ts';
+import { compareVersions, parseVersion, type Version } from '../../member/cluster/versions.ts';
+import { checkMigration } from '../offline/export/check-migration.ts';
+import { migrateEtcd } from '../offline/export/migrate-etcd.ts';
 import {
   type MigrateOptions,
   type MigratePorts,
   migrateOwn,
-} from '../../offline/export/migrate-own.ts';
-import { reportQuota } from '../../offline/export/report-quota.ts';
-import { layoutOf } from '../../offline/open-data-dir.ts';
-import { CommandError, ExitCode } from '../cobra/flag.ts';
+} from '../offline/export/migrate-own.ts';
+import { reportQuota } from '../offline/export/report-quota.ts';
+import { layoutOf } from '../offline/open-data-dir.ts';
 import { type Command, type CommandCall, migratePorts } from './command.ts';
 import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG, warnOfOwner } from './data-dir-flags.ts';
 

@@ -1,6 +1,7 @@
 /** Prints a few named values in the format of `--write-out`: line, table, JSON or fields. */
-import { choiceHint } from '../../config/value-hints.ts';
-import { CommandError, ExitCode } from '../cobra/flag.ts';
+
+import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
+import { choiceHint } from '../../member/config/value-hints.ts';
 
 /** A value to print, with its label in each output format. */
 export interface PrintedValue {

@@ -1,12 +1,12 @@
 import { createInterface } from 'node:readline';
 import { isatty } from 'node:tty';
-import type { OfflinePorts } from '../../offline/ports.ts';
-import { sha256InThread } from '../../platform/digest-thread.ts';
-import { dnsResolver } from '../../platform/dns-resolver.ts';
-import { linuxFileLocks } from '../../platform/linux-file-locks.ts';
-import { NodeFileSystem } from '../../platform/node-file-system.ts';
-import { realClock } from '../../platform/real-ports.ts';
-import { WalLock } from '../../platform/wal-lock.ts';
+import { dnsResolver } from '../../server/platform/dns/dns-resolver.ts';
+import { linuxFileLocks } from '../../server/platform/files/linux-file-locks.ts';
+import { NodeFileSystem } from '../../server/platform/files/node-file-system.ts';
+import { WalLock } from '../../server/platform/files/wal-lock.ts';
+import { realClock } from '../../server/platform/real-ports.ts';
+import { sha256InThread } from '../../server/platform/workers/digest-thread.ts';
+import type { OfflinePorts } from '../offline/ports.ts';
 
 /** The disk, backend, clock and name resolution of a real process, for `etcdutl-ts`. */
 export function processPorts(): OfflinePorts {
@@ -21,10 +21,10 @@ export function processPorts(): OfflinePorts {
     openBackend: async (directory, mode, shadow) => {
       // Imported lazily: most commands do not need LevelDB.
       if (shadow !== undefined) {
-        const { openShadowBackend } = await import('../../backend/shadow-backend.ts');
+        const { openShadowBackend } = await import('../../server/disk-backend/shadow-backend.ts');
         return openShadowBackend(directory, mode, shadow);
       }
-      const { PackedBackend } = await import('../../backend/rows/packed-backend.ts');
+      const { PackedBackend } = await import('../../server/disk-backend/rows/packed-backend.ts');
       return PackedBackend.open(directory, mode);
     },
     yieldTurn: () => new Promise((resolve) => setImmediate(resolve)),

@@ -1,7 +1,7 @@
 /** A terminal progress line that shows how many bytes a command has read and written. */
-import { humanBytes } from '../../../base/human-bytes.ts';
-import type { Clock } from '../../../base/ports/clock.ts';
-import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts';
+import { humanBytes } from '../../base/human-bytes.ts';
+import type { Clock } from '../../base/ports/clock.ts';
+import type { FileHandle, FileSystem } from '../../base/ports/file-system.ts';
 
 /** Time between two updates, and before the first: quick commands show nothing. */
 const UPDATE_MS = 500;

@@ -1,11 +1,11 @@
 /** The part that `undo` and `restore --prefix` share: flags, preview, progress and summary. */
-import { printableBytes } from '../../../base/printable-bytes.ts';
-import { type KeyValue, KVService } from '../../../pb/index.ts';
-import type { Session } from '../../client/session.ts';
-import { differences, keysUnder } from '../../restore/differences.ts';
-import { withRateLimitRetry } from '../../restore/rate-limit-retry.ts';
-import { type KeyOutcome, WriteBack, type WriteBackOptions } from '../../restore/write-back.ts';
-import { CommandError, type CommandFlag } from '../cobra/flag.ts';
+import { printableBytes } from '../../base/printable-bytes.ts';
+import { CommandError, type CommandFlag } from '../../cli/cobra/flag.ts';
+import { type KeyValue, KVService } from '../../pb/index.ts';
+import type { Session } from '../../server/client/session.ts';
+import { differences, keysUnder } from '../restore/differences.ts';
+import { withRateLimitRetry } from '../restore/rate-limit-retry.ts';
+import { type KeyOutcome, WriteBack, type WriteBackOptions } from '../restore/write-back.ts';
 import type { CommandCall } from './command.ts';
 
 export const WRITE_BACK_FLAGS: readonly CommandFlag[] = [

@@ -1,8 +1,8 @@
 /** Reads `--to-revision` and `--to-time`. */
 
-import { nanosecondsToMs, readDuration } from '../../config/go-values.ts';
-import type { Target } from '../../restore/restore-plan.ts';
-import { CommandError, type CommandFlagValues, ExitCode } from '../cobra/flag.ts';
+import { CommandError, type CommandFlagValues, ExitCode } from '../../cli/cobra/flag.ts';
+import { nanosecondsToMs, readDuration } from '../../member/config/go-values.ts';
+import type { Target } from '../restore/restore-plan.ts';
 
 /**
  * A timestamp as RFC 3339, `date` or the server log writes it. Without a zone, it is local time.

@@ -1,18 +1,20 @@
 import { randomUUID } from 'node:crypto';
 import { resolve } from 'node:path';
-import { utf8Bytes } from '../../../base/utf8.ts';
-import { MvccError } from '../../../mvcc/index.ts';
-import { endOf, type RestorePoint } from '../../backup/catalog.ts';
-import { parseIdentities } from '../../backup/encryption.ts';
-import { loadCatalog } from '../../backup/manifest.ts';
-import { openStore } from '../../backup-stores/open-store.ts';
-import { backupLocation } from '../../config/backup-url.ts';
-import { ownHash } from '../../member/corruption/peer-hashes.ts';
-import type { StateData } from '../../member/state/state-data.ts';
-import type { RestoreOptions } from '../../offline/restore-snapshot.ts';
-import { checkDestinationEmpty } from '../../offline/write-data-dir.ts';
-import { keysUnder } from '../../restore/differences.ts';
-import { PointInTimeState } from '../../restore/point-in-time-state.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
+import { shellQuote } from '../../cli/shell-quote.ts';
+import { endOf, type RestorePoint } from '../../features/backup/catalog.ts';
+import { parseIdentities } from '../../features/backup/encryption.ts';
+import { loadCatalog } from '../../features/backup/manifest.ts';
+import { openStore } from '../../features/backup/stores/open-store.ts';
+import { backupLocation } from '../../member/config/backup-url.ts';
+import { ownHash } from '../../member/runtime/corruption/peer-hashes.ts';
+import type { StateData } from '../../member/runtime/state/state-data.ts';
+import { MvccError } from '../../mvcc/index.ts';
+import type { RestoreOptions } from '../offline/restore-snapshot.ts';
+import { checkDestinationEmpty } from '../offline/write-data-dir.ts';
+import { keysUnder } from '../restore/differences.ts';
+import { PointInTimeState } from '../restore/point-in-time-state.ts';
 import {
   historyText,
   laterHistories,
@@ -20,11 +22,9 @@ import {
   type RestorePlan,
   restorePointText,
   selectHistories,
-} from '../../restore/restore-plan.ts';
-import { warnOfPlan } from '../../restore/restore-warnings.ts';
-import { writeRestoredMember } from '../../restore/restored-member.ts';
-import { CommandError, ExitCode } from '../cobra/flag.ts';
-import { shellQuote } from '../shell-quote.ts';
+} from '../restore/restore-plan.ts';
+import { warnOfPlan } from '../restore/restore-warnings.ts';
+import { writeRestoredMember } from '../restore/restored-member.ts';
 import { CLIENT_FLAGS, withSession } from './client-flags.ts';
 import { type Command, type CommandCall, exactly } from './command.ts';
 import { restoreKeys, WRITE_BACK_FLAGS } from './restore-keys.ts';

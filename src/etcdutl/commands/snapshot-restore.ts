@@ -1,10 +1,10 @@
 import { join } from 'node:path';
-import { hintOnError } from '../../config/errors.ts';
-import { checkedCluster, parseInitialCluster } from '../../config/initial-cluster.ts';
-import { parseMemberUrl } from '../../config/member-url.ts';
-import { INITIAL_CLUSTER_HINT, urlsHint } from '../../config/value-hints.ts';
-import { type RestoreOptions, restoreSnapshot } from '../../offline/restore-snapshot.ts';
-import { CommandError, type CommandFlag, ExitCode } from '../cobra/flag.ts';
+import { CommandError, type CommandFlag, ExitCode } from '../../cli/cobra/flag.ts';
+import { hintOnError } from '../../member/config/errors.ts';
+import { checkedCluster, parseInitialCluster } from '../../member/config/initial-cluster.ts';
+import { parseMemberUrl } from '../../member/config/member-url.ts';
+import { INITIAL_CLUSTER_HINT, urlsHint } from '../../member/config/value-hints.ts';
+import { type RestoreOptions, restoreSnapshot } from '../offline/restore-snapshot.ts';
 import type { Command, CommandCall } from './command.ts';
 
 /** Flags that describe the restored member and its new cluster. */

@@ -1,5 +1,5 @@
 import { resolve } from 'node:path';
-import { saveSnapshot } from '../../offline/export/save-snapshot.ts';
+import { saveSnapshot } from '../offline/export/save-snapshot.ts';
 import { type Command, type CommandCall, exactly, migratePorts } from './command.ts';
 import { DATA_DIR_FLAG, pathsOf, WAL_DIR_FLAG } from './data-dir-flags.ts';
 

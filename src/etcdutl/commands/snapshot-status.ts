@@ -1,8 +1,8 @@
-import { humanBytes } from '../../../base/human-bytes.ts';
-import { BboltError } from '../../../bbolt/index.ts';
-import { withDatabase } from '../../offline/open-data-dir.ts';
-import { checkPages, type SnapshotStatus, snapshotStatus } from '../../offline/snapshot-status.ts';
-import { CommandError, ExitCode } from '../cobra/flag.ts';
+import { humanBytes } from '../../base/human-bytes.ts';
+import { BboltError } from '../../bbolt/index.ts';
+import { CommandError, ExitCode } from '../../cli/cobra/flag.ts';
+import { withDatabase } from '../offline/open-data-dir.ts';
+import { checkPages, type SnapshotStatus, snapshotStatus } from '../offline/snapshot-status.ts';
 import type { Command, CommandCall } from './command.ts';
 import { checkExists } from './file-errors.ts';
 import type { PrintedValue } from './printer.ts';

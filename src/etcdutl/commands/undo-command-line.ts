@@ -1,6 +1,7 @@
 /** Builds the command line that applies exactly the undo that was shown. */
-import type { RevisionRange } from '../../restore/undo.ts';
-import { shellQuote } from '../shell-quote.ts';
+
+import { shellQuote } from '../../cli/shell-quote.ts';
+import type { RevisionRange } from '../restore/undo.ts';
 import { CLIENT_FLAGS } from './client-flags.ts';
 import type { CommandCall } from './command.ts';
 

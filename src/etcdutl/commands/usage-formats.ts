@@ -1,10 +1,10 @@
 /** A usage report as tables, and as JSON. Both escape names, so that no key can control a terminal. */
 
-import { humanBytes } from '../../../base/human-bytes.ts';
-import { printableBytes } from '../../../base/printable-bytes.ts';
-import { utf8Bytes } from '../../../base/utf8.ts';
-import { usedBytes } from '../../../mvcc/index.ts';
-import { type UsageReport, UsageRow } from '../../../pb/index.ts';
+import { humanBytes } from '../../base/human-bytes.ts';
+import { printableBytes } from '../../base/printable-bytes.ts';
+import { utf8Bytes } from '../../base/utf8.ts';
+import { usedBytes } from '../../mvcc/index.ts';
+import { type UsageReport, UsageRow } from '../../pb/index.ts';
 
 export function usageJson(report: UsageReport): string {
   const { rows, mostHistory, ...sizes } = report;

@@ -5,11 +5,11 @@
 
 import { messageOf } from '../../base/error-text.ts';
 import { RpcError } from '../../grpc/index.ts';
+import { hexId } from '../../member/cluster/member.ts';
 import { MaintenanceService, type Member } from '../../pb/index.ts';
-import { PeerAgents } from '../client/peer-agents.ts';
-import { requestPeer } from '../client/peer-request.ts';
-import { Session, type SessionOptions } from '../client/session.ts';
-import { hexId } from '../cluster/member.ts';
+import { PeerAgents } from '../../server/client/peer-agents.ts';
+import { requestPeer } from '../../server/client/peer-request.ts';
+import { Session, type SessionOptions } from '../../server/client/session.ts';
 
 /** What a member's `/metrics` say about the cluster. */
 export interface PeerView {

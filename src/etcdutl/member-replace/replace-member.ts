@@ -5,10 +5,10 @@
 
 import { messageOf } from '../../base/error-text.ts';
 import { retry } from '../../base/retry.ts';
+import { RepairError } from '../../features/self-healing/repair-error.ts';
+import { hexId } from '../../member/cluster/member.ts';
 import { ClusterService, type Member } from '../../pb/index.ts';
-import type { Session } from '../client/session.ts';
-import { hexId } from '../cluster/member.ts';
-import { RepairError } from '../self-healing/repair-error.ts';
+import type { Session } from '../../server/client/session.ts';
 import type { MemberProbe, PeerView } from './member-probe.ts';
 
 /**

@@ -1,7 +1,7 @@
 /** Opens a stopped member's state for reading, with the writes that only its WAL has. */
 import { CodedError } from '../../base/coded-error.ts';
 import type { Logger } from '../../base/ports/logger.ts';
-import { backendSource } from '../snapshot/backend-source.ts';
+import { backendSource } from '../../member/state-transfer/backend-source.ts';
 import { catchUp } from './export/catch-up.ts';
 import { openOwn } from './export/migrate-own.ts';
 import {

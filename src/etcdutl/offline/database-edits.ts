@@ -1,11 +1,11 @@
 /** Edits that set the membership and the consistent index of a copied database. */
 import { writeU64Be } from '../../base/bytes.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
+import { confStateJson } from '../../member/apply/conf-state-json.ts';
+import { type ClusterMember, hexId, memberJson } from '../../member/cluster/member.ts';
+import type { BucketEdit, DatabaseEdits } from '../../member/state-transfer/write-database.ts';
 import { MetaKey } from '../../mvcc/index.ts';
 import type { SnapshotMetadata } from '../../pb/index.ts';
-import { confStateJson } from '../apply/conf-state-json.ts';
-import { type ClusterMember, hexId, memberJson } from '../cluster/member.ts';
-import type { BucketEdit, DatabaseEdits } from '../snapshot/write-database.ts';
 
 /** Replaces the member list with `members`, and clears the list of removed members. */
 export function membershipEdits(members: readonly ClusterMember[]): DatabaseEdits {

@@ -1,7 +1,7 @@
 /** Reads all rows of a database file in order. */
 import { fromLatin1, latin1 } from '../../base/bytes.ts';
 import type { BboltFile, BboltRow } from '../../bbolt/index.ts';
-import { type DatabaseSource, SLICE_ROWS } from '../snapshot/backend-source.ts';
+import { type DatabaseSource, SLICE_ROWS } from '../../member/state-transfer/backend-source.ts';
 import { OfflineError } from './errors.ts';
 
 /**

@@ -1,6 +1,7 @@
 /** Computes the hash of the HashKV RPC offline, from files. */
 import { equalBytes } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import { type DatabaseSource } from '../../member/state-transfer/backend-source.ts';
 import {
   hashRows,
   loadMeta,
@@ -9,7 +10,6 @@ import {
   type RevisionHash,
   readRevisionKey,
 } from '../../mvcc/index.ts';
-import { type DatabaseSource } from '../snapshot/backend-source.ts';
 import { openCurrentState } from './current-state.ts';
 import { fileSource } from './database-source.ts';
 import { dataDirPaths, withDatabase } from './open-data-dir.ts';

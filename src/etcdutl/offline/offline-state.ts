@@ -3,14 +3,14 @@
 import { NO_TOKENS } from '../../auth/index.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { runSteps } from '../../base/steps.ts';
+import { Applier, type ApplyEvents } from '../../member/apply/applier.ts';
+import type { ConfChangeTarget } from '../../member/apply/conf-changes.ts';
+import type { OpenedStorage } from '../../member/data-dir/open-storage.ts';
+import { restoreStateData, type StateData } from '../../member/runtime/state/state-data.ts';
 import type { ChangeSink } from '../../mvcc/index.ts';
 import { STORE_OPTIONS_DEFAULT } from '../../mvcc/index.ts';
 import type { ConfState, Entry } from '../../pb/index.ts';
 import { configurationOf, confStateOf, withChange } from '../../raft/index.ts';
-import { Applier, type ApplyEvents } from '../apply/applier.ts';
-import type { ConfChangeTarget } from '../apply/conf-changes.ts';
-import { restoreStateData, type StateData } from '../member/state/state-data.ts';
-import type { OpenedStorage } from '../storage/open-storage.ts';
 
 export interface OfflineStatePorts {
   readonly logger: Logger;

@@ -3,9 +3,9 @@ import type { Backend } from '../../base/ports/backend.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
-import type { ShadowOptions } from '../backend/shadow-backend.ts';
-import type { NameResolver } from '../config/name-resolver.ts';
-import type { FileLocks } from '../storage/file-locks.ts';
+import type { NameResolver } from '../../member/config/name-resolver.ts';
+import type { FileLocks } from '../../member/data-dir/file-locks.ts';
+import type { ShadowOptions } from '../../server/disk-backend/shadow-backend.ts';
 
 /** The dependencies needed to open a data directory. */
 export interface StoppedPorts {

@@ -5,14 +5,18 @@ import type { MemberId, Revision } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
 import { BboltFile } from '../../bbolt/index.ts';
+import { clusterId, memberId } from '../../member/cluster/ids.ts';
+import { type ClusterMember, hexId, memberJson } from '../../member/cluster/member.ts';
+import type { InitialCluster } from '../../member/config/initial-cluster.ts';
+import { urlTexts } from '../../member/config/member-url.ts';
+import {
+  type BucketEdit,
+  type DatabaseEdits,
+  writeDatabase,
+} from '../../member/state-transfer/write-database.ts';
 import { MetaKey, readRevisionKey, revisionKey } from '../../mvcc/index.ts';
 import { ConfState, type SnapshotMetadata } from '../../pb/index.ts';
 import { bootstrapLog } from '../../raft/index.ts';
-import { clusterId, memberId } from '../cluster/ids.ts';
-import { type ClusterMember, hexId, memberJson } from '../cluster/member.ts';
-import type { InitialCluster } from '../config/initial-cluster.ts';
-import { urlTexts } from '../config/member-url.ts';
-import { type BucketEdit, type DatabaseEdits, writeDatabase } from '../snapshot/write-database.ts';
 import { appliedIndexRows, membershipEdits } from './database-edits.ts';
 import { fileSource } from './database-source.ts';
 import { OfflineError } from './errors.ts';

@@ -1,7 +1,7 @@
 /** Verifies the SHA-256 at the end of a snapshot file. */
 import { equalBytes } from '../../base/bytes.ts';
 import type { FileHandle } from '../../base/ports/file-system.ts';
-import { fileSha256 } from '../snapshot/file-sha256.ts';
+import { fileSha256 } from '../../member/state-transfer/file-sha256.ts';
 import { OfflineError } from './errors.ts';
 import type { OfflinePorts } from './ports.ts';
 

@@ -5,9 +5,9 @@ import type { Revision } from '../../base/ids.ts';
 import { BackendError } from '../../base/ports/backend.ts';
 import { utf8Bytes, utf8Text } from '../../base/utf8.ts';
 import { BboltCheck, type BboltCheckReport, type BboltFile } from '../../bbolt/index.ts';
+import { type DatabaseRow } from '../../member/state-transfer/backend-source.ts';
 import { MetaKey, readRevisionKey } from '../../mvcc/index.ts';
 import { KeyValue, WireError } from '../../pb/index.ts';
-import { type DatabaseRow } from '../snapshot/backend-source.ts';
 import { fileSource } from './database-source.ts';
 
 /** Rows checked per turn of the event loop. */

@@ -8,6 +8,10 @@ import type { ClusterId, MemberId } from '../../base/ids.ts';
 import { FileError, type FileHandle, type FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
+import type { ClusterMember } from '../../member/cluster/member.ts';
+import { v2StoreJson } from '../../member/cluster/v2-store-json.ts';
+import { mkdirDurable } from '../../member/data-dir/durable-mkdir.ts';
+import { UNFINISHED } from '../../member/data-dir/unfinished-directory.ts';
 import {
   type Entry,
   type HardState,
@@ -16,10 +20,6 @@ import {
   WalMetadata,
 } from '../../pb/index.ts';
 import { createWal, encodeBatch, LogSession, type WalBatch } from '../../wal/index.ts';
-import type { ClusterMember } from '../cluster/member.ts';
-import { v2StoreJson } from '../cluster/v2-store-json.ts';
-import { mkdirDurable } from '../storage/durable-mkdir.ts';
-import { UNFINISHED } from '../storage/unfinished-directory.ts';
 import { OfflineError } from './errors.ts';
 
 export interface DataDirPlan {

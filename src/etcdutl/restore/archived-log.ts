@@ -3,10 +3,10 @@
  * they form an unbroken hash chain (BACKUP-I3).
  */
 import type { LogIndex } from '../../base/ids.ts';
-import { BackupError } from '../backup/backup-error.ts';
-import type { SegmentFile } from '../backup/catalog.ts';
-import { type ArchivedEntry, entriesOf, readSegment } from '../backup/log-segment.ts';
-import { type BackupStore, isLost } from '../backup/store.ts';
+import { BackupError } from '../../features/backup/backup-error.ts';
+import type { SegmentFile } from '../../features/backup/catalog.ts';
+import { type ArchivedEntry, entriesOf, readSegment } from '../../features/backup/log-segment.ts';
+import { type BackupStore, isLost } from '../../features/backup/store.ts';
 
 export interface BackupSource {
   readonly backup: BackupStore;

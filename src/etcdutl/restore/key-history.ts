@@ -12,7 +12,7 @@ import {
   WatchResponse,
   WatchService,
 } from '../../pb/index.ts';
-import type { Session } from '../client/session.ts';
+import type { Session } from '../../server/client/session.ts';
 import { rangeOf } from './differences.ts';
 
 /**

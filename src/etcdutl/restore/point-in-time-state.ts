@@ -6,19 +6,24 @@
 import { humanBytes } from '../../base/human-bytes.ts';
 import type { LogIndex } from '../../base/ids.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
+import { BackupError } from '../../features/backup/backup-error.ts';
+import {
+  endOf,
+  isEncrypted,
+  type RestorePoint,
+  type SnapshotFile,
+} from '../../features/backup/catalog.ts';
+import { decrypt } from '../../features/backup/encryption.ts';
+import { isLost, verifyChecksum } from '../../features/backup/store.ts';
+import type { StateData } from '../../member/runtime/state/state-data.ts';
+import { importSnapshot } from '../../member/state-transfer/import-snapshot.ts';
+import { placeOf } from '../../member/state-transfer/snapshot-facts.ts';
+import { openSnapshot } from '../../member/state-transfer/snapshot-file.ts';
+import { rowsIn } from '../../member/state-transfer/snapshot-rows.ts';
 import { loadMeta, type Store } from '../../mvcc/index.ts';
 import type { Entry } from '../../pb/index.ts';
-import { BackupError } from '../backup/backup-error.ts';
-import { endOf, isEncrypted, type RestorePoint, type SnapshotFile } from '../backup/catalog.ts';
-import { decrypt } from '../backup/encryption.ts';
-import { isLost, verifyChecksum } from '../backup/store.ts';
-import type { StateData } from '../member/state/state-data.ts';
 import { OfflineState } from '../offline/offline-state.ts';
 import type { OfflinePorts } from '../offline/ports.ts';
-import { importSnapshot } from '../snapshot/import-snapshot.ts';
-import { placeOf } from '../snapshot/snapshot-facts.ts';
-import { openSnapshot } from '../snapshot/snapshot-file.ts';
-import { rowsIn } from '../snapshot/snapshot-rows.ts';
 import { archivedEntries, type BackupSource } from './archived-log.ts';
 import { type RestorePlan, restorePointText } from './restore-plan.ts';
 

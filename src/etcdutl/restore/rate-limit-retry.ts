@@ -5,7 +5,7 @@
 
 import { messageOf } from '../../base/error-text.ts';
 import { retry } from '../../base/retry.ts';
-import type { Session } from '../client/session.ts';
+import type { Session } from '../../server/client/session.ts';
 
 const ATTEMPTS = 60;
 /**

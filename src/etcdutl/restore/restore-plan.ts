@@ -3,16 +3,16 @@
  * to replay. If several histories could be meant, it fails instead of guessing (BACKUP-I4).
  */
 import type { LogIndex } from '../../base/ids.ts';
-import { BackupError } from '../backup/backup-error.ts';
+import { BackupError } from '../../features/backup/backup-error.ts';
 import {
   endOf,
   filesOf,
   type RestorePoint,
   type SegmentFile,
   type SnapshotFile,
-} from '../backup/catalog.ts';
-import { type History, historiesOf } from '../backup/history.ts';
-import type { Series } from '../backup/manifest.ts';
+} from '../../features/backup/catalog.ts';
+import { type History, historiesOf } from '../../features/backup/history.ts';
+import type { Series } from '../../features/backup/manifest.ts';
 import { follows, isContinuation } from './succession.ts';
 
 /** The clocks of two members may differ by this much without making a time ambiguous. */

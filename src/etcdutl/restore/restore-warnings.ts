@@ -1,7 +1,7 @@
 /** Warnings for a restore that can proceed, but may not be what the operator expects. */
 import type { Logger } from '../../base/ports/logger.ts';
-import { endOf } from '../backup/catalog.ts';
-import type { History } from '../backup/history.ts';
+import { endOf } from '../../features/backup/catalog.ts';
+import type { History } from '../../features/backup/history.ts';
 import {
   historyText,
   laterHistories,

@@ -3,12 +3,12 @@
  * a snapshot file and passing that to the code of `snapshot restore`.
  */
 
-import { endOf, type RestorePoint } from '../backup/catalog.ts';
-import { descendantOf } from '../backup/choose-series.ts';
-import { encodeManifest, RESTORED_FROM } from '../backup/manifest.ts';
-import { clusterId } from '../cluster/ids.ts';
-import { hexId } from '../cluster/member.ts';
-import type { StateData } from '../member/state/state-data.ts';
+import { endOf, type RestorePoint } from '../../features/backup/catalog.ts';
+import { descendantOf } from '../../features/backup/choose-series.ts';
+import { encodeManifest, RESTORED_FROM } from '../../features/backup/manifest.ts';
+import { clusterId } from '../../member/cluster/ids.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import type { StateData } from '../../member/runtime/state/state-data.ts';
 import { writeSnapshotFile } from '../offline/export/save-snapshot.ts';
 import {
   initialMembersOf,

@@ -4,8 +4,8 @@
  */
 import type { Revision } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
-import { endOf } from '../backup/catalog.ts';
-import type { Series } from '../backup/manifest.ts';
+import { endOf } from '../../features/backup/catalog.ts';
+import type { Series } from '../../features/backup/manifest.ts';
 
 /**
  * The suggested `--bump-revision` is a multiple of this, the value advised for Kubernetes. It

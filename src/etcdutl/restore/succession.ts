@@ -2,9 +2,9 @@
  * Decides whether one history has succeeded another, as a restored cluster succeeds the one that
  * was lost. When in doubt it has not, and the operator has to choose with `--series`.
  */
-import { endOf, filesOf, inLogOrder } from '../backup/catalog.ts';
-import { type History, hasOutlived } from '../backup/history.ts';
-import type { Series } from '../backup/manifest.ts';
+import { endOf, filesOf, inLogOrder } from '../../features/backup/catalog.ts';
+import { type History, hasOutlived } from '../../features/backup/history.ts';
+import type { Series } from '../../features/backup/manifest.ts';
 
 /**
  * A branch that ran alongside its ancestor is never taken for its successor while the backup still

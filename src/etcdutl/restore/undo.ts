@@ -5,7 +5,7 @@
 import { compareBytes, equalBytes, latin1 } from '../../base/bytes.ts';
 import { RpcError } from '../../grpc/index.ts';
 import { KVService } from '../../pb/index.ts';
-import type { Session } from '../client/session.ts';
+import type { Session } from '../../server/client/session.ts';
 import { type Difference, differences, keysUnder, rangeOf } from './differences.ts';
 import type { ReadHistory } from './key-history.ts';
 import type { Change } from './last-changes.ts';

@@ -16,7 +16,7 @@ import {
   PutRequest,
   RequestOp,
 } from '../../pb/index.ts';
-import type { Session } from '../client/session.ts';
+import type { Session } from '../../server/client/session.ts';
 import type { Difference } from './differences.ts';
 
 /**

@@ -4,12 +4,12 @@
  */
 import { messageOf } from '../../base/error-text.ts';
 import type { Timer } from '../../base/ports/scheduler.ts';
-import type { BackupConfig } from '../config/backup-config.ts';
-import type { BackupLocation } from '../config/backup-url.ts';
-import { CONDITIONS } from '../member/health/conditions.ts';
-import type { ExtensionRpc } from '../member/peers/call-peer.ts';
-import { type PeriodicTask, PeriodicTasks } from '../member/periodic-tasks.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
+import type { BackupConfig } from '../../member/config/backup-config.ts';
+import type { BackupLocation } from '../../member/config/backup-url.ts';
+import { CONDITIONS } from '../../member/runtime/health/conditions.ts';
+import type { ExtensionRpc } from '../../member/runtime/peers/call-peer.ts';
+import { type PeriodicTask, PeriodicTasks } from '../../member/runtime/periodic-tasks.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
 import { LogArchive } from './log-archive.ts';
 import type { OpenSeriesPorts } from './open-series.ts';
 import { Pruning } from './pruning.ts';

@@ -27,9 +27,9 @@ import {
   writeU32Be,
   writeU64Be,
 } from '../../base/bytes.ts';
+import { decodeEntry, isLogin } from '../../member/apply/entry-data.ts';
+import { appendChecksum } from '../../member/state-transfer/append-checksum.ts';
 import { Entry, EntryType } from '../../pb/index.ts';
-import { decodeEntry, isLogin } from '../apply/entry-data.ts';
-import { appendChecksum } from '../snapshot/append-checksum.ts';
 import { BackupError } from './backup-error.ts';
 import type { RestorePoint } from './catalog.ts';
 import { decrypt, encrypt } from './encryption.ts';

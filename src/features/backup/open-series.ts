@@ -3,9 +3,9 @@
  * `chooseSeries` decide, and prepares the manifest if a new series is needed.
  */
 import type { Random } from '../../base/ports/random.ts';
-import { hexId } from '../cluster/member.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
-import { awaitReadIndex } from '../member/tasks/async-calls.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
+import { awaitReadIndex } from '../../member/runtime/tasks/async-calls.ts';
 import { endOf, MANIFEST, seriesName } from './catalog.ts';
 import { chooseSeries, type SeriesChoice } from './choose-series.ts';
 import { hashRecipients } from './encryption.ts';

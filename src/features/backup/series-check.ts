@@ -2,7 +2,7 @@
  * The leader's checks at each log interval: that its series can still be restored, and whether
  * another cluster has started a series at the same location.
  */
-import type { TaskPorts } from '../member/task-ports.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
 import { catalogOf, intactBase, isSeriesName } from './catalog.ts';
 import { baseOf } from './history.ts';
 import { loadCatalog } from './manifest.ts';

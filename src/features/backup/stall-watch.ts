@@ -3,8 +3,8 @@
  * that state is pinned, and a write to a hung network file system may never return.
  */
 import type { Timer } from '../../base/ports/scheduler.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
-import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
+import type { StateSnapshot } from '../../member/state-transfer/state-snapshot.ts';
 import { BackupError } from './backup-error.ts';
 
 /** A stall is a whole interval without progress. That is longer than a bucket's own timeouts. */

@@ -1,9 +1,9 @@
 /** Recovers from the WAL the entries that a crash may have kept from the backup. */
 import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import type { OpenedStorage } from '../../member/data-dir/open-storage.ts';
 import type { Entry } from '../../pb/index.ts';
 import { entriesBefore } from '../../wal/index.ts';
-import type { OpenedStorage } from '../storage/open-storage.ts';
 
 /**
  * The committed entries up to the last raft snapshot, which a normal start does not load. Under

@@ -6,10 +6,10 @@
 
 import { goDurationText } from '../../base/go-duration.ts';
 import { runningMsSince } from '../../base/running-time.ts';
-import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
-import { CONDITIONS } from '../member/health/conditions.ts';
-import type { PeriodicTask } from '../member/periodic-tasks.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
+import { type ClusterMember, hexId, nameOf } from '../../member/cluster/member.ts';
+import { CONDITIONS } from '../../member/runtime/health/conditions.ts';
+import type { PeriodicTask } from '../../member/runtime/periodic-tasks.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
 
 export interface Absence {
   readonly member: ClusterMember;

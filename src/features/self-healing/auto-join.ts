@@ -5,9 +5,9 @@
  * Adding a learner changes no quorum and removes nothing. It does send all data to a new address,
  * so the leader accepts only URLs that its own flag lists.
  */
-import { hexId } from '../cluster/member.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
-import { awaitReadIndex, reconfigure } from '../member/tasks/async-calls.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
+import { awaitReadIndex, reconfigure } from '../../member/runtime/tasks/async-calls.ts';
 import { RepairError } from './repair-error.ts';
 
 export function mayJoin(peerUrls: readonly string[], autoJoinUrls: readonly string[]): boolean {

@@ -8,21 +8,21 @@
 
 import type { LogIndex, MemberId, Revision } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
-import { MvccError, type Store } from '../../mvcc/index.ts';
-import type { Cluster } from '../cluster/cluster.ts';
-import { type ClusterMember, hexId } from '../cluster/member.ts';
-import type { PeerReply } from '../member/corruption/peer-hashes.ts';
+import type { Cluster } from '../../member/cluster/cluster.ts';
+import { type ClusterMember, hexId } from '../../member/cluster/member.ts';
+import type { PeerReply } from '../../member/runtime/corruption/peer-hashes.ts';
 import {
   type AskHashes,
   collectHashes,
   comparableHash,
   type HashRoundPorts,
   isBehind,
-} from '../member/divergence/hash-round.ts';
-import type { Verdict } from '../member/divergence/judge.ts';
-import type { Provenance } from '../member/divergence/provenance.ts';
-import { type Sighting } from '../member/divergence/tied-states.ts';
-import type { CallPeer } from '../member/peers/call-peer.ts';
+} from '../../member/runtime/divergence/hash-round.ts';
+import type { Verdict } from '../../member/runtime/divergence/judge.ts';
+import type { Provenance } from '../../member/runtime/divergence/provenance.ts';
+import { type Sighting } from '../../member/runtime/divergence/tied-states.ts';
+import type { CallPeer } from '../../member/runtime/peers/call-peer.ts';
+import { MvccError, type Store } from '../../mvcc/index.ts';
 import { type ReportOutcome, requestReport } from './member-report.ts';
 import { type Ballot, countBallots, type OwnBallot } from './repair-decision.ts';
 

@@ -5,10 +5,10 @@
  */
 
 import type { MemberId } from '../../base/ids.ts';
-import { hexId } from '../cluster/member.ts';
-import type { Provenance } from '../member/divergence/provenance.ts';
-import type { PeriodicTask } from '../member/periodic-tasks.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import type { Provenance } from '../../member/runtime/divergence/provenance.ts';
+import type { PeriodicTask } from '../../member/runtime/periodic-tasks.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
 import { type MemberReport, parseIntroduction, requestReport } from './member-report.ts';
 
 export interface IntroductionsPorts extends TaskPorts {

@@ -3,11 +3,11 @@
  * check that auto-repair adds to every promotion, manual ones included.
  */
 import type { LogIndex, MemberId } from '../../base/ids.ts';
-import { hexId } from '../cluster/member.ts';
-import { ServerError } from '../cluster/server-error.ts';
-import type { PeriodicTask } from '../member/periodic-tasks.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
-import { reconfigure } from '../member/tasks/async-calls.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import { ServerError } from '../../member/cluster/server-error.ts';
+import type { PeriodicTask } from '../../member/runtime/periodic-tasks.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
+import { reconfigure } from '../../member/runtime/tasks/async-calls.ts';
 import { requestReport } from './member-report.ts';
 
 /**

@@ -10,10 +10,10 @@
 import type { LogIndex, Revision, Term } from '../../base/ids.ts';
 import { parseLike } from '../../base/parse-like.ts';
 import { RpcError } from '../../grpc/index.ts';
-import { type ClusterMember, hexId } from '../cluster/member.ts';
-import type { ProvenanceRecord } from '../member/divergence/provenance.ts';
-import { type LogExtent } from '../member/divergence/tied-states.ts';
-import type { CallPeer } from '../member/peers/call-peer.ts';
+import { type ClusterMember, hexId } from '../../member/cluster/member.ts';
+import type { ProvenanceRecord } from '../../member/runtime/divergence/provenance.ts';
+import { type LogExtent } from '../../member/runtime/divergence/tied-states.ts';
+import type { CallPeer } from '../../member/runtime/peers/call-peer.ts';
 
 /** The response of a running member. The inherited fields come from its provenance record. */
 export interface MemberReport

@@ -11,8 +11,8 @@
  */
 import type { ClusterId } from '../../base/ids.ts';
 import type { Random } from '../../base/ports/random.ts';
-import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
-import type { BootstrapPlan, NewClusterPlan } from '../storage/bootstrap-plan.ts';
+import { type ClusterMember, hexId, nameOf } from '../../member/cluster/member.ts';
+import type { BootstrapPlan, NewClusterPlan } from '../../member/data-dir/bootstrap-plan.ts';
 import type { EmptyReport } from './member-report.ts';
 import { hasData, noResponse, type Survey } from './peer-survey.ts';
 

@@ -4,9 +4,13 @@
  * `rejoin.ts` decides from the result.
  */
 import type { ClusterId, MemberId } from '../../base/ids.ts';
-import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
-import type { CallPeer } from '../member/peers/call-peer.ts';
-import { type FoundCluster, firstResponse, type RemoteCluster } from '../storage/remote-cluster.ts';
+import { type ClusterMember, hexId, nameOf } from '../../member/cluster/member.ts';
+import {
+  type FoundCluster,
+  firstResponse,
+  type RemoteCluster,
+} from '../../member/data-dir/remote-cluster.ts';
+import type { CallPeer } from '../../member/runtime/peers/call-peer.ts';
 import { type MemberReport, requestEmptyReport, requestReport } from './member-report.ts';
 
 /** Timeout of `/members` at each peer URL, in addition to `networkMs`. */

@@ -9,11 +9,11 @@
 
 import { parseLike } from '../../base/parse-like.ts';
 import { retry } from '../../base/retry.ts';
-import { hexId } from '../cluster/member.ts';
-import { replacementBlocker } from '../cluster/quorum-rules.ts';
-import type { Provenance } from '../member/divergence/provenance.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
-import { awaitReadIndex, reconfigure, sleep } from '../member/tasks/async-calls.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import { replacementBlocker } from '../../member/cluster/quorum-rules.ts';
+import type { Provenance } from '../../member/runtime/divergence/provenance.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
+import { awaitReadIndex, reconfigure, sleep } from '../../member/runtime/tasks/async-calls.ts';
 import { RepairError } from './repair-error.ts';
 
 /**

@@ -17,23 +17,23 @@ import { messageOf } from '../../base/error-text.ts';
 import type { MemberId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Random } from '../../base/ports/random.ts';
-import { type ClusterMember, hexId } from '../cluster/member.ts';
-import { ServerError } from '../cluster/server-error.ts';
-import { type Config, electionTimeoutMs, requestTimeoutMs } from '../config/config.ts';
-import { type InitialCluster, initialClusterOf } from '../config/initial-cluster.ts';
-import { urlTexts } from '../config/member-url.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
-import { sleep } from '../member/tasks/async-calls.ts';
+import { type ClusterMember, hexId } from '../../member/cluster/member.ts';
+import { ServerError } from '../../member/cluster/server-error.ts';
+import { type Config, electionTimeoutMs, requestTimeoutMs } from '../../member/config/config.ts';
+import { type InitialCluster, initialClusterOf } from '../../member/config/initial-cluster.ts';
+import { urlTexts } from '../../member/config/member-url.ts';
 import {
   type BootstrapPlan,
   type BootstrapPorts,
   newClusterPlan,
   planBootstrap,
   resolveInitialCluster,
-} from '../storage/bootstrap-plan.ts';
-import { checkVersions } from '../storage/join.ts';
-import type { StorageIdentity } from '../storage/open-storage.ts';
-import type { FoundCluster } from '../storage/remote-cluster.ts';
+} from '../../member/data-dir/bootstrap-plan.ts';
+import { checkVersions } from '../../member/data-dir/join.ts';
+import type { StorageIdentity } from '../../member/data-dir/open-storage.ts';
+import type { FoundCluster } from '../../member/data-dir/remote-cluster.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
+import { sleep } from '../../member/runtime/tasks/async-calls.ts';
 import { mayJoin } from './auto-join.ts';
 import { isIdOf, NewCluster } from './new-cluster.ts';
 import {

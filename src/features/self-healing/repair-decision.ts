@@ -11,7 +11,7 @@ import {
   type Standing,
   standingOf,
   type Verdict,
-} from '../member/divergence/judge.ts';
+} from '../../member/runtime/divergence/judge.ts';
 import type { MemberReport, ReportOutcome } from './member-report.ts';
 
 /** One peer's responses in a KV hash comparison. */

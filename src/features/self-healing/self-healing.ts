@@ -1,7 +1,7 @@
 /** Starts the self-healing tasks that the flags enable, and serves their peer requests. */
-import type { SelfHealingConfig } from '../config/self-healing-config.ts';
-import type { ExtensionRpc } from '../member/peers/call-peer.ts';
-import { PeriodicTasks } from '../member/periodic-tasks.ts';
+import type { SelfHealingConfig } from '../../member/config/self-healing-config.ts';
+import type { ExtensionRpc } from '../../member/runtime/peers/call-peer.ts';
+import { PeriodicTasks } from '../../member/runtime/periodic-tasks.ts';
 import { AbsentMembers } from './absent-members.ts';
 import { addLearner } from './auto-join.ts';
 import { Introductions, type IntroductionsPorts } from './introductions.ts';

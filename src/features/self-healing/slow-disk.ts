@@ -3,9 +3,9 @@
  * the lowest fsync latency. Without the flag, only a stalled leader does. `member/health` measures.
  */
 import { goDurationText } from '../../base/go-duration.ts';
-import { CONDITIONS } from '../member/health/conditions.ts';
-import type { PeriodicTask } from '../member/periodic-tasks.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
+import { CONDITIONS } from '../../member/runtime/health/conditions.ts';
+import type { PeriodicTask } from '../../member/runtime/periodic-tasks.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
 import { RepairError } from './repair-error.ts';
 
 /** Consecutive samples at or above the threshold that make a disk slow: two seconds of writing. */

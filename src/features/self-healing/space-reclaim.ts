@@ -6,13 +6,13 @@
 import { goDurationText } from '../../base/go-duration.ts';
 import type { Revision } from '../../base/ids.ts';
 import { isNoSpace } from '../../base/ports/backend.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import type { PeriodicTask } from '../../member/runtime/periodic-tasks.ts';
+import { sizeFields } from '../../member/runtime/state/state-size.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
+import { disarmAlarm, propose } from '../../member/runtime/tasks/async-calls.ts';
 import { MvccError } from '../../mvcc/index.ts';
 import { AlarmType, CompactionRequest } from '../../pb/index.ts';
-import { hexId } from '../cluster/member.ts';
-import type { PeriodicTask } from '../member/periodic-tasks.ts';
-import { sizeFields } from '../member/state/state-size.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
-import { disarmAlarm, propose } from '../member/tasks/async-calls.ts';
 import { SpaceReport } from './space-report.ts';
 
 /** Fraction of the quota at which reclaiming starts. */

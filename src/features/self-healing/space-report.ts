@@ -3,11 +3,11 @@
  * a task of its own, for which neither `SpaceReclaim` nor the condition waits.
  */
 import { humanBytes } from '../../base/human-bytes.ts';
+import { CONDITIONS } from '../../member/runtime/health/conditions.ts';
+import type { PeriodicTask } from '../../member/runtime/periodic-tasks.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
 import { type PrefixShare, PrefixShares, prefixText } from '../../mvcc/index.ts';
 import { AlarmType } from '../../pb/index.ts';
-import { CONDITIONS } from '../member/health/conditions.ts';
-import type { PeriodicTask } from '../member/periodic-tasks.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
 
 /** Interval between counts, when the database is near its quota and when it is not. */
 const COUNT_MS = { near: 30_000, far: 600_000 };

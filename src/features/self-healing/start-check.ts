@@ -5,10 +5,10 @@
 
 import type { MemberId } from '../../base/ids.ts';
 import type { Logger } from '../../base/ports/logger.ts';
+import { type ClusterMember, hexId, nameOf } from '../../member/cluster/member.ts';
+import { ServerError } from '../../member/cluster/server-error.ts';
+import { remainingTies, statesOf } from '../../member/runtime/divergence/tied-states.ts';
 import { type Entry, EntryType } from '../../pb/index.ts';
-import { type ClusterMember, hexId, nameOf } from '../cluster/member.ts';
-import { ServerError } from '../cluster/server-error.ts';
-import { remainingTies, statesOf } from '../member/divergence/tied-states.ts';
 import {
   type ComparedState,
   type HashVote,

@@ -15,12 +15,12 @@
  */
 
 import type { MemberId } from '../../base/ids.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import { remainingTies, statesOf } from '../../member/runtime/divergence/tied-states.ts';
+import type { PeriodicTask } from '../../member/runtime/periodic-tasks.ts';
+import type { TaskPorts } from '../../member/runtime/task-ports.ts';
+import type { StateSnapshot } from '../../member/state-transfer/state-snapshot.ts';
 import { AlarmAction, AlarmRequest, AlarmType } from '../../pb/index.ts';
-import { hexId } from '../cluster/member.ts';
-import { remainingTies, statesOf } from '../member/divergence/tied-states.ts';
-import type { PeriodicTask } from '../member/periodic-tasks.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
-import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
 import { type HashVote, type HashVotePorts, holdHashVote, voteFields } from './hash-vote.ts';
 import { RepairError } from './repair-error.ts';
 

@@ -7,6 +7,9 @@ import { defined } from '../../base/assert.ts';
 import type { CodedError } from '../../base/coded-error.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { spaceCost } from '../../member/apply/space-cost.ts';
+import { ServerError } from '../../member/cluster/server-error.ts';
+import type { MemberView } from '../../member/runtime/member-view.ts';
 import type { Store, WatchHub } from '../../mvcc/index.ts';
 import type { TxnRequest } from '../../pb/index.ts';
 import {
@@ -18,9 +21,6 @@ import {
   type TreeEvent,
   type WriteRequest,
 } from '../../v2/index.ts';
-import { spaceCost } from '../apply/space-cost.ts';
-import { ServerError } from '../cluster/server-error.ts';
-import type { MemberView } from '../member/member-view.ts';
 import { proposeAsRoot, transaction, unguarded } from './transaction.ts';
 import { TreeFollower } from './tree-follower.ts';
 import type { TreeImport } from './tree-import.ts';

@@ -1,6 +1,9 @@
 /** Builds and proposes the v3 transactions that store changes to the v2 tree. */
 import { fromLatin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
+import type { Outcome } from '../../member/apply/requests.ts';
+import type { MemberView } from '../../member/runtime/member-view.ts';
+import { UNCANCELLABLE } from '../../member/runtime/writes/write.ts';
 import {
   Compare,
   CompareResult,
@@ -11,9 +14,6 @@ import {
   TxnRequest,
 } from '../../pb/index.ts';
 import { INDEX_KEY, type TreeChanges } from '../../v2/index.ts';
-import type { Outcome } from '../apply/requests.ts';
-import type { MemberView } from '../member/member-view.ts';
-import { UNCANCELLABLE } from '../member/writes/write.ts';
 
 export type Proposer = Pick<MemberView, 'auth' | 'propose'>;
 

@@ -1,8 +1,8 @@
 /** v2 users, roles and permissions. Independent of v3 auth, and stored in the tree under `/2`. */
 import { CodedError } from '../../base/coded-error.ts';
+import type { Passwords } from '../../member/authn/passwords.ts';
 import type { Caller } from '../../mvcc/index.ts';
 import { TreeError, type WriteRequest } from '../../v2/index.ts';
-import type { Passwords } from '../authn/passwords.ts';
 import { AuthFault } from './auth-fault.ts';
 import {
   fullRole,

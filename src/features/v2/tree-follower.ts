@@ -5,6 +5,7 @@ import { fromLatin1, keySuccessor, latin1 } from '../../base/bytes.ts';
 import type { Revision } from '../../base/ids.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { joinUnspooled } from '../../base/spool.ts';
+import type { MemberView } from '../../member/runtime/member-view.ts';
 import { MvccError, type WatchHub, type WatchStream } from '../../mvcc/index.ts';
 import {
   Event,
@@ -15,7 +16,6 @@ import {
   WatchResponse,
 } from '../../pb/index.ts';
 import { type CommittedRow, INDEX_KEY, type Replica, ROW_PREFIX } from '../../v2/index.ts';
-import type { MemberView } from '../member/member-view.ts';
 import type { Turns } from './turns.ts';
 
 const FIRST_KEY = fromLatin1(ROW_PREFIX);

@@ -5,8 +5,8 @@
  */
 import type { MemberId, Revision } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
+import { hexId } from '../../member/cluster/member.ts';
 import { ROW_PREFIX } from '../../v2/index.ts';
-import { hexId } from '../cluster/member.ts';
 
 const TICKET_PREFIX = `${ROW_PREFIX}turn/`;
 /**

@@ -2,11 +2,11 @@
 import { type Call, RpcError } from '../../grpc/index.ts';
 import { RangeRequest } from '../../pb/index.ts';
 import { spaceCost, spaceCostMax } from '../apply/space-cost.ts';
-import type { StateTrust } from '../member/catch-up/snapshot-hold.ts';
-import type { FirstComparison } from '../member/divergence/first-comparison.ts';
-import type { LeaderWait } from '../member/peers/leader-wait.ts';
-import type { Quota } from '../member/state/quota.ts';
-import type { MemberStatus } from '../member/state/thread-mirror.ts';
+import type { StateTrust } from '../runtime/catch-up/snapshot-hold.ts';
+import type { FirstComparison } from '../runtime/divergence/first-comparison.ts';
+import type { LeaderWait } from '../runtime/peers/leader-wait.ts';
+import type { Quota } from '../runtime/state/quota.ts';
+import type { MemberStatus } from '../runtime/state/thread-mirror.ts';
 import type { Callers } from './callers.ts';
 import { type ClientRequests, versionOf } from './client-requests.ts';
 import { decoded, operationOf } from './decoded-request.ts';

@@ -5,7 +5,7 @@
  */
 import { EMPTY_BYTES } from '../../base/bytes.ts';
 import type { BidiCall, Call, ServiceMethod, ServiceTable } from '../../grpc/index.ts';
-import type { MemberStatus } from '../member/state/thread-mirror.ts';
+import type { MemberStatus } from '../runtime/state/thread-mirror.ts';
 import {
   type AdmissionOptions,
   type AdmissionPorts,

@@ -44,7 +44,7 @@ import {
 import type { AuthRequestOf, AuthResponseOf, RequestOf } from '../apply/requests.ts';
 import { PASSWORD_BYTES_MAX, type Passwords } from '../authn/passwords.ts';
 import type { SignedTokens } from '../authn/signed-tokens.ts';
-import { completeHeader, type MemberView } from '../member/member-view.ts';
+import { completeHeader, type MemberView } from '../runtime/member-view.ts';
 import type { Callers } from './callers.ts';
 import { responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { Login } from './login.ts';

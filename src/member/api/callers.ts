@@ -13,7 +13,7 @@ import {
 import { CodedError } from '../../base/coded-error.ts';
 import type { Call } from '../../grpc/index.ts';
 import type { SignedTokens } from '../authn/signed-tokens.ts';
-import type { MemberView } from '../member/member-view.ts';
+import type { MemberView } from '../runtime/member-view.ts';
 import { rpcFailure } from './rpc-errors.ts';
 
 export interface CallerOptions {

@@ -17,8 +17,8 @@ import {
 import type { ClusterMember } from '../cluster/member.ts';
 import { ConfigError } from '../config/errors.ts';
 import { memberUrlTexts } from '../config/member-url.ts';
-import type { MemberView } from '../member/member-view.ts';
-import type { ReconfigurationDone } from '../member/peers/reconfiguration.ts';
+import type { MemberView } from '../runtime/member-view.ts';
+import type { ReconfigurationDone } from '../runtime/peers/reconfiguration.ts';
 import { tokenOf } from './callers.ts';
 import { type ServiceEntry, unary } from './decoded-request.ts';
 import { failureOf, rpcFailure } from './rpc-errors.ts';

@@ -19,7 +19,7 @@ import {
   type Version,
   versionText,
 } from '../cluster/versions.ts';
-import { fullHeader, type MemberView } from '../member/member-view.ts';
+import { fullHeader, type MemberView } from '../runtime/member-view.ts';
 import { type ApiErrorCode, failureOf, rpcFailure } from './rpc-errors.ts';
 
 export function downgrade(call: UnaryCall, request: DowngradeRequest, member: MemberView): void {

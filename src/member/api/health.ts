@@ -8,8 +8,8 @@ import {
   HealthListResponse,
   ServingStatus,
 } from '../../pb/index.ts';
-import { activeConditions } from '../member/health/conditions.ts';
-import type { Member } from '../member/member.ts';
+import { activeConditions } from '../runtime/health/conditions.ts';
+import type { Member } from '../runtime/member.ts';
 import { decoded, type ServiceEntry, unary } from './decoded-request.ts';
 
 /** The service name that stands for the whole server, the only one that etcd reports on. */

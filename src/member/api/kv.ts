@@ -38,7 +38,7 @@ import {
 import { bypassesNoSpace } from '../apply/dispatch.ts';
 import { type KeyRequest, keyDenial } from '../apply/key-permissions.ts';
 import type { Outcome } from '../apply/requests.ts';
-import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
+import { completeHeader, fullHeader, type MemberView } from '../runtime/member-view.ts';
 import type { Callers } from './callers.ts';
 import { reply, responder, type ServiceEntry, unary } from './decoded-request.ts';
 import type { Redirector } from './redirect/redirector.ts';

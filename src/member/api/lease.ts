@@ -21,7 +21,7 @@ import {
   LeaseTimeToLiveRequest,
 } from '../../pb/index.ts';
 import { keyDenial, leaseDenial } from '../apply/key-permissions.ts';
-import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
+import { completeHeader, fullHeader, type MemberView } from '../runtime/member-view.ts';
 import { type Callers, checkAuthenticated } from './callers.ts';
 import { decoded, responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { encodeTimeToLive } from './lease-keys.ts';

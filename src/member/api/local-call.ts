@@ -1,7 +1,7 @@
 /** In-process calls that the server makes to its own services on behalf of a client's call. */
 import { joined, type MaybeChunked } from '../../base/chunks.ts';
 import { type Call, RpcError, type RpcFailure, type UnaryCall } from '../../grpc/index.ts';
-import { isCallOver, type WriteCall } from '../member/writes/write.ts';
+import { isCallOver, type WriteCall } from '../runtime/writes/write.ts';
 import { mappedFailures } from './rpc-errors.ts';
 
 /** The handler sees the metadata and certificate of the client's call, but no deadline. */

@@ -16,7 +16,7 @@ import {
   TxnResponse,
   type WatchCreateRequest,
 } from '../../pb/index.ts';
-import type { MemberView } from '../member/member-view.ts';
+import type { MemberView } from '../runtime/member-view.ts';
 import { type ServiceEntry, unary } from './decoded-request.ts';
 import { LocalUnaryCall, localError } from './local-call.ts';
 import { LocalWatch } from './local-watch.ts';

@@ -9,7 +9,7 @@ import { type AuthenticateRequest, InternalAuthenticateRequest } from '../../pb/
 import type { Outcome } from '../apply/requests.ts';
 import type { Passwords } from '../authn/passwords.ts';
 import type { SignedTokens } from '../authn/signed-tokens.ts';
-import type { MemberView } from '../member/member-view.ts';
+import type { MemberView } from '../runtime/member-view.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ';

@@ -24,8 +24,8 @@ import {
 } from '../../pb/index.ts';
 import { ETCD_VERSION } from '../cluster/release.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import { activeConditions } from '../member/health/conditions.ts';
-import { completeHeader, fullHeader, type MemberView } from '../member/member-view.ts';
+import { activeConditions } from '../runtime/health/conditions.ts';
+import { completeHeader, fullHeader, type MemberView } from '../runtime/member-view.ts';
 import type { Callers } from './callers.ts';
 import { responder, type ServiceEntry, unary } from './decoded-request.ts';
 import { downgrade } from './downgrade.ts';

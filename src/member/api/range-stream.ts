@@ -25,7 +25,7 @@ import {
   SortTarget,
 } from '../../pb/index.ts';
 import { keyDenial } from '../apply/key-permissions.ts';
-import { fullHeader, type MemberView } from '../member/member-view.ts';
+import { fullHeader, type MemberView } from '../runtime/member-view.ts';
 import type { Callers } from './callers.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
 import { measuredRange } from './kv.ts';

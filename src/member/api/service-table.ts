@@ -3,7 +3,7 @@ import type { Random } from '../../base/ports/random.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import type { ServiceTable } from '../../grpc/index.ts';
 import type { Passwords } from '../authn/passwords.ts';
-import type { Member } from '../member/member.ts';
+import type { Member } from '../runtime/member.ts';
 import { withAdmission } from './admission.ts';
 import {
   type AdmissionOptions,

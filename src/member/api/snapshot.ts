@@ -2,8 +2,8 @@
 import { BackendError } from '../../base/ports/backend.ts';
 import { RpcError, type RpcFailure, type ServerStreamCall } from '../../grpc/index.ts';
 import { SnapshotRequest, SnapshotResponse, Writer } from '../../pb/index.ts';
-import type { MemberView } from '../member/member-view.ts';
-import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
+import type { MemberView } from '../runtime/member-view.ts';
+import type { StateSnapshot } from '../state-transfer/state-snapshot.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
 import { PacedSender } from './paced-sender.ts';
 import { failureOf, unexpectedFailure } from './rpc-errors.ts';

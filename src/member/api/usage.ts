@@ -4,7 +4,7 @@ import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { RpcError, type ServerStreamCall } from '../../grpc/index.ts';
 import { MvccError } from '../../mvcc/index.ts';
 import { SpaceService, type UsageReport, UsageRequest, UsageResponse } from '../../pb/index.ts';
-import type { Member } from '../member/member.ts';
+import type { Member } from '../runtime/member.ts';
 import { decoded, type ServiceEntry } from './decoded-request.ts';
 import { rpcFailure, unexpectedFailure } from './rpc-errors.ts';
 

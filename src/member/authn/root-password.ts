@@ -14,8 +14,8 @@ import {
 } from '../../pb/index.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { ConfigError } from '../config/errors.ts';
-import type { TaskPorts } from '../member/task-ports.ts';
-import { propose, sleep } from '../member/tasks/async-calls.ts';
+import type { TaskPorts } from '../runtime/task-ports.ts';
+import { propose, sleep } from '../runtime/tasks/async-calls.ts';
 import { PASSWORD_BYTES_MAX, type Passwords } from './passwords.ts';
 
 const ROOT = 'root';

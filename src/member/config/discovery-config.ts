@@ -2,8 +2,8 @@
 import { ConfigError } from './errors.ts';
 import type { FlagValues } from './flag-table.ts';
 import { quoted } from './go-values.ts';
-import type { ClientTls } from './tls-config.ts';
-import { checkClientCertPair } from './tls-config.ts';
+import type { ClientTls } from './tls/tls-config.ts';
+import { checkClientCertPair } from './tls/tls-config.ts';
 
 /** The service at which members register: a v2 discovery URL, or another etcd cluster (v3). */
 export type DiscoveryConfig = V2DiscoveryConfig | V3DiscoveryConfig;

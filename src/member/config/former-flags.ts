@@ -2,11 +2,12 @@
  * Translates the flags that etcd had up to 3.3 to current flags. Old environment files and scripts
  * still set them.
  */
-import type { Assignment } from './assignment.ts';
+
 import { ConfigError } from './errors.ts';
 import { type FlagName, knownFlag } from './flag-table.ts';
 import type { FormerFlagName } from './flags/former.ts';
 import { type Notice, warning } from './notice.ts';
+import type { Assignment } from './sources/assignment.ts';
 
 /** The translated assignments, and the warnings to log. */
 export interface TranslatedFlags {

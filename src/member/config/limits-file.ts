@@ -1,5 +1,5 @@
 /** Parses the rate limit rules in `--limits-file`. */
-import { atLine, readStrictYaml, type StrictValue } from './strict-yaml.ts';
+import { atLine, readStrictYaml, type StrictValue } from './sources/strict-yaml.ts';
 
 /** Bounded because every request is checked against every rule. */
 export const LIMIT_RULES_MAX = 1000;

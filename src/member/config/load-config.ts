@@ -1,24 +1,24 @@
 /** Merges arguments, environment and configuration file into a `Config`, with etcd's precedence. */
 import { messageOf } from '../../base/error-text.ts';
 import { utf8Text } from '../../base/utf8.ts';
-import { type Arguments, readArguments } from './arguments.ts';
-import type { Assignment } from './assignment.ts';
 import { cgroupMemory } from './cgroup-limits.ts';
 import { checkSettings, type SettingsOrigin } from './check-settings.ts';
 import { buildConfig, type Config } from './config.ts';
-import { readConfigFile } from './config-file.ts';
-import {
-  type Environment,
-  environmentName,
-  etcdVariables,
-  readEnvironment,
-} from './environment.ts';
 import { ConfigError } from './errors.ts';
 import { translateLegacyFlags } from './former-flags.ts';
 import { planMemory } from './memory-plan.ts';
 import { info, type Notice, warning } from './notice.ts';
 import { type SettingTexts, settingTexts } from './setting-texts.ts';
 import { settle } from './settings.ts';
+import { type Arguments, readArguments } from './sources/arguments.ts';
+import type { Assignment } from './sources/assignment.ts';
+import { readConfigFile } from './sources/config-file.ts';
+import {
+  type Environment,
+  environmentName,
+  etcdVariables,
+  readEnvironment,
+} from './sources/environment.ts';
 import { checkUnimplemented } from './unbuilt.ts';
 
 /** Everything that the configuration depends on. */

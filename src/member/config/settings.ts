@@ -1,9 +1,10 @@
 /** Merges the assignments from all sources with the defaults, into one value per flag. */
-import type { Assignment } from './assignment.ts';
+
 import { ConfigError } from './errors.ts';
 import type { GateSettings } from './feature-gates.ts';
 import { FLAG_NAMES, FLAGS, type FlagName, type FlagValues } from './flag-table.ts';
 import { type Notice, warning } from './notice.ts';
+import type { Assignment } from './sources/assignment.ts';
 
 export interface Settings {
   readonly values: FlagValues;

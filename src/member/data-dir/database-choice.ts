@@ -1,7 +1,7 @@
 /** Decides what to do with `member/snap/db` at startup, given the backend in `member/kv`. */
 import type { LogIndex } from '../../base/ids.ts';
 import { BboltError } from '../../bbolt/index.ts';
-import { SnapshotError } from '../snapshot/snapshot-error.ts';
+import { SnapshotError } from '../state-transfer/snapshot-error.ts';
 import { isBackendCurrent, isKnownIndex } from './db-fingerprint.ts';
 import type { EtcdDbFiles } from './etcd-db-files.ts';
 import type { OpenState } from './recover-state.ts';

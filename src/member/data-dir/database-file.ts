@@ -8,8 +8,8 @@ import type { FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { BboltFile, readAsync } from '../../bbolt/index.ts';
 import type { WriteBuffer } from '../../mvcc/index.ts';
-import type { StateWriting, WriteState } from '../snapshot/ports.ts';
-import { factsIn, withFilePath } from '../snapshot/snapshot-file.ts';
+import type { StateWriting, WriteState } from '../state-transfer/ports.ts';
+import { factsIn, withFilePath } from '../state-transfer/snapshot-file.ts';
 import { isUnreadable } from './database-choice.ts';
 import {
   type DbFingerprint,

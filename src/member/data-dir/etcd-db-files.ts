@@ -8,8 +8,8 @@ import type { LogIndex } from '../../base/ids.ts';
 import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
-import { snapshotFileName } from '../snapshot/received-snapshots.ts';
-import { type OpenedSnapshot, openSnapshot } from '../snapshot/snapshot-file.ts';
+import { snapshotFileName } from '../state-transfer/received-snapshots.ts';
+import { type OpenedSnapshot, openSnapshot } from '../state-transfer/snapshot-file.ts';
 import { type DbFingerprint, fingerprintOf } from './db-fingerprint.ts';
 
 export const DATABASE = 'db';

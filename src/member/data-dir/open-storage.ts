@@ -33,9 +33,9 @@ import {
 } from '../../wal/index.ts';
 import { parseConfState } from '../apply/conf-state-json.ts';
 import { ServerError } from '../cluster/server-error.ts';
-import type { KeptStates, StagedState, StageState } from '../snapshot/ports.ts';
-import { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
-import type { OpenSnapshotReader } from '../snapshot/snapshot-reader.ts';
+import type { KeptStates, StagedState, StageState } from '../state-transfer/ports.ts';
+import { ReceivedSnapshots } from '../state-transfer/received-snapshots.ts';
+import type { OpenSnapshotReader } from '../state-transfer/snapshot-reader.ts';
 import { chooseDatabase, type DatabaseChoice } from './database-choice.ts';
 import { mkdirDurable } from './durable-mkdir.ts';
 import { EtcdDbFiles } from './etcd-db-files.ts';

@@ -6,9 +6,9 @@ import type { Backend } from '../../base/ports/backend.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import type { BackendMeta } from '../../mvcc/index.ts';
 import type { Snapshot } from '../../pb/index.ts';
-import type { StageState } from '../snapshot/ports.ts';
-import type { ReceivedSnapshots } from '../snapshot/received-snapshots.ts';
-import { type StagedSnapshot, stageSnapshot } from '../snapshot/stage-snapshot.ts';
+import type { StageState } from '../state-transfer/ports.ts';
+import type { ReceivedSnapshots } from '../state-transfer/received-snapshots.ts';
+import { type StagedSnapshot, stageSnapshot } from '../state-transfer/stage-snapshot.ts';
 
 /** An open backend and its metadata. */
 export interface OpenState {

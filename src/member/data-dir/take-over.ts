@@ -18,12 +18,16 @@ import { checkServerVersion, checkStorageVersion, isTooOld } from '../cluster/ch
 import { hexId } from '../cluster/member.ts';
 import { ServerError } from '../cluster/server-error.ts';
 import { CLUSTER_VERSION_KEY, type Membership, rowText } from '../cluster/stored-membership.ts';
-import { type ImportProgress, importSnapshot } from '../snapshot/import-snapshot.ts';
-import type { StageState } from '../snapshot/ports.ts';
-import { type OpenedSnapshot, openSnapshot, withFilePath } from '../snapshot/snapshot-file.ts';
-import { membershipIn } from '../snapshot/snapshot-membership.ts';
-import { rowsIn } from '../snapshot/snapshot-rows.ts';
-import type { StagedSnapshot } from '../snapshot/stage-snapshot.ts';
+import { type ImportProgress, importSnapshot } from '../state-transfer/import-snapshot.ts';
+import type { StageState } from '../state-transfer/ports.ts';
+import {
+  type OpenedSnapshot,
+  openSnapshot,
+  withFilePath,
+} from '../state-transfer/snapshot-file.ts';
+import { membershipIn } from '../state-transfer/snapshot-membership.ts';
+import { rowsIn } from '../state-transfer/snapshot-rows.ts';
+import type { StagedSnapshot } from '../state-transfer/stage-snapshot.ts';
 import { type DbFingerprint, storeFingerprints } from './db-fingerprint.ts';
 import type { EtcdDbFiles } from './etcd-db-files.ts';
 import { MembershipReplay } from './membership-replay.ts';

@@ -1,7 +1,7 @@
 /** Times the snapshots sent to and received from other members. */
 import type { OutgoingSnapshot, SnapshotExchange } from '../../base/ports/peer-transport.ts';
 import type { Message } from '../../pb/index.ts';
-import type { CreateFile, StageState } from '../snapshot/ports.ts';
+import type { CreateFile, StageState } from '../state-transfer/ports.ts';
 import type { MemberMeters } from './member-meters.ts';
 import type { OperationMeters } from './operation-meters.ts';
 

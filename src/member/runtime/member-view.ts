@@ -1,4 +1,4 @@
-/** The interface of a member to the gRPC services (`src/server/api`). */
+/** The interface of a member to the gRPC services (`src/member/api`). */
 
 import type { AuthStore } from '../../auth/index.ts';
 import type { LeaseId, LogIndex, MemberId, Revision, Term } from '../../base/ids.ts';
@@ -11,7 +11,7 @@ import type { SpaceCheck } from '../apply/space-cost.ts';
 import type { Alarms } from '../cluster/alarms.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import type { MemberMeters } from '../meters/member-meters.ts';
-import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
+import type { StateSnapshot } from '../state-transfer/state-snapshot.ts';
 import type { LogTail } from './catch-up/log-tail.ts';
 import type { DivergenceCheck } from './divergence/divergence-check.ts';
 import type { HealthConditions } from './health/conditions.ts';

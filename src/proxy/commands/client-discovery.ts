@@ -1,5 +1,5 @@
-import type { ClientDiscovery } from '../client/discover-endpoints.ts';
-import type { CommandFlagValues } from './cobra/flag.ts';
+import type { CommandFlagValues } from '../../cli/cobra/flag.ts';
+import type { ClientDiscovery } from '../../server/client/discover-endpoints.ts';
 
 /**
  * Reads `--discovery-srv` and the related flags, with which a command finds a cluster's endpoints

@@ -1,13 +1,14 @@
 /** `etcd-ts gateway start`: a TCP proxy in front of a cluster. */
-import { dnsResolver } from '../platform/dns-resolver.ts';
-import type { NamedLogger } from '../platform/logging/logger.ts';
-import { realRandom, realScheduler } from '../platform/real-ports.ts';
-import { tcpProxyOptions } from '../proxy/tcp/proxy-options.ts';
-import { TcpProxy } from '../proxy/tcp/tcp-proxy.ts';
+
+import type { CommandFlagValues } from '../../cli/cobra/flag.ts';
+import type { RunningServer } from '../../cli/run-daemon.ts';
+import type { Subcommand } from '../../cli/subcommand.ts';
+import { dnsResolver } from '../../server/platform/dns/dns-resolver.ts';
+import type { NamedLogger } from '../../server/platform/logging/logger.ts';
+import { realRandom, realScheduler } from '../../server/platform/real-ports.ts';
+import { tcpProxyOptions } from '../tcp/proxy-options.ts';
+import { TcpProxy } from '../tcp/tcp-proxy.ts';
 import { clientDiscovery } from './client-discovery.ts';
-import type { CommandFlagValues } from './cobra/flag.ts';
-import type { RunningServer } from './daemon.ts';
-import type { Subcommand } from './subcommand.ts';
 
 const start: Subcommand = {
   name: 'start',

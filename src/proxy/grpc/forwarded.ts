@@ -1,8 +1,8 @@
 /** Forwards calls to the cluster without decoding requests or responses. */
 import { copyBytes } from '../../base/bytes.ts';
 import type { ServerStreamCall, ServiceMethod, ServiceTable, UnaryCall } from '../../grpc/index.ts';
+import { methodAt } from '../../member/api/methods.ts';
 import { HealthService, SERVICES } from '../../pb/index.ts';
-import { methodAt } from '../api/methods.ts';
 import { asRpcFailure, optionsFor, type Upstream } from './upstream.ts';
 
 /** The gRPC method and the upstream to which a call is forwarded. */

@@ -5,10 +5,10 @@
 import type { LeaseId, Revision } from '../../base/ids.ts';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
+import { decoded, type ServiceEntry } from '../../member/api/decoded-request.ts';
+import { KEEP_ALIVES_WAITING_MAX } from '../../member/api/lease.ts';
+import type { OpenCalls } from '../../member/api/open-calls.ts';
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse, LeaseService } from '../../pb/index.ts';
-import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
-import { KEEP_ALIVES_WAITING_MAX } from '../api/lease.ts';
-import type { OpenCalls } from '../api/open-calls.ts';
 import { Handover } from './handover.ts';
 import { metadataOf, type Upstream, type UpstreamCall } from './upstream.ts';
 

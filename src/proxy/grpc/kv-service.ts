@@ -1,6 +1,7 @@
 /** The proxy's KV service: serves serializable ranges from a cache that writes invalidate. */
 import { latin1 } from '../../base/bytes.ts';
 import { type Call, RpcError, type UnaryCall } from '../../grpc/index.ts';
+import { decoded, type ServiceEntry } from '../../member/api/decoded-request.ts';
 import { isReadTxn } from '../../mvcc/index.ts';
 import {
   KVService,
@@ -9,7 +10,6 @@ import {
   type RequestOp,
   type TxnRequest,
 } from '../../pb/index.ts';
-import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
 import { forwardUnary } from './forwarded.ts';
 import { keysOf, type RangeCache } from './range-cache.ts';
 import { asRpcFailure, optionsFor, type Upstream } from './upstream.ts';

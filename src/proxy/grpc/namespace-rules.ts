@@ -1,5 +1,6 @@
 /** Per-method rules that add the namespace prefix to requests and strip it from responses. */
 import { RpcError } from '../../grpc/index.ts';
+import { decoded } from '../../member/api/decoded-request.ts';
 import {
   type CampaignResponse,
   type DeleteRangeResponse,
@@ -18,7 +19,6 @@ import {
   type TxnResponse,
   WatchService,
 } from '../../pb/index.ts';
-import { decoded } from '../api/decoded-request.ts';
 import type { KeySpace } from './key-space.ts';
 
 /** Rewrites the encoded messages of one method. Throws RpcError for a malformed message. */

@@ -5,8 +5,8 @@
 
 import type { Revision } from '../../base/ids.ts';
 import { RpcError } from '../../grpc/index.ts';
+import { decoded } from '../../member/api/decoded-request.ts';
 import { KVService, RangeRequest, RangeResponse } from '../../pb/index.ts';
-import { decoded } from '../api/decoded-request.ts';
 import type { Upstream, UpstreamCall, UpstreamEvents, UpstreamOptions } from './upstream.ts';
 
 const RANGE = KVService.methods.Range.path;

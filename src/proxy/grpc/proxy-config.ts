@@ -1,9 +1,9 @@
-import type { ClientDiscovery } from '../client/discover-endpoints.ts';
-import type { KeepAliveRules } from '../client/keep-alive.ts';
-import type { Config } from '../config/config.ts';
-import type { ListenPoint } from '../config/listen-points.ts';
-import type { DialTlsConfig } from '../config/peer-tls-config.ts';
-import type { TlsConfig } from '../config/tls-config.ts';
+import type { Config } from '../../member/config/config.ts';
+import type { ListenPoint } from '../../member/config/listen-points.ts';
+import type { DialTlsConfig } from '../../member/config/tls/peer-tls-config.ts';
+import type { TlsConfig } from '../../member/config/tls/tls-config.ts';
+import type { ClientDiscovery } from '../../server/client/discover-endpoints.ts';
+import type { KeepAliveRules } from '../../server/client/keep-alive.ts';
 import type { ProxyOptions } from './proxy.ts';
 
 /** The configuration of `etcd-ts grpc-proxy start`. */

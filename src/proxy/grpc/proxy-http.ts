@@ -1,8 +1,8 @@
 /** Serves HTTP on the ports of a proxy: health and metrics of the cluster and of the proxy. */
 import type { IncomingMessage, RequestListener, ServerResponse } from 'node:http';
-import { type MetricsSource, serveMetrics } from '../http/metrics.ts';
-import { allowMethod, sendText } from '../http/responses.ts';
-import { requestUrl } from '../http/routes.ts';
+import { type MetricsSource, serveMetrics } from '../../server/http/metrics.ts';
+import { allowMethod, sendText } from '../../server/http/responses.ts';
+import { requestUrl } from '../../server/http/routes.ts';
 
 /** Resolves to the failure reason, or to undefined if healthy. */
 export type ProxyHealthCheck = () => Promise<string | undefined>;

@@ -1,5 +1,5 @@
 /** Metrics about the proxy itself, under the names that etcd's proxy gives them. */
-import { counter, gauge, type SeriesGroup } from '../metrics/series.ts';
+import { counter, gauge, type SeriesGroup } from '../../server/metrics-page/series.ts';
 import type { Proxy } from './proxy.ts';
 
 export function proxySeries({ cache, cacheCounters, watches }: Proxy): SeriesGroup {

@@ -1,8 +1,8 @@
 /** Whether upstream watchers can be closed, and opened at another member without losing events. */
 import type { RpcFailure } from '../../grpc/index.ts';
+import { failureOf } from '../../member/api/rpc-errors.ts';
 import { KVService } from '../../pb/index.ts';
-import { failureOf } from '../api/rpc-errors.ts';
-import { rejectionOf } from '../client/retry-rules.ts';
+import { rejectionOf } from '../../server/client/retry-rules.ts';
 import { ask, asRpcFailure, type Metadata, type Upstream } from './upstream.ts';
 import type { UpstreamWatcher } from './upstream-watcher.ts';
 

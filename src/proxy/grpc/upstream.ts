@@ -3,9 +3,9 @@
  * (`../client`) and by wrappers such as `Namespaced`.
  */
 import { type Call, RpcError, type RpcFailure } from '../../grpc/index.ts';
+import { decoded } from '../../member/api/decoded-request.ts';
 import type { MethodDescriptor } from '../../pb/index.ts';
-import { decoded } from '../api/decoded-request.ts';
-import type { UnaryOptions } from '../client/cluster-client.ts';
+import type { UnaryOptions } from '../../server/client/cluster-client.ts';
 
 /** Header fields of a request, with names in lower case. */
 export type Metadata = Readonly<Record<string, string>>;

@@ -4,6 +4,9 @@ import type { Revision } from '../../base/ids.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
 import { joinUnspooled } from '../../base/spool.ts';
 import { type BidiCall, RpcError, type RpcFailure } from '../../grpc/index.ts';
+import { decoded, type ServiceEntry } from '../../member/api/decoded-request.ts';
+import type { OpenCalls } from '../../member/api/open-calls.ts';
+import { failureOf } from '../../member/api/rpc-errors.ts';
 import { type BacklogMemory, ResponseBacklog } from '../../mvcc/index.ts';
 import {
   KVService,
@@ -15,10 +18,7 @@ import {
   WatchResponse,
   WatchService,
 } from '../../pb/index.ts';
-import { decoded, type ServiceEntry } from '../api/decoded-request.ts';
-import type { OpenCalls } from '../api/open-calls.ts';
-import { failureOf } from '../api/rpc-errors.ts';
-import { rejectionOf } from '../client/retry-rules.ts';
+import { rejectionOf } from '../../server/client/retry-rules.ts';
 import { type NotifiedWatcher, ProgressNotifier } from './progress-notifier.ts';
 import type { SharedWatches } from './shared-watches.ts';
 import {

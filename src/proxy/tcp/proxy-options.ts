@@ -1,10 +1,10 @@
 /** Validates the flags of `gateway start` as etcd does, and derives listen address and targets. */
-import type { Logger } from '../../../base/ports/logger.ts';
-import { type ClientDiscovery, discoverEndpoints } from '../../client/discover-endpoints.ts';
-import type { TcpUrl } from '../../config/member-url.ts';
-import type { NameResolver } from '../../config/name-resolver.ts';
-import { hostAndPort } from '../../config/same-urls.ts';
-import { LISTEN_ADDRESS_HINT } from '../../config/value-hints.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { TcpUrl } from '../../member/config/member-url.ts';
+import type { NameResolver } from '../../member/config/name-resolver.ts';
+import { hostAndPort } from '../../member/config/same-urls.ts';
+import { LISTEN_ADDRESS_HINT } from '../../member/config/value-hints.ts';
+import { type ClientDiscovery, discoverEndpoints } from '../../server/client/discover-endpoints.ts';
 import type { Target } from './targets.ts';
 import { TcpProxyError, type TcpProxyOptions } from './tcp-proxy.ts';
 

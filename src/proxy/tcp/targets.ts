@@ -1,5 +1,5 @@
 /** Chooses the server for a connection by priority and weight, as in SRV records (RFC 2782). */
-import type { Random } from '../../../base/ports/random.ts';
+import type { Random } from '../../base/ports/random.ts';
 
 export interface Target {
   readonly host: string;

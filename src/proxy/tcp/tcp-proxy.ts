@@ -1,15 +1,15 @@
 /** Forwards raw TCP connections to the members of a cluster. */
 
 import { connect, type Server, type Socket } from 'node:net';
-import { CodedError } from '../../../base/coded-error.ts';
-import { goDurationText } from '../../../base/go-duration.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
-import type { Random } from '../../../base/ports/random.ts';
-import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
-import type { TcpUrl } from '../../config/member-url.ts';
-import { hostAndPort } from '../../config/same-urls.ts';
-import { listenOn } from '../../net/listen-on.ts';
-import { DIALLING, prepared } from '../../platform/dialling.ts';
+import { CodedError } from '../../base/coded-error.ts';
+import { goDurationText } from '../../base/go-duration.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { Random } from '../../base/ports/random.ts';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import type { TcpUrl } from '../../member/config/member-url.ts';
+import { hostAndPort } from '../../member/config/same-urls.ts';
+import { listenOn } from '../../server/net/listen-on.ts';
+import { DIALLING, prepared } from '../../server/platform/dialling.ts';
 import { type Target, Targets } from './targets.ts';
 
 export interface TcpProxyOptions {

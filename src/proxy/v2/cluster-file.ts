@@ -2,8 +2,8 @@
  * `DATA/proxy/cluster`: the members' peer URLs, which the proxy queries after a restart. etcd reads
  * and writes the same file.
  */
-import type { FileSystem } from '../../../base/ports/file-system.ts';
-import { utf8Bytes, utf8Text } from '../../../base/utf8.ts';
+import type { FileSystem } from '../../base/ports/file-system.ts';
+import { utf8Bytes, utf8Text } from '../../base/utf8.ts';
 import { V2ProxyError } from './v2-proxy-error.ts';
 
 export class ClusterFile {

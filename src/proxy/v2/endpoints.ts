@@ -1,8 +1,8 @@
 /** Tracks the members' client URLs, and which of them were recently unreachable. */
-import type { Clock } from '../../../base/ports/clock.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
-import type { Random } from '../../../base/ports/random.ts';
-import { type MemberUrl, parseMemberUrl } from '../../config/member-url.ts';
+import type { Clock } from '../../base/ports/clock.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { Random } from '../../base/ports/random.ts';
+import { type MemberUrl, parseMemberUrl } from '../../member/config/member-url.ts';
 
 export interface EndpointPorts {
   readonly clock: Pick<Clock, 'monotonicMs'>;

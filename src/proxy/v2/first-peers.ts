@@ -1,13 +1,13 @@
 /** Finds the peer URLs that a starting proxy queries for the member list. */
-import { messageOf } from '../../../base/error-text.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
-import type { Config } from '../../config/config.ts';
-import type { DiscoveryConfig } from '../../config/discovery-config.ts';
-import { ConfigError } from '../../config/errors.ts';
-import { parseInitialCluster } from '../../config/initial-cluster.ts';
-import { urlTexts } from '../../config/member-url.ts';
-import type { NameResolver } from '../../config/name-resolver.ts';
-import { discoveredPairs } from '../../config/srv-discovery.ts';
+import { messageOf } from '../../base/error-text.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { Config } from '../../member/config/config.ts';
+import type { DiscoveryConfig } from '../../member/config/discovery-config.ts';
+import { ConfigError } from '../../member/config/errors.ts';
+import { parseInitialCluster } from '../../member/config/initial-cluster.ts';
+import { urlTexts } from '../../member/config/member-url.ts';
+import type { NameResolver } from '../../member/config/name-resolver.ts';
+import { discoveredPairs } from '../../member/config/srv-discovery.ts';
 import type { ClusterFile } from './cluster-file.ts';
 
 export interface FirstPeersPorts {

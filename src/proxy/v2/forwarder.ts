@@ -6,12 +6,12 @@ import {
   type ServerResponse,
 } from 'node:http';
 import { pipeline } from 'node:stream';
-import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
-import type { PeerAgents } from '../../client/peer-agents.ts';
-import { isSecure } from '../../config/listen-points.ts';
-import type { MemberUrl } from '../../config/member-url.ts';
-import type { V2ProxyConfig } from '../../config/v2-proxy-config.ts';
-import { sendJson } from '../../http/responses.ts';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import { isSecure } from '../../member/config/listen-points.ts';
+import type { MemberUrl } from '../../member/config/member-url.ts';
+import type { V2ProxyConfig } from '../../member/config/v2-proxy-config.ts';
+import type { PeerAgents } from '../../server/client/peer-agents.ts';
+import { sendJson } from '../../server/http/responses.ts';
 import type { Endpoints } from './endpoints.ts';
 import { hasBody, requestFields, responseFields } from './passed-headers.ts';
 import type { ProxyMeters } from './proxy-meters.ts';

@@ -2,10 +2,10 @@
  * Periodically fetches the member list to refresh the proxy's endpoints, and saves the peer URLs
  * for the next start.
  */
-import { messageOf } from '../../../base/error-text.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
-import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
-import type { RemoteCluster } from '../../storage/remote-cluster.ts';
+import { messageOf } from '../../base/error-text.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
+import type { RemoteCluster } from '../../member/data-dir/remote-cluster.ts';
 import type { ClusterFile } from './cluster-file.ts';
 import type { Endpoints } from './endpoints.ts';
 

@@ -1,6 +1,6 @@
 /** Builds the headers that the proxy forwards, as lists of alternating names and values. */
 import type { IncomingMessage } from 'node:http';
-import { originOf } from '../../net/connection-origin.ts';
+import { originOf } from '../../server/net/connection-origin.ts';
 
 /** Hop-by-hop headers, which are not forwarded in either direction. */
 const HOP_BY_HOP_FIELDS: ReadonlySet<string> = new Set([

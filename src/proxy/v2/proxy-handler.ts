@@ -1,8 +1,8 @@
 /** Serves `/metrics` and `/v2/config/local/proxy` locally, and forwards all other requests. */
 import type { RequestListener, ServerResponse } from 'node:http';
-import { type MetricsSource, serveMetrics } from '../../http/metrics.ts';
-import { allowMethod } from '../../http/responses.ts';
-import { requestUrl } from '../../http/routes.ts';
+import { type MetricsSource, serveMetrics } from '../../server/http/metrics.ts';
+import { allowMethod } from '../../server/http/responses.ts';
+import { requestUrl } from '../../server/http/routes.ts';
 import type { Endpoints } from './endpoints.ts';
 import type { Forwarder } from './forwarder.ts';
 

@@ -1,9 +1,9 @@
 /** The counters of a proxy, and its metrics under the names of etcd's proxy. */
 
-import { exponentialBounds, Histogram } from '../../../base/histogram.ts';
-import type { Clock } from '../../../base/ports/clock.ts';
-import type { Labels } from '../../meters/labelled-histogram.ts';
-import type { NumberSeries, Sample, SeriesGroup } from '../../metrics/series.ts';
+import { exponentialBounds, Histogram } from '../../base/histogram.ts';
+import type { Clock } from '../../base/ports/clock.ts';
+import type { Labels } from '../../member/meters/labelled-histogram.ts';
+import type { NumberSeries, Sample, SeriesGroup } from '../../server/metrics-page/series.ts';
 
 /** Why a request was dropped: the `proxying_error` label. */
 export type Dropped = 'zero_endpoints' | 'failed_sending_request' | 'failed_getting_response';

@@ -1,7 +1,7 @@
 /** Decides by the data directory whether a process is a member or a proxy. */
-import type { FileSystem } from '../../../base/ports/file-system.ts';
-import type { Logger } from '../../../base/ports/logger.ts';
-import { walExists } from '../../../wal/index.ts';
+import type { FileSystem } from '../../base/ports/file-system.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import { walExists } from '../../wal/index.ts';
 import { V2ProxyError } from './v2-proxy-error.ts';
 
 export interface DataDirectories {

@@ -1,4 +1,4 @@
-import { CodedError } from '../../../base/coded-error.ts';
+import { CodedError } from '../../base/coded-error.ts';
 
 export type V2ProxyErrorCode =
   /** The data directory belongs to a member and to a proxy. */

@@ -1,5 +1,5 @@
 import type { Logger } from '../../base/ports/logger.ts';
-import type { ClientTls } from '../config/tls-config.ts';
+import type { ClientTls } from '../../member/config/tls/tls-config.ts';
 import { PeerTls } from '../net/tls/peer-tls.ts';
 import type { DialTls } from './peer-agents.ts';
 

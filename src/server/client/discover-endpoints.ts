@@ -2,8 +2,8 @@
 import { isIP } from 'node:net';
 import { messageOf } from '../../base/error-text.ts';
 import type { Logger } from '../../base/ports/logger.ts';
-import type { NameResolver, ServiceRecord } from '../config/name-resolver.ts';
-import { hostAndPort } from '../config/same-urls.ts';
+import type { NameResolver, ServiceRecord } from '../../member/config/name-resolver.ts';
+import { hostAndPort } from '../../member/config/same-urls.ts';
 import { DIALLING } from '../platform/dialling.ts';
 import { clientDialTls } from './dial-tls.ts';
 import { ClientError } from './errors.ts';

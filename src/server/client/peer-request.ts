@@ -9,7 +9,7 @@ import {
 import type { Socket } from 'node:net';
 import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
 import { Timeout } from '../../base/running-time.ts';
-import { parseMemberUrl } from '../config/member-url.ts';
+import { parseMemberUrl } from '../../member/config/member-url.ts';
 import { realClock, realScheduler, socketTimeout } from '../platform/real-ports.ts';
 import { ClientError } from './errors.ts';
 import type { PeerAgents } from './peer-agents.ts';

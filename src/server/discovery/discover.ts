@@ -1,11 +1,11 @@
 /** Finds the members of a new cluster through the discovery service that is configured. */
 
 import type { Logger } from '../../base/ports/logger.ts';
+import type { DiscoveryConfig, V3DiscoveryConfig } from '../../member/config/discovery-config.ts';
+import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
 import { ClusterClient } from '../client/cluster-client.ts';
 import { clientDialTls } from '../client/dial-tls.ts';
-import type { DiscoveryConfig, V3DiscoveryConfig } from '../config/discovery-config.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';
-import type { Registration } from '../storage/bootstrap-plan.ts';
 import { EtcdRegistry } from './etcd-registry.ts';
 import { type JoinPorts, joinRegistry, readRegistry } from './join-registry.ts';
 import type { Registry } from './registry.ts';

@@ -2,6 +2,8 @@
 
 import { posix } from 'node:path';
 import { RpcError } from '../../grpc/index.ts';
+import type { V3DiscoveryConfig } from '../../member/config/discovery-config.ts';
+import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
 import {
   AuthenticateRequest,
   AuthService,
@@ -16,8 +18,6 @@ import {
   WatchService,
 } from '../../pb/index.ts';
 import type { ClusterClient } from '../client/cluster-client.ts';
-import type { V3DiscoveryConfig } from '../config/discovery-config.ts';
-import type { Registration } from '../storage/bootstrap-plan.ts';
 import { DiscoveryError } from './errors.ts';
 import type { Registrations, Registry } from './registry.ts';
 

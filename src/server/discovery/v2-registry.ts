@@ -1,10 +1,10 @@
 /** The v2 discovery protocol, which etcd 3.5 and discovery.etcd.io use. */
 
 import { posix } from 'node:path';
+import type { Registration } from '../../member/data-dir/bootstrap-plan.ts';
 import { ClientError } from '../client/errors.ts';
 import { PeerAgents } from '../client/peer-agents.ts';
 import { type PeerRequest, type PeerResponse, requestPeer } from '../client/peer-request.ts';
-import type { Registration } from '../storage/bootstrap-plan.ts';
 import { DiscoveryError } from './errors.ts';
 import type { Registrations, Registry } from './registry.ts';
 

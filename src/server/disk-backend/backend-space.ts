@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { BackendError } from '../../base/ports/backend.ts';
 import type { BackgroundFiles } from '../../base/ports/file-system.ts';
-import { freeBytesAsync, noSpaceText } from '../platform/disk-space.ts';
+import { freeBytesAsync, noSpaceText } from '../platform/files/disk-space.ts';
 import { SpaceReserve } from './space-reserve.ts';
 
 const MIB = 1024 * 1024;

@@ -2,10 +2,10 @@
 
 import type { Backend } from '../../base/ports/backend.ts';
 import type { BackgroundFiles } from '../../base/ports/file-system.ts';
-import { checkSpaceAsync } from '../platform/disk-space.ts';
-import { NodeFileSystem } from '../platform/node-file-system.ts';
-import { backendSource } from '../snapshot/backend-source.ts';
-import { writeDatabaseAsync } from '../snapshot/write-database.ts';
+import { backendSource } from '../../member/state-transfer/backend-source.ts';
+import { writeDatabaseAsync } from '../../member/state-transfer/write-database.ts';
+import { checkSpaceAsync } from '../platform/files/disk-space.ts';
+import { NodeFileSystem } from '../platform/files/node-file-system.ts';
 
 export interface DatabaseTarget {
   /** Path of the file to create. */

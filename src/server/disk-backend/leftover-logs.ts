@@ -9,9 +9,9 @@ import { concatBytes, equalBytes, latin1, readU64Be } from '../../base/bytes.ts'
 import type { LogIndex } from '../../base/ids.ts';
 import { Bucket } from '../../base/ports/backend.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
+import type { LeftoverFiles } from '../../member/data-dir/newer-files.ts';
 import { MetaKey } from '../../mvcc/index.ts';
 import { Reader, WireError } from '../../pb/index.ts';
-import type { LeftoverFiles } from '../storage/newer-files.ts';
 import { recordsOf } from './level-files/log-records.ts';
 import { readPointer } from './state-dir-pointer.ts';
 

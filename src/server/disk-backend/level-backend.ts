@@ -24,7 +24,7 @@ import {
   type VisitRow,
 } from '../../base/ports/backend.ts';
 import { utf8Bytes } from '../../base/utf8.ts';
-import { BackendMeters } from '../meters/disk-meters.ts';
+import { BackendMeters } from '../../member/meters/disk-meters.ts';
 import { BatchChanges, BucketDigests, Digest } from './bucket-digests.ts';
 import {
   backendError,

@@ -7,15 +7,15 @@ import fs from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { BackendError } from '../../base/ports/backend.ts';
 import type { FileSystem } from '../../base/ports/file-system.ts';
-import { freeBytes } from '../platform/disk-space.ts';
-import { requirePackage } from '../platform/installed-files.ts';
-import { asFileError } from '../platform/node-file-system.ts';
+import { freeBytes } from '../platform/files/disk-space.ts';
+import { asFileError } from '../platform/files/node-file-system.ts';
 import {
   ScratchDirectory,
   ScratchError,
   temporaryDirectories,
-} from '../platform/scratch-directory.ts';
-import type { LockAddon } from '../platform/wal-lock.ts';
+} from '../platform/files/scratch-directory.ts';
+import type { LockAddon } from '../platform/files/wal-lock.ts';
+import { requirePackage } from '../platform/installed-files.ts';
 import { LevelBackend } from './level-backend.ts';
 import { lockedError, openError } from './level-errors.ts';
 import { currentManifest, fileName } from './level-files/manifest.ts';

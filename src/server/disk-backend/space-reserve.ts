@@ -4,9 +4,9 @@ import { randomBytes } from 'node:crypto';
 import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SerialQueue } from '../../base/serial-queue.ts';
-import { tryFallocateAsync } from '../platform/fallocate.ts';
-import { CAN_UNLINK_OPEN_FILES } from '../platform/file-rules.ts';
-import { FILE_MODE } from '../platform/node-file-system.ts';
+import { tryFallocateAsync } from '../platform/files/fallocate.ts';
+import { CAN_UNLINK_OPEN_FILES } from '../platform/files/file-rules.ts';
+import { FILE_MODE } from '../platform/files/node-file-system.ts';
 
 const RESERVE_BYTES: number = 8 * 1024 * 1024;
 

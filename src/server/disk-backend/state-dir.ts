@@ -12,7 +12,7 @@ import { assert, defined } from '../../base/assert.ts';
 import type { LogIndex } from '../../base/ids.ts';
 import { type Backend, BackendError } from '../../base/ports/backend.ts';
 import { FileError, type FileSystem } from '../../base/ports/file-system.ts';
-import type { KeptStates, ReadyState, StagedState } from '../snapshot/ports.ts';
+import type { KeptStates, ReadyState, StagedState } from '../../member/state-transfer/ports.ts';
 import { readPointer, readPointerAsync, writePointer } from './state-dir-pointer.ts';
 
 const FIRST_NUMBER = 1;

@@ -1,7 +1,7 @@
 /** `/livez` and `/readyz`: named checks. If one fails, the response lists all, as in etcd. */
 
+import type { Condition } from '../../member/runtime/health/conditions.ts';
 import { AlarmType } from '../../pb/index.ts';
-import type { Condition } from '../member/health/conditions.ts';
 import type { HealthProbe } from './health.ts';
 import { sendText } from './responses.ts';
 import type { Exchange } from './routes.ts';

@@ -2,13 +2,13 @@
 
 import type { ServerResponse } from 'node:http';
 import type { Logger } from '../../base/ports/logger.ts';
+import { measuredRange } from '../../member/api/kv.ts';
+import { rpcFailure, unexpectedFailure } from '../../member/api/rpc-errors.ts';
+import type { HealthMeters } from '../../member/meters/health-meters.ts';
+import { activeConditions, type HealthConditions } from '../../member/runtime/health/conditions.ts';
+import type { MemberView } from '../../member/runtime/member-view.ts';
 import { MvccError } from '../../mvcc/index.ts';
 import { type AlarmMember, AlarmType, RangeRequest } from '../../pb/index.ts';
-import { measuredRange } from '../api/kv.ts';
-import { rpcFailure, unexpectedFailure } from '../api/rpc-errors.ts';
-import { activeConditions, type HealthConditions } from '../member/health/conditions.ts';
-import type { MemberView } from '../member/member-view.ts';
-import type { HealthMeters } from '../meters/health-meters.ts';
 import { sendText } from './responses.ts';
 import type { Exchange } from './routes.ts';
 

@@ -1,7 +1,7 @@
 /** The pages for monitoring, on the client ports and on the ports of `--listen-metrics-urls`. */
 
 import type { RequestListener } from 'node:http';
-import { activeConditions } from '../member/health/conditions.ts';
+import { activeConditions } from '../../member/runtime/health/conditions.ts';
 import { type HealthProbe, serveHealth } from './health.ts';
 import { CHECKS, serveChecks } from './health-checks.ts';
 import { type MetricsSource, serveMetrics } from './metrics.ts';

@@ -1,6 +1,6 @@
 /** HTTP responses shared by the client port, peer port and proxies, in Go's `net/http` format. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { ETCD_VERSION } from '../cluster/release.ts';
+import { ETCD_VERSION } from '../../member/cluster/release.ts';
 
 /** Sends plain text with the headers of Go's `http.Error`. No newline is appended to `body`. */
 export function sendText(response: ServerResponse, status: number, body: string): void {

@@ -1,7 +1,7 @@
 /** Logs why v2 clients fail on a member without `--enable-v2`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import type { Logger } from '../../../base/ports/logger.ts';
-import { sendText } from '../responses.ts';
+import type { Logger } from '../../base/ports/logger.ts';
+import { sendText } from './responses.ts';
 
 export class V2DisabledHandler {
   readonly #logger: Logger;

@@ -1,6 +1,6 @@
 /** Disk metrics of the WAL, snapshots and backend: `etcd_disk_*`, `etcd_snap_*`. */
 import type { Histogram } from '../../base/histogram.ts';
-import type { BackendMeters, WalMeters } from '../meters/disk-meters.ts';
+import type { BackendMeters, WalMeters } from '../../member/meters/disk-meters.ts';
 import {
   counter,
   gauge,

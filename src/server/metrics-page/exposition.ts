@@ -2,7 +2,7 @@
  * Renders the Prometheus text format, version 0.0.4. Rendering blocks requests, and a general
  * library takes several times as long for the page's 2,000 lines.
  */
-import type { Labels } from '../meters/labelled-histogram.ts';
+import type { Labels } from '../../member/meters/labelled-histogram.ts';
 import type { HistogramSeries, NumberSeries, Series, SummarySeries } from './series.ts';
 
 /** The text for all series that have a value now, in the given order. */

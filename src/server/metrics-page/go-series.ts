@@ -7,7 +7,7 @@ import { availableParallelism } from 'node:os';
 import { PerformanceObserver } from 'node:perf_hooks';
 import { getHeapStatistics, type HeapInfo } from 'node:v8';
 import { buildFacts } from '../platform/build-facts.ts';
-import { heapGrowthPercent } from '../platform/heap-growth.ts';
+import { heapGrowthPercent } from '../platform/memory/heap-growth.ts';
 import type { ProcessFacts } from '../platform/process-facts.ts';
 import { gauge, infoGauge, type Series, type SeriesGroup, type SummarySeries } from './series.ts';
 

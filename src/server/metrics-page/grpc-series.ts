@@ -5,9 +5,9 @@ import {
   type ServiceTable,
   StatusCode,
 } from '../../grpc/index.ts';
+import type { CallKind, ClientRequests } from '../../member/api/client-requests.ts';
+import type { Labels } from '../../member/meters/labelled-histogram.ts';
 import { type MethodDescriptor, SERVICES } from '../../pb/index.ts';
-import type { CallKind, ClientRequests } from '../api/client-requests.ts';
-import type { Labels } from '../meters/labelled-histogram.ts';
 import { counter, type NumberSeries, type Sample, type SeriesGroup } from './series.ts';
 
 const CODES: readonly string[] = Object.keys(StatusCode);

@@ -1,8 +1,8 @@
 /** Assembles a member's `/metrics` page. */
 import type { CallCounters, ServiceTable } from '../../grpc/index.ts';
-import type { ClientRequests } from '../api/client-requests.ts';
-import type { GatedFeature } from '../config/feature-gates.ts';
-import type { Member } from '../member/member.ts';
+import type { ClientRequests } from '../../member/api/client-requests.ts';
+import type { GatedFeature } from '../../member/config/feature-gates.ts';
+import type { Member } from '../../member/runtime/member.ts';
 import { type DiskMeters, diskSeries, rollbackSizeSeries, scrubSeries } from './disk-series.ts';
 import { goSeries } from './go-series.ts';
 import { clientRequestSeries, grpcSeries } from './grpc-series.ts';

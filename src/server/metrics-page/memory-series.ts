@@ -1,6 +1,6 @@
 /** The memory budget, its shares, and how much of them is in use: `etcd_ts_memory_*`. */
-import { currentShares, type MemoryPlan, namedShares } from '../config/memory-plan.ts';
-import type { Member } from '../member/member.ts';
+import { currentShares, type MemoryPlan, namedShares } from '../../member/config/memory-plan.ts';
+import type { Member } from '../../member/runtime/member.ts';
 import { gauge, type NumberSeries, type SeriesGroup } from './series.ts';
 
 export function memorySeries(

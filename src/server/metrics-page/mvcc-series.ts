@@ -1,8 +1,9 @@
 /**
  * Metrics of the store, watchers, leases and auth: `etcd_mvcc_*` and most of `etcd_debugging_*`.
  */
+
+import type { Member } from '../../member/runtime/member.ts';
 import type { WatchCounts } from '../../mvcc/index.ts';
-import type { Member } from '../member/member.ts';
 import { counter, gauge, histogram, type Series, type SeriesGroup } from './series.ts';
 
 /** The parts of a member that these series read. */

@@ -1,8 +1,8 @@
 /** Metrics of peers and peer traffic: `etcd_network_*`. */
 import type { Histogram } from '../../base/histogram.ts';
 import type { MemberId } from '../../base/ids.ts';
-import { hexId } from '../cluster/member.ts';
-import type { Labels } from '../meters/labelled-histogram.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import type { Labels } from '../../member/meters/labelled-histogram.ts';
 import type { PeerCounters, SnapshotCounters } from '../peer/peer-meters.ts';
 import type { HistogramSeries, NumberSeries, Series, SeriesGroup } from './series.ts';
 

@@ -6,7 +6,7 @@ import {
   type RecordableHistogram,
 } from 'node:perf_hooks';
 import { getHeapStatistics } from 'node:v8';
-import { PRODUCT_VERSION } from '../cluster/release.ts';
+import { PRODUCT_VERSION } from '../../member/cluster/release.ts';
 import {
   cpuSeconds,
   type ProcessFacts,

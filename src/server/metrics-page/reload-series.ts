@@ -1,5 +1,5 @@
 /** The metrics of the settings that can change at run time: rate limits and reloads. */
-import type { RateLimiter } from '../api/rate-limit/rate-limiter.ts';
+import type { RateLimiter } from '../../member/api/rate-limit/rate-limiter.ts';
 import { counterByLabel, gauge, type Series } from './series.ts';
 
 export function limitSeries(limits: RateLimiter): Series {

@@ -1,6 +1,6 @@
 /** Types and constructors for metrics whose values are read at scrape time. */
 import type { Histogram } from '../../base/histogram.ts';
-import type { LabelledHistogram, Labels } from '../meters/labelled-histogram.ts';
+import type { LabelledHistogram, Labels } from '../../member/meters/labelled-histogram.ts';
 
 /** One labelled value of a metric. */
 export interface Sample {

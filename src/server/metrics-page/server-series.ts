@@ -1,16 +1,17 @@
 /** Metrics of a member's role, proposals, reads and alarms: `etcd_server_*`. */
+
+import { alarmName } from '../../member/api/maintenance.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import { minorText } from '../../member/cluster/versions.ts';
+import type { GatedFeature } from '../../member/config/feature-gates.ts';
+import type { HealthCheckCounts, HealthMeters } from '../../member/meters/health-meters.ts';
+import type { LabelledHistogram } from '../../member/meters/labelled-histogram.ts';
+import type { WatchMeters } from '../../member/meters/watch-meters.ts';
+import { CONDITION_NAMES } from '../../member/runtime/health/conditions.ts';
+import { TROUBLE_KINDS } from '../../member/runtime/health/self-check.ts';
+import { PRIORITY_STATES } from '../../member/runtime/leadership/leader-priority.ts';
+import type { Member } from '../../member/runtime/member.ts';
 import { AlarmType } from '../../pb/index.ts';
-import { alarmName } from '../api/maintenance.ts';
-import { hexId } from '../cluster/member.ts';
-import { minorText } from '../cluster/versions.ts';
-import type { GatedFeature } from '../config/feature-gates.ts';
-import { CONDITION_NAMES } from '../member/health/conditions.ts';
-import { TROUBLE_KINDS } from '../member/health/self-check.ts';
-import { PRIORITY_STATES } from '../member/leadership/leader-priority.ts';
-import type { Member } from '../member/member.ts';
-import type { HealthCheckCounts, HealthMeters } from '../meters/health-meters.ts';
-import type { LabelledHistogram } from '../meters/labelled-histogram.ts';
-import type { WatchMeters } from '../meters/watch-meters.ts';
 import { buildFacts } from '../platform/build-facts.ts';
 import {
   counter,

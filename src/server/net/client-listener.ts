@@ -9,7 +9,7 @@ import type { TLSSocket } from 'node:tls';
 import { assert, defined } from '../../base/assert.ts';
 import type { Logger } from '../../base/ports/logger.ts';
 import { type Timer } from '../../base/ports/scheduler.ts';
-import type { ListenPoint, Traffic } from '../config/listen-points.ts';
+import type { ListenPoint, Traffic } from '../../member/config/listen-points.ts';
 import { socketTimeout } from '../platform/real-ports.ts';
 import { type ConnectionOrigin, remoteAddress, setOrigin } from './connection-origin.ts';
 import type { CallerKind } from './file-reserve.ts';

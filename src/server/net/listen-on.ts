@@ -4,7 +4,7 @@ import { rmSync, statSync } from 'node:fs';
 import { createServer, type ListenOptions, type Server, type Socket } from 'node:net';
 import { CodedError } from '../../base/coded-error.ts';
 import type { Logger } from '../../base/ports/logger.ts';
-import type { MemberUrl, UnixUrl } from '../config/member-url.ts';
+import type { MemberUrl, UnixUrl } from '../../member/config/member-url.ts';
 import { SOCKET_PATH_BYTES_MAX, TCP_KEEPALIVE_MS } from '../platform/dialling.ts';
 import { readProcessFacts } from '../platform/process-facts.ts';
 import { realClock } from '../platform/real-ports.ts';

@@ -13,10 +13,15 @@ import {
   type ServiceTable,
 } from '../../grpc/index.ts';
 import { MemoryBudget } from '../../http2/index.ts';
-import type { Config } from '../config/config.ts';
-import { isSecure, type ListenPoint, listenPoints, type Traffic } from '../config/listen-points.ts';
-import type { MemberUrl } from '../config/member-url.ts';
-import type { CertificateFiles } from '../config/tls-config.ts';
+import type { Config } from '../../member/config/config.ts';
+import {
+  isSecure,
+  type ListenPoint,
+  listenPoints,
+  type Traffic,
+} from '../../member/config/listen-points.ts';
+import type { MemberUrl } from '../../member/config/member-url.ts';
+import type { CertificateFiles } from '../../member/config/tls/tls-config.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { nodeGzip } from '../platform/node-gzip.ts';
 import { realClock, realScheduler } from '../platform/real-ports.ts';

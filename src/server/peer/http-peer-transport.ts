@@ -10,10 +10,10 @@ import type {
   SnapshotExchange,
 } from '../../base/ports/peer-transport.ts';
 import type { Scheduler } from '../../base/ports/scheduler.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import { ConfigError } from '../../member/config/errors.ts';
+import type { MemberUrl } from '../../member/config/member-url.ts';
 import { type Message, MessageType } from '../../pb/index.ts';
-import { hexId } from '../cluster/member.ts';
-import { ConfigError } from '../config/errors.ts';
-import type { MemberUrl } from '../config/member-url.ts';
 import { DeferredEvents } from './deferred-events.ts';
 import { PeerClient, type PeerClientOptions } from './dial/peer-client.ts';
 import { parsePeerUrls } from './dial/url-picker.ts';

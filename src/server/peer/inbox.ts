@@ -2,8 +2,8 @@
 
 import type { BoundedLog } from '../../base/bounded-log.ts';
 import type { MemberId } from '../../base/ids.ts';
+import { hexId } from '../../member/cluster/member.ts';
 import type { Message } from '../../pb/index.ts';
-import { hexId } from '../cluster/member.ts';
 
 export interface InboxPorts {
   readonly boundedLog: BoundedLog;

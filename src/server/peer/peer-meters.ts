@@ -1,7 +1,7 @@
 /** Per-peer traffic counters. `metrics/peer-series.ts` exports them as `etcd_network_*`. */
 import { exponentialBounds, Histogram } from '../../base/histogram.ts';
 import type { MemberId } from '../../base/ids.ts';
-import { hexId } from '../cluster/member.ts';
+import { hexId } from '../../member/cluster/member.ts';
 
 const ROUND_TRIP_BOUNDS = exponentialBounds(0.0001, 2, 16);
 const SNAPSHOT_BOUNDS = exponentialBounds(0.1, 2, 10);

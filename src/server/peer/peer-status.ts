@@ -4,7 +4,7 @@ import type { BoundedLog } from '../../base/bounded-log.ts';
 import type { MemberId } from '../../base/ids.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { Logger } from '../../base/ports/logger.ts';
-import { hexId } from '../cluster/member.ts';
+import { hexId } from '../../member/cluster/member.ts';
 import type { PeerCounters } from './peer-meters.ts';
 import { STREAM_KINDS } from './wire/stream-codec.ts';
 

@@ -1,8 +1,8 @@
 /** The connections to one other member, and the choice of a connection for each message. */
 import type { MemberId } from '../../base/ids.ts';
+import { hexId } from '../../member/cluster/member.ts';
+import type { MemberUrl } from '../../member/config/member-url.ts';
 import { type Message, MessageType } from '../../pb/index.ts';
-import { hexId } from '../cluster/member.ts';
-import type { MemberUrl } from '../config/member-url.ts';
 import { Pipeline } from './dial/pipeline.ts';
 import { Prober } from './dial/prober.ts';
 import { SnapshotSender } from './dial/snapshot-sender.ts';

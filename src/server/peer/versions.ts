@@ -2,8 +2,8 @@
  * Version compatibility between peers. Each request carries the sender's version and the minimum
  * cluster version that it supports. Only major and minor are compared.
  */
-import { ETCD_VERSION } from '../cluster/release.ts';
-import { compareVersions, parseVersion, type Version } from '../cluster/versions.ts';
+import { ETCD_VERSION } from '../../member/cluster/release.ts';
+import { compareVersions, parseVersion, type Version } from '../../member/cluster/versions.ts';
 
 /** The minimum cluster version that this release supports. */
 export const PEER_CLUSTER_VERSION_MIN = '3.0.0';

@@ -1,6 +1,6 @@
 /** Version and platform information for `--version`, the log and the metrics, in etcd's format. */
 import { arch, platform, version } from 'node:process';
-import { ETCD_VERSION, PRODUCT_VERSION } from '../cluster/release.ts';
+import { ETCD_VERSION, PRODUCT_VERSION } from '../../member/cluster/release.ts';
 
 /** Maps `process.arch` to GOARCH where the two differ. */
 const GO_ARCH: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };

@@ -1,7 +1,7 @@
 /** Socket options for all outgoing TCP connections. */
 import type { Socket } from 'node:net';
 import { messageOf } from '../../base/error-text.ts';
-import { sharedLookup } from './shared-lookup.ts';
+import { sharedLookup } from './dns/shared-lookup.ts';
 
 /**
  * Idle time before the first TCP keepalive probe, as on etcd's listeners. The probes keep idle

@@ -1,13 +1,13 @@
 /** The settings that can be reloaded at run time, and the files that they refer to. */
 import { readFile } from 'node:fs/promises';
 import { messageOf } from '../../base/error-text.ts';
-import type { SignedTokens } from '../authn/signed-tokens.ts';
-import { openSignedTokens } from '../authn/web-tokens.ts';
-import type { Config } from '../config/config.ts';
-import { ConfigError } from '../config/errors.ts';
-import { FLAG_NAMES, type FlagName } from '../config/flag-table.ts';
-import { type LimitRule, readLimits } from '../config/limits-file.ts';
-import type { RunInvocation } from '../config/load-config.ts';
+import type { SignedTokens } from '../../member/authn/signed-tokens.ts';
+import { openSignedTokens } from '../../member/authn/web-tokens.ts';
+import type { Config } from '../../member/config/config.ts';
+import { ConfigError } from '../../member/config/errors.ts';
+import { FLAG_NAMES, type FlagName } from '../../member/config/flag-table.ts';
+import { type LimitRule, readLimits } from '../../member/config/limits-file.ts';
+import type { RunInvocation } from '../../member/config/load-config.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { realClock } from '../platform/real-ports.ts';
 

@@ -6,10 +6,10 @@
 
 import type { Timer } from '../../base/ports/scheduler.ts';
 import { SerialQueue } from '../../base/serial-queue.ts';
-import { ConfigError } from '../config/errors.ts';
-import type { Invocation, RunInvocation } from '../config/load-config.ts';
-import type { ReloadMeters } from '../metrics/reload-series.ts';
-import { stampOf } from '../platform/file-stamp.ts';
+import { ConfigError } from '../../member/config/errors.ts';
+import type { Invocation, RunInvocation } from '../../member/config/load-config.ts';
+import type { ReloadMeters } from '../metrics-page/reload-series.ts';
+import { stampOf } from '../platform/files/file-stamp.ts';
 import type { NamedLogger } from '../platform/logging/logger.ts';
 import { realScheduler } from '../platform/real-ports.ts';
 import {

@@ -5,6 +5,8 @@
 import { goDurationText } from '../../base/go-duration.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import { type Call, type CallRecorder, type EndedCall, RpcError } from '../../grpc/index.ts';
+import { decoded } from '../../member/api/decoded-request.ts';
+import type { StreamAudit } from '../../member/api/open-calls.ts';
 import {
   KVService,
   type MessageCodec,
@@ -16,8 +18,6 @@ import {
   WatchCreateRequest,
   WatchService,
 } from '../../pb/index.ts';
-import { decoded } from '../api/decoded-request.ts';
-import type { StreamAudit } from '../api/open-calls.ts';
 
 export interface AuditPorts {
   readonly clock: Pick<Clock, 'wallMs'>;

@@ -1,6 +1,6 @@
 /** Records the latency of client reads, including waits. Writes are measured on their own path. */
 import type { CallRecorder } from '../../grpc/index.ts';
-import type { RequestMeters } from '../meters/request-meters.ts';
+import type { RequestMeters } from '../../member/meters/request-meters.ts';
 
 const MEASURED = { range: 'range', txn: 'readonlyTxn' } as const;
 

@@ -4,10 +4,10 @@
  */
 import type { Logger } from '../../base/ports/logger.ts';
 import type { CallRecorder } from '../../grpc/index.ts';
-import type { StreamAudit } from '../api/open-calls.ts';
-import type { Config } from '../config/config.ts';
-import type { TracingConfig } from '../config/tracing-config.ts';
-import type { MemberMeters } from '../meters/member-meters.ts';
+import type { StreamAudit } from '../../member/api/open-calls.ts';
+import type { Config } from '../../member/config/config.ts';
+import type { TracingConfig } from '../../member/config/tracing-config.ts';
+import type { MemberMeters } from '../../member/meters/member-meters.ts';
 import { logTimers } from '../platform/logging/last-lines.ts';
 import { realClock, realRandom, realScheduler } from '../platform/real-ports.ts';
 import { sendTraces } from '../platform/trace-collector.ts';

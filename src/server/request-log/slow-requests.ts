@@ -11,10 +11,10 @@ import { goDurationText } from '../../base/go-duration.ts';
 import type { Clock } from '../../base/ports/clock.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import { type CallRecorder, type EndedCall, RpcError } from '../../grpc/index.ts';
+import { decoded } from '../../member/api/decoded-request.ts';
+import type { SlowCall, SlowCalls } from '../../member/meters/slow-calls.ts';
+import { type SlowApplyTexts, warnOfSlowApply } from '../../member/runtime/node/slow-applies.ts';
 import { KVService, type MessageCodec, messageText, type TxnResponse } from '../../pb/index.ts';
-import { decoded } from '../api/decoded-request.ts';
-import { type SlowApplyTexts, warnOfSlowApply } from '../member/node/slow-applies.ts';
-import type { SlowCall, SlowCalls } from '../meters/slow-calls.ts';
 import { zapTime } from '../platform/logging/zap-time.ts';
 import { requestText } from './audit-log.ts';
 

@@ -12,7 +12,7 @@ import {
   StatusCode,
   type StatusCodeName,
 } from '../../grpc/index.ts';
-import type { TracingConfig } from '../config/tracing-config.ts';
+import type { TracingConfig } from '../../member/config/tracing-config.ts';
 import { type Attributes, encodeSpans, type Span } from './otlp.ts';
 
 /** Limit for queued spans; further spans are dropped. */

@@ -5,11 +5,11 @@
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SharedMessages } from '../../grpc/index.ts';
-import type { Config } from '../config/config.ts';
-import type { Member } from '../member/member.ts';
-import { counter, type SeriesGroup } from '../metrics/series.ts';
+import type { Config } from '../../member/config/config.ts';
+import type { Member } from '../../member/runtime/member.ts';
+import { counter, type SeriesGroup } from '../metrics-page/series.ts';
 import type { ClientPortFacts, ClientThreads } from '../net/member-listeners.ts';
-import { presizeYoungGenerations } from '../platform/young-generation.ts';
+import { presizeYoungGenerations } from '../platform/memory/young-generation.ts';
 import { ConnectionThread, type ConnectionThreadPorts } from './connection-thread.ts';
 import { canPassSockets } from './socket-passing.ts';
 import { threadsFor, usableCores } from './thread-count.ts';

@@ -1,7 +1,7 @@
 /** Chooses the number of connection threads for `--connection-threads=auto`. */
 import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { cgroupCpus, type ReadText } from '../config/cgroup-limits.ts';
+import { cgroupCpus, type ReadText } from '../../member/config/cgroup-limits.ts';
 
 /** Upper limit for `auto`, however many CPUs there are. */
 export const AUTO_THREADS_MAX = 8;

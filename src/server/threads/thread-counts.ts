@@ -4,11 +4,11 @@
  * its own.
  */
 import type { CallCounters, CallCounts } from '../../grpc/index.ts';
-import type { ClientRequests } from '../api/client-requests.ts';
-import type { RangeCounts } from '../meters/apply-meters.ts';
-import type { DurationCounts } from '../meters/durations.ts';
-import type { MemberMeters } from '../meters/member-meters.ts';
-import type { SlowCall } from '../meters/slow-calls.ts';
+import type { ClientRequests } from '../../member/api/client-requests.ts';
+import type { RangeCounts } from '../../member/meters/apply-meters.ts';
+import type { DurationCounts } from '../../member/meters/durations.ts';
+import type { MemberMeters } from '../../member/meters/member-meters.ts';
+import type { SlowCall } from '../../member/meters/slow-calls.ts';
 
 /** The meters that every thread, the main thread included, has an instance of. */
 export interface CallMeters {

@@ -6,11 +6,11 @@ import type { MessagePort } from 'node:worker_threads';
 import type { Chunks } from '../../base/chunks.ts';
 import type { LogFields, Logger } from '../../base/ports/logger.ts';
 import type { RelayPlan } from '../../grpc/index.ts';
-import type { Config } from '../config/config.ts';
-import type { CertificateFiles } from '../config/tls-config.ts';
-import type { SharedMember } from '../member/state/thread-mirror.ts';
+import type { Config } from '../../member/config/config.ts';
+import type { CertificateFiles } from '../../member/config/tls/tls-config.ts';
+import type { SharedMember } from '../../member/runtime/state/thread-mirror.ts';
 import type { ConnectionOrigin } from '../net/connection-origin.ts';
-import { transferAll, transferList } from '../platform/transfer-list.ts';
+import { transferAll, transferList } from '../platform/workers/transfer-list.ts';
 import type { HandoffSocket } from './socket-passing.ts';
 import type { ThreadCounts } from './thread-counts.ts';
 

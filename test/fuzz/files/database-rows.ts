@@ -7,7 +7,7 @@ import {
   latin1,
 } from '../../../src/base/bytes.ts';
 import { BboltFile, BboltWriter, bytesSource, encodeMetaPages } from '../../../src/bbolt/index.ts';
-import { allRows, bucketOf } from '../../support/bbolt/bbolt-files.ts';
+import { allRows, bucketOf } from '../../support/core/bbolt/bbolt-files.ts';
 import type { Part } from './mutate-parts.ts';
 
 const KEY_BYTES_MAX = 32_768;

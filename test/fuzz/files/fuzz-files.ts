@@ -2,9 +2,9 @@
 import { getHeapStatistics } from 'node:v8';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
 import { BboltFile, bytesSource } from '../../../src/bbolt/index.ts';
+import { FACT_KEYS, readFacts } from '../../../src/member/state-transfer/snapshot-facts.ts';
 import type { SnapshotMetadata } from '../../../src/pb/index.ts';
 import { ConfState } from '../../../src/pb/index.ts';
-import { FACT_KEYS, readFacts } from '../../../src/server/snapshot/snapshot-facts.ts';
 import { type DataFiles, databaseOf, pathsIn, type Seed } from './data-files.ts';
 import { drawCase, type FileCase, spoiltFiles } from './file-case.ts';
 import { expect } from './file-finding.ts';

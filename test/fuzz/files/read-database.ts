@@ -1,7 +1,7 @@
 /** Reads all of a database, in every way that there is, and compares. */
 import { compareBytes, equalBytes } from '../../../src/base/bytes.ts';
 import { type BboltBucket, BboltFile, bytesSource } from '../../../src/bbolt/index.ts';
-import { allRows, CountedSource, checked } from '../../support/bbolt/bbolt-files.ts';
+import { allRows, CountedSource, checked } from '../../support/core/bbolt/bbolt-files.ts';
 import { type DataFiles, databaseOf } from './data-files.ts';
 import { expect, refusalOf } from './file-finding.ts';
 

@@ -2,15 +2,15 @@
 
 import { equalBytes } from '../../../src/base/bytes.ts';
 import type { FileSystem } from '../../../src/base/ports/file-system.ts';
-import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
-import { withDatabase } from '../../../src/server/offline/open-data-dir.ts';
+import { withDatabase } from '../../../src/etcdutl/offline/open-data-dir.ts';
 import {
   type RestoreOptions,
   restoreSnapshot,
-} from '../../../src/server/offline/restore-snapshot.ts';
-import { checkPages, snapshotStatus } from '../../../src/server/offline/snapshot-status.ts';
+} from '../../../src/etcdutl/offline/restore-snapshot.ts';
+import { checkPages, snapshotStatus } from '../../../src/etcdutl/offline/snapshot-status.ts';
+import { parseMemberUrl } from '../../../src/member/config/member-url.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import { START_PORTS } from '../../support/server/start-ports.ts';
 import { type DataFiles, databaseOf } from './data-files.ts';
 import { expect, refusalOf } from './file-finding.ts';

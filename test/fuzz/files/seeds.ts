@@ -8,9 +8,9 @@ import { gunzipSync } from 'node:zlib';
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { encodeBatch } from '../../../src/wal/index.ts';
 import { SnapshotFiles } from '../../../src/wal/snapshot-files.ts';
-import { numberedRows, streamed } from '../../support/bbolt/bbolt-files.ts';
-import { golden } from '../../support/bbolt/golden.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { numberedRows, streamed } from '../../support/core/bbolt/bbolt-files.ts';
+import { golden } from '../../support/core/bbolt/golden.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import {
   create,
   entries,

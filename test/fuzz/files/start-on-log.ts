@@ -1,13 +1,13 @@
 /** Opens a log as a start does: snapshots, records, and what joins them to the state. */
 import { EMPTY_BYTES, latin1 } from '../../../src/base/bytes.ts';
 import { crc32c } from '../../../src/base/crc32c.ts';
+import { type OpenedStorage, openStorage } from '../../../src/member/data-dir/open-storage.ts';
 import { WriteBuffer } from '../../../src/mvcc/index.ts';
-import { type OpenedStorage, openStorage } from '../../../src/server/storage/open-storage.ts';
 import { encodeBatch } from '../../../src/wal/index.ts';
 import { WalWriter } from '../../../src/wal/wal-writer.ts';
 import { MemoryBackend, MemoryBackendDisk } from '../../sim/memory-backend.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import { START_PORTS } from '../../support/server/start-ports.ts';
 import { entry } from '../../support/wal-fixture.ts';
 import { contentOf, type DataFiles, pathsIn, replaced, type Seed } from './data-files.ts';

@@ -1,9 +1,9 @@
 /** Takes a database in as a member does that of its leader, down to the state in memory. */
 
+import { receiveSnapshot } from '../../../src/member/state-transfer/receive-snapshot.ts';
+import { ReceivedSnapshots } from '../../../src/member/state-transfer/received-snapshots.ts';
+import { stageSnapshot } from '../../../src/member/state-transfer/stage-snapshot.ts';
 import type { SnapshotMetadata } from '../../../src/pb/index.ts';
-import { receiveSnapshot } from '../../../src/server/snapshot/receive-snapshot.ts';
-import { ReceivedSnapshots } from '../../../src/server/snapshot/received-snapshots.ts';
-import { stageSnapshot } from '../../../src/server/snapshot/stage-snapshot.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import { SimDisks } from '../../sim/sim-disks.ts';
 import { inParts, memoryGrowingFiles, noPause } from '../../support/server/snapshots.ts';

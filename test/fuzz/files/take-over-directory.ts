@@ -1,9 +1,9 @@
 /** Starts on what a real etcd has left: database, log and snapshots together. */
 import { latin1 } from '../../../src/base/bytes.ts';
-import { type OpenedStorage, openStorage } from '../../../src/server/storage/open-storage.ts';
+import { type OpenedStorage, openStorage } from '../../../src/member/data-dir/open-storage.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import { SimDisks } from '../../sim/sim-disks.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import { START_PORTS } from '../../support/server/start-ports.ts';
 import { contentOf, DATABASE, type DataFiles, pathsIn } from './data-files.ts';
 import { expect, refusalOf } from './file-finding.ts';

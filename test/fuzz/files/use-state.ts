@@ -2,11 +2,11 @@
 
 import { NO_TOKENS } from '../../../src/auth/index.ts';
 import { runSteps } from '../../../src/base/steps.ts';
+import type { OpenState } from '../../../src/member/data-dir/recover-state.ts';
+import { restoreStateData } from '../../../src/member/runtime/state/state-data.ts';
 import { WatchHub } from '../../../src/mvcc/index.ts';
 import { DeleteRangeRequest, PutRequest, RangeRequest } from '../../../src/pb/index.ts';
-import { restoreStateData } from '../../../src/server/member/state/state-data.ts';
-import type { OpenState } from '../../../src/server/storage/recover-state.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import { noPause } from '../../support/server/snapshots.ts';
 import { expect } from './file-finding.ts';
 

@@ -1,6 +1,6 @@
 /** Client streams that stay open until the test closes them, and so outlast their tokens. */
 import type { ClientDuplexStream } from '@grpc/grpc-js';
-import { decodeResponse, encodeRequest, type Fields } from '../../support/grpc-client.ts';
+import { decodeResponse, encodeRequest, type Fields } from '../../support/clients/grpc-client.ts';
 import type { Session } from './session.ts';
 import { PROGRESS_REQUEST, WATCH, type Watcher } from './watcher.ts';
 

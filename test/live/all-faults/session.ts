@@ -7,7 +7,7 @@ import {
   type Fields,
   type GrpcClient,
   grpcClient,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
 
 export const ROOT = { name: 'root', password: 'history' };
 /** Shorter than a fault, so that a paused or isolated member has recent requests when it returns. */

@@ -1,12 +1,12 @@
 /** A cluster whose members each have a network namespace. The first has a device that can hang. */
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
-import type { Fields } from '../../support/grpc-client.ts';
-import { HangingDevice, hangingDeviceSkipReason } from '../../support/hanging-device.ts';
+import type { Fields } from '../../support/clients/grpc-client.ts';
+import { HangingDevice, hangingDeviceSkipReason } from '../../support/faults/hanging-device.ts';
+import { networkSkipReason, SwitchedNetwork } from '../../support/faults/switched-network.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { type MemberOptions, MemberProcess, type Place } from '../../support/processes.ts';
 import { ProxyProcess } from '../../support/proxy/proxy-process.ts';
-import { networkSkipReason, SwitchedNetwork } from '../../support/switched-network.ts';
 import { until } from '../../support/until.ts';
 import { ignoreCallError, ROOT, Session, SLOW_CALL_MS_MAX } from './session.ts';
 

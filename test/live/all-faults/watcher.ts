@@ -1,7 +1,7 @@
 /** A client that watches a range for some seconds at a time, and resumes on a new connection. */
 import type { Span } from '../../sim/check/history.ts';
 import type { WatchResponse, WatchSession } from '../../sim/check/watch-history.ts';
-import { decodeResponse, encodeRequest, type Fields } from '../../support/grpc-client.ts';
+import { decodeResponse, encodeRequest, type Fields } from '../../support/clients/grpc-client.ts';
 import type { Recording } from './recording.ts';
 import { type Session, SLOW_CALL_MS_MAX } from './session.ts';
 import { spanFields } from './wire.ts';

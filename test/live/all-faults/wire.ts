@@ -11,7 +11,7 @@ import type {
 } from '../../sim/check/history.ts';
 import { isOneKey } from '../../sim/check/span.ts';
 import type { WatchEvent, WatchResponse } from '../../sim/check/watch-history.ts';
-import type { Fields } from '../../support/grpc-client.ts';
+import type { Fields } from '../../support/clients/grpc-client.ts';
 import { decodeValue, encodeValue } from './values.ts';
 
 export const METHODS: Readonly<Record<Request['kind'], string>> = {

@@ -8,10 +8,10 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { AuthSide } from '../../support/auth/auth-side.ts';
-import { auth, passwordOf, type Step } from '../../support/auth/auth-workload.ts';
-import type { UserStream } from '../../support/auth/user-stream.ts';
-import type { Fields } from '../../support/grpc-client.ts';
+import type { Fields } from '../../support/clients/grpc-client.ts';
+import { AuthSide } from '../../support/core/auth/auth-side.ts';
+import { auth, passwordOf, type Step } from '../../support/core/auth/auth-workload.ts';
+import type { UserStream } from '../../support/core/auth/user-stream.ts';
 import { etcdLine, freePort, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 

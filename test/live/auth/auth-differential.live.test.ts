@@ -7,9 +7,14 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { AuthSide } from '../../support/auth/auth-side.ts';
-import { AuthWorkload, auth, passwordOf, type Step } from '../../support/auth/auth-workload.ts';
-import { storedAuth } from '../../support/auth/stored-auth.ts';
+import { AuthSide } from '../../support/core/auth/auth-side.ts';
+import {
+  AuthWorkload,
+  auth,
+  passwordOf,
+  type Step,
+} from '../../support/core/auth/auth-workload.ts';
+import { storedAuth } from '../../support/core/auth/stored-auth.ts';
 import { etcdLine, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_261_121);

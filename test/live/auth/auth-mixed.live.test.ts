@@ -9,10 +9,15 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Metadata } from '@grpc/grpc-js';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { AuthWorkload, auth, passwordOf, type Step } from '../../support/auth/auth-workload.ts';
-import { storedAuth } from '../../support/auth/stored-auth.ts';
-import { TokenKeys } from '../../support/auth/token-keys.ts';
-import { type CallError, call, type Fields } from '../../support/grpc-client.ts';
+import { type CallError, call, type Fields } from '../../support/clients/grpc-client.ts';
+import {
+  AuthWorkload,
+  auth,
+  passwordOf,
+  type Step,
+} from '../../support/core/auth/auth-workload.ts';
+import { storedAuth } from '../../support/core/auth/stored-auth.ts';
+import { TokenKeys } from '../../support/core/auth/token-keys.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { ETCDCTL_TIMEOUTS, liveSkipReason, type MemberProcess } from '../../support/processes.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { markName, seriesName } from '../../../src/server/backup/catalog.ts';
-import { KV } from '../../support/grpc-client.ts';
+import { markName, seriesName } from '../../../src/features/backup/catalog.ts';
+import { KV } from '../../support/clients/grpc-client.ts';
 import {
   liveSkipReason,
   MemberProcess,

@@ -6,7 +6,14 @@ import { randomBytes, randomInt } from 'node:crypto';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, type Fields, type GrpcClient, grpcClient, KV } from '../../support/grpc-client.ts';
+import {
+  call,
+  type Fields,
+  type GrpcClient,
+  grpcClient,
+  KV,
+} from '../../support/clients/grpc-client.ts';
+import { S3Server, s3SkipReason } from '../../support/fakes/s3-server.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import {
   liveSkipReason,
@@ -15,7 +22,6 @@ import {
   run,
   temporaryFolder,
 } from '../../support/processes.ts';
-import { S3Server, s3SkipReason } from '../../support/s3-server.ts';
 import { clusterWith, comes, ctl, page, utl } from '../../support/self-healing.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
 

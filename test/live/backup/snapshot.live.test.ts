@@ -17,15 +17,15 @@ import {
   type ServiceError,
   status,
 } from '@grpc/grpc-js';
-import { PackedBackend } from '../../../src/server/backend/rows/packed-backend.ts';
-import { openStateDir, stageState } from '../../../src/server/backend/state-dir.ts';
-import { growingFiles } from '../../../src/server/platform/growing-file.ts';
-import { NodeFileSystem } from '../../../src/server/platform/node-file-system.ts';
-import { BackendSnapshot } from '../../../src/server/snapshot/backend-snapshot.ts';
-import { receiveSnapshot } from '../../../src/server/snapshot/receive-snapshot.ts';
-import { ReceivedSnapshots } from '../../../src/server/snapshot/received-snapshots.ts';
-import { placeOf } from '../../../src/server/snapshot/snapshot-facts.ts';
-import { stageSnapshot } from '../../../src/server/snapshot/stage-snapshot.ts';
+import { BackendSnapshot } from '../../../src/member/state-transfer/backend-snapshot.ts';
+import { receiveSnapshot } from '../../../src/member/state-transfer/receive-snapshot.ts';
+import { ReceivedSnapshots } from '../../../src/member/state-transfer/received-snapshots.ts';
+import { placeOf } from '../../../src/member/state-transfer/snapshot-facts.ts';
+import { stageSnapshot } from '../../../src/member/state-transfer/stage-snapshot.ts';
+import { PackedBackend } from '../../../src/server/disk-backend/rows/packed-backend.ts';
+import { openStateDir, stageState } from '../../../src/server/disk-backend/state-dir.ts';
+import { growingFiles } from '../../../src/server/platform/files/growing-file.ts';
+import { NodeFileSystem } from '../../../src/server/platform/files/node-file-system.ts';
 import {
   call,
   decode,
@@ -33,7 +33,7 @@ import {
   type GrpcClient,
   grpcClient,
   KV,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
 import {
   ETCDCTL_TIMEOUTS,
   etcdctls,

@@ -3,8 +3,8 @@
 /** A client that gives up must not count as a server error, on which operators alert. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { encodeRequest, openStream } from '../../support/grpc-client.ts';
-import { grant, renew } from '../../support/lease/live-leases.ts';
+import { encodeRequest, openStream } from '../../support/clients/grpc-client.ts';
+import { grant, renew } from '../../support/core/lease/live-leases.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
 import { until } from '../../support/until.ts';

@@ -11,7 +11,6 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { status } from '@grpc/grpc-js';
-import { buildGoClient, goSkipReason } from '../../support/go-client.ts';
 import {
   call,
   decode,
@@ -19,15 +18,16 @@ import {
   encodeRequest,
   type Fields,
   grpcClient,
-} from '../../support/grpc-client.ts';
-import { skipWithout } from '../../support/prerequisites.ts';
-import { freePort, liveSkipReason, MemberProcess, realTool, run } from '../../support/processes.ts';
+} from '../../support/clients/grpc-client.ts';
 import {
   type PythonCall,
   type PythonResult,
   pythonCalls,
   pythonSkipReason,
-} from '../../support/python-client.ts';
+} from '../../support/clients/python-client.ts';
+import { buildGoClient, goSkipReason } from '../../support/go-client.ts';
+import { skipWithout } from '../../support/prerequisites.ts';
+import { freePort, liveSkipReason, MemberProcess, realTool, run } from '../../support/processes.ts';
 
 const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';

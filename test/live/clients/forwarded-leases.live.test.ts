@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { grant, renew } from '../../support/lease/live-leases.ts';
+import { grant, renew } from '../../support/core/lease/live-leases.ts';
+import { PeerLinks } from '../../support/faults/peer-links.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
-import { PeerLinks } from '../../support/peer-links.ts';
 import { liveSkipReason, type MemberProcess } from '../../support/processes.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
 

@@ -10,12 +10,12 @@ import { randomBytes } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { memoryMib } from '../../support/bystander.ts';
-import { type FlowCall, FlowClient, prefix } from '../../support/flow-client.ts';
-import type { Fields } from '../../support/grpc-client.ts';
+import { memoryMib } from '../../support/clients/bystander.ts';
+import { type FlowCall, FlowClient, prefix } from '../../support/clients/flow-client.ts';
+import type { Fields } from '../../support/clients/grpc-client.ts';
+import { withMemoryLimit } from '../../support/faults/simulated-cgroup.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { MemberProcess } from '../../support/processes.ts';
-import { withMemoryLimit } from '../../support/simulated-cgroup.ts';
 import { until } from '../../support/until.ts';
 
 const SEED = Number(process.env['LIVE_SEED'] ?? 1);

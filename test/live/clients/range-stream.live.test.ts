@@ -7,7 +7,7 @@ import type { ClientHttp2Session, ClientHttp2Stream, IncomingHttpHeaders } from 
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
-import { memoryMib, observe } from '../../support/bystander.ts';
+import { memoryMib, observe } from '../../support/clients/bystander.ts';
 import {
   call,
   decodeResponse,
@@ -16,8 +16,8 @@ import {
   type GrpcClient,
   grpcClient,
   KV,
-} from '../../support/grpc-client.ts';
-import { beginCall, grpcFrame, http2Session } from '../../support/http2-client.ts';
+} from '../../support/clients/grpc-client.ts';
+import { beginCall, grpcFrame, http2Session } from '../../support/clients/http2-client.ts';
 import { MemberProcess } from '../../support/processes.ts';
 
 const RANGE = '/etcdserverpb.KV/Range';

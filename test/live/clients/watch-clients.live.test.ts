@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { call, KV } from '../../support/grpc-client.ts';
+import { call, KV } from '../../support/clients/grpc-client.ts';
+import { pythonSkipReason } from '../../support/clients/python-client.ts';
+import { installEtcd3, WatchingClient } from '../../support/clients/watching-clients.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { type MemberProcess, temporaryFolder } from '../../support/processes.ts';
-import { pythonSkipReason } from '../../support/python-client.ts';
 import { until } from '../../support/until.ts';
-import { installEtcd3, WatchingClient } from '../../support/watching-clients.ts';
 
 const skipPython = pythonSkipReason();
 /** 18 MB, and nearly twice that with `prev_kv`. */

@@ -8,9 +8,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SteadyWriters } from '../../support/clients/steady-writers.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import type { MemberProcess } from '../../support/processes.ts';
-import { SteadyWriters } from '../../support/steady-writers.ts';
 
 /** Below the election timeout. */
 const GAP_MS_MAX = 900;

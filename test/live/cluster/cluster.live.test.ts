@@ -7,7 +7,14 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, decodeResponse, encodeRequest, KV, openStream } from '../../support/grpc-client.ts';
+import {
+  call,
+  decodeResponse,
+  encodeRequest,
+  KV,
+  openStream,
+} from '../../support/clients/grpc-client.ts';
+import { SteadyWriters } from '../../support/clients/steady-writers.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import {
   freePort,
@@ -18,7 +25,6 @@ import {
   run,
 } from '../../support/processes.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
-import { SteadyWriters } from '../../support/steady-writers.ts';
 import { until } from '../../support/until.ts';
 
 const skip = liveSkipReason('etcdctl');

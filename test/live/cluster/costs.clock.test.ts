@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { call } from '../../support/grpc-client.ts';
+import { call } from '../../support/clients/grpc-client.ts';
 import { clusterWith, page } from '../../support/self-healing.ts';
 import { until } from '../../support/until.ts';
 

@@ -4,7 +4,7 @@ import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { defined } from '../../../src/base/assert.ts';
-import { CountingClients } from '../../support/counting-clients.ts';
+import { CountingClients } from '../../support/clients/counting-clients.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { freePort, MemberProcess, temporaryFolder } from '../../support/processes.ts';
 import { comes, page } from '../../support/self-healing.ts';

@@ -9,7 +9,7 @@ import {
   type Fields,
   type GrpcClient,
   grpcClient,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
 import { etcdLine, freePort, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 
 const skip = liveSkipReason('etcd');

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Metadata } from '@grpc/grpc-js';
+import { call, type Fields } from '../../support/clients/grpc-client.ts';
 import { untilVersionIsSet } from '../../support/cluster-version.ts';
-import { call, type Fields } from '../../support/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { etcdLine, freePort, liveSkipReason, type MemberProcess } from '../../support/processes.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { changeMembership } from '../../support/change-membership.ts';
-import { call, KV } from '../../support/grpc-client.ts';
+import { call, KV } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import type { MemberProcess } from '../../support/processes.ts';

@@ -4,7 +4,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { call, type Fields, KV } from '../../support/grpc-client.ts';
+import { call, type Fields, KV } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import {

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { connect } from 'node:http2';
 import { text } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
-import { grpcClient, KV } from '../../support/grpc-client.ts';
+import { grpcClient, KV } from '../../support/clients/grpc-client.ts';
 import { freePort, MemberProcess, run } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 

@@ -15,8 +15,8 @@ import { describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { Http2Server } from '../../../src/server/net/http2-server.ts';
 import { realClock, realScheduler } from '../../../src/server/platform/real-ports.ts';
-import { HELLO_ACCEPTOR } from '../../support/http2/hello-acceptor.ts';
-import { HTTP2_OPTIONS } from '../../support/http2/http2-options.ts';
+import { HELLO_ACCEPTOR } from '../../support/core/http2/hello-acceptor.ts';
+import { HTTP2_OPTIONS } from '../../support/core/http2/http2-options.ts';
 import { skipWithout } from '../../support/prerequisites.ts';
 
 /** h2spec 2.2.1 has so many cases, apart from `DEVIATIONS`. */

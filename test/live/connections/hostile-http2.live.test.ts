@@ -11,8 +11,9 @@ import { gzipSync } from 'node:zlib';
 import { FrameFlag, FrameType, PREFACE } from '../../../src/http2/frame.ts';
 import { HELD_BYTES_MAX, HELD_BYTES_TOTAL_MAX } from '../../../src/http2/memory-budget.ts';
 import { Setting } from '../../../src/http2/settings.ts';
-import { memoryMib, observe } from '../../support/bystander.ts';
-import { encode, grpcClient, KV } from '../../support/grpc-client.ts';
+import { memoryMib, observe } from '../../support/clients/bystander.ts';
+import { encode, grpcClient, KV } from '../../support/clients/grpc-client.ts';
+import { grpcFrame } from '../../support/clients/http2-client.ts';
 import {
   data,
   type Fields,
@@ -25,9 +26,8 @@ import {
   settings,
   u32,
   windowUpdate,
-} from '../../support/http2/frames.ts';
-import { RawClient } from '../../support/http2/raw-client.ts';
-import { grpcFrame } from '../../support/http2-client.ts';
+} from '../../support/core/http2/frames.ts';
+import { RawClient } from '../../support/core/http2/raw-client.ts';
 import { MemberProcess } from '../../support/processes.ts';
 
 /** CPU time that the member may spend on others during one put of the bystander. */

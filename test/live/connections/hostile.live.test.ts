@@ -22,8 +22,13 @@ import {
   grpcClient,
   KV,
   openStream,
-} from '../../support/grpc-client.ts';
-import { beginCall, grpcFrame, http2Session, statusOf } from '../../support/http2-client.ts';
+} from '../../support/clients/grpc-client.ts';
+import {
+  beginCall,
+  grpcFrame,
+  http2Session,
+  statusOf,
+} from '../../support/clients/http2-client.ts';
 import { MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 

@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { connect } from 'node:tls';
 import { Metadata } from '@grpc/grpc-js';
 import { changeMembership } from '../../support/change-membership.ts';
-import { call, KV } from '../../support/grpc-client.ts';
+import { call, KV } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import { etcdctls, freePort, liveSkipReason, MemberProcess, run } from '../../support/processes.ts';

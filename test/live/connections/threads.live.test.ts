@@ -12,9 +12,15 @@ import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Event, KeyValue, WatchResponse } from '../../../src/pb/index.ts';
 import { MAIN_THREAD_CONNECTIONS_MAX } from '../../../src/server/threads/connection-threads.ts';
-import { FreshReads } from '../../support/fresh-reads.ts';
-import { call, encodeRequest, grpcClient, KV, openStream } from '../../support/grpc-client.ts';
-import { beginCall, grpcFrame, http2Session } from '../../support/http2-client.ts';
+import { FreshReads } from '../../support/clients/fresh-reads.ts';
+import {
+  call,
+  encodeRequest,
+  grpcClient,
+  KV,
+  openStream,
+} from '../../support/clients/grpc-client.ts';
+import { beginCall, grpcFrame, http2Session } from '../../support/clients/http2-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import { MemberProcess, temporaryFolder } from '../../support/processes.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { alterOurs } from '../../support/altered-state.ts';
+import { alterOurs } from '../../support/faults/altered-state.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { clusterWith, comes, ctl, utl } from '../../support/self-healing.ts';
 

@@ -11,7 +11,7 @@ import {
   encodeRequest,
   type Fields,
   openStream,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { liveSkipReason, type MemberProcess, realTool, run } from '../../support/processes.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';

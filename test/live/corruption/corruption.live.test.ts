@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Alteration, alterOurs, alterReal } from '../../support/altered-state.ts';
-import { call, type Fields, KV } from '../../support/grpc-client.ts';
+import { call, type Fields, KV } from '../../support/clients/grpc-client.ts';
+import { type Alteration, alterOurs, alterReal } from '../../support/faults/altered-state.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import {

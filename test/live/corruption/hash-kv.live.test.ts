@@ -5,7 +5,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { type CallError, call, type GrpcClient, grpcClient } from '../../support/grpc-client.ts';
+import {
+  type CallError,
+  call,
+  type GrpcClient,
+  grpcClient,
+} from '../../support/clients/grpc-client.ts';
 import { etcdLine, freePort, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);

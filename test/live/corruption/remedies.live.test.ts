@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { renameSync } from 'node:fs';
 import { describe, it, type TestContext } from 'node:test';
-import { call } from '../../support/grpc-client.ts';
+import { call } from '../../support/clients/grpc-client.ts';
 import type { LiveCluster } from '../../support/live-cluster.ts';
 import { etcdLine, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { clusterWith, comes, ctl, page, utl } from '../../support/self-healing.ts';

@@ -6,14 +6,14 @@ import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { alterOurs } from '../../support/altered-state.ts';
-import { call, KV } from '../../support/grpc-client.ts';
+import { call, KV } from '../../support/clients/grpc-client.ts';
+import { SteadyWriters } from '../../support/clients/steady-writers.ts';
+import { alterOurs } from '../../support/faults/altered-state.ts';
 import type { LiveCluster } from '../../support/live-cluster.ts';
 import { skipWithout } from '../../support/prerequisites.ts';
 import { liveSkipReason, type MemberProcess } from '../../support/processes.ts';
 import { clusterWith, comes, ctl, page, utl } from '../../support/self-healing.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
-import { SteadyWriters } from '../../support/steady-writers.ts';
 import { until } from '../../support/until.ts';
 
 type Three = [MemberProcess, MemberProcess, MemberProcess];

@@ -3,8 +3,8 @@
 /** Raw gRPC calls get the same bytes, status codes and messages from etcd-ts as from etcd. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { grpcClient } from '../../support/clients/grpc-client.ts';
 import { untilVersionIsSet } from '../../support/cluster-version.ts';
-import { grpcClient } from '../../support/grpc-client.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { LEASE_SCRIPT } from './grpc-calls/lease.ts';
 import { MALFORMED_SCRIPT } from './grpc-calls/malformed.ts';

@@ -4,8 +4,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { memoryMib } from '../../support/bystander.ts';
-import { call, decode, encode, grpcClient, openStream } from '../../support/grpc-client.ts';
+import { memoryMib } from '../../support/clients/bystander.ts';
+import { call, decode, encode, grpcClient, openStream } from '../../support/clients/grpc-client.ts';
 import { liveSkipReason, MemberProcess, realTool, run } from '../../support/processes.ts';
 import { ProxyProcess } from '../../support/proxy/proxy-process.ts';
 import { until } from '../../support/until.ts';

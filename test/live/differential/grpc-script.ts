@@ -1,5 +1,5 @@
 /** The form of scripts of raw gRPC calls, and short ways to write them. */
-import type { Fields } from '../../support/grpc-client.ts';
+import type { Fields } from '../../support/clients/grpc-client.ts';
 
 /** A request, or what makes it of the last revision that an answer told. */
 export type Request = Fields | ((revision: number) => Fields);

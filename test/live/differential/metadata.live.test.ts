@@ -4,7 +4,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type CallError, callBytes, grpcClient, observe } from '../../support/grpc-client.ts';
+import {
+  type CallError,
+  callBytes,
+  grpcClient,
+  observe,
+} from '../../support/clients/grpc-client.ts';
 import { etcdLine, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { linesOfBoth, type RawScript } from './raw-script.ts';

@@ -6,7 +6,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { grpcClient } from '../../support/grpc-client.ts';
+import { grpcClient } from '../../support/clients/grpc-client.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { type OracleLine, oracleLine, unknownDifferences } from './grpc-differences.ts';
 import { call, type GrpcStep } from './grpc-script.ts';

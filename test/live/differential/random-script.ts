@@ -1,6 +1,6 @@
 /** Makes long scripts of random calls: few keys, so that everything meets everything. */
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import type { Fields } from '../../support/grpc-client.ts';
+import type { Fields } from '../../support/clients/grpc-client.ts';
 import { grant, revoke, timeToLive } from './grpc-calls/lease.ts';
 import { type CallStep, call, type GrpcStep } from './grpc-script.ts';
 

@@ -11,7 +11,7 @@ import {
   grpcClient,
   KV,
   observe,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
 import { freePort, MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 

@@ -10,7 +10,7 @@ import {
   type Fields,
   type GrpcClient,
   openStream,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
 import { until } from '../../support/until.ts';
 import type { CallStep, Failure, GrpcStep, Request, Rewrite, StreamStep } from './grpc-script.ts';
 

@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RESPONSE_BYTES_MAX } from '../../../src/mvcc/index.ts';
 import { Event, KeyValue, WatchResponse } from '../../../src/pb/index.ts';
-import { prefix } from '../../support/flow-client.ts';
+import { prefix } from '../../support/clients/flow-client.ts';
 import {
   call,
   decodeResponse,
@@ -17,7 +17,7 @@ import {
   grpcClient,
   KV,
   openStream,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { ProxyProcess } from '../../support/proxy/proxy-process.ts';
 import { until } from '../../support/until.ts';

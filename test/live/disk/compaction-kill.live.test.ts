@@ -4,7 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { call, type Fields, type GrpcClient, grpcClient } from '../../support/grpc-client.ts';
+import {
+  call,
+  type Fields,
+  type GrpcClient,
+  grpcClient,
+} from '../../support/clients/grpc-client.ts';
 import {
   freePort,
   liveSkipReason,

@@ -7,10 +7,10 @@ import { randomBytes } from 'node:crypto';
 import { chownSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { type GrpcClient, grpcClient, KV } from '../../support/grpc-client.ts';
+import { type GrpcClient, grpcClient, KV } from '../../support/clients/grpc-client.ts';
+import { SmallDisk, smallDiskSkipReason } from '../../support/faults/small-disk.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { MemberProcess, type Place, temporaryFolder } from '../../support/processes.ts';
-import { SmallDisk, smallDiskSkipReason } from '../../support/small-disk.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
 
 /** Room for the first segment of the log (61 MiB) and some state, but for no second segment. */

@@ -6,7 +6,7 @@ import { randomBytes } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { grpcClient, KV } from '../../support/grpc-client.ts';
+import { grpcClient, KV } from '../../support/clients/grpc-client.ts';
 import { liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 

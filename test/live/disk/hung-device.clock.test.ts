@@ -6,9 +6,9 @@ import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { COMMIT_CHECK_MS } from '../../../src/server/member/node/commit-saver.ts';
-import { call, KV } from '../../support/grpc-client.ts';
-import { HangingDevice, hangingDeviceSkipReason } from '../../support/hanging-device.ts';
+import { COMMIT_CHECK_MS } from '../../../src/member/runtime/node/commit-saver.ts';
+import { call, KV } from '../../support/clients/grpc-client.ts';
+import { HangingDevice, hangingDeviceSkipReason } from '../../support/faults/hanging-device.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import {

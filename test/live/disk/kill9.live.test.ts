@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type GrpcClient, grpcClient, KV } from '../../support/grpc-client.ts';
+import { type GrpcClient, grpcClient, KV } from '../../support/clients/grpc-client.ts';
 import { MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 

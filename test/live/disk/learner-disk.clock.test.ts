@@ -4,12 +4,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { HUNG_MS } from '../../../src/server/member/peers/learner-silence.ts';
-import { HangingDevice, hangingDeviceSkipReason } from '../../support/hanging-device.ts';
+import { HUNG_MS } from '../../../src/member/runtime/peers/learner-silence.ts';
+import { HangingDevice, hangingDeviceSkipReason } from '../../support/faults/hanging-device.ts';
+import { SmallDisk, smallDiskSkipReason } from '../../support/faults/small-disk.ts';
 import { assertNoMoreSnapshots, etcdCluster, metric } from '../../support/learner-trial.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import { liveSkipReason } from '../../support/processes.ts';
-import { SmallDisk, smallDiskSkipReason } from '../../support/small-disk.ts';
 import { until } from '../../support/until.ts';
 
 describe('a learner in a cluster of etcd', { skip: liveSkipReason('etcd') }, () => {

@@ -5,7 +5,6 @@ import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
 import { PIPELINE_QUEUE_MAX } from '../../../src/server/peer/dial/pipeline.ts';
-import { traceDiskCalls } from '../../support/disk-calls.ts';
 import {
   call,
   decodeResponse,
@@ -14,9 +13,10 @@ import {
   type GrpcClient,
   KV,
   openStream,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
+import { traceDiskCalls } from '../../support/disk-calls.ts';
+import { PeerLinks } from '../../support/faults/peer-links.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
-import { PeerLinks } from '../../support/peer-links.ts';
 import { skipWithout } from '../../support/prerequisites.ts';
 import {
   ETCDCTL_TIMEOUTS,

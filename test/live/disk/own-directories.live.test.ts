@@ -7,7 +7,12 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
-import { call, type Fields, type GrpcClient, grpcClient } from '../../support/grpc-client.ts';
+import {
+  call,
+  type Fields,
+  type GrpcClient,
+  grpcClient,
+} from '../../support/clients/grpc-client.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import { ETCD_TS, MemberProcess, run, temporaryFolder } from '../../support/processes.ts';
 

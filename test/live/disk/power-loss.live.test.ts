@@ -6,8 +6,13 @@ import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { FreezableDisk, freezableDiskSkipReason } from '../../support/freezable-disk.ts';
-import { call, type Fields, type GrpcClient, grpcClient } from '../../support/grpc-client.ts';
+import {
+  call,
+  type Fields,
+  type GrpcClient,
+  grpcClient,
+} from '../../support/clients/grpc-client.ts';
+import { FreezableDisk, freezableDiskSkipReason } from '../../support/faults/freezable-disk.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import type { MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';

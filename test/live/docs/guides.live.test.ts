@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { pythonSkipReason } from '../../support/clients/python-client.ts';
+import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { followGuide, type GuideOptions, looksLike, stepsOf } from '../../support/guide.ts';
 import { liveSkipReason, ROOT } from '../../support/processes.ts';
-import { pythonSkipReason } from '../../support/python-client.ts';
-import { networkSkipReason } from '../../support/switched-network.ts';
 import { V2_ETCDCTL, V2_ETCDCTL_SKIP } from '../../support/v2/etcdctl.ts';
 
 const FOLDER = join(ROOT, 'docs', 'guide');

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { PatroniNode, patroniSkipReason } from '../../support/clients/patroni.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
-import { PatroniNode, patroniSkipReason } from '../../support/patroni.ts';
 
 const PATIENCE_MS = 90_000;
 

@@ -3,10 +3,10 @@
 /** The manual's procedures, one after another, with its production configuration: mTLS and authentication. */
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
+import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { followGuide } from '../../support/guide.ts';
 import { etcdLine, liveSkipReason, ROOT } from '../../support/processes.ts';
 import { commandsOf, productionMachines } from '../../support/production-machines.ts';
-import { networkSkipReason } from '../../support/switched-network.ts';
 
 const lacking = liveSkipReason('etcd', 'etcdctl', 'etcdutl');
 const skip = lacking === false ? networkSkipReason() : lacking;

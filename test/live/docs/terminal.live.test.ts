@@ -8,6 +8,7 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
+import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import {
   ETCDCTL_TIMEOUTS,
   liveSkipReason,
@@ -17,7 +18,6 @@ import {
   run,
   temporaryFolder,
 } from '../../support/processes.ts';
-import { networkSkipReason } from '../../support/switched-network.ts';
 import { until } from '../../support/until.ts';
 
 const CTRL_C = '\x03';

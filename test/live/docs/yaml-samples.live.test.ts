@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { readLimits } from '../../../src/server/config/limits-file.ts';
+import { readLimits } from '../../../src/member/config/limits-file.ts';
 import { freePort, MemberProcess, ROOT, temporaryFolder } from '../../support/processes.ts';
 
 const pages = readdirSync(join(ROOT, 'docs'), { recursive: true, encoding: 'utf8' })

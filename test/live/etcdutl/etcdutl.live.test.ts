@@ -21,12 +21,18 @@ import { isDeepStrictEqual } from 'node:util';
 import { crc32c } from '../../../src/base/crc32c.ts';
 import { BboltCheck } from '../../../src/bbolt/index.ts';
 import { ConfChange, Snapshot, SnapshotFile } from '../../../src/pb/index.ts';
-import { NodeFileSystem } from '../../../src/server/platform/node-file-system.ts';
+import { NodeFileSystem } from '../../../src/server/platform/files/node-file-system.ts';
 import { readWal, validSnapshots } from '../../../src/wal/index.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { contentOf } from '../../support/bbolt/bbolt-files.ts';
-import { withFile } from '../../support/bbolt/disk-files.ts';
-import { call, type Fields, type GrpcClient, grpcClient, KV } from '../../support/grpc-client.ts';
+import {
+  call,
+  type Fields,
+  type GrpcClient,
+  grpcClient,
+  KV,
+} from '../../support/clients/grpc-client.ts';
+import { contentOf } from '../../support/core/bbolt/bbolt-files.ts';
+import { withFile } from '../../support/core/bbolt/disk-files.ts';
 import {
   etcdLine,
   freePort,

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { call, grpcClient } from '../../support/clients/grpc-client.ts';
 import { directoryDigests } from '../../support/directory-digests.ts';
-import { call, grpcClient } from '../../support/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import {
   etcdLine,

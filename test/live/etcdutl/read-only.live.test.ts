@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { it, type TestContext } from 'node:test';
+import { grpcClient, KV } from '../../support/clients/grpc-client.ts';
 import { directoryDigests } from '../../support/directory-digests.ts';
-import { grpcClient, KV } from '../../support/grpc-client.ts';
+import { SmallDisk, smallDiskSkipReason } from '../../support/faults/small-disk.ts';
 import { freePort, MemberProcess, ownCommand, run } from '../../support/processes.ts';
 import { utl } from '../../support/self-healing.ts';
-import { SmallDisk, smallDiskSkipReason } from '../../support/small-disk.ts';
 
 async function memberWithKey(t: TestContext, ...flags: string[]): Promise<MemberProcess> {
   const member = await MemberProcess.start({ kind: 'etcd-ts', flags });

@@ -3,8 +3,8 @@
 /** The clients of the other members do not notice a leader's failure, and no write is repeated. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { CountingClients, versionOf } from '../../support/counting-clients.ts';
-import { encodeRequest, KV } from '../../support/grpc-client.ts';
+import { CountingClients, versionOf } from '../../support/clients/counting-clients.ts';
+import { encodeRequest, KV } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { liveSkipReason, type MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';

@@ -13,11 +13,11 @@ import {
   type GrpcClient,
   KV,
   openStream,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
+import { networkSkipReason, SwitchedNetwork } from '../../support/faults/switched-network.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { liveSkipReason, type MemberProcess } from '../../support/processes.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
-import { networkSkipReason, SwitchedNetwork } from '../../support/switched-network.ts';
 import { until } from '../../support/until.ts';
 
 const lacking = liveSkipReason('etcd');

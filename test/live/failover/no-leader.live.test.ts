@@ -16,7 +16,7 @@ import {
   type Fields,
   type GrpcClient,
   KV,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { liveSkipReason, type MemberProcess } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';

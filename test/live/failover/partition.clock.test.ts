@@ -6,10 +6,10 @@
  */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
+import { SteadyWriters } from '../../support/clients/steady-writers.ts';
+import { networkSkipReason, SwitchedNetwork } from '../../support/faults/switched-network.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import type { MemberProcess } from '../../support/processes.ts';
-import { SteadyWriters } from '../../support/steady-writers.ts';
-import { networkSkipReason, SwitchedNetwork } from '../../support/switched-network.ts';
 import { until } from '../../support/until.ts';
 
 /** Shorter than the election timeout. */

@@ -8,12 +8,12 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { KV } from '../../support/grpc-client.ts';
+import { KV } from '../../support/clients/grpc-client.ts';
+import { SteadyWriters } from '../../support/clients/steady-writers.ts';
+import { networkSkipReason, SwitchedNetwork } from '../../support/faults/switched-network.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import type { MemberProcess } from '../../support/processes.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
-import { SteadyWriters } from '../../support/steady-writers.ts';
-import { networkSkipReason, SwitchedNetwork } from '../../support/switched-network.ts';
 import { until } from '../../support/until.ts';
 
 /** At least this long: enough for a needless election, and for peer connections to time out. */

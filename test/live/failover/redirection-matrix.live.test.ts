@@ -9,7 +9,8 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { freezableDiskSkipReason } from '../../support/freezable-disk.ts';
+import { freezableDiskSkipReason } from '../../support/faults/freezable-disk.ts';
+import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { buildGoClient, goSkipReason } from '../../support/go-client.ts';
 import { nginxSkipReason } from '../../support/matrix/nginx.ts';
 import {
@@ -24,7 +25,6 @@ import {
 import { breachesOf, type Report } from '../../support/matrix/rule.ts';
 import { Testbed } from '../../support/matrix/testbed.ts';
 import { liveSkipReason, temporaryFolder } from '../../support/processes.ts';
-import { networkSkipReason } from '../../support/switched-network.ts';
 
 const [FIRST_ROUND, ROUNDS] = process.env['LIVE_MATRIX'] === 'more' ? [1, ROUNDS_MAX] : [0, 1];
 /** Time for the clients to reach their other endpoints, and for busy watchers to get events. */

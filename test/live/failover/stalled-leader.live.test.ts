@@ -5,9 +5,10 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { FreezableDisk, freezableDiskSkipReason } from '../../support/freezable-disk.ts';
-import { call, KV } from '../../support/grpc-client.ts';
-import { grant, keepAlive, renew } from '../../support/lease/live-leases.ts';
+import { call, KV } from '../../support/clients/grpc-client.ts';
+import { SteadyWriters } from '../../support/clients/steady-writers.ts';
+import { grant, keepAlive, renew } from '../../support/core/lease/live-leases.ts';
+import { FreezableDisk, freezableDiskSkipReason } from '../../support/faults/freezable-disk.ts';
 import { type ClusterOptions, LiveCluster } from '../../support/live-cluster.ts';
 import {
   liveSkipReason,
@@ -18,7 +19,6 @@ import {
 } from '../../support/processes.ts';
 import { comes, page } from '../../support/self-healing.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';
-import { SteadyWriters } from '../../support/steady-writers.ts';
 import { until } from '../../support/until.ts';
 
 const TTL_S = 5;

@@ -9,9 +9,9 @@ import { cpSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { build } from 'rolldown';
+import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { INSTALL, runNode, USERS, useLibrary } from '../../support/package-user.ts';
 import { freePort, ROOT, type RunResult, run, temporaryFolder } from '../../support/processes.ts';
-import { networkSkipReason } from '../../support/switched-network.ts';
 import { until } from '../../support/until.ts';
 
 /** The bundles, the console and the docs take 3.1 MB. Much more means that something was packed by mistake. */

@@ -7,8 +7,8 @@ import { renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { BboltCheck } from '../../../src/bbolt/index.ts';
-import { withFile, writeAnew } from '../../support/bbolt/disk-files.ts';
-import { call, type GrpcClient, grpcClient, KV } from '../../support/grpc-client.ts';
+import { call, type GrpcClient, grpcClient, KV } from '../../support/clients/grpc-client.ts';
+import { withFile, writeAnew } from '../../support/core/bbolt/disk-files.ts';
 import {
   freePort,
   liveSkipReason,

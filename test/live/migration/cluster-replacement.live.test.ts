@@ -6,8 +6,8 @@
  */
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
-import { ClusterLoad } from '../../support/cluster-load.ts';
-import { type CallError, call, type Fields } from '../../support/grpc-client.ts';
+import { ClusterLoad } from '../../support/clients/cluster-load.ts';
+import { type CallError, call, type Fields } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import {
   etcdLine,

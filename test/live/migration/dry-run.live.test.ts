@@ -6,9 +6,9 @@ import { chownSync, cpSync, mkdirSync, rmSync, statSync, writeFileSync } from 'n
 import { type AddressInfo, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { call, type GrpcClient, grpcClient } from '../../support/clients/grpc-client.ts';
 import { directoryDigests } from '../../support/directory-digests.ts';
 import { freePort } from '../../support/free-port.ts';
-import { call, type GrpcClient, grpcClient } from '../../support/grpc-client.ts';
 import { skipWithout } from '../../support/prerequisites.ts';
 import {
   etcdLine,

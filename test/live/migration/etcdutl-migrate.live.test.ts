@@ -9,7 +9,7 @@ import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { call, type GrpcClient, grpcClient } from '../../support/grpc-client.ts';
+import { call, type GrpcClient, grpcClient } from '../../support/clients/grpc-client.ts';
 import {
   etcdLine,
   freePort,

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { alterOurs } from '../../support/altered-state.ts';
-import { call, KV } from '../../support/grpc-client.ts';
+import { call, KV } from '../../support/clients/grpc-client.ts';
+import { alterOurs } from '../../support/faults/altered-state.ts';
 import { etcdCluster, metric, page } from '../../support/learner-trial.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import { etcdLine, liveSkipReason, type MemberProcess } from '../../support/processes.ts';

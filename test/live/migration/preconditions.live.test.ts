@@ -6,7 +6,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { call, grpcClient } from '../../support/grpc-client.ts';
+import { call, grpcClient } from '../../support/clients/grpc-client.ts';
 import {
   etcdLine,
   liveSkipReason,

@@ -8,8 +8,8 @@ import { describe, it } from 'node:test';
 import { BboltWriter, EtcdLayout, encodeMetaPages } from '../../../src/bbolt/index.ts';
 import { revisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { withFile } from '../../support/bbolt/disk-files.ts';
-import { call, grpcClient, KV } from '../../support/grpc-client.ts';
+import { call, grpcClient, KV } from '../../support/clients/grpc-client.ts';
+import { withFile } from '../../support/core/bbolt/disk-files.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import {
   etcdLine,

@@ -20,7 +20,7 @@ import {
   type GrpcClient,
   grpcClient,
   KV,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
 import {
   ETCD_TS,
   etcdctls,

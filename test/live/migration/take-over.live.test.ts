@@ -9,13 +9,13 @@ import { cpSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { contentOf } from '../../support/bbolt/bbolt-files.ts';
-import { withFile } from '../../support/bbolt/disk-files.ts';
-import { ClusterLoad } from '../../support/cluster-load.ts';
-import { call, type Fields, grpcClient, KV } from '../../support/grpc-client.ts';
+import { ClusterLoad } from '../../support/clients/cluster-load.ts';
+import { call, type Fields, grpcClient, KV } from '../../support/clients/grpc-client.ts';
+import { MixedLoad } from '../../support/clients/mixed-load.ts';
+import { contentOf } from '../../support/core/bbolt/bbolt-files.ts';
+import { withFile } from '../../support/core/bbolt/disk-files.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { untilLogged } from '../../support/member-log.ts';
-import { MixedLoad } from '../../support/mixed-load.ts';
 import {
   ETCDCTL_TIMEOUTS,
   etcdctls,

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { call, encode, KV, openStream } from '../../support/grpc-client.ts';
+import { call, encode, KV, openStream } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { type Family, parsePrometheus } from '../../support/metrics/prometheus-text.ts';
 import { liveSkipReason, type MemberProcess } from '../../support/processes.ts';

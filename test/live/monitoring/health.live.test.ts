@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { call } from '../../support/grpc-client.ts';
+import { call } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { askHttp } from '../../support/server/served-http.ts';

@@ -7,7 +7,6 @@
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { untilVersionIsSet } from '../../support/cluster-version.ts';
 import {
   call,
   encode,
@@ -15,7 +14,8 @@ import {
   grpcClient,
   KV,
   openStream,
-} from '../../support/grpc-client.ts';
+} from '../../support/clients/grpc-client.ts';
+import { untilVersionIsSet } from '../../support/cluster-version.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import {
   GONE_IN_3_6,

@@ -9,9 +9,9 @@ import { Metadata } from '@grpc/grpc-js';
 import protobuf from 'protobufjs';
 import descriptors from 'protobufjs/ext/descriptor.js';
 import { ServerReflectionRequest, ServerReflectionResponse } from '../../../src/pb/index.ts';
-import { call, callBytes, grpcClient, openStream } from '../../support/grpc-client.ts';
+import { call, callBytes, grpcClient, openStream } from '../../support/clients/grpc-client.ts';
+import { TraceCollector } from '../../support/fakes/trace-collector.ts';
 import { MemberProcess, temporaryFolder } from '../../support/processes.ts';
-import { TraceCollector } from '../../support/trace-collector.ts';
 
 const PUT = '/etcdserverpb.KV/Put';
 const RANGE = '/etcdserverpb.KV/Range';

@@ -20,9 +20,10 @@ import {
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { WebSocket } from 'ws';
-import { SMALL_JOB_BYTES } from '../../../src/server/backend/jobs/job-thread.ts';
-import { SPACE_MARGIN_BYTES } from '../../../src/server/platform/disk-space.ts';
-import { call, type GrpcClient, grpcClient, KV } from '../../support/grpc-client.ts';
+import { SMALL_JOB_BYTES } from '../../../src/server/disk-backend/jobs/job-thread.ts';
+import { SPACE_MARGIN_BYTES } from '../../../src/server/platform/files/disk-space.ts';
+import { call, type GrpcClient, grpcClient, KV } from '../../support/clients/grpc-client.ts';
+import { SmallDisk, smallDiskSkipReason } from '../../support/faults/small-disk.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import {
   freePort,
@@ -33,7 +34,6 @@ import {
   temporaryFolder,
 } from '../../support/processes.ts';
 import { comes, ctl, utl } from '../../support/self-healing.ts';
-import { SmallDisk, smallDiskSkipReason } from '../../support/small-disk.ts';
 import { until } from '../../support/until.ts';
 
 const MIB = 2 ** 20;

@@ -5,10 +5,10 @@ import { existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
+import { Server } from '../../../src/daemon/server.ts';
 import { WalMetadata } from '../../../src/pb/index.ts';
+import { NodeFileSystem } from '../../../src/server/platform/files/node-file-system.ts';
 import { makeLogger } from '../../../src/server/platform/logging/logger.ts';
-import { NodeFileSystem } from '../../../src/server/platform/node-file-system.ts';
-import { Server } from '../../../src/server/server.ts';
 import { createWal } from '../../../src/wal/index.ts';
 import { load } from '../../support/config-sources.ts';
 import { assertReleased, processResources } from '../../support/process-resources.ts';

@@ -4,9 +4,9 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it } from 'node:test';
-import { encodeRequest, grpcClient, openStream } from '../../support/grpc-client.ts';
+import { encodeRequest, grpcClient, openStream } from '../../support/clients/grpc-client.ts';
+import { SteadyWriters } from '../../support/clients/steady-writers.ts';
 import { MemberProcess } from '../../support/processes.ts';
-import { SteadyWriters } from '../../support/steady-writers.ts';
 
 const WATCH = '/etcdserverpb.Watch/Watch';
 

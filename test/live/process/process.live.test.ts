@@ -19,8 +19,15 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { memoryMib } from '../../support/bystander.ts';
-import { encode, type GrpcClient, grpcClient, KV, openStream } from '../../support/grpc-client.ts';
+import { memoryMib } from '../../support/clients/bystander.ts';
+import {
+  encode,
+  type GrpcClient,
+  grpcClient,
+  KV,
+  openStream,
+} from '../../support/clients/grpc-client.ts';
+import { networkSkipReason } from '../../support/faults/switched-network.ts';
 import { untilLogged } from '../../support/member-log.ts';
 import {
   CONNECTION_THREADS,
@@ -33,7 +40,6 @@ import {
   run,
   temporaryFolder,
 } from '../../support/processes.ts';
-import { networkSkipReason } from '../../support/switched-network.ts';
 import { until } from '../../support/until.ts';
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);

@@ -1,7 +1,7 @@
 /** Periodic auto-compaction with a retention of one second, compared with etcd. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { call, type GrpcClient, grpcClient, KV } from '../../support/grpc-client.ts';
+import { call, type GrpcClient, grpcClient, KV } from '../../support/clients/grpc-client.ts';
 import { LiveCluster } from '../../support/live-cluster.ts';
 import { liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { STABLE_LEADER } from '../../support/stable-leader.ts';

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { call, type Fields, grpcClient } from '../../support/grpc-client.ts';
+import { call, type Fields, grpcClient } from '../../support/clients/grpc-client.ts';
 import { liveSkipReason, MemberProcess } from '../../support/processes.ts';
 
 /** Sizes at which etcd's pages are fullest, so that its file is smallest. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
-import { call, type GrpcClient, grpcClient, KV } from '../../support/grpc-client.ts';
+import { call, type GrpcClient, grpcClient, KV } from '../../support/clients/grpc-client.ts';
 import {
   ETCDCTL_TIMEOUTS,
   freePort,

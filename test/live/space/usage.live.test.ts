@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { grpcClient, KV } from '../../support/grpc-client.ts';
+import { grpcClient, KV } from '../../support/clients/grpc-client.ts';
 import { freePort, liveSkipReason, MemberProcess } from '../../support/processes.ts';
 import { comes, ctl, utl } from '../../support/self-healing.ts';
 import { Authority } from '../../support/tls/certificates.ts';

@@ -10,8 +10,8 @@ import {
   Permission,
   PermissionType,
 } from '../../../src/pb/index.ts';
-import { AuthModel } from '../../support/auth/auth-model.ts';
-import { FakeAuthBuckets } from '../../support/auth/fake-auth-buckets.ts';
+import { AuthModel } from '../../support/core/auth/auth-model.ts';
+import { FakeAuthBuckets } from '../../support/core/auth/fake-auth-buckets.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const KEYS = ['a', 'b', 'c', 'd'];

@@ -20,8 +20,8 @@ import {
   checked,
   numberedRows,
   streamed,
-} from '../../support/bbolt/bbolt-files.ts';
-import { golden } from '../../support/bbolt/golden.ts';
+} from '../../support/core/bbolt/bbolt-files.ts';
+import { golden } from '../../support/core/bbolt/golden.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const PAGE_BYTES = 1024;

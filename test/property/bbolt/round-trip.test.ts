@@ -12,7 +12,7 @@ import {
   sortedEntries,
   streamed,
   writtenInPlace,
-} from '../../support/bbolt/bbolt-files.ts';
+} from '../../support/core/bbolt/bbolt-files.ts';
 
 const PARAMETERS = { seed: Number(process.env['SEED'] ?? 20261120), numRuns: 60 };
 

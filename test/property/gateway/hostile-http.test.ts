@@ -20,8 +20,8 @@ import { type ApiMethod, ROUTES } from '../../../src/server/http/json/api-paths.
 import { jsonFromMessage } from '../../../src/server/http/json/json-from-message.ts';
 import { JSON_DEPTH_MAX } from '../../../src/server/http/json/value-scanner.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { damaged } from '../../support/damage.ts';
-import { arbitraryMessage } from '../../support/pb/arbitrary-message.ts';
+import { arbitraryMessage } from '../../support/core/pb/arbitrary-message.ts';
+import { damaged } from '../../support/faults/damage.ts';
 import { JsonEndpoint } from '../../support/server/json-endpoint.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261219);

@@ -8,7 +8,7 @@ import { JsonError } from '../../../src/server/http/json/json-error.ts';
 import { jsonFromMessage } from '../../../src/server/http/json/json-from-message.ts';
 import { messageFromJson } from '../../../src/server/http/json/message-from-json.ts';
 import { ValueSplitter } from '../../../src/server/http/json/value-splitter.ts';
-import { arbitraryMessage } from '../../support/pb/arbitrary-message.ts';
+import { arbitraryMessage } from '../../support/core/pb/arbitrary-message.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261219);
 const VALUE_BYTES_MAX = 1 << 20;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { Deadlines, type Expiring } from '../../../src/grpc/deadlines.ts';
-import { ManualTime } from '../../support/grpc/fake-server.ts';
+import { ManualTime } from '../../support/core/grpc/fake-server.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 /** How late a deadline may fire. */

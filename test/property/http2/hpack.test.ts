@@ -7,8 +7,13 @@ import {
   HpackDecoder,
   HpackError,
 } from '../../../src/http2/hpack/index.ts';
-import { decodeBlock, roomyDecoder } from '../../support/http2/decode-block.ts';
-import { anyBlock, HpackModel, listBytes, type Pair } from '../../support/http2/hpack-model.ts';
+import { decodeBlock, roomyDecoder } from '../../support/core/http2/decode-block.ts';
+import {
+  anyBlock,
+  HpackModel,
+  listBytes,
+  type Pair,
+} from '../../support/core/http2/hpack-model.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 

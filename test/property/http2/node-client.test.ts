@@ -15,7 +15,7 @@ import {
   type StreamUser,
 } from '../../../src/http2/index.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { nodeSession } from '../../support/http2/node-session.ts';
+import { nodeSession } from '../../support/core/http2/node-session.ts';
 
 const PARAMETERS = {
   seed: Number(process.env['SEED'] ?? 20261120),

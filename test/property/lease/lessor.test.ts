@@ -7,8 +7,8 @@ import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { Bucket } from '../../../src/base/ports/backend.ts';
 import { runSteps } from '../../../src/base/steps.ts';
 import { LeaseError, Lessor } from '../../../src/lease/index.ts';
-import { FakeBucket } from '../../support/fake-bucket.ts';
-import { attach, keyOfSlot, slotOf } from '../../support/lease/key-slots.ts';
+import { attach, keyOfSlot, slotOf } from '../../support/core/lease/key-slots.ts';
+import { FakeBucket } from '../../support/fakes/fake-bucket.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const TTL_S_MIN = 2;

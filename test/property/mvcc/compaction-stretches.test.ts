@@ -4,8 +4,8 @@ import { describe, it, type TestContext } from 'node:test';
 import fc from 'fast-check';
 import { Bucket } from '../../../src/base/ports/backend.ts';
 import { KvHash } from '../../../src/mvcc/hash/kv-hash.ts';
-import { deleteOp, ok, putOp } from '../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../support/mvcc/store-harness.ts';
+import { deleteOp, ok, putOp } from '../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../support/core/mvcc/store-harness.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 

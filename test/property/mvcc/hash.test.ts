@@ -11,9 +11,9 @@ import { revisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import { MvccError, type OrMvccError } from '../../../src/mvcc/errors.ts';
 import type { StoreHash } from '../../../src/mvcc/hash/hashes.ts';
 import { KeyValue } from '../../../src/pb/index.ts';
-import { deleteOf, putOf } from '../../support/mvcc/requests.ts';
-import { StoreHarness, turn } from '../../support/mvcc/store-harness.ts';
-import { type ModelChange, StoreModel } from '../../support/mvcc/store-model.ts';
+import { deleteOf, putOf } from '../../support/core/mvcc/requests.ts';
+import { StoreHarness, turn } from '../../support/core/mvcc/store-harness.ts';
+import { type ModelChange, StoreModel } from '../../support/core/mvcc/store-model.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 

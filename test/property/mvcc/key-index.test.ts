@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { concatBytes, EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { KeyIndex, type KeySpan, NO_SLOT } from '../../../src/mvcc/key-index.ts';
-import { IndexModel, revisionText } from '../../support/mvcc/index-model.ts';
+import { IndexModel, revisionText } from '../../support/core/mvcc/index-model.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 const ALL: KeySpan = { start: EMPTY_BYTES, end: undefined };

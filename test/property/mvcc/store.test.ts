@@ -33,8 +33,8 @@ import {
   StoreHarness,
   turn,
   VALUE_BYTES_TINY,
-} from '../../support/mvcc/store-harness.ts';
-import { type ModelChange, StoreModel } from '../../support/mvcc/store-model.ts';
+} from '../../support/core/mvcc/store-harness.ts';
+import { type ModelChange, StoreModel } from '../../support/core/mvcc/store-model.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 

@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import type { ResponseText } from '../../support/watch/fake-sink.ts';
-import type { Write } from '../../support/watch/fake-store.ts';
-import { type Client, WatchBench } from '../../support/watch/watch-bench.ts';
+import type { ResponseText } from '../../support/core/watch/fake-sink.ts';
+import type { Write } from '../../support/core/watch/fake-store.ts';
+import { type Client, WatchBench } from '../../support/core/watch/watch-bench.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const KEYS = ['a', 'ab', 'b', 'c'];

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
-import { arbitraryMessage, CODECS } from '../../support/pb/arbitrary-message.ts';
-import { loadOracle } from '../../support/pb/oracle.ts';
+import { arbitraryMessage, CODECS } from '../../support/core/pb/arbitrary-message.ts';
+import { loadOracle } from '../../support/core/pb/oracle.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const oracle = loadOracle();

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { type MessageCodec, WireError } from '../../../src/pb/index.ts';
-import { arbitraryMessage, CODECS } from '../../support/pb/arbitrary-message.ts';
+import { arbitraryMessage, CODECS } from '../../support/core/pb/arbitrary-message.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 

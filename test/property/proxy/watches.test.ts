@@ -7,7 +7,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
-import { FEED_BYTES_MAX } from '../../../src/server/proxy/feed-buffer.ts';
+import { FEED_BYTES_MAX } from '../../../src/proxy/grpc/feed-buffer.ts';
 import { ProxyBench, type WatchClient } from '../../support/proxy/proxy-bench.ts';
 import { written } from '../../support/server/requests.ts';
 

@@ -5,7 +5,7 @@ import {
   type Event,
   type EventKind,
   FaultyCluster,
-} from '../../support/raft/faulty-cluster.ts';
+} from '../../support/core/raft/faulty-cluster.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20261120);
 const RUNS = Number(process.env['RUNS'] ?? 60);

@@ -6,12 +6,12 @@ import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { GCProfiler, getHeapStatistics } from 'node:v8';
 import { type Backend, Bucket } from '../../../src/base/ports/backend.ts';
-import { PackedBackend } from '../../../src/server/backend/rows/packed-backend.ts';
+import { PackedBackend } from '../../../src/server/disk-backend/rows/packed-backend.ts';
 import { realClock, realScheduler } from '../../../src/server/platform/real-ports.ts';
 import { MemoryBackend } from '../../sim/memory-backend.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
-import { deleteOf, rangeOf } from '../../support/mvcc/requests.ts';
-import { StoreHarness, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
+import { deleteOf, rangeOf } from '../../support/core/mvcc/requests.ts';
+import { StoreHarness, VALUE_BYTES_TINY } from '../../support/core/mvcc/store-harness.ts';
 
 const KEYS = 8000;
 const VALUE = 'v'.repeat(2500);

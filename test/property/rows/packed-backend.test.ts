@@ -17,7 +17,7 @@ import {
   Bucket,
   type ScanOptions,
 } from '../../../src/base/ports/backend.ts';
-import { PackedBackend } from '../../../src/server/backend/rows/packed-backend.ts';
+import { PackedBackend } from '../../../src/server/disk-backend/rows/packed-backend.ts';
 import { MemoryBackend } from '../../sim/memory-backend.ts';
 
 const bucket = Bucket.key;

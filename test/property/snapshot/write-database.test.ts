@@ -3,15 +3,18 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
 import { BboltFile } from '../../../src/bbolt/index.ts';
-import type { DatabaseSource } from '../../../src/server/snapshot/backend-source.ts';
-import { type BucketEdit, writeDatabase } from '../../../src/server/snapshot/write-database.ts';
+import type { DatabaseSource } from '../../../src/member/state-transfer/backend-source.ts';
+import {
+  type BucketEdit,
+  writeDatabase,
+} from '../../../src/member/state-transfer/write-database.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import {
   type Content,
   checked,
   contentOf,
   sortedEntries,
-} from '../../support/bbolt/bbolt-files.ts';
+} from '../../support/core/bbolt/bbolt-files.ts';
 
 const PARAMETERS = { seed: Number(process.env['SEED'] ?? 20261120), numRuns: 150 };
 

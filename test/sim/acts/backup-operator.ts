@@ -4,16 +4,16 @@
  */
 import assert from 'node:assert/strict';
 import { concatBytes, copyBytes, fromLatin1 } from '../../../src/base/bytes.ts';
+import { writeRestoredMember } from '../../../src/etcdutl/restore/restored-member.ts';
+import { BackupError } from '../../../src/features/backup/backup-error.ts';
+import { decodeManifest, RESTORED_FROM } from '../../../src/features/backup/manifest.ts';
+import type { BackupStore } from '../../../src/features/backup/store.ts';
+import type { BackupConfig } from '../../../src/member/config/backup-config.ts';
+import { parseMemberUrl } from '../../../src/member/config/member-url.ts';
+import { forceNewCluster } from '../../../src/member/data-dir/force-new-cluster.ts';
 import { PutRequest } from '../../../src/pb/index.ts';
-import { BackupError } from '../../../src/server/backup/backup-error.ts';
-import { decodeManifest, RESTORED_FROM } from '../../../src/server/backup/manifest.ts';
-import type { BackupStore } from '../../../src/server/backup/store.ts';
-import type { BackupConfig } from '../../../src/server/config/backup-config.ts';
-import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
-import { writeRestoredMember } from '../../../src/server/restore/restored-member.ts';
-import { forceNewCluster } from '../../../src/server/storage/force-new-cluster.ts';
 import { BackedUpMember, type BackupSettings, type Files } from '../../support/backed-up-member.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import {
   type RestoreWish,
   restorableSpans,

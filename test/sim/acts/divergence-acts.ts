@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { defined } from '../../../src/base/assert.ts';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 import { MvccError } from '../../../src/mvcc/index.ts';
 import { KeyValue, RangeRequest } from '../../../src/pb/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
-import { alterBackend } from '../../support/altered-state.ts';
+import { alterBackend } from '../../support/faults/altered-state.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { episodesOf, SELF_HEALING } from '../run/episode.ts';
 import type { Run } from '../run/run.ts';

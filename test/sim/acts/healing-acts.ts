@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { defined } from '../../../src/base/assert.ts';
+import { reconfigure } from '../../../src/member/runtime/tasks/async-calls.ts';
 import { AlarmType } from '../../../src/pb/index.ts';
-import { reconfigure } from '../../../src/server/member/tasks/async-calls.ts';
 import { skewOf } from '../run/configuration.ts';
 import { recovered } from '../run/convergence.ts';
 import type { Episode } from '../run/episode.ts';

@@ -1,10 +1,10 @@
 /** The operator undoes a mistake under machine faults, while a client writes to the same keys. */
 import assert from 'node:assert/strict';
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import { Undo } from '../../../src/etcdutl/restore/undo.ts';
 import { RpcError } from '../../../src/grpc/index.ts';
 import { KVService } from '../../../src/pb/index.ts';
 import type { Session } from '../../../src/server/client/session.ts';
-import { Undo } from '../../../src/server/restore/undo.ts';
 import { historyByRanges, keysAt } from '../history-by-ranges.ts';
 import { ClientConnection } from '../network/client-connection.ts';
 import { ProcessTime } from '../process-time.ts';

@@ -4,12 +4,12 @@
  */
 import { latin1 } from '../../../src/base/bytes.ts';
 import type { LogIndex } from '../../../src/base/ids.ts';
+import type { KeyRequest } from '../../../src/member/apply/key-permissions.ts';
+import type { LoggedRequest } from '../../../src/member/apply/requests.ts';
 import type { AlarmRequest } from '../../../src/pb/index.ts';
 import { AlarmAction, PermissionType, type RequestOp } from '../../../src/pb/index.ts';
-import type { KeyRequest } from '../../../src/server/apply/key-permissions.ts';
-import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
-import { AuthModel } from '../../support/auth/auth-model.ts';
-import { authStepOf } from '../../support/auth/auth-step.ts';
+import { AuthModel } from '../../support/core/auth/auth-model.ts';
+import { authStepOf } from '../../support/core/auth/auth-step.ts';
 import type { Revision, Violation } from './history.ts';
 
 /** An entry with a request, which somebody has applied. */

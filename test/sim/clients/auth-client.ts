@@ -3,7 +3,7 @@
  * days. Root gives commands on users and roles, too.
  */
 import { AuthenticateRequest, AuthenticateResponse } from '../../../src/pb/index.ts';
-import { authStepOf } from '../../support/auth/auth-step.ts';
+import { authStepOf } from '../../support/core/auth/auth-step.ts';
 import type { AuthCall, Login } from '../check/auth.ts';
 import type { CallOutcome, WireCall } from '../network/client-connection.ts';
 import type { Asked, AuthDraws } from './auth-draws.ts';

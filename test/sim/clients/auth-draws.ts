@@ -1,5 +1,6 @@
 /** What users ask for in a run about auth: requests for keys, and root's commands on users and roles. */
 import { fromLatin1 } from '../../../src/base/bytes.ts';
+import type { KeyRequest } from '../../../src/member/apply/key-permissions.ts';
 import {
   AuthDisableRequest,
   AuthEnableRequest,
@@ -24,7 +25,6 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../src/pb/index.ts';
-import type { KeyRequest } from '../../../src/server/apply/key-permissions.ts';
 import type { WireCall } from '../network/client-connection.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 

@@ -1,5 +1,6 @@
 /** Simulated operator: adds, promotes and removes members, transfers leadership, defragments. */
 import type { MemberId } from '../../../src/base/ids.ts';
+import type { ClusterMember } from '../../../src/member/cluster/member.ts';
 import {
   DefragmentRequest,
   MemberAddRequest,
@@ -7,7 +8,6 @@ import {
   MemberRemoveRequest,
   MoveLeaderRequest,
 } from '../../../src/pb/index.ts';
-import type { ClusterMember } from '../../../src/server/cluster/member.ts';
 import { SimClient } from '../clients/sim-client.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { ClientConnection } from '../network/client-connection.ts';

@@ -1,8 +1,8 @@
 /** Creates v2 nodes that must not exist yet, so that a write that is applied twice fails. */
 
-import type { Member } from '../../../src/server/member/member.ts';
-import type { WriteOutcome } from '../../../src/server/v2/replicated-tree.ts';
-import { ReplicatedTree } from '../../../src/server/v2/replicated-tree.ts';
+import type { WriteOutcome } from '../../../src/features/v2/replicated-tree.ts';
+import { ReplicatedTree } from '../../../src/features/v2/replicated-tree.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 import { Replica, TreeError } from '../../../src/v2/index.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';

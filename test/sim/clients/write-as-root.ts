@@ -1,7 +1,7 @@
 /** A write without a client, which works whether or not auth is enabled. */
 
-import type { RequestKind, RequestOf } from '../../../src/server/apply/requests.ts';
-import type { Member } from '../../../src/server/member/member.ts';
+import type { RequestKind, RequestOf } from '../../../src/member/apply/requests.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 
 /** Resolves to whether the request succeeded. */
 export function writeAsRoot<K extends RequestKind>(

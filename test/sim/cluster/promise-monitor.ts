@@ -8,10 +8,10 @@
 import { readU64Be } from '../../../src/base/bytes.ts';
 import type { LogIndex, MemberId, Term } from '../../../src/base/ids.ts';
 import { Bucket } from '../../../src/base/ports/backend.ts';
+import type { OpenedStorage } from '../../../src/member/data-dir/open-storage.ts';
 import { MetaKey } from '../../../src/mvcc/backend/meta.ts';
 import { Entry, HardState, type Message, MessageType, Snapshot } from '../../../src/pb/index.ts';
 import { NO_MEMBER } from '../../../src/raft/index.ts';
-import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 import { visitBatch } from '../../../src/wal/batch.ts';
 import type { LogCommand, WalBatch } from '../../../src/wal/index.ts';
 import { RecordType } from '../../../src/wal/record.ts';

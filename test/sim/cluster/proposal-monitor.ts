@@ -5,13 +5,13 @@
 import assert from 'node:assert/strict';
 import { latin1 } from '../../../src/base/bytes.ts';
 import type { Term } from '../../../src/base/ids.ts';
+import { decodeEntry } from '../../../src/member/apply/entry-data.ts';
+import type { LoggedRequest } from '../../../src/member/apply/requests.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
+import { Waiters } from '../../../src/member/runtime/writes/waiters.ts';
+import type { Write } from '../../../src/member/runtime/writes/write.ts';
 import { MessageType } from '../../../src/pb/index.ts';
 import { type ProposeOutcome, Raft } from '../../../src/raft/index.ts';
-import { decodeEntry } from '../../../src/server/apply/entry-data.ts';
-import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
-import type { Member } from '../../../src/server/member/member.ts';
-import { Waiters } from '../../../src/server/member/writes/waiters.ts';
-import type { Write } from '../../../src/server/member/writes/write.ts';
 import { isFreshValue } from '../clients/workload-state.ts';
 import { Figures } from './figures.ts';
 import type { SimMachine } from './sim-machine.ts';

@@ -10,9 +10,9 @@
 import assert from 'node:assert/strict';
 import { latin1 } from '../../../src/base/bytes.ts';
 import type { LogIndex, MemberId, Term } from '../../../src/base/ids.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 import { type Message, MessageType } from '../../../src/pb/index.ts';
 import { Raft, type Ready } from '../../../src/raft/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
 
 interface Request {
   readonly sequence: number;

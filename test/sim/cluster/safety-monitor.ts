@@ -6,6 +6,10 @@
 import { latin1 } from '../../../src/base/bytes.ts';
 import { crc32c } from '../../../src/base/crc32c.ts';
 import type { LogIndex, MemberId, Term } from '../../../src/base/ids.ts';
+import { decodeEntry } from '../../../src/member/apply/entry-data.ts';
+import type { LoggedRequest } from '../../../src/member/apply/requests.ts';
+import type { OpenedStorage } from '../../../src/member/data-dir/open-storage.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 import type { Change as StoredChange } from '../../../src/mvcc/ports.ts';
 import {
   ConfChange,
@@ -15,10 +19,6 @@ import {
   type Message,
   MessageType,
 } from '../../../src/pb/index.ts';
-import { decodeEntry } from '../../../src/server/apply/entry-data.ts';
-import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
-import type { Member } from '../../../src/server/member/member.ts';
-import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 import { visitBatch } from '../../../src/wal/batch.ts';
 import type { WalBatch } from '../../../src/wal/index.ts';
 import { RecordType } from '../../../src/wal/record.ts';

@@ -1,13 +1,13 @@
 /** A cluster of machines, the network between them, and the clients: everything of one run. */
 
 import type { LogIndex } from '../../../src/base/ids.ts';
+import type { LoggedRequest } from '../../../src/member/apply/requests.ts';
+import type { ClusterMember } from '../../../src/member/cluster/member.ts';
+import type { Config } from '../../../src/member/config/config.ts';
+import { parseMemberUrl } from '../../../src/member/config/member-url.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
+import type { MemberOptions } from '../../../src/member/runtime/member-options.ts';
 import { type Message, Snapshot } from '../../../src/pb/index.ts';
-import type { LoggedRequest } from '../../../src/server/apply/requests.ts';
-import type { ClusterMember } from '../../../src/server/cluster/member.ts';
-import type { Config } from '../../../src/server/config/config.ts';
-import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
-import type { Member } from '../../../src/server/member/member.ts';
-import type { MemberOptions } from '../../../src/server/member/member-options.ts';
 import { load } from '../../support/config-sources.ts';
 import { noteMechanisms } from '../gaps/mechanisms.ts';
 import type { ProcessOptions } from '../member-process.ts';

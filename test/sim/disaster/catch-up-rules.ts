@@ -3,8 +3,8 @@
  * wrong catch-up by stopping the follower.
  */
 import type { LogIndex } from '../../../src/base/ids.ts';
+import type { OpenedStorage } from '../../../src/member/data-dir/open-storage.ts';
 import type { Entry, Message } from '../../../src/pb/index.ts';
-import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 import type { Figures } from '../cluster/figures.ts';
 import { type Applied, entryName, type Replica } from './replica.ts';
 

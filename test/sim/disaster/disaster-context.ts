@@ -1,6 +1,6 @@
 /** What the acts of a run share: the cluster, the snapshots and volumes in stock, and the load. */
-import type { Config } from '../../../src/server/config/config.ts';
-import { transferLeadership } from '../../../src/server/member/tasks/async-calls.ts';
+import type { Config } from '../../../src/member/config/config.ts';
+import { transferLeadership } from '../../../src/member/runtime/tasks/async-calls.ts';
 import type { Figures } from '../cluster/figures.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';

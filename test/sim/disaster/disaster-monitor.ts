@@ -1,8 +1,8 @@
 /** Replaces Raft's monitors, whose assumptions an operator's mistakes break, and feeds the rules. */
 import type { LogIndex } from '../../../src/base/ids.ts';
+import type { OpenedStorage } from '../../../src/member/data-dir/open-storage.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 import { type Message, MessageType } from '../../../src/pb/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
-import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 import type { Figures } from '../cluster/figures.ts';
 import type { ClusterObserver } from '../cluster/sim-cluster.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';

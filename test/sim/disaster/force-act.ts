@@ -1,5 +1,5 @@
 /** The operator forces a new cluster after the loss of a quorum, and grows it again. */
-import { reconfigure } from '../../../src/server/member/tasks/async-calls.ts';
+import { reconfigure } from '../../../src/member/runtime/tasks/async-calls.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import type { DisasterAct, DisasterContext } from './disaster-context.ts';
 

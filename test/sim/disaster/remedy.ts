@@ -1,8 +1,8 @@
 /** The operator stops improvising, and follows docs/corruption.md. Then every hold must end. */
 import { defined } from '../../../src/base/assert.ts';
 import type { MemberId } from '../../../src/base/ids.ts';
-import { COMPARE_INTERVAL_MS } from '../../../src/server/member/divergence/divergence-check.ts';
-import { reconfigure } from '../../../src/server/member/tasks/async-calls.ts';
+import { COMPARE_INTERVAL_MS } from '../../../src/member/runtime/divergence/divergence-check.ts';
+import { reconfigure } from '../../../src/member/runtime/tasks/async-calls.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { SimulationError } from '../cluster/simulation-error.ts';
 import { awaitEndOfHolds, whileWriting } from '../run/holds.ts';

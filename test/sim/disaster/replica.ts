@@ -1,10 +1,10 @@
 /** One process of a member as the rules see it: what it has applied, and the state after each entry. */
 import { crc32c } from '../../../src/base/crc32c.ts';
 import type { LogIndex } from '../../../src/base/ids.ts';
+import { rangeOf } from '../../../src/etcdutl/restore/differences.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 import { MvccError } from '../../../src/mvcc/index.ts';
 import { type Entry, EntryType, RangeRequest } from '../../../src/pb/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
-import { rangeOf } from '../../../src/server/restore/differences.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { servingMember } from '../run/run.ts';
 

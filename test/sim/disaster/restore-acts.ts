@@ -1,5 +1,5 @@
 /** Acts in which the operator restores snapshots, or gives a member an empty or an older volume. */
-import type { Config } from '../../../src/server/config/config.ts';
+import type { Config } from '../../../src/member/config/config.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { SimDisks } from '../sim-disks.ts';
 import type { DisasterAct, DisasterContext } from './disaster-context.ts';

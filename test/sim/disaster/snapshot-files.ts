@@ -2,10 +2,10 @@
 
 import { defined } from '../../../src/base/assert.ts';
 import { concatBytes, copyBytes } from '../../../src/base/bytes.ts';
-import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
-import type { Member } from '../../../src/server/member/member.ts';
-import { restoreSnapshot } from '../../../src/server/offline/restore-snapshot.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { restoreSnapshot } from '../../../src/etcdutl/offline/restore-snapshot.ts';
+import { parseMemberUrl } from '../../../src/member/config/member-url.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { SEGMENT_BYTES } from '../member-process.ts';
 import { SimDisks } from '../sim-disks.ts';

@@ -1,5 +1,8 @@
 /** Writes that overwrite, add and delete keys, compactions, and reads that must see the last write. */
 import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import { rangeOf } from '../../../src/etcdutl/restore/differences.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
+import { awaitReadIndex } from '../../../src/member/runtime/tasks/async-calls.ts';
 import { MvccError } from '../../../src/mvcc/index.ts';
 import {
   CompactionRequest,
@@ -12,9 +15,6 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../src/pb/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
-import { awaitReadIndex } from '../../../src/server/member/tasks/async-calls.ts';
-import { rangeOf } from '../../../src/server/restore/differences.ts';
 import { writeAsRoot } from '../clients/write-as-root.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 import type { Replica } from './replica.ts';

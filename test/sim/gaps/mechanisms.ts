@@ -1,6 +1,7 @@
 /** Which mechanisms have been active in one cluster at the same moment, in any run of this process. */
+
+import type { Member } from '../../../src/member/runtime/member.ts';
 import { AlarmType } from '../../../src/pb/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 
 const MECHANISMS: Record<string, (member: Member, machine: SimMachine) => boolean> = {

@@ -1,7 +1,7 @@
 /** How long the clients of healthy members may have to wait. */
-import { electionTimeoutMs, requestTimeoutMs } from '../../../src/server/config/config.ts';
-import { EXPIRY_LOOP_MS } from '../../../src/server/member/leases/lease-expiry.ts';
-import { leaseTtlSMin, type MemberOptions } from '../../../src/server/member/member-options.ts';
+import { electionTimeoutMs, requestTimeoutMs } from '../../../src/member/config/config.ts';
+import { EXPIRY_LOOP_MS } from '../../../src/member/runtime/leases/lease-expiry.ts';
+import { leaseTtlSMin, type MemberOptions } from '../../../src/member/runtime/member-options.ts';
 import { CLOCK_RATE_MAX } from '../run/configuration.ts';
 import type { Scenario } from './scenarios.ts';
 

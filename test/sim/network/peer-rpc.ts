@@ -3,20 +3,20 @@
 import type { ClusterId, LeaseId, MemberId } from '../../../src/base/ids.ts';
 import { RpcError } from '../../../src/grpc/index.ts';
 import type { LeaseInfo } from '../../../src/lease/index.ts';
-import type { TermProof } from '../../../src/raft/index.ts';
-import type { ClusterMember } from '../../../src/server/cluster/member.ts';
-import { ETCD_VERSION } from '../../../src/server/cluster/release.ts';
-import { ServerError } from '../../../src/server/cluster/server-error.ts';
-import type { MemberVersions } from '../../../src/server/cluster/versions.ts';
+import type { ClusterMember } from '../../../src/member/cluster/member.ts';
+import { ETCD_VERSION } from '../../../src/member/cluster/release.ts';
+import { ServerError } from '../../../src/member/cluster/server-error.ts';
+import type { MemberVersions } from '../../../src/member/cluster/versions.ts';
+import type { FoundCluster, RemoteCluster } from '../../../src/member/data-dir/remote-cluster.ts';
 import type {
   HashRequest,
   PeerHash,
   RemoteHashes,
-} from '../../../src/server/member/corruption/peer-hashes.ts';
-import type { CallPeer } from '../../../src/server/member/peers/call-peer.ts';
-import type { LeaderRequests } from '../../../src/server/member/peers/leader-requests.ts';
+} from '../../../src/member/runtime/corruption/peer-hashes.ts';
+import type { CallPeer } from '../../../src/member/runtime/peers/call-peer.ts';
+import type { LeaderRequests } from '../../../src/member/runtime/peers/leader-requests.ts';
+import type { TermProof } from '../../../src/raft/index.ts';
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
-import type { FoundCluster, RemoteCluster } from '../../../src/server/storage/remote-cluster.ts';
 import type { Fate, Host, SimNetwork } from './sim-network.ts';
 
 type Answer<T> = (services: PeerServices, host: Host) => T | Promise<T>;

@@ -4,10 +4,10 @@
  * later, one that has ended never.
  */
 
-import type { Backups } from '../../../src/server/backup/backups.ts';
+import type { Backups } from '../../../src/features/backup/backups.ts';
+import type { Rejoin } from '../../../src/features/self-healing/rejoin.ts';
+import type { SelfHealing } from '../../../src/features/self-healing/self-healing.ts';
 import type { PeerServices } from '../../../src/server/peer/serve/peer-services.ts';
-import type { Rejoin } from '../../../src/server/self-healing/rejoin.ts';
-import type { SelfHealing } from '../../../src/server/self-healing/self-healing.ts';
 import { Figures } from '../cluster/figures.ts';
 import type { ProcessTime } from '../process-time.ts';
 import type { SeededRandom } from '../seeded-random.ts';

@@ -4,7 +4,7 @@ import type { MemberId } from '../../../src/base/ids.ts';
 import { PeerCounters } from '../../../src/server/peer/peer-meters.ts';
 import { PeerStatus } from '../../../src/server/peer/peer-status.ts';
 import { STREAM_KINDS } from '../../../src/server/peer/wire/stream-codec.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import type { ProcessTime } from '../process-time.ts';
 
 /** The streams that this member has dialled, or those that it has accepted from the peer. */

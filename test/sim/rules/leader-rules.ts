@@ -1,6 +1,7 @@
 /** What a leader must and must not do. */
+
+import type { Member } from '../../../src/member/runtime/member.ts';
 import { MessageType } from '../../../src/pb/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import type { Rule, RulePorts } from './rule.ts';
 

@@ -1,4 +1,4 @@
-import { activeConditions } from '../../../src/server/member/health/conditions.ts';
+import { activeConditions } from '../../../src/member/runtime/health/conditions.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import type { Rule, RulePorts } from './rule.ts';
 

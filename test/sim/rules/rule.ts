@@ -1,5 +1,5 @@
+import type { Member } from '../../../src/member/runtime/member.ts';
 import type { Message } from '../../../src/pb/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import type { SimNetwork } from '../network/sim-network.ts';
 

@@ -1,6 +1,7 @@
 /** Runs the rules that hold in every seed, also after an operator's mistakes. */
+
+import type { Member } from '../../../src/member/runtime/member.ts';
 import type { Message } from '../../../src/pb/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { evidenceIsKept, hungLeaderGoes, priorityNeedsAgreement } from './leader-rules.ts';
 import { someMemberIsReady } from './readiness-rule.ts';

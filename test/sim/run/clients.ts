@@ -1,6 +1,6 @@
 /** The clients that stay for a whole run. */
 
-import { authTextOf } from '../../support/auth/auth-text.ts';
+import { authTextOf } from '../../support/core/auth/auth-text.ts';
 import type { AppliedRequest, SeenAuth } from '../check/auth.ts';
 import { oneKey } from '../check/span.ts';
 import { AuthClient } from '../clients/auth-client.ts';

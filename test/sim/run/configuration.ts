@@ -1,7 +1,7 @@
 /** The options of a cluster with given traits. */
 
-import type { SelfHealingConfig } from '../../../src/server/config/self-healing-config.ts';
-import type { ReplicationBounds } from '../../../src/server/member/member-options.ts';
+import type { SelfHealingConfig } from '../../../src/member/config/self-healing-config.ts';
+import type { ReplicationBounds } from '../../../src/member/runtime/member-options.ts';
 import type { ProcessOptions } from '../member-process.ts';
 import type { ClockSkew } from '../process-time.ts';
 import type { SeededRandom } from '../seeded-random.ts';

@@ -3,10 +3,10 @@
  * applied the same, hold the same, and serve; and leases that nobody keeps have ended.
  */
 import { defined } from '../../../src/base/assert.ts';
+import { hexId, memberJson } from '../../../src/member/cluster/member.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 import { MvccError } from '../../../src/mvcc/index.ts';
 import { AlarmType } from '../../../src/pb/index.ts';
-import { hexId, memberJson } from '../../../src/server/cluster/member.ts';
-import type { Member } from '../../../src/server/member/member.ts';
 import type { KvClient } from '../clients/kv-client.ts';
 import { writeAsRoot } from '../clients/write-as-root.ts';
 import type { SimCluster } from '../cluster/sim-cluster.ts';

@@ -1,5 +1,5 @@
 /** The rule `hold-lasts`: after the faults and their remedy, every hold ends while clients write. */
-import type { Member } from '../../../src/server/member/member.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 import type { WatchClient } from '../clients/watch-client.ts';
 import type { SimMachine } from '../cluster/sim-machine.ts';
 import { SimulationError } from '../cluster/simulation-error.ts';

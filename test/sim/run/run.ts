@@ -2,10 +2,10 @@
 
 import { defined } from '../../../src/base/assert.ts';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
+import { electionTimeoutMs } from '../../../src/member/config/config.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
+import { disarmAlarm } from '../../../src/member/runtime/tasks/async-calls.ts';
 import { AlarmType, PutRequest } from '../../../src/pb/index.ts';
-import { electionTimeoutMs } from '../../../src/server/config/config.ts';
-import type { Member } from '../../../src/server/member/member.ts';
-import { disarmAlarm } from '../../../src/server/member/tasks/async-calls.ts';
 import { BackupOperator } from '../acts/backup-operator.ts';
 import { HistoryRecorder } from '../check/history-recorder.ts';
 import type { ClientPorts } from '../clients/sim-client.ts';

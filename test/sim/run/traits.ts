@@ -1,5 +1,5 @@
 /** What a seed draws before it starts, each independently. A choice that is repeated is more likely. */
-import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../src/member/config/memory-plan.ts';
 import type { SeededRandom } from '../seeded-random.ts';
 
 const percent = (share: number): boolean[] => Array.from({ length: 20 }, (_, at) => 5 * at < share);

@@ -1,4 +1,4 @@
-import type { LoadFigures } from '../../../bench/run/run-workload.ts';
+import type { LoadFigures } from '../../../bench/run/scenarios/run-workload.ts';
 
 /** Figures of a window, where only some matter. */
 export function loadFigures(given: Partial<LoadFigures>): LoadFigures {

@@ -39,7 +39,7 @@ import {
   WatchResponse,
   WatchService,
 } from '../../../src/pb/index.ts';
-import { GrpcEndpoint } from '../grpc/grpc-endpoint.ts';
+import { GrpcEndpoint } from '../core/grpc/grpc-endpoint.ts';
 
 /** What goes wrong, each at the nth operation of its kind, counted from 1. */
 export interface Faults {

@@ -1,7 +1,7 @@
 /** A well-behaved client that keeps writing while others misbehave, and measures the effect. */
 import { readFileSync } from 'node:fs';
+import type { MemberProcess } from '../processes.ts';
 import { type GrpcClient, grpcClient, KV } from './grpc-client.ts';
-import type { MemberProcess } from './processes.ts';
 
 const PAUSE_MS = 2;
 const MIB = 1024 * 1024;

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientDuplexStream } from '@grpc/grpc-js';
+import { until } from '../until.ts';
 import {
   call,
   decodeResponse,
@@ -15,7 +16,6 @@ import {
   KV,
   openStream,
 } from './grpc-client.ts';
-import { until } from './until.ts';
 
 /** Between two writes; they wait for no answer, which may be long in coming after an election. */
 const WRITE_MS = 20;

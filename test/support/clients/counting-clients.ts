@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Metadata } from '@grpc/grpc-js';
+import { renew } from '../core/lease/live-leases.ts';
 import { call, type Fields, type GrpcClient } from './grpc-client.ts';
-import { renew } from './lease/live-leases.ts';
 
 const REQUIRE_LEADER = new Metadata({ waitForReady: true });
 REQUIRE_LEADER.set('hasleader', 'true');

@@ -1,17 +1,17 @@
 /** Many readers and a few writers, fast enough for millions of reads, which know what is stale. */
 import assert from 'node:assert/strict';
-import { ClientStream } from '../../bench/http2/client-stream.ts';
-import { ConnectionGroup } from '../../bench/load/connection-group.ts';
-import { equalBytes } from '../../src/base/bytes.ts';
-import { utf8Bytes } from '../../src/base/utf8.ts';
-import { framedMessage } from '../../src/grpc/index.ts';
+import { ClientStream } from '../../../bench/http2/client-stream.ts';
+import { ConnectionGroup } from '../../../bench/load/connection-group.ts';
+import { equalBytes } from '../../../src/base/bytes.ts';
+import { utf8Bytes } from '../../../src/base/utf8.ts';
+import { framedMessage } from '../../../src/grpc/index.ts';
 import {
   KeyValue,
   PutRequest,
   PutResponse,
   RangeRequest,
   RangeResponse,
-} from '../../src/pb/index.ts';
+} from '../../../src/pb/index.ts';
 
 const KEYS = Array.from({ length: 200 }, (_, at) => utf8Bytes(`fresh/${at}`));
 const READS = KEYS.map((key) =>

@@ -13,7 +13,7 @@ import { trackClient } from './client-channels.ts';
 
 export type GrpcClient = Client;
 
-const PROTO = join(dirname(fileURLToPath(import.meta.url)), '..', '..', '..', 'proto');
+const PROTO = join(dirname(fileURLToPath(import.meta.url)), '../../../../proto');
 const root = new protobuf.Root();
 root.resolvePath = (_origin, target) => join(PROTO, target);
 root.loadSync(['rpc.proto', 'lock.proto', 'election.proto', 'health.proto']);

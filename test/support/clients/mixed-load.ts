@@ -2,7 +2,7 @@
  * Clients that do a bit of everything until their member dies: puts, deletes, transactions, leases
  * and keys on them, compactions. What they do follows from a seed; what of it comes to pass does not.
  */
-import type { Random } from '../../src/base/ports/random.ts';
+import type { Random } from '../../../src/base/ports/random.ts';
 import { call, type Fields, type GrpcClient } from './grpc-client.ts';
 
 const API = '/etcdserverpb.';

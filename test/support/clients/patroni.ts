@@ -2,7 +2,7 @@
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePort, temporaryFolder } from './processes.ts';
+import { freePort, temporaryFolder } from '../processes.ts';
 
 /** Where Debian puts PostgreSQL, by version. */
 const POSTGRES = '/usr/lib/postgresql';

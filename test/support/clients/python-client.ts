@@ -1,8 +1,8 @@
 /** Python's gRPC client (C core) as a process that makes the calls it is told and prints their ends. */
 
 import { execFileSync } from 'node:child_process';
-import { skipWithout } from './prerequisites.ts';
-import { run } from './processes.ts';
+import { skipWithout } from '../prerequisites.ts';
+import { run } from '../processes.ts';
 
 /** The system's, for which Debian packages grpcio. */
 export const PYTHON = '/usr/bin/python3';

@@ -1,6 +1,6 @@
 /** Runs `go-client/steady`: an application with etcd's Go client and all endpoints. */
-import { GoProcess } from './go-client.ts';
-import { until } from './until.ts';
+import { GoProcess } from '../go-client.ts';
+import { until } from '../until.ts';
 
 export interface Outcome {
   /** Each lease has one `lease` outcome at the end, which fails if the lease was lost. */

@@ -3,8 +3,8 @@
  * outcome of a failed put is unknown.
  */
 import assert from 'node:assert/strict';
+import { until } from '../until.ts';
 import { type GrpcClient, KV } from './grpc-client.ts';
-import { until } from './until.ts';
 
 const PACE_MS = 25;
 

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { type ChildProcess, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import { run } from './processes.ts';
+import { run } from '../processes.ts';
+import { until } from '../until.ts';
 import { PYTHON } from './python-client.ts';
-import { until } from './until.ts';
 
 /** It reconnects by itself, and resumes after the revision in the last header. */
 const ETCD3 = `

@@ -9,7 +9,7 @@ import {
   fromWire,
   type MethodName,
   toWire,
-} from '../../../src/console/api/wire.ts';
+} from '../../../src/features/console/front-end/api/wire.ts';
 import { wireSchema } from '../../../tools/bundle/wire-schema.ts';
 import { type JsonApi, jsonApi } from '../../../tools/console/demo-data.ts';
 import { freePort, type MemberOptions, MemberProcess } from '../processes.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
-import { copyBytes, latin1 } from '../../src/base/bytes.ts';
-import type { Bucket } from '../../src/base/ports/backend.ts';
-import type { BucketWriter } from '../../src/base/ports/bucket-writer.ts';
+import { copyBytes, latin1 } from '../../../src/base/bytes.ts';
+import type { Bucket } from '../../../src/base/ports/backend.ts';
+import type { BucketWriter } from '../../../src/base/ports/bucket-writer.ts';
 
 /** The rows of one bucket, by latin1 key; writes to another bucket fail. */
 export class FakeBucket implements BucketWriter {

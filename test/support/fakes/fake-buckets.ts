@@ -1,6 +1,6 @@
-import { copyBytes, fromLatin1, latin1 } from '../../src/base/bytes.ts';
-import type { BackendRow, Bucket } from '../../src/base/ports/backend.ts';
-import type { BucketWriter } from '../../src/base/ports/bucket-writer.ts';
+import { copyBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import type { BackendRow, Bucket } from '../../../src/base/ports/backend.ts';
+import type { BucketWriter } from '../../../src/base/ports/bucket-writer.ts';
 
 /** The rows of all buckets, by latin1 key, in memory. */
 export class FakeBuckets implements BucketWriter {

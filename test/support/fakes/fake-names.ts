@@ -1,5 +1,5 @@
 /** Names as a test wants them: hosts with their addresses, services with their records. */
-import type { NameResolver, ServiceRecord } from '../../src/server/config/name-resolver.ts';
+import type { NameResolver, ServiceRecord } from '../../../src/member/config/name-resolver.ts';
 
 /** First in order and without a weight, unless it says otherwise. */
 export type KnownService = Pick<ServiceRecord, 'target' | 'port'> & Partial<ServiceRecord>;

@@ -1,7 +1,7 @@
 /** Spool files in memory, with a limit on the responses that need none. */
-import { concatBytes } from '../../src/base/bytes.ts';
-import type { Chunks } from '../../src/base/chunks.ts';
-import { Spool, type SpoolableMessage, type SpoolFile } from '../../src/base/spool.ts';
+import { concatBytes } from '../../../src/base/bytes.ts';
+import type { Chunks } from '../../../src/base/chunks.ts';
+import { Spool, type SpoolableMessage, type SpoolFile } from '../../../src/base/spool.ts';
 
 export class FakeSpoolFile implements SpoolFile {
   bytes: Uint8Array = new Uint8Array(0);

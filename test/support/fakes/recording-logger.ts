@@ -1,5 +1,5 @@
 /** A log that keeps its lines. */
-import type { LogFields, Logger } from '../../src/base/ports/logger.ts';
+import type { LogFields, Logger } from '../../../src/base/ports/logger.ts';
 
 interface LogLine {
   readonly level: keyof Logger;

@@ -5,9 +5,9 @@ import { once } from 'node:events';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
-import { skipWithout } from './prerequisites.ts';
-import { freePort, temporaryFolder } from './processes.ts';
-import { comes } from './self-healing.ts';
+import { skipWithout } from '../prerequisites.ts';
+import { freePort, temporaryFolder } from '../processes.ts';
+import { comes } from '../self-healing.ts';
 
 export const s3SkipReason = (): string | false =>
   spawnSync('weed', ['version']).error !== undefined &&

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { type Backend, Bucket } from '../../src/base/ports/backend.ts';
-import { PackedBackend } from '../../src/server/backend/rows/packed-backend.ts';
-import { openStateDir } from '../../src/server/backend/state-dir.ts';
-import { NodeFileSystem } from '../../src/server/platform/node-file-system.ts';
+import { type Backend, Bucket } from '../../../src/base/ports/backend.ts';
+import { PackedBackend } from '../../../src/server/disk-backend/rows/packed-backend.ts';
+import { openStateDir } from '../../../src/server/disk-backend/state-dir.ts';
+import { NodeFileSystem } from '../../../src/server/platform/files/node-file-system.ts';
 
 /** Puts one text in the place of another of the same length, wherever it stands in a value. */
 export interface Alteration {

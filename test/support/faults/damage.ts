@@ -1,6 +1,6 @@
 /** Damages messages in small ways, so that much of them still is what it was. */
-import { concatBytes } from '../../src/base/bytes.ts';
-import type { Random } from '../../src/base/ports/random.ts';
+import { concatBytes } from '../../../src/base/bytes.ts';
+import type { Random } from '../../../src/base/ports/random.ts';
 
 /** One byte changed, put in, or taken out, or the end cut off. */
 export function damaged(bytes: Uint8Array, random: Random): Uint8Array {

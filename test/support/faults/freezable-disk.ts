@@ -2,8 +2,8 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { skipWithout } from './prerequisites.ts';
-import { temporaryFolder } from './processes.ts';
+import { skipWithout } from '../prerequisites.ts';
+import { temporaryFolder } from '../processes.ts';
 
 /** Why there can be no such disk here, or false if there can. */
 export function freezableDiskSkipReason(): string | false {

@@ -5,10 +5,10 @@
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { skipWithout } from '../prerequisites.ts';
+import { temporaryFolder } from '../processes.ts';
+import { until } from '../until.ts';
 import { freezableDiskSkipReason } from './freezable-disk.ts';
-import { skipWithout } from './prerequisites.ts';
-import { temporaryFolder } from './processes.ts';
-import { until } from './until.ts';
 
 export function hangingDeviceSkipReason(): string | false {
   const hasFuse = existsSync('/dev/fuse') && spawnSync('bindfs', ['--version']).status === 0;

@@ -1,6 +1,6 @@
 /** The real ends of a relay in one thread, and between them queues that keep the order of each way. */
-import type { Clock } from '../../src/base/ports/clock.ts';
-import type { Scheduler } from '../../src/base/ports/scheduler.ts';
+import type { Clock } from '../../../src/base/ports/clock.ts';
+import type { Scheduler } from '../../../src/base/ports/scheduler.ts';
 import {
   type Call,
   CallForwarder,
@@ -8,10 +8,10 @@ import {
   type ServiceMethod,
   type ServiceTable,
   type SharedMessages,
-} from '../../src/grpc/index.ts';
-import type { Posting } from '../../src/grpc/relay/batch-queue.ts';
-import { RELAYED_METADATA } from '../../src/server/api/relayed/main-thread-methods.ts';
-import { failureOf } from '../../src/server/api/rpc-errors.ts';
+} from '../../../src/grpc/index.ts';
+import type { Posting } from '../../../src/grpc/relay/batch-queue.ts';
+import { RELAYED_METADATA } from '../../../src/member/api/relayed/main-thread-methods.ts';
+import { failureOf } from '../../../src/member/api/rpc-errors.ts';
 
 export interface JoinedRelayPorts {
   readonly time: Clock & Scheduler;

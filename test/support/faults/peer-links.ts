@@ -3,8 +3,8 @@
  * are never changed, lost or reordered, so it does only what a slow TCP connection can do.
  */
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { freePort } from './free-port.ts';
-import type { MemberProcess } from './processes.ts';
+import { freePort } from '../free-port.ts';
+import type { MemberProcess } from '../processes.ts';
 
 interface HeldChunk {
   readonly to: Socket;

@@ -1,5 +1,5 @@
 /** Lets a member read a cgroup's memory limit that nothing enforces, so that a test can measure it. */
-import type { Place } from './processes.ts';
+import type { Place } from '../processes.ts';
 
 export function withMemoryLimit(mib: number): Place {
   const preload = `

@@ -3,8 +3,8 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmdirSync, statfsSync } from 'node:fs';
 import { join } from 'node:path';
-import { skipWithout } from './prerequisites.ts';
-import { temporaryFolder } from './processes.ts';
+import { skipWithout } from '../prerequisites.ts';
+import { temporaryFolder } from '../processes.ts';
 
 /** Why there can be no such disk here, or false when there can. */
 export function smallDiskSkipReason(): string | false {

@@ -7,8 +7,8 @@ import { execFile, execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { promisify } from 'node:util';
-import { skipWithout } from './prerequisites.ts';
-import type { Place } from './processes.ts';
+import { skipWithout } from '../prerequisites.ts';
+import type { Place } from '../processes.ts';
 
 /** Nobody has this address: what is sent to it is lost, and the sender is not told. */
 const NOWHERE = '02:00:00:00:00:00';

@@ -1,11 +1,11 @@
 /** A cluster of three whose first member can fail in each way, with every route to that member. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FreezableDisk } from '../freezable-disk.ts';
+import { FreezableDisk } from '../faults/freezable-disk.ts';
+import { SwitchedNetwork } from '../faults/switched-network.ts';
 import { GoProcess } from '../go-client.ts';
 import { LiveCluster } from '../live-cluster.ts';
 import type { MemberOptions, MemberProcess, Place } from '../processes.ts';
 import { ProxyProcess } from '../proxy/proxy-process.ts';
-import { SwitchedNetwork } from '../switched-network.ts';
 import { Authority } from '../tls/certificates.ts';
 import { TlsFiles } from '../tls/tls-files.ts';
 import { until } from '../until.ts';

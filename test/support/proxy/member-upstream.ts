@@ -12,7 +12,7 @@ import type {
   UpstreamCall,
   UpstreamEvents,
   UpstreamOptions,
-} from '../../../src/server/proxy/upstream.ts';
+} from '../../../src/proxy/grpc/upstream.ts';
 import type { SimMember } from '../../sim/sim-member.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../server/fake-calls.ts';
 

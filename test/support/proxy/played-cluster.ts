@@ -1,6 +1,7 @@
 /** An upstream whose Watch calls a test plays by hand, behind the proxy's shared watches. */
 import { setImmediate as turn } from 'node:timers/promises';
 import { RpcError, type RpcFailure } from '../../../src/grpc/index.ts';
+import { failureOf } from '../../../src/member/api/rpc-errors.ts';
 import { BacklogMemory } from '../../../src/mvcc/index.ts';
 import {
   RangeRequest,
@@ -9,16 +10,15 @@ import {
   WatchRequest,
   WatchResponse,
 } from '../../../src/pb/index.ts';
-import { failureOf } from '../../../src/server/api/rpc-errors.ts';
-import { SharedWatches } from '../../../src/server/proxy/shared-watches.ts';
+import { SharedWatches } from '../../../src/proxy/grpc/shared-watches.ts';
 import type {
   Metadata,
   Upstream,
   UpstreamCall,
   UpstreamEvents,
   UpstreamOptions,
-} from '../../../src/server/proxy/upstream.ts';
-import type { Follower } from '../../../src/server/proxy/watch-feed.ts';
+} from '../../../src/proxy/grpc/upstream.ts';
+import type { Follower } from '../../../src/proxy/grpc/watch-feed.ts';
 import { ManualTime } from '../peer/manual-time.ts';
 
 const ignore = (): void => undefined;

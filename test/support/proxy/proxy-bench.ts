@@ -11,9 +11,9 @@ import {
   WatchResponse,
   WatchService,
 } from '../../../src/pb/index.ts';
-import { Proxy, type ProxyOptions } from '../../../src/server/proxy/proxy.ts';
+import { Proxy, type ProxyOptions } from '../../../src/proxy/grpc/proxy.ts';
 import { SimMember } from '../../sim/sim-member.ts';
-import { RecordingLogger } from '../recording-logger.ts';
+import { RecordingLogger } from '../fakes/recording-logger.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../server/fake-calls.ts';
 import { MemberUpstream } from './member-upstream.ts';
 

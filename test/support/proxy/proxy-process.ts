@@ -2,7 +2,7 @@
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { rmSync } from 'node:fs';
-import { untilDisconnected } from '../client-channels.ts';
+import { untilDisconnected } from '../clients/client-channels.ts';
 import { ETCD_TS, freePort, realTool, temporaryFolder } from '../processes.ts';
 
 export interface ProxyProcessOptions {

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { concatBytes } from '../../../src/base/bytes.ts';
+import type { MemberOptions } from '../../../src/member/runtime/member-options.ts';
 import { HashKVRequest, HashKVResponse } from '../../../src/pb/index.ts';
-import type { MemberOptions } from '../../../src/server/member/member-options.ts';
 import { SimDisks } from '../../sim/sim-disks.ts';
 import { SimMember } from '../../sim/sim-member.ts';
-import { type Content, contentOf, open, streamed } from '../bbolt/bbolt-files.ts';
+import { type Content, contentOf, open, streamed } from '../core/bbolt/bbolt-files.ts';
 import { answered, written } from './requests.ts';
 
 export const KV = '/data/member/kv';

@@ -1,7 +1,7 @@
 /** Runs `etcdutl-ts` in this process, on files in memory. */
 import assert from 'node:assert/strict';
-import { runEtcdutl } from '../../../src/server/cli/run-etcdutl.ts';
-import type { OfflinePorts } from '../../../src/server/offline/ports.ts';
+import type { OfflinePorts } from '../../../src/etcdutl/offline/ports.ts';
+import { runEtcdutl } from '../../../src/etcdutl/run-etcdutl.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 
 export interface Ran {

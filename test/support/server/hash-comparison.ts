@@ -1,15 +1,15 @@
 /** A fixture for corruption checks on member 1, with scripted local and peer KV hashes. */
 
 import type { Revision } from '../../../src/base/ids.ts';
-import type { LocalHash, Store, StoreHash } from '../../../src/mvcc/index.ts';
-import { Cluster } from '../../../src/server/cluster/cluster.ts';
+import { Cluster } from '../../../src/member/cluster/cluster.ts';
 import type {
   AskPeers,
   PeerHash,
   PeerReply,
-} from '../../../src/server/member/corruption/peer-hashes.ts';
-import type { PeriodicCheckPorts } from '../../../src/server/member/corruption/periodic-check.ts';
-import { RecordingLogger } from '../recording-logger.ts';
+} from '../../../src/member/runtime/corruption/peer-hashes.ts';
+import type { PeriodicCheckPorts } from '../../../src/member/runtime/corruption/periodic-check.ts';
+import type { LocalHash, Store, StoreHash } from '../../../src/mvcc/index.ts';
+import { RecordingLogger } from '../fakes/recording-logger.ts';
 
 /** Member `id` has two peer URLs, `http://m<id>:1` and `http://m<id>:2`. */
 export function clusterOf(count: number): Cluster {

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { runSteps } from '../../../src/base/steps.ts';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
+import type { Member } from '../../../src/member/runtime/member.ts';
 import { MvccError } from '../../../src/mvcc/index.ts';
 import {
   AlarmType,
@@ -11,7 +12,6 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../src/pb/index.ts';
-import type { Member } from '../../../src/server/member/member.ts';
 import type { RowFileSettings } from '../../sim/sim-row-files.ts';
 import { MemberPair } from './member-pair.ts';
 

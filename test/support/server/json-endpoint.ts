@@ -3,13 +3,13 @@ import { once } from 'node:events';
 import type { Server as HttpServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { CallCounters, GrpcServer, type ServiceTable } from '../../../src/grpc/index.ts';
+import { HealthMeters } from '../../../src/member/meters/health-meters.ts';
 import { HttpAccess, type HttpAccessOptions } from '../../../src/server/http/http-access.ts';
 import { clientHttpServer } from '../../../src/server/http/http-server.ts';
 import { JsonGateway } from '../../../src/server/http/json/json-gateway.ts';
-import { HealthMeters } from '../../../src/server/meters/health-meters.ts';
 import { nodeGzip } from '../../../src/server/platform/node-gzip.ts';
 import { realClock, realScheduler } from '../../../src/server/platform/real-ports.ts';
-import { RecordingLogger } from '../recording-logger.ts';
+import { RecordingLogger } from '../fakes/recording-logger.ts';
 import { LEADER_VIEW } from './raft-view.ts';
 
 const REQUEST_BYTES_MAX = 1024;

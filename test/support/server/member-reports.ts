@@ -1,4 +1,4 @@
-import type { MemberReport } from '../../../src/server/self-healing/member-report.ts';
+import type { MemberReport } from '../../../src/features/self-healing/member-report.ts';
 
 /** The report of a healthy member with auto-repair. */
 export const REPORT: MemberReport = {

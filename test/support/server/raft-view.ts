@@ -1,5 +1,5 @@
+import type { RaftStatusView } from '../../../src/member/runtime/node/raft-status-view.ts';
 import { ConfState } from '../../../src/pb/index.ts';
-import type { RaftStatusView } from '../../../src/server/member/node/raft-status-view.ts';
 
 /** The leader of three members, one of which is a learner that it has not reached yet. */
 export const LEADER_VIEW: RaftStatusView = {

@@ -1,6 +1,7 @@
 /** A simulated cluster of three, in which `wrong` is restored alone, and so applies one put twice. */
 import { defined } from '../../../src/base/assert.ts';
 import { fromLatin1 } from '../../../src/base/bytes.ts';
+import { propose, transferLeadership } from '../../../src/member/runtime/tasks/async-calls.ts';
 import {
   Compare,
   CompareTarget,
@@ -8,7 +9,6 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../src/pb/index.ts';
-import { propose, transferLeadership } from '../../../src/server/member/tasks/async-calls.ts';
 import { SimCluster } from '../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../sim/cluster/sim-machine.ts';
 import { restoredDisks, saveSnapshot } from '../../sim/disaster/snapshot-files.ts';

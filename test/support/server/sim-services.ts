@@ -1,18 +1,18 @@
 /** The gRPC services of a simulated member, wired as in the server. */
 
 import type { ServiceTable } from '../../../src/grpc/index.ts';
-import { Callers } from '../../../src/server/api/callers.ts';
-import { ClientRequests } from '../../../src/server/api/client-requests.ts';
-import { OpenCalls } from '../../../src/server/api/open-calls.ts';
-import { RateLimiter } from '../../../src/server/api/rate-limit/rate-limiter.ts';
-import { Redirector } from '../../../src/server/api/redirect/redirector.ts';
+import { Callers } from '../../../src/member/api/callers.ts';
+import { ClientRequests } from '../../../src/member/api/client-requests.ts';
+import { OpenCalls } from '../../../src/member/api/open-calls.ts';
+import { RateLimiter } from '../../../src/member/api/rate-limit/rate-limiter.ts';
+import { Redirector } from '../../../src/member/api/redirect/redirector.ts';
 import {
   type ServiceOptions,
   type ServicePorts,
   serviceTable,
-} from '../../../src/server/api/service-table.ts';
-import { PLAIN_PASSWORDS } from '../auth/plain-passwords.ts';
-import { RecordingLogger } from '../recording-logger.ts';
+} from '../../../src/member/api/service-table.ts';
+import { PLAIN_PASSWORDS } from '../core/auth/plain-passwords.ts';
+import { RecordingLogger } from '../fakes/recording-logger.ts';
 
 export const SERVICE_OPTIONS: ServiceOptions = {
   trustsCommonNames: true,

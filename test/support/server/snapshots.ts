@@ -4,13 +4,13 @@ import { concatBytes } from '../../../src/base/bytes.ts';
 import { type Backend, Bucket, NAMED_BUCKETS } from '../../../src/base/ports/backend.ts';
 import type { SnapshotFormat } from '../../../src/base/ports/peer-transport.ts';
 import { utf8Bytes } from '../../../src/base/utf8.ts';
+import { confStateJson } from '../../../src/member/apply/conf-state-json.ts';
+import { memberJson } from '../../../src/member/cluster/member.ts';
+import { allRows } from '../../../src/member/cluster/stored-membership.ts';
+import { BackendSnapshot } from '../../../src/member/state-transfer/backend-snapshot.ts';
+import type { CreateFile } from '../../../src/member/state-transfer/ports.ts';
 import { WriteBuffer } from '../../../src/mvcc/index.ts';
 import { ConfState, type SnapshotMetadata } from '../../../src/pb/index.ts';
-import { confStateJson } from '../../../src/server/apply/conf-state-json.ts';
-import { memberJson } from '../../../src/server/cluster/member.ts';
-import { allRows } from '../../../src/server/cluster/stored-membership.ts';
-import { BackendSnapshot } from '../../../src/server/snapshot/backend-snapshot.ts';
-import type { CreateFile } from '../../../src/server/snapshot/ports.ts';
 
 import { MemoryBackend } from '../../sim/memory-backend.ts';
 import type { MemoryFileSystem } from '../../sim/memory-file-system.ts';

@@ -1,7 +1,7 @@
 /** Stub dependencies for opening storage, where no other process holds a file lock. */
 import assert from 'node:assert/strict';
-import type { KeptStates } from '../../../src/server/snapshot/ports.ts';
-import type { StoragePorts } from '../../../src/server/storage/open-storage.ts';
+import type { StoragePorts } from '../../../src/member/data-dir/open-storage.ts';
+import type { KeptStates } from '../../../src/member/state-transfer/ports.ts';
 
 /** For tests that receive no snapshot in the row stream format. */
 export const NO_KEPT_STATES: KeptStates = {

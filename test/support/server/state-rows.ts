@@ -2,7 +2,7 @@
 
 import { latin1 } from '../../../src/base/bytes.ts';
 import { NAMED_BUCKETS } from '../../../src/base/ports/backend.ts';
-import { type DataDirPaths, openStoppedState } from '../../../src/server/offline/open-data-dir.ts';
+import { type DataDirPaths, openStoppedState } from '../../../src/etcdutl/offline/open-data-dir.ts';
 import type { SimDisks } from '../../sim/sim-disks.ts';
 import { SimMember } from '../../sim/sim-member.ts';
 import { PATHS, stoppedPorts } from './stopped-members.ts';

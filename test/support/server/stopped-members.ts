@@ -1,6 +1,9 @@
 /** Fixtures for the offline commands, which work on the files of a stopped member. */
 
 import { utf8Bytes } from '../../../src/base/utf8.ts';
+import { type DataDirPaths, dataDirPaths } from '../../../src/etcdutl/offline/open-data-dir.ts';
+import type { StoppedPorts } from '../../../src/etcdutl/offline/ports.ts';
+import type { MemberOptions } from '../../../src/member/runtime/member-options.ts';
 import {
   CompactionRequest,
   CompactionResponse,
@@ -10,9 +13,6 @@ import {
   LeaseGrantResponse,
   PutResponse,
 } from '../../../src/pb/index.ts';
-import type { MemberOptions } from '../../../src/server/member/member-options.ts';
-import { type DataDirPaths, dataDirPaths } from '../../../src/server/offline/open-data-dir.ts';
-import type { StoppedPorts } from '../../../src/server/offline/ports.ts';
 import type { SimDisks } from '../../sim/sim-disks.ts';
 import { SimMember } from '../../sim/sim-member.ts';
 import { answered, put, written } from './requests.ts';

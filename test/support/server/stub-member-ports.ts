@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import type { PeerTransport } from '../../../src/base/ports/peer-transport.ts';
 import type { Scheduler } from '../../../src/base/ports/scheduler.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../src/member/config/memory-plan.ts';
+import type { OpenedStorage } from '../../../src/member/data-dir/open-storage.ts';
+import { Provenance } from '../../../src/member/runtime/divergence/provenance.ts';
+import type { FetchPeerVersions, MemberPorts } from '../../../src/member/runtime/member-options.ts';
+import { ResponseMemory } from '../../../src/member/runtime/response-memory.ts';
+import { BackendSnapshot } from '../../../src/member/state-transfer/backend-snapshot.ts';
 import { BacklogMemory } from '../../../src/mvcc/index.ts';
 import { unlimitedRoom } from '../../../src/mvcc/response-room.ts';
 import type { Message } from '../../../src/pb/index.ts';
-import { MEMORY_PLAN_DEFAULT } from '../../../src/server/config/memory-plan.ts';
-import { Provenance } from '../../../src/server/member/divergence/provenance.ts';
-import type { FetchPeerVersions, MemberPorts } from '../../../src/server/member/member-options.ts';
-import { ResponseMemory } from '../../../src/server/member/response-memory.ts';
-import { BackendSnapshot } from '../../../src/server/snapshot/backend-snapshot.ts';
-import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import { ManualTime } from '../peer/manual-time.ts';
 

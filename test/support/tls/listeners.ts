@@ -1,8 +1,8 @@
 /** Client listeners for tests. */
 
 import type { Clock } from '../../../src/base/ports/clock.ts';
-import { listenPoints } from '../../../src/server/config/listen-points.ts';
-import { parseMemberUrl } from '../../../src/server/config/member-url.ts';
+import { listenPoints } from '../../../src/member/config/listen-points.ts';
+import { parseMemberUrl } from '../../../src/member/config/member-url.ts';
 import {
   ClientListener,
   type ClientListenerOptions,
@@ -12,7 +12,7 @@ import { RejectionLog } from '../../../src/server/net/tls/rejection-log.ts';
 import type { ServerTls } from '../../../src/server/net/tls/server-tls.ts';
 import { logTimers } from '../../../src/server/platform/logging/last-lines.ts';
 import { realClock } from '../../../src/server/platform/real-ports.ts';
-import { RecordingLogger } from '../recording-logger.ts';
+import { RecordingLogger } from '../fakes/recording-logger.ts';
 
 export interface ListenerSetup {
   /** One plain port if not given. */

@@ -2,11 +2,11 @@
 import { createServer, type Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls';
-import type { TlsConfig } from '../../../src/server/config/tls-config.ts';
+import type { TlsConfig } from '../../../src/member/config/tls/tls-config.ts';
 import type { ClientListener } from '../../../src/server/net/client-listener.ts';
 import type { ConnectionOrigin } from '../../../src/server/net/connection-origin.ts';
 import { ServerTls } from '../../../src/server/net/tls/server-tls.ts';
-import { RecordingLogger } from '../recording-logger.ts';
+import { RecordingLogger } from '../fakes/recording-logger.ts';
 import { Authority, type Pair } from './certificates.ts';
 import { type ListenerSetup, openListener, portOf } from './listeners.ts';
 import { TlsFiles } from './tls-files.ts';

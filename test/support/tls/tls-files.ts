@@ -1,7 +1,7 @@
 /** TLS of a port over files in a folder of its own, for tests. */
 import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TlsConfig } from '../../../src/server/config/tls-config.ts';
+import type { TlsConfig } from '../../../src/member/config/tls/tls-config.ts';
 import { temporaryFolder } from '../processes.ts';
 import type { Pair } from './certificates.ts';
 

@@ -1,7 +1,7 @@
 /** The tree of a cluster that agrees at once, under a clock that stands still until it is moved. */
 import { defined } from '../../../src/base/assert.ts';
-import { KEYS_DIRECTORY } from '../../../src/server/http/v2/keys-json.ts';
-import type { SharedTree } from '../../../src/server/v2/replicated-tree.ts';
+import { KEYS_DIRECTORY } from '../../../src/features/v2/http/keys-json.ts';
+import type { SharedTree } from '../../../src/features/v2/replicated-tree.ts';
 import { actionOf, Replica, TreeError } from '../../../src/v2/index.ts';
 import { RowStore } from './row-store.ts';
 

@@ -1,13 +1,13 @@
 /** Keys and users of the v2 API over HTTP, on a tree that no cluster has to agree to. */
 import assert from 'node:assert/strict';
-import type { Passwords } from '../../../src/server/authn/passwords.ts';
-import { Cluster } from '../../../src/server/cluster/cluster.ts';
-import { clusterId, memberId } from '../../../src/server/cluster/ids.ts';
-import { AuthHandler } from '../../../src/server/http/v2/auth-handler.ts';
-import { V2Callers } from '../../../src/server/http/v2/caller.ts';
-import { KeysHandler } from '../../../src/server/http/v2/keys-handler.ts';
-import { V2Api } from '../../../src/server/http/v2/v2-api.ts';
-import { TreeAuth } from '../../../src/server/v2/tree-auth.ts';
+import { AuthHandler } from '../../../src/features/v2/http/auth-handler.ts';
+import { V2Callers } from '../../../src/features/v2/http/caller.ts';
+import { KeysHandler } from '../../../src/features/v2/http/keys-handler.ts';
+import { V2Api } from '../../../src/features/v2/http/v2-api.ts';
+import { TreeAuth } from '../../../src/features/v2/tree-auth.ts';
+import type { Passwords } from '../../../src/member/authn/passwords.ts';
+import { Cluster } from '../../../src/member/cluster/cluster.ts';
+import { clusterId, memberId } from '../../../src/member/cluster/ids.ts';
 import { ServedHttp } from '../server/served-http.ts';
 import { LocalTree } from './local-tree.ts';
 

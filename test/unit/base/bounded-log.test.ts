@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BoundedLog, REPEATED_LINES_MAX } from '../../../src/base/bounded-log.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import { ManualTime } from '../../support/peer/manual-time.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
 
 function bounded(linesMax?: number) {
   const time = new ManualTime();

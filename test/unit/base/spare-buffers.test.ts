@@ -10,7 +10,7 @@ import {
   SHORT_BYTES_MAX,
 } from '../../../src/base/spare-buffers.ts';
 import { Writer } from '../../../src/pb/index.ts';
-import { PagePool } from '../../../src/server/backend/rows/chunk-builder.ts';
+import { PagePool } from '../../../src/server/disk-backend/rows/chunk-builder.ts';
 import { FrameBuffer } from '../../../src/server/peer/wire/frame-buffer.ts';
 
 const LONG = 1_000_000;

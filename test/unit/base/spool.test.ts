@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { concatBytes } from '../../../src/base/bytes.ts';
 import { ChunkCutter } from '../../../src/base/chunks.ts';
 import { BLOCK_BYTES, isInMemory, settleParts } from '../../../src/base/spool.ts';
-import { fakeSpools, readMessage } from '../../support/fake-spool.ts';
+import { fakeSpools, readMessage } from '../../support/fakes/fake-spool.ts';
 
 const CHUNKS = [3, BLOCK_BYTES, 0, 70_000, 2 * BLOCK_BYTES + 1].map(
   (length) => new Uint8Array(randomBytes(length)),

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BboltCheck, BUCKET_DEPTH_MAX } from '../../../src/bbolt/bbolt-check.ts';
 import type { NodeDraft } from '../../../src/bbolt/node-draft.ts';
-import { checked, numberedRows, open, streamed } from '../../support/bbolt/bbolt-files.ts';
-import { branch, buckets, fileOf, leaf } from '../../support/bbolt/hand-made.ts';
+import { checked, numberedRows, open, streamed } from '../../support/core/bbolt/bbolt-files.ts';
+import { branch, buckets, fileOf, leaf } from '../../support/core/bbolt/hand-made.ts';
 
 const checkOf = (nodes: readonly NodeDraft[]): unknown => checked(open(fileOf(nodes)));
 

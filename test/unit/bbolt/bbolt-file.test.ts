@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { concatBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { BboltFile, BUCKETS_MAX } from '../../../src/bbolt/bbolt-file.ts';
 import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
-import { checked, contentOf, open, streamed } from '../../support/bbolt/bbolt-files.ts';
-import { buckets, fileOf, leaf } from '../../support/bbolt/hand-made.ts';
+import { checked, contentOf, open, streamed } from '../../support/core/bbolt/bbolt-files.ts';
+import { buckets, fileOf, leaf } from '../../support/core/bbolt/hand-made.ts';
 
 const CONTENT = { auth: { revision: '1' }, key: {}, meta: { term: '2' } };
 

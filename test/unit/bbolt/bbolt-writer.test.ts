@@ -13,7 +13,7 @@ import {
   open,
   streamed,
   writtenInPlace,
-} from '../../support/bbolt/bbolt-files.ts';
+} from '../../support/core/bbolt/bbolt-files.ts';
 
 const CONTENT = {
   alarm: {},

@@ -11,8 +11,8 @@ import {
   numberedRows,
   open,
   streamed,
-} from '../../support/bbolt/bbolt-files.ts';
-import { buckets, fileOf, leaf } from '../../support/bbolt/hand-made.ts';
+} from '../../support/core/bbolt/bbolt-files.ts';
+import { buckets, fileOf, leaf } from '../../support/core/bbolt/hand-made.ts';
 
 const ROWS = numberedRows(1000);
 const FILE = open(streamed({ empty: {}, many: ROWS, one: { key: 'value' } }));

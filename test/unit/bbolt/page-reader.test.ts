@@ -5,8 +5,8 @@ import { BboltFile } from '../../../src/bbolt/bbolt-file.ts';
 import { VALUE_BYTES_MAX } from '../../../src/bbolt/page-format.ts';
 import { inlineNode, NODE_HEAD_BYTES_MAX, PageReader } from '../../../src/bbolt/page-reader.ts';
 import { bytesSource } from '../../../src/bbolt/page-source.ts';
-import { CountedSource, streamed } from '../../support/bbolt/bbolt-files.ts';
-import { buckets, fileOf, leaf, PAGE_BYTES, withU32 } from '../../support/bbolt/hand-made.ts';
+import { CountedSource, streamed } from '../../support/core/bbolt/bbolt-files.ts';
+import { buckets, fileOf, leaf, PAGE_BYTES, withU32 } from '../../support/core/bbolt/hand-made.ts';
 
 const FILE = fileOf([leaf({ a: 'x'.repeat(3000) }), leaf({ b: '' })]);
 

@@ -3,8 +3,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { latin1 } from '../../../src/base/bytes.ts';
 import type { BboltBucket } from '../../../src/bbolt/bucket.ts';
-import { allRows, checked, contentOf, open, streamed } from '../../support/bbolt/bbolt-files.ts';
-import { golden } from '../../support/bbolt/golden.ts';
+import {
+  allRows,
+  checked,
+  contentOf,
+  open,
+  streamed,
+} from '../../support/core/bbolt/bbolt-files.ts';
+import { golden } from '../../support/core/bbolt/golden.ts';
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString('hex');
 

@@ -5,8 +5,8 @@ import type { NodeDraft } from '../../../src/bbolt/node-draft.ts';
 import { PageReader } from '../../../src/bbolt/page-reader.ts';
 import { bytesSource } from '../../../src/bbolt/page-source.ts';
 import { TREE_DEPTH_MAX, TreeCursor } from '../../../src/bbolt/tree-cursor.ts';
-import { CountedSource } from '../../support/bbolt/bbolt-files.ts';
-import { branch, fileOf, leaf, PAGE_BYTES } from '../../support/bbolt/hand-made.ts';
+import { CountedSource } from '../../support/core/bbolt/bbolt-files.ts';
+import { branch, fileOf, leaf, PAGE_BYTES } from '../../support/core/bbolt/hand-made.ts';
 
 /** A cursor on the tree of those pages; the last one is its root. */
 function cursorOn(nodes: readonly NodeDraft[], readsMax = 200): TreeCursor {

@@ -6,7 +6,7 @@ import { writeU32Le } from '../../../src/bbolt/little-endian.ts';
 import type { NodeDraft } from '../../../src/bbolt/node-draft.ts';
 import { KEY_BYTES_MAX, readPageHeader } from '../../../src/bbolt/page-format.ts';
 import { TreeNode } from '../../../src/bbolt/tree-node.ts';
-import { branch, leaf } from '../../support/bbolt/hand-made.ts';
+import { branch, leaf } from '../../support/core/bbolt/hand-made.ts';
 
 function pageOf(draft: NodeDraft, slack = 8): Uint8Array {
   const page = new Uint8Array(draft.bytes + slack);

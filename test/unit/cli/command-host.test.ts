@@ -3,9 +3,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { processHost } from '../../../../src/server/cli/command-host.ts';
+import { processHost } from '../../../src/cli/command-host.ts';
 
-const PROGRAM = join(import.meta.dirname, '../../../support/stub-member.js');
+const PROGRAM = join(import.meta.dirname, '../../support/stub-member.js');
 
 interface Member {
   readonly child: ChildProcess;

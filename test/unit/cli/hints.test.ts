@@ -4,13 +4,13 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { runEtcd } from '../../../../src/server/cli/run-etcd.ts';
-import { ConfigError } from '../../../../src/server/config/errors.ts';
-import { FLAG_NAMES } from '../../../../src/server/config/flag-table.ts';
-import { initialClusterOf } from '../../../../src/server/config/initial-cluster.ts';
-import { load, loadYaml } from '../../../support/config-sources.ts';
-import { recordingHost, runCommand } from '../../../support/run-command.ts';
-import { run } from '../../../support/server/etcdutl.ts';
+import { runEtcd } from '../../../src/daemon/command/run-etcd.ts';
+import { ConfigError } from '../../../src/member/config/errors.ts';
+import { FLAG_NAMES } from '../../../src/member/config/flag-table.ts';
+import { initialClusterOf } from '../../../src/member/config/initial-cluster.ts';
+import { load, loadYaml } from '../../support/config-sources.ts';
+import { recordingHost, runCommand } from '../../support/run-command.ts';
+import { run } from '../../support/server/etcdutl.ts';
 
 describe('hints: a value that cannot be parsed', () => {
   for (const [line, hint] of [

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import type { CommandHost } from '../../../../src/server/cli/command-host.ts';
-import { runEtcd } from '../../../../src/server/cli/run-etcd.ts';
-import { wantsWelcome, welcomeText } from '../../../../src/server/cli/welcome.ts';
-import { listenPoints } from '../../../../src/server/config/listen-points.ts';
-import { flushLogs } from '../../../../src/server/platform/logging/last-lines.ts';
-import { Server } from '../../../../src/server/server.ts';
-import { load } from '../../../support/config-sources.ts';
-import { temporaryFolder } from '../../../support/processes.ts';
-import { recordingHost } from '../../../support/run-command.ts';
+import type { CommandHost } from '../../../src/cli/command-host.ts';
+import { wantsWelcome, welcomeText } from '../../../src/cli/welcome.ts';
+import { runEtcd } from '../../../src/daemon/command/run-etcd.ts';
+import { Server } from '../../../src/daemon/server.ts';
+import { listenPoints } from '../../../src/member/config/listen-points.ts';
+import { flushLogs } from '../../../src/server/platform/logging/last-lines.ts';
+import { load } from '../../support/config-sources.ts';
+import { temporaryFolder } from '../../support/processes.ts';
+import { recordingHost } from '../../support/run-command.ts';
 
 async function lines(argv: readonly string[], { file = '', isAuthEnabled = false } = {}) {
   const { config } = await load({ argv });

@@ -2,12 +2,12 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { it } from 'node:test';
-import { dnsNames } from '../../../src/server/platform/dns-resolver.ts';
+import { Server } from '../../../src/daemon/server.ts';
+import { dnsNames } from '../../../src/server/platform/dns/dns-resolver.ts';
 import { makeLogger } from '../../../src/server/platform/logging/logger.ts';
-import { Server } from '../../../src/server/server.ts';
+import { call, type Fields, grpcClient } from '../../support/clients/grpc-client.ts';
 import { load } from '../../support/config-sources.ts';
-import { DnsServer } from '../../support/dns-server.ts';
-import { call, type Fields, grpcClient } from '../../support/grpc-client.ts';
+import { DnsServer } from '../../support/fakes/dns-server.ts';
 import { freePort, temporaryFolder } from '../../support/processes.ts';
 
 it('two members bootstrap a cluster from SRV records', async () => {

@@ -1,9 +1,9 @@
 /** Compares the output with etcdutl 3.7.1's. Only the help descriptions are etcd-ts's own. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
-import { writtenInPlace } from '../../../support/bbolt/bbolt-files.ts';
-import { type Ran, run } from '../../../support/server/etcdutl.ts';
+import { MemoryFileSystem } from '../../sim/memory-file-system.ts';
+import { writtenInPlace } from '../../support/core/bbolt/bbolt-files.ts';
+import { type Ran, run } from '../../support/server/etcdutl.ts';
 
 const GLOBAL =
   '      --timeout duration   How long to wait for files that another process has locked. 0 waits forever (default 10s)\n' +

@@ -7,7 +7,7 @@ import {
   StatusCode,
   type UnaryCall,
 } from '../../../src/grpc/index.ts';
-import { outcomeOf, type ServedTable, serveTable } from '../../support/grpc/bytes-client.ts';
+import { outcomeOf, type ServedTable, serveTable } from '../../support/core/grpc/bytes-client.ts';
 
 const bytes = (value: string): Uint8Array => Uint8Array.from(Buffer.from(value));
 

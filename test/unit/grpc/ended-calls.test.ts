@@ -4,7 +4,7 @@ import { responsePages } from '../../../src/base/response-pages.ts';
 import { type EndedCall, EndedCalls } from '../../../src/grpc/ended-calls.ts';
 import { RpcError, type ServiceTable, type UnaryCall } from '../../../src/grpc/index.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
-import { FakeServer } from '../../support/grpc/fake-server.ts';
+import { FakeServer } from '../../support/core/grpc/fake-server.ts';
 
 const REQUEST = Uint8Array.of(1, 2);
 const BODY = framedMessage(0, REQUEST);

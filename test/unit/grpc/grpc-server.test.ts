@@ -8,7 +8,11 @@ import { concatBytes, EMPTY_BYTES } from '../../../src/base/bytes.ts';
 import type { BidiCall, ServiceMethod, ServiceTable, UnaryCall } from '../../../src/grpc/index.ts';
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
 import { nodeGzip } from '../../../src/server/platform/node-gzip.ts';
-import { type FakeRequest, FakeServer, MESSAGE_BYTES_MAX } from '../../support/grpc/fake-server.ts';
+import {
+  type FakeRequest,
+  FakeServer,
+  MESSAGE_BYTES_MAX,
+} from '../../support/core/grpc/fake-server.ts';
 
 const TEXT = new TextEncoder().encode('text');
 const BODY = framedMessage(0, TEXT);

@@ -12,7 +12,7 @@ import {
   type ServiceMethod,
   type UnaryCall,
 } from '../../../src/grpc/index.ts';
-import { FakeServer, MESSAGE_BYTES_MAX } from '../../support/grpc/fake-server.ts';
+import { FakeServer, MESSAGE_BYTES_MAX } from '../../support/core/grpc/fake-server.ts';
 
 const FROM = { peer: '192.0.2.1:50000', clientCommonName: undefined };
 const ABC = Uint8Array.of(1, 2, 3);

@@ -16,7 +16,7 @@ import {
 import { framedMessage } from '../../../src/grpc/message-prefix.ts';
 import { GZIP_BYTES_MAX } from '../../../src/grpc/served-call.ts';
 import { ErrorCode, SEND_BUFFER_BYTES } from '../../../src/http2/index.ts';
-import { type FakeCall, FakeServer } from '../../support/grpc/fake-server.ts';
+import { type FakeCall, FakeServer } from '../../support/core/grpc/fake-server.ts';
 import { runOf } from '../../support/server/fake-calls.ts';
 
 const TEXT = new TextEncoder().encode('text');

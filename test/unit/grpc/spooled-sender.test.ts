@@ -12,9 +12,9 @@ import {
   type UnaryCall,
 } from '../../../src/grpc/index.ts';
 import { realClock, realScheduler } from '../../../src/server/platform/real-ports.ts';
-import { fakeSpools } from '../../support/fake-spool.ts';
-import { FakeServer } from '../../support/grpc/fake-server.ts';
-import { joinedRelay } from '../../support/joined-relay.ts';
+import { FakeServer } from '../../support/core/grpc/fake-server.ts';
+import { fakeSpools } from '../../support/fakes/fake-spool.ts';
+import { joinedRelay } from '../../support/faults/joined-relay.ts';
 import { until } from '../../support/until.ts';
 
 const LONG = new Uint8Array(randomBytes(20 * BLOCK_BYTES + 1));

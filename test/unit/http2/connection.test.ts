@@ -25,8 +25,8 @@ import {
   reset,
   settings,
   windowUpdate,
-} from '../../support/http2/frames.ts';
-import { TestPeer } from '../../support/http2/test-peer.ts';
+} from '../../support/core/http2/frames.ts';
+import { TestPeer } from '../../support/core/http2/test-peer.ts';
 
 const TICK_MS = 1000;
 const DRAIN_ACK = ping(FrameFlag.ACK, 2);

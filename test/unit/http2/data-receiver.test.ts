@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { CONNECTION_WINDOW_BYTES } from '../../../src/http2/data-receiver.ts';
 import { FRAME_PAYLOAD_BYTES_MAX } from '../../../src/http2/frame.ts';
 import { STREAM_WINDOW_BYTES } from '../../../src/http2/stream.ts';
-import { data, headers, POST, paddedData, ping } from '../../support/http2/frames.ts';
-import { TestPeer } from '../../support/http2/test-peer.ts';
+import { data, headers, POST, paddedData, ping } from '../../support/core/http2/frames.ts';
+import { TestPeer } from '../../support/core/http2/test-peer.ts';
 
 const FULL = new Uint8Array(FRAME_PAYLOAD_BYTES_MAX);
 const HALF_WINDOW = (STREAM_WINDOW_BYTES + 1) / 2;

@@ -15,8 +15,8 @@ import {
   settings,
   u32,
   windowUpdate,
-} from '../../support/http2/frames.ts';
-import { TestPeer } from '../../support/http2/test-peer.ts';
+} from '../../support/core/http2/frames.ts';
+import { TestPeer } from '../../support/core/http2/test-peer.ts';
 
 const { DATA, HEADERS, PRIORITY, RST_STREAM, SETTINGS, PUSH_PROMISE, PING, GOAWAY } = FrameType;
 const { WINDOW_UPDATE, CONTINUATION } = FrameType;

@@ -8,7 +8,7 @@ import {
 } from '../../../src/http2/frame.ts';
 import { type FrameHandler, FrameReader } from '../../../src/http2/frame-reader.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { data, frame, join, paddedData, ping } from '../../support/http2/frames.ts';
+import { data, frame, join, paddedData, ping } from '../../support/core/http2/frames.ts';
 
 /** Records each callback as a line, joining the chunks of a DATA body. */
 class Recorder implements FrameHandler {

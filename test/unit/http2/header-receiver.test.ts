@@ -17,8 +17,8 @@ import {
   POST,
   ping,
   reset,
-} from '../../support/http2/frames.ts';
-import { TestPeer } from '../../support/http2/test-peer.ts';
+} from '../../support/core/http2/frames.ts';
+import { TestPeer } from '../../support/core/http2/test-peer.ts';
 
 const { HEADERS, CONTINUATION } = FrameType;
 const REQUEST_ENDS = FrameFlag.END_STREAM;

@@ -17,8 +17,8 @@ import {
   reset,
   settings,
   windowUpdate,
-} from '../../support/http2/frames.ts';
-import { TestPeer } from '../../support/http2/test-peer.ts';
+} from '../../support/core/http2/frames.ts';
+import { TestPeer } from '../../support/core/http2/test-peer.ts';
 
 const OK = encodeHeaderBlock([[':status', '200']]);
 const CHUNK = data(1, new Uint8Array(16_384), 'open');

@@ -15,8 +15,8 @@ import {
   reset,
   settings,
   windowUpdate,
-} from '../../support/http2/frames.ts';
-import { TestPeer } from '../../support/http2/test-peer.ts';
+} from '../../support/core/http2/frames.ts';
+import { TestPeer } from '../../support/core/http2/test-peer.ts';
 
 const OK = encodeHeaderBlock([[':status', '200']]);
 const LARGE = 0x3fff_ffff;

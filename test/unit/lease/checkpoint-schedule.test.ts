@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { Bucket } from '../../../src/base/ports/backend.ts';
 import { type CheckpointMode, Lessor } from '../../../src/lease/index.ts';
 import { Lease as LeaseRow } from '../../../src/pb/index.ts';
-import { FakeBucket } from '../../support/fake-bucket.ts';
-import { keyOfSlot } from '../../support/lease/key-slots.ts';
+import { keyOfSlot } from '../../support/core/lease/key-slots.ts';
+import { FakeBucket } from '../../support/fakes/fake-bucket.ts';
 
 const INTERVAL_MS = 300_000;
 

@@ -12,8 +12,8 @@ import {
 } from '../../../src/lease/index.ts';
 import { type KeyCheck, SORTED_KEYS_MAX } from '../../../src/lease/lessor.ts';
 import { Lease as LeaseRow, WireError } from '../../../src/pb/index.ts';
-import { FakeBucket } from '../../support/fake-bucket.ts';
-import { attach, keyOfSlot, slotOf } from '../../support/lease/key-slots.ts';
+import { attach, keyOfSlot, slotOf } from '../../support/core/lease/key-slots.ts';
+import { FakeBucket } from '../../support/fakes/fake-bucket.ts';
 
 function newLessor(): { lessor: Lessor; bucket: FakeBucket } {
   const bucket = new FakeBucket(Bucket.lease);

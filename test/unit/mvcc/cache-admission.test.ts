@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { briefBytes } from '../../../src/base/byte-arena.ts';
+import { predictReads } from '../../../src/member/apply/predict-reads.ts';
 import type { Store } from '../../../src/mvcc/index.ts';
 import { PREFETCH_KEYS_MAX } from '../../../src/mvcc/txn/previous-values.ts';
 import { SHORT_BYTES_MAX } from '../../../src/mvcc/value-cache.ts';
@@ -13,7 +14,6 @@ import {
   RequestOp,
   type TxnResponse,
 } from '../../../src/pb/index.ts';
-import { predictReads } from '../../../src/server/apply/predict-reads.ts';
 import {
   b,
   compareOf,
@@ -25,8 +25,8 @@ import {
   rowsOf,
   txnOf,
   txnOp,
-} from '../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../support/mvcc/store-harness.ts';
+} from '../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../support/core/mvcc/store-harness.ts';
 
 const CACHE_BYTES = 128 * 1024;
 const LONG = 'v'.repeat(SHORT_BYTES_MAX);

@@ -18,7 +18,7 @@ import {
   rangeOp,
   txnOf,
   txnOp,
-} from '../../support/mvcc/requests.ts';
+} from '../../support/core/mvcc/requests.ts';
 
 describe('request checks: range', () => {
   it('no key -> MVCC_EMPTY_KEY, before the sort options', () => {

@@ -4,8 +4,8 @@ import { Bucket } from '../../../src/base/ports/backend.ts';
 import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
 import { readRevisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import { SCAN_ROWS } from '../../../src/mvcc/hash/row-scan.ts';
-import { codeOf, ok, putOp, rangeOf, rowsOf, txnOf } from '../../support/mvcc/requests.ts';
-import { StoreHarness, turn } from '../../support/mvcc/store-harness.ts';
+import { codeOf, ok, putOp, rangeOf, rowsOf, txnOf } from '../../support/core/mvcc/requests.ts';
+import { StoreHarness, turn } from '../../support/core/mvcc/store-harness.ts';
 
 /** Main revisions on disk; a tombstone has a trailing `t`. */
 async function onDisk({ now }: StoreHarness): Promise<string[]> {

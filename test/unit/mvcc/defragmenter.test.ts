@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import { type BackendSpan, Bucket } from '../../../src/base/ports/backend.ts';
 import { readRevisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import { DEFRAGMENT_STEP_BYTES, Defragmenter } from '../../../src/mvcc/defragmenter.ts';
-import { ok } from '../../support/mvcc/requests.ts';
-import { StoreHarness, turn } from '../../support/mvcc/store-harness.ts';
+import { ok } from '../../support/core/mvcc/requests.ts';
+import { StoreHarness, turn } from '../../support/core/mvcc/store-harness.ts';
 
 /** A fake backend whose `compact` calls block until the test completes them. */
 class Steps {

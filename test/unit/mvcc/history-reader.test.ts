@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SKIP_STEPS_MAX } from '../../../src/mvcc/history-reader.ts';
 import type { HistoryRow } from '../../../src/mvcc/ports.ts';
-import { b, deleteOp, ok, putOp, texts, txnOf } from '../../support/mvcc/requests.ts';
-import { StoreHarness, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
+import { b, deleteOp, ok, putOp, texts, txnOf } from '../../support/core/mvcc/requests.ts';
+import { StoreHarness, VALUE_BYTES_TINY } from '../../support/core/mvcc/store-harness.ts';
 
 /** A store that retains no flushed rows in memory. */
 function forgetful(): Promise<StoreHarness> {

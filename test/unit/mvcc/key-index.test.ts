@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { concatBytes, EMPTY_BYTES, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
 import { SUBS_MAX } from '../../../src/mvcc/index/revision-tag.ts';
 import { KeyIndex, type KeySpan, NO_SLOT, type Slot } from '../../../src/mvcc/key-index.ts';
-import { revisionText } from '../../support/mvcc/index-model.ts';
+import { revisionText } from '../../support/core/mvcc/index-model.ts';
 
 const ALL: KeySpan = { start: EMPTY_BYTES, end: undefined };
 const bytes = fromLatin1;

@@ -5,8 +5,8 @@ import { MetaKey } from '../../../src/mvcc/backend/meta.ts';
 import { revisionKey } from '../../../src/mvcc/backend/revision-key.ts';
 import { KeyValue } from '../../../src/pb/index.ts';
 import { MemoryBackend, MemoryBackendDisk } from '../../sim/memory-backend.ts';
-import { b, codeOf, ok, rangeOf, rowsOf } from '../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../support/mvcc/store-harness.ts';
+import { b, codeOf, ok, rangeOf, rowsOf } from '../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../support/core/mvcc/store-harness.ts';
 
 interface Row {
   readonly main: number;

@@ -22,7 +22,7 @@ import {
   TxnRequest,
   TxnResponse,
 } from '../../../src/pb/index.ts';
-import { StoreHarness, turn, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
+import { StoreHarness, turn, VALUE_BYTES_TINY } from '../../support/core/mvcc/store-harness.ts';
 
 const KEYS = Array.from({ length: 9 }, (_, at) => `k${at}`);
 const ALL = { key: b('k'), rangeEnd: b('l') };

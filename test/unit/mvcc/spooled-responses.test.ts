@@ -6,7 +6,6 @@ import { isInMemory, type SpoolableMessage } from '../../../src/base/spool.ts';
 import { runSteps } from '../../../src/base/steps.ts';
 import { encodeResponse, type Store } from '../../../src/mvcc/index.ts';
 import { SortOrder, SortTarget, TxnResponse } from '../../../src/pb/index.ts';
-import { fakeSpools, readMessage } from '../../support/fake-spool.ts';
 import {
   deleteOp,
   ok,
@@ -15,8 +14,9 @@ import {
   rangeOp,
   txnOf,
   txnOp,
-} from '../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../support/mvcc/store-harness.ts';
+} from '../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../support/core/mvcc/store-harness.ts';
+import { fakeSpools, readMessage } from '../../support/fakes/fake-spool.ts';
 
 const caller = { cancelled: false };
 const ALL = rangeOf('k', 'l');

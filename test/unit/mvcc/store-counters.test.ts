@@ -10,8 +10,8 @@ import {
   rangeOf,
   rangeOp,
   txnOf,
-} from '../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../support/mvcc/store-harness.ts';
+} from '../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../support/core/mvcc/store-harness.ts';
 
 interface Counts {
   readonly ranges?: number;

@@ -8,8 +8,8 @@ import {
   SortOrder,
   SortTarget,
 } from '../../../src/pb/index.ts';
-import { codeOf, ok, rangeOf, rowsOf } from '../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../support/mvcc/store-harness.ts';
+import { codeOf, ok, rangeOf, rowsOf } from '../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../support/core/mvcc/store-harness.ts';
 
 const { ASCEND, DESCEND } = SortOrder;
 

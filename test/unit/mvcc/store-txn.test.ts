@@ -29,8 +29,8 @@ import {
   texts,
   txnOf,
   txnOp,
-} from '../../support/mvcc/requests.ts';
-import { StoreHarness, VALUE_BYTES_TINY } from '../../support/mvcc/store-harness.ts';
+} from '../../support/core/mvcc/requests.ts';
+import { StoreHarness, VALUE_BYTES_TINY } from '../../support/core/mvcc/store-harness.ts';
 
 const { EQUAL, GREATER, LESS, NOT_EQUAL } = CompareResult;
 const { VERSION, CREATE, MOD, VALUE, LEASE } = CompareTarget;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { KeyValue } from '../../../src/pb/index.ts';
-import { b, codeOf, ok, rangeOf, texts } from '../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../support/mvcc/store-harness.ts';
+import { b, codeOf, ok, rangeOf, texts } from '../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../support/core/mvcc/store-harness.ts';
 
 async function withStore(test: (harness: StoreHarness) => void | Promise<void>): Promise<void> {
   const harness = await StoreHarness.open();

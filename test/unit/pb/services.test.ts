@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import protobuf from 'protobufjs';
 import { KVService, PutRequest, SERVICES, WatchService } from '../../../src/pb/index.ts';
-import { loadOracle } from '../../support/pb/oracle.ts';
+import { loadOracle } from '../../support/core/pb/oracle.ts';
 
 const PACKAGES = [
   'etcdserverpb',

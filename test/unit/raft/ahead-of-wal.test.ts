@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfChange, ConfState, EntryType, MessageType } from '../../../src/pb/index.ts';
 import { InflightWindow } from '../../../src/raft/inflight-window.ts';
-import { Disk } from '../../support/raft/disk.ts';
-import { entriesOf, entry, names, payload } from '../../support/raft/entries.ts';
-import { Member } from '../../support/raft/member.ts';
-import { Network } from '../../support/raft/network.ts';
+import { Disk } from '../../support/core/raft/disk.ts';
+import { entriesOf, entry, names, payload } from '../../support/core/raft/entries.ts';
+import { Member } from '../../support/core/raft/member.ts';
+import { Network } from '../../support/core/raft/network.ts';
 
 const { MsgApp, MsgAppResp, MsgPreVote } = MessageType;
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { type Message, MessageType } from '../../../src/pb/index.ts';
-import { payload } from '../../support/raft/entries.ts';
-import { Network } from '../../support/raft/network.ts';
+import { payload } from '../../support/core/raft/entries.ts';
+import { Network } from '../../support/core/raft/network.ts';
 
 for (const isProbed of [false, true])
   it(`RAFT-I17: the only acknowledgement is lost${isProbed ? ', and the leader probes' : ''} -> one heartbeat recovers it`, (t) => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EntryBuffer, entryBytes, totalBytes } from '../../../src/raft/entry-buffer.ts';
-import { entriesOf, entry, names } from '../../support/raft/entries.ts';
+import { entriesOf, entry, names } from '../../support/core/raft/entries.ts';
 
 /** Entries 4/1, 5/2, 6/2 after base 3/1. */
 function buffer(): EntryBuffer {

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { MessageType } from '../../../src/pb/index.ts';
-import { payload } from '../../support/raft/entries.ts';
-import { Network } from '../../support/raft/network.ts';
+import { payload } from '../../support/core/raft/entries.ts';
+import { Network } from '../../support/core/raft/network.ts';
 
 function clusterOf(preVote = true) {
   const network = new Network(3, { preVote, checkQuorum: true });

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfState, MessageType } from '../../../src/pb/index.ts';
-import { Disk } from '../../support/raft/disk.ts';
-import { entriesOf, names, payload } from '../../support/raft/entries.ts';
-import type { Member } from '../../support/raft/member.ts';
-import { Network } from '../../support/raft/network.ts';
+import { Disk } from '../../support/core/raft/disk.ts';
+import { entriesOf, names, payload } from '../../support/core/raft/entries.ts';
+import type { Member } from '../../support/core/raft/member.ts';
+import { Network } from '../../support/core/raft/network.ts';
 
 const { MsgApp, MsgAppResp, MsgHeartbeatResp } = MessageType;
 

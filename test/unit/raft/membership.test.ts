@@ -14,10 +14,10 @@ import {
 } from '../../../src/pb/index.ts';
 import { bootstrapLog, confChangeOf } from '../../../src/raft/index.ts';
 import { QUEUED_CONF_CHANGES_MAX } from '../../../src/raft/role.ts';
-import { Disk } from '../../support/raft/disk.ts';
-import { names, payload } from '../../support/raft/entries.ts';
-import { Member } from '../../support/raft/member.ts';
-import { Network } from '../../support/raft/network.ts';
+import { Disk } from '../../support/core/raft/disk.ts';
+import { names, payload } from '../../support/core/raft/entries.ts';
+import { Member } from '../../support/core/raft/member.ts';
+import { Network } from '../../support/core/raft/network.ts';
 
 const { ConfChangeAddNode, ConfChangeAddLearnerNode, ConfChangeRemoveNode } = ConfChangeType;
 

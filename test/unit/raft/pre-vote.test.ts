@@ -4,10 +4,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfState, MessageType } from '../../../src/pb/index.ts';
-import { Disk } from '../../support/raft/disk.ts';
-import { entriesOf, payload } from '../../support/raft/entries.ts';
-import { Member, type MemberOptions } from '../../support/raft/member.ts';
-import { Network } from '../../support/raft/network.ts';
+import { Disk } from '../../support/core/raft/disk.ts';
+import { entriesOf, payload } from '../../support/core/raft/entries.ts';
+import { Member, type MemberOptions } from '../../support/core/raft/member.ts';
+import { Network } from '../../support/core/raft/network.ts';
 
 const { MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgPreVote, MsgPreVoteResp, MsgVote } =
   MessageType;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { totalBytes } from '../../../src/raft/entry-buffer.ts';
 import { RaftLog } from '../../../src/raft/raft-log.ts';
-import { entriesOf, entry, names } from '../../support/raft/entries.ts';
+import { entriesOf, entry, names } from '../../support/core/raft/entries.ts';
 
 /** Entries of `terms` from index 1 on, all on disk, `commit` of them committed. */
 function log(terms: readonly number[], commit = 0): RaftLog {

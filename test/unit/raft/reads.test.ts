@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfChange, ConfChangeType, MessageType } from '../../../src/pb/index.ts';
-import { payload } from '../../support/raft/entries.ts';
-import { Member } from '../../support/raft/member.ts';
-import { Network } from '../../support/raft/network.ts';
+import { payload } from '../../support/core/raft/entries.ts';
+import { Member } from '../../support/core/raft/member.ts';
+import { Network } from '../../support/core/raft/network.ts';
 
 const context = (byte: number): Uint8Array => Uint8Array.of(byte);
 

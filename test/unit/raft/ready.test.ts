@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfChange, MessageType } from '../../../src/pb/index.ts';
 import type { Ready } from '../../../src/raft/index.ts';
-import { entriesOf, names, payload } from '../../support/raft/entries.ts';
-import { Member } from '../../support/raft/member.ts';
-import { Network } from '../../support/raft/network.ts';
+import { entriesOf, names, payload } from '../../support/core/raft/entries.ts';
+import { Member } from '../../support/core/raft/member.ts';
+import { Network } from '../../support/core/raft/network.ts';
 
 const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgVote, MsgVoteResp } = MessageType;
 

@@ -6,9 +6,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfState, MessageType, Snapshot } from '../../../src/pb/index.ts';
 import type { RoleName } from '../../../src/raft/index.ts';
-import { Disk } from '../../support/raft/disk.ts';
-import { entriesOf, payload } from '../../support/raft/entries.ts';
-import { Member } from '../../support/raft/member.ts';
+import { Disk } from '../../support/core/raft/disk.ts';
+import { entriesOf, payload } from '../../support/core/raft/entries.ts';
+import { Member } from '../../support/core/raft/member.ts';
 
 type Input =
   | 'election timeout'

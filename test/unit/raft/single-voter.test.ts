@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfChange, ConfChangeType, ConfState, EntryType } from '../../../src/pb/index.ts';
 import { bootstrapLog } from '../../../src/raft/index.ts';
-import { Disk } from '../../support/raft/disk.ts';
-import { entriesOf, names, payload } from '../../support/raft/entries.ts';
-import { Member } from '../../support/raft/member.ts';
+import { Disk } from '../../support/core/raft/disk.ts';
+import { entriesOf, names, payload } from '../../support/core/raft/entries.ts';
+import { Member } from '../../support/core/raft/member.ts';
 
 function leader(): Member {
   const member = new Member({ id: 1n, voters: [1n] });

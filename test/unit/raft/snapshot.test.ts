@@ -8,10 +8,10 @@ import {
   MessageType,
   Snapshot,
 } from '../../../src/pb/index.ts';
-import { Disk } from '../../support/raft/disk.ts';
-import { entriesOf, names, payload } from '../../support/raft/entries.ts';
-import { Member } from '../../support/raft/member.ts';
-import { Network } from '../../support/raft/network.ts';
+import { Disk } from '../../support/core/raft/disk.ts';
+import { entriesOf, names, payload } from '../../support/core/raft/entries.ts';
+import { Member } from '../../support/core/raft/member.ts';
+import { Network } from '../../support/core/raft/network.ts';
 
 const { MsgApp, MsgAppResp, MsgHeartbeat, MsgHeartbeatResp, MsgSnap, MsgTimeoutNow, MsgVote } =
   MessageType;

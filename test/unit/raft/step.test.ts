@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Entry, type Message, MessageType, Snapshot } from '../../../src/pb/index.ts';
-import { entriesOf } from '../../support/raft/entries.ts';
-import { Member } from '../../support/raft/member.ts';
+import { entriesOf } from '../../support/core/raft/entries.ts';
+import { Member } from '../../support/core/raft/member.ts';
 
 const { MsgApp, MsgHeartbeat, MsgProp, MsgReadIndex } = MessageType;
 

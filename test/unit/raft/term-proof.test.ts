@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { ConfChange, ConfChangeType, type Message, MessageType } from '../../../src/pb/index.ts';
-import { payload } from '../../support/raft/entries.ts';
-import type { MemberOptions } from '../../support/raft/member.ts';
-import { Network } from '../../support/raft/network.ts';
-import { SafetyChecker } from '../../support/raft/safety-checker.ts';
+import { payload } from '../../support/core/raft/entries.ts';
+import type { MemberOptions } from '../../support/core/raft/member.ts';
+import { Network } from '../../support/core/raft/network.ts';
+import { SafetyChecker } from '../../support/core/raft/safety-checker.ts';
 
 const { MsgHeartbeat, MsgReadIndex, MsgReadIndexResp } = MessageType;
 

@@ -9,9 +9,9 @@ import {
   MessageType,
 } from '../../../src/pb/index.ts';
 import { RAFT_DEFAULTS } from '../../../src/raft/index.ts';
-import { payload } from '../../support/raft/entries.ts';
-import type { Member } from '../../support/raft/member.ts';
-import { Transcript } from '../../support/raft/transcript.ts';
+import { payload } from '../../support/core/raft/entries.ts';
+import type { Member } from '../../support/core/raft/member.ts';
+import { Transcript } from '../../support/core/raft/transcript.ts';
 
 function timeOut({ raft }: Member): void {
   for (let tick = 0; tick < RAFT_DEFAULTS.electionTicks; tick++) raft.tick();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { OpenedStorage } from '../../../src/member/data-dir/open-storage.ts';
 import { Entry, HardState, Message, MessageType } from '../../../src/pb/index.ts';
-import type { OpenedStorage } from '../../../src/server/storage/open-storage.ts';
 import { encodeBatch } from '../../../src/wal/index.ts';
 import { PromiseMonitor } from '../../sim/cluster/promise-monitor.ts';
 import type { SimMachine } from '../../sim/cluster/sim-machine.ts';

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import { openUrls } from '../../../src/server/console/open-urls.ts';
+import { openUrls } from '../../../src/features/console/api/open-urls.ts';
 import { clusterPlan } from '../../../tools/local-cluster-plan.ts';
 import { load } from '../../support/config-sources.ts';
 import { ROOT } from '../../support/processes.ts';

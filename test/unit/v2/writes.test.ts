@@ -1,4 +1,4 @@
-/** Write cases that the responses recorded from etcd miss (`server/http/v2/requests.test.ts`). */
+/** Write cases that the responses recorded from etcd miss (`features/v2/http/requests.test.ts`). */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { TreeError, type WriteRequest } from '../../../src/v2/index.ts';

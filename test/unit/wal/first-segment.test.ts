@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ZEROED_STEP_BYTES } from '../../../src/wal/first-segment.ts';
 import { createWal, encodeBatch, readWal } from '../../../src/wal/index.ts';
 import { WalWriter } from '../../../src/wal/wal-writer.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import { entry, FIRST_SEGMENT, METADATA, memoryFiles, WAL } from '../../support/wal-fixture.ts';
 
 const SEGMENT_BYTES = 3.5 * ZEROED_STEP_BYTES;

@@ -4,7 +4,7 @@ import { encodeBatch } from '../../../src/wal/batch.ts';
 import { openWal, readWal } from '../../../src/wal/open-wal.ts';
 import { WalError, type WalErrorCode } from '../../../src/wal/wal-error.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import {
   appendEach,
   entries,

@@ -6,7 +6,7 @@ import { WalError, type WalErrorCode } from '../../../src/wal/wal-error.ts';
 import type { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import { PowerLossError } from '../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import { memoryFiles, patch, snapshot } from '../../support/wal-fixture.ts';
 
 const SNAP = '/data/snap';

@@ -7,7 +7,7 @@ import { WalError, type WalErrorCode } from '../../../src/wal/wal-error.ts';
 import { WalWriter } from '../../../src/wal/wal-writer.ts';
 import type { MemoryFileSystem } from '../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../sim/seeded-random.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import {
   appendEach,
   create,

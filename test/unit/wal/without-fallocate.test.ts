@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createWal, encodeBatch, openWal } from '../../../src/wal/index.ts';
 import { WalWriter } from '../../../src/wal/wal-writer.ts';
-import { RecordingLogger } from '../../support/recording-logger.ts';
+import { RecordingLogger } from '../../support/fakes/recording-logger.ts';
 import { entry, hardState, METADATA, memoryFiles, WAL } from '../../support/wal-fixture.ts';
 
 const MIB = 1024 * 1024;

@@ -1,8 +1,8 @@
-/** Replaces `src/server/platform/worker-script.ts` in the executable. */
+/** Replaces `src/server/platform/workers/worker-script.ts` in the executable. */
 import { basename } from 'node:path';
 import { getAsset } from 'node:sea';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
-import type * as Installed from '../../../src/server/platform/worker-script.ts';
+import type * as Installed from '../../../src/server/platform/workers/worker-script.ts';
 import { extractAddons } from './addons.ts';
 
 export class WorkerScript implements Pick<Installed.WorkerScript, keyof Installed.WorkerScript> {

@@ -6,9 +6,9 @@
 import { InvariantError } from '../../../base/assert.ts';
 import type { Revision } from '../../../base/ids.ts';
 import { utf8Text } from '../../../base/utf8.ts';
+import type { DatabaseSource } from '../../../member/state-transfer/backend-source.ts';
 import { KeyIndex, NO_SLOT, type RevisionKey, readRevisionKey } from '../../../mvcc/index.ts';
 import { KeyValue } from '../../../pb/index.ts';
-import type { DatabaseSource } from '../../snapshot/backend-source.ts';
 import type { Findings } from './findings.ts';
 
 /** Revision of an empty store; the first write gets the next one. */

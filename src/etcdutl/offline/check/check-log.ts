@@ -5,6 +5,8 @@
 
 import type { LogIndex } from '../../../base/ids.ts';
 import type { FileSystem } from '../../../base/ports/file-system.ts';
+import { decodeEntry } from '../../../member/apply/entry-data.ts';
+import { walIdentity } from '../../../member/data-dir/wal-checks.ts';
 import {
   ConfChange,
   ConfChangeV2,
@@ -22,8 +24,6 @@ import {
   validSnapshots,
   type WalContents,
 } from '../../../wal/index.ts';
-import { decodeEntry } from '../../apply/entry-data.ts';
-import { walIdentity } from '../../storage/wal-checks.ts';
 import type { DataDirPaths } from '../open-data-dir.ts';
 import type { Findings } from './findings.ts';
 

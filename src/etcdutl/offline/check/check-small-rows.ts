@@ -2,13 +2,13 @@
 import { readU64Be } from '../../../base/bytes.ts';
 import { CodedError } from '../../../base/coded-error.ts';
 import { utf8Text } from '../../../base/utf8.ts';
+import { parseConfState } from '../../../member/apply/conf-state-json.ts';
+import { parseDowngrade } from '../../../member/cluster/downgrade.ts';
+import { type ClusterMember, hexId, parseMember } from '../../../member/cluster/member.ts';
+import { parseVersion } from '../../../member/cluster/versions.ts';
+import type { DatabaseRow, DatabaseSource } from '../../../member/state-transfer/backend-source.ts';
 import { readRevisionKey } from '../../../mvcc/index.ts';
 import { AlarmMember, AlarmType, Lease, Reader, Role, User } from '../../../pb/index.ts';
-import { parseConfState } from '../../apply/conf-state-json.ts';
-import { parseDowngrade } from '../../cluster/downgrade.ts';
-import { type ClusterMember, hexId, parseMember } from '../../cluster/member.ts';
-import { parseVersion } from '../../cluster/versions.ts';
-import type { DatabaseRow, DatabaseSource } from '../../snapshot/backend-source.ts';
 import { hex, shown } from './check-history.ts';
 import type { Findings } from './findings.ts';
 

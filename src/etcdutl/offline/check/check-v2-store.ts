@@ -5,10 +5,10 @@
 
 import { CodedError } from '../../../base/coded-error.ts';
 import type { FileSystem } from '../../../base/ports/file-system.ts';
+import { decodeRequest, isMembershipV2 } from '../../../member/apply/entry-data.ts';
+import { readV2Store } from '../../../member/data-dir/v2-store.ts';
 import { type Entry, EntryType } from '../../../pb/index.ts';
 import { walExists } from '../../../wal/index.ts';
-import { decodeRequest, isMembershipV2 } from '../../apply/entry-data.ts';
-import { readV2Store } from '../../storage/v2-store.ts';
 import { OfflineError } from '../errors.ts';
 import type { DataDirPaths } from '../open-data-dir.ts';
 import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';

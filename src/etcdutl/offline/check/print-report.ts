@@ -1,5 +1,5 @@
 /** Prints the report of a check as text and as JSON. */
-import { hexId } from '../../cluster/member.ts';
+import { hexId } from '../../../member/cluster/member.ts';
 import type { CheckReport, StateFacts } from './check-data-dir.ts';
 import type { LogFacts } from './check-log.ts';
 import type { Finding } from './findings.ts';

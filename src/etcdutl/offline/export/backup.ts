@@ -7,6 +7,17 @@
 
 import { dirname } from 'node:path';
 import { utf8Bytes, utf8Text } from '../../../base/utf8.ts';
+import { decodeRequest } from '../../../member/apply/entry-data.ts';
+import { type ClusterMember, goJson } from '../../../member/cluster/member.ts';
+import { v2StoreJson } from '../../../member/cluster/v2-store-json.ts';
+import { provenCommit } from '../../../member/data-dir/force-new-cluster.ts';
+import { confStateOf } from '../../../member/data-dir/open-storage.ts';
+import { walIdentity } from '../../../member/data-dir/wal-checks.ts';
+import type { DatabaseSource } from '../../../member/state-transfer/backend-source.ts';
+import {
+  type DatabaseEdits,
+  writeDatabase,
+} from '../../../member/state-transfer/write-database.ts';
 import { loadMeta } from '../../../mvcc/index.ts';
 import {
   ConfState,
@@ -15,14 +26,6 @@ import {
   type HardState,
   SnapshotMetadata,
 } from '../../../pb/index.ts';
-import { decodeRequest } from '../../apply/entry-data.ts';
-import { type ClusterMember, goJson } from '../../cluster/member.ts';
-import { v2StoreJson } from '../../cluster/v2-store-json.ts';
-import type { DatabaseSource } from '../../snapshot/backend-source.ts';
-import { type DatabaseEdits, writeDatabase } from '../../snapshot/write-database.ts';
-import { provenCommit } from '../../storage/force-new-cluster.ts';
-import { confStateOf } from '../../storage/open-storage.ts';
-import { walIdentity } from '../../storage/wal-checks.ts';
 import { appliedIndexRows, membershipEdits } from '../database-edits.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, openStoppedState, type StoppedState } from '../open-data-dir.ts';

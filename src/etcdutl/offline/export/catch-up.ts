@@ -4,10 +4,10 @@
  * running member, so the member can still start on the result.
  */
 
+import { provenCommit } from '../../../member/data-dir/force-new-cluster.ts';
+import type { OpenedStorage } from '../../../member/data-dir/open-storage.ts';
 import { loadMeta } from '../../../mvcc/index.ts';
 import type { ConfState, Entry, SnapshotMetadata } from '../../../pb/index.ts';
-import { provenCommit } from '../../storage/force-new-cluster.ts';
-import type { OpenedStorage } from '../../storage/open-storage.ts';
 import { OfflineError } from '../errors.ts';
 import { OfflineState, type OfflineStatePorts } from '../offline-state.ts';
 

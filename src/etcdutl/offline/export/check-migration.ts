@@ -1,13 +1,13 @@
 /** Rejects a migration before the backend is opened, since even opening LevelDB rewrites files. */
 import { CodedError } from '../../../base/coded-error.ts';
 import type { FileSystem } from '../../../base/ports/file-system.ts';
+import type { Cluster } from '../../../member/cluster/cluster.ts';
+import { isLower, versionText } from '../../../member/cluster/versions.ts';
+import { EtcdDbFiles } from '../../../member/data-dir/etcd-db-files.ts';
+import { MembershipReplay } from '../../../member/data-dir/membership-replay.ts';
+import { missingWal } from '../../../member/data-dir/open-storage.ts';
+import { walIdentity } from '../../../member/data-dir/wal-checks.ts';
 import { walExists } from '../../../wal/index.ts';
-import type { Cluster } from '../../cluster/cluster.ts';
-import { isLower, versionText } from '../../cluster/versions.ts';
-import { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
-import { MembershipReplay } from '../../storage/membership-replay.ts';
-import { missingWal } from '../../storage/open-storage.ts';
-import { walIdentity } from '../../storage/wal-checks.ts';
 import type { DataDirPaths } from '../open-data-dir.ts';
 import { readStoppedLog } from '../stopped-log.ts';
 import { downgradeFirstError, type MigrateOptions, type MigratePorts } from './migrate-own.ts';

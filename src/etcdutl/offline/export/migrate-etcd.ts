@@ -12,17 +12,20 @@ import { CodedError } from '../../../base/coded-error.ts';
 import type { LogIndex } from '../../../base/ids.ts';
 import type { FileSystem } from '../../../base/ports/file-system.ts';
 import { utf8Text } from '../../../base/utf8.ts';
-import { type Entry, EntryType } from '../../../pb/index.ts';
-import { CLUSTER_VERSION_KEY } from '../../cluster/stored-membership.ts';
+import { CLUSTER_VERSION_KEY } from '../../../member/cluster/stored-membership.ts';
 import {
   compareVersions,
   isLower,
   parseVersion,
   type Version,
   versionText,
-} from '../../cluster/versions.ts';
-import { readAnyFacts } from '../../snapshot/snapshot-facts.ts';
-import { type DatabaseEdits, writeDatabase } from '../../snapshot/write-database.ts';
+} from '../../../member/cluster/versions.ts';
+import { readAnyFacts } from '../../../member/state-transfer/snapshot-facts.ts';
+import {
+  type DatabaseEdits,
+  writeDatabase,
+} from '../../../member/state-transfer/write-database.ts';
+import { type Entry, EntryType } from '../../../pb/index.ts';
 import { OfflineError } from '../errors.ts';
 import { type DataDirPaths, type EtcdState, openStoppedState, textRows } from '../open-data-dir.ts';
 import { readStoppedLog, type StoppedLog } from '../stopped-log.ts';

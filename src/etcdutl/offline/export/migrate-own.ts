@@ -9,7 +9,24 @@ import type { FileSystem } from '../../../base/ports/file-system.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { utf8Bytes } from '../../../base/utf8.ts';
 import { BboltFile } from '../../../bbolt/index.ts';
+import { type Membership, storedMembership } from '../../../member/cluster/stored-membership.ts';
+import { v2StoreJson } from '../../../member/cluster/v2-store-json.ts';
+import {
+  isLower,
+  parseVersion,
+  type Version,
+  versionText,
+} from '../../../member/cluster/versions.ts';
+import { type OpenedStorage, openStorage } from '../../../member/data-dir/open-storage.ts';
+import { setV2BackupGuard } from '../../../member/data-dir/v2-backup-guard.ts';
+import { backendSource } from '../../../member/state-transfer/backend-source.ts';
+import {
+  type DatabaseEdits,
+  writeDatabase,
+} from '../../../member/state-transfer/write-database.ts';
 import { type HardState, Snapshot } from '../../../pb/index.ts';
+import { leftoverLogs } from '../../../server/disk-backend/leftover-logs.ts';
+import { keptStates, openStateDir, stageState } from '../../../server/disk-backend/state-dir.ts';
 import {
   encodeBatch,
   type LogCommand,
@@ -17,15 +34,6 @@ import {
   SnapshotFiles,
   validSnapshots,
 } from '../../../wal/index.ts';
-import { leftoverLogs } from '../../backend/leftover-logs.ts';
-import { keptStates, openStateDir, stageState } from '../../backend/state-dir.ts';
-import { type Membership, storedMembership } from '../../cluster/stored-membership.ts';
-import { v2StoreJson } from '../../cluster/v2-store-json.ts';
-import { isLower, parseVersion, type Version, versionText } from '../../cluster/versions.ts';
-import { backendSource } from '../../snapshot/backend-source.ts';
-import { type DatabaseEdits, writeDatabase } from '../../snapshot/write-database.ts';
-import { type OpenedStorage, openStorage } from '../../storage/open-storage.ts';
-import { setV2BackupGuard } from '../../storage/v2-backup-guard.ts';
 import { OfflineError } from '../errors.ts';
 import type { DataDirPaths } from '../open-data-dir.ts';
 import type { StoppedPorts } from '../ports.ts';

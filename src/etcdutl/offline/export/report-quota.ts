@@ -1,8 +1,8 @@
 /** Logs the size of a migrated database, and the quota that etcd needs for it. */
 import { humanBytes } from '../../../base/human-bytes.ts';
 import { type BboltFile, EtcdLayout } from '../../../bbolt/index.ts';
-import { SLICE_ROWS } from '../../snapshot/backend-source.ts';
-import { openSnapshot } from '../../snapshot/snapshot-file.ts';
+import { SLICE_ROWS } from '../../../member/state-transfer/backend-source.ts';
+import { openSnapshot } from '../../../member/state-transfer/snapshot-file.ts';
 import type { MigratePorts } from './migrate-own.ts';
 
 const MIB = 1024 * 1024;

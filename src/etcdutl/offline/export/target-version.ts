@@ -1,18 +1,18 @@
 /** The row edits and compatibility checks for migrating to a given etcd version. */
 import { utf8Bytes } from '../../../base/utf8.ts';
-import { MetaKey } from '../../../mvcc/index.ts';
-import { type Entry, EntryType } from '../../../pb/index.ts';
-import { decodeEntry, decodeRequest } from '../../apply/entry-data.ts';
-import { downgradeJson } from '../../cluster/downgrade.ts';
-import { CLUSTER_VERSION } from '../../cluster/release.ts';
-import { CLUSTER_VERSION_KEY, DOWNGRADE_KEY } from '../../cluster/stored-membership.ts';
+import { decodeEntry, decodeRequest } from '../../../member/apply/entry-data.ts';
+import { downgradeJson } from '../../../member/cluster/downgrade.ts';
+import { CLUSTER_VERSION } from '../../../member/cluster/release.ts';
+import { CLUSTER_VERSION_KEY, DOWNGRADE_KEY } from '../../../member/cluster/stored-membership.ts';
 import {
   compareVersions,
   parseVersion,
   type Version,
   versionText,
-} from '../../cluster/versions.ts';
-import type { DatabaseEdits } from '../../snapshot/write-database.ts';
+} from '../../../member/cluster/versions.ts';
+import type { DatabaseEdits } from '../../../member/state-transfer/write-database.ts';
+import { MetaKey } from '../../../mvcc/index.ts';
+import { type Entry, EntryType } from '../../../pb/index.ts';
 import { OfflineError } from '../errors.ts';
 
 /** The first version of etcd that stores its own version in the database. */

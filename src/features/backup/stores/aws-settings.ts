@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { loadSharedConfigFiles } from '@smithy/core/config';
-import type { BucketLocation } from '../config/backup-url.ts';
+import type { BucketLocation } from '../../../member/config/backup-url.ts';
 
 export interface AwsSettings {
   /** Undefined for Amazon S3. */

@@ -7,9 +7,9 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { Upload } from '@aws-sdk/lib-storage';
-import { BackupError } from '../backup/backup-error.ts';
-import type { BackupStore, Chunks } from '../backup/store.ts';
-import type { BucketLocation } from '../config/backup-url.ts';
+import type { BucketLocation } from '../../../member/config/backup-url.ts';
+import { BackupError } from '../backup-error.ts';
+import type { BackupStore, Chunks } from '../store.ts';
 import { type AwsSettings, loadAwsSettings } from './aws-settings.ts';
 import { addContentMd5 } from './content-md5.ts';
 import { ProxyAwareAgent } from './proxy-aware-agent.ts';

@@ -3,11 +3,11 @@ import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { mkdir, open, readdir, rename, rm, rmdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { BackupError } from '../backup/backup-error.ts';
-import { isSeriesName } from '../backup/catalog.ts';
-import type { BackupStore, Chunks } from '../backup/store.ts';
-import { checkSpaceAsync } from '../platform/disk-space.ts';
-import { NodeFileSystem } from '../platform/node-file-system.ts';
+import { checkSpaceAsync } from '../../../server/platform/files/disk-space.ts';
+import { NodeFileSystem } from '../../../server/platform/files/node-file-system.ts';
+import { BackupError } from '../backup-error.ts';
+import { isSeriesName } from '../catalog.ts';
+import type { BackupStore, Chunks } from '../store.ts';
 
 /** Names of the temporary files that `write` creates in the top-level directory. */
 const UNFINISHED = /^unfinished-[\da-f-]{36}$/;

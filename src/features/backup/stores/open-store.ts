@@ -1,9 +1,9 @@
 /** Opens a backup location. The AWS SDK is loaded only if the location is a bucket. */
-import { CodedError } from '../../base/coded-error.ts';
-import { reasonOf } from '../../base/error-text.ts';
-import { BackupError } from '../backup/backup-error.ts';
-import type { BackupStore } from '../backup/store.ts';
-import type { BackupLocation } from '../config/backup-url.ts';
+import { CodedError } from '../../../base/coded-error.ts';
+import { reasonOf } from '../../../base/error-text.ts';
+import type { BackupLocation } from '../../../member/config/backup-url.ts';
+import { BackupError } from '../backup-error.ts';
+import type { BackupStore } from '../store.ts';
 import { DirectoryStore } from './directory-store.ts';
 
 /**

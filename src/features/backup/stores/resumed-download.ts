@@ -7,9 +7,9 @@
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { GetObjectCommandInput, GetObjectCommandOutput } from '@aws-sdk/client-s3';
-import { Timeout } from '../../base/running-time.ts';
-import { BackupError } from '../backup/backup-error.ts';
-import { realClock, realScheduler } from '../platform/real-ports.ts';
+import { Timeout } from '../../../base/running-time.ts';
+import { realClock, realScheduler } from '../../../server/platform/real-ports.ts';
+import { BackupError } from '../backup-error.ts';
 
 /** The download fails after this many consecutive failures without a new byte in between. */
 const ATTEMPTS = 5;

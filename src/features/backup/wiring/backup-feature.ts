@@ -1,16 +1,16 @@
 /** Creates the continuous backup. `serve.ts` starts it. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { Backups } from '../backup/backups.ts';
-import { decodeManifest, type Manifest, RESTORED_FROM } from '../backup/manifest.ts';
-import { openStore } from '../backup-stores/open-store.ts';
-import type { Config } from '../config/config.ts';
-import type { Member } from '../member/member.ts';
-import type { HttpPeerTransport } from '../peer/http-peer-transport.ts';
-import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
-import type { NamedLogger } from '../platform/logging/logger.ts';
-import { realRandom, realScheduler } from '../platform/real-ports.ts';
-import type { SelfHealing } from '../self-healing/self-healing.ts';
+import type { Config } from '../../../member/config/config.ts';
+import type { Member } from '../../../member/runtime/member.ts';
+import type { HttpPeerTransport } from '../../../server/peer/http-peer-transport.ts';
+import type { ExtensionRpcClient } from '../../../server/peer/rpc/extension-rpc-client.ts';
+import type { NamedLogger } from '../../../server/platform/logging/logger.ts';
+import { realRandom, realScheduler } from '../../../server/platform/real-ports.ts';
+import type { SelfHealing } from '../../self-healing/self-healing.ts';
+import { Backups } from '../backups.ts';
+import { decodeManifest, type Manifest, RESTORED_FROM } from '../manifest.ts';
+import { openStore } from '../stores/open-store.ts';
 
 interface BackupParts {
   readonly member: Member;

@@ -1,6 +1,7 @@
 /** The metrics of continuous backup, which are exported only with `--backup-url`. */
-import type { Backups } from '../backup/backups.ts';
-import { counterByLabel, gauge, type Series } from './series.ts';
+
+import { counterByLabel, gauge, type Series } from '../../../server/metrics-page/series.ts';
+import type { Backups } from '../backups.ts';
 
 export function backupSeries(backups: Backups | undefined): Series[] {
   const log = backups?.log;

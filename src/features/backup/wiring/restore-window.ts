@@ -3,21 +3,21 @@
  * so it also works without a leader, when a restore is most likely to be needed.
  */
 import { resolve } from 'node:path';
-import { messageOf } from '../../base/error-text.ts';
-import { BackupResponse, ConsoleService, type Moment } from '../../pb/generated/console.ts';
-import type { ServiceEntry } from '../api/decoded-request.ts';
-import type { Backups } from '../backup/backups.ts';
-import { endOf, intactBase, isEncrypted, type RestorePoint } from '../backup/catalog.ts';
-import { type History, historiesOf } from '../backup/history.ts';
-import { loadCatalog } from '../backup/manifest.ts';
-import { HEAD_REQUEST, parseHead } from '../backup/open-series.ts';
-import { openStore } from '../backup-stores/open-store.ts';
-import { hexId } from '../cluster/member.ts';
-import type { BackupLocation } from '../config/backup-url.ts';
-import type { Config } from '../config/config.ts';
-import type { MemberView } from '../member/member-view.ts';
-import type { ConsoleMethods } from './console-method.ts';
-import { TimedCache } from './timed-cache.ts';
+import { messageOf } from '../../../base/error-text.ts';
+import type { ServiceEntry } from '../../../member/api/decoded-request.ts';
+import { hexId } from '../../../member/cluster/member.ts';
+import type { BackupLocation } from '../../../member/config/backup-url.ts';
+import type { Config } from '../../../member/config/config.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
+import { BackupResponse, ConsoleService, type Moment } from '../../../pb/generated/console.ts';
+import type { ConsoleMethods } from '../../console/api/console-method.ts';
+import { TimedCache } from '../../console/api/timed-cache.ts';
+import type { Backups } from '../backups.ts';
+import { endOf, intactBase, isEncrypted, type RestorePoint } from '../catalog.ts';
+import { type History, historiesOf } from '../history.ts';
+import { loadCatalog } from '../manifest.ts';
+import { HEAD_REQUEST, parseHead } from '../open-series.ts';
+import { openStore } from '../stores/open-store.ts';
 
 export interface BackupStatusPorts {
   readonly config: Config;

@@ -1,6 +1,6 @@
 /** Finds the call that created a revision in this member's audit log, by bisection. */
 import { type FileHandle, open } from 'node:fs/promises';
-import type { Revision } from '../../base/ids.ts';
+import type { Revision } from '../../../base/ids.ts';
 
 const PROBE_BYTES = 16 * 1024;
 /** Read around the offset that bisection finds, since threads log slightly out of order. */

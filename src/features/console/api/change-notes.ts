@@ -2,10 +2,10 @@
  * Records the author and apply time of the newest revisions and, for a week, the revision at each
  * time. The records are fixed-size ring buffers in memory, so a restart loses them.
  */
-import type { Revision } from '../../base/ids.ts';
-import type { Author } from '../../pb/generated/console.ts';
-import type { LoggedRequest } from '../apply/requests.ts';
-import type { ClusterMember } from '../cluster/member.ts';
+import type { Revision } from '../../../base/ids.ts';
+import type { LoggedRequest } from '../../../member/apply/requests.ts';
+import type { ClusterMember } from '../../../member/cluster/member.ts';
+import type { Author } from '../../../pb/generated/console.ts';
 
 export const NOTES_MAX = 262_144;
 export const MARK_MS = 10_000;

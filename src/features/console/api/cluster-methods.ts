@@ -1,9 +1,16 @@
 /** The console's methods about members. Other members are queried on their peer port. */
-import { defined } from '../../base/assert.ts';
-import { EMPTY_BYTES } from '../../base/bytes.ts';
-import { messageOf } from '../../base/error-text.ts';
-import type { MemberId } from '../../base/ids.ts';
-import { RpcError } from '../../grpc/index.ts';
+import { defined } from '../../../base/assert.ts';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { messageOf } from '../../../base/error-text.ts';
+import type { MemberId } from '../../../base/ids.ts';
+import { RpcError } from '../../../grpc/index.ts';
+import type { ServiceEntry } from '../../../member/api/decoded-request.ts';
+import { alarmName } from '../../../member/api/maintenance.ts';
+import type { ClusterMember } from '../../../member/cluster/member.ts';
+import type { PeerActivity } from '../../../member/cluster/peer-activity.ts';
+import { ServerError } from '../../../member/cluster/server-error.ts';
+import { SLOW_CALLS_MAX } from '../../../member/meters/slow-calls.ts';
+import type { Member } from '../../../member/runtime/member.ts';
 import {
   Author,
   ConsoleService,
@@ -15,18 +22,11 @@ import {
   SeriesRequest,
   SeriesResponse,
   SlowRequestsResponse,
-} from '../../pb/generated/console.ts';
-import { AlarmType } from '../../pb/index.ts';
-import { NO_MEMBER } from '../../raft/index.ts';
-import type { ServiceEntry } from '../api/decoded-request.ts';
-import { alarmName } from '../api/maintenance.ts';
-import { ClientError } from '../client/errors.ts';
-import type { ClusterMember } from '../cluster/member.ts';
-import type { PeerActivity } from '../cluster/peer-activity.ts';
-import { ServerError } from '../cluster/server-error.ts';
-import type { Member } from '../member/member.ts';
-import { SLOW_CALLS_MAX } from '../meters/slow-calls.ts';
-import type { ExtensionRpcClient } from '../peer/rpc/extension-rpc-client.ts';
+} from '../../../pb/generated/console.ts';
+import { AlarmType } from '../../../pb/index.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
+import { ClientError } from '../../../server/client/errors.ts';
+import type { ExtensionRpcClient } from '../../../server/peer/rpc/extension-rpc-client.ts';
 import type { ConsoleMethods } from './console-method.ts';
 import type { MemberStatusHandler, StatusRpc } from './member-status-handler.ts';
 import { withConditions } from './shown-conditions.ts';

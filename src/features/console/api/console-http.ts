@@ -1,13 +1,13 @@
 /** The HTTP server of a console port. */
 import type { Server as HttpServer, IncomingMessage, ServerResponse } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { GrpcServer } from '../../grpc/index.ts';
-import { isApiPath } from '../http/json/api-paths.ts';
-import type { JsonGateway } from '../http/json/json-gateway.ts';
-import { allowMethod, sendText } from '../http/responses.ts';
-import { requestUrl } from '../http/routes.ts';
-import { originOf } from '../net/connection-origin.ts';
-import { httpServer } from '../net/http-server.ts';
+import type { GrpcServer } from '../../../grpc/index.ts';
+import { isApiPath } from '../../../server/http/json/api-paths.ts';
+import type { JsonGateway } from '../../../server/http/json/json-gateway.ts';
+import { allowMethod, sendText } from '../../../server/http/responses.ts';
+import { requestUrl } from '../../../server/http/routes.ts';
+import { originOf } from '../../../server/net/connection-origin.ts';
+import { httpServer } from '../../../server/net/http-server.ts';
 import type { Gate, Visit } from './gate.ts';
 import { sendPageFile } from './page-files.ts';
 import type { SnapshotDownloads } from './snapshot-downloads.ts';

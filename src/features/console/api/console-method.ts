@@ -2,13 +2,13 @@
  * Wraps the console's RPC handlers with authentication and error mapping. They are not on a hot
  * path, so they may use promises.
  */
-import type { Identity } from '../../auth/index.ts';
-import { BackendError } from '../../base/ports/backend.ts';
-import type { UnaryCall } from '../../grpc/index.ts';
-import type { MethodDescriptor } from '../../pb/index.ts';
-import type { Callers } from '../api/callers.ts';
-import { type ServiceEntry, unary } from '../api/decoded-request.ts';
-import { failureOf, rpcFailure } from '../api/rpc-errors.ts';
+import type { Identity } from '../../../auth/index.ts';
+import { BackendError } from '../../../base/ports/backend.ts';
+import type { UnaryCall } from '../../../grpc/index.ts';
+import type { Callers } from '../../../member/api/callers.ts';
+import { type ServiceEntry, unary } from '../../../member/api/decoded-request.ts';
+import { failureOf, rpcFailure } from '../../../member/api/rpc-errors.ts';
+import type { MethodDescriptor } from '../../../pb/index.ts';
 
 export interface ConsoleCaller {
   readonly call: UnaryCall;

@@ -1,8 +1,8 @@
 /** Decides which console requests are served, and which callers are trusted while auth is off. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { isIP } from 'node:net';
-import type { Config } from '../config/config.ts';
-import type { ConnectionOrigin } from '../net/connection-origin.ts';
+import type { Config } from '../../../member/config/config.ts';
+import type { ConnectionOrigin } from '../../../server/net/connection-origin.ts';
 
 export interface Visit {
   readonly headers: IncomingHttpHeaders;

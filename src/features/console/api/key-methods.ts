@@ -1,16 +1,20 @@
 /** The console's methods about keys. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AuthError, readableBy } from '../../auth/index.ts';
-import { EMPTY_BYTES } from '../../base/bytes.ts';
-import { RpcError } from '../../grpc/index.ts';
+import { AuthError, readableBy } from '../../../auth/index.ts';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { RpcError } from '../../../grpc/index.ts';
+import type { ServiceEntry } from '../../../member/api/decoded-request.ts';
+import { failureOf } from '../../../member/api/rpc-errors.ts';
+import { ServerError } from '../../../member/cluster/server-error.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
 import {
   clipped,
   type KeySpan,
   type ListedKey,
   PrefixShares,
   prefixSpan,
-} from '../../mvcc/index.ts';
+} from '../../../mvcc/index.ts';
 import {
   ConsoleService,
   type HistoryRequest,
@@ -19,12 +23,8 @@ import {
   type PageRequest,
   type PageResponse,
   type SizesResponse,
-} from '../../pb/generated/console.ts';
-import { AlarmType, KeyValue } from '../../pb/index.ts';
-import type { ServiceEntry } from '../api/decoded-request.ts';
-import { failureOf } from '../api/rpc-errors.ts';
-import { ServerError } from '../cluster/server-error.ts';
-import type { MemberView } from '../member/member-view.ts';
+} from '../../../pb/generated/console.ts';
+import { AlarmType, KeyValue } from '../../../pb/index.ts';
 import type { ChangeNotes } from './change-notes.ts';
 import type { ConsoleCaller, ConsoleMethods } from './console-method.ts';
 import { summarize } from './key-summary.ts';

@@ -1,14 +1,14 @@
 /** Reads the values of many keys in slices, to find their size and any Kubernetes object. */
-import { EMPTY_BYTES, keySuccessor, latin1 } from '../../base/bytes.ts';
+import { EMPTY_BYTES, keySuccessor, latin1 } from '../../../base/bytes.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
+import { clipped, type KeySpan } from '../../../mvcc/index.ts';
+import { SummaryResponse } from '../../../pb/generated/console.ts';
+import { KeyValue } from '../../../pb/index.ts';
 import {
   hasStoragePrefix,
   isKubernetes,
   SIGNATURE_BYTES,
-} from '../../console/bytes/kubernetes-signature.ts';
-import { clipped, type KeySpan } from '../../mvcc/index.ts';
-import { SummaryResponse } from '../../pb/generated/console.ts';
-import { KeyValue } from '../../pb/index.ts';
-import type { MemberView } from '../member/member-view.ts';
+} from '../front-end/bytes/kubernetes-signature.ts';
 
 /** Bounds the memory of one slice to this many values of the maximum size. */
 const SLICE_KEYS = 64;

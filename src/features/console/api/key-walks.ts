@@ -1,7 +1,7 @@
 /** Scans of key names that may take long. They run in slices, and yield to other requests. */
-import { EMPTY_BYTES, keySuccessor } from '../../base/bytes.ts';
-import { utf8Text } from '../../base/utf8.ts';
-import { clipped, type KeyBrowser, type KeySpan, prefixSpan } from '../../mvcc/index.ts';
+import { EMPTY_BYTES, keySuccessor } from '../../../base/bytes.ts';
+import { utf8Text } from '../../../base/utf8.ts';
+import { clipped, type KeyBrowser, type KeySpan, prefixSpan } from '../../../mvcc/index.ts';
 import type {
   ChildrenRequest,
   ChildrenResponse,
@@ -9,7 +9,7 @@ import type {
   Hit,
   SearchRequest,
   SearchResponse,
-} from '../../pb/generated/console.ts';
+} from '../../../pb/generated/console.ts';
 
 export const FOLDERS_MAX = 500;
 export const HITS_MAX = 1000;

@@ -3,11 +3,17 @@
  * methods that change keys, so checking those two covers every feature of the page.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import type { Identity } from '../../auth/index.ts';
-import type { LeaseId } from '../../base/ids.ts';
-import { printableBytes } from '../../base/printable-bytes.ts';
-import { RpcError, type ServiceTable, type UnaryCall } from '../../grpc/index.ts';
-import type { KeySpan } from '../../mvcc/index.ts';
+import type { Identity } from '../../../auth/index.ts';
+import type { LeaseId } from '../../../base/ids.ts';
+import { printableBytes } from '../../../base/printable-bytes.ts';
+import { RpcError, type ServiceTable, type UnaryCall } from '../../../grpc/index.ts';
+import type { Callers } from '../../../member/api/callers.ts';
+import { type ServiceEntry, unary } from '../../../member/api/decoded-request.ts';
+import { unaryHandler } from '../../../member/api/relayed/main-thread-methods.ts';
+import { rpcFailure, unexpectedFailure } from '../../../member/api/rpc-errors.ts';
+import { type KeyRequest, keyDenial } from '../../../member/apply/key-permissions.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
+import type { KeySpan } from '../../../mvcc/index.ts';
 import {
   type DeleteRangeRequest,
   KVService,
@@ -15,13 +21,7 @@ import {
   type MethodDescriptor,
   type RequestOp,
   type TxnRequest,
-} from '../../pb/index.ts';
-import type { Callers } from '../api/callers.ts';
-import { type ServiceEntry, unary } from '../api/decoded-request.ts';
-import { unaryHandler } from '../api/relayed/main-thread-methods.ts';
-import { rpcFailure, unexpectedFailure } from '../api/rpc-errors.ts';
-import { type KeyRequest, keyDenial } from '../apply/key-permissions.ts';
-import type { MemberView } from '../member/member-view.ts';
+} from '../../../pb/index.ts';
 import { currentValues, holdsKubernetes, summarize } from './key-summary.ts';
 
 const SLICE_KEYS = 64;

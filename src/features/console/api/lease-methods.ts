@@ -1,15 +1,15 @@
 /** What the console needs to know about leases beyond etcd's Lease service. */
-import type { Identity } from '../../auth/index.ts';
-import type { LeaseId } from '../../base/ids.ts';
-import { sortInSlices } from '../../base/sliced-sort.ts';
-import type { Steps } from '../../base/steps.ts';
-import { ConsoleService } from '../../pb/generated/console.ts';
-import type { ServiceEntry } from '../api/decoded-request.ts';
-import { SLICE_LEASES } from '../api/lease.ts';
-import { leaseDenial } from '../apply/key-permissions.ts';
-import type { LoggedRequest } from '../apply/requests.ts';
-import type { Member } from '../member/member.ts';
-import type { MemberView } from '../member/member-view.ts';
+import type { Identity } from '../../../auth/index.ts';
+import type { LeaseId } from '../../../base/ids.ts';
+import { sortInSlices } from '../../../base/sliced-sort.ts';
+import type { Steps } from '../../../base/steps.ts';
+import type { ServiceEntry } from '../../../member/api/decoded-request.ts';
+import { SLICE_LEASES } from '../../../member/api/lease.ts';
+import { leaseDenial } from '../../../member/apply/key-permissions.ts';
+import type { LoggedRequest } from '../../../member/apply/requests.ts';
+import type { Member } from '../../../member/runtime/member.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
+import { ConsoleService } from '../../../pb/generated/console.ts';
 import type { LeaseEnd } from './change-notes.ts';
 import type { ConsoleMethods } from './console-method.ts';
 

@@ -3,7 +3,13 @@
  * from that of another member.
  */
 
-import { EMPTY_BYTES } from '../../base/bytes.ts';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { ETCD_VERSION, PRODUCT_VERSION } from '../../../member/cluster/release.ts';
+import type { Config } from '../../../member/config/config.ts';
+import type { Member } from '../../../member/runtime/member.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
+import { transferLeadership } from '../../../member/runtime/tasks/async-calls.ts';
+import type { MemberTasks } from '../../../member/runtime/tasks/member-tasks.ts';
 import {
   Author,
   MemberChoice,
@@ -13,15 +19,9 @@ import {
   SeriesResponse,
   SlowRequestsResponse,
   type Task,
-} from '../../pb/generated/console.ts';
-import { ETCD_VERSION, PRODUCT_VERSION } from '../cluster/release.ts';
-import type { Config } from '../config/config.ts';
-import type { Member } from '../member/member.ts';
-import type { MemberView } from '../member/member-view.ts';
-import { transferLeadership } from '../member/tasks/async-calls.ts';
-import type { MemberTasks } from '../member/tasks/member-tasks.ts';
-import type { DiskMeters } from '../metrics/disk-series.ts';
-import type { CertificateExpiry } from '../net/tls/certificate-expiry.ts';
+} from '../../../pb/generated/console.ts';
+import type { DiskMeters } from '../../../server/metrics-page/disk-series.ts';
+import type { CertificateExpiry } from '../../../server/net/tls/certificate-expiry.ts';
 import { auditedChange } from './audit-search.ts';
 import { RecentSyncs } from './recent-syncs.ts';
 import type { RecordedSeries } from './recorded-series.ts';

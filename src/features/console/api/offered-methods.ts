@@ -1,7 +1,8 @@
 /** The methods served on a console port: the Console service, and etcd's marked in `METHODS`. */
-import { ConsoleService } from '../../pb/generated/console.ts';
-import type { Method } from '../api/methods.ts';
-import { type ApiMethod, ROUTES } from '../http/json/api-paths.ts';
+
+import type { Method } from '../../../member/api/methods.ts';
+import { ConsoleService } from '../../../pb/generated/console.ts';
+import { type ApiMethod, ROUTES } from '../../../server/http/json/api-paths.ts';
 
 type OwnMethod = keyof typeof ConsoleService.methods;
 

@@ -1,7 +1,7 @@
 /** Finds the console URLs at which any host that can connect may read and change all data. */
-import type { Config } from '../config/config.ts';
-import { isSecure } from '../config/listen-points.ts';
-import { urlTexts } from '../config/member-url.ts';
+import type { Config } from '../../../member/config/config.ts';
+import { isSecure } from '../../../member/config/listen-points.ts';
+import { urlTexts } from '../../../member/config/member-url.ts';
 
 const LOOPBACK_HOST = /^(?:localhost|127(?:\.\d+){3}|::1)$/;
 

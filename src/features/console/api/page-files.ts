@@ -2,8 +2,8 @@
  * Serves the console's static files, which the build precompresses and puts next to the program.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
-import { sendText } from '../http/responses.ts';
-import { readConsoleFiles } from '../platform/installed-files.ts';
+import { sendText } from '../../../server/http/responses.ts';
+import { readConsoleFiles } from '../../../server/platform/installed-files.ts';
 
 const TYPES: ReadonlyMap<string, string> = new Map([
   ['html', 'text/html'],

@@ -1,8 +1,8 @@
 /** The recent latency of WAL fsyncs, and whether it is the disk's. */
-import type { RunningClock } from '../../base/running-time.ts';
-import type { MemberFacts } from '../../pb/generated/console.ts';
-import { DISK_BOUNDS_S } from '../meters/disk-meters.ts';
-import { deltaQuantile } from '../meters/histogram-delta.ts';
+import type { RunningClock } from '../../../base/running-time.ts';
+import { DISK_BOUNDS_S } from '../../../member/meters/disk-meters.ts';
+import { deltaQuantile } from '../../../member/meters/histogram-delta.ts';
+import type { MemberFacts } from '../../../pb/generated/console.ts';
 
 /** While a console keeps polling, the facts cover the last one to two of these periods. */
 const PERIOD_MS = 60_000;

@@ -1,11 +1,12 @@
 /** Samples metrics for the last hour and the last day, so that charts have data when first opened. */
-import type { SeriesResponse } from '../../pb/generated/console.ts';
-import type { Member } from '../member/member.ts';
-import { DISK_BOUNDS_S } from '../meters/disk-meters.ts';
-import { deltaQuantile, summedCounts } from '../meters/histogram-delta.ts';
-import { LATENCY_BOUNDS_S } from '../meters/request-meters.ts';
-import type { DiskMeters } from '../metrics/disk-series.ts';
-import { residentBytes } from '../platform/process-facts.ts';
+
+import { DISK_BOUNDS_S } from '../../../member/meters/disk-meters.ts';
+import { deltaQuantile, summedCounts } from '../../../member/meters/histogram-delta.ts';
+import { LATENCY_BOUNDS_S } from '../../../member/meters/request-meters.ts';
+import type { Member } from '../../../member/runtime/member.ts';
+import type { SeriesResponse } from '../../../pb/generated/console.ts';
+import type { DiskMeters } from '../../../server/metrics-page/disk-series.ts';
+import { residentBytes } from '../../../server/platform/process-facts.ts';
 
 export const SAMPLE_MS = 5000;
 const MINUTE_SAMPLES = 60_000 / SAMPLE_MS;

@@ -1,16 +1,16 @@
 /** Reports the caller's identity and permissions. This is the only method that needs no login. */
-import { type Identity, type KeyRanges, readableBy, writableBy } from '../../auth/index.ts';
-import { EMPTY_BYTES } from '../../base/bytes.ts';
-import { CodedError } from '../../base/coded-error.ts';
-import { ConsoleService, SessionResponse, type Stretch } from '../../pb/generated/console.ts';
-import { AlarmType } from '../../pb/index.ts';
-import { NO_MEMBER } from '../../raft/index.ts';
-import type { Callers } from '../api/callers.ts';
-import { type ServiceEntry, unary } from '../api/decoded-request.ts';
-import type { PeerActivity } from '../cluster/peer-activity.ts';
-import type { Config } from '../config/config.ts';
-import { urlTexts } from '../config/member-url.ts';
-import type { MemberView } from '../member/member-view.ts';
+import { type Identity, type KeyRanges, readableBy, writableBy } from '../../../auth/index.ts';
+import { EMPTY_BYTES } from '../../../base/bytes.ts';
+import { CodedError } from '../../../base/coded-error.ts';
+import type { Callers } from '../../../member/api/callers.ts';
+import { type ServiceEntry, unary } from '../../../member/api/decoded-request.ts';
+import type { PeerActivity } from '../../../member/cluster/peer-activity.ts';
+import type { Config } from '../../../member/config/config.ts';
+import { urlTexts } from '../../../member/config/member-url.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
+import { ConsoleService, SessionResponse, type Stretch } from '../../../pb/generated/console.ts';
+import { AlarmType } from '../../../pb/index.ts';
+import { NO_MEMBER } from '../../../raft/index.ts';
 import type { ChangeNotes } from './change-notes.ts';
 import { maySnapshot } from './snapshot-downloads.ts';
 

@@ -1,10 +1,11 @@
 /** A member's health conditions, as the console shows them. */
-import type { ActiveCondition, MemberFacts } from '../../pb/generated/console.ts';
+
 import {
   activeConditions,
   CONDITIONS,
   type HealthConditions,
-} from '../member/health/conditions.ts';
+} from '../../../member/runtime/health/conditions.ts';
+import type { ActiveCondition, MemberFacts } from '../../../pb/generated/console.ts';
 
 export function shownConditions(conditions: Readonly<HealthConditions>): ActiveCondition[] {
   return activeConditions(conditions).map(({ name, text }) => ({

@@ -4,13 +4,13 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { ServerResponse } from 'node:http';
-import type { Clock } from '../../base/ports/clock.ts';
-import { type Call, type CallTarget, InProcessCall } from '../../grpc/index.ts';
-import type { Task } from '../../pb/generated/console.ts';
-import { MaintenanceService, SnapshotResponse } from '../../pb/index.ts';
-import { tokenOf } from '../api/callers.ts';
-import type { Config } from '../config/config.ts';
-import { sendText } from '../http/responses.ts';
+import type { Clock } from '../../../base/ports/clock.ts';
+import { type Call, type CallTarget, InProcessCall } from '../../../grpc/index.ts';
+import { tokenOf } from '../../../member/api/callers.ts';
+import type { Config } from '../../../member/config/config.ts';
+import type { Task } from '../../../pb/generated/console.ts';
+import { MaintenanceService, SnapshotResponse } from '../../../pb/index.ts';
+import { sendText } from '../../../server/http/responses.ts';
 
 /** Number of valid tickets. A further ticket replaces the oldest. */
 const TICKETS_MAX = 64;

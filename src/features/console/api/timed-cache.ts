@@ -1,5 +1,5 @@
 /** Caches the result of an expensive computation for a multiple of the time that it took. */
-import type { Clock } from '../../base/ports/clock.ts';
+import type { Clock } from '../../../base/ports/clock.ts';
 
 /** Limits the computation to 1% of the time, however often pages poll. */
 const FACTOR = 100;

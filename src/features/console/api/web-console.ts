@@ -1,10 +1,9 @@
 /** Assembles the console of one member. This module is loaded only if a console URL is configured. */
 import type { Server as HttpServer } from 'node:http';
-import { defined } from '../../base/assert.ts';
-import { copyBytes } from '../../base/bytes.ts';
-import type { Logger } from '../../base/ports/logger.ts';
-import type { Timer } from '../../base/ports/scheduler.ts';
-import { downloadName } from '../../console/bytes/download-name.ts';
+import { defined } from '../../../base/assert.ts';
+import { copyBytes } from '../../../base/bytes.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import type { Timer } from '../../../base/ports/scheduler.ts';
 import {
   type Call,
   GrpcServer,
@@ -12,18 +11,22 @@ import {
   type RpcFailure,
   type ServiceMethod,
   type ServiceTable,
-} from '../../grpc/index.ts';
-import { MvccError } from '../../mvcc/index.ts';
-import { ConsoleService } from '../../pb/generated/console.ts';
-import { MaintenanceService } from '../../pb/index.ts';
-import type { ServiceEntry } from '../api/decoded-request.ts';
-import type { OpenCalls } from '../api/open-calls.ts';
-import { JsonGateway } from '../http/json/json-gateway.ts';
-import { originOf } from '../net/connection-origin.ts';
-import { nodeGzip } from '../platform/node-gzip.ts';
-import { realClock as clock, realScheduler as scheduler } from '../platform/real-ports.ts';
-import { describeInAuditLog } from '../request-log/audit-log.ts';
-import { type BackupStatusPorts, backupMethod } from './backup-status.ts';
+} from '../../../grpc/index.ts';
+import type { ServiceEntry } from '../../../member/api/decoded-request.ts';
+import type { OpenCalls } from '../../../member/api/open-calls.ts';
+import { MvccError } from '../../../mvcc/index.ts';
+import { ConsoleService } from '../../../pb/generated/console.ts';
+import { MaintenanceService } from '../../../pb/index.ts';
+import { JsonGateway } from '../../../server/http/json/json-gateway.ts';
+import { originOf } from '../../../server/net/connection-origin.ts';
+import { nodeGzip } from '../../../server/platform/node-gzip.ts';
+import {
+  realClock as clock,
+  realScheduler as scheduler,
+} from '../../../server/platform/real-ports.ts';
+import { describeInAuditLog } from '../../../server/request-log/audit-log.ts';
+import { type BackupStatusPorts, backupMethod } from '../../backup/wiring/restore-window.ts';
+import { downloadName } from '../front-end/bytes/download-name.ts';
 import { ChangeNotes, MARK_MS } from './change-notes.ts';
 import { type ClusterMethodPorts, ClusterMethods } from './cluster-methods.ts';
 import { type ApiServers, consoleHttpServer } from './console-http.ts';

@@ -1,9 +1,10 @@
 /** Creates self-healing. `serve.ts` starts it. */
-import type { Config } from '../config/config.ts';
-import { quarantineState } from '../platform/quarantine.ts';
-import { realScheduler } from '../platform/real-ports.ts';
-import { SelfHealing } from '../self-healing/self-healing.ts';
-import type { ServingParts } from './serving-parts.ts';
+
+import type { ServingParts } from '../../../daemon/start/service-dependencies.ts';
+import type { Config } from '../../../member/config/config.ts';
+import { quarantineState } from '../../../server/platform/files/quarantine.ts';
+import { realScheduler } from '../../../server/platform/real-ports.ts';
+import { SelfHealing } from '../self-healing.ts';
 
 export function openSelfHealing(config: Config, parts: ServingParts): SelfHealing {
   const { member, transport, extensionRpc, askPeers, logger } = parts;

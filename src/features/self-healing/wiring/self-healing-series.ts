@@ -1,9 +1,14 @@
 /** The metrics of self-healing; each is exported only while its flag is set. */
 
-import { prefixText } from '../../mvcc/index.ts';
-import { hexId } from '../cluster/member.ts';
-import type { SelfHealing } from '../self-healing/self-healing.ts';
-import { counter, counterByLabel, gauge, type Series } from './series.ts';
+import { hexId } from '../../../member/cluster/member.ts';
+import { prefixText } from '../../../mvcc/index.ts';
+import {
+  counter,
+  counterByLabel,
+  gauge,
+  type Series,
+} from '../../../server/metrics-page/series.ts';
+import type { SelfHealing } from '../self-healing.ts';
 
 export function selfHealingSeries({
   space,

@@ -1,7 +1,7 @@
 /** Parses and serializes the JSON of v2 users and roles. */
 
-import { goJson } from '../../cluster/member.ts';
-import type { Permissions, Role, User } from '../../v2/auth-records.ts';
+import { goJson } from '../../../member/cluster/member.ts';
+import type { Permissions, Role, User } from '../auth-records.ts';
 
 export interface UserRequest {
   readonly user: string;

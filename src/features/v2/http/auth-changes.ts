@@ -1,6 +1,6 @@
 /** Validates grants and revocations, and computes the updated user or role. */
-import { AuthFault } from '../../v2/auth-fault.ts';
-import type { Role, User } from '../../v2/auth-records.ts';
+import { AuthFault } from '../auth-fault.ts';
+import type { Role, User } from '../auth-records.ts';
 import type { RoleRequest, UserRequest } from './auth-body.ts';
 
 /** `password` is the hash of the new password, if it changes. Throws AuthFault. */

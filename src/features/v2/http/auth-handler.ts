@@ -2,11 +2,11 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CodedError } from '../../../base/coded-error.ts';
 import type { ClusterId } from '../../../base/ids.ts';
-import { goJson, hexId } from '../../cluster/member.ts';
-import { AuthFault } from '../../v2/auth-fault.ts';
-import { ROOT_NAME, type Role, type User } from '../../v2/auth-records.ts';
-import type { TreeAuth } from '../../v2/tree-auth.ts';
-import { sendText } from '../responses.ts';
+import { goJson, hexId } from '../../../member/cluster/member.ts';
+import { sendText } from '../../../server/http/responses.ts';
+import { AuthFault } from '../auth-fault.ts';
+import { ROOT_NAME, type Role, type User } from '../auth-records.ts';
+import type { TreeAuth } from '../tree-auth.ts';
 import { parseJson, parseRole, parseUser, type UserRequest, userJson } from './auth-body.ts';
 import { changedRole, changedUser } from './auth-changes.ts';
 import { readBody } from './body.ts';

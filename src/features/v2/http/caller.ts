@@ -1,8 +1,8 @@
 /** Authenticates v2 API requests and checks permissions. */
 import type { IncomingMessage } from 'node:http';
-import { originOf } from '../../net/connection-origin.ts';
-import { GUEST_NAME, permits, ROOT_NAME } from '../../v2/auth-records.ts';
-import type { TreeAuth } from '../../v2/tree-auth.ts';
+import { originOf } from '../../../server/net/connection-origin.ts';
+import { GUEST_NAME, permits, ROOT_NAME } from '../auth-records.ts';
+import type { TreeAuth } from '../tree-auth.ts';
 
 /** The caller's role names; undefined for invalid credentials. */
 export type CallerRoles = readonly string[] | undefined;

@@ -1,7 +1,7 @@
 /** Formats byte strings (latin1) and times as Go's JSON encoder does. */
 import { fromLatin1 } from '../../../base/bytes.ts';
 import { utf8Characters } from '../../../base/utf8.ts';
-import { goJson } from '../../cluster/member.ts';
+import { goJson } from '../../../member/cluster/member.ts';
 
 const ASCII = /^[\0-\x7f]*$/;
 

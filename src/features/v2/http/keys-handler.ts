@@ -1,11 +1,11 @@
 /** `/v2/keys`: reads, writes and watches on the v2 store. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { CodedError } from '../../../base/coded-error.ts';
+import { hexId } from '../../../member/cluster/member.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
+import { sendText } from '../../../server/http/responses.ts';
 import { isRemoval, TreeError } from '../../../v2/index.ts';
-import { hexId } from '../../cluster/member.ts';
-import type { MemberView } from '../../member/member-view.ts';
-import type { SharedTree, WriteOutcome } from '../../v2/replicated-tree.ts';
-import { sendText } from '../responses.ts';
+import type { SharedTree, WriteOutcome } from '../replicated-tree.ts';
 import { hasForm, readBody } from './body.ts';
 import type { V2Callers } from './caller.ts';
 import { parseForm } from './form.ts';

@@ -3,10 +3,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import { goJson, hexId } from '../../../member/cluster/member.ts';
+import type { MemberView, RaftStatus } from '../../../member/runtime/member-view.ts';
+import { sendText } from '../../../server/http/responses.ts';
 import type { Replica } from '../../../v2/index.ts';
-import { goJson, hexId } from '../../cluster/member.ts';
-import type { MemberView, RaftStatus } from '../../member/member-view.ts';
-import { sendText } from '../responses.ts';
 import { timeText } from './go-text.ts';
 import { sendV2Json, sendV2Message } from './v2-responses.ts';
 

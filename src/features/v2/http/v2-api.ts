@@ -1,8 +1,8 @@
 /** The v2 API, at the paths below `/v2/`, with `--enable-v2`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { posix } from 'node:path';
-import { redirect, requestTarget } from '../../net/request-target.ts';
-import { sendText } from '../responses.ts';
+import { sendText } from '../../../server/http/responses.ts';
+import { redirect, requestTarget } from '../../../server/net/request-target.ts';
 import type { AuthHandler } from './auth-handler.ts';
 import type { KeysHandler } from './keys-handler.ts';
 import { MEMBERS_PATH, type MembersHandler } from './members-handler.ts';

@@ -2,21 +2,21 @@
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
+import { rpcFailure } from '../../../member/api/rpc-errors.ts';
+import type { Passwords } from '../../../member/authn/passwords.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
 import { Replica, type Row } from '../../../v2/index.ts';
-import { rpcFailure } from '../../api/rpc-errors.ts';
-import type { Passwords } from '../../authn/passwords.ts';
-import type { MemberView } from '../../member/member-view.ts';
-import { ReplicatedTree } from '../../v2/replicated-tree.ts';
-import { TreeAuth } from '../../v2/tree-auth.ts';
-import { TreeImport } from '../../v2/tree-import.ts';
-import { AuthHandler } from './auth-handler.ts';
-import { V2Callers } from './caller.ts';
-import { KeysHandler } from './keys-handler.ts';
-import { KEYS_DIRECTORY } from './keys-json.ts';
-import { MembersHandler } from './members-handler.ts';
-import { StatsHandler, type StatsPorts } from './stats-handler.ts';
-import { V2Api } from './v2-api.ts';
+import { AuthHandler } from '../http/auth-handler.ts';
+import { V2Callers } from '../http/caller.ts';
+import { KeysHandler } from '../http/keys-handler.ts';
+import { KEYS_DIRECTORY } from '../http/keys-json.ts';
+import { MembersHandler } from '../http/members-handler.ts';
+import { StatsHandler, type StatsPorts } from '../http/stats-handler.ts';
+import { V2Api } from '../http/v2-api.ts';
+import { ReplicatedTree } from '../replicated-tree.ts';
+import { TreeAuth } from '../tree-auth.ts';
+import { TreeImport } from '../tree-import.ts';
 
 export interface V2Options {
   readonly member: MemberView &

@@ -1,12 +1,13 @@
 /** Runs the v2 API, if `--enable-v2` is set, and reopens it after a state repair. */
-import type { Row } from '../../v2/index.ts';
-import { failureOf } from '../api/rpc-errors.ts';
-import type { PasswordChecks } from '../authn/password-checks.ts';
-import type { Config } from '../config/config.ts';
-import { sendText } from '../http/responses.ts';
-import type { OpenedV2 } from '../http/v2/open-v2.ts';
-import { realClock, realScheduler } from '../platform/real-ports.ts';
-import type { ServingParts } from './serving-parts.ts';
+
+import type { ServingParts } from '../../../daemon/start/service-dependencies.ts';
+import { failureOf } from '../../../member/api/rpc-errors.ts';
+import type { PasswordChecks } from '../../../member/authn/password-checks.ts';
+import type { Config } from '../../../member/config/config.ts';
+import { sendText } from '../../../server/http/responses.ts';
+import { realClock, realScheduler } from '../../../server/platform/real-ports.ts';
+import type { Row } from '../../../v2/index.ts';
+import type { OpenedV2 } from './open-v2.ts';
 
 type V2Parts = Pick<ServingParts, 'code' | 'member' | 'transport' | 'pendingV2Rows' | 'logger'>;
 

@@ -1,6 +1,7 @@
 /** The series of the v2 store, `etcd_debugging_store_*`, for a member that serves the v2 API. */
-import type { Replica, TreeCounters } from '../../v2/index.ts';
-import { counter, gauge, type Sample, type Series } from './series.ts';
+
+import { counter, gauge, type Sample, type Series } from '../../../server/metrics-page/series.ts';
+import type { Replica, TreeCounters } from '../../../v2/index.ts';
 
 /**
  * `replica` returns undefined while the v2 API is not served; no series is shown then. The counters

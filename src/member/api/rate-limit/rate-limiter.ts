@@ -11,7 +11,7 @@ import type { Call } from '../../../grpc/index.ts';
 import { type KeySpan, prefixSpan } from '../../../mvcc/index.ts';
 import { keyDenial } from '../../apply/key-permissions.ts';
 import type { LimitRule } from '../../config/limits-file.ts';
-import type { Member } from '../../member/member.ts';
+import type { Member } from '../../runtime/member.ts';
 import type { PendingCall } from '../admission-checks.ts';
 import { type Callers, certifiedName } from '../callers.ts';
 import { operationOf } from '../decoded-request.ts';

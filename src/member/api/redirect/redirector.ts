@@ -7,7 +7,7 @@ import { crc32c } from '../../../base/crc32c.ts';
 import type { Call } from '../../../grpc/index.ts';
 import { NO_MEMBER } from '../../../raft/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
-import type { Member } from '../../member/member.ts';
+import type { Member } from '../../runtime/member.ts';
 import { tokenOf } from '../callers.ts';
 import { isStream, type Method } from '../methods.ts';
 import type { OpenCalls } from '../open-calls.ts';

@@ -6,8 +6,8 @@
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { CallForwarder } from '../../../grpc/index.ts';
-import type { MemberStatus, SharedMember } from '../../member/state/thread-mirror.ts';
 import type { RangeMeters } from '../../meters/apply-meters.ts';
+import type { MemberStatus, SharedMember } from '../../runtime/state/thread-mirror.ts';
 import type { ClientRequests } from '../client-requests.ts';
 
 export interface ThreadPorts {

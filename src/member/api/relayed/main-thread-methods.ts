@@ -6,7 +6,7 @@ import { assert } from '../../../base/assert.ts';
 import { EMPTY_BYTES } from '../../../base/bytes.ts';
 import type { RelayedMethod, RelayedTable, ServiceTable, UnaryCall } from '../../../grpc/index.ts';
 import { AuthRoleGetResponse, KVService, RangeRequest, ResponseHeader } from '../../../pb/index.ts';
-import type { Member } from '../../member/member.ts';
+import type { Member } from '../../runtime/member.ts';
 import { Admission } from '../admission.ts';
 import type { AdmissionOptions } from '../admission-checks.ts';
 import type { Callers } from '../callers.ts';

@@ -2,11 +2,12 @@
  * Parses the command line like Go's `flag` package: `-x` equals `--x`, a value is the next argument
  * or follows `=`, a boolean takes a value only after `=`, and `--` ends the flags.
  */
+
+import { ConfigError } from '../errors.ts';
+import { FLAG_NAMES, KNOWN_FLAGS, type KnownFlag } from '../flag-table.ts';
+import { quoted } from '../go-values.ts';
+import { nearestName } from '../nearest-name.ts';
 import { type Assignment, assignValue } from './assignment.ts';
-import { ConfigError } from './errors.ts';
-import { FLAG_NAMES, KNOWN_FLAGS, type KnownFlag } from './flag-table.ts';
-import { quoted } from './go-values.ts';
-import { nearestName } from './nearest-name.ts';
 import { strayArgumentHint } from './stray-argument.ts';
 
 export interface Arguments {

@@ -1,7 +1,7 @@
 /** The value that one source (arguments, environment, file) gives to one flag. */
-import { messageOf } from '../../base/error-text.ts';
-import { ConfigError } from './errors.ts';
-import type { KnownFlag } from './flag-table.ts';
+import { messageOf } from '../../../base/error-text.ts';
+import { ConfigError } from '../errors.ts';
+import type { KnownFlag } from '../flag-table.ts';
 
 /** `value` has the type that `flag.kind` parses to. */
 export interface Assignment {

@@ -1,11 +1,11 @@
 /** Flags from the YAML of `--config-file`, which is read as etcd reads it (`yaml-document.ts`). */
 
+import { ConfigError } from '../errors.ts';
+import { FLAGS, KNOWN_FLAGS, type KnownFlag } from '../flag-table.ts';
+import { nearestName } from '../nearest-name.ts';
+import { type Notice, warning } from '../notice.ts';
+import { isPassword } from '../secrets.ts';
 import { type Assignment, assignValue } from './assignment.ts';
-import { ConfigError } from './errors.ts';
-import { FLAGS, KNOWN_FLAGS, type KnownFlag } from './flag-table.ts';
-import { nearestName } from './nearest-name.ts';
-import { type Notice, warning } from './notice.ts';
-import { isPassword } from './secrets.ts';
 import { firstDocument, readYaml, yamlText } from './yaml-document.ts';
 
 const BY_KEY: ReadonlyMap<string, KnownFlag> = new Map(

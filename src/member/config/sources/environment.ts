@@ -1,10 +1,11 @@
 /** Flags from the environment: `ETCD_` and the name in capitals, with `_` for `-`. */
+
+import { ConfigError } from '../errors.ts';
+import { KNOWN_FLAGS, type KnownFlag } from '../flag-table.ts';
+import { quoted } from '../go-values.ts';
+import { info, type Notice, warning } from '../notice.ts';
+import { withoutPassword } from '../secrets.ts';
 import { type Assignment, assignValue } from './assignment.ts';
-import { ConfigError } from './errors.ts';
-import { KNOWN_FLAGS, type KnownFlag } from './flag-table.ts';
-import { quoted } from './go-values.ts';
-import { info, type Notice, warning } from './notice.ts';
-import { withoutPassword } from './secrets.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 

@@ -1,6 +1,6 @@
 /** Guesses what was meant by a command-line argument that is not a flag. */
-import { FLAGS, KNOWN_FLAGS } from './flag-table.ts';
-import { readBoolean } from './go-values.ts';
+import { FLAGS, KNOWN_FLAGS } from '../flag-table.ts';
+import { readBoolean } from '../go-values.ts';
 
 const ETCDCTL_COMMANDS: ReadonlySet<string> = new Set(
   (

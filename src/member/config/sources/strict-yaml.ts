@@ -4,7 +4,7 @@
  */
 import type * as YamlPackage from 'yaml';
 import type { ParsedNode, Scalar, YAMLMap } from 'yaml';
-import { ConfigError } from './errors.ts';
+import { ConfigError } from '../errors.ts';
 import { yamlText } from './yaml-document.ts';
 
 export type StrictValue = { readonly line: number } & (

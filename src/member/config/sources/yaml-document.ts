@@ -4,9 +4,9 @@
  * true, `0144` and `0o144` are octal, and `12e456`, which overflows a float, is a string.
  */
 import type { Document, ScalarTag, Tags } from 'yaml';
-import { messageOf } from '../../base/error-text.ts';
-import { ConfigError } from './errors.ts';
-import { readInteger } from './go-values.ts';
+import { messageOf } from '../../../base/error-text.ts';
+import { ConfigError } from '../errors.ts';
+import { readInteger } from '../go-values.ts';
 
 /**
  * Parses a YAML file. Integers become bigint, floats number, and mappings plain objects. Throws

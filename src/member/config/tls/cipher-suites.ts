@@ -1,7 +1,7 @@
 /** Maps the Go cipher suite names that `--cipher-suites` accepts to OpenSSL's names. */
-import { ConfigError } from './errors.ts';
-import { quoted } from './go-values.ts';
-import { choiceHint } from './value-hints.ts';
+import { ConfigError } from '../errors.ts';
+import { quoted } from '../go-values.ts';
+import { choiceHint } from '../value-hints.ts';
 
 /** The TLS 1.3 suites, in Go's order. They are always enabled, regardless of the flag. */
 const TLS13_SUITES = [

@@ -1,12 +1,13 @@
 /** Reads and validates the peer TLS flags, for incoming and outgoing connections. */
 
-import { ConfigError } from './errors.ts';
-import type { FlagName, FlagValues } from './flag-table.ts';
-import { quoted } from './go-values.ts';
-import { isSecure } from './listen-points.ts';
-import type { MemberUrl } from './member-url.ts';
-import { type Notice, warning } from './notice.ts';
-import { hostAndPort } from './same-urls.ts';
+import { ConfigError } from '../errors.ts';
+import type { FlagName, FlagValues } from '../flag-table.ts';
+import { quoted } from '../go-values.ts';
+import { isSecure } from '../listen-points.ts';
+import type { MemberUrl } from '../member-url.ts';
+import { type Notice, warning } from '../notice.ts';
+import { hostAndPort } from '../same-urls.ts';
+import { isChanged, withoutEffect } from '../unbuilt.ts';
 import {
   type CertificateFiles,
   checkClientCertPair,
@@ -17,7 +18,6 @@ import {
   type TlsConfig,
   type TlsRules,
 } from './tls-config.ts';
-import { isChanged, withoutEffect } from './unbuilt.ts';
 
 export interface PeerTlsConfig {
   /** Settings for incoming peer connections; defined if a peer URL is `https` or `unixs`. */

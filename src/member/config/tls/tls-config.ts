@@ -1,11 +1,12 @@
 /** Reads and validates the TLS flags of the client ports. */
+
+import { ConfigError } from '../errors.ts';
+import type { FlagValues } from '../flag-table.ts';
+import { quoted } from '../go-values.ts';
+import { isSecure, type ListenPoint, listenPoints } from '../listen-points.ts';
+import type { MemberUrl } from '../member-url.ts';
+import { type Notice, warning } from '../notice.ts';
 import { allowHttp2, checkCipherSuites, missingCipherSuites } from './cipher-suites.ts';
-import { ConfigError } from './errors.ts';
-import type { FlagValues } from './flag-table.ts';
-import { quoted } from './go-values.ts';
-import { isSecure, type ListenPoint, listenPoints } from './listen-points.ts';
-import type { MemberUrl } from './member-url.ts';
-import { type Notice, warning } from './notice.ts';
 
 /** Requirements for the remote side of a connection, incoming or outgoing. */
 export interface TlsRules {

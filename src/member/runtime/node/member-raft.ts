@@ -6,8 +6,8 @@ import {
   Raft,
   type SnapshotSource,
 } from '../../../raft/index.ts';
-import { withLastRemovalCommitted } from '../../storage/last-voter.ts';
-import type { OpenedStorage } from '../../storage/open-storage.ts';
+import { withLastRemovalCommitted } from '../../data-dir/last-voter.ts';
+import type { OpenedStorage } from '../../data-dir/open-storage.ts';
 import type { MemberOptions, MemberPorts } from '../member-options.ts';
 
 /** Of the raft log's memory share. Unsynced entries are also held by the WAL queue and the state. */

@@ -3,8 +3,8 @@
  * repair) cannot tell a local read error from their own failures, and would retry for ever.
  */
 import { BackendError, isCorruption } from '../../../base/ports/backend.ts';
-import { SnapshotError } from '../../snapshot/snapshot-error.ts';
-import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
+import { SnapshotError } from '../../state-transfer/snapshot-error.ts';
+import type { StateSnapshot } from '../../state-transfer/state-snapshot.ts';
 
 /** Wraps the snapshot so that corruption is reported to `onCorruption`. Errors are still thrown. */
 export async function checkSnapshot(

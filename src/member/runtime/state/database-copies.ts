@@ -7,7 +7,7 @@ import { isCorruption } from '../../../base/ports/backend.ts';
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
-import type { DatabaseFile } from '../../storage/database-file.ts';
+import type { DatabaseFile } from '../../data-dir/database-file.ts';
 import type { StateData } from './state-data.ts';
 import { isTooLarge, PACE_CHECK_MS, WritePace } from './write-pace.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Replaces this member's state with a received snapshot. Only apply pauses meanwhile.
- * `src/server/snapshot/README.md` has the crash-safe order of the steps.
+ * `src/member/state-transfer/README.md` has the crash-safe order of the steps.
  */
 import type { LogIndex } from '../../../base/ids.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
@@ -9,9 +9,9 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { SnapshotMetadata } from '../../../pb/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
-import type { StageState } from '../../snapshot/ports.ts';
-import type { ReceivedSnapshots } from '../../snapshot/received-snapshots.ts';
-import { type StagedSnapshot, stageSnapshot } from '../../snapshot/stage-snapshot.ts';
+import type { StageState } from '../../state-transfer/ports.ts';
+import type { ReceivedSnapshots } from '../../state-transfer/received-snapshots.ts';
+import { type StagedSnapshot, stageSnapshot } from '../../state-transfer/stage-snapshot.ts';
 import type { SnapshotInstaller } from '../node/ports.ts';
 import type { StateData } from './state-data.ts';
 import type { StateMachine } from './state-machine.ts';

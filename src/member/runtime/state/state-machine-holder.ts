@@ -11,6 +11,8 @@ import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import type { WatchHub } from '../../../mvcc/index.ts';
 import type { Entry, Message } from '../../../pb/index.ts';
 import { ServerError } from '../../cluster/server-error.ts';
+import type { EtcdDbFiles } from '../../data-dir/etcd-db-files.ts';
+import { closeStorage } from '../../data-dir/open-storage.ts';
 import {
   measuredExchange,
   measuredStaging,
@@ -20,10 +22,8 @@ import type { MemberMeters } from '../../meters/member-meters.ts';
 import {
   MemberSnapshotExchange,
   type SnapshotExchangePorts,
-} from '../../snapshot/member-snapshots.ts';
-import type { StateSnapshot } from '../../snapshot/state-snapshot.ts';
-import type { EtcdDbFiles } from '../../storage/etcd-db-files.ts';
-import { closeStorage } from '../../storage/open-storage.ts';
+} from '../../state-transfer/member-snapshots.ts';
+import type { StateSnapshot } from '../../state-transfer/state-snapshot.ts';
 import { isFatal } from '../fatal-errors.ts';
 import type { MemberOptions, SnapshotStorage } from '../member-options.ts';
 import { DatabaseCopies, type DatabaseCopiesPorts } from './database-copies.ts';

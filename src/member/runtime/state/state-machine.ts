@@ -14,7 +14,7 @@ import type { LogWriter } from '../../../wal/index.ts';
 import { Applier, type ApplyEvents } from '../../apply/applier.ts';
 import { predictReads } from '../../apply/predict-reads.ts';
 import type { SpaceCheck } from '../../apply/space-cost.ts';
-import type { StateSnapshot, TakeSnapshot } from '../../snapshot/state-snapshot.ts';
+import type { StateSnapshot, TakeSnapshot } from '../../state-transfer/state-snapshot.ts';
 import { guarded } from '../node/guarded.ts';
 import type { EntrySink } from '../node/ports.ts';
 import type { ResponseMemory } from '../response-memory.ts';

@@ -6,9 +6,9 @@ import type { Clock } from '../../../base/ports/clock.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { type UntilSynced, WatchHub, type WatchHubOptions } from '../../../mvcc/index.ts';
+import type { OpenedStorage } from '../../data-dir/open-storage.ts';
+import type { OpenState } from '../../data-dir/recover-state.ts';
 import type { MemberMeters } from '../../meters/member-meters.ts';
-import type { OpenedStorage } from '../../storage/open-storage.ts';
-import type { OpenState } from '../../storage/recover-state.ts';
 import { leaseTtlSMin, type MemberOptions } from '../member-options.ts';
 import {
   restoreStateData,

@@ -2,7 +2,7 @@
 
 import type { Clock } from '../../../base/ports/clock.ts';
 import { requestTimeoutMs } from '../../config/config.ts';
-import { TakeoverCleanup, type TakeoverCleanupPorts } from '../../storage/takeover-cleanup.ts';
+import { TakeoverCleanup, type TakeoverCleanupPorts } from '../../data-dir/takeover-cleanup.ts';
 import {
   CorruptionMonitor,
   type CorruptionMonitorPorts,

@@ -7,7 +7,7 @@ import type { MemberId } from '../../../base/ids.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
 import { minorText, nextClusterVersion, peerServerVersion } from '../../cluster/versions.ts';
-import { firstResponse, type RemoteCluster } from '../../storage/remote-cluster.ts';
+import { firstResponse, type RemoteCluster } from '../../data-dir/remote-cluster.ts';
 import type { FetchPeerVersions } from '../member-options.ts';
 import type { MemberView } from '../member-view.ts';
 import type { PeriodicTasks } from '../periodic-tasks.ts';

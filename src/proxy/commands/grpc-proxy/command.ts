@@ -1,9 +1,9 @@
 /** `etcd-ts grpc-proxy start`: a gRPC proxy in front of a cluster. */
 
-import { loadMemoryPlan } from '../../config/load-config.ts';
-import type { CommandFlagValues } from '../cobra/flag.ts';
-import type { CommandHost } from '../command-host.ts';
-import type { Daemon, Subcommand } from '../subcommand.ts';
+import type { CommandFlagValues } from '../../../cli/cobra/flag.ts';
+import type { CommandHost } from '../../../cli/command-host.ts';
+import type { Daemon, Subcommand } from '../../../cli/subcommand.ts';
+import { loadMemoryPlan } from '../../../member/config/load-config.ts';
 import { START_FLAGS } from './flags.ts';
 import { proxyNotices, readProxyConfig } from './read-config.ts';
 
@@ -42,7 +42,7 @@ function proxyDaemon(flags: CommandFlagValues, host: CommandHost): Daemon {
         },
       });
       // Imported lazily: a member does not need the proxy's code.
-      const { ProxyServer } = await import('../../proxy/proxy-server.ts');
+      const { ProxyServer } = await import('../../grpc/proxy-server.ts');
       host.limitProxyMemory?.(plan);
       return ProxyServer.start(config, logger);
     },

@@ -1,5 +1,5 @@
 /** The flags of `etcd-ts grpc-proxy start`, with etcd's names and defaults. */
-import type { CommandFlag } from '../cobra/flag.ts';
+import type { CommandFlag } from '../../../cli/cobra/flag.ts';
 
 const PORT_FLAGS: readonly CommandFlag[] = [
   text('listen-addr', 'host:port on which to listen for clients', '127.0.0.1:23790'),

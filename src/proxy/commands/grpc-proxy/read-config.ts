@@ -1,24 +1,25 @@
 /**
  * Builds the configuration of `grpc-proxy start`, and rejects invalid flags with etcd's messages.
  */
-import { checkCipherSuites } from '../../config/cipher-suites.ts';
-import { ConfigError, hintOnError } from '../../config/errors.ts';
-import { quoted } from '../../config/go-values.ts';
-import { isSecure, type ListenPoint } from '../../config/listen-points.ts';
-import { parseMemberUrl } from '../../config/member-url.ts';
-import type { MemoryPlan } from '../../config/memory-plan.ts';
-import { type Notice, warning } from '../../config/notice.ts';
-import type { DialTlsConfig } from '../../config/peer-tls-config.ts';
+
+import type { CommandFlagValues } from '../../../cli/cobra/flag.ts';
+import { ConfigError, hintOnError } from '../../../member/config/errors.ts';
+import { quoted } from '../../../member/config/go-values.ts';
+import { isSecure, type ListenPoint } from '../../../member/config/listen-points.ts';
+import { parseMemberUrl } from '../../../member/config/member-url.ts';
+import type { MemoryPlan } from '../../../member/config/memory-plan.ts';
+import { type Notice, warning } from '../../../member/config/notice.ts';
+import { checkCipherSuites } from '../../../member/config/tls/cipher-suites.ts';
+import type { DialTlsConfig } from '../../../member/config/tls/peer-tls-config.ts';
 import {
   checkPair,
   type TlsConfig,
   type TlsRules,
   type TlsVersion,
-} from '../../config/tls-config.ts';
-import { LISTEN_ADDRESS_HINT } from '../../config/value-hints.ts';
-import type { ClusterConfig, ProxyConfig } from '../../proxy/proxy-config.ts';
+} from '../../../member/config/tls/tls-config.ts';
+import { LISTEN_ADDRESS_HINT } from '../../../member/config/value-hints.ts';
+import type { ClusterConfig, ProxyConfig } from '../../grpc/proxy-config.ts';
 import { clientDiscovery } from '../client-discovery.ts';
-import type { CommandFlagValues } from '../cobra/flag.ts';
 
 const CACHE_BYTES_MAX = 64 * 1024 * 1024;
 /** Enough for a full backlog of values of 1 MB. */

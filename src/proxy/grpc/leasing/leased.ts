@@ -4,8 +4,8 @@
  */
 import { copyBytes } from '../../../base/bytes.ts';
 import { RpcError } from '../../../grpc/index.ts';
+import { decoded } from '../../../member/api/decoded-request.ts';
 import { KVService, type MessageCodec, RequestOp, type ResponseOp } from '../../../pb/index.ts';
-import { decoded } from '../../api/decoded-request.ts';
 import type { Upstream, UpstreamCall, UpstreamEvents, UpstreamOptions } from '../upstream.ts';
 import { GuardedWrites } from './guarded-writes.ts';
 import { type LeasingPorts, OwnedKeys } from './owned-keys.ts';

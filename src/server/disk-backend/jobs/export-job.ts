@@ -1,8 +1,8 @@
 /** Exports the backend to a bbolt file. */
 import { assert } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
-import { ThreadStartError } from '../../platform/thread-start.ts';
-import type { WriteState } from '../../snapshot/ports.ts';
+import type { WriteState } from '../../../member/state-transfer/ports.ts';
+import { ThreadStartError } from '../../platform/workers/thread-start.ts';
 import { type DatabaseTarget, writeBackend } from '../database-writer.ts';
 import { PackedBackend } from '../rows/packed-backend.ts';
 import { JobThread, SMALL_JOB_BYTES } from './job-thread.ts';

@@ -7,14 +7,14 @@ import { messageOf } from '../../../base/error-text.ts';
 import { FileError, type FileSystem } from '../../../base/ports/file-system.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import { bytesSource } from '../../../bbolt/index.ts';
-import { ThreadError } from '../../platform/thread-error.ts';
-import { type ThreadScript, ThreadStartError } from '../../platform/thread-start.ts';
-import { RowStreamDecoder } from '../../snapshot/row-stream.ts';
+import { RowStreamDecoder } from '../../../member/state-transfer/row-stream.ts';
 import {
   type OpenSnapshotReader,
   openBlockingReader,
   type SnapshotReader,
-} from '../../snapshot/snapshot-reader.ts';
+} from '../../../member/state-transfer/snapshot-reader.ts';
+import { ThreadError } from '../../platform/workers/thread-error.ts';
+import { type ThreadScript, ThreadStartError } from '../../platform/workers/thread-start.ts';
 import { JobThread, SMALL_JOB_BYTES } from './job-thread.ts';
 
 /** The rows of one turn. */

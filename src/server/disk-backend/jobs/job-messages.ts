@@ -3,16 +3,16 @@ import { BackendError } from '../../../base/ports/backend.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
 import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
 import { BboltError } from '../../../bbolt/index.ts';
-import { MembershipError } from '../../cluster/membership-error.ts';
-import type { Membership } from '../../cluster/stored-membership.ts';
-import { ThreadError } from '../../platform/thread-error.ts';
-import { SnapshotError } from '../../snapshot/snapshot-error.ts';
-import type { SnapshotFacts } from '../../snapshot/snapshot-facts.ts';
+import { MembershipError } from '../../../member/cluster/membership-error.ts';
+import type { Membership } from '../../../member/cluster/stored-membership.ts';
+import { SnapshotError } from '../../../member/state-transfer/snapshot-error.ts';
+import type { SnapshotFacts } from '../../../member/state-transfer/snapshot-facts.ts';
 import {
   SNAPSHOT_CHUNK_BYTES,
   SNAPSHOT_CHUNKS_KEPT,
   type StateSnapshot,
-} from '../../snapshot/state-snapshot.ts';
+} from '../../../member/state-transfer/state-snapshot.ts';
+import { ThreadError } from '../../platform/workers/thread-error.ts';
 import type { DatabaseTarget } from '../database-writer.ts';
 
 /** A part holds many chunks, since a message per chunk would cost more than producing the chunk. */

@@ -6,8 +6,8 @@
 import type { Worker } from 'node:worker_threads';
 import { BackendError } from '../../../base/ports/backend.ts';
 import { levelAddonFiles } from '../../platform/installed-files.ts';
-import { startThread, type ThreadScript } from '../../platform/thread-start.ts';
-import { WorkerScript } from '../../platform/worker-script.ts';
+import { startThread, type ThreadScript } from '../../platform/workers/thread-start.ts';
+import { WorkerScript } from '../../platform/workers/worker-script.ts';
 import type { SharedStore, StoreReader } from '../shared-store.ts';
 import {
   errorOf,

@@ -2,17 +2,17 @@
 import { defined } from '../../../base/assert.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
 import { BboltCheck, type BboltFile } from '../../../bbolt/index.ts';
+import { BackendSnapshot } from '../../../member/state-transfer/backend-snapshot.ts';
+import { inChunks } from '../../../member/state-transfer/chunks.ts';
+import { encodeRows } from '../../../member/state-transfer/row-stream.ts';
+import { openSnapshot } from '../../../member/state-transfer/snapshot-file.ts';
+import { membershipIn } from '../../../member/state-transfer/snapshot-membership.ts';
+import { bucketSlices } from '../../../member/state-transfer/snapshot-rows.ts';
+import { NodeFileSystem } from '../../platform/files/node-file-system.ts';
 import { useHardwareCrc } from '../../platform/hardware-crc.ts';
-import { collectNearLimit } from '../../platform/limit-collector.ts';
-import { NodeFileSystem } from '../../platform/node-file-system.ts';
-import { reportLoaded, threadPort } from '../../platform/thread-port.ts';
-import { lowerThreadPriority } from '../../platform/thread-priority.ts';
-import { BackendSnapshot } from '../../snapshot/backend-snapshot.ts';
-import { inChunks } from '../../snapshot/chunks.ts';
-import { encodeRows } from '../../snapshot/row-stream.ts';
-import { openSnapshot } from '../../snapshot/snapshot-file.ts';
-import { membershipIn } from '../../snapshot/snapshot-membership.ts';
-import { bucketSlices } from '../../snapshot/snapshot-rows.ts';
+import { collectNearLimit } from '../../platform/memory/limit-collector.ts';
+import { reportLoaded, threadPort } from '../../platform/workers/thread-port.ts';
+import { lowerThreadPriority } from '../../platform/workers/thread-priority.ts';
 import { writeBackend } from '../database-writer.ts';
 import { PackedBackend } from '../rows/packed-backend.ts';
 import {

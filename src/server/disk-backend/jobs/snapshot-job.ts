@@ -3,13 +3,13 @@ import { setImmediate } from 'node:timers/promises';
 import { assert, defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
 import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
-import { ThreadStartError } from '../../platform/thread-start.ts';
-import { BackendSnapshot } from '../../snapshot/backend-snapshot.ts';
+import { BackendSnapshot } from '../../../member/state-transfer/backend-snapshot.ts';
 import {
   SNAPSHOT_CHUNK_BYTES,
   type StateSnapshot,
   type TakeSnapshot,
-} from '../../snapshot/state-snapshot.ts';
+} from '../../../member/state-transfer/state-snapshot.ts';
+import { ThreadStartError } from '../../platform/workers/thread-start.ts';
 import { PackedBackend } from '../rows/packed-backend.ts';
 import { PART_BYTES } from './job-messages.ts';
 import { JobThread, SMALL_JOB_BYTES } from './job-thread.ts';

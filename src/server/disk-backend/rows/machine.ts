@@ -2,7 +2,10 @@
 import type { Clock } from '../../../base/ports/clock.ts';
 import type { FileSystem } from '../../../base/ports/file-system.ts';
 import type { Scheduler } from '../../../base/ports/scheduler.ts';
-import { NodeFileSystem, type NodeFileSystemOptions } from '../../platform/node-file-system.ts';
+import {
+  NodeFileSystem,
+  type NodeFileSystemOptions,
+} from '../../platform/files/node-file-system.ts';
 import { realClock, realScheduler } from '../../platform/real-ports.ts';
 
 export interface Machine {

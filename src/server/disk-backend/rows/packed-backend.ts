@@ -18,8 +18,8 @@ import {
   type ScanOptions,
   type VisitRow,
 } from '../../../base/ports/backend.ts';
-import { BackendMeters } from '../../meters/disk-meters.ts';
-import type { NodeFileSystemOptions } from '../../platform/node-file-system.ts';
+import { BackendMeters } from '../../../member/meters/disk-meters.ts';
+import type { NodeFileSystemOptions } from '../../platform/files/node-file-system.ts';
 import { BackendSpace, type BackendSpaceOptions } from '../backend-space.ts';
 import { LevelBackend, type LevelBackendOptions, type LevelOpenMode } from '../level-backend.ts';
 import type { SharedStore, StoreReader } from '../shared-store.ts';

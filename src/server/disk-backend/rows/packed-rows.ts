@@ -15,7 +15,7 @@ import {
   type VisitRow,
 } from '../../../base/ports/backend.ts';
 import { SerialQueue } from '../../../base/serial-queue.ts';
-import type { BackendMeters } from '../../meters/disk-meters.ts';
+import type { BackendMeters } from '../../../member/meters/disk-meters.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
 import type { BackendSpace } from '../backend-space.ts';
 import type { LevelBackend } from '../level-backend.ts';

@@ -3,7 +3,7 @@ import { InvariantError } from '../../../base/assert.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import { BackendError, isNoSpace } from '../../../base/ports/backend.ts';
 import { FileError } from '../../../base/ports/file-system.ts';
-import { asFileError } from '../../platform/node-file-system.ts';
+import { asFileError } from '../../platform/files/node-file-system.ts';
 
 /** BACKEND_NO_SPACE for a full disk or an exceeded disk quota, else the underlying FileError. */
 export function reclaimError(error: unknown): BackendError | FileError {

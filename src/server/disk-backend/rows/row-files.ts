@@ -9,7 +9,7 @@ import { assert, defined, InvariantError } from '../../../base/assert.ts';
 import { BackendError } from '../../../base/ports/backend.ts';
 import type { OpenMode } from '../../../base/ports/file-system.ts';
 import { BufferPool, REUSED_BYTES_MAX } from '../../../base/spare-buffers.ts';
-import { BackendMeters } from '../../meters/disk-meters.ts';
+import { BackendMeters } from '../../../member/meters/disk-meters.ts';
 import { crc32 } from '../../platform/hardware-crc.ts';
 import type { ChunkAddress } from './chunk-address.ts';
 import { readExtents } from './extent-reader.ts';

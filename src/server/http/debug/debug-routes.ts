@@ -1,6 +1,6 @@
 /** The `/debug/` endpoints, for inspecting a running member. */
 import { type CallCounters, type ServiceTable, StatusCode } from '../../../grpc/index.ts';
-import type { RaftStatusView } from '../../member/node/raft-status-view.ts';
+import type { RaftStatusView } from '../../../member/runtime/node/raft-status-view.ts';
 import { sendText } from '../responses.ts';
 import { type Exchange, onGet, type Route } from '../routes.ts';
 import { type Profiler, profileRoutes } from './profiles.ts';

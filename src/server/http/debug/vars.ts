@@ -1,7 +1,8 @@
 /** `/debug/vars`: those of etcd's `expvar` variables that have an equivalent here. */
+
+import { hexId } from '../../../member/cluster/member.ts';
+import type { RaftStatusView } from '../../../member/runtime/node/raft-status-view.ts';
 import type { MemberProgress, RoleName } from '../../../raft/index.ts';
-import { hexId } from '../../cluster/member.ts';
-import type { RaftStatusView } from '../../member/node/raft-status-view.ts';
 import { readProcessFacts } from '../../platform/process-facts.ts';
 import { sendText } from '../responses.ts';
 import type { Exchange } from '../routes.ts';

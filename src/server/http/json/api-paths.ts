@@ -1,6 +1,7 @@
 /** Maps the JSON gateway's paths, all POST-only, to gRPC methods. */
+
+import { METHODS, type Method } from '../../../member/api/methods.ts';
 import type { MethodDescriptor } from '../../../pb/index.ts';
-import { METHODS, type Method } from '../../api/methods.ts';
 
 export type ApiMethod = MethodDescriptor<object, object>;
 

@@ -6,7 +6,7 @@ import type { X509Certificate } from 'node:crypto';
 import { reverse } from 'node:dns/promises';
 import type { TLSSocket } from 'node:tls';
 import { messageOf } from '../../../base/error-text.ts';
-import { addressesOf } from '../../platform/shared-lookup.ts';
+import { addressesOf } from '../../platform/dns/shared-lookup.ts';
 import { NO_CERTIFICATE } from './handshake-failure.ts';
 import type { ServerTls } from './server-tls.ts';
 import { shownCertificates } from './shown-certificates.ts';

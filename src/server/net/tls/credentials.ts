@@ -5,8 +5,8 @@
 import { constants, createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { messageOf } from '../../../base/error-text.ts';
-import { openSslCiphers } from '../../config/cipher-suites.ts';
-import type { TlsRules } from '../../config/tls-config.ts';
+import { openSslCiphers } from '../../../member/config/tls/cipher-suites.ts';
+import type { TlsRules } from '../../../member/config/tls/tls-config.ts';
 import { AuthorityPool } from './authority-pool.ts';
 import { parseCertificate } from './parsed-certificate.ts';
 import { pemBlocks } from './pem.ts';

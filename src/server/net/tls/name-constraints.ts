@@ -3,7 +3,7 @@
  * issued under it. Rules and error messages follow Go's `crypto/x509`.
  */
 import { isIP } from 'node:net';
-import { quoted } from '../../config/go-values.ts';
+import { quoted } from '../../../member/config/go-values.ts';
 import { type AlternativeNames, addressText } from './alternative-names.ts';
 import { type DerElement, elementAt, elementsIn, expect, malformed, SEQUENCE } from './der.ts';
 

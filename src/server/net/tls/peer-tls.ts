@@ -2,8 +2,8 @@
 import type { ConnectionOptions, SecureContextOptions, TLSSocket } from 'node:tls';
 import { defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { DialTlsConfig, PeerTlsConfig } from '../../config/peer-tls-config.ts';
-import type { CertificateFiles } from '../../config/tls-config.ts';
+import type { DialTlsConfig, PeerTlsConfig } from '../../../member/config/tls/peer-tls-config.ts';
+import type { CertificateFiles } from '../../../member/config/tls/tls-config.ts';
 import type { AuthorityPool } from './authority-pool.ts';
 import type { CertificateSource } from './certificate-expiry.ts';
 import {

@@ -5,8 +5,8 @@
 
 import { readFile, stat } from 'node:fs/promises';
 import { defined } from '../../../base/assert.ts';
-import { boundedRefresh } from '../../platform/file-refresh.ts';
-import { stampInThread, stampOf } from '../../platform/file-stamp.ts';
+import { boundedRefresh } from '../../platform/files/file-refresh.ts';
+import { stampInThread, stampOf } from '../../platform/files/file-stamp.ts';
 import { TlsError } from './tls-error.ts';
 
 /** A larger file is rejected with TLS_FILE. */

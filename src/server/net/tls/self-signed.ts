@@ -5,7 +5,7 @@ import { isIP } from 'node:net';
 import { resolve } from 'node:path';
 import { messageOf } from '../../../base/error-text.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { CertificateFiles } from '../../config/tls-config.ts';
+import type { CertificateFiles } from '../../../member/config/tls/tls-config.ts';
 import { TlsError } from './tls-error.ts';
 import type {} from './webcrypto.d.ts';
 

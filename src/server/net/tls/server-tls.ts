@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { CertificateFiles, TlsConfig } from '../../config/tls-config.ts';
-import { refreshStalledMs } from '../../platform/file-refresh.ts';
+import type { CertificateFiles, TlsConfig } from '../../../member/config/tls/tls-config.ts';
+import { refreshStalledMs } from '../../platform/files/file-refresh.ts';
 import type { AuthorityPool } from './authority-pool.ts';
 import { type Credentials, readCredentials } from './credentials.ts';
 import { ReloadedFiles } from './reloaded-files.ts';

@@ -1,7 +1,7 @@
 /** Matches a certificate's names against hosts (by Go's rules) and the allowed-name flags. */
 import type { X509Certificate } from 'node:crypto';
 import { isIP, isIPv6, SocketAddress } from 'node:net';
-import type { TlsRules } from '../../config/tls-config.ts';
+import type { TlsRules } from '../../../member/config/tls/tls-config.ts';
 import { addressText } from './alternative-names.ts';
 import { parseCertificate } from './parsed-certificate.ts';
 

@@ -8,7 +8,7 @@
  */
 import type { X509Certificate } from 'node:crypto';
 import { assert } from '../../../base/assert.ts';
-import { quoted } from '../../config/go-values.ts';
+import { quoted } from '../../../member/config/go-values.ts';
 import { AuthorityPool } from './authority-pool.ts';
 import { forbiddenName } from './name-constraints.ts';
 import { type ParsedCertificate, parseCertificate } from './parsed-certificate.ts';

@@ -1,6 +1,6 @@
 /** Logs unusable certificate files, once per change of the files. */
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { CertificateFiles } from '../../config/tls-config.ts';
+import type { CertificateFiles } from '../../../member/config/tls/tls-config.ts';
 import { TlsError } from './tls-error.ts';
 
 export class UnusableFiles {

@@ -3,8 +3,8 @@
 import type { ClientRequest } from 'node:http';
 import { reasonOf } from '../../../base/error-text.ts';
 import { Timeout } from '../../../base/running-time.ts';
+import { hexId } from '../../../member/cluster/member.ts';
 import { Message } from '../../../pb/index.ts';
-import { hexId } from '../../cluster/member.ts';
 import { type PeerContext, type PeerView, requestHeaders } from '../peer-context.ts';
 import { PeerError } from '../peer-error.ts';
 import { BOUND_PROPOSAL_PATH, isBoundProposal } from '../wire/bound-proposals.ts';

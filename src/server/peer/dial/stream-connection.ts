@@ -2,9 +2,9 @@
 import { isIPv6, type Socket } from 'node:net';
 import { InvariantError } from '../../../base/assert.ts';
 import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import type { MemberUrl } from '../../../member/config/member-url.ts';
 import type { PeerAgents } from '../../client/peer-agents.ts';
 import { limitConnect } from '../../client/peer-request.ts';
-import type { MemberUrl } from '../../config/member-url.ts';
 import { PeerError } from '../peer-error.ts';
 import { type ResponseListener, ResponseParser } from '../wire/response-parser.ts';
 

@@ -1,6 +1,6 @@
 /** Picks one of a peer's URLs, and keeps using it until it fails. */
 import { assert, defined } from '../../../base/assert.ts';
-import { type MemberUrl, parseMemberUrl } from '../../config/member-url.ts';
+import { type MemberUrl, parseMemberUrl } from '../../../member/config/member-url.ts';
 
 export class UrlPicker {
   #urls: readonly MemberUrl[];

@@ -6,10 +6,10 @@
 import { messageOf } from '../../../base/error-text.ts';
 import type { ClusterId, MemberId } from '../../../base/ids.ts';
 import { RpcError } from '../../../grpc/index.ts';
+import { type ClusterMember, hexId } from '../../../member/cluster/member.ts';
+import type { CallPeer } from '../../../member/runtime/peers/call-peer.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { requestPeer } from '../../client/peer-request.ts';
-import { type ClusterMember, hexId } from '../../cluster/member.ts';
-import type { CallPeer } from '../../member/peers/call-peer.ts';
 
 export const EXTENSION_PREFIX = '/etcd-ts/';
 

@@ -6,6 +6,11 @@
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import { runningMsSince } from '../../../base/running-time.ts';
 import { LeaseError, type LeaseInfo } from '../../../lease/index.ts';
+import { decodeInternalResponse } from '../../../member/api/lease-keys.ts';
+import { type ClusterMember, parseMembers } from '../../../member/cluster/member.ts';
+import { MembershipError } from '../../../member/cluster/membership-error.ts';
+import { ServerError } from '../../../member/cluster/server-error.ts';
+import type { LeaderRequests } from '../../../member/runtime/peers/leader-requests.ts';
 import {
   LeaseInternalRequest,
   LeaseKeepAliveRequest,
@@ -13,13 +18,8 @@ import {
   LeaseTimeToLiveRequest,
 } from '../../../pb/index.ts';
 import type { TermProof } from '../../../raft/index.ts';
-import { decodeInternalResponse } from '../../api/lease-keys.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { type PeerRequest, type PeerResponse, requestPeer } from '../../client/peer-request.ts';
-import { type ClusterMember, parseMembers } from '../../cluster/member.ts';
-import { MembershipError } from '../../cluster/membership-error.ts';
-import { ServerError } from '../../cluster/server-error.ts';
-import type { LeaderRequests } from '../../member/peers/leader-requests.ts';
 import { realClock } from '../../platform/real-ports.ts';
 import { termProofHeaders } from '../wire/term-proof.ts';
 import { CONNECTIONS_MAX, ConnectionSlots } from './connection-slots.ts';

@@ -3,16 +3,16 @@
  * `GET /version` on its peer port.
  */
 import type { IncomingHttpHeaders } from 'node:http';
-import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
-import { requestPeer } from '../../client/peer-request.ts';
-import { parseMembers } from '../../cluster/member.ts';
-import { ServerError } from '../../cluster/server-error.ts';
-import type { MemberVersions } from '../../cluster/versions.ts';
+import { parseMembers } from '../../../member/cluster/member.ts';
+import { ServerError } from '../../../member/cluster/server-error.ts';
+import type { MemberVersions } from '../../../member/cluster/versions.ts';
 import {
   type FoundCluster,
   firstResponse,
   type RemoteCluster,
-} from '../../storage/remote-cluster.ts';
+} from '../../../member/data-dir/remote-cluster.ts';
+import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
+import { requestPeer } from '../../client/peer-request.ts';
 import { EXTENSION_PREFIX } from './extension-rpc-client.ts';
 
 interface TextResponse {

@@ -1,9 +1,14 @@
 /** Requests a member's KV hash, by etcd's `GET /members/hashkv` on its peer port. */
+
+import { hexId } from '../../../member/cluster/member.ts';
+import { CorruptionError } from '../../../member/runtime/corruption/corruption-error.ts';
+import type {
+  HashRequest,
+  PeerHash,
+  RemoteHashes,
+} from '../../../member/runtime/corruption/peer-hashes.ts';
 import { type DialTls, PeerAgents } from '../../client/peer-agents.ts';
 import { type PeerResponse, requestPeer } from '../../client/peer-request.ts';
-import { hexId } from '../../cluster/member.ts';
-import { CorruptionError } from '../../member/corruption/corruption-error.ts';
-import type { HashRequest, PeerHash, RemoteHashes } from '../../member/corruption/peer-hashes.ts';
 
 /** An unrecognized error response is truncated to this length in the error message. */
 const SHOWN_CHARACTERS_MAX = 200;

@@ -7,9 +7,10 @@
  * its renewals are retried on separate connections. An etcd-ts leader never blocks a renewal, so a
  * delay means that it is stalled, and more connections would prolong the stall.
  */
+
+import { type MemberUrl, parseMemberUrl } from '../../../member/config/member-url.ts';
+import { hostAndPort } from '../../../member/config/same-urls.ts';
 import type { PeerAgents } from '../../client/peer-agents.ts';
-import { type MemberUrl, parseMemberUrl } from '../../config/member-url.ts';
-import { hostAndPort } from '../../config/same-urls.ts';
 import {
   PipelinedConnection,
   type PipelinedResponse,

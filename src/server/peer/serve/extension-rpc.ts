@@ -2,7 +2,7 @@
 
 import { CodedError } from '../../../base/coded-error.ts';
 import { isCorruption } from '../../../base/ports/backend.ts';
-import { hexId } from '../../cluster/member.ts';
+import { hexId } from '../../../member/cluster/member.ts';
 import { allowMethod, sendText } from '../../http/responses.ts';
 import { EXTENSION_PREFIX } from '../rpc/extension-rpc-client.ts';
 import type { PeerCall } from './peer-call.ts';

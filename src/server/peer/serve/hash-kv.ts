@@ -1,9 +1,9 @@
 /** `GET /members/hashkv`: the KV hash at the revision given in the JSON body. */
 import { CodedError } from '../../../base/coded-error.ts';
 import { reasonOf } from '../../../base/error-text.ts';
-import { hexId } from '../../cluster/member.ts';
+import { hexId } from '../../../member/cluster/member.ts';
+import type { PeerHash } from '../../../member/runtime/corruption/peer-hashes.ts';
 import { allowMethod, sendJson, sendText } from '../../http/responses.ts';
-import type { PeerHash } from '../../member/corruption/peer-hashes.ts';
 import type { PeerCall } from './peer-call.ts';
 import { readWholeBody } from './request-body.ts';
 import { headerValue } from './request-checks.ts';

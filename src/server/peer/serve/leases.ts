@@ -5,6 +5,8 @@ import type { ServerResponse } from 'node:http';
 import { type Chunks, lengthOf } from '../../../base/chunks.ts';
 import { CodedError } from '../../../base/coded-error.ts';
 import { reasonOf } from '../../../base/error-text.ts';
+import { encodeInternalResponse, encodeTimeToLive } from '../../../member/api/lease-keys.ts';
+import { ServerError } from '../../../member/cluster/server-error.ts';
 import {
   LeaseInternalRequest,
   LeaseKeepAliveRequest,
@@ -12,8 +14,6 @@ import {
   type MessageCodec,
   ResponseHeader,
 } from '../../../pb/index.ts';
-import { encodeInternalResponse, encodeTimeToLive } from '../../api/lease-keys.ts';
-import { ServerError } from '../../cluster/server-error.ts';
 import { sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
 import { PIPELINING_HEADER } from '../rpc/renewal-pipelines.ts';

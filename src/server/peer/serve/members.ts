@@ -5,7 +5,7 @@
 import { CodedError } from '../../../base/coded-error.ts';
 import { reasonOf } from '../../../base/error-text.ts';
 import type { MemberId } from '../../../base/ids.ts';
-import { type ClusterMember, goJson, hexId, memberJson } from '../../cluster/member.ts';
+import { type ClusterMember, goJson, hexId, memberJson } from '../../../member/cluster/member.ts';
 import { allowMethod, sendJson, sendText } from '../../http/responses.ts';
 import type { PeerCall } from './peer-call.ts';
 

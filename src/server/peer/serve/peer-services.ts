@@ -1,16 +1,16 @@
 /** The member's services, other than raft, that the peer port exposes to other members. */
 import type { LeaseId, MemberId } from '../../../base/ids.ts';
 import type { LeaseInfo } from '../../../lease/index.ts';
+import type { ClusterMember } from '../../../member/cluster/member.ts';
+import type { PeerHash } from '../../../member/runtime/corruption/peer-hashes.ts';
+import { isFatal } from '../../../member/runtime/fatal-errors.ts';
+import type { MemberView } from '../../../member/runtime/member-view.ts';
+import type { ExtensionRpc } from '../../../member/runtime/peers/call-peer.ts';
+import type { LeaderDone } from '../../../member/runtime/peers/leader-requests.ts';
 import type { Caller, Store } from '../../../mvcc/index.ts';
 import { MvccError } from '../../../mvcc/index.ts';
 import type { TermProof } from '../../../raft/index.ts';
-import type { ClusterMember } from '../../cluster/member.ts';
 import type { VersionView } from '../../http/responses.ts';
-import type { PeerHash } from '../../member/corruption/peer-hashes.ts';
-import { isFatal } from '../../member/fatal-errors.ts';
-import type { MemberView } from '../../member/member-view.ts';
-import type { ExtensionRpc } from '../../member/peers/call-peer.ts';
-import type { LeaderDone } from '../../member/peers/leader-requests.ts';
 
 export interface PeerServices {
   readonly version: VersionView;

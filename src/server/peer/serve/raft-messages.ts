@@ -1,8 +1,8 @@
 /** The routes for raft messages: single POSTs (the pipeline), and streams that a peer reads. */
 import type { IncomingMessage } from 'node:http';
+import { hexId } from '../../../member/cluster/member.ts';
+import { ETCD_VERSION } from '../../../member/cluster/release.ts';
 import { Message } from '../../../pb/index.ts';
-import { hexId } from '../../cluster/member.ts';
-import { ETCD_VERSION } from '../../cluster/release.ts';
 import { allowMethod, sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
 import { REQUESTS_HEADER } from '../stream-requests.ts';

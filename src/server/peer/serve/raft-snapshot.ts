@@ -2,8 +2,8 @@
 import { reasonOf } from '../../../base/error-text.ts';
 import { humanBytes } from '../../../base/human-bytes.ts';
 import type { SnapshotFormat } from '../../../base/ports/peer-transport.ts';
+import { hexId } from '../../../member/cluster/member.ts';
 import { type Message, MessageType } from '../../../pb/index.ts';
-import { hexId } from '../../cluster/member.ts';
 import { allowMethod, sendText } from '../../http/responses.ts';
 import { PeerError } from '../peer-error.ts';
 import type { PeerCounters } from '../peer-meters.ts';

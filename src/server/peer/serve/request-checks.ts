@@ -1,7 +1,7 @@
 /** Reads the headers that identify a peer, and rejects incompatible senders. */
 import type { IncomingMessage } from 'node:http';
 import type { MemberId } from '../../../base/ids.ts';
-import { hexId } from '../../cluster/member.ts';
+import { hexId } from '../../../member/cluster/member.ts';
 import { sendText } from '../../http/responses.ts';
 import { headerVersion, isCompatible } from '../versions.ts';
 import type { PeerCall } from './peer-call.ts';

@@ -1,6 +1,6 @@
 /** Serves the peer requests that arrive on a stream, from the same sources as their HTTP routes. */
 import type { Clock } from '../../../base/ports/clock.ts';
-import { ETCD_VERSION } from '../../cluster/release.ts';
+import { ETCD_VERSION } from '../../../member/cluster/release.ts';
 import type { StreamRpc } from '../stream-requests.ts';
 import type { PeerHandlerPorts } from './peer-call.ts';
 

@@ -1,7 +1,7 @@
 /** The header in which a forwarded lease request carries its `TermProof`: `<hex member ID> <term>`. */
 import type { IncomingHttpHeaders } from 'node:http';
+import { hexId } from '../../../member/cluster/member.ts';
 import type { TermProof } from '../../../raft/index.ts';
-import { hexId } from '../../cluster/member.ts';
 
 const TERM_PROOF_HEADER = 'x-etcd-ts-term-proof';
 

@@ -6,8 +6,8 @@ import type { LookupAddress } from 'node:dns';
 import { Resolver } from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';
 import { isIP, type LookupFunction } from 'node:net';
+import { boundedRefresh } from '../files/file-refresh.ts';
 import { firstResolved, searchedNames, systemFile } from './dns-resolver.ts';
-import { boundedRefresh } from './file-refresh.ts';
 
 /** A cached configuration file of the system. */
 export interface SystemFile {

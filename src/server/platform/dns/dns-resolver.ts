@@ -1,9 +1,9 @@
 /** The production {@link NameResolver}: resolves host names and SRV records. */
 import { lookup, Resolver } from 'node:dns/promises';
 import { readFileSync } from 'node:fs';
-import { messageOf } from '../../base/error-text.ts';
-import { ConfigError } from '../config/errors.ts';
-import type { NameResolver } from '../config/name-resolver.ts';
+import { messageOf } from '../../../base/error-text.ts';
+import { ConfigError } from '../../../member/config/errors.ts';
+import type { NameResolver } from '../../../member/config/name-resolver.ts';
 import { ownHostName } from './default-host.ts';
 
 const RESOLV_CONF = '/etc/resolv.conf';

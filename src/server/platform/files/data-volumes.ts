@@ -1,9 +1,13 @@
 /** The directories of a member's data, and the volumes that they are stored on. */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { SEGMENT_BYTES, walExists } from '../../wal/index.ts';
-import type { Config } from '../config/config.ts';
-import { probeDirectory, quarantine, rehearseQuarantine } from '../storage/quarantine.ts';
+import type { Config } from '../../../member/config/config.ts';
+import {
+  probeDirectory,
+  quarantine,
+  rehearseQuarantine,
+} from '../../../member/data-dir/quarantine.ts';
+import { SEGMENT_BYTES, walExists } from '../../../wal/index.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 
 /** Mount tables in fstab format. */

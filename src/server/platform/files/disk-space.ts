@@ -4,8 +4,8 @@
  */
 import { type StatsFs, statfsSync } from 'node:fs';
 import { statfs } from 'node:fs/promises';
-import { humanBytes } from '../../base/human-bytes.ts';
-import { FileError } from '../../base/ports/file-system.ts';
+import { humanBytes } from '../../../base/human-bytes.ts';
+import { FileError } from '../../../base/ports/file-system.ts';
 
 /** Space that optional files must leave free: enough for a backend batch or a LevelDB table. */
 export const SPACE_MARGIN_BYTES: number = 8 * 1024 * 1024;

@@ -2,7 +2,7 @@
 
 import { fstatSync, type Stats } from 'node:fs';
 import type { FileHandle } from 'node:fs/promises';
-import { libcFunction } from './libc.ts';
+import { libcFunction } from '../libc.ts';
 
 const FALLOCATE = 'int fallocate(int, int, int64_t, int64_t)';
 /** The unit of `st_blocks`. */

@@ -1,5 +1,5 @@
 /** Refreshes cached files before each use, without making that use depend on their disk. */
-import { SerialQueue } from '../../base/serial-queue.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
 
 /**
  * A refresh hangs after 500 ms without progress, which is below the one second after which

@@ -1,8 +1,8 @@
 import type { BigIntStats } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { Worker } from 'node:worker_threads';
-import { THREAD_LOADED } from './thread-port.ts';
-import { startThread, type ThreadScript } from './thread-start.ts';
+import { THREAD_LOADED } from '../workers/thread-port.ts';
+import { startThread, type ThreadScript } from '../workers/thread-start.ts';
 
 const STAT_SOURCE = `const { parentPort, workerData } = require('node:worker_threads');
 const stat = (path) => require('node:fs').statSync(path, { bigint: true });

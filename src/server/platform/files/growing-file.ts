@@ -1,6 +1,6 @@
 /** Writes files that may grow large, such as received snapshots, in Node's thread pool; never fills the disk. */
 import { type FileHandle, open } from 'node:fs/promises';
-import type { CreateFile, GrowingFile } from '../snapshot/ports.ts';
+import type { CreateFile, GrowingFile } from '../../../member/state-transfer/ports.ts';
 import { checkSpaceAsync } from './disk-space.ts';
 import { attemptAsync, FILE_MODE } from './node-file-system.ts';
 

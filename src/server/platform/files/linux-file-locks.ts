@@ -4,7 +4,7 @@
  */
 import { readFileSync, statSync } from 'node:fs';
 import { pid } from 'node:process';
-import type { FileLocks } from '../storage/file-locks.ts';
+import type { FileLocks } from '../../../member/data-dir/file-locks.ts';
 
 const PROC_LOCKS = '/proc/locks';
 /**

@@ -13,12 +13,12 @@ import {
   type FileStat,
   type FileSystem,
   type OpenMode,
-} from '../../base/ports/file-system.ts';
+} from '../../../base/ports/file-system.ts';
+import { ReaderThread } from '../reader-thread/reader-thread.ts';
 import { BlockFreeing } from './block-freeing.ts';
 import { tryFallocate } from './fallocate.ts';
 import { CAN_SYNC_DIRECTORIES } from './file-rules.ts';
 import type { PageCache } from './page-cache.ts';
-import { ReaderThread } from './reader-thread/reader-thread.ts';
 
 export const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;

@@ -4,9 +4,9 @@
  */
 import { closeSync, constants, ftruncateSync, openSync, readSync } from 'node:fs';
 import { release } from 'node:os';
-import { messageOf } from '../../base/error-text.ts';
-import { addressOf, libcFunction, loadFailure } from './libc.ts';
-import { hasUnknownFilter, processFile } from './process-facts.ts';
+import { messageOf } from '../../../base/error-text.ts';
+import { addressOf, libcFunction, loadFailure } from '../libc.ts';
+import { hasUnknownFilter, processFile } from '../process-facts.ts';
 
 const PREADV2 = 'intptr_t preadv2(int, void *, int, int64_t, int)';
 const RWF_NOWAIT = 8;

@@ -1,10 +1,10 @@
 /** Saves a diverged state in the data directory before it is replaced. */
 import { open, rm, writeFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
-import type { Config } from '../config/config.ts';
-import { appendChecksum } from '../snapshot/append-checksum.ts';
-import type { StateSnapshot } from '../snapshot/state-snapshot.ts';
-import { freeName } from '../storage/free-path.ts';
+import type { Config } from '../../../member/config/config.ts';
+import { freeName } from '../../../member/data-dir/free-path.ts';
+import { appendChecksum } from '../../../member/state-transfer/append-checksum.ts';
+import type { StateSnapshot } from '../../../member/state-transfer/state-snapshot.ts';
 import { NodeFileSystem } from './node-file-system.ts';
 
 /**

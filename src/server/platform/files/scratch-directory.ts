@@ -2,8 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { resolve } from 'node:path';
-import { CodedError } from '../../base/coded-error.ts';
-import { messageOf } from '../../base/error-text.ts';
+import { CodedError } from '../../../base/coded-error.ts';
+import { messageOf } from '../../../base/error-text.ts';
 import { freeBytes } from './disk-space.ts';
 
 /** Among the directories with this much free space, the first is used. */

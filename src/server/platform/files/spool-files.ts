@@ -6,11 +6,11 @@ import { randomUUID } from 'node:crypto';
 import { constants } from 'node:fs';
 import { type FileHandle, open, unlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type Chunks, lengthOf } from '../../base/chunks.ts';
-import { FileError } from '../../base/ports/file-system.ts';
-import type { Logger } from '../../base/ports/logger.ts';
-import type { Scheduler, Timer } from '../../base/ports/scheduler.ts';
-import type { SpoolFile } from '../../base/spool.ts';
+import { type Chunks, lengthOf } from '../../../base/chunks.ts';
+import { FileError } from '../../../base/ports/file-system.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import type { Scheduler, Timer } from '../../../base/ports/scheduler.ts';
+import type { SpoolFile } from '../../../base/spool.ts';
 import { noSpaceText } from './disk-space.ts';
 
 /** A write must leave this much space free, or the total size of all spool files if larger. */

@@ -10,11 +10,11 @@
 import { close, closeSync, existsSync, open, openSync, readdirSync } from 'node:fs';
 import { readdir } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import type { Logger } from '../../base/ports/logger.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
-import { ServerError } from '../cluster/server-error.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
+import { ServerError } from '../../../member/cluster/server-error.ts';
+import { requirePackage } from '../installed-files.ts';
 import { HAS_ADVISORY_LOCKS } from './file-rules.ts';
-import { requirePackage } from './installed-files.ts';
 
 /** Two, so that an etcd that listed the directory just before the lock moved still hits a lock. */
 const SEGMENTS_LOCKED = 2;

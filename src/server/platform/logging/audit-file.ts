@@ -7,7 +7,7 @@
 import { fstat, open, write } from 'node:fs';
 import { promisify } from 'node:util';
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { LogRotation } from '../../config/log-rotation.ts';
+import type { LogRotation } from '../../../member/config/log-rotation.ts';
 import { type OpenedFile, RotatingFile } from './rotating-file.ts';
 
 /** Limits the queue for a slow disk. New lines are dropped while it is full. */

@@ -1,6 +1,6 @@
 /** The script of the `log` thread. Each message is a line. */
 import { workerData } from 'node:worker_threads';
-import { reportLoaded, threadPort } from '../thread-port.ts';
+import { reportLoaded, threadPort } from '../workers/thread-port.ts';
 import type { LogThreadData } from './log-thread.ts';
 import { openLogOutputs } from './logger-outputs.ts';
 

@@ -4,9 +4,9 @@
  * report it.
  */
 import type { Worker } from 'node:worker_threads';
-import type { LogRotation } from '../../config/log-rotation.ts';
-import { startThread } from '../thread-start.ts';
-import { WorkerScript } from '../worker-script.ts';
+import type { LogRotation } from '../../../member/config/log-rotation.ts';
+import { startThread } from '../workers/thread-start.ts';
+import { WorkerScript } from '../workers/worker-script.ts';
 import { logTimers } from './last-lines.ts';
 import { PIPE_WAITING_BYTES_MAX } from './logger-outputs.ts';
 

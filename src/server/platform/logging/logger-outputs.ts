@@ -8,7 +8,7 @@ import { fstatSync, writeSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 import { CodedError } from '../../../base/coded-error.ts';
 import { messageOf } from '../../../base/error-text.ts';
-import type { LogRotation } from '../../config/log-rotation.ts';
+import type { LogRotation } from '../../../member/config/log-rotation.ts';
 import { logTimers } from './last-lines.ts';
 import { RotatingFile } from './rotating-file.ts';
 

@@ -7,7 +7,7 @@ import { type Logger as Pino, pino } from 'pino';
 import { BoundedLog } from '../../../base/bounded-log.ts';
 import { messageOf } from '../../../base/error-text.ts';
 import type { LogFields, Logger } from '../../../base/ports/logger.ts';
-import { JOURNAL, type LogLevel, type LogOptions } from '../../config/log-options.ts';
+import { JOURNAL, type LogLevel, type LogOptions } from '../../../member/config/log-options.ts';
 import { realClock } from '../real-ports.ts';
 import { openJournal } from './journal-output.ts';
 import { flushLogs, logTimers } from './last-lines.ts';

@@ -22,7 +22,7 @@ import { basename, dirname, extname, join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { createGzip } from 'node:zlib';
-import type { LogRotation } from '../../config/log-rotation.ts';
+import type { LogRotation } from '../../../member/config/log-rotation.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 const COMPRESSED = '.gz';

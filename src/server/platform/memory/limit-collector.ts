@@ -6,7 +6,7 @@
 import { openSync, readSync } from 'node:fs';
 import { getHeapStatistics } from 'node:v8';
 import { getEnvironmentData, isMainThread, setEnvironmentData } from 'node:worker_threads';
-import { libcFunction } from './libc.ts';
+import { libcFunction } from '../libc.ts';
 import { exposeGc, type Gc } from './v8-flags.ts';
 
 const LIMIT_KEY = 'etcd-ts memory limit';

@@ -5,9 +5,9 @@
  */
 import { getHeapStatistics } from 'node:v8';
 import vm from 'node:vm';
+import { libcFunction } from '../libc.ts';
+import { shareInterval } from '../shared-intervals.ts';
 import { GARBAGE_BYTES_MIN, GarbageEstimate } from './garbage-estimate.ts';
-import { libcFunction } from './libc.ts';
-import { shareInterval } from './shared-intervals.ts';
 
 const TRIM_INTERVAL_MS = 5000;
 /**

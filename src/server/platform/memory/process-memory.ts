@@ -3,9 +3,9 @@
  * Only a program that owns its process may use this; the library does not.
  */
 import { existsSync } from 'node:fs';
-import type { Logger } from '../../base/ports/logger.ts';
-import type { Config } from '../config/config.ts';
-import type { MemoryPlan } from '../config/memory-plan.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import type { Config } from '../../../member/config/config.ts';
+import type { MemoryPlan } from '../../../member/config/memory-plan.ts';
 import { keepHeapSmall, letHeapGrow } from './heap-growth.ts';
 import { collectNearLimit, setMemoryLimit } from './limit-collector.ts';
 import {

@@ -2,8 +2,8 @@
  * Whether this process may reserve the memory of more threads. Reserved memory need not be resident,
  * so these limits can be far away from the memory limit.
  */
-import { humanBytes } from '../../base/human-bytes.ts';
-import { parseBytes, parseLimit, textOf } from './process-facts.ts';
+import { humanBytes } from '../../../base/human-bytes.ts';
+import { parseBytes, parseLimit, textOf } from '../process-facts.ts';
 
 const MIB = 1024 * 1024;
 /** Covers a thread's code range, stack and heap, and the buffers of its work: about 95 MiB. */

@@ -5,14 +5,14 @@
  */
 import { availableParallelism } from 'node:os';
 import type { Worker } from 'node:worker_threads';
-import type { Logger } from '../../base/ports/logger.ts';
-import type { Caller } from '../../mvcc/index.ts';
-import { type Bcrypt, PASSWORDS_WAITING_MAX } from '../authn/passwords.ts';
-import { callCancelled, ServerError } from '../cluster/server-error.ts';
-import { stopThread } from './native-calls.ts';
+import type { Logger } from '../../../base/ports/logger.ts';
+import { type Bcrypt, PASSWORDS_WAITING_MAX } from '../../../member/authn/passwords.ts';
+import { callCancelled, ServerError } from '../../../member/cluster/server-error.ts';
+import type { Caller } from '../../../mvcc/index.ts';
+import { stopThread } from '../native-calls.ts';
+import { startThread } from '../workers/thread-start.ts';
+import { WorkerScript } from '../workers/worker-script.ts';
 import { type PasswordResult, type PasswordTask, runPasswordTask } from './password-tasks.ts';
-import { startThread } from './thread-start.ts';
-import { WorkerScript } from './worker-script.ts';
 
 const SCRIPT = new WorkerScript(new URL('./password-worker.js', import.meta.url));
 

@@ -1,7 +1,8 @@
 /** The script of a thread of {@link PasswordThreads}, which sends it one task at a time. */
+
+import { reportLoaded, threadPort } from '../workers/thread-port.ts';
 import { type PasswordTask, runPasswordTask } from './password-tasks.ts';
 import { runWithSystemBcrypt } from './system-bcrypt.ts';
-import { reportLoaded, threadPort } from './thread-port.ts';
 
 const port = threadPort();
 

@@ -1,6 +1,6 @@
 /** bcrypt from the system's libxcrypt, which needs no warm-up, and half the CPU time of JavaScript. */
 import { timingSafeEqual } from 'node:crypto';
-import { libraryFunction } from './libc.ts';
+import { libraryFunction } from '../libc.ts';
 import { newSalt, type PasswordResult, type PasswordTask } from './password-tasks.ts';
 
 const CRYPT = 'const char *crypt_rn(const char *, const char *, void *, int)';

@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks';
 import { workerData } from 'node:worker_threads';
 import { crc32 } from '../hardware-crc.ts';
 import { libcFunction } from '../libc.ts';
-import { reportLoaded, threadPort } from '../thread-port.ts';
+import { reportLoaded, threadPort } from '../workers/thread-port.ts';
 import { type BatchRequest, type BatchResponse, READ_FIELDS } from './read-queue.ts';
 
 const FADVISE = 'int posix_fadvise(int, int64_t, int64_t, int)';

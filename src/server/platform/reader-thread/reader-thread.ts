@@ -4,8 +4,8 @@
  * The pool takes the others, and all of them until that thread runs.
  */
 import { isMainThread, type Worker } from 'node:worker_threads';
-import { startThread, type ThreadScript } from '../thread-start.ts';
-import { WorkerScript } from '../worker-script.ts';
+import { startThread, type ThreadScript } from '../workers/thread-start.ts';
+import { WorkerScript } from '../workers/worker-script.ts';
 import {
   BATCH_BYTES_MAX,
   BATCH_READS_MAX,

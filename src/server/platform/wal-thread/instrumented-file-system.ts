@@ -2,7 +2,7 @@
 import { goDurationText } from '../../../base/go-duration.ts';
 import type { FileHandle, FileSystem } from '../../../base/ports/file-system.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
-import type { WalMeters } from '../../meters/disk-meters.ts';
+import type { WalMeters } from '../../../member/meters/disk-meters.ts';
 
 /** A WAL fsync that takes longer is logged, as in etcd. */
 const SYNC_MS_EXPECTED = 1000;

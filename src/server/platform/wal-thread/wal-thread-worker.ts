@@ -3,13 +3,13 @@
 import { receiveMessageOnPort, workerData } from 'node:worker_threads';
 import { defined } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
+import { WalMeters } from '../../../member/meters/disk-meters.ts';
 import { type LogCommand, LogSession, WalError } from '../../../wal/index.ts';
-import { WalMeters } from '../../meters/disk-meters.ts';
-import { checkSpace } from '../disk-space.ts';
+import { checkSpace } from '../files/disk-space.ts';
+import { NodeFileSystem } from '../files/node-file-system.ts';
 import { useHardwareCrc } from '../hardware-crc.ts';
-import { NodeFileSystem } from '../node-file-system.ts';
-import { threadPort } from '../thread-port.ts';
-import { freeBuffer } from '../transfer-list.ts';
+import { threadPort } from '../workers/thread-port.ts';
+import { freeBuffer } from '../workers/transfer-list.ts';
 import { CommandQueue } from './command-queue.ts';
 import { instrumentedFileSystem } from './instrumented-file-system.ts';
 import type { WalOpening, WalThreadMessage } from './wal-thread-messages.ts';

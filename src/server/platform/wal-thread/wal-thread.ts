@@ -1,6 +1,7 @@
 import type { TransferListItem } from 'node:worker_threads';
 import { assert } from '../../../base/assert.ts';
 import type { Logger } from '../../../base/ports/logger.ts';
+import { WalMeters } from '../../../member/meters/disk-meters.ts';
 import { Snapshot } from '../../../pb/index.ts';
 import {
   LOG_COMMANDS_MAX,
@@ -11,10 +12,9 @@ import {
   type WalBatch,
   WalError,
 } from '../../../wal/index.ts';
-import { WalMeters } from '../../meters/disk-meters.ts';
+import type { WalLock } from '../files/wal-lock.ts';
 import { stopThread } from '../native-calls.ts';
-import { transferList } from '../transfer-list.ts';
-import type { WalLock } from '../wal-lock.ts';
+import { transferList } from '../workers/transfer-list.ts';
 import { RING_BATCH_BYTES_MAX } from './command-queue.ts';
 import type { WalFiles, WalOpening, WalSettings, WalThreadMessage } from './wal-thread-messages.ts';
 import { releaseWalWorker, takeWalWorker, type WalWorker } from './wal-workers.ts';

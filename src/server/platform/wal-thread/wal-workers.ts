@@ -4,8 +4,8 @@
  */
 import type { Worker } from 'node:worker_threads';
 import { stopThread } from '../native-calls.ts';
-import { startRequiredThread } from '../thread-start.ts';
-import { WorkerScript } from '../worker-script.ts';
+import { startRequiredThread } from '../workers/thread-start.ts';
+import { WorkerScript } from '../workers/worker-script.ts';
 import { CommandQueue } from './command-queue.ts';
 
 const SCRIPT = new WorkerScript(new URL('./wal-thread-worker.js', import.meta.url));

@@ -1,7 +1,7 @@
 /** The script of the thread of `digest-thread.ts`. It posts one digest, and exits. */
 import { closeSync, openSync, readSync } from 'node:fs';
 import { workerData } from 'node:worker_threads';
-import { fileSha256 } from '../snapshot/file-sha256.ts';
+import { fileSha256 } from '../../../member/state-transfer/file-sha256.ts';
 import { reportLoaded, threadPort } from './thread-port.ts';
 
 const { path, bytes } = workerData as { readonly path: string; readonly bytes: number };

@@ -1,4 +1,4 @@
-import { CodedError } from '../../base/coded-error.ts';
+import { CodedError } from '../../../base/coded-error.ts';
 
 /** A thread has exited, has met an unexpected error, or lacks the memory to start. */
 export class ThreadError extends CodedError<'THREAD_FAILED'> {

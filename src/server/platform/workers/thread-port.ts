@@ -1,6 +1,6 @@
 /** A worker thread's side of `thread-start.ts`. */
 import { type MessagePort, parentPort } from 'node:worker_threads';
-import { defined } from '../../base/assert.ts';
+import { defined } from '../../../base/assert.ts';
 
 /** Contains a NUL, so that it equals no other message, such as a password hash. */
 export const THREAD_LOADED = '\0loaded';

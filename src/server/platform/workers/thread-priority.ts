@@ -1,6 +1,6 @@
 /** Lowers the scheduling priority of a background thread. */
 import { constants, getPriority, setPriority } from 'node:os';
-import { hasUnknownFilter, processFile } from './process-facts.ts';
+import { hasUnknownFilter, processFile } from '../process-facts.ts';
 
 /**
  * Adds `increment` to the niceness of the calling thread, as `nice` does. An absolute value could

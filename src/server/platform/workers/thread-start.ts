@@ -3,9 +3,9 @@
  * its code is of this process's version.
  */
 import type { Worker, WorkerOptions } from 'node:worker_threads';
-import { messageOf } from '../../base/error-text.ts';
-import { newGuardedThread, stopThread } from './native-calls.ts';
-import { reservationObstacle } from './reservable-memory.ts';
+import { messageOf } from '../../../base/error-text.ts';
+import { reservationObstacle } from '../memory/reservable-memory.ts';
+import { newGuardedThread, stopThread } from '../native-calls.ts';
 import { ThreadError } from './thread-error.ts';
 import { THREAD_LOADED } from './thread-port.ts';
 import type { WorkerScript } from './worker-script.ts';

@@ -7,8 +7,8 @@ import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker, type WorkerOptions } from 'node:worker_threads';
-import { FileError } from '../../base/ports/file-system.ts';
-import { SerialQueue } from '../../base/serial-queue.ts';
+import { FileError } from '../../../base/ports/file-system.ts';
+import { SerialQueue } from '../../../base/serial-queue.ts';
 
 export class WorkerScript {
   readonly #url: URL;

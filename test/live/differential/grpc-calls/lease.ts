@@ -1,5 +1,5 @@
 /** Leases: ids and TTLs at their bounds, keys that come and go, expiry, the keep-alive stream. */
-import type { Fields } from '../../../support/grpc-client.ts';
+import type { Fields } from '../../../support/clients/grpc-client.ts';
 import {
   type CallStep,
   call,

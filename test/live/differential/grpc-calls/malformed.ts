@@ -1,8 +1,8 @@
 /** Damaged requests: who takes bytes as a message and who refuses them, and what is done then. */
 
 import { SeededRandom } from '../../../sim/seeded-random.ts';
-import { damaged } from '../../../support/damage.ts';
-import { encodeRequest, type Fields } from '../../../support/grpc-client.ts';
+import { encodeRequest, type Fields } from '../../../support/clients/grpc-client.ts';
+import { damaged } from '../../../support/faults/damage.ts';
 import { call, type GrpcStep, put, range } from '../grpc-script.ts';
 
 const SEED = 20261120;

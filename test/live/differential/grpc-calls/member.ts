@@ -1,5 +1,5 @@
 /** Cluster and Maintenance as far as one member shows them, and what the transport itself refuses. */
-import type { Fields } from '../../../support/grpc-client.ts';
+import type { Fields } from '../../../support/clients/grpc-client.ts';
 import { type CallStep, call, del, type GrpcStep, put, range } from '../grpc-script.ts';
 
 /** Sizes depend on the file format of the backend. */

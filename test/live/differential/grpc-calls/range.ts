@@ -1,5 +1,5 @@
 /** Range with every option, bound and mistake. Few enough keys that etcd's sort is stable. */
-import type { Fields } from '../../../support/grpc-client.ts';
+import type { Fields } from '../../../support/clients/grpc-client.ts';
 import { call, del, type GrpcStep, INT64_MAX, INT64_MIN, put, range } from '../grpc-script.ts';
 
 const HIGH = Buffer.from([0xff]);

@@ -1,5 +1,5 @@
 /** Txn: what compares mean, which operations may stand together, limits, and failures inside. */
-import type { Fields } from '../../../support/grpc-client.ts';
+import type { Fields } from '../../../support/clients/grpc-client.ts';
 import { type CallStep, call, type GrpcStep, INT64_MAX, put, range } from '../grpc-script.ts';
 
 const ALL = { key: '\0', rangeEnd: '\0' };

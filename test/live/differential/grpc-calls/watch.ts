@@ -1,5 +1,5 @@
 /** Watch: creation and its mistakes, histories, filters, progress, fragments, order. */
-import type { Fields } from '../../../support/grpc-client.ts';
+import type { Fields } from '../../../support/clients/grpc-client.ts';
 import {
   type Action,
   type CallStep,

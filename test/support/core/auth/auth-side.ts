@@ -7,8 +7,8 @@ import {
   type GrpcClient,
   grpcClient,
   openStream,
-} from '../grpc-client.ts';
-import type { MemberProcess } from '../processes.ts';
+} from '../../clients/grpc-client.ts';
+import type { MemberProcess } from '../../processes.ts';
 import type { Step } from './auth-workload.ts';
 import { UserStream } from './user-stream.ts';
 

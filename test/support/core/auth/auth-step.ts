@@ -1,7 +1,7 @@
 /** Commands on users and roles as members log them, in the words of the model. */
-import { latin1 } from '../../../src/base/bytes.ts';
-import type { AuthRoleRevokePermissionRequest, Permission } from '../../../src/pb/index.ts';
-import type { KeyRequest } from '../../../src/server/apply/key-permissions.ts';
+import { latin1 } from '../../../../src/base/bytes.ts';
+import type { KeyRequest } from '../../../../src/member/apply/key-permissions.ts';
+import type { AuthRoleRevokePermissionRequest, Permission } from '../../../../src/pb/index.ts';
 import type { AuthStep, Range } from './auth-model.ts';
 
 /** Undefined for a request that changes neither users nor roles. */

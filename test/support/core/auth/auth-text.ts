@@ -1,6 +1,6 @@
 /** Users and roles as a text: the same for stores, and for the model, that hold the same. */
-import type { AuthStore } from '../../../src/auth/index.ts';
-import { latin1 } from '../../../src/base/bytes.ts';
+import type { AuthStore } from '../../../../src/auth/index.ts';
+import { latin1 } from '../../../../src/base/bytes.ts';
 import type { Range } from './auth-model.ts';
 
 interface AuthFacts {

@@ -2,8 +2,8 @@
  * Random auth commands and requests of users, as etcd's API takes them: users, roles, permissions
  * with ranges that meet, touch and nest, and transactions that some users may do parts of.
  */
-import type { Random } from '../../../src/base/ports/random.ts';
-import type { Fields } from '../grpc-client.ts';
+import type { Random } from '../../../../src/base/ports/random.ts';
+import type { Fields } from '../../clients/grpc-client.ts';
 
 export interface Step {
   readonly path: string;

@@ -1,4 +1,4 @@
-import type { Passwords } from '../../../src/server/authn/passwords.ts';
+import type { Passwords } from '../../../../src/member/authn/passwords.ts';
 
 /** Hashes that are the passwords themselves, for tests of anything but bcrypt. */
 export const PLAIN_PASSWORDS: Passwords = {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { utf8Bytes } from '../../../src/base/utf8.ts';
+import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import {
   AuthEnableRequest,
   AuthenticateRequest,
@@ -11,10 +11,10 @@ import {
   type MessageCodec,
   Permission,
   PermissionType,
-} from '../../../src/pb/index.ts';
-import { SimMember } from '../../sim/sim-member.ts';
-import type { FakeUnaryCall } from '../server/fake-calls.ts';
-import { put } from '../server/requests.ts';
+} from '../../../../src/pb/index.ts';
+import { SimMember } from '../../../sim/sim-member.ts';
+import type { FakeUnaryCall } from '../../server/fake-calls.ts';
+import { put } from '../../server/requests.ts';
 
 const API = '/etcdserverpb.';
 

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { type MemberProcess, realTool, run } from '../../processes.ts';
 import { withFile } from '../bbolt/disk-files.ts';
-import { type MemberProcess, realTool, run } from '../processes.ts';
 
 const BUCKETS = ['auth', 'authUsers', 'authRoles'];
 

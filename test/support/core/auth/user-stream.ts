@@ -1,6 +1,11 @@
 import type { ClientDuplexStream } from '@grpc/grpc-js';
-import { type CallError, decodeResponse, encodeRequest, type Fields } from '../grpc-client.ts';
-import { until } from '../until.ts';
+import {
+  type CallError,
+  decodeResponse,
+  encodeRequest,
+  type Fields,
+} from '../../clients/grpc-client.ts';
+import { until } from '../../until.ts';
 
 /** A stream whose answers are asked for one by one. */
 export class UserStream {

@@ -1,11 +1,11 @@
 /** bbolt files in memory, from plain rows and back. */
-import { concatBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
-import { BboltCheck, type BboltCheckReport } from '../../../src/bbolt/bbolt-check.ts';
-import { BboltFile } from '../../../src/bbolt/bbolt-file.ts';
-import { type BboltPlan, BboltWriter } from '../../../src/bbolt/bbolt-writer.ts';
-import type { BboltBucket, BboltRow } from '../../../src/bbolt/bucket.ts';
-import { encodeMetaPages } from '../../../src/bbolt/meta-page.ts';
-import { bytesSource, type PageSource } from '../../../src/bbolt/page-source.ts';
+import { concatBytes, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
+import { BboltCheck, type BboltCheckReport } from '../../../../src/bbolt/bbolt-check.ts';
+import { BboltFile } from '../../../../src/bbolt/bbolt-file.ts';
+import { type BboltPlan, BboltWriter } from '../../../../src/bbolt/bbolt-writer.ts';
+import type { BboltBucket, BboltRow } from '../../../../src/bbolt/bucket.ts';
+import { encodeMetaPages } from '../../../../src/bbolt/meta-page.ts';
+import { bytesSource, type PageSource } from '../../../../src/bbolt/page-source.ts';
 
 /** Buckets with their rows, all as latin1 text: easy to write down and to compare. */
 export type Content = Readonly<Record<string, Readonly<Record<string, string>>>>;

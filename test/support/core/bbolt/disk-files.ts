@@ -1,8 +1,8 @@
 /** bbolt files on a real disk. */
 import { createHash } from 'node:crypto';
 import { closeSync, fstatSync, openSync, readSync, writeSync } from 'node:fs';
-import { BboltFile } from '../../../src/bbolt/bbolt-file.ts';
-import { type BboltPlan, BboltWriter } from '../../../src/bbolt/bbolt-writer.ts';
+import { BboltFile } from '../../../../src/bbolt/bbolt-file.ts';
+import { type BboltPlan, BboltWriter } from '../../../../src/bbolt/bbolt-writer.ts';
 
 /** Opens a file, hands it over, and closes it. */
 export function withFile<T>(path: string, use: (file: BboltFile) => T): T {

@@ -1,8 +1,8 @@
 /** Files that no sound writer makes: pages put together by hand. */
-import { concatBytes, fromLatin1 } from '../../../src/base/bytes.ts';
-import { writeU32Le, writeU64Le } from '../../../src/bbolt/little-endian.ts';
-import { encodeMetaPages } from '../../../src/bbolt/meta-page.ts';
-import { NodeDraft } from '../../../src/bbolt/node-draft.ts';
+import { concatBytes, fromLatin1 } from '../../../../src/base/bytes.ts';
+import { writeU32Le, writeU64Le } from '../../../../src/bbolt/little-endian.ts';
+import { encodeMetaPages } from '../../../../src/bbolt/meta-page.ts';
+import { NodeDraft } from '../../../../src/bbolt/node-draft.ts';
 
 export const PAGE_BYTES = 1024;
 

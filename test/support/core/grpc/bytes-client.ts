@@ -10,7 +10,7 @@ import {
   Metadata,
   type ServiceError,
 } from '@grpc/grpc-js';
-import type { ServiceTable } from '../../../src/grpc/index.ts';
+import type { ServiceTable } from '../../../../src/grpc/index.ts';
 import { GrpcEndpoint } from './grpc-endpoint.ts';
 
 const same = (bytes: Buffer): Buffer => bytes;

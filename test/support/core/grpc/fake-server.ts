@@ -1,14 +1,14 @@
 /** A GrpcServer on streams without connections, in a time that stands still until it is moved. */
-import type { Clock } from '../../../src/base/ports/clock.ts';
-import type { Scheduler, Timer } from '../../../src/base/ports/scheduler.ts';
+import type { Clock } from '../../../../src/base/ports/clock.ts';
+import type { Scheduler, Timer } from '../../../../src/base/ports/scheduler.ts';
 import {
   CallCounters,
   type EndedCall,
   GrpcServer,
   type ServiceTable,
-} from '../../../src/grpc/index.ts';
-import type { StreamUser } from '../../../src/http2/index.ts';
-import { nodeGzip } from '../../../src/server/platform/node-gzip.ts';
+} from '../../../../src/grpc/index.ts';
+import type { StreamUser } from '../../../../src/http2/index.ts';
+import { nodeGzip } from '../../../../src/server/platform/node-gzip.ts';
 import { FakeStream } from './fake-stream.ts';
 
 export class ManualTime implements Pick<Clock, 'monotonicMs'>, Pick<Scheduler, 'after' | 'defer'> {

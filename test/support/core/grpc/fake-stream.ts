@@ -1,9 +1,9 @@
 /** An HTTP/2 stream without a connection: what a server under test does with it. */
 
-import { concatBytes } from '../../../src/base/bytes.ts';
-import type { GrpcStream } from '../../../src/grpc/index.ts';
-import { framedMessage } from '../../../src/grpc/message-prefix.ts';
-import { type HeaderField, HpackDecoder } from '../../../src/http2/hpack/index.ts';
+import { concatBytes } from '../../../../src/base/bytes.ts';
+import type { GrpcStream } from '../../../../src/grpc/index.ts';
+import { framedMessage } from '../../../../src/grpc/message-prefix.ts';
+import { type HeaderField, HpackDecoder } from '../../../../src/http2/hpack/index.ts';
 
 export type Fields = Readonly<Record<string, string>>;
 

@@ -1,14 +1,14 @@
 /** Serves a table of methods over our own transport, as a member does, with limits for tests. */
 import { createServer as createHttpServer, type Server as HttpServer } from 'node:http';
 import type { Socket } from 'node:net';
-import { CallCounters, GrpcServer, type ServiceTable } from '../../../src/grpc/index.ts';
-import type { Http2Options } from '../../../src/http2/index.ts';
-import type { ConnectionOrigin } from '../../../src/server/net/connection-origin.ts';
-import { remoteAddress } from '../../../src/server/net/connection-origin.ts';
-import { Http2Server, type Http2ServerPorts } from '../../../src/server/net/http2-server.ts';
-import { RequestRouter } from '../../../src/server/net/request-router.ts';
-import { nodeGzip } from '../../../src/server/platform/node-gzip.ts';
-import { realClock, realScheduler } from '../../../src/server/platform/real-ports.ts';
+import { CallCounters, GrpcServer, type ServiceTable } from '../../../../src/grpc/index.ts';
+import type { Http2Options } from '../../../../src/http2/index.ts';
+import type { ConnectionOrigin } from '../../../../src/server/net/connection-origin.ts';
+import { remoteAddress } from '../../../../src/server/net/connection-origin.ts';
+import { Http2Server, type Http2ServerPorts } from '../../../../src/server/net/http2-server.ts';
+import { RequestRouter } from '../../../../src/server/net/request-router.ts';
+import { nodeGzip } from '../../../../src/server/platform/node-gzip.ts';
+import { realClock, realScheduler } from '../../../../src/server/platform/real-ports.ts';
 import { HTTP2_OPTIONS } from '../http2/http2-options.ts';
 
 const REAL_TIME: Http2ServerPorts = { clock: realClock, scheduler: realScheduler };

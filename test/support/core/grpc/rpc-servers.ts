@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import { createServer as createTlsServer, type TlsOptions } from 'node:tls';
-import type { ServiceTable } from '../../../src/grpc/index.ts';
+import type { ServiceTable } from '../../../../src/grpc/index.ts';
 import { type EndpointOptions, GrpcEndpoint } from './grpc-endpoint.ts';
 
 export class RpcServer {

@@ -10,16 +10,16 @@ import {
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { framedMessage, type RpcFailure, StatusCode } from '../../../src/grpc/index.ts';
-import { HealthCheckResponse, ServingStatus } from '../../../src/pb/index.ts';
+import { framedMessage, type RpcFailure, StatusCode } from '../../../../src/grpc/index.ts';
+import { HealthCheckResponse, ServingStatus } from '../../../../src/pb/index.ts';
 import {
   ClusterClient,
   type ClusterClientOptions,
   type UnaryOptions,
-} from '../../../src/server/client/cluster-client.ts';
-import { ManualTime } from '../peer/manual-time.ts';
-import { RecordingLogger } from '../recording-logger.ts';
-import { TIMEOUT_MS } from '../until.ts';
+} from '../../../../src/server/client/cluster-client.ts';
+import { RecordingLogger } from '../../fakes/recording-logger.ts';
+import { ManualTime } from '../../peer/manual-time.ts';
+import { TIMEOUT_MS } from '../../until.ts';
 
 export type Handler = (stream: ServerHttp2Stream, headers: IncomingHttpHeaders) => void;
 

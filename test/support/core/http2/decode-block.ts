@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { type HeaderField, HpackDecoder } from '../../../src/http2/hpack/index.ts';
+import { type HeaderField, HpackDecoder } from '../../../../src/http2/hpack/index.ts';
 
 /** A decoder that keeps lists of any size that tests use. */
 export function roomyDecoder(): HpackDecoder {

@@ -1,15 +1,15 @@
 /** Frames as a client sends them, and as a test wants to read them: in one line each. */
-import { readU32Be, writeU32Be } from '../../../src/base/bytes.ts';
-import { ErrorCode } from '../../../src/http2/error-code.ts';
+import { readU32Be, writeU32Be } from '../../../../src/base/bytes.ts';
+import { ErrorCode } from '../../../../src/http2/error-code.ts';
 import {
   FRAME_HEADER_BYTES,
   FrameFlag,
   FrameType,
   PREFACE,
   writeFrameHeader,
-} from '../../../src/http2/frame.ts';
-import { encodeHeaderBlock } from '../../../src/http2/hpack/index.ts';
-import { settingsPayload } from '../../../src/http2/settings.ts';
+} from '../../../../src/http2/frame.ts';
+import { encodeHeaderBlock } from '../../../../src/http2/hpack/index.ts';
+import { settingsPayload } from '../../../../src/http2/settings.ts';
 
 export type Fields = readonly (readonly [string, string])[];
 

@@ -11,9 +11,9 @@ import {
   stripPadding,
   writeFrameHeader,
   writeU32Be,
-} from '../../../bench/http2/frame.ts';
-import { FrameReader } from '../../../bench/http2/frame-reader.ts';
-import { HeaderBlocks } from '../../../bench/http2/header-blocks.ts';
+} from '../../../../bench/http2/frame.ts';
+import { FrameReader } from '../../../../bench/http2/frame-reader.ts';
+import { HeaderBlocks } from '../../../../bench/http2/header-blocks.ts';
 
 /**
  * Lets Node's server answer one request after the other with `answers`; returns the blocks that

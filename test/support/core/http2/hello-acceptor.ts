@@ -1,5 +1,5 @@
-import { encodeHeaderBlock } from '../../../src/http2/hpack/index.ts';
-import type { Http2Stream, StreamAcceptor, StreamUser } from '../../../src/http2/index.ts';
+import { encodeHeaderBlock } from '../../../../src/http2/hpack/index.ts';
+import type { Http2Stream, StreamAcceptor, StreamUser } from '../../../../src/http2/index.ts';
 
 const HEADERS = encodeHeaderBlock([
   [':status', '200'],

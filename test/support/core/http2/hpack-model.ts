@@ -1,6 +1,6 @@
 /** A header table as dumb as can be, an encoder that takes every form there is, and its inputs. */
 import fc from 'fast-check';
-import { encodeHuffman, huffmanBits, STATIC_TABLE } from '../../../src/http2/hpack/index.ts';
+import { encodeHuffman, huffmanBits, STATIC_TABLE } from '../../../../src/http2/hpack/index.ts';
 
 export type Pair = readonly [string, string];
 

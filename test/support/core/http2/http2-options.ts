@@ -1,4 +1,4 @@
-import type { Http2Options } from '../../../src/http2/index.ts';
+import type { Http2Options } from '../../../../src/http2/index.ts';
 
 /** What real members use, but for a limit of streams that a test can hit. */
 export const HTTP2_OPTIONS: Http2Options = {

@@ -6,7 +6,7 @@ import {
   Http2Shared,
   type StreamAcceptor,
   type Written,
-} from '../../../src/http2/index.ts';
+} from '../../../../src/http2/index.ts';
 import { HTTP2_OPTIONS } from './http2-options.ts';
 
 /** The client's socket. */

@@ -2,8 +2,8 @@
 
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
-import { readU32Be } from '../../../src/base/bytes.ts';
-import { FRAME_HEADER_BYTES } from '../../../src/http2/frame.ts';
+import { readU32Be } from '../../../../src/base/bytes.ts';
+import { FRAME_HEADER_BYTES } from '../../../../src/http2/frame.ts';
 import { describeFrames, join } from './frames.ts';
 
 export class RawClient {

@@ -3,7 +3,7 @@ import type {
   RequestHead,
   StreamAcceptor,
   StreamUser,
-} from '../../../src/http2/index.ts';
+} from '../../../../src/http2/index.ts';
 
 /** Tells what it hears in one line each, and answers nothing by itself. */
 export class RecordingAcceptor implements StreamAcceptor {

@@ -4,7 +4,7 @@ import {
   type Http2Options,
   Http2Shared,
   type Written,
-} from '../../../src/http2/index.ts';
+} from '../../../../src/http2/index.ts';
 import { describeFrames, HELLO, join } from './frames.ts';
 import { HTTP2_OPTIONS } from './http2-options.ts';
 import { RecordingAcceptor } from './recording-acceptor.ts';

@@ -1,6 +1,6 @@
 /** Stands in for the key index, whose slots a lessor knows keys by. */
-import { fromLatin1 } from '../../../src/base/bytes.ts';
-import type { LeaseAttacher } from '../../../src/mvcc/ports.ts';
+import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import type { LeaseAttacher } from '../../../../src/mvcc/ports.ts';
 
 /** Slots are this far apart, so that a few keys span several pages. */
 const STRIDE = 700;

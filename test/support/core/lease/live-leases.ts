@@ -8,7 +8,7 @@ import {
   encodeRequest,
   type GrpcClient,
   openStream,
-} from '../grpc-client.ts';
+} from '../../clients/grpc-client.ts';
 
 const KEEP_ALIVE = '/etcdserverpb.Lease/LeaseKeepAlive';
 

@@ -1,6 +1,6 @@
 /** Reference model of the key index: a map of arrays, sorted again for every query. */
-import { compareBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
-import type { KeySpan, RevisionPair } from '../../../src/mvcc/key-index.ts';
+import { compareBytes, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
+import type { KeySpan, RevisionPair } from '../../../../src/mvcc/key-index.ts';
 
 export interface ModelRevision extends RevisionPair {
   readonly tombstone: boolean;

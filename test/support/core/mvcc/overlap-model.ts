@@ -1,6 +1,6 @@
 /** The rules of overlapping writes, applied to each pair of writes. */
-import { latin1 } from '../../../src/base/bytes.ts';
-import type { RequestOp } from '../../../src/pb/index.ts';
+import { latin1 } from '../../../../src/base/bytes.ts';
+import type { RequestOp } from '../../../../src/pb/index.ts';
 
 /** One step of the path to a write: the operation's index, or a branch of a nested txn. */
 type Step = { readonly at: number } | { readonly isSuccess: boolean };

@@ -1,7 +1,7 @@
 /** Shorthands for KV requests and responses, with strings for bytes. */
-import { assert } from '../../../src/base/assert.ts';
-import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
-import { MvccError, type OrMvccError } from '../../../src/mvcc/errors.ts';
+import { assert } from '../../../../src/base/assert.ts';
+import { fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
+import { MvccError, type OrMvccError } from '../../../../src/mvcc/errors.ts';
 import {
   Compare,
   DeleteRangeRequest,
@@ -11,7 +11,7 @@ import {
   type RangeResponse,
   RequestOp,
   TxnRequest,
-} from '../../../src/pb/index.ts';
+} from '../../../../src/pb/index.ts';
 
 export const b = fromLatin1;
 

@@ -1,23 +1,23 @@
 /** A store on the in-memory backend, with a log of applied entries that a restart replays. */
 
-import { assert } from '../../../src/base/assert.ts';
-import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
-import { runSteps, type Steps } from '../../../src/base/steps.ts';
-import { loadMeta } from '../../../src/mvcc/backend/meta.ts';
-import type { OrMvccError } from '../../../src/mvcc/errors.ts';
-import { KeyIndex } from '../../../src/mvcc/key-index.ts';
-import type { Change, ChangeSink, Interest, LeaseAttacher } from '../../../src/mvcc/ports.ts';
-import { RangeBudget } from '../../../src/mvcc/range/range-budget.ts';
-import { type ResponseRoom, unlimitedRoom } from '../../../src/mvcc/response-room.ts';
-import type { RestoreProgress } from '../../../src/mvcc/restore.ts';
-import { Store } from '../../../src/mvcc/store.ts';
+import { assert } from '../../../../src/base/assert.ts';
+import { fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
+import { runSteps, type Steps } from '../../../../src/base/steps.ts';
+import { loadMeta } from '../../../../src/mvcc/backend/meta.ts';
+import type { OrMvccError } from '../../../../src/mvcc/errors.ts';
+import { KeyIndex } from '../../../../src/mvcc/key-index.ts';
+import type { Change, ChangeSink, Interest, LeaseAttacher } from '../../../../src/mvcc/ports.ts';
+import { RangeBudget } from '../../../../src/mvcc/range/range-budget.ts';
+import { type ResponseRoom, unlimitedRoom } from '../../../../src/mvcc/response-room.ts';
+import type { RestoreProgress } from '../../../../src/mvcc/restore.ts';
+import { Store } from '../../../../src/mvcc/store.ts';
 import {
   type CompactionObserver,
   STORE_OPTIONS_DEFAULT,
   type StoreOptions,
-} from '../../../src/mvcc/store-ports.ts';
-import { ValueCache } from '../../../src/mvcc/value-cache.ts';
-import { WriteBuffer, type WriteBufferBounds } from '../../../src/mvcc/write-buffer.ts';
+} from '../../../../src/mvcc/store-ports.ts';
+import { ValueCache } from '../../../../src/mvcc/value-cache.ts';
+import { WriteBuffer, type WriteBufferBounds } from '../../../../src/mvcc/write-buffer.ts';
 import {
   CompactionRequest,
   type CompactionResponse,
@@ -27,8 +27,8 @@ import {
   type PutResponse,
   TxnRequest,
   type TxnResponse,
-} from '../../../src/pb/index.ts';
-import { MemoryBackend, type MemoryBackendDisk } from '../../sim/memory-backend.ts';
+} from '../../../../src/pb/index.ts';
+import { MemoryBackend, type MemoryBackendDisk } from '../../../sim/memory-backend.ts';
 
 const UNMEASURED: CompactionObserver = {
   began: () => undefined,

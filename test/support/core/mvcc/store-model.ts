@@ -2,7 +2,7 @@
  * Reference model of the store: a list of all changes ever made, from which every response is
  * computed from scratch. Compaction only advances the compact revision and removes nothing.
  */
-import { compareBytes, fromLatin1, latin1 } from '../../../src/base/bytes.ts';
+import { compareBytes, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
 import {
   type Compare,
   CompareResult,
@@ -21,7 +21,7 @@ import {
   SortTarget,
   type TxnRequest,
   TxnResponse,
-} from '../../../src/pb/index.ts';
+} from '../../../../src/pb/index.ts';
 import { LEASES } from './store-harness.ts';
 
 export interface ModelChange {

@@ -1,9 +1,9 @@
 /** Random messages of any type, made from the codecs' own field tables. */
 import fc from 'fast-check';
 import protobuf from 'protobufjs';
-import { EMPTY_BYTES } from '../../../src/base/bytes.ts';
-import * as ofConsole from '../../../src/pb/generated/console.ts';
-import * as pb from '../../../src/pb/index.ts';
+import { EMPTY_BYTES } from '../../../../src/base/bytes.ts';
+import * as ofConsole from '../../../../src/pb/generated/console.ts';
+import * as pb from '../../../../src/pb/index.ts';
 
 /** All generated codecs. */
 export const CODECS: readonly pb.MessageCodec<object>[] = [pb, ofConsole]

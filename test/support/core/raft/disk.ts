@@ -1,6 +1,6 @@
 /** A member's disk as the tests model it: what was synced, and nothing else, survives a crash. */
-import { ConfState, type Entry, HardState } from '../../../src/pb/index.ts';
-import type { EntryId, RaftBoot, Ready } from '../../../src/raft/index.ts';
+import { ConfState, type Entry, HardState } from '../../../../src/pb/index.ts';
+import type { EntryId, RaftBoot, Ready } from '../../../../src/raft/index.ts';
 
 /** The state machine at one moment; its whole state is a digest of what it applied. */
 export interface Checkpoint extends EntryId {

@@ -1,5 +1,5 @@
 /** Helpers to build and print log entries in tests. */
-import { type Entry, EntryType } from '../../../src/pb/index.ts';
+import { type Entry, EntryType } from '../../../../src/pb/index.ts';
 
 /** Entries of the given terms, from `first` on, with one distinct byte pair of data each. */
 export function entriesOf(terms: readonly number[], first = 1): Entry[] {

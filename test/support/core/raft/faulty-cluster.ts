@@ -12,8 +12,8 @@ import {
   EntryType,
   Message,
   MessageType,
-} from '../../../src/pb/index.ts';
-import type { RaftOptions } from '../../../src/raft/index.ts';
+} from '../../../../src/pb/index.ts';
+import type { RaftOptions } from '../../../../src/raft/index.ts';
 import { Member } from './member.ts';
 import { SafetyChecker } from './safety-checker.ts';
 import { seededRandom } from './seeded-random.ts';

@@ -4,7 +4,7 @@
  * batch or the pending snapshot.
  */
 import assert from 'node:assert/strict';
-import type { Random } from '../../../src/base/ports/random.ts';
+import type { Random } from '../../../../src/base/ports/random.ts';
 import {
   ConfState,
   type Entry,
@@ -13,7 +13,7 @@ import {
   MessageType,
   Snapshot,
   type SnapshotMetadata,
-} from '../../../src/pb/index.ts';
+} from '../../../../src/pb/index.ts';
 import {
   confChangeOf,
   RAFT_DEFAULTS,
@@ -21,7 +21,7 @@ import {
   type RaftOptions,
   type ReadState,
   type Ready,
-} from '../../../src/raft/index.ts';
+} from '../../../../src/raft/index.ts';
 import { Disk, digestAfter, digestBytes } from './disk.ts';
 
 /** PreVote and CheckQuorum are off by default, as in the paper. */

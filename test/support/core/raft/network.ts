@@ -3,7 +3,7 @@
  * `settle`.
  */
 import assert from 'node:assert/strict';
-import type { Message } from '../../../src/pb/index.ts';
+import type { Message } from '../../../../src/pb/index.ts';
 import { Member, type MemberOptions } from './member.ts';
 
 export class Network {

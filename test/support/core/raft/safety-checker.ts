@@ -3,8 +3,8 @@
  * leaders and reads, and compares every member with that history.
  */
 import assert from 'node:assert/strict';
-import { type Entry, EntryType } from '../../../src/pb/index.ts';
-import type { EntryId } from '../../../src/raft/index.ts';
+import { type Entry, EntryType } from '../../../../src/pb/index.ts';
+import type { EntryId } from '../../../../src/raft/index.ts';
 import type { Member } from './member.ts';
 
 interface CommittedEntry extends EntryId {

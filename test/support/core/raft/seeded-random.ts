@@ -1,4 +1,4 @@
-import type { Random } from '../../../src/base/ports/random.ts';
+import type { Random } from '../../../../src/base/ports/random.ts';
 
 /** A deterministic, seeded Random (mulberry32). */
 export function seededRandom(seed: number): Random {

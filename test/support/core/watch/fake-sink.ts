@@ -1,14 +1,14 @@
-import { latin1 } from '../../../src/base/bytes.ts';
+import { latin1 } from '../../../../src/base/bytes.ts';
 import {
   isInMemory,
   joinUnspooled,
   type Part,
   type SpoolableMessage,
   SpooledBytes,
-} from '../../../src/base/spool.ts';
-import { type MessageBatch, messagesOf } from '../../../src/grpc/message-batch.ts';
-import type { ResponseSink } from '../../../src/mvcc/watch/index.ts';
-import { Event, EventType, KeyValue, WatchResponse } from '../../../src/pb/index.ts';
+} from '../../../../src/base/spool.ts';
+import { type MessageBatch, messagesOf } from '../../../../src/grpc/message-batch.ts';
+import type { ResponseSink } from '../../../../src/mvcc/watch/index.ts';
+import { Event, EventType, KeyValue, WatchResponse } from '../../../../src/pb/index.ts';
 
 /** An event in short: `put k=v @5`, `delete k @6`, with ` was v` when it has a `prev_kv`. */
 export type EventText = string;

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
-import { fromLatin1, latin1 } from '../../../src/base/bytes.ts';
-import type { Revision } from '../../../src/base/ids.ts';
-import type { KeySpan } from '../../../src/mvcc/key-index.ts';
+import { fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
+import type { Revision } from '../../../../src/base/ids.ts';
+import type { KeySpan } from '../../../../src/mvcc/key-index.ts';
 import {
   type Change,
   type ChangeSink,
   type History,
   type HistoryRow,
   LONG_REVISION_ROWS,
-} from '../../../src/mvcc/ports.ts';
-import { KeyValue } from '../../../src/pb/index.ts';
+} from '../../../../src/mvcc/ports.ts';
+import { KeyValue } from '../../../../src/pb/index.ts';
 
 /** One write of a transaction; a put has a value. */
 export interface Write {

@@ -1,7 +1,7 @@
-import { fromLatin1 } from '../../../src/base/bytes.ts';
-import { type ResponseRoom, unlimitedRoom } from '../../../src/mvcc/response-room.ts';
-import { BacklogMemory, WatchHub, type WatchStream } from '../../../src/mvcc/watch/index.ts';
-import { WatchCreateRequest, WatchRequest } from '../../../src/pb/index.ts';
+import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import { type ResponseRoom, unlimitedRoom } from '../../../../src/mvcc/response-room.ts';
+import { BacklogMemory, WatchHub, type WatchStream } from '../../../../src/mvcc/watch/index.ts';
+import { WatchCreateRequest, WatchRequest } from '../../../../src/pb/index.ts';
 import { FakeSink, type ResponseText } from './fake-sink.ts';
 import { FakeStore, type Write } from './fake-store.ts';
 

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { HeaderBlocks } from '../../../../bench/http2/header-blocks.ts';
 import type { HpackDecoder } from '../../../../src/http2/hpack/index.ts';
-import { decodeBlock, roomyDecoder } from '../../../support/http2/decode-block.ts';
+import { decodeBlock, roomyDecoder } from '../../../support/core/http2/decode-block.ts';
 
 const ORIGIN = { scheme: 'https', authority: 'host:1' } as const;
 const PATHS = ['/a.B/C', '/a.B/D', '/a.B/C', '/a.B/C', `/${'long'.repeat(1200)}`, '/a.B/D'];

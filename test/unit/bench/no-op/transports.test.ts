@@ -5,7 +5,7 @@ import { type AddressInfo, createServer } from 'node:net';
 import { describe, it } from 'node:test';
 import type { Transport } from '../../../../bench/no-op/method.ts';
 import { TRANSPORTS } from '../../../../bench/no-op/transports.ts';
-import { runWorkload } from '../../../../bench/run/run-workload.ts';
+import { runWorkload } from '../../../../bench/run/scenarios/run-workload.ts';
 import type { Server } from '../../../../bench/run/servers.ts';
 import { NO_OP } from '../../../../bench/workloads/no-op.ts';
 import { SMALL_LOAD } from '../../../support/bench/small-load.ts';

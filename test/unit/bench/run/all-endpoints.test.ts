@@ -7,7 +7,10 @@ import { batchedRounds } from '../../../../bench/run/interleaved-rounds.ts';
 import { parseOptions } from '../../../../bench/run/options.ts';
 import { planOf } from '../../../../bench/run/plan.ts';
 import { resultText } from '../../../../bench/run/report.ts';
-import { type AllEndpointsResult, trialOf } from '../../../../bench/run/run-all-endpoints.ts';
+import {
+  type AllEndpointsResult,
+  trialOf,
+} from '../../../../bench/run/scenarios/run-all-endpoints.ts';
 import type { Server } from '../../../../bench/run/servers.ts';
 
 const rounds = [900, 500, 700].map((latencyMs) =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { runWorkload } from '../../../../bench/run/run-workload.ts';
+import { runWorkload } from '../../../../bench/run/scenarios/run-workload.ts';
 import { startServer } from '../../../../bench/run/servers.ts';
 import { UNARY_WORKLOADS } from '../../../../bench/workloads/unary.ts';
 import { SMALL_LOAD } from '../../../support/bench/small-load.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Config } from '../../../../src/server/config/config.ts';
-import { checkVersion, currentVersion } from '../../../../src/server/dry-run/check-cluster.ts';
-import { Report } from '../../../../src/server/dry-run/report.ts';
+import { checkVersion, currentVersion } from '../../../../src/daemon/dry-run/check-cluster.ts';
+import { Report } from '../../../../src/daemon/dry-run/report.ts';
+import type { Config } from '../../../../src/member/config/config.ts';
 
 function finding(version: string, maxClusterVersion?: string): string {
   let text = '';

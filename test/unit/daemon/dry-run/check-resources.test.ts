@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { checkDiskSpace, checkMemory } from '../../../../src/server/dry-run/check-resources.ts';
-import { DistinctKeys } from '../../../../src/server/dry-run/distinct-keys.ts';
-import { Report } from '../../../../src/server/dry-run/report.ts';
+import { checkDiskSpace, checkMemory } from '../../../../src/daemon/dry-run/check-resources.ts';
+import { DistinctKeys } from '../../../../src/daemon/dry-run/distinct-keys.ts';
+import { Report } from '../../../../src/daemon/dry-run/report.ts';
 
 const SIZE = {
   rowBytes: 1e9,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { readUntilStable } from '../../../../src/server/dry-run/live-files.ts';
+import { readUntilStable } from '../../../../src/daemon/dry-run/live-files.ts';
 
 it('a read that raced with a commit -> repeated until two agree, but not for ever', async () => {
   const read = (hasRaced: boolean, values: number[]) =>

@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
-import { type Ran, run } from '../../../../support/server/etcdutl.ts';
+import { type Ran, run } from '../../../support/server/etcdutl.ts';
 
 /** Runs the command against a server that responds with these statuses, and then with 200. */
 async function bootstrap(...statuses: number[]): Promise<Ran> {

@@ -1,11 +1,11 @@
 /** Runs `migrate`, `backup`, `check` and `snapshot save`, and expects etcdutl's messages. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { OfflinePorts } from '../../../../../src/server/offline/ports.ts';
-import type { SimDisks } from '../../../../sim/sim-disks.ts';
-import { writtenInPlace } from '../../../../support/bbolt/bbolt-files.ts';
-import { run } from '../../../../support/server/etcdutl.ts';
-import { busyMember, PATHS, stoppedPorts } from '../../../../support/server/stopped-members.ts';
+import type { OfflinePorts } from '../../../../src/etcdutl/offline/ports.ts';
+import type { SimDisks } from '../../../sim/sim-disks.ts';
+import { writtenInPlace } from '../../../support/core/bbolt/bbolt-files.ts';
+import { run } from '../../../support/server/etcdutl.ts';
+import { busyMember, PATHS, stoppedPorts } from '../../../support/server/stopped-members.ts';
 
 async function stoppedMemberDisks(): Promise<SimDisks> {
   const sim = await busyMember();

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FileError } from '../../../../../src/base/ports/file-system.ts';
-import { BboltError } from '../../../../../src/bbolt/index.ts';
-import { errorText } from '../../../../../src/server/cli/etcdutl/file-errors.ts';
+import { FileError } from '../../../../src/base/ports/file-system.ts';
+import { BboltError } from '../../../../src/bbolt/index.ts';
+import { errorText } from '../../../../src/etcdutl/commands/file-errors.ts';
 
 describe('errorText: file errors', () => {
   const cases: [message: string, printed: string][] = [

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ProgressLine } from '../../../../../src/server/cli/etcdutl/progress.ts';
-import { MemoryFileSystem } from '../../../../sim/memory-file-system.ts';
-import { writtenInPlace } from '../../../../support/bbolt/bbolt-files.ts';
-import { run } from '../../../../support/server/etcdutl.ts';
+import { ProgressLine } from '../../../../src/etcdutl/commands/progress.ts';
+import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
+import { writtenInPlace } from '../../../support/core/bbolt/bbolt-files.ts';
+import { run } from '../../../support/server/etcdutl.ts';
 
 describe('progress', () => {
   it('redraws the line twice a second, and erases it before other output', () => {

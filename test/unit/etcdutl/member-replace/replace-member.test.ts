@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { messageOf } from '../../../../src/base/error-text.ts';
-import { Member } from '../../../../src/pb/index.ts';
-import type { Session } from '../../../../src/server/client/session.ts';
 import {
   type MemberProbe,
   parsePeerView,
-} from '../../../../src/server/member-replace/member-probe.ts';
-import { replaceMember } from '../../../../src/server/member-replace/replace-member.ts';
+} from '../../../../src/etcdutl/member-replace/member-probe.ts';
+import { replaceMember } from '../../../../src/etcdutl/member-replace/replace-member.ts';
+import { Member } from '../../../../src/pb/index.ts';
+import type { Session } from '../../../../src/server/client/session.ts';
 
 interface Scene {
   /** Members 1 to 5 whose client URL is unreachable. */

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { Bucket, NAMED_BUCKETS } from '../../../../src/base/ports/backend.ts';
+import { hashKv } from '../../../../src/etcdutl/offline/hash-kv.ts';
 import { MvccError, WriteBuffer } from '../../../../src/mvcc/index.ts';
-import { writePointer } from '../../../../src/server/backend/state-dir-pointer.ts';
-import { hashKv } from '../../../../src/server/offline/hash-kv.ts';
+import { writePointer } from '../../../../src/server/disk-backend/state-dir-pointer.ts';
 import { MemoryBackend, MemoryBackendDisk } from '../../../sim/memory-backend.ts';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
-import { contentOf, open, writtenInPlace } from '../../../support/bbolt/bbolt-files.ts';
-import { golden } from '../../../support/bbolt/golden.ts';
+import { contentOf, open, writtenInPlace } from '../../../support/core/bbolt/bbolt-files.ts';
+import { golden } from '../../../support/core/bbolt/golden.ts';
 
 const CONTENT = contentOf(open(golden('etcd-3.5.30.db')));
 

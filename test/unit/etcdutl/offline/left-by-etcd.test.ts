@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BboltFile } from '../../../../src/bbolt/index.ts';
-import { parseVersion, type Version } from '../../../../src/server/cluster/versions.ts';
-import { parseMemberUrl } from '../../../../src/server/config/member-url.ts';
-import { migrateEtcd } from '../../../../src/server/offline/export/migrate-etcd.ts';
-import { layoutOf } from '../../../../src/server/offline/open-data-dir.ts';
-import { restoreSnapshot } from '../../../../src/server/offline/restore-snapshot.ts';
-import { readStoppedLog } from '../../../../src/server/offline/stopped-log.ts';
+import { migrateEtcd } from '../../../../src/etcdutl/offline/export/migrate-etcd.ts';
+import { layoutOf } from '../../../../src/etcdutl/offline/open-data-dir.ts';
+import { restoreSnapshot } from '../../../../src/etcdutl/offline/restore-snapshot.ts';
+import { readStoppedLog } from '../../../../src/etcdutl/offline/stopped-log.ts';
+import { parseVersion, type Version } from '../../../../src/member/cluster/versions.ts';
+import { parseMemberUrl } from '../../../../src/member/config/member-url.ts';
 import { SEGMENT_BYTES } from '../../../sim/member-process.ts';
 import { SimDisks } from '../../../sim/sim-disks.ts';
-import { contentOf, streamed } from '../../../support/bbolt/bbolt-files.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { contentOf, streamed } from '../../../support/core/bbolt/bbolt-files.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { takenOver, writeFile } from '../../../support/server/etcd-left.ts';
 import {
   diskOf,

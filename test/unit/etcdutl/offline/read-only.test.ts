@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
-import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
-import { openShadowBackend } from '../../../../src/server/backend/shadow-backend.ts';
-import { processPorts } from '../../../../src/server/cli/etcdutl/process-ports.ts';
-import { runEtcdutl } from '../../../../src/server/cli/run-etcdutl.ts';
-import { ScratchDirectory } from '../../../../src/server/platform/scratch-directory.ts';
-import { snapshotFileName } from '../../../../src/server/snapshot/received-snapshots.ts';
+import { processPorts } from '../../../../src/etcdutl/commands/process-ports.ts';
+import { runEtcdutl } from '../../../../src/etcdutl/run-etcdutl.ts';
+import { snapshotFileName } from '../../../../src/member/state-transfer/received-snapshots.ts';
+import { PackedBackend } from '../../../../src/server/disk-backend/rows/packed-backend.ts';
+import { openShadowBackend } from '../../../../src/server/disk-backend/shadow-backend.ts';
+import { ScratchDirectory } from '../../../../src/server/platform/files/scratch-directory.ts';
 import { writeCopies } from '../../../crash/real-directory.ts';
 import { directoryDigests } from '../../../support/directory-digests.ts';
 

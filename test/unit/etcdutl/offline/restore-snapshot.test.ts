@@ -3,18 +3,18 @@ import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { concatBytes, latin1 } from '../../../../src/base/bytes.ts';
 import { BboltFile } from '../../../../src/bbolt/index.ts';
-import { revisionKey } from '../../../../src/mvcc/index.ts';
-import { parseMemberUrl } from '../../../../src/server/config/member-url.ts';
-import { OfflineError } from '../../../../src/server/offline/errors.ts';
+import { OfflineError } from '../../../../src/etcdutl/offline/errors.ts';
 import {
   type RestoreOptions,
   restoreSnapshot,
-} from '../../../../src/server/offline/restore-snapshot.ts';
-import { INLINE_BYTES_MAX } from '../../../../src/server/offline/snapshot-digest.ts';
+} from '../../../../src/etcdutl/offline/restore-snapshot.ts';
+import { INLINE_BYTES_MAX } from '../../../../src/etcdutl/offline/snapshot-digest.ts';
+import { parseMemberUrl } from '../../../../src/member/config/member-url.ts';
+import { revisionKey } from '../../../../src/mvcc/index.ts';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
-import { type Content, contentOf, open } from '../../../support/bbolt/bbolt-files.ts';
-import { golden } from '../../../support/bbolt/golden.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { type Content, contentOf, open } from '../../../support/core/bbolt/bbolt-files.ts';
+import { golden } from '../../../support/core/bbolt/golden.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const DB = golden('etcd-3.6.14.db');
 const DIGEST = new Uint8Array(createHash('sha256').update(DB).digest());

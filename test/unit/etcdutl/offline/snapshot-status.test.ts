@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { latin1 } from '../../../../src/base/bytes.ts';
 import type { BboltError } from '../../../../src/bbolt/index.ts';
+import { checkPages, snapshotStatus } from '../../../../src/etcdutl/offline/snapshot-status.ts';
 import { revisionKey } from '../../../../src/mvcc/index.ts';
 import { KeyValue } from '../../../../src/pb/index.ts';
-import { checkPages, snapshotStatus } from '../../../../src/server/offline/snapshot-status.ts';
-import { open, writtenInPlace } from '../../../support/bbolt/bbolt-files.ts';
-import { golden } from '../../../support/bbolt/golden.ts';
+import { open, writtenInPlace } from '../../../support/core/bbolt/bbolt-files.ts';
+import { golden } from '../../../support/core/bbolt/golden.ts';
 
 const rowKey = (main: number, isTombstone = false): string =>
   latin1(revisionKey(main, 0, isTombstone));

@@ -6,14 +6,14 @@ import {
   type FileSystem,
 } from '../../../../src/base/ports/file-system.ts';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
+import { OfflineError } from '../../../../src/etcdutl/offline/errors.ts';
+import { type DataDirPlan, writeDataDir } from '../../../../src/etcdutl/offline/write-data-dir.ts';
 import { ConfState, type Entry, HardState, WalMetadata } from '../../../../src/pb/index.ts';
 import { bootstrapLog } from '../../../../src/raft/index.ts';
-import { OfflineError } from '../../../../src/server/offline/errors.ts';
-import { type DataDirPlan, writeDataDir } from '../../../../src/server/offline/write-data-dir.ts';
 import { openWal, SnapshotFiles, validSnapshots } from '../../../../src/wal/index.ts';
 import { MemoryFileSystem, PowerLossError } from '../../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const SEGMENT_BYTES = 4096;
 const CONTENT = utf8Bytes('the database');

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { descendantOf } from '../../../../src/server/backup/choose-series.ts';
-import { loadCatalog } from '../../../../src/server/backup/manifest.ts';
-import { laterHistories } from '../../../../src/server/restore/restore-plan.ts';
+import { laterHistories } from '../../../../src/etcdutl/restore/restore-plan.ts';
+import { descendantOf } from '../../../../src/features/backup/choose-series.ts';
+import { loadCatalog } from '../../../../src/features/backup/manifest.ts';
 import { memoryStore } from '../../../sim/memory-store.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { production, seriesOf, start, valueAt } from '../../../support/backup-fixtures.ts';

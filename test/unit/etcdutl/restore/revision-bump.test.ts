@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { catalogOf, markName, seriesName } from '../../../../src/server/backup/catalog.ts';
-import { descendantOf } from '../../../../src/server/backup/choose-series.ts';
-import type { Series } from '../../../../src/server/backup/manifest.ts';
-import { chooseBump } from '../../../../src/server/restore/revision-bump.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { chooseBump } from '../../../../src/etcdutl/restore/revision-bump.ts';
+import { catalogOf, markName, seriesName } from '../../../../src/features/backup/catalog.ts';
+import { descendantOf } from '../../../../src/features/backup/choose-series.ts';
+import type { Series } from '../../../../src/features/backup/manifest.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const BILLION = 1_000_000_000;
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
+import { differences, keysUnder } from '../../../../src/etcdutl/restore/differences.ts';
+import { WriteBack } from '../../../../src/etcdutl/restore/write-back.ts';
 import { KVService } from '../../../../src/pb/index.ts';
 import type { Session } from '../../../../src/server/client/session.ts';
-import { differences, keysUnder } from '../../../../src/server/restore/differences.ts';
-import { WriteBack } from '../../../../src/server/restore/write-back.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { contentOf } from '../../../support/restored.ts';
 import { written } from '../../../support/server/requests.ts';

@@ -2,22 +2,22 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { concatBytes, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
+import { timeOf } from '../../../../src/etcdutl/commands/restore-target.ts';
+import { BackupError } from '../../../../src/features/backup/backup-error.ts';
+import { descendantOf } from '../../../../src/features/backup/choose-series.ts';
+import { checkRecipients, parseIdentities } from '../../../../src/features/backup/encryption.ts';
+import { loadCatalog } from '../../../../src/features/backup/manifest.ts';
+import { RecentEntries } from '../../../../src/features/backup/recent-entries.ts';
+import { SNAPSHOTS_KEPT } from '../../../../src/features/backup/retention.ts';
+import { type BackupStore, gather } from '../../../../src/features/backup/store.ts';
+import { backupLocation } from '../../../../src/member/config/backup-url.ts';
+import { propose } from '../../../../src/member/runtime/tasks/async-calls.ts';
+import { appendChecksum } from '../../../../src/member/state-transfer/append-checksum.ts';
 import {
   AuthUserAddRequest,
   Entry,
   InternalAuthenticateRequest,
 } from '../../../../src/pb/index.ts';
-import { BackupError } from '../../../../src/server/backup/backup-error.ts';
-import { descendantOf } from '../../../../src/server/backup/choose-series.ts';
-import { checkRecipients, parseIdentities } from '../../../../src/server/backup/encryption.ts';
-import { loadCatalog } from '../../../../src/server/backup/manifest.ts';
-import { RecentEntries } from '../../../../src/server/backup/recent-entries.ts';
-import { SNAPSHOTS_KEPT } from '../../../../src/server/backup/retention.ts';
-import { type BackupStore, gather } from '../../../../src/server/backup/store.ts';
-import { timeOf } from '../../../../src/server/cli/etcdutl/restore-target.ts';
-import { backupLocation } from '../../../../src/server/config/backup-url.ts';
-import { propose } from '../../../../src/server/member/tasks/async-calls.ts';
-import { appendChecksum } from '../../../../src/server/snapshot/append-checksum.ts';
 import { memoryStore } from '../../../sim/memory-store.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { type Files } from '../../../support/backed-up-member.ts';

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { openSeries } from '../../../../src/server/backup/open-series.ts';
+import { openSeries } from '../../../../src/features/backup/open-series.ts';
 import { memoryStore } from '../../../sim/memory-store.ts';
 import { production } from '../../../support/backup-fixtures.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 it('BACKUP-I2: a remembered head continues the uptime, unless it has missed writes', async () => {
   const { files, member } = await production(3);

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
-import { BackupError } from '../../../../src/server/backup/backup-error.ts';
-import { SNAPSHOTS_KEPT } from '../../../../src/server/backup/retention.ts';
-import type { BackupStore } from '../../../../src/server/backup/store.ts';
+import { BackupError } from '../../../../src/features/backup/backup-error.ts';
+import { SNAPSHOTS_KEPT } from '../../../../src/features/backup/retention.ts';
+import type { BackupStore } from '../../../../src/features/backup/store.ts';
 import { memoryStore } from '../../../sim/memory-store.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import type { BackupSettings, Files } from '../../../support/backed-up-member.ts';

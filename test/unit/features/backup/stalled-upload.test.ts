@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { STALL_INTERVAL_MS } from '../../../../src/server/backup/stall-watch.ts';
-import type { Chunks } from '../../../../src/server/backup/store.ts';
+import { STALL_INTERVAL_MS } from '../../../../src/features/backup/stall-watch.ts';
+import type { Chunks } from '../../../../src/features/backup/store.ts';
 import { memoryStore } from '../../../sim/memory-store.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import type { Files } from '../../../support/backed-up-member.ts';

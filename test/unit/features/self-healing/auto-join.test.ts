@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { addLearner } from '../../../../src/server/self-healing/auto-join.ts';
+import { addLearner } from '../../../../src/features/self-healing/auto-join.ts';
 import { load } from '../../../support/config-sources.ts';
 
 const URL = 'http://10.0.0.4:2380';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
-import type { AskPeers } from '../../../../src/server/member/corruption/peer-hashes.ts';
 import {
   type HashVote,
   type HashVotePorts,
   holdHashVote,
-} from '../../../../src/server/self-healing/hash-vote.ts';
-import { ok } from '../../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../../support/mvcc/store-harness.ts';
+} from '../../../../src/features/self-healing/hash-vote.ts';
+import type { AskPeers } from '../../../../src/member/runtime/corruption/peer-hashes.ts';
+import { ok } from '../../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../../support/core/mvcc/store-harness.ts';
 import { clusterOf } from '../../../support/server/hash-comparison.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 

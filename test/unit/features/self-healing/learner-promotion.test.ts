@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { checkLearnerState } from '../../../../src/features/self-healing/learner-promotion.ts';
 import { RpcError } from '../../../../src/grpc/index.ts';
-import { reconfigure } from '../../../../src/server/member/tasks/async-calls.ts';
-import { checkLearnerState } from '../../../../src/server/self-healing/learner-promotion.ts';
+import { reconfigure } from '../../../../src/member/runtime/tasks/async-calls.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 

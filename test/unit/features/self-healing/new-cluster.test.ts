@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { isIdOf, NewCluster } from '../../../../src/server/self-healing/new-cluster.ts';
+import { isIdOf, NewCluster } from '../../../../src/features/self-healing/new-cluster.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 
 const initialMembers = ['c', 'a', 'b'].map((name) => ({

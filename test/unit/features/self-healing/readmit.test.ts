@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readmit } from '../../../../src/server/self-healing/readmit.ts';
+import { readmit } from '../../../../src/features/self-healing/readmit.ts';
 
 const URLS = 'http://10.0.0.3:2380';
 

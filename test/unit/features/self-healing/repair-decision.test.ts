@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { MemberReport } from '../../../../src/server/self-healing/member-report.ts';
+import type { MemberReport } from '../../../../src/features/self-healing/member-report.ts';
 import {
   type Ballot,
   countBallots,
   type OwnBallot,
-} from '../../../../src/server/self-healing/repair-decision.ts';
+} from '../../../../src/features/self-healing/repair-decision.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 
 const OWN: OwnBallot = {

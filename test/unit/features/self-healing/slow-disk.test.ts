@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { TaskPorts } from '../../../../src/server/member/task-ports.ts';
-import { SlowDisk } from '../../../../src/server/self-healing/slow-disk.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { SlowDisk } from '../../../../src/features/self-healing/slow-disk.ts';
+import type { TaskPorts } from '../../../../src/member/runtime/task-ports.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 describe('--slow-disk-threshold', () => {
   it('four slow samples in a row make a disk slow, and a leader that cannot go says why', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { SpaceReclaim } from '../../../../src/features/self-healing/space-reclaim.ts';
 import { noUsage, type VisitUsage } from '../../../../src/mvcc/usage/key-usage.ts';
-import { SpaceReclaim } from '../../../../src/server/self-healing/space-reclaim.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 /** A member under NOSPACE, whose usage walks end only in `finishWalk`. */
 function fullMember() {

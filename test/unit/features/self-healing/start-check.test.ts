@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
+import { checkStart } from '../../../../src/features/self-healing/start-check.ts';
 import { Entry } from '../../../../src/pb/index.ts';
-import { checkStart } from '../../../../src/server/self-healing/start-check.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 
 function start(own: string, history: string): Promise<boolean> {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import { ReplicatedTree, type WriteOutcome } from '../../../../src/features/v2/replicated-tree.ts';
+import type { Member } from '../../../../src/member/runtime/member.ts';
 import { DeleteRangeRequest, KVService, PutRequest } from '../../../../src/pb/index.ts';
-import type { Member } from '../../../../src/server/member/member.ts';
-import { ReplicatedTree, type WriteOutcome } from '../../../../src/server/v2/replicated-tree.ts';
 import { Replica, ROW_PREFIX, TreeError, type WriteRequest } from '../../../../src/v2/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { setting } from '../../../support/v2/requests.ts';

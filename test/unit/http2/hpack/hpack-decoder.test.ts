@@ -10,8 +10,8 @@ import {
   TABLE_BYTES_MAX,
 } from '../../../../src/http2/hpack/index.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
-import { decodeBlock, roomyDecoder } from '../../../support/http2/decode-block.ts';
-import { tapHeaderBlocks } from '../../../support/http2/header-tap.ts';
+import { decodeBlock, roomyDecoder } from '../../../support/core/http2/decode-block.ts';
+import { tapHeaderBlocks } from '../../../support/core/http2/header-tap.ts';
 
 /** Every byte that Node lets into a header value. */
 const VALUE_BYTES = Array.from({ length: 256 }, (_, byte) => byte).filter(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvariantError } from '../../../../src/base/assert.ts';
 import { encodeHeaderBlock, STATIC_TABLE } from '../../../../src/http2/hpack/index.ts';
-import { headersReadByNode } from '../../../support/http2/header-tap.ts';
+import { headersReadByNode } from '../../../support/core/http2/header-tap.ts';
 
 const REQUEST = [
   [':method', 'POST'],

@@ -6,7 +6,7 @@ import {
   type HpackDecoder,
   HpackError,
 } from '../../../../src/http2/hpack/index.ts';
-import { decodeBlock, roomyDecoder } from '../../../support/http2/decode-block.ts';
+import { decodeBlock, roomyDecoder } from '../../../support/core/http2/decode-block.ts';
 
 interface Example {
   readonly block: string;

@@ -22,7 +22,7 @@ import {
   WatchRequest,
   WatchResponse,
 } from '../../../../src/pb/index.ts';
-import { type SimUsers, usersMember } from '../../../support/auth/sim-users.ts';
+import { type SimUsers, usersMember } from '../../../support/core/auth/sim-users.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 
 const NOBODY = 'user name is empty';

@@ -39,7 +39,7 @@ import {
   WatchResponse,
 } from '../../../../src/pb/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { usersMember } from '../../../support/auth/sim-users.ts';
+import { usersMember } from '../../../support/core/auth/sim-users.ts';
 import type { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { answered, put, range } from '../../../support/server/requests.ts';
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { memberId } from '../../../../src/member/cluster/ids.ts';
 import {
   MemberAddRequest,
   MemberAddResponse,
@@ -14,7 +15,6 @@ import {
   MemberUpdateResponse,
   PutRequest,
 } from '../../../../src/pb/index.ts';
-import { memberId } from '../../../../src/server/cluster/ids.ts';
 import { FOUNDER, SimMember } from '../../../sim/sim-member.ts';
 import type { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { answered, written } from '../../../support/server/requests.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RpcError } from '../../../../src/grpc/index.ts';
+import { decoded } from '../../../../src/member/api/decoded-request.ts';
 import { HealthCheckRequest, RangeRequest } from '../../../../src/pb/index.ts';
-import { decoded } from '../../../../src/server/api/decoded-request.ts';
 
 /** Malformed RangeRequests in hex, and the suffix of etcd 3.6.14's error for each. */
 const MALFORMED = {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
+import { LOCAL_RESPONSES_MAX } from '../../../../src/member/api/local-watch.ts';
 import {
   CampaignResponse,
   LeaderKey,
@@ -13,7 +14,6 @@ import {
   ResignRequest,
   ResignResponse,
 } from '../../../../src/pb/index.ts';
-import { LOCAL_RESPONSES_MAX } from '../../../../src/server/api/local-watch.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import type { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import {

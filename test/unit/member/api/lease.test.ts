@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { KEEP_ALIVES_WAITING_MAX, SLICE_LEASES } from '../../../../src/member/api/lease.ts';
+import { LeaderConfirmation } from '../../../../src/member/runtime/leases/leader-confirmation.ts';
 import {
   LeaseGrantRequest,
   LeaseGrantResponse,
@@ -13,11 +15,9 @@ import {
   LeaseTimeToLiveResponse,
   PutResponse,
 } from '../../../../src/pb/index.ts';
-import { KEEP_ALIVES_WAITING_MAX, SLICE_LEASES } from '../../../../src/server/api/lease.ts';
-import { LeaderConfirmation } from '../../../../src/server/member/leases/leader-confirmation.ts';
 import { memberServices } from '../../../../src/server/peer/serve/peer-services.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { usersMember } from '../../../support/auth/sim-users.ts';
+import { usersMember } from '../../../support/core/auth/sim-users.ts';
 import type { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { onNewestStore } from '../../../../src/member/api/maintenance.ts';
 import {
   AlarmRequest,
   AlarmResponse,
@@ -13,10 +14,9 @@ import {
   StatusRequest,
   StatusResponse,
 } from '../../../../src/pb/index.ts';
-import { onNewestStore } from '../../../../src/server/api/maintenance.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { codeOf, ok } from '../../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../../support/mvcc/store-harness.ts';
+import { codeOf, ok } from '../../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../../support/core/mvcc/store-harness.ts';
 import type { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';
 

@@ -2,6 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import {
+  DELAYED_REJECTIONS_MAX,
+  TOKEN_BUCKETS_MAX,
+} from '../../../../src/member/api/rate-limit/rate-limiter.ts';
+import { unaryHandler } from '../../../../src/member/api/relayed/main-thread-methods.ts';
+import { readLimits } from '../../../../src/member/config/limits-file.ts';
+import {
   KVService,
   LeaseService,
   type MethodDescriptor,
@@ -10,12 +16,6 @@ import {
   SortTarget,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import {
-  DELAYED_REJECTIONS_MAX,
-  TOKEN_BUCKETS_MAX,
-} from '../../../../src/server/api/rate-limit/rate-limiter.ts';
-import { unaryHandler } from '../../../../src/server/api/relayed/main-thread-methods.ts';
-import { readLimits } from '../../../../src/server/config/limits-file.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { FakeBidiCall, FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { written } from '../../../support/server/requests.ts';

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import descriptors from 'protobufjs/ext/descriptor.js';
+import { reflectionService } from '../../../../src/member/api/reflection.ts';
 import {
   PROTO_FILES,
   SERVICES,
   ServerReflectionRequest,
   ServerReflectionResponse,
 } from '../../../../src/pb/index.ts';
-import { reflectionService } from '../../../../src/server/api/reflection.ts';
 import { FakeBidiCall } from '../../../support/server/fake-calls.ts';
 
 const PATHS = ['v1', 'v1alpha'].map(

@@ -3,13 +3,13 @@ import { describe, it } from 'node:test';
 import { InvariantError } from '../../../../src/base/assert.ts';
 import { BackendError } from '../../../../src/base/ports/backend.ts';
 import { RpcError } from '../../../../src/grpc/index.ts';
-import { MvccError } from '../../../../src/mvcc/index.ts';
 import {
   type MappedCode,
   mappedFailures,
   rpcFailure,
   unexpectedFailure,
-} from '../../../../src/server/api/rpc-errors.ts';
+} from '../../../../src/member/api/rpc-errors.ts';
+import { MvccError } from '../../../../src/mvcc/index.ts';
 
 /** The gRPC code and text of etcd 3.6 (`rpctypes/error.go`) for every internal error code. */
 const ETCD: Record<MappedCode, [string, string]> = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { METHODS } from '../../../../src/member/api/methods.ts';
 import { SERVICES } from '../../../../src/pb/index.ts';
-import { METHODS } from '../../../../src/server/api/methods.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 
 describe('service table', () => {

@@ -4,12 +4,12 @@ import { describe, it } from 'node:test';
 import { BackendError, Bucket, NAMED_BUCKETS } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
 import { BboltCheck, BboltFile, bytesSource } from '../../../../src/bbolt/index.ts';
+import { SNAPSHOT_CALLS_MAX, snapshotService } from '../../../../src/member/api/snapshot.ts';
+import { allRows } from '../../../../src/member/cluster/stored-membership.ts';
+import { SNAPSHOT_CHUNK_BYTES } from '../../../../src/member/state-transfer/state-snapshot.ts';
 import { SnapshotRequest, SnapshotResponse } from '../../../../src/pb/index.ts';
-import { SNAPSHOT_CALLS_MAX, snapshotService } from '../../../../src/server/api/snapshot.ts';
-import { allRows } from '../../../../src/server/cluster/stored-membership.ts';
-import { SNAPSHOT_CHUNK_BYTES } from '../../../../src/server/snapshot/state-snapshot.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { bucketOf, allRows as fileRows } from '../../../support/bbolt/bbolt-files.ts';
+import { bucketOf, allRows as fileRows } from '../../../support/core/bbolt/bbolt-files.ts';
 import { FakeBidiCall } from '../../../support/server/fake-calls.ts';
 import { written } from '../../../support/server/requests.ts';
 

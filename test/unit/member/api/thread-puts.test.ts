@@ -3,24 +3,24 @@ import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { type ServiceTable, SharedMessages } from '../../../../src/grpc/index.ts';
 import {
+  PUT_PATH,
+  RANGE_PATH,
+  unaryHandler,
+} from '../../../../src/member/api/relayed/main-thread-methods.ts';
+import { BUNDLE_PUTS_MAX } from '../../../../src/member/api/relayed/thread-puts.ts';
+import { readLimits } from '../../../../src/member/config/limits-file.ts';
+import {
   DeleteRangeRequest,
   DeleteRangeResponse,
   PutRequest,
   PutResponse,
   RangeRequest,
 } from '../../../../src/pb/index.ts';
-import {
-  PUT_PATH,
-  RANGE_PATH,
-  unaryHandler,
-} from '../../../../src/server/api/relayed/main-thread-methods.ts';
-import { BUNDLE_PUTS_MAX } from '../../../../src/server/api/relayed/thread-puts.ts';
-import { readLimits } from '../../../../src/server/config/limits-file.ts';
 import { ROW_PREFIX } from '../../../../src/v2/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { type SimThreadPorts, SimThreads } from '../../../sim/sim-threads.ts';
-import { usersMember } from '../../../support/auth/sim-users.ts';
-import { joinedRelay } from '../../../support/joined-relay.ts';
+import { usersMember } from '../../../support/core/auth/sim-users.ts';
+import { joinedRelay } from '../../../support/faults/joined-relay.ts';
 import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { simServices } from '../../../support/server/sim-services.ts';
 

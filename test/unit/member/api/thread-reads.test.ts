@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import type { ServiceTable } from '../../../../src/grpc/index.ts';
-import { AuthUserRevokeRoleRequest, RangeRequest } from '../../../../src/pb/index.ts';
 import {
   RANGE_PATH,
   unaryHandler,
-} from '../../../../src/server/api/relayed/main-thread-methods.ts';
+} from '../../../../src/member/api/relayed/main-thread-methods.ts';
 import {
   CACHED_CALLERS_MAX,
   PermissionCache,
-} from '../../../../src/server/api/relayed/permission-cache.ts';
-import type { ServiceOptions } from '../../../../src/server/api/service-table.ts';
-import { NO_LOGINS, type SignedTokens } from '../../../../src/server/authn/signed-tokens.ts';
+} from '../../../../src/member/api/relayed/permission-cache.ts';
+import type { ServiceOptions } from '../../../../src/member/api/service-table.ts';
+import { NO_LOGINS, type SignedTokens } from '../../../../src/member/authn/signed-tokens.ts';
+import { AuthUserRevokeRoleRequest, RangeRequest } from '../../../../src/pb/index.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { SimThreads } from '../../../sim/sim-threads.ts';
-import { usersMember } from '../../../support/auth/sim-users.ts';
+import { usersMember } from '../../../support/core/auth/sim-users.ts';
 import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import { written } from '../../../support/server/requests.ts';
 import { simServices } from '../../../support/server/sim-services.ts';

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NOBODY } from '../../../../src/auth/index.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { Callers } from '../../../../src/member/api/callers.ts';
 import {
   CompactionRequest,
   CompactionResponse,
@@ -11,7 +12,6 @@ import {
   WatchRequest,
   WatchResponse,
 } from '../../../../src/pb/index.ts';
-import { Callers } from '../../../../src/server/api/callers.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import type { FakeBidiCall } from '../../../support/server/fake-calls.ts';
 import { answered, written } from '../../../support/server/requests.ts';

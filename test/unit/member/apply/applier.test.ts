@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import type { Outcome } from '../../../../src/member/apply/requests.ts';
 import {
   AlarmAction,
   AlarmType,
@@ -11,7 +12,6 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import type { Outcome } from '../../../../src/server/apply/requests.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 
 /** Starts a member, with helpers that propose requests directly, bypassing the API's checks. */

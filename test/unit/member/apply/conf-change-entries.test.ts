@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
+import { Applier, type ApplierPorts } from '../../../../src/member/apply/applier.ts';
+import { Cluster } from '../../../../src/member/cluster/cluster.ts';
 import {
   ConfChange,
   ConfChangeType,
@@ -10,9 +12,7 @@ import {
   Entry,
   EntryType,
 } from '../../../../src/pb/index.ts';
-import { Applier, type ApplierPorts } from '../../../../src/server/apply/applier.ts';
-import { Cluster } from '../../../../src/server/cluster/cluster.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const { ConfChangeAddNode, ConfChangeRemoveNode } = ConfChangeType;
 

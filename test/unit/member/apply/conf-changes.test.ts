@@ -2,18 +2,18 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import {
+  type AppliedConfChange,
+  applyConfChange,
+  memberChangeOf,
+} from '../../../../src/member/apply/conf-changes.ts';
+import { Cluster } from '../../../../src/member/cluster/cluster.ts';
+import {
   ConfChange,
   ConfChangeTransition,
   ConfChangeType,
   ConfChangeV2,
   ConfState,
 } from '../../../../src/pb/index.ts';
-import {
-  type AppliedConfChange,
-  applyConfChange,
-  memberChangeOf,
-} from '../../../../src/server/apply/conf-changes.ts';
-import { Cluster } from '../../../../src/server/cluster/cluster.ts';
 
 const { ConfChangeAddNode, ConfChangeAddLearnerNode, ConfChangeRemoveNode, ConfChangeUpdateNode } =
   ConfChangeType;

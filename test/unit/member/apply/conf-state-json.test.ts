@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { latin1 } from '../../../../src/base/bytes.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { confStateJson, parseConfState } from '../../../../src/member/apply/conf-state-json.ts';
 import { ConfState } from '../../../../src/pb/index.ts';
-import { confStateJson, parseConfState } from '../../../../src/server/apply/conf-state-json.ts';
 
 describe('confState row', () => {
   const CASES: [string, Partial<ConfState>][] = [

@@ -5,6 +5,14 @@ import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { runSteps } from '../../../../src/base/steps.ts';
 import { Lessor } from '../../../../src/lease/index.ts';
 import {
+  alarmRejection,
+  applyRequest,
+  bypassesNoSpace,
+} from '../../../../src/member/apply/dispatch.ts';
+import type { ReplicatedState } from '../../../../src/member/apply/replicated-state.ts';
+import type { AnyRequest } from '../../../../src/member/apply/requests.ts';
+import { Alarms } from '../../../../src/member/cluster/alarms.ts';
+import {
   AlarmRequest,
   AlarmType,
   CompactionRequest,
@@ -17,16 +25,8 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import {
-  alarmRejection,
-  applyRequest,
-  bypassesNoSpace,
-} from '../../../../src/server/apply/dispatch.ts';
-import type { ReplicatedState } from '../../../../src/server/apply/replicated-state.ts';
-import type { AnyRequest } from '../../../../src/server/apply/requests.ts';
-import { Alarms } from '../../../../src/server/cluster/alarms.ts';
-import { FakeBucket } from '../../../support/fake-bucket.ts';
-import { keyOfSlot } from '../../../support/lease/key-slots.ts';
+import { keyOfSlot } from '../../../support/core/lease/key-slots.ts';
+import { FakeBucket } from '../../../support/fakes/fake-bucket.ts';
 
 const put = RequestOp.create({ requestPut: PutRequest.create({}) });
 const range = RequestOp.create({ requestRange: RangeRequest.create({}) });

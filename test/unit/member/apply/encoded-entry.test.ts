@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { encodeEntryData } from '../../../../src/member/apply/entry-data.ts';
 import { InternalRaftRequest, PutRequest, RequestHeader } from '../../../../src/pb/index.ts';
-import { encodeEntryData } from '../../../../src/server/apply/entry-data.ts';
 
 const HEADER = RequestHeader.create({ ID: 2n ** 63n, username: 'u', authRevision: 3 });
 

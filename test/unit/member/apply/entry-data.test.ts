@@ -2,6 +2,11 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NOBODY } from '../../../../src/auth/index.ts';
 import {
+  decodeEntry,
+  decodeRequest,
+  encodeEntryData,
+} from '../../../../src/member/apply/entry-data.ts';
+import {
   InternalRaftRequest,
   MESSAGE_DEPTH_MAX,
   PutRequest,
@@ -11,11 +16,6 @@ import {
   TxnRequest,
   V2Request,
 } from '../../../../src/pb/index.ts';
-import {
-  decodeEntry,
-  decodeRequest,
-  encodeEntryData,
-} from '../../../../src/server/apply/entry-data.ts';
 
 /** Entries from a WAL of etcd 3.5.30. */
 const ETCD_ATTRIBUTES =

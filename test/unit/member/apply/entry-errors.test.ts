@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { decodeEntryWith } from '../../../../src/member/apply/entry-errors.ts';
 import { Entry, EntryType } from '../../../../src/pb/index.ts';
 import { confChangeOf } from '../../../../src/raft/index.ts';
-import { decodeEntryWith } from '../../../../src/server/apply/entry-errors.ts';
 
 describe('entry decoding errors', () => {
   it('a malformed conf change -> APPLY_UNREADABLE_ENTRY with the index', () => {

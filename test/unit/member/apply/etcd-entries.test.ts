@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
+import { decodeEntry } from '../../../../src/member/apply/entry-data.ts';
+import { predictReads } from '../../../../src/member/apply/predict-reads.ts';
+import { allRows } from '../../../../src/member/cluster/stored-membership.ts';
+import { entryTexts } from '../../../../src/member/runtime/node/slow-applies.ts';
 import { Writer } from '../../../../src/pb/index.ts';
-import { decodeEntry } from '../../../../src/server/apply/entry-data.ts';
-import { predictReads } from '../../../../src/server/apply/predict-reads.ts';
-import { allRows } from '../../../../src/server/cluster/stored-membership.ts';
-import { entryTexts } from '../../../../src/server/member/node/slow-applies.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 
 /** Fields of InternalRaftRequest. */

@@ -5,6 +5,7 @@ import { latin1 } from '../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { Lessor } from '../../../../src/lease/index.ts';
+import { type KeyRequest, keyDenial } from '../../../../src/member/apply/key-permissions.ts';
 import {
   AlarmRequest,
   AuthUserAddRequest,
@@ -17,10 +18,9 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import { type KeyRequest, keyDenial } from '../../../../src/server/apply/key-permissions.ts';
-import { FakeAuthBuckets } from '../../../support/auth/fake-auth-buckets.ts';
-import { FakeBucket } from '../../../support/fake-bucket.ts';
-import { attach, keyOfSlot, slotOf } from '../../../support/lease/key-slots.ts';
+import { FakeAuthBuckets } from '../../../support/core/auth/fake-auth-buckets.ts';
+import { attach, keyOfSlot, slotOf } from '../../../support/core/lease/key-slots.ts';
+import { FakeBucket } from '../../../support/fakes/fake-bucket.ts';
 
 const key = utf8Bytes;
 const { READ, WRITE, READWRITE } = PermissionType;

@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { AnyRequest } from '../../../../src/member/apply/requests.ts';
+import { spaceCost } from '../../../../src/member/apply/space-cost.ts';
 import {
   DeleteRangeRequest,
   LeaseGrantRequest,
@@ -8,8 +10,6 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../../src/pb/index.ts';
-import type { AnyRequest } from '../../../../src/server/apply/requests.ts';
-import { spaceCost } from '../../../../src/server/apply/space-cost.ts';
 
 const put = (keyBytes: number, valueBytes: number): PutRequest =>
   PutRequest.create({ key: new Uint8Array(keyBytes), value: new Uint8Array(valueBytes) });

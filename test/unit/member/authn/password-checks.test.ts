@@ -5,8 +5,8 @@ import fc from 'fast-check';
 import {
   KNOWN_PASSWORDS_MAX,
   PasswordChecks,
-} from '../../../../src/server/authn/password-checks.ts';
-import { PASSWORDS_WAITING_MAX } from '../../../../src/server/authn/passwords.ts';
+} from '../../../../src/member/authn/password-checks.ts';
+import { PASSWORDS_WAITING_MAX } from '../../../../src/member/authn/passwords.ts';
 
 /** PasswordChecks with a fake bcrypt: a run takes one turn, and a hash is the password itself. */
 function setUp(concurrency = 1) {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { PASSWORD_BYTES_MAX } from '../../../../src/server/authn/passwords.ts';
-import { readRootPassword } from '../../../../src/server/authn/root-password.ts';
+import { PASSWORD_BYTES_MAX } from '../../../../src/member/authn/passwords.ts';
+import { readRootPassword } from '../../../../src/member/authn/root-password.ts';
 
 const read = (content: string | Buffer) =>
   readRootPassword('/pw', () => Promise.resolve(Buffer.from(content)));

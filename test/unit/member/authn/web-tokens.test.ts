@@ -8,10 +8,10 @@ import {
   openSignedTokens,
   TOKENS_SEEN_MAX,
   WebTokens,
-} from '../../../../src/server/authn/web-tokens.ts';
-import type { WebTokenOptions } from '../../../../src/server/config/token-options.ts';
-import { type KeyFiles, TokenKeys } from '../../../support/auth/token-keys.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+} from '../../../../src/member/authn/web-tokens.ts';
+import type { WebTokenOptions } from '../../../../src/member/config/token-options.ts';
+import { type KeyFiles, TokenKeys } from '../../../support/core/auth/token-keys.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const keys = new TokenKeys();
 const RSA = keys.rsa();

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import {
   checkServerVersion,
   checkStorageVersion,
-} from '../../../../src/server/cluster/check-version.ts';
+} from '../../../../src/member/cluster/check-version.ts';
 
 describe('check version', () => {
   it('MEMBERSHIP-I10: rejects a newer cluster or storage version, and too old a cluster', () => {

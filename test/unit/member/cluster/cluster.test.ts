@@ -3,10 +3,10 @@ import { describe, it } from 'node:test';
 import { latin1 } from '../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import type { BucketWriter } from '../../../../src/base/ports/bucket-writer.ts';
+import { Alarms } from '../../../../src/member/cluster/alarms.ts';
+import { Cluster } from '../../../../src/member/cluster/cluster.ts';
+import type { ClusterMember } from '../../../../src/member/cluster/member.ts';
 import { AlarmType } from '../../../../src/pb/index.ts';
-import { Alarms } from '../../../../src/server/cluster/alarms.ts';
-import { Cluster } from '../../../../src/server/cluster/cluster.ts';
-import type { ClusterMember } from '../../../../src/server/cluster/member.ts';
 import { MemoryBackend, MemoryBackendDisk } from '../../../sim/memory-backend.ts';
 
 const IDS = { cluster: 1n, local: 10n };

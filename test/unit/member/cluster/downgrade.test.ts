@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { downgradeJson, parseDowngrade } from '../../../../src/server/cluster/downgrade.ts';
+import { downgradeJson, parseDowngrade } from '../../../../src/member/cluster/downgrade.ts';
 
 describe('downgrade row', () => {
   /** Rows as etcd 3.6.14 writes them. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { clusterId, memberId } from '../../../../src/member/cluster/ids.ts';
+import { hexId } from '../../../../src/member/cluster/member.ts';
 import { WalMetadata } from '../../../../src/pb/index.ts';
-import { clusterId, memberId } from '../../../../src/server/cluster/ids.ts';
-import { hexId } from '../../../../src/server/cluster/member.ts';
 
 /** The WAL metadata of etcd 3.5.30, started with default flags. */
 const ETCD_METADATA = Buffer.from('08cdd2918bd2b881cf8e0110b298eaf1948386fccd01', 'hex');

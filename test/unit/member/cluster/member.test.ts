@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Text } from '../../../../src/base/utf8.ts';
-import { ConfChange } from '../../../../src/pb/index.ts';
 import {
   type ClusterMember,
   goJson,
   memberJson,
   parseMember,
-} from '../../../../src/server/cluster/member.ts';
+} from '../../../../src/member/cluster/member.ts';
+import { ConfChange } from '../../../../src/pb/index.ts';
 
 /** The first raft entry of an etcd 3.5.30 member: the conf change that adds the member itself. */
 const ETCD_CONF_CHANGE = Buffer.from(

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ClusterMember } from '../../../../src/server/cluster/member.ts';
+import type { ClusterMember } from '../../../../src/member/cluster/member.ts';
 import {
   checkMayAdd,
   checkMayPromote,
   checkMayRemove,
   type QuorumView,
   replacementBlocker,
-} from '../../../../src/server/cluster/quorum-rules.ts';
+} from '../../../../src/member/cluster/quorum-rules.ts';
 
 const NOW_MS = 100_000;
 const VOTER = { isLearner: false };

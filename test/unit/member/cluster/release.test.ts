@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { ETCD_VERSION, PRODUCT_VERSION } from '../../../../src/server/cluster/release.ts';
+import { ETCD_VERSION, PRODUCT_VERSION } from '../../../../src/member/cluster/release.ts';
 import { buildText } from '../../../../src/server/platform/build-facts.ts';
 
 describe('version', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { v2StoreJson } from '../../../../src/server/cluster/v2-store-json.ts';
+import { v2StoreJson } from '../../../../src/member/cluster/v2-store-json.ts';
 
 const MEMBER = {
   id: 0x8e9e_05c5_2164_694dn,

@@ -6,7 +6,7 @@ import {
   isSameMinor,
   nextClusterVersion,
   parseVersion,
-} from '../../../../src/server/cluster/versions.ts';
+} from '../../../../src/member/cluster/versions.ts';
 
 describe('versions', () => {
   it('versions are parsed and compared by major and minor', () => {

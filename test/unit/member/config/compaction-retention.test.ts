@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { autoCompactionRetention } from '../../../../src/server/config/compaction-retention.ts';
+import { autoCompactionRetention } from '../../../../src/member/config/compaction-retention.ts';
 
 const HOUR_MS = 3_600_000;
 

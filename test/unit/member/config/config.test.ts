@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { urlTexts } from '../../../../src/server/config/member-url.ts';
-import { MEMORY_PLAN_DEFAULT } from '../../../../src/server/config/memory-plan.ts';
+import { urlTexts } from '../../../../src/member/config/member-url.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../../src/member/config/memory-plan.ts';
 import { load, loadYaml } from '../../../support/config-sources.ts';
 
 const CLIENT_URL = { scheme: 'http', host: 'localhost', port: 2379, text: 'http://localhost:2379' };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { V3DiscoveryConfig } from '../../../../src/server/config/discovery-config.ts';
+import type { V3DiscoveryConfig } from '../../../../src/member/config/discovery-config.ts';
 import { load, loadYaml } from '../../../support/config-sources.ts';
 
 const GIVEN = ['--discovery-token=t', '--discovery-endpoints=b:1,a:1'];

@@ -6,7 +6,7 @@ import {
   gateEnabled,
   parseFeatureGates,
   unimplementedGates,
-} from '../../../../src/server/config/feature-gates.ts';
+} from '../../../../src/member/config/feature-gates.ts';
 
 describe('feature-gates', () => {
   it('by default, only the beta gates are enabled', () => {

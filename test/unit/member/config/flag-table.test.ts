@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Flag } from '../../../../src/server/config/flag.ts';
+import type { Flag } from '../../../../src/member/config/flag.ts';
 import {
   FLAG_GROUPS,
   FLAG_NAMES,
   FLAGS,
   KNOWN_FLAGS,
-} from '../../../../src/server/config/flag-table.ts';
+} from '../../../../src/member/config/flag-table.ts';
 
 /** Every name that etcd 3.6.14 defines, with the default that it prints for it. */
 const ETCD_FLAGS: Readonly<Record<string, string>> = {

@@ -1,7 +1,7 @@
 /** Environment files, scripts and YAML files written for etcd 3.3 still work. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Notice } from '../../../../src/server/config/notice.ts';
+import type { Notice } from '../../../../src/member/config/notice.ts';
 import { load, loadYaml } from '../../../support/config-sources.ts';
 
 const warningsOf = (notices: readonly Notice[]): string[] =>

@@ -5,7 +5,7 @@ import {
   readBoolean,
   readDuration,
   readInteger,
-} from '../../../../src/server/config/go-values.ts';
+} from '../../../../src/member/config/go-values.ts';
 
 describe('go-values: booleans', () => {
   for (const text of ['1', 't', 'T', 'true', 'TRUE', 'True']) {

@@ -3,10 +3,10 @@ import { describe, it } from 'node:test';
 import {
   discoveredCluster,
   initialClusterOf,
-} from '../../../../src/server/config/initial-cluster.ts';
-import { urlTexts } from '../../../../src/server/config/member-url.ts';
+} from '../../../../src/member/config/initial-cluster.ts';
+import { urlTexts } from '../../../../src/member/config/member-url.ts';
 import { load } from '../../../support/config-sources.ts';
-import { FakeNames, type KnownNames } from '../../../support/fake-names.ts';
+import { FakeNames, type KnownNames } from '../../../support/fakes/fake-names.ts';
 
 async function clusterOf(known: KnownNames, ...argv: string[]) {
   const { config } = await load({ argv });

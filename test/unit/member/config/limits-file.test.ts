@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
-import { LIMIT_RULES_MAX, readLimits } from '../../../../src/server/config/limits-file.ts';
+import { LIMIT_RULES_MAX, readLimits } from '../../../../src/member/config/limits-file.ts';
 
 const read = (text: string) => readLimits(utf8Bytes(text));
 /** A file of one rule, with `line` as its third line. */

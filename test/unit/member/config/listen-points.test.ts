@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { listenPoints } from '../../../../src/server/config/listen-points.ts';
-import { parseUrlList } from '../../../../src/server/config/member-url.ts';
+import { listenPoints } from '../../../../src/member/config/listen-points.ts';
+import { parseUrlList } from '../../../../src/member/config/member-url.ts';
 
 function pointsOf(urls: string, httpUrls = ''): string[] {
   const http = httpUrls === '' ? [] : parseUrlList(httpUrls);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { FLAGS } from '../../../../src/server/config/flag-table.ts';
-import { logRotation } from '../../../../src/server/config/log-rotation.ts';
+import { FLAGS } from '../../../../src/member/config/flag-table.ts';
+import { logRotation } from '../../../../src/member/config/log-rotation.ts';
 
 const MEGABYTE = 1024 * 1024;
 const DEFAULTS = {

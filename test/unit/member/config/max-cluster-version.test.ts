@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { peerServerVersion } from '../../../../src/server/cluster/versions.ts';
-import { loadConfig } from '../../../../src/server/config/load-config.ts';
+import { peerServerVersion } from '../../../../src/member/cluster/versions.ts';
+import { loadConfig } from '../../../../src/member/config/load-config.ts';
 
 async function load(file: string, flags: string[] = [], environment = {}) {
   const argv = ['--config-file=etcd.yaml', ...flags];

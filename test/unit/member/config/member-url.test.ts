@@ -6,7 +6,7 @@ import {
   parseMemberUrl,
   parseUrlList,
   urlTexts,
-} from '../../../../src/server/config/member-url.ts';
+} from '../../../../src/member/config/member-url.ts';
 
 describe('member-url: parsing', () => {
   const good: readonly (readonly [string, object])[] = [

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readByteSize } from '../../../../src/server/config/byte-size.ts';
-import { cgroupCpus } from '../../../../src/server/config/cgroup-limits.ts';
-import { currentShares } from '../../../../src/server/config/memory-plan.ts';
+import { readByteSize } from '../../../../src/member/config/byte-size.ts';
+import { cgroupCpus } from '../../../../src/member/config/cgroup-limits.ts';
+import { currentShares } from '../../../../src/member/config/memory-plan.ts';
 import { type GivenSources, load, loadYaml } from '../../../support/config-sources.ts';
 
 const MIB = 2 ** 20;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { nearestName } from '../../../../src/server/config/nearest-name.ts';
+import { nearestName } from '../../../../src/member/config/nearest-name.ts';
 
 const NAMES = ['name', 'data-dir', 'wal-dir', 'version', 'key-file'];
 

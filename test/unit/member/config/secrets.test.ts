@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { withoutPasswords } from '../../../../src/server/config/secrets.ts';
+import { withoutPasswords } from '../../../../src/member/config/secrets.ts';
 import { load, loadYaml } from '../../../support/config-sources.ts';
 
 const SECRET = 'correct-horse';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readArguments } from '../../../../src/server/config/arguments.ts';
-import { settle } from '../../../../src/server/config/settings.ts';
+import { settle } from '../../../../src/member/config/settings.ts';
+import { readArguments } from '../../../../src/member/config/sources/arguments.ts';
 
 function settled(...argv: string[]) {
   return settle(readArguments(argv).assignments);

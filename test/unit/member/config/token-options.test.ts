@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { tokenOptions } from '../../../../src/server/config/token-options.ts';
+import { tokenOptions } from '../../../../src/member/config/token-options.ts';
 
 describe('token options', () => {
   it('parses the simple and the empty token type', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Flag } from '../../../../src/server/config/flag.ts';
-import { FLAG_NAMES, FLAGS, type FlagName } from '../../../../src/server/config/flag-table.ts';
+import type { Flag } from '../../../../src/member/config/flag.ts';
+import { FLAG_NAMES, FLAGS, type FlagName } from '../../../../src/member/config/flag-table.ts';
 import { load } from '../../../support/config-sources.ts';
 
 /** A valid non-default value for the flag `name`. */

@@ -1,17 +1,20 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { clusterId, memberId } from '../../../../src/server/cluster/ids.ts';
-import type { ClusterMember } from '../../../../src/server/cluster/member.ts';
-import type { MemberVersions } from '../../../../src/server/cluster/versions.ts';
-import { DiscoveryError } from '../../../../src/server/discovery/errors.ts';
-import type { Registration } from '../../../../src/server/storage/bootstrap-plan.ts';
+import { clusterId, memberId } from '../../../../src/member/cluster/ids.ts';
+import type { ClusterMember } from '../../../../src/member/cluster/member.ts';
+import type { MemberVersions } from '../../../../src/member/cluster/versions.ts';
+import type { Registration } from '../../../../src/member/data-dir/bootstrap-plan.ts';
 import {
   type BootstrapPlan,
   planBootstrap,
-} from '../../../../src/server/storage/bootstrap-plan.ts';
-import type { FoundCluster, RemoteCluster } from '../../../../src/server/storage/remote-cluster.ts';
+} from '../../../../src/member/data-dir/bootstrap-plan.ts';
+import type {
+  FoundCluster,
+  RemoteCluster,
+} from '../../../../src/member/data-dir/remote-cluster.ts';
+import { DiscoveryError } from '../../../../src/server/discovery/errors.ts';
 import { load } from '../../../support/config-sources.ts';
-import { FakeNames } from '../../../support/fake-names.ts';
+import { FakeNames } from '../../../support/fakes/fake-names.ts';
 
 const [A, B, C] = ['http://10.0.0.1:2380', 'http://10.0.0.2:2380', 'http://10.0.0.3:2380'];
 const CLUSTER = `a=${A},b=${B},c=${C}`;

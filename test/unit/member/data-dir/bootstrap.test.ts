@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Text } from '../../../../src/base/utf8.ts';
+import type { ClusterMember } from '../../../../src/member/cluster/member.ts';
+import { bootstrap } from '../../../../src/member/data-dir/bootstrap.ts';
+import { forceNewCluster } from '../../../../src/member/data-dir/force-new-cluster.ts';
 import {
   ConfChange,
   MemberAddRequest,
   MemberAddResponse,
   MemberRemoveRequest,
 } from '../../../../src/pb/index.ts';
-import type { ClusterMember } from '../../../../src/server/cluster/member.ts';
-import { bootstrap } from '../../../../src/server/storage/bootstrap.ts';
-import { forceNewCluster } from '../../../../src/server/storage/force-new-cluster.ts';
 import type { BeginLog } from '../../../sim/member-process.ts';
 import { FOUNDER, SimMember } from '../../../sim/sim-member.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';

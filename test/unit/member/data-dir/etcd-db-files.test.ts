@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { EtcdDbFiles } from '../../../../src/server/storage/etcd-db-files.ts';
+import { EtcdDbFiles } from '../../../../src/member/data-dir/etcd-db-files.ts';
 import { MemoryFileSystem, PowerLossError } from '../../../sim/memory-file-system.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const SNAP = '/data/member/snap';
 const IMAGE = '000000000000000a.snap.db';

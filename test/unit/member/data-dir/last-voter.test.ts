@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { withLastRemovalCommitted } from '../../../../src/member/data-dir/last-voter.ts';
 import {
   ConfChange,
   ConfChangeType,
@@ -7,7 +8,6 @@ import {
   Entry,
   EntryType,
 } from '../../../../src/pb/index.ts';
-import { withLastRemovalCommitted } from '../../../../src/server/storage/last-voter.ts';
 
 const [SELF, OTHER, THIRD] = [1n, 2n, 3n];
 const { ConfChangeRemoveNode: REMOVE, ConfChangeAddNode: ADD } = ConfChangeType;

@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
+import { memberJson, promoteJson } from '../../../../src/member/cluster/member.ts';
+import { v2StoreJson } from '../../../../src/member/cluster/v2-store-json.ts';
+import { MembershipReplay } from '../../../../src/member/data-dir/membership-replay.ts';
 import {
   ConfChange,
   ConfChangeType,
@@ -13,9 +16,6 @@ import {
   SnapshotMetadata,
   V2Request,
 } from '../../../../src/pb/index.ts';
-import { memberJson, promoteJson } from '../../../../src/server/cluster/member.ts';
-import { v2StoreJson } from '../../../../src/server/cluster/v2-store-json.ts';
-import { MembershipReplay } from '../../../../src/server/storage/membership-replay.ts';
 
 const {
   ConfChangeAddNode: ADD,

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type ClusterMember, memberJson } from '../../../../src/server/cluster/member.ts';
-import type { MembershipReplay } from '../../../../src/server/storage/membership-replay.ts';
-import { logPromotions } from '../../../../src/server/storage/promotions.ts';
-import { open, streamed } from '../../../support/bbolt/bbolt-files.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { type ClusterMember, memberJson } from '../../../../src/member/cluster/member.ts';
+import type { MembershipReplay } from '../../../../src/member/data-dir/membership-replay.ts';
+import { logPromotions } from '../../../../src/member/data-dir/promotions.ts';
+import { open, streamed } from '../../../support/core/bbolt/bbolt-files.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const replay = { cluster: { id: 0xcn, localId: 1n } } as unknown as MembershipReplay;
 

@@ -3,10 +3,10 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { FileError } from '../../../../src/base/ports/file-system.ts';
-import { DataVolumes } from '../../../../src/server/platform/data-volumes.ts';
-import { NodeFileSystem } from '../../../../src/server/platform/node-file-system.ts';
-import { quarantineState } from '../../../../src/server/platform/quarantine.ts';
-import { quarantine, rehearseQuarantine } from '../../../../src/server/storage/quarantine.ts';
+import { quarantine, rehearseQuarantine } from '../../../../src/member/data-dir/quarantine.ts';
+import { DataVolumes } from '../../../../src/server/platform/files/data-volumes.ts';
+import { NodeFileSystem } from '../../../../src/server/platform/files/node-file-system.ts';
+import { quarantineState } from '../../../../src/server/platform/files/quarantine.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
 
 /** A file system in which some paths cannot be renamed, as mount points cannot. */

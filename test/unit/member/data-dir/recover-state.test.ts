@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { concatBytes } from '../../../../src/base/bytes.ts';
+import { ServerError } from '../../../../src/member/cluster/server-error.ts';
+import { ReceivedSnapshots } from '../../../../src/member/state-transfer/received-snapshots.ts';
 import { HashKVRequest, HashKVResponse } from '../../../../src/pb/index.ts';
-import { ServerError } from '../../../../src/server/cluster/server-error.ts';
-import { ReceivedSnapshots } from '../../../../src/server/snapshot/received-snapshots.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 import type { SimDisks } from '../../../sim/sim-disks.ts';
 import { SimMember } from '../../../sim/sim-member.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BackendError } from '../../../../src/base/ports/backend.ts';
-import { adviseOnMixedFiles } from '../../../../src/server/storage/start-advice.ts';
-import { StateAheadError } from '../../../../src/server/storage/wal-checks.ts';
+import { adviseOnMixedFiles } from '../../../../src/member/data-dir/start-advice.ts';
+import { StateAheadError } from '../../../../src/member/data-dir/wal-checks.ts';
 import { WalError } from '../../../../src/wal/index.ts';
 
 function adviceOn(error: Error, walDir?: string): string {

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { latin1 } from '../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { runSteps } from '../../../../src/base/steps.ts';
-import { allRows } from '../../../../src/server/cluster/stored-membership.ts';
+import { allRows } from '../../../../src/member/cluster/stored-membership.ts';
 import { takenOver } from '../../../support/server/etcd-left.ts';
 import { diskOf, goldenDisks, LEFT_BY_ETCD } from '../../../support/server/left-by-etcd.ts';
 

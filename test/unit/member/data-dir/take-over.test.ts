@@ -3,15 +3,15 @@ import { describe, it } from 'node:test';
 import { latin1 } from '../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { type OpenedStorage, openStorage } from '../../../../src/member/data-dir/open-storage.ts';
 import { EntryType, Snapshot } from '../../../../src/pb/index.ts';
-import { type OpenedStorage, openStorage } from '../../../../src/server/storage/open-storage.ts';
 import { createWal, encodeBatch, openWal, SnapshotFiles } from '../../../../src/wal/index.ts';
 import { WalWriter } from '../../../../src/wal/wal-writer.ts';
 import { SimDisks } from '../../../sim/sim-disks.ts';
 import { FOUNDER, SimMember } from '../../../sim/sim-member.ts';
-import type { Content } from '../../../support/bbolt/bbolt-files.ts';
-import { streamed } from '../../../support/bbolt/bbolt-files.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import type { Content } from '../../../support/core/bbolt/bbolt-files.ts';
+import { streamed } from '../../../support/core/bbolt/bbolt-files.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import {
   asOf34,
   DATABASE,

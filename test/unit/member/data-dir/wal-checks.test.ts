@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ServerError } from '../../../../src/member/cluster/server-error.ts';
+import { withRestoreAdvice } from '../../../../src/member/data-dir/start-advice.ts';
+import { checkHistory } from '../../../../src/member/data-dir/wal-checks.ts';
 import { Entry } from '../../../../src/pb/index.ts';
-import { ServerError } from '../../../../src/server/cluster/server-error.ts';
-import { withRestoreAdvice } from '../../../../src/server/storage/start-advice.ts';
-import { checkHistory } from '../../../../src/server/storage/wal-checks.ts';
 
 describe("WAL checks: the backend's last entry", () => {
   const entries = [4, 5, 6].map((index) => Entry.create({ index, term: 2 }));

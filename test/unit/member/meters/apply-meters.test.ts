@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { NOBODY } from '../../../../src/auth/index.ts';
+import type { LoggedRequest } from '../../../../src/member/apply/requests.ts';
+import { ApplyMeters, RangeMeters } from '../../../../src/member/meters/apply-meters.ts';
 import { MvccError } from '../../../../src/mvcc/index.ts';
 import { PutResponse } from '../../../../src/pb/index.ts';
-import type { LoggedRequest } from '../../../../src/server/apply/requests.ts';
-import { ApplyMeters, RangeMeters } from '../../../../src/server/meters/apply-meters.ts';
 
 const ignored = (): void => undefined;
 /** An entry of that kind; its content does not matter here. */

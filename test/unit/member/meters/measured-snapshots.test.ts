@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Message } from '../../../../src/pb/index.ts';
 import {
   measuredExchange,
   measuredSyncs,
-} from '../../../../src/server/meters/measured-snapshots.ts';
-import { MemberMeters } from '../../../../src/server/meters/member-meters.ts';
+} from '../../../../src/member/meters/measured-snapshots.ts';
+import { MemberMeters } from '../../../../src/member/meters/member-meters.ts';
+import { Message } from '../../../../src/pb/index.ts';
 
 const MESSAGE = Message.create({});
 

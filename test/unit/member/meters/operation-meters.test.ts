@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { OperationMeters } from '../../../../src/server/meters/operation-meters.ts';
+import { OperationMeters } from '../../../../src/member/meters/operation-meters.ts';
 
 describe('OperationMeters', () => {
   it('counts in-flight operations, times successes, and rethrows failures', async () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { RequestMeters } from '../../../../src/server/meters/request-meters.ts';
+import { RequestMeters } from '../../../../src/member/meters/request-meters.ts';
 import { readDurations } from '../../../../src/server/request-log/read-durations.ts';
 import { endedCall } from '../../../support/server/ended-call.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Histogram } from '../../../../src/base/histogram.ts';
-import { WatchMeters } from '../../../../src/server/meters/watch-meters.ts';
+import { WatchMeters } from '../../../../src/member/meters/watch-meters.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 
 const countAndSum = ({ count, sum }: Histogram): number[] => [count, Number(sum.toFixed(6))];

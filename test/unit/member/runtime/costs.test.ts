@@ -5,9 +5,9 @@
 import assert from 'node:assert/strict';
 import { it, type TestContext } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import { propose } from '../../../../src/member/runtime/tasks/async-calls.ts';
 import { WriteBuffer } from '../../../../src/mvcc/index.ts';
 import { MemberAddRequest, MemberRemoveRequest, PutRequest } from '../../../../src/pb/index.ts';
-import { propose } from '../../../../src/server/member/tasks/async-calls.ts';
 import { messageTypeName } from '../../../../src/server/peer/peer.ts';
 import { Appender } from '../../../../src/wal/appender.ts';
 import { call } from '../../../sim/planned/episodes.ts';

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { COMPARE_INTERVAL_MS } from '../../../../src/server/member/divergence/divergence-check.ts';
+import { COMPARE_INTERVAL_MS } from '../../../../src/member/runtime/divergence/divergence-check.ts';
 import { start } from '../../../support/server/sick-member.ts';
 
 it('DIVERGE-I7: idle members that report the same summary send no request for it', async (t) => {

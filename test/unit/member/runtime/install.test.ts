@@ -3,6 +3,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { Callers } from '../../../../src/member/api/callers.ts';
+import { rangeStreamMethod } from '../../../../src/member/api/range-stream.ts';
 import { MvccError } from '../../../../src/mvcc/index.ts';
 import {
   AlarmRequest,
@@ -20,9 +22,8 @@ import {
   WatchCreateRequest,
   WatchRequest,
 } from '../../../../src/pb/index.ts';
-import { Callers } from '../../../../src/server/api/callers.ts';
-import { rangeStreamMethod } from '../../../../src/server/api/range-stream.ts';
-import { mvccSeries } from '../../../../src/server/metrics/mvcc-series.ts';
+import { mvccSeries } from '../../../../src/server/metrics-page/mvcc-series.ts';
+import { FakeSink } from '../../../support/core/watch/fake-sink.ts';
 import { FakeBidiCall, type FakeUnaryCall } from '../../../support/server/fake-calls.ts';
 import {
   assertEqual,
@@ -34,7 +35,6 @@ import {
 import { MemberPair } from '../../../support/server/member-pair.ts';
 import { merged, takeChunks } from '../../../support/server/range-streams.ts';
 import { SERVICE_OPTIONS } from '../../../support/server/sim-services.ts';
-import { FakeSink } from '../../../support/watch/fake-sink.ts';
 
 const SNAP = '/data/member/snap';
 const KV = '/data/member/kv';

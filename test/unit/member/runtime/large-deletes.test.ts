@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import type { Member } from '../../../../src/member/runtime/member.ts';
 import {
   DeleteRangeRequest,
   Message,
@@ -10,11 +11,10 @@ import {
   WatchCreateRequest,
   WatchRequest,
 } from '../../../../src/pb/index.ts';
-import type { Member } from '../../../../src/server/member/member.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
+import { FakeSink } from '../../../support/core/watch/fake-sink.ts';
 import { assertEqual, writeMany, writeTxn } from '../../../support/server/installs.ts';
 import { MemberPair } from '../../../support/server/member-pair.ts';
-import { FakeSink } from '../../../support/watch/fake-sink.ts';
 
 const KEYS = Array.from({ length: 3500 }, (_, at) => `big/${String(at).padStart(4, '0')}`);
 const SPAN = { key: utf8Bytes('big/'), rangeEnd: utf8Bytes('big0') };

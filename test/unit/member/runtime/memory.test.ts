@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BackendError } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../../src/member/config/memory-plan.ts';
 import {
   CompareTarget,
   KeyValue,
@@ -10,9 +11,8 @@ import {
   TxnRequest,
   TxnResponse,
 } from '../../../../src/pb/index.ts';
-import { MEMORY_PLAN_DEFAULT } from '../../../../src/server/config/memory-plan.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { compareOf, putOp, txnOf } from '../../../support/mvcc/requests.ts';
+import { compareOf, putOp, txnOf } from '../../../support/core/mvcc/requests.ts';
 import { assertEqual, writeMany } from '../../../support/server/installs.ts';
 import { MemberPair } from '../../../support/server/member-pair.ts';
 import { answered, put, written } from '../../../support/server/requests.ts';

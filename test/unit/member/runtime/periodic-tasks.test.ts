@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvariantError } from '../../../../src/base/assert.ts';
-import { PeriodicTasks } from '../../../../src/server/member/periodic-tasks.ts';
+import { PeriodicTasks } from '../../../../src/member/runtime/periodic-tasks.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../sim/sim-scheduler.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 function setUp() {
   const scheduler = new SimScheduler(new SeededRandom(1));

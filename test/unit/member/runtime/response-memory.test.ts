@@ -7,8 +7,8 @@ import {
   POLL_MS,
   ResponseMemory,
   WRITE_WAIT_MS_MAX,
-} from '../../../../src/server/member/response-memory.ts';
-import { FakeSpoolFile } from '../../../support/fake-spool.ts';
+} from '../../../../src/member/runtime/response-memory.ts';
+import { FakeSpoolFile } from '../../../support/fakes/fake-spool.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 
 /** Full buffers of 100 bytes. A response that passes is added to them. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { advanceElectionTicks } from '../../../../src/server/member/timers.ts';
+import { advanceElectionTicks } from '../../../../src/member/runtime/timers.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../sim/sim-scheduler.ts';
 

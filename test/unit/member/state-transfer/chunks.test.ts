@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { inChunks } from '../../../../src/server/snapshot/chunks.ts';
+import { inChunks } from '../../../../src/member/state-transfer/chunks.ts';
 
 async function* batches(sizes: readonly (readonly number[])[]): AsyncGenerator<Uint8Array[]> {
   let next = 0;

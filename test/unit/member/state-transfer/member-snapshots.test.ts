@@ -3,13 +3,13 @@ import { describe, it } from 'node:test';
 import { concatBytes } from '../../../../src/base/bytes.ts';
 import { type BackendBatch, Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
+import { v2StoreJson } from '../../../../src/member/cluster/v2-store-json.ts';
+import { MemberSnapshotExchange } from '../../../../src/member/state-transfer/member-snapshots.ts';
+import { ReceivedSnapshots } from '../../../../src/member/state-transfer/received-snapshots.ts';
+import { SnapshotError } from '../../../../src/member/state-transfer/snapshot-error.ts';
+import { stageSnapshot } from '../../../../src/member/state-transfer/stage-snapshot.ts';
 import { MetaKey } from '../../../../src/mvcc/index.ts';
 import { Message, MessageType, Snapshot, SnapshotMetadata } from '../../../../src/pb/index.ts';
-import { v2StoreJson } from '../../../../src/server/cluster/v2-store-json.ts';
-import { MemberSnapshotExchange } from '../../../../src/server/snapshot/member-snapshots.ts';
-import { ReceivedSnapshots } from '../../../../src/server/snapshot/received-snapshots.ts';
-import { SnapshotError } from '../../../../src/server/snapshot/snapshot-error.ts';
-import { stageSnapshot } from '../../../../src/server/snapshot/stage-snapshot.ts';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
 import { SimDisks } from '../../../sim/sim-disks.ts';
 import {

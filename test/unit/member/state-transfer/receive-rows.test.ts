@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { FileError } from '../../../../src/base/ports/file-system.ts';
-import { Message, MessageType, Snapshot } from '../../../../src/pb/index.ts';
-import { MemberSnapshotExchange } from '../../../../src/server/snapshot/member-snapshots.ts';
-import { ReceivedSnapshots } from '../../../../src/server/snapshot/received-snapshots.ts';
+import { MemberSnapshotExchange } from '../../../../src/member/state-transfer/member-snapshots.ts';
+import { ReceivedSnapshots } from '../../../../src/member/state-transfer/received-snapshots.ts';
 import {
   RowStreamDecoder,
   STREAM_ROW_BYTES_MAX,
-} from '../../../../src/server/snapshot/row-stream.ts';
-import { stageSnapshot } from '../../../../src/server/snapshot/stage-snapshot.ts';
+} from '../../../../src/member/state-transfer/row-stream.ts';
+import { stageSnapshot } from '../../../../src/member/state-transfer/stage-snapshot.ts';
+import { Message, MessageType, Snapshot } from '../../../../src/pb/index.ts';
 import { SimDisks } from '../../../sim/sim-disks.ts';
 import {
   type FilledState,

@@ -5,11 +5,11 @@ import { join } from 'node:path';
 import { before, describe, it } from 'node:test';
 import { FileError } from '../../../../src/base/ports/file-system.ts';
 import { BboltError } from '../../../../src/bbolt/index.ts';
-import { growingFiles } from '../../../../src/server/platform/growing-file.ts';
-import { NodeFileSystem } from '../../../../src/server/platform/node-file-system.ts';
-import { receiveSnapshot } from '../../../../src/server/snapshot/receive-snapshot.ts';
-import { ReceivedSnapshots } from '../../../../src/server/snapshot/received-snapshots.ts';
-import { SnapshotError } from '../../../../src/server/snapshot/snapshot-error.ts';
+import { receiveSnapshot } from '../../../../src/member/state-transfer/receive-snapshot.ts';
+import { ReceivedSnapshots } from '../../../../src/member/state-transfer/received-snapshots.ts';
+import { SnapshotError } from '../../../../src/member/state-transfer/snapshot-error.ts';
+import { growingFiles } from '../../../../src/server/platform/files/growing-file.ts';
+import { NodeFileSystem } from '../../../../src/server/platform/files/node-file-system.ts';
 import { MemoryFileSystem, PowerLossError } from '../../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 import {

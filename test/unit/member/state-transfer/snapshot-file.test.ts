@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { BboltError } from '../../../../src/bbolt/index.ts';
-import { SnapshotError } from '../../../../src/server/snapshot/snapshot-error.ts';
-import { openSnapshot, withFilePath } from '../../../../src/server/snapshot/snapshot-file.ts';
+import { SnapshotError } from '../../../../src/member/state-transfer/snapshot-error.ts';
+import { openSnapshot, withFilePath } from '../../../../src/member/state-transfer/snapshot-file.ts';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
 
 describe('openSnapshot errors', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { membershipIn } from '../../../../src/server/snapshot/snapshot-membership.ts';
-import { open, streamed } from '../../../support/bbolt/bbolt-files.ts';
+import { membershipIn } from '../../../../src/member/state-transfer/snapshot-membership.ts';
+import { open, streamed } from '../../../support/core/bbolt/bbolt-files.ts';
 
 it('membershipIn reads a bucket that is larger than one cursor batch', () => {
   const name = 'x'.repeat(600_000);

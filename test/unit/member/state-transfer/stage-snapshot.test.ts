@@ -2,15 +2,15 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { BackendError, Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
-import { loadMeta } from '../../../../src/mvcc/index.ts';
-import { memberJson } from '../../../../src/server/cluster/member.ts';
-import { storedMembership } from '../../../../src/server/cluster/stored-membership.ts';
-import { receiveSnapshot } from '../../../../src/server/snapshot/receive-snapshot.ts';
-import { ReceivedSnapshots } from '../../../../src/server/snapshot/received-snapshots.ts';
+import { memberJson } from '../../../../src/member/cluster/member.ts';
+import { storedMembership } from '../../../../src/member/cluster/stored-membership.ts';
+import { receiveSnapshot } from '../../../../src/member/state-transfer/receive-snapshot.ts';
+import { ReceivedSnapshots } from '../../../../src/member/state-transfer/received-snapshots.ts';
 import {
   type StagedSnapshot,
   stageSnapshot,
-} from '../../../../src/server/snapshot/stage-snapshot.ts';
+} from '../../../../src/member/state-transfer/stage-snapshot.ts';
+import { loadMeta } from '../../../../src/mvcc/index.ts';
 import { MemoryBackend } from '../../../sim/memory-backend.ts';
 import { MemoryFileSystem, PowerLossError } from '../../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';

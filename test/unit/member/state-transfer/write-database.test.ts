@@ -4,14 +4,14 @@ import { setImmediate } from 'node:timers/promises';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
 import { Bucket, NAMED_BUCKETS } from '../../../../src/base/ports/backend.ts';
 import { BboltFile } from '../../../../src/bbolt/index.ts';
-import { fileSource } from '../../../../src/server/offline/database-source.ts';
-import type { OfflineError } from '../../../../src/server/offline/errors.ts';
-import { backendSource } from '../../../../src/server/snapshot/backend-source.ts';
+import { fileSource } from '../../../../src/etcdutl/offline/database-source.ts';
+import type { OfflineError } from '../../../../src/etcdutl/offline/errors.ts';
+import { backendSource } from '../../../../src/member/state-transfer/backend-source.ts';
 import {
   type BucketEdit,
   type DatabaseEdits,
   writeDatabase,
-} from '../../../../src/server/snapshot/write-database.ts';
+} from '../../../../src/member/state-transfer/write-database.ts';
 import { MemoryBackend, MemoryBackendDisk } from '../../../sim/memory-backend.ts';
 import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
 import {
@@ -19,8 +19,8 @@ import {
   contentOf,
   open,
   writtenInPlace,
-} from '../../../support/bbolt/bbolt-files.ts';
-import { golden } from '../../../support/bbolt/golden.ts';
+} from '../../../support/core/bbolt/bbolt-files.ts';
+import { golden } from '../../../support/core/bbolt/golden.ts';
 
 const rows = (content: Readonly<Record<string, string>>) =>
   Object.entries(content).map(([key, value]) => ({

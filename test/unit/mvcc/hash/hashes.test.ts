@@ -8,8 +8,8 @@ import {
   type StoreHash,
 } from '../../../../src/mvcc/hash/hashes.ts';
 import { SCAN_ROWS } from '../../../../src/mvcc/hash/row-scan.ts';
-import { deleteOp, ok, putOp, txnOf } from '../../../support/mvcc/requests.ts';
-import { StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
+import { deleteOp, ok, putOp, txnOf } from '../../../support/core/mvcc/requests.ts';
+import { StoreHarness, turn } from '../../../support/core/mvcc/store-harness.ts';
 
 /** `hash/compactRevision/revision`, or the code of an error. */
 function shown(outcome: OrMvccError<StoreHash>): string {

@@ -6,8 +6,8 @@ import type { OrMvccError } from '../../../../src/mvcc/errors.ts';
 import { MvccError } from '../../../../src/mvcc/errors.ts';
 import type { RevisionHash } from '../../../../src/mvcc/hash/hashes.ts';
 import { hashRows } from '../../../../src/mvcc/hash/rows-hash.ts';
-import { deleteOp, ok, putOp, txnOf } from '../../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../../support/mvcc/store-harness.ts';
+import { deleteOp, ok, putOp, txnOf } from '../../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../../support/core/mvcc/store-harness.ts';
 
 function shown(outcome: OrMvccError<RevisionHash>): string {
   if (outcome instanceof MvccError) return outcome.code;

@@ -4,7 +4,7 @@ import { u64BeBytes } from '../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { SCAN_ROWS } from '../../../../src/mvcc/hash/row-scan.ts';
-import { StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
+import { StoreHarness, turn } from '../../../support/core/mvcc/store-harness.ts';
 
 /** All rows of an etcd 3.6.14 member after one put. It reported the hash {@link GOLDEN}. */
 const ROWS: readonly (readonly [Bucket, string, string | Uint8Array])[] = [

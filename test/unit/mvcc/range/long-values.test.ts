@@ -5,8 +5,8 @@ import { SORTED_BYTES_MAX } from '../../../../src/mvcc/range/range-scan.ts';
 import { RowPages } from '../../../../src/mvcc/range/row-pages.ts';
 import { SLICE_BYTES_MAX } from '../../../../src/mvcc/slice-size.ts';
 import { RequestOp, SortOrder, SortTarget } from '../../../../src/pb/index.ts';
-import { b, ok, putOp, rangeOf, rowsOf, txnOf } from '../../../support/mvcc/requests.ts';
-import { StoreHarness, VALUE_BYTES_TINY } from '../../../support/mvcc/store-harness.ts';
+import { b, ok, putOp, rangeOf, rowsOf, txnOf } from '../../../support/core/mvcc/requests.ts';
+import { StoreHarness, VALUE_BYTES_TINY } from '../../../support/core/mvcc/store-harness.ts';
 
 const LONG_BYTES = 300_000;
 /** In the order of their writes. In key order, 200 short values precede 40 long ones. */

@@ -6,7 +6,7 @@ import {
   RangeBudget,
   type RangeTicket,
 } from '../../../../src/mvcc/range/range-budget.ts';
-import { turn } from '../../../support/mvcc/store-harness.ts';
+import { turn } from '../../../support/core/mvcc/store-harness.ts';
 
 function enter(budget: RangeBudget): RangeTicket {
   return defined(budget.enter(), 'there is a place');

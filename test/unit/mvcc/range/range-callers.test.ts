@@ -12,8 +12,12 @@ import {
   rangeOf,
   rangeOp,
   txnOf,
-} from '../../../support/mvcc/requests.ts';
-import { type HarnessOptions, StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
+} from '../../../support/core/mvcc/requests.ts';
+import {
+  type HarnessOptions,
+  StoreHarness,
+  turn,
+} from '../../../support/core/mvcc/store-harness.ts';
 
 const KEYS = PAGE_ROWS_MAX + 100;
 const ALL = rangeOf('k', 'l');

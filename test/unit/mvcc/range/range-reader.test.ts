@@ -10,13 +10,13 @@ import {
 import { SLICE_BYTES_MAX } from '../../../../src/mvcc/slice-size.ts';
 import { SLICE_KEYS_MAX } from '../../../../src/mvcc/store-ports.ts';
 import { KeyValue, type RangeRequest, SortOrder, SortTarget } from '../../../../src/pb/index.ts';
-import { b, codeOf, ok, rangeOf, rowsOf } from '../../../support/mvcc/requests.ts';
+import { b, codeOf, ok, rangeOf, rowsOf } from '../../../support/core/mvcc/requests.ts';
 import {
   type HarnessOptions,
   StoreHarness,
   turn,
   VALUE_BYTES_TINY,
-} from '../../../support/mvcc/store-harness.ts';
+} from '../../../support/core/mvcc/store-harness.ts';
 
 const VALUE = 'v'.repeat(100);
 

@@ -3,8 +3,8 @@ import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { hasOverlappingWrites } from '../../../../src/mvcc/txn/txn-overlap.ts';
 import type { RequestOp } from '../../../../src/pb/index.ts';
-import { overlapsPairwise } from '../../../support/mvcc/overlap-model.ts';
-import { deleteOp, putOp, rangeOp, txnOp } from '../../../support/mvcc/requests.ts';
+import { overlapsPairwise } from '../../../support/core/mvcc/overlap-model.ts';
+import { deleteOp, putOp, rangeOp, txnOp } from '../../../support/core/mvcc/requests.ts';
 
 const SEED = Number(process.env['SEED'] ?? 20_260_101);
 

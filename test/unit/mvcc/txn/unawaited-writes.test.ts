@@ -12,8 +12,8 @@ import {
   rowsOf,
   txnOf,
   txnOp,
-} from '../../../support/mvcc/requests.ts';
-import { StoreHarness } from '../../../support/mvcc/store-harness.ts';
+} from '../../../support/core/mvcc/requests.ts';
+import { StoreHarness } from '../../../support/core/mvcc/store-harness.ts';
 
 const LONG = 'v'.repeat(500);
 

@@ -12,7 +12,7 @@ import {
 } from '../../../../src/mvcc/usage/key-usage.ts';
 import { KeyValue } from '../../../../src/pb/index.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
-import { StoreHarness, turn, VALUE_BYTES_TINY } from '../../../support/mvcc/store-harness.ts';
+import { StoreHarness, turn, VALUE_BYTES_TINY } from '../../../support/core/mvcc/store-harness.ts';
 
 async function walked({ store }: StoreHarness) {
   const found = new Map<string, Usage>();

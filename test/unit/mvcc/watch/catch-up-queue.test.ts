@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PASS_REVISIONS } from '../../../../src/mvcc/watch/catch-up-queue.ts';
-import { WatchBench } from '../../../support/watch/watch-bench.ts';
+import { WatchBench } from '../../../support/core/watch/watch-bench.ts';
 
 const REVISIONS = 10 * PASS_REVISIONS;
 const WATCHERS = 400;

@@ -10,7 +10,7 @@ import {
   RESPONSE_REVISIONS_MAX,
 } from '../../../../src/mvcc/watch/pass-events.ts';
 import { FilterType } from '../../../../src/pb/index.ts';
-import { WatchBench } from '../../../support/watch/watch-bench.ts';
+import { WatchBench } from '../../../support/core/watch/watch-bench.ts';
 
 const ALL = { key: '', rangeEnd: '\0' };
 

@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { COALESCED_BYTES_MAX } from '../../../../src/mvcc/watch/coalesced-events.ts';
-import { type CreateText, createRequest, WatchBench } from '../../../support/watch/watch-bench.ts';
+import {
+  type CreateText,
+  createRequest,
+  WatchBench,
+} from '../../../support/core/watch/watch-bench.ts';
 
 function watching(bench: WatchBench, create: CreateText = {}, capacity?: number) {
   const client = bench.client(capacity);

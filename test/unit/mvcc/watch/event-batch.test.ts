@@ -7,7 +7,7 @@ import { WatchEvent } from '../../../../src/mvcc/watch/watch-event.ts';
 import { Watcher } from '../../../../src/mvcc/watch/watcher.ts';
 import type { WatcherOptions } from '../../../../src/mvcc/watch/watcher-spec.ts';
 import { KeyValue, type ResponseHeader } from '../../../../src/pb/index.ts';
-import { responseText } from '../../../support/watch/fake-sink.ts';
+import { responseText } from '../../../support/core/watch/fake-sink.ts';
 
 const key = fromLatin1('k');
 

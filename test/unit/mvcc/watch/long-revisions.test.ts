@@ -7,9 +7,9 @@ import { SMALL_PASS_BYTES_MAX } from '../../../../src/mvcc/watch/catch-up.ts';
 import { JOINED_BYTES_MAX } from '../../../../src/mvcc/watch/encoded-events.ts';
 import { STEP_EVENTS_MAX } from '../../../../src/mvcc/watch/event-batches.ts';
 import { FilterType, KeyValue, PutRequest, RequestOp } from '../../../../src/pb/index.ts';
-import { fakeSpools, readMessage } from '../../../support/fake-spool.ts';
-import { StoreHarness, turn } from '../../../support/mvcc/store-harness.ts';
-import { WatchBench } from '../../../support/watch/watch-bench.ts';
+import { StoreHarness, turn } from '../../../support/core/mvcc/store-harness.ts';
+import { WatchBench } from '../../../support/core/watch/watch-bench.ts';
+import { fakeSpools, readMessage } from '../../../support/fakes/fake-spool.ts';
 
 const ALL = { key: 'k', rangeEnd: 'l' };
 const keysOf = (length: number): string[] => Array.from({ length }, (_, at) => `k${at}`);

@@ -5,8 +5,8 @@ import {
   BacklogMemory,
   ResponseBacklog,
 } from '../../../../src/mvcc/watch/response-backlog.ts';
-import type { ResponseText } from '../../../support/watch/fake-sink.ts';
-import { type Client, WatchBench } from '../../../support/watch/watch-bench.ts';
+import type { ResponseText } from '../../../support/core/watch/fake-sink.ts';
+import { type Client, WatchBench } from '../../../support/core/watch/watch-bench.ts';
 
 function benchWith(backlogBytesMax: number): WatchBench {
   const bench = new WatchBench();

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { WatchBench } from '../../../support/watch/watch-bench.ts';
+import { WatchBench } from '../../../support/core/watch/watch-bench.ts';
 
 describe('watch hub: counts', () => {
   it('counts streams, watchers, slow watchers and events sent', async () => {

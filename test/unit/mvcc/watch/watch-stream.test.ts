@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvariantError } from '../../../../src/base/assert.ts';
 import { FilterType, WatchRequest, WatchResponse } from '../../../../src/pb/index.ts';
-import { WatchBench } from '../../../support/watch/watch-bench.ts';
+import { WatchBench } from '../../../support/core/watch/watch-bench.ts';
 
 const COMPACTED = 'etcdserver: mvcc: required revision has been compacted';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { Watcher, WatcherState } from '../../../../src/mvcc/watch/watcher.ts';
-import { type Client, WatchBench } from '../../../support/watch/watch-bench.ts';
+import { type Client, WatchBench } from '../../../support/core/watch/watch-bench.ts';
 
 /** A synced watcher has two cases, depending on whether its start revision is in the future. A lagging watcher is queued on a full stream. */
 type Situation = Exclude<WatcherState, 'synced'> | 'live' | 'future' | 'lagging';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { parseFlags } from '../../../../src/server/cli/cobra/flag-values.ts';
-import { START_FLAGS } from '../../../../src/server/cli/grpc-proxy/flags.ts';
-import { readProxyConfig } from '../../../../src/server/cli/grpc-proxy/read-config.ts';
-import { MEMORY_PLAN_DEFAULT, planMemory } from '../../../../src/server/config/memory-plan.ts';
-import type { ProxyConfig } from '../../../../src/server/proxy/proxy-config.ts';
+import { parseFlags } from '../../../../src/cli/cobra/flag-values.ts';
+import { MEMORY_PLAN_DEFAULT, planMemory } from '../../../../src/member/config/memory-plan.ts';
+import { START_FLAGS } from '../../../../src/proxy/commands/grpc-proxy/flags.ts';
+import { readProxyConfig } from '../../../../src/proxy/commands/grpc-proxy/read-config.ts';
+import type { ProxyConfig } from '../../../../src/proxy/grpc/proxy-config.ts';
 import { runCommand } from '../../../support/run-command.ts';
 
 function configOf(...flags: readonly string[]): ProxyConfig {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { findEndpoints } from '../../../../src/server/proxy/cluster-link.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { findEndpoints } from '../../../../src/proxy/grpc/cluster-link.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const endpoints = ['configured:2379'];
 

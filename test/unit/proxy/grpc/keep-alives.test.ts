@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { KEEP_ALIVES_WAITING_MAX } from '../../../../src/member/api/lease.ts';
 import {
   LeaseKeepAliveRequest,
   LeaseKeepAliveResponse,
   LeaseService,
   ResponseHeader,
 } from '../../../../src/pb/index.ts';
-import { KEEP_ALIVES_WAITING_MAX } from '../../../../src/server/api/lease.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 import type { FakeBidiCall } from '../../../support/server/fake-calls.ts';
 

@@ -8,7 +8,7 @@ import {
   RequestOp,
   type TxnRequest,
 } from '../../../../src/pb/index.ts';
-import { CACHED_MS_MAX } from '../../../../src/server/proxy/range-cache.ts';
+import { CACHED_MS_MAX } from '../../../../src/proxy/grpc/range-cache.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 import { written } from '../../../support/server/requests.ts';
 

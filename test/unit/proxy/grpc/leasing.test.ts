@@ -9,8 +9,8 @@ import {
   PutRequest,
   RequestOp,
 } from '../../../../src/pb/index.ts';
-import { CLAIM_TTL_S } from '../../../../src/server/proxy/leasing/claims.ts';
-import { CLAIMS_MAX } from '../../../../src/server/proxy/leasing/owned-keys.ts';
+import { CLAIM_TTL_S } from '../../../../src/proxy/grpc/leasing/claims.ts';
+import { CLAIMS_MAX } from '../../../../src/proxy/grpc/leasing/owned-keys.ts';
 import { MemberUpstream } from '../../../support/proxy/member-upstream.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 

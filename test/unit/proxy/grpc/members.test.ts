@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { latin1 } from '../../../../src/base/bytes.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
 import { ClusterService, KeyValue, KVService } from '../../../../src/pb/index.ts';
-import type { Proxy } from '../../../../src/server/proxy/proxy.ts';
+import type { Proxy } from '../../../../src/proxy/grpc/proxy.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 
 const resolver = { prefix: 'proxies', ttlS: 5 };

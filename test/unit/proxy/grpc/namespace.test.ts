@@ -14,7 +14,7 @@ import {
   LockService,
   RequestOp,
 } from '../../../../src/pb/index.ts';
-import { KeySpace } from '../../../../src/server/proxy/key-space.ts';
+import { KeySpace } from '../../../../src/proxy/grpc/key-space.ts';
 import { ProxyBench } from '../../../support/proxy/proxy-bench.ts';
 import { written } from '../../../support/server/requests.ts';
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { KVService, RangeRequest, RangeResponse } from '../../../../src/pb/index.ts';
-import { Ordered } from '../../../../src/server/proxy/ordered.ts';
-import { ask, type Upstream } from '../../../../src/server/proxy/upstream.ts';
+import { Ordered } from '../../../../src/proxy/grpc/ordered.ts';
+import { ask, type Upstream } from '../../../../src/proxy/grpc/upstream.ts';
 
 /** Fake members at `revisions`, used round robin. A linearizable read returns the highest. */
 function members(...revisions: readonly number[]): Upstream & { readonly reads: string[] } {

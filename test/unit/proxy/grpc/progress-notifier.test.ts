@@ -6,7 +6,7 @@ import {
   type WatchCreateRequest,
   WatchResponse,
 } from '../../../../src/pb/index.ts';
-import { EVENT_HOLD } from '../../../../src/server/proxy/progress-notifier.ts';
+import { EVENT_HOLD } from '../../../../src/proxy/grpc/progress-notifier.ts';
 import type { RemoteStream } from '../../../support/proxy/member-upstream.ts';
 import { ProxyBench, WATCH, type WatchClient } from '../../../support/proxy/proxy-bench.ts';
 import { written } from '../../../support/server/requests.ts';

@@ -4,7 +4,7 @@ import {
   CACHED_BYTES_MAX,
   CACHED_RANGES_MAX,
   RangeCache,
-} from '../../../../src/server/proxy/range-cache.ts';
+} from '../../../../src/proxy/grpc/range-cache.ts';
 
 const clock = { monotonicMs: () => 0 };
 const some = Uint8Array.of(1);

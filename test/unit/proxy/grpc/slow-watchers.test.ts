@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BACKLOG_RESPONSES_MAX } from '../../../../src/mvcc/watch/response-backlog.ts';
-import { FEED_BYTES_MAX } from '../../../../src/server/proxy/feed-buffer.ts';
+import { FEED_BYTES_MAX } from '../../../../src/proxy/grpc/feed-buffer.ts';
 import { ProxyBench, WATCH, type WatchClient } from '../../../support/proxy/proxy-bench.ts';
 import { written } from '../../../support/server/requests.ts';
 

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import type { RpcFailure } from '../../../../src/grpc/index.ts';
-import { failureOf } from '../../../../src/server/api/rpc-errors.ts';
-import { DENIED_HOLD_MS_MAX, HOLD_MS_MAX } from '../../../../src/server/proxy/watch-stream.ts';
+import { failureOf } from '../../../../src/member/api/rpc-errors.ts';
+import { DENIED_HOLD_MS_MAX, HOLD_MS_MAX } from '../../../../src/proxy/grpc/watch-stream.ts';
 import {
   HISTORY_STREAMS_MAX,
   LIVE_STREAMS_MAX,
   TOKEN_CLIENTS_MAX,
-} from '../../../../src/server/proxy/watch-streams.ts';
+} from '../../../../src/proxy/grpc/watch-streams.ts';
 import { type PlayedCall, PlayedCluster } from '../../../support/proxy/played-cluster.ts';
 
 const NO_LEADER = failureOf('SERVER_NO_LEADER');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { RESPONSE_BYTES_MAX } from '../../../../src/mvcc/index.ts';
 import { Event, KeyValue, WatchResponse } from '../../../../src/pb/index.ts';
-import { boundedResponses, wholeRevisions } from '../../../../src/server/proxy/watch-update.ts';
+import { boundedResponses, wholeRevisions } from '../../../../src/proxy/grpc/watch-update.ts';
 
 /** A response at revision 99. Each event has a revision, and a size in tenths of the limit. */
 function response(events: [revision: number, tenths: number][], fragment = false): WatchResponse {

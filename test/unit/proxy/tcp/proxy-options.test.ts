@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import {
-  type TcpProxyConfig,
-  tcpProxyOptions,
-} from '../../../../../src/server/proxy/tcp/proxy-options.ts';
-import { FakeNames, type KnownNames } from '../../../../support/fake-names.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { type TcpProxyConfig, tcpProxyOptions } from '../../../../src/proxy/tcp/proxy-options.ts';
+import { FakeNames, type KnownNames } from '../../../support/fakes/fake-names.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const CONFIG: TcpProxyConfig = {
   listenAddress: '127.0.0.1:23790',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type Target, Targets } from '../../../../../src/server/proxy/tcp/targets.ts';
-import { SeededRandom } from '../../../../sim/seeded-random.ts';
+import { type Target, Targets } from '../../../../src/proxy/tcp/targets.ts';
+import { SeededRandom } from '../../../sim/seeded-random.ts';
 
 const target = (host: string, priority = 0, weight = 0): Target => ({
   host,

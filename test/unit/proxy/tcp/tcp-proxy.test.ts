@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { describe, it } from 'node:test';
-import { realRandom, realScheduler } from '../../../../../src/server/platform/real-ports.ts';
-import { TcpProxy } from '../../../../../src/server/proxy/tcp/tcp-proxy.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
-import { until } from '../../../../support/until.ts';
+import { TcpProxy } from '../../../../src/proxy/tcp/tcp-proxy.ts';
+import { realRandom, realScheduler } from '../../../../src/server/platform/real-ports.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
+import { until } from '../../../support/until.ts';
 
 interface Setup {
   /** Ports, by ascending priority. */

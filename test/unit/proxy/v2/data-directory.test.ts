@@ -1,14 +1,14 @@
 /** Tests the v2 proxy's data directory: role detection, the cluster file and the initial peers. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { DiscoveryConfig } from '../../../../../src/server/config/discovery-config.ts';
-import { ClusterFile } from '../../../../../src/server/proxy/http/cluster-file.ts';
-import { firstPeers } from '../../../../../src/server/proxy/http/first-peers.ts';
-import { previousRole } from '../../../../../src/server/proxy/http/role.ts';
-import { MemoryFileSystem } from '../../../../sim/memory-file-system.ts';
-import { load } from '../../../../support/config-sources.ts';
-import { FakeNames } from '../../../../support/fake-names.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import type { DiscoveryConfig } from '../../../../src/member/config/discovery-config.ts';
+import { ClusterFile } from '../../../../src/proxy/v2/cluster-file.ts';
+import { firstPeers } from '../../../../src/proxy/v2/first-peers.ts';
+import { previousRole } from '../../../../src/proxy/v2/role.ts';
+import { MemoryFileSystem } from '../../../sim/memory-file-system.ts';
+import { load } from '../../../support/config-sources.ts';
+import { FakeNames } from '../../../support/fakes/fake-names.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 function withFiles(files: Readonly<Record<string, string>>): MemoryFileSystem {
   const system = new MemoryFileSystem();

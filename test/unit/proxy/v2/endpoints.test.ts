@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Endpoints } from '../../../../../src/server/proxy/http/endpoints.ts';
-import { SeededRandom } from '../../../../sim/seeded-random.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { Endpoints } from '../../../../src/proxy/v2/endpoints.ts';
+import { SeededRandom } from '../../../sim/seeded-random.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const URLS = ['http://10.0.0.1:2379', 'http://10.0.0.2:2379', 'http://10.0.0.3:2379'];
 

@@ -10,14 +10,14 @@ import {
 } from 'node:http';
 import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net';
 import { after, describe, it } from 'node:test';
-import { PeerAgents } from '../../../../../src/server/client/peer-agents.ts';
-import { MetricsPage } from '../../../../../src/server/metrics/metrics-page.ts';
-import { realClock, realScheduler } from '../../../../../src/server/platform/real-ports.ts';
-import { Endpoints } from '../../../../../src/server/proxy/http/endpoints.ts';
-import { Forwarder, type ForwardLimits } from '../../../../../src/server/proxy/http/forwarder.ts';
-import { proxyHandler } from '../../../../../src/server/proxy/http/proxy-handler.ts';
-import { ProxyMeters } from '../../../../../src/server/proxy/http/proxy-meters.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { Endpoints } from '../../../../src/proxy/v2/endpoints.ts';
+import { Forwarder, type ForwardLimits } from '../../../../src/proxy/v2/forwarder.ts';
+import { proxyHandler } from '../../../../src/proxy/v2/proxy-handler.ts';
+import { ProxyMeters } from '../../../../src/proxy/v2/proxy-meters.ts';
+import { PeerAgents } from '../../../../src/server/client/peer-agents.ts';
+import { MetricsPage } from '../../../../src/server/metrics-page/metrics-page.ts';
+import { realClock, realScheduler } from '../../../../src/server/platform/real-ports.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const LIMITS: ForwardLimits = { dialTimeoutMs: 1000, writeTimeoutMs: 5000, readTimeoutMs: 0 };
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ClusterMember } from '../../../../../src/server/cluster/member.ts';
-import { Endpoints } from '../../../../../src/server/proxy/http/endpoints.ts';
-import { MemberList } from '../../../../../src/server/proxy/http/member-list.ts';
-import { SeededRandom } from '../../../../sim/seeded-random.ts';
-import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import type { ClusterMember } from '../../../../src/member/cluster/member.ts';
+import { Endpoints } from '../../../../src/proxy/v2/endpoints.ts';
+import { MemberList } from '../../../../src/proxy/v2/member-list.ts';
+import { SeededRandom } from '../../../sim/seeded-random.ts';
+import { SimScheduler } from '../../../sim/sim-scheduler.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const member = (host: string): ClusterMember => ({
   id: 1n,

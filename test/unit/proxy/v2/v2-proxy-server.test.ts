@@ -7,12 +7,12 @@ import { request, createServer as secureServer } from 'node:https';
 import type { AddressInfo, Server } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import type { TLSSocket } from 'node:tls';
-import { makeLogger } from '../../../../../src/server/platform/logging/logger.ts';
-import { V2ProxyServer } from '../../../../../src/server/proxy/http/v2-proxy-server.ts';
-import { load } from '../../../../support/config-sources.ts';
-import { freePort } from '../../../../support/processes.ts';
-import { Authority, type Pair } from '../../../../support/tls/certificates.ts';
-import { TlsFiles } from '../../../../support/tls/tls-files.ts';
+import { V2ProxyServer } from '../../../../src/proxy/v2/v2-proxy-server.ts';
+import { makeLogger } from '../../../../src/server/platform/logging/logger.ts';
+import { load } from '../../../support/config-sources.ts';
+import { freePort } from '../../../support/processes.ts';
+import { Authority, type Pair } from '../../../support/tls/certificates.ts';
+import { TlsFiles } from '../../../support/tls/tls-files.ts';
 
 const portOf = (server: Server): number => (server.address() as AddressInfo).port;
 

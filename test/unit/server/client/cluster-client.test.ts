@@ -13,7 +13,7 @@ import type { RemoteCall } from '../../../../src/server/client/remote-call.ts';
 import type { CallFailure } from '../../../../src/server/client/retry-rules.ts';
 import { dialTls } from '../../../../src/server/net/tls/dialled-tls.ts';
 import { realClock, realScheduler } from '../../../../src/server/platform/real-ports.ts';
-import { RpcServer } from '../../../support/grpc/rpc-servers.ts';
+import { RpcServer } from '../../../support/core/grpc/rpc-servers.ts';
 import { authority, server as serverPair } from '../../../support/tls/secured-listener.ts';
 import { until } from '../../../support/until.ts';
 

@@ -7,8 +7,13 @@ import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { FrameType } from '../../../../src/http2/frame.ts';
 import { DIALLING } from '../../../../src/server/platform/dialling.ts';
-import { ignore, PATH, ScriptedChannel, send } from '../../../support/grpc/scripted-members.ts';
-import { frame, settings } from '../../../support/http2/frames.ts';
+import {
+  ignore,
+  PATH,
+  ScriptedChannel,
+  send,
+} from '../../../support/core/grpc/scripted-members.ts';
+import { frame, settings } from '../../../support/core/http2/frames.ts';
 import { until } from '../../../support/until.ts';
 
 const WAITS = { waitForReady: 'always' } as const;

@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
 import { createServer, type TLSSocket } from 'node:tls';
 import { clientDialTls } from '../../../../src/server/client/dial-tls.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { Authority } from '../../../support/tls/certificates.ts';
 import { TlsFiles } from '../../../support/tls/tls-files.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { discoverEndpoints } from '../../../../src/server/client/discover-endpoints.ts';
-import { FakeNames } from '../../../support/fake-names.ts';
-import { RpcServer } from '../../../support/grpc/rpc-servers.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RpcServer } from '../../../support/core/grpc/rpc-servers.ts';
+import { FakeNames } from '../../../support/fakes/fake-names.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { authority } from '../../../support/tls/secured-listener.ts';
 import { TlsFiles } from '../../../support/tls/tls-files.ts';
 

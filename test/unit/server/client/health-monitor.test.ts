@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { failureOf } from '../../../../src/member/api/rpc-errors.ts';
 import { ServingStatus } from '../../../../src/pb/index.ts';
-import { failureOf } from '../../../../src/server/api/rpc-errors.ts';
 import { EndpointHealth } from '../../../../src/server/client/endpoint-health.ts';
 import {
   failWith,
@@ -10,7 +10,7 @@ import {
   reportHealth,
   ScriptedChannel,
   send,
-} from '../../../support/grpc/scripted-members.ts';
+} from '../../../support/core/grpc/scripted-members.ts';
 import { until } from '../../../support/until.ts';
 
 const PROXY = { hasTwo: true, checksHealth: true, waitForReady: 'always' } as const;

@@ -7,8 +7,13 @@ import { describe, it } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { FrameType } from '../../../../src/http2/frame.ts';
 import { LateFrameFilter } from '../../../../src/server/client/late-frame-filter.ts';
-import { ignore, PATH, ScriptedChannel, send } from '../../../support/grpc/scripted-members.ts';
-import { data, frame, join, paddedData, ping, reset } from '../../../support/http2/frames.ts';
+import {
+  ignore,
+  PATH,
+  ScriptedChannel,
+  send,
+} from '../../../support/core/grpc/scripted-members.ts';
+import { data, frame, join, paddedData, ping, reset } from '../../../support/core/http2/frames.ts';
 import { until } from '../../../support/until.ts';
 
 const BODY = Uint8Array.of(1, 2, 3);

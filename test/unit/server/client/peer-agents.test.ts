@@ -6,8 +6,8 @@ import type { AddressInfo, Server, Socket } from 'node:net';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { connect, type TLSSocket } from 'node:tls';
+import { parseMemberUrl } from '../../../../src/member/config/member-url.ts';
 import { type DialTls, PeerAgents } from '../../../../src/server/client/peer-agents.ts';
-import { parseMemberUrl } from '../../../../src/server/config/member-url.ts';
 import { PeerError } from '../../../../src/server/peer/peer-error.ts';
 import { Authority } from '../../../support/tls/certificates.ts';
 

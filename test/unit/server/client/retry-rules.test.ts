@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { constants } from 'node:http2';
 import { describe, it } from 'node:test';
-import { failureOf } from '../../../../src/server/api/rpc-errors.ts';
+import { failureOf } from '../../../../src/member/api/rpc-errors.ts';
 import { ATTEMPTS_MAX } from '../../../../src/server/client/retry-rules.ts';
 import {
   failWith,
@@ -10,7 +10,7 @@ import {
   PATH,
   ScriptedChannel,
   send,
-} from '../../../support/grpc/scripted-members.ts';
+} from '../../../support/core/grpc/scripted-members.ts';
 import { until } from '../../../support/until.ts';
 
 const { NGHTTP2_REFUSED_STREAM, NGHTTP2_INTERNAL_ERROR, NGHTTP2_NO_ERROR } = constants;

@@ -16,7 +16,7 @@ import {
 import { ClusterClient } from '../../../../src/server/client/cluster-client.ts';
 import { EtcdRegistry } from '../../../../src/server/discovery/etcd-registry.ts';
 import { realClock, realScheduler } from '../../../../src/server/platform/real-ports.ts';
-import { RpcServer } from '../../../support/grpc/rpc-servers.ts';
+import { RpcServer } from '../../../support/core/grpc/rpc-servers.ts';
 
 /** The part of etcd that a registry needs: keys in memory, and one valid token at a time. */
 class FakeEtcd {

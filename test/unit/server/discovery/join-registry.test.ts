@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { Registration } from '../../../../src/member/data-dir/bootstrap-plan.ts';
 import { joinRegistry, readRegistry } from '../../../../src/server/discovery/join-registry.ts';
 import type { Registrations, Registry } from '../../../../src/server/discovery/registry.ts';
-import type { Registration } from '../../../../src/server/storage/bootstrap-plan.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 /** An in-memory registry with fault injection. */
 class FakeRegistry implements Registry {

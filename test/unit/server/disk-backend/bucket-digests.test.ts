@@ -6,12 +6,12 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Level } from 'level';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
+import { allRows } from '../../../../src/member/cluster/stored-membership.ts';
+import { BackendSnapshot } from '../../../../src/member/state-transfer/backend-snapshot.ts';
 import { revisionKey } from '../../../../src/mvcc/backend/revision-key.ts';
 import { loadMeta, WriteBuffer } from '../../../../src/mvcc/index.ts';
 import { verifyRows } from '../../../../src/mvcc/verify-rows.ts';
-import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
-import { allRows } from '../../../../src/server/cluster/stored-membership.ts';
-import { BackendSnapshot } from '../../../../src/server/snapshot/backend-snapshot.ts';
+import { PackedBackend } from '../../../../src/server/disk-backend/rows/packed-backend.ts';
 
 const OPTIONS = { unsafeNoFsync: true, rowFileBytes: 1000 };
 const CORRUPT = { code: 'BACKEND_CORRUPT' };

@@ -5,17 +5,17 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { FileError } from '../../../../src/base/ports/file-system.ts';
-import { importInThread, importJobs } from '../../../../src/server/backend/jobs/import-job.ts';
-import { SMALL_JOB_BYTES } from '../../../../src/server/backend/jobs/job-thread.ts';
-import { NodeFileSystem } from '../../../../src/server/platform/node-file-system.ts';
-import { THREAD_LOADED } from '../../../../src/server/platform/thread-port.ts';
 import {
   type OpenSnapshotReader,
   openBlockingReader,
-} from '../../../../src/server/snapshot/snapshot-reader.ts';
-import { streamed } from '../../../support/bbolt/bbolt-files.ts';
+} from '../../../../src/member/state-transfer/snapshot-reader.ts';
+import { importInThread, importJobs } from '../../../../src/server/disk-backend/jobs/import-job.ts';
+import { SMALL_JOB_BYTES } from '../../../../src/server/disk-backend/jobs/job-thread.ts';
+import { NodeFileSystem } from '../../../../src/server/platform/files/node-file-system.ts';
+import { THREAD_LOADED } from '../../../../src/server/platform/workers/thread-port.ts';
+import { streamed } from '../../../support/core/bbolt/bbolt-files.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { temporaryFolder } from '../../../support/processes.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
 import { filledState, noPause, snapshotBytes } from '../../../support/server/snapshots.ts';
 
 const files = new NodeFileSystem();

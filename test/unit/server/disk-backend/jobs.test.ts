@@ -5,28 +5,28 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { BackendError, isCorruption } from '../../../../src/base/ports/backend.ts';
-import { WriteBuffer } from '../../../../src/mvcc/index.ts';
-import { exportInThread, exportJobs } from '../../../../src/server/backend/jobs/export-job.ts';
-import { PART_BYTES } from '../../../../src/server/backend/jobs/job-messages.ts';
-import {
-  JobThread,
-  PARTS_AHEAD_MAX,
-  SMALL_JOB_BYTES,
-} from '../../../../src/server/backend/jobs/job-thread.ts';
-import {
-  snapshotInThread,
-  snapshotJobs,
-} from '../../../../src/server/backend/jobs/snapshot-job.ts';
-import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
-import { BackendMeters } from '../../../../src/server/meters/disk-meters.ts';
-import { BackendSnapshot } from '../../../../src/server/snapshot/backend-snapshot.ts';
-import { SnapshotError } from '../../../../src/server/snapshot/snapshot-error.ts';
+import { BackendMeters } from '../../../../src/member/meters/disk-meters.ts';
+import { BackendSnapshot } from '../../../../src/member/state-transfer/backend-snapshot.ts';
+import { SnapshotError } from '../../../../src/member/state-transfer/snapshot-error.ts';
 import {
   SNAPSHOT_CHUNK_BYTES,
   SNAPSHOT_CHUNKS_KEPT,
   type StateSnapshot,
-} from '../../../../src/server/snapshot/state-snapshot.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+} from '../../../../src/member/state-transfer/state-snapshot.ts';
+import { WriteBuffer } from '../../../../src/mvcc/index.ts';
+import { exportInThread, exportJobs } from '../../../../src/server/disk-backend/jobs/export-job.ts';
+import { PART_BYTES } from '../../../../src/server/disk-backend/jobs/job-messages.ts';
+import {
+  JobThread,
+  PARTS_AHEAD_MAX,
+  SMALL_JOB_BYTES,
+} from '../../../../src/server/disk-backend/jobs/job-thread.ts';
+import {
+  snapshotInThread,
+  snapshotJobs,
+} from '../../../../src/server/disk-backend/jobs/snapshot-job.ts';
+import { PackedBackend } from '../../../../src/server/disk-backend/rows/packed-backend.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { fillState, MEMBER, noPause, PLACE } from '../../../support/server/snapshots.ts';
 
 const ROWS = 2000;

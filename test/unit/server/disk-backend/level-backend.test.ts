@@ -7,13 +7,13 @@ import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { Level } from 'level';
 import { BackendError, type BackendErrorCode, Bucket } from '../../../../src/base/ports/backend.ts';
+import { allRows } from '../../../../src/member/cluster/stored-membership.ts';
+import { BackendMeters } from '../../../../src/member/meters/disk-meters.ts';
 import { loadMeta } from '../../../../src/mvcc/backend/meta.ts';
 import { WriteBuffer } from '../../../../src/mvcc/write-buffer.ts';
-import { LevelBackend } from '../../../../src/server/backend/level-backend.ts';
-import type { Db } from '../../../../src/server/backend/level-views.ts';
-import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
-import { allRows } from '../../../../src/server/cluster/stored-membership.ts';
-import { BackendMeters } from '../../../../src/server/meters/disk-meters.ts';
+import { LevelBackend } from '../../../../src/server/disk-backend/level-backend.ts';
+import type { Db } from '../../../../src/server/disk-backend/level-views.ts';
+import { PackedBackend } from '../../../../src/server/disk-backend/rows/packed-backend.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 
 function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
@@ -193,7 +193,7 @@ describe('LevelDB backend: open', () => {
 
   test('already open in another process -> BACKEND_LOCKED with the path', async (t) => {
     const directory = await temporaryDirectory(t);
-    const module = new URL('../../../../src/server/backend/level-backend.js', import.meta.url);
+    const module = new URL('../../../../src/server/disk-backend/level-backend.js', import.meta.url);
     const script = `
       const { LevelBackend } = await import(${JSON.stringify(module.href)});
       await LevelBackend.open(${JSON.stringify(directory)}, 'create');

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../src/base/utf8.ts';
-import { LevelBackend } from '../../../../src/server/backend/level-backend.ts';
-import { tableFault } from '../../../../src/server/backend/level-files/table.ts';
+import { LevelBackend } from '../../../../src/server/disk-backend/level-backend.ts';
+import { tableFault } from '../../../../src/server/disk-backend/level-files/table.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 
 interface Store {

@@ -10,10 +10,10 @@ import {
   Bucket,
 } from '../../../../src/base/ports/backend.ts';
 import { utf8Bytes, utf8Text } from '../../../../src/base/utf8.ts';
-import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
-import { openStateDir } from '../../../../src/server/backend/state-dir.ts';
-import { writePointer } from '../../../../src/server/backend/state-dir-pointer.ts';
-import { NodeFileSystem } from '../../../../src/server/platform/node-file-system.ts';
+import { PackedBackend } from '../../../../src/server/disk-backend/rows/packed-backend.ts';
+import { openStateDir } from '../../../../src/server/disk-backend/state-dir.ts';
+import { writePointer } from '../../../../src/server/disk-backend/state-dir-pointer.ts';
+import { NodeFileSystem } from '../../../../src/server/platform/files/node-file-system.ts';
 import { MemoryBackend, MemoryBackendDisk } from '../../../sim/memory-backend.ts';
 import { MemoryFileSystem, PowerLossError } from '../../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { latin1, u64BeBytes } from '../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../src/base/ports/backend.ts';
-import { LevelBackend } from '../../../../src/server/backend/level-backend.ts';
-import { currentManifest } from '../../../../src/server/backend/level-files/manifest.ts';
-import { addressBytes } from '../../../../src/server/backend/rows/chunk-address.ts';
-import { PackedBackend } from '../../../../src/server/backend/rows/packed-backend.ts';
-import { allRows } from '../../../../src/server/cluster/stored-membership.ts';
+import { allRows } from '../../../../src/member/cluster/stored-membership.ts';
+import { LevelBackend } from '../../../../src/server/disk-backend/level-backend.ts';
+import { currentManifest } from '../../../../src/server/disk-backend/level-files/manifest.ts';
+import { addressBytes } from '../../../../src/server/disk-backend/rows/chunk-address.ts';
+import { PackedBackend } from '../../../../src/server/disk-backend/rows/packed-backend.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
 
 const OPTIONS = { unsafeNoFsync: true, rowFileBytes: 1 };

@@ -1,11 +1,11 @@
 /** The expected responses match etcd 3.5.30 byte for byte. */
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
+import { HealthMeters } from '../../../../src/member/meters/health-meters.ts';
 import { type AlarmMember, AlarmType } from '../../../../src/pb/index.ts';
 import type { HealthProbe } from '../../../../src/server/http/health.ts';
 import { monitoringHandler } from '../../../../src/server/http/monitoring-routes.ts';
-import { HealthMeters } from '../../../../src/server/meters/health-meters.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { ServedHttp } from '../../../support/server/served-http.ts';
 
 interface State {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { memberHealth } from '../../../../src/server/http/health.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 describe('health of a member', () => {
   it('probe reads succeed on a running member, and fail once it has stopped', async () => {

@@ -1,11 +1,11 @@
 /** The expected responses match etcd 3.5.30 byte for byte; 3.6 adds `storage` to /version. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { HealthMeters } from '../../../../src/member/meters/health-meters.ts';
 import { type AlarmMember, AlarmType } from '../../../../src/pb/index.ts';
 import { HttpAccess } from '../../../../src/server/http/http-access.ts';
 import { httpHandler } from '../../../../src/server/http/http-server.ts';
-import { HealthMeters } from '../../../../src/server/meters/health-meters.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { LEADER_VIEW } from '../../../support/server/raft-view.ts';
 import { type HttpAnswer, ServedHttp } from '../../../support/server/served-http.ts';
 

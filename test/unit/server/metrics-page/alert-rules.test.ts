@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
-import type { RateLimiter } from '../../../../src/server/api/rate-limit/rate-limiter.ts';
-import { backupSeries } from '../../../../src/server/metrics/backup-series.ts';
-import { limitSeries, reloadSeries } from '../../../../src/server/metrics/reload-series.ts';
-import { selfHealingSeries } from '../../../../src/server/metrics/self-healing-series.ts';
-import type { SelfHealing } from '../../../../src/server/self-healing/self-healing.ts';
+import { backupSeries } from '../../../../src/features/backup/wiring/backup-series.ts';
+import type { SelfHealing } from '../../../../src/features/self-healing/self-healing.ts';
+import { selfHealingSeries } from '../../../../src/features/self-healing/wiring/self-healing-series.ts';
+import type { RateLimiter } from '../../../../src/member/api/rate-limit/rate-limiter.ts';
+import { limitSeries, reloadSeries } from '../../../../src/server/metrics-page/reload-series.ts';
 import { OWN, SERVED } from '../../../support/metrics/expected-metrics.ts';
 
 interface RuleFile {

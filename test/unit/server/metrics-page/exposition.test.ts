@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { exponentialBounds, Histogram } from '../../../../src/base/histogram.ts';
-import { expositionOf } from '../../../../src/server/metrics/exposition.ts';
+import { expositionOf } from '../../../../src/server/metrics-page/exposition.ts';
 import {
   counter,
   gauge,
@@ -9,7 +9,7 @@ import {
   infoGauge,
   type Sample,
   type Series,
-} from '../../../../src/server/metrics/series.ts';
+} from '../../../../src/server/metrics-page/series.ts';
 import { parsePrometheus } from '../../../support/metrics/prometheus-text.ts';
 
 const text = (...series: Series[]): string => expositionOf(series);

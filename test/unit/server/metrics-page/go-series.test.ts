@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { goSeries } from '../../../../src/server/metrics/go-series.ts';
-import { MetricsPage } from '../../../../src/server/metrics/metrics-page.ts';
-import { processSeries } from '../../../../src/server/metrics/process-series.ts';
+import { goSeries } from '../../../../src/server/metrics-page/go-series.ts';
+import { MetricsPage } from '../../../../src/server/metrics-page/metrics-page.ts';
+import { processSeries } from '../../../../src/server/metrics-page/process-series.ts';
 import { parsePrometheus } from '../../../support/metrics/prometheus-text.ts';
 
 /** Collects all garbage, as V8 does when the heap has grown. */

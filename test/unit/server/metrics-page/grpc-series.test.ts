@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CallCounters, type ServiceTable, StatusCode } from '../../../../src/grpc/index.ts';
+import { ClientRequests } from '../../../../src/member/api/client-requests.ts';
 import { SERVICES } from '../../../../src/pb/index.ts';
-import { ClientRequests } from '../../../../src/server/api/client-requests.ts';
-import { expositionOf } from '../../../../src/server/metrics/exposition.ts';
-import { clientRequestSeries, grpcSeries } from '../../../../src/server/metrics/grpc-series.ts';
+import { expositionOf } from '../../../../src/server/metrics-page/exposition.ts';
+import {
+  clientRequestSeries,
+  grpcSeries,
+} from '../../../../src/server/metrics-page/grpc-series.ts';
 import { type Family, parsePrometheus, valueOf } from '../../../support/metrics/prometheus-text.ts';
 
 /** A table of all methods, whose handlers are never called. */

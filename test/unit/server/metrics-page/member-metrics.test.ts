@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CallCounters } from '../../../../src/grpc/index.ts';
+import { ClientRequests } from '../../../../src/member/api/client-requests.ts';
+import { BackendMeters, WalMeters } from '../../../../src/member/meters/disk-meters.ts';
 import {
   AlarmAction,
   AlarmRequest,
@@ -17,9 +19,7 @@ import {
   WatchCreateRequest,
   WatchRequest,
 } from '../../../../src/pb/index.ts';
-import { ClientRequests } from '../../../../src/server/api/client-requests.ts';
-import { BackendMeters, WalMeters } from '../../../../src/server/meters/disk-meters.ts';
-import { memberMetrics } from '../../../../src/server/metrics/member-metrics.ts';
+import { memberMetrics } from '../../../../src/server/metrics-page/member-metrics.ts';
 import { PeerMeters } from '../../../../src/server/peer/peer-meters.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { type Family, parsePrometheus, valueOf } from '../../../support/metrics/prometheus-text.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { MetricsPage } from '../../../../src/server/metrics/metrics-page.ts';
-import { gauge } from '../../../../src/server/metrics/series.ts';
+import { MetricsPage } from '../../../../src/server/metrics-page/metrics-page.ts';
+import { gauge } from '../../../../src/server/metrics-page/series.ts';
 import { parsePrometheus, valueOf } from '../../../support/metrics/prometheus-text.ts';
 
 const HANDLED = 'promhttp_metric_handler_requests_total';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { expositionOf } from '../../../../src/server/metrics/exposition.ts';
-import { peerSeries } from '../../../../src/server/metrics/peer-series.ts';
+import { expositionOf } from '../../../../src/server/metrics-page/exposition.ts';
+import { peerSeries } from '../../../../src/server/metrics-page/peer-series.ts';
 import { PeerMeters } from '../../../../src/server/peer/peer-meters.ts';
 import { SERVED } from '../../../support/metrics/expected-metrics.ts';
 import {

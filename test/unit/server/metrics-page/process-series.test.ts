@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { createHistogram } from 'node:perf_hooks';
 import { describe, it, mock } from 'node:test';
-import { PRODUCT_VERSION } from '../../../../src/server/cluster/release.ts';
-import { MetricsPage } from '../../../../src/server/metrics/metrics-page.ts';
-import { processSeries, recordLoopDelay } from '../../../../src/server/metrics/process-series.ts';
+import { PRODUCT_VERSION } from '../../../../src/member/cluster/release.ts';
+import { MetricsPage } from '../../../../src/server/metrics-page/metrics-page.ts';
+import {
+  processSeries,
+  recordLoopDelay,
+} from '../../../../src/server/metrics-page/process-series.ts';
 
 describe('processSeries', () => {
   it('names the release of etcd-ts', async () => {

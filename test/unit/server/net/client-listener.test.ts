@@ -11,8 +11,8 @@ import type { ServiceTable } from '../../../../src/grpc/index.ts';
 import type { ClientListener } from '../../../../src/server/net/client-listener.ts';
 import { ListenError } from '../../../../src/server/net/listen-on.ts';
 import { SOCKET_PATH_BYTES_MAX } from '../../../../src/server/platform/dialling.ts';
-import { BytesClient } from '../../../support/grpc/bytes-client.ts';
-import { GrpcEndpoint } from '../../../support/grpc/grpc-endpoint.ts';
+import { BytesClient } from '../../../support/core/grpc/bytes-client.ts';
+import { GrpcEndpoint } from '../../../support/core/grpc/grpc-endpoint.ts';
 import { type ListenerSetup, openListener, portOf } from '../../../support/tls/listeners.ts';
 
 const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';

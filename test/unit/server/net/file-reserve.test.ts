@@ -6,7 +6,7 @@ import {
   FileReserve,
   RESERVED_FILES_MAX,
 } from '../../../../src/server/net/file-reserve.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 const clock = { nowMs: 0, monotonicMs: () => clock.nowMs };
 

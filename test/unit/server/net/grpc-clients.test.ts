@@ -12,7 +12,11 @@ import {
   type StatusCodeName,
   type UnaryCall,
 } from '../../../../src/grpc/index.ts';
-import { outcomeOf, type ServedTable, serveTable } from '../../../support/grpc/bytes-client.ts';
+import {
+  outcomeOf,
+  type ServedTable,
+  serveTable,
+} from '../../../support/core/grpc/bytes-client.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
 const bytes = (value: string): Uint8Array => Uint8Array.from(Buffer.from(value));

@@ -21,7 +21,7 @@ import { encodeHeaderBlock } from '../../../../src/http2/hpack/index.ts';
 import type { Http2Options } from '../../../../src/http2/index.ts';
 import type { Http2ServerPorts } from '../../../../src/server/net/http2-server.ts';
 import { realScheduler } from '../../../../src/server/platform/real-ports.ts';
-import { GrpcEndpoint } from '../../../support/grpc/grpc-endpoint.ts';
+import { GrpcEndpoint } from '../../../support/core/grpc/grpc-endpoint.ts';
 
 const MIB = 1024 * 1024;
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');

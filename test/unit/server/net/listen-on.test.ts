@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
-import { parseMemberUrl } from '../../../../src/server/config/member-url.ts';
+import { parseMemberUrl } from '../../../../src/member/config/member-url.ts';
 import { canReusePorts, listenError, listenOn } from '../../../../src/server/net/listen-on.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 
 describe('listenError', () => {
   const expected: Record<string, string> = {

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { describe, it } from 'node:test';
-import { listenPoints } from '../../../../src/server/config/listen-points.ts';
-import { parseMemberUrl } from '../../../../src/server/config/member-url.ts';
+import { listenPoints } from '../../../../src/member/config/listen-points.ts';
+import { parseMemberUrl } from '../../../../src/member/config/member-url.ts';
 import { originOf } from '../../../../src/server/net/connection-origin.ts';
 import {
   http2Options,
@@ -12,7 +12,7 @@ import {
   ListeningPorts,
 } from '../../../../src/server/net/listening-ports.ts';
 import { ServerTls } from '../../../../src/server/net/tls/server-tls.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { alice, as, authority, server } from '../../../support/tls/secured-listener.ts';
 import { TlsFiles } from '../../../support/tls/tls-files.ts';
 

@@ -16,9 +16,9 @@ import {
   StreamWriter,
 } from '../../../../src/server/peer/stream-writer.ts';
 import { MessageDecoder } from '../../../../src/server/peer/wire/message-stream.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
 import { MemorySnapshots, RecordedEvents } from '../../../support/peer/recorded-events.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
 
 const PEER = 2n;
 

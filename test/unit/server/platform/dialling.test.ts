@@ -4,9 +4,9 @@ import { once } from 'node:events';
 import { request } from 'node:http';
 import { type AddressInfo, connect, createServer, type LookupFunction, Socket } from 'node:net';
 import { describe, it, mock } from 'node:test';
+import { parseMemberUrl } from '../../../../src/member/config/member-url.ts';
 import { ClusterClient } from '../../../../src/server/client/cluster-client.ts';
 import { PeerAgents } from '../../../../src/server/client/peer-agents.ts';
-import { parseMemberUrl } from '../../../../src/server/config/member-url.ts';
 import {
   ADDRESS_TIMEOUT_MS,
   DIALLING,

@@ -22,7 +22,7 @@ function run(t: TestContext, work: string, stop: string) {
      import { createRequire } from 'node:module';
      import { libcFunction } from ${module('libc')};
      import { guardNative } from ${module('native-calls')};
-     import { reportLoaded, threadPort } from ${module('thread-port')};
+     import { reportLoaded, threadPort } from ${module('workers/thread-port')};
      const require = createRequire(import.meta.url);
      const say = (text) => writeSync(1, text);
      const usleep = libcFunction('int usleep(unsigned int)');
@@ -31,8 +31,8 @@ function run(t: TestContext, work: string, stop: string) {
   );
   const program = `
     import { stopThread } from ${module('native-calls')};
-    import { startThread } from ${module('thread-start')};
-    import { WorkerScript } from ${module('worker-script')};
+    import { startThread } from ${module('workers/thread-start')};
+    import { WorkerScript } from ${module('workers/worker-script')};
     const script = new WorkerScript(new URL(${JSON.stringify(pathToFileURL(path))}));
     const aborted = new AbortController();
     const onMessage = () => setTimeout(async () => { ${stop}; }, 50);

@@ -4,8 +4,8 @@ import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import os from 'node:os';
 import { describe, it, type TestContext } from 'node:test';
-import { findDefaultHost } from '../../../../src/server/platform/default-host.ts';
-import { searchedNames } from '../../../../src/server/platform/dns-resolver.ts';
+import { findDefaultHost } from '../../../../src/server/platform/dns/default-host.ts';
+import { searchedNames } from '../../../../src/server/platform/dns/dns-resolver.ts';
 import { cpuSeconds } from '../../../../src/server/platform/process-facts.ts';
 import { threadPauses } from '../../../../src/server/platform/shared-intervals.ts';
 

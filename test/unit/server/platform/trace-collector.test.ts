@@ -3,8 +3,8 @@ import { createServer } from 'node:net';
 import { describe, it } from 'node:test';
 import { sendTraces } from '../../../../src/server/platform/trace-collector.ts';
 import { encodeSpans } from '../../../../src/server/request-log/otlp.ts';
+import { TraceCollector } from '../../../support/fakes/trace-collector.ts';
 import { freePort } from '../../../support/processes.ts';
-import { TraceCollector } from '../../../support/trace-collector.ts';
 
 const REQUEST = encodeSpans({ 'service.name': 'a' }, [
   {

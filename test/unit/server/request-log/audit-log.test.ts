@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { EndedCall } from '../../../../src/grpc/index.ts';
+import { OpenCalls } from '../../../../src/member/api/open-calls.ts';
 import {
   AuthenticateRequest,
   AuthenticateResponse,
@@ -11,7 +12,6 @@ import {
   WatchCreateRequest,
   WatchRequest,
 } from '../../../../src/pb/index.ts';
-import { OpenCalls } from '../../../../src/server/api/open-calls.ts';
 import { auditLog } from '../../../../src/server/request-log/audit-log.ts';
 import { SimMember } from '../../../sim/sim-member.ts';
 import { FakeBidiCall } from '../../../support/server/fake-calls.ts';

@@ -3,6 +3,8 @@ import { describe, it } from 'node:test';
 import { NOBODY } from '../../../../src/auth/index.ts';
 import { REPEATED_LINES_MAX } from '../../../../src/base/bounded-log.ts';
 import type { EndedCall } from '../../../../src/grpc/index.ts';
+import { type SlowCall, SlowCalls } from '../../../../src/member/meters/slow-calls.ts';
+import { entryTexts } from '../../../../src/member/runtime/node/slow-applies.ts';
 import {
   DeleteRangeRequest,
   DeleteRangeResponse,
@@ -16,14 +18,12 @@ import {
   TxnRequest,
   TxnResponse,
 } from '../../../../src/pb/index.ts';
-import { entryTexts } from '../../../../src/server/member/node/slow-applies.ts';
-import { type SlowCall, SlowCalls } from '../../../../src/server/meters/slow-calls.ts';
 import {
   COUNTED_RESPONSE_BYTES_MAX,
   slowRequests,
 } from '../../../../src/server/request-log/slow-requests.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
 import { ManualTime } from '../../../support/peer/manual-time.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
 
 const key = new TextEncoder().encode('k');
 const value = new TextEncoder().encode('hunter2');

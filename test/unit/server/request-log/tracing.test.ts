@@ -7,9 +7,9 @@ import {
   traceParent,
 } from '../../../../src/server/request-log/tracing.ts';
 import { SeededRandom } from '../../../sim/seeded-random.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../support/fakes/recording-logger.ts';
+import { type ReceivedSpan, readTraces } from '../../../support/fakes/trace-collector.ts';
 import { endedCall } from '../../../support/server/ended-call.ts';
-import { type ReceivedSpan, readTraces } from '../../../support/trace-collector.ts';
 
 const TRACE = '0af7651916cd43dd8448eb211c80319c';
 const PARENT = 'b7ad6b7169203331';

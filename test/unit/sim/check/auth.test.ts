@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../src/base/bytes.ts';
+import type { AnyRequest, LoggedRequest } from '../../../../src/member/apply/requests.ts';
 import {
   AuthRoleAddRequest,
   AuthRoleGrantPermissionRequest,
@@ -11,7 +12,6 @@ import {
   PutRequest,
   RangeRequest,
 } from '../../../../src/pb/index.ts';
-import type { AnyRequest, LoggedRequest } from '../../../../src/server/apply/requests.ts';
 import { type AuthCall, type AuthRun, checkAuth } from '../../../sim/check/auth.ts';
 
 const ROOT = { username: 'root', revision: 100 };

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { FLAG_NAMES } from '../../../../src/server/config/flag-table.ts';
+import { FLAG_NAMES } from '../../../../src/member/config/flag-table.ts';
 import { FLAGS_PAGE, flagsPage } from '../../../../tools/codegen/flags-page.ts';
 import { ROOT } from '../../../support/processes.ts';
 

@@ -1,5 +1,5 @@
 /** Reads keys, and writes them only if they are unchanged since they were read. */
-import type { KeyValue } from '../../pb/index.ts';
+import type { KeyValue } from '../../../../pb/index.ts';
 import { partsOf } from '../bytes/ranges.ts';
 import type { Bytes } from '../bytes/text.ts';
 import { t } from '../texts/texts.ts';

@@ -1,4 +1,4 @@
-import { fromLatin1 } from '../../base/bytes.ts';
+import { fromLatin1 } from '../../../../base/bytes.ts';
 import type { Answered } from './wire.ts';
 
 /** The samples of one metric, oldest first; null for a missed sample. */

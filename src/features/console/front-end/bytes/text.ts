@@ -1,6 +1,6 @@
 /** Converts keys and values to and from the text that users see and type. */
-import { fromLatin1, latin1 } from '../../base/bytes.ts';
-import { utf8Bytes, utf8Characters, utf8Text } from '../../base/utf8.ts';
+import { fromLatin1, latin1 } from '../../../../base/bytes.ts';
+import { utf8Bytes, utf8Characters, utf8Text } from '../../../../base/utf8.ts';
 
 /**
  * A byte string with one character per byte, so it can be compared, sliced and used as a Map key.

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BenchError } from '../../../../bench/bench-error.ts';
-import { resultText } from '../../../../bench/run/report.ts';
-import { runCompaction } from '../../../../bench/run/run-compaction.ts';
-import { WORKLOADS } from '../../../../bench/workloads/index.ts';
-import { SMALL_LOAD } from '../../../support/bench/small-load.ts';
-import { COMPACTION_MS, SmallStore, serveStore } from '../../../support/bench/small-store.ts';
+import { BenchError } from '../../../../../bench/bench-error.ts';
+import { resultText } from '../../../../../bench/run/report.ts';
+import { runCompaction } from '../../../../../bench/run/scenarios/run-compaction.ts';
+import { WORKLOADS } from '../../../../../bench/workloads/index.ts';
+import { SMALL_LOAD } from '../../../../support/bench/small-load.ts';
+import { COMPACTION_MS, SmallStore, serveStore } from '../../../../support/bench/small-store.ts';
 
 const OPTIONS = {
   ...SMALL_LOAD,

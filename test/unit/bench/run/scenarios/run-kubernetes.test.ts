@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BenchError } from '../../../../bench/bench-error.ts';
-import { resultText } from '../../../../bench/run/report.ts';
-import { KUBERNETES_PHASES, runKubernetes } from '../../../../bench/run/run-kubernetes.ts';
-import type { WorkloadOptions } from '../../../../bench/run/run-workload.ts';
-import { WORKLOADS } from '../../../../bench/workloads/index.ts';
-import { SMALL_LOAD } from '../../../support/bench/small-load.ts';
-import { type Faults, SmallStore, serveStore } from '../../../support/bench/small-store.ts';
+import { BenchError } from '../../../../../bench/bench-error.ts';
+import { resultText } from '../../../../../bench/run/report.ts';
+import {
+  KUBERNETES_PHASES,
+  runKubernetes,
+} from '../../../../../bench/run/scenarios/run-kubernetes.ts';
+import type { WorkloadOptions } from '../../../../../bench/run/scenarios/run-workload.ts';
+import { WORKLOADS } from '../../../../../bench/workloads/index.ts';
+import { SMALL_LOAD } from '../../../../support/bench/small-load.ts';
+import { type Faults, SmallStore, serveStore } from '../../../../support/bench/small-store.ts';
 
 /** Some lists have a second page of few objects, and the last ones do not. */
 const OBJECTS = 4504;

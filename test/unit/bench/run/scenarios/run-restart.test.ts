@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BenchError } from '../../../../bench/bench-error.ts';
-import { type RestartOptions, runRestart } from '../../../../bench/run/run-restart.ts';
-import { WORKLOADS } from '../../../../bench/workloads/index.ts';
-import { SMALL_LOAD } from '../../../support/bench/small-load.ts';
-import { SmallStore, serveStore } from '../../../support/bench/small-store.ts';
+import { BenchError } from '../../../../../bench/bench-error.ts';
+import { type RestartOptions, runRestart } from '../../../../../bench/run/scenarios/run-restart.ts';
+import { WORKLOADS } from '../../../../../bench/workloads/index.ts';
+import { SMALL_LOAD } from '../../../../support/bench/small-load.ts';
+import { SmallStore, serveStore } from '../../../../support/bench/small-store.ts';
 
 const OPTIONS: RestartOptions = {
   ...SMALL_LOAD,

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BenchError } from '../../../../bench/bench-error.ts';
-import { resultText } from '../../../../bench/run/report.ts';
-import { runSnapshot, type SnapshotOptions } from '../../../../bench/run/run-snapshot.ts';
-import { WORKLOADS } from '../../../../bench/workloads/index.ts';
-import { SMALL_LOAD } from '../../../support/bench/small-load.ts';
-import { type Faults, SmallStore, serveStore } from '../../../support/bench/small-store.ts';
+import { BenchError } from '../../../../../bench/bench-error.ts';
+import { resultText } from '../../../../../bench/run/report.ts';
+import {
+  runSnapshot,
+  type SnapshotOptions,
+} from '../../../../../bench/run/scenarios/run-snapshot.ts';
+import { WORKLOADS } from '../../../../../bench/workloads/index.ts';
+import { SMALL_LOAD } from '../../../../support/bench/small-load.ts';
+import { type Faults, SmallStore, serveStore } from '../../../../support/bench/small-store.ts';
 
 const OPTIONS: SnapshotOptions = {
   ...SMALL_LOAD,

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { BenchError } from '../../../../bench/bench-error.ts';
-import { resultText } from '../../../../bench/run/report.ts';
-import { runStart, type StartOptions } from '../../../../bench/run/run-start.ts';
-import type { Server } from '../../../../bench/run/servers.ts';
-import { WORKLOADS } from '../../../../bench/workloads/index.ts';
-import { SMALL_LOAD } from '../../../support/bench/small-load.ts';
-import { SmallStore, serveStore } from '../../../support/bench/small-store.ts';
-import type { LiveCluster } from '../../../support/live-cluster.ts';
-import { temporaryFolder } from '../../../support/processes.ts';
+import { BenchError } from '../../../../../bench/bench-error.ts';
+import { resultText } from '../../../../../bench/run/report.ts';
+import { runStart, type StartOptions } from '../../../../../bench/run/scenarios/run-start.ts';
+import type { Server } from '../../../../../bench/run/servers.ts';
+import { WORKLOADS } from '../../../../../bench/workloads/index.ts';
+import { SMALL_LOAD } from '../../../../support/bench/small-load.ts';
+import { SmallStore, serveStore } from '../../../../support/bench/small-store.ts';
+import type { LiveCluster } from '../../../../support/live-cluster.ts';
+import { temporaryFolder } from '../../../../support/processes.ts';
 
 const OPTIONS: StartOptions = { ...SMALL_LOAD, rounds: 1, settleMs: 0 };
 

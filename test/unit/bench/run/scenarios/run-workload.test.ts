@@ -1,14 +1,17 @@
 /** Small loads, end to end, on a store that is right and on stores that are not. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { BenchError, type BenchErrorCode } from '../../../../bench/bench-error.ts';
-import { resultText } from '../../../../bench/run/report.ts';
-import { runWorkload, type WorkloadOptions } from '../../../../bench/run/run-workload.ts';
-import type { Server } from '../../../../bench/run/servers.ts';
-import { WORKLOADS } from '../../../../bench/workloads/index.ts';
-import type { LoadWorkload } from '../../../../bench/workloads/workload.ts';
-import { SMALL_LOAD } from '../../../support/bench/small-load.ts';
-import { type Faults, SmallStore, serveStore } from '../../../support/bench/small-store.ts';
+import { BenchError, type BenchErrorCode } from '../../../../../bench/bench-error.ts';
+import { resultText } from '../../../../../bench/run/report.ts';
+import {
+  runWorkload,
+  type WorkloadOptions,
+} from '../../../../../bench/run/scenarios/run-workload.ts';
+import type { Server } from '../../../../../bench/run/servers.ts';
+import { WORKLOADS } from '../../../../../bench/workloads/index.ts';
+import type { LoadWorkload } from '../../../../../bench/workloads/workload.ts';
+import { SMALL_LOAD } from '../../../../support/bench/small-load.ts';
+import { type Faults, SmallStore, serveStore } from '../../../../support/bench/small-store.ts';
 
 const OPTIONS: WorkloadOptions = {
   ...SMALL_LOAD,

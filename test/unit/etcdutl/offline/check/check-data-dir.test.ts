@@ -3,16 +3,16 @@ import { describe, it } from 'node:test';
 import { fromLatin1 } from '../../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
-import { revisionKey } from '../../../../../src/mvcc/index.ts';
-import { KeyValue, Lease } from '../../../../../src/pb/index.ts';
 import {
   type CheckReport,
   checkDataDir,
-} from '../../../../../src/server/offline/check/check-data-dir.ts';
-import { FINDINGS_MAX, Findings } from '../../../../../src/server/offline/check/findings.ts';
-import { reportJson, reportText } from '../../../../../src/server/offline/check/print-report.ts';
+} from '../../../../../src/etcdutl/offline/check/check-data-dir.ts';
+import { FINDINGS_MAX, Findings } from '../../../../../src/etcdutl/offline/check/findings.ts';
+import { reportJson, reportText } from '../../../../../src/etcdutl/offline/check/print-report.ts';
+import { revisionKey } from '../../../../../src/mvcc/index.ts';
+import { KeyValue, Lease } from '../../../../../src/pb/index.ts';
 import type { SimDisks } from '../../../../sim/sim-disks.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { written } from '../../../../support/server/requests.ts';
 import { busyMember, PATHS, stoppedPorts } from '../../../../support/server/stopped-members.ts';
 

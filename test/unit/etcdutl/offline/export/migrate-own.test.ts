@@ -2,25 +2,25 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Bucket } from '../../../../../src/base/ports/backend.ts';
 import { utf8Text } from '../../../../../src/base/utf8.ts';
-import { MetaKey } from '../../../../../src/mvcc/index.ts';
-import { ConfState, WalMetadata } from '../../../../../src/pb/index.ts';
-import { confStateJson } from '../../../../../src/server/apply/conf-state-json.ts';
-import type { Version } from '../../../../../src/server/cluster/versions.ts';
 import {
   type CheckReport,
   checkDataDir,
-} from '../../../../../src/server/offline/check/check-data-dir.ts';
-import { migrateEtcd } from '../../../../../src/server/offline/export/migrate-etcd.ts';
-import { migrateOwn } from '../../../../../src/server/offline/export/migrate-own.ts';
-import { saveSnapshot } from '../../../../../src/server/offline/export/save-snapshot.ts';
-import { layoutOf } from '../../../../../src/server/offline/open-data-dir.ts';
+} from '../../../../../src/etcdutl/offline/check/check-data-dir.ts';
+import { migrateEtcd } from '../../../../../src/etcdutl/offline/export/migrate-etcd.ts';
+import { migrateOwn } from '../../../../../src/etcdutl/offline/export/migrate-own.ts';
+import { saveSnapshot } from '../../../../../src/etcdutl/offline/export/save-snapshot.ts';
+import { layoutOf } from '../../../../../src/etcdutl/offline/open-data-dir.ts';
+import { confStateJson } from '../../../../../src/member/apply/conf-state-json.ts';
+import type { Version } from '../../../../../src/member/cluster/versions.ts';
+import { MetaKey } from '../../../../../src/mvcc/index.ts';
+import { ConfState, WalMetadata } from '../../../../../src/pb/index.ts';
 import { decodeSnapshotFile, readWal, validSnapshots } from '../../../../../src/wal/index.ts';
 import { SEGMENT_BYTES } from '../../../../sim/member-process.ts';
 import { PowerLossError } from '../../../../sim/memory-file-system.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import type { SimDisks } from '../../../../sim/sim-disks.ts';
 import { FOUNDER, SimMember } from '../../../../sim/sim-member.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { written } from '../../../../support/server/requests.ts';
 import { type Rows, rowsOf, startedKeys } from '../../../../support/server/state-rows.ts';
 import { busyMember, PATHS, stoppedPorts } from '../../../../support/server/stopped-members.ts';

@@ -13,12 +13,15 @@ import { buffer } from 'node:stream/consumers';
 import { describe, it, type TestContext } from 'node:test';
 import type { GetObjectCommandOutput } from '@aws-sdk/client-s3';
 import { SubjectAlternativeNameExtension } from '@peculiar/x509';
-import { loadAwsSettings } from '../../../../src/server/backup-stores/aws-settings.ts';
-import { DirectoryStore } from '../../../../src/server/backup-stores/directory-store.ts';
-import { openStore } from '../../../../src/server/backup-stores/open-store.ts';
-import { download } from '../../../../src/server/backup-stores/resumed-download.ts';
-import { type BucketLocation, backupLocation } from '../../../../src/server/config/backup-url.ts';
-import { authority } from '../../../support/tls/chain-maker.ts';
+import { loadAwsSettings } from '../../../../../src/features/backup/stores/aws-settings.ts';
+import { DirectoryStore } from '../../../../../src/features/backup/stores/directory-store.ts';
+import { openStore } from '../../../../../src/features/backup/stores/open-store.ts';
+import { download } from '../../../../../src/features/backup/stores/resumed-download.ts';
+import {
+  type BucketLocation,
+  backupLocation,
+} from '../../../../../src/member/config/backup-url.ts';
+import { authority } from '../../../../support/tls/chain-maker.ts';
 
 const SERIES = 'ab-0001-20260101T000000.000Z';
 const md5 = (bytes: Uint8Array) => createHash('md5').update(bytes).digest('base64');

@@ -1,32 +1,32 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
-import { NOBODY } from '../../../../src/auth/index.ts';
-import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../../src/base/bytes.ts';
-import { KeyBrowser, KeyIndex, prefixSpan, ValueCache } from '../../../../src/mvcc/index.ts';
-import {
-  ConsoleService,
-  HistoryRequest,
-  HistoryResponse,
-} from '../../../../src/pb/generated/console.ts';
-import { CompactionRequest, CompactionResponse } from '../../../../src/pb/index.ts';
-import { Callers } from '../../../../src/server/api/callers.ts';
-import { unaryHandler } from '../../../../src/server/api/relayed/main-thread-methods.ts';
-import { auditedChange } from '../../../../src/server/console/audit-search.ts';
-import { ChangeNotes, NOTES_MAX } from '../../../../src/server/console/change-notes.ts';
-import { consoleMethods } from '../../../../src/server/console/console-method.ts';
-import { KeyMethods, VERSIONS_MAX } from '../../../../src/server/console/key-methods.ts';
+import { NOBODY } from '../../../../../src/auth/index.ts';
+import { EMPTY_BYTES, fromLatin1, latin1 } from '../../../../../src/base/bytes.ts';
+import { auditedChange } from '../../../../../src/features/console/api/audit-search.ts';
+import { ChangeNotes, NOTES_MAX } from '../../../../../src/features/console/api/change-notes.ts';
+import { consoleMethods } from '../../../../../src/features/console/api/console-method.ts';
+import { KeyMethods, VERSIONS_MAX } from '../../../../../src/features/console/api/key-methods.ts';
 import {
   children,
   FOLDERS_MAX,
   HITS_MAX,
   search,
-} from '../../../../src/server/console/key-walks.ts';
-import { deltaQuantile } from '../../../../src/server/meters/histogram-delta.ts';
-import { SimMember } from '../../../sim/sim-member.ts';
-import { temporaryFolder } from '../../../support/processes.ts';
-import { FakeUnaryCall } from '../../../support/server/fake-calls.ts';
-import { answered, written } from '../../../support/server/requests.ts';
+} from '../../../../../src/features/console/api/key-walks.ts';
+import { Callers } from '../../../../../src/member/api/callers.ts';
+import { unaryHandler } from '../../../../../src/member/api/relayed/main-thread-methods.ts';
+import { deltaQuantile } from '../../../../../src/member/meters/histogram-delta.ts';
+import { KeyBrowser, KeyIndex, prefixSpan, ValueCache } from '../../../../../src/mvcc/index.ts';
+import {
+  ConsoleService,
+  HistoryRequest,
+  HistoryResponse,
+} from '../../../../../src/pb/generated/console.ts';
+import { CompactionRequest, CompactionResponse } from '../../../../../src/pb/index.ts';
+import { SimMember } from '../../../../sim/sim-member.ts';
+import { temporaryFolder } from '../../../../support/processes.ts';
+import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
+import { answered, written } from '../../../../support/server/requests.ts';
 
 function walkOver(keys: readonly string[], prefix = '') {
   const index = new KeyIndex();

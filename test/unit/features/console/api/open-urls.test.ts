@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { openUrls } from '../../../../src/server/console/open-urls.ts';
-import { load } from '../../../support/config-sources.ts';
+import { openUrls } from '../../../../../src/features/console/api/open-urls.ts';
+import { load } from '../../../../support/config-sources.ts';
 
 const FULL = '--console-access=full';
 const MUTUAL_TLS = ['--auto-tls', '--client-cert-auth'];

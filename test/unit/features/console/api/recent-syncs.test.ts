@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { RecentSyncs } from '../../../../src/server/console/recent-syncs.ts';
-import { DISK_BOUNDS_S } from '../../../../src/server/meters/disk-meters.ts';
-import { ManualTime } from '../../../support/peer/manual-time.ts';
+import { RecentSyncs } from '../../../../../src/features/console/api/recent-syncs.ts';
+import { DISK_BOUNDS_S } from '../../../../../src/member/meters/disk-meters.ts';
+import { ManualTime } from '../../../../support/peer/manual-time.ts';
 
 /** The cumulative counts of `quick` fsyncs that take no time, and `slow` ones of 400 ms. */
 const countsOf = (quick: number, slow: number): number[] =>

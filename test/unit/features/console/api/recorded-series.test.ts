@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { RecordedSeries, SAMPLE_MS } from '../../../../src/server/console/recorded-series.ts';
-import { BackendMeters, WalMeters } from '../../../../src/server/meters/disk-meters.ts';
-import { SimMember } from '../../../sim/sim-member.ts';
+import {
+  RecordedSeries,
+  SAMPLE_MS,
+} from '../../../../../src/features/console/api/recorded-series.ts';
+import { BackendMeters, WalMeters } from '../../../../../src/member/meters/disk-meters.ts';
+import { SimMember } from '../../../../sim/sim-member.ts';
 
 describe('the recorded series of the console', () => {
   it('too many open files -> the memory chart has a gap, and sampling does not throw', async (t) => {

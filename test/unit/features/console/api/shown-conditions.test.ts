@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { MemberFacts } from '../../../../src/pb/generated/console.ts';
-import { withConditions } from '../../../../src/server/console/shown-conditions.ts';
+import { withConditions } from '../../../../../src/features/console/api/shown-conditions.ts';
+import { MemberFacts } from '../../../../../src/pb/generated/console.ts';
 
 it('the facts of 0.6.0 -> conditions, with the severities of the table', () => {
   const conditionsOf = (facts: Partial<MemberFacts>) =>

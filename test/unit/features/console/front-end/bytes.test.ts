@@ -4,16 +4,35 @@ import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { parse } from 'yaml';
-import { merged } from '../../../src/console/bytes/changes.ts';
-import { keyFileOf, readKeyFile } from '../../../src/console/bytes/key-file.ts';
-import { kubernetesObject, yamlOf } from '../../../src/console/bytes/kubernetes.ts';
-import { below, holds, partsOf } from '../../../src/console/bytes/ranges.ts';
-import { bytesOf, shellWord, shown, typed } from '../../../src/console/bytes/text.ts';
-import { indented } from '../../../src/console/bytes/value.ts';
-import { FEED_CHANGES_MAX, Feed } from '../../../src/console/pages/watch/feed.ts';
-import { ROOT } from '../../support/processes.ts';
+import { merged } from '../../../../../src/features/console/front-end/bytes/changes.ts';
+import {
+  keyFileOf,
+  readKeyFile,
+} from '../../../../../src/features/console/front-end/bytes/key-file.ts';
+import {
+  kubernetesObject,
+  yamlOf,
+} from '../../../../../src/features/console/front-end/bytes/kubernetes.ts';
+import {
+  below,
+  holds,
+  partsOf,
+} from '../../../../../src/features/console/front-end/bytes/ranges.ts';
+import {
+  bytesOf,
+  shellWord,
+  shown,
+  typed,
+} from '../../../../../src/features/console/front-end/bytes/text.ts';
+import { indented } from '../../../../../src/features/console/front-end/bytes/value.ts';
+import {
+  FEED_CHANGES_MAX,
+  Feed,
+} from '../../../../../src/features/console/front-end/pages/watch/feed.ts';
+import { ROOT } from '../../../../support/processes.ts';
 
-const source = (path: string): string => readFileSync(`${ROOT}/src/console/${path}`, 'utf8');
+const source = (path: string): string =>
+  readFileSync(`${ROOT}/src/features/console/front-end/${path}`, 'utf8');
 const bytes = fc.uint8Array().map((all) => String.fromCharCode(...all));
 
 describe('console: bytes', () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { MEMORY_PLAN_DEFAULT } from '../../../../../src/member/config/memory-plan.ts';
 import { RANGES_MAX } from '../../../../../src/mvcc/range/range-budget.ts';
 import { PutRequest, RangeRequest } from '../../../../../src/pb/index.ts';
-import { MEMORY_PLAN_DEFAULT } from '../../../../../src/server/config/memory-plan.ts';
 import {
   causeOf,
   get,

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { defined } from '../../../../../src/base/assert.ts';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
+import { LeaderWatch } from '../../../../../src/member/api/open-calls.ts';
 import {
   CompactionRequest,
   HealthCheckResponse,
@@ -16,7 +17,6 @@ import {
   WatchRequest,
   WatchResponse,
 } from '../../../../../src/pb/index.ts';
-import { LeaderWatch } from '../../../../../src/server/api/open-calls.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { FakeBidiCall } from '../../../../support/server/fake-calls.ts';
 import {

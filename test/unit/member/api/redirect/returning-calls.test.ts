@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ReturningCalls } from '../../../../../src/server/api/redirect/returning-calls.ts';
+import { ReturningCalls } from '../../../../../src/member/api/redirect/returning-calls.ts';
 
 const TIMEOUT_MS = 7000;
 const PUT = { peer: 'a:1', content: 'put', timeoutMs: undefined, isStream: false };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readArguments } from '../../../../src/server/config/arguments.ts';
+import { readArguments } from '../../../../../src/member/config/sources/arguments.ts';
 
 function values(argv: readonly string[]): (readonly [string, unknown])[] {
   return readArguments(argv).assignments.map(({ flag, value }) => [flag.name, value] as const);

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readConfigFile } from '../../../../src/server/config/config-file.ts';
-import { urlTexts } from '../../../../src/server/config/member-url.ts';
-import { load, loadYaml } from '../../../support/config-sources.ts';
+import { urlTexts } from '../../../../../src/member/config/member-url.ts';
+import { readConfigFile } from '../../../../../src/member/config/sources/config-file.ts';
+import { load, loadYaml } from '../../../../support/config-sources.ts';
 
 async function values(yaml: string): Promise<Record<string, unknown>> {
   const { assignments } = await readConfigFile(Buffer.from(yaml));

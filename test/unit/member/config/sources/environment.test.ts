@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readArguments } from '../../../../src/server/config/arguments.ts';
-import { environmentName, readEnvironment } from '../../../../src/server/config/environment.ts';
-import { load } from '../../../support/config-sources.ts';
+import { readArguments } from '../../../../../src/member/config/sources/arguments.ts';
+import {
+  environmentName,
+  readEnvironment,
+} from '../../../../../src/member/config/sources/environment.ts';
+import { load } from '../../../../support/config-sources.ts';
 
 describe('environment', () => {
   it('a variable sets its flag and is logged', async () => {

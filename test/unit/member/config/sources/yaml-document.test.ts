@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { readYaml } from '../../../../src/server/config/yaml-document.ts';
+import { readYaml } from '../../../../../src/member/config/sources/yaml-document.ts';
 
 /** All expected values are those of sigs.k8s.io/yaml. */
 const scalars: readonly (readonly [string, unknown])[] = [

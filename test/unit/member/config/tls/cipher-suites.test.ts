@@ -5,7 +5,7 @@ import {
   CIPHER_SUITE_NAMES,
   missingCipherSuites,
   openSslCiphers,
-} from '../../../../src/server/config/cipher-suites.ts';
+} from '../../../../../src/member/config/tls/cipher-suites.ts';
 
 const TLS13 = 'TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384:TLS_CHACHA20_POLY1305_SHA256';
 

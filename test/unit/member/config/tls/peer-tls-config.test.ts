@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { PeerTlsConfig } from '../../../../src/server/config/peer-tls-config.ts';
-import { load, loadYaml } from '../../../support/config-sources.ts';
+import type { PeerTlsConfig } from '../../../../../src/member/config/tls/peer-tls-config.ts';
+import { load, loadYaml } from '../../../../support/config-sources.ts';
 
 const HTTPS = ['--listen-peer-urls', 'https://127.0.0.1:1'];
 const FILES = ['--peer-cert-file=c.pem', '--peer-key-file=k.pem'];

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { TlsConfig } from '../../../../src/server/config/tls-config.ts';
-import { load, loadYaml } from '../../../support/config-sources.ts';
+import type { TlsConfig } from '../../../../../src/member/config/tls/tls-config.ts';
+import { load, loadYaml } from '../../../../support/config-sources.ts';
 
 const BIND = ['--advertise-client-urls', 'http://localhost:2379', '--listen-client-urls'];
 const HTTPS = [...BIND, 'https://localhost:1'];

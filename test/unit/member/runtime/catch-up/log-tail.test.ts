@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Entry, EntryType } from '../../../../../src/pb/index.ts';
-import type { ClusterMember } from '../../../../../src/server/cluster/member.ts';
+import type { ClusterMember } from '../../../../../src/member/cluster/member.ts';
 import {
   askLogTail,
   LogTail,
   sharesHistory,
-} from '../../../../../src/server/member/catch-up/log-tail.ts';
+} from '../../../../../src/member/runtime/catch-up/log-tail.ts';
+import { Entry, EntryType } from '../../../../../src/pb/index.ts';
 import { entries, entry, newLog, WAL } from '../../../../support/wal-fixture.ts';
 
 const FOLLOWER = { id: 2n } as ClusterMember;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Entry } from '../../../../../src/pb/index.ts';
-import { planMemory } from '../../../../../src/server/config/memory-plan.ts';
+import { planMemory } from '../../../../../src/member/config/memory-plan.ts';
 import {
   headroomOf,
   ReplayBudget,
-} from '../../../../../src/server/member/catch-up/replay-budget.ts';
+} from '../../../../../src/member/runtime/catch-up/replay-budget.ts';
+import { Entry } from '../../../../../src/pb/index.ts';
 
 const MIB = 1 << 20;
 

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../../../src/member/config/memory-plan.ts';
+import { WAL_READ_TIMEOUT_MS } from '../../../../../src/member/runtime/catch-up/wal-catch-up.ts';
 import { CompactionRequest, DeleteRangeRequest } from '../../../../../src/pb/index.ts';
 import { Raft } from '../../../../../src/raft/index.ts';
-import { MEMORY_PLAN_DEFAULT } from '../../../../../src/server/config/memory-plan.ts';
-import { WAL_READ_TIMEOUT_MS } from '../../../../../src/server/member/catch-up/wal-catch-up.ts';
 import { SimDisks } from '../../../../sim/sim-disks.ts';
 import {
   assertEqual,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { CompactionCheck } from '../../../../../src/server/member/corruption/compaction-check.ts';
+import { CompactionCheck } from '../../../../../src/member/runtime/corruption/compaction-check.ts';
 import { HashComparison, type Said } from '../../../../support/server/hash-comparison.ts';
 
 const unreachable = new TypeError('refused');

@@ -1,17 +1,17 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { BackendError } from '../../../../../src/base/ports/backend.ts';
-import type { StoreHash } from '../../../../../src/mvcc/index.ts';
-import { AlarmAction, type AlarmRequest, AlarmType } from '../../../../../src/pb/index.ts';
-import { Alarms } from '../../../../../src/server/cluster/alarms.ts';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
+import { Alarms } from '../../../../../src/member/cluster/alarms.ts';
+import { ServerError } from '../../../../../src/member/cluster/server-error.ts';
 import {
   CorruptionMonitor,
   type MonitoredMember,
-} from '../../../../../src/server/member/corruption/corruption-monitor.ts';
+} from '../../../../../src/member/runtime/corruption/corruption-monitor.ts';
+import type { StoreHash } from '../../../../../src/mvcc/index.ts';
+import { AlarmAction, type AlarmRequest, AlarmType } from '../../../../../src/pb/index.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { clusterOf } from '../../../../support/server/hash-comparison.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';
 

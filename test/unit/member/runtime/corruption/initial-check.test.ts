@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { CorruptionError } from '../../../../../src/server/member/corruption/corruption-error.ts';
-import { initialCheck } from '../../../../../src/server/member/corruption/initial-check.ts';
+import { CorruptionError } from '../../../../../src/member/runtime/corruption/corruption-error.ts';
+import { initialCheck } from '../../../../../src/member/runtime/corruption/initial-check.ts';
 import { HashComparison, type Said } from '../../../../support/server/hash-comparison.ts';
 
 const PASSED = 'initial corruption checking passed; no corruption';

@@ -4,8 +4,8 @@ import { InvariantError } from '../../../../../src/base/assert.ts';
 import {
   askPeersOver,
   type RemoteHashes,
-} from '../../../../../src/server/member/corruption/peer-hashes.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+} from '../../../../../src/member/runtime/corruption/peer-hashes.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { clusterOf } from '../../../../support/server/hash-comparison.ts';
 
 const HASH = { hash: 7, currentRevision: 10, compactRevision: 5, hashRevision: 10 };

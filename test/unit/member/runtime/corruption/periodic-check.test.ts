@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { ServerError } from '../../../../../src/member/cluster/server-error.ts';
+import { periodicCheck } from '../../../../../src/member/runtime/corruption/periodic-check.ts';
+import type { WaitingRead } from '../../../../../src/member/runtime/node/reads.ts';
 import { MvccError, type Store } from '../../../../../src/mvcc/index.ts';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
-import { periodicCheck } from '../../../../../src/server/member/corruption/periodic-check.ts';
-import type { WaitingRead } from '../../../../../src/server/member/node/reads.ts';
 import { HashComparison, type Said } from '../../../../support/server/hash-comparison.ts';
 
 const HASH = {

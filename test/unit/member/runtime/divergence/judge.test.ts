@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { SummaryRound } from '../../../../../src/server/member/divergence/summary-round.ts';
+import { SummaryRound } from '../../../../../src/member/runtime/divergence/summary-round.ts';
 
 const A = { revision: 5, keys: 2, digest: 7 };
 const B = { ...A, revision: 6 };

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
-import { KeyIndex } from '../../../../../src/mvcc/key-index.ts';
 import {
   SUMMARIES_MAX,
   SummaryHistory,
-} from '../../../../../src/server/member/divergence/summary-history.ts';
+} from '../../../../../src/member/runtime/divergence/summary-history.ts';
+import { KeyIndex } from '../../../../../src/mvcc/key-index.ts';
 
 const storeAt = (index: number) => ({ currentRevision: index + 1, keyCount: 1, keyDigest: index });
 

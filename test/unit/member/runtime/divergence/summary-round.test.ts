@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { SummaryRound } from '../../../../../src/server/member/divergence/summary-round.ts';
+import { SummaryRound } from '../../../../../src/member/runtime/divergence/summary-round.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 

@@ -4,7 +4,7 @@ import {
   remainingTies,
   type Sighting,
   type TiedState,
-} from '../../../../../src/server/member/divergence/tied-states.ts';
+} from '../../../../../src/member/runtime/divergence/tied-states.ts';
 
 const TIED: TiedState = { appliedIndex: 100, syncedIndex: 90 };
 

@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { LocalHash } from '../../../../../src/mvcc/index.ts';
-import type { HashRequest } from '../../../../../src/server/member/corruption/peer-hashes.ts';
-import { comparisonReport } from '../../../../../src/server/member/etcd-comparison/comparison-report.ts';
+import type { HashRequest } from '../../../../../src/member/runtime/corruption/peer-hashes.ts';
+import { comparisonReport } from '../../../../../src/member/runtime/etcd-comparison/comparison-report.ts';
 import {
   EtcdComparison,
   ROUND_INTERVAL_MS,
-} from '../../../../../src/server/member/etcd-comparison/etcd-comparison.ts';
-import type { HealthConditions } from '../../../../../src/server/member/health/conditions.ts';
-import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+} from '../../../../../src/member/runtime/etcd-comparison/etcd-comparison.ts';
+import type { HealthConditions } from '../../../../../src/member/runtime/health/conditions.ts';
+import { MemberEvents } from '../../../../../src/member/runtime/member-events.ts';
+import type { LocalHash } from '../../../../../src/mvcc/index.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { clusterOf } from '../../../../support/server/hash-comparison.ts';
 
 /** Member 1 of three. Member 2 is a follower that runs etcd, and member 3 leads, and runs etcd-ts. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { HashPlan, SCAN } from '../../../../../src/server/member/etcd-comparison/hash-plan.ts';
+import { HashPlan, SCAN } from '../../../../../src/member/runtime/etcd-comparison/hash-plan.ts';
 
 const OPTIONS = { compactionBatchLimit: 1000, compactionSleepIntervalMs: 10 };
 const SMALL = { rowBytes: 10e6, rowCount: 10_000 };

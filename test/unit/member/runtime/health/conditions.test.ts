@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
+import {
+  CONDITION_NAMES,
+  CONDITIONS,
+} from '../../../../../src/member/runtime/health/conditions.ts';
 import { StatusResponse } from '../../../../../src/pb/index.ts';
 import { memberHealth } from '../../../../../src/server/http/health.ts';
 import { monitoringHandler } from '../../../../../src/server/http/monitoring-routes.ts';
-import { CONDITION_NAMES, CONDITIONS } from '../../../../../src/server/member/health/conditions.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 import { ServedHttp } from '../../../../support/server/served-http.ts';
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { PauseDetector } from '../../../../../src/base/pause-detector.ts';
-import type { HealthConditions } from '../../../../../src/server/member/health/conditions.ts';
-import { DiskHealth } from '../../../../../src/server/member/health/disk-health.ts';
-import { TickClock } from '../../../../../src/server/member/health/tick-clock.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import type { HealthConditions } from '../../../../../src/member/runtime/health/conditions.ts';
+import { DiskHealth } from '../../../../../src/member/runtime/health/disk-health.ts';
+import { TickClock } from '../../../../../src/member/runtime/health/tick-clock.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 
 function setUp(backlogPosition: () => number | undefined = () => 1) {
   let busy = {};

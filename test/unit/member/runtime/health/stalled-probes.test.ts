@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { memberHealth } from '../../../../../src/server/http/health.ts';
 import { monitoringHandler } from '../../../../../src/server/http/monitoring-routes.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { put } from '../../../../support/server/requests.ts';
 import { ServedHttp } from '../../../../support/server/served-http.ts';
 

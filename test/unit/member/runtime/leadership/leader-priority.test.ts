@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { defined } from '../../../../../src/base/assert.ts';
+import { requestReport } from '../../../../../src/member/runtime/health/peer-report.ts';
+import { LeaderBackoff } from '../../../../../src/member/runtime/leadership/leader-backoff.ts';
 import {
   MemberAddRequest,
   type Message,
@@ -9,8 +11,6 @@ import {
   MoveLeaderRequest,
   PutRequest,
 } from '../../../../../src/pb/index.ts';
-import { requestReport } from '../../../../../src/server/member/health/peer-report.ts';
-import { LeaderBackoff } from '../../../../../src/server/member/leadership/leader-backoff.ts';
 import { SimCluster, type SimClusterOptions } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { Stage } from '../../../../../src/server/member/health/disk-health.ts';
-import { Leadership } from '../../../../../src/server/member/leadership/leadership.ts';
-import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
+import type { Stage } from '../../../../../src/member/runtime/health/disk-health.ts';
+import { Leadership } from '../../../../../src/member/runtime/leadership/leadership.ts';
+import { MemberEvents } from '../../../../../src/member/runtime/member-events.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
 import { outvoted, tied } from '../../../../support/server/restored-alone.ts';
 
 interface Peer {

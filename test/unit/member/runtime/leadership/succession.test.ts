@@ -4,7 +4,7 @@ import {
   decideSuccession,
   type Situation,
   type Voter,
-} from '../../../../../src/server/member/leadership/succession.ts';
+} from '../../../../../src/member/runtime/leadership/succession.ts';
 
 const VOTER = {
   trust: 'trusted',

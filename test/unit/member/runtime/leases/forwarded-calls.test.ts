@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { defined } from '../../../../../src/base/assert.ts';
-import { Raft, type TermProof } from '../../../../../src/raft/index.ts';
-import type { Member } from '../../../../../src/server/member/member.ts';
+import type { Member } from '../../../../../src/member/runtime/member.ts';
 import {
   type LeaderDone,
   LeaderRequestHandler,
   type LeaderResult,
-} from '../../../../../src/server/member/peers/leader-requests.ts';
+} from '../../../../../src/member/runtime/peers/leader-requests.ts';
+import { Raft, type TermProof } from '../../../../../src/raft/index.ts';
 import { SimCluster } from '../../../../sim/cluster/sim-cluster.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { OPTIONS_DEFAULT } from '../../../../sim/sim-member.ts';

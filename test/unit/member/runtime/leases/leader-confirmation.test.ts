@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { LeaderConfirmation } from '../../../../../src/member/runtime/leases/leader-confirmation.ts';
 import type { RoleName } from '../../../../../src/raft/index.ts';
-import { LeaderConfirmation } from '../../../../../src/server/member/leases/leader-confirmation.ts';
 
 function setUp() {
   let newest = 0;

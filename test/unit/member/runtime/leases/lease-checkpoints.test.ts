@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { defined } from '../../../../../src/base/assert.ts';
 import { type CheckpointMode, Lessor } from '../../../../../src/lease/index.ts';
+import { LeaseCheckpoints } from '../../../../../src/member/runtime/leases/lease-checkpoints.ts';
 import type { LeaseCheckpoint } from '../../../../../src/pb/index.ts';
-import { LeaseCheckpoints } from '../../../../../src/server/member/leases/lease-checkpoints.ts';
 import { SimCluster } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { OPTIONS_DEFAULT } from '../../../../sim/sim-member.ts';
-import { keyOfSlot } from '../../../../support/lease/key-slots.ts';
+import { keyOfSlot } from '../../../../support/core/lease/key-slots.ts';
 
 const INTERVAL_MS = 300_000;
 

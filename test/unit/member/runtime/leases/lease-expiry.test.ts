@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Lessor } from '../../../../../src/lease/index.ts';
-import { LeaseExpiry } from '../../../../../src/server/member/leases/lease-expiry.ts';
-import { keyOfSlot } from '../../../../support/lease/key-slots.ts';
+import { LeaseExpiry } from '../../../../../src/member/runtime/leases/lease-expiry.ts';
+import { keyOfSlot } from '../../../../support/core/lease/key-slots.ts';
 
 /** A leader with `leases` leases, all expired, and the revocations that it proposes. */
 function setUp(leases: number) {

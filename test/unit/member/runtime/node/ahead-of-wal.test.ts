@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { defined } from '../../../../../src/base/assert.ts';
+import { MEMORY_PLAN_DEFAULT } from '../../../../../src/member/config/memory-plan.ts';
+import type { MemberOptions } from '../../../../../src/member/runtime/member-options.ts';
 import { PutRequest } from '../../../../../src/pb/index.ts';
-import { MEMORY_PLAN_DEFAULT } from '../../../../../src/server/config/memory-plan.ts';
-import type { MemberOptions } from '../../../../../src/server/member/member-options.ts';
 import { LOG_COMMANDS_MAX } from '../../../../../src/wal/index.ts';
 import { SimCluster } from '../../../../sim/cluster/sim-cluster.ts';
 import type { SimMachine } from '../../../../sim/cluster/sim-machine.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { APPLY_SLICE_MS } from '../../../../../src/member/runtime/node/apply-queue.ts';
 import { PutRequest } from '../../../../../src/pb/index.ts';
-import { APPLY_SLICE_MS } from '../../../../../src/server/member/node/apply-queue.ts';
 import { OPTIONS_DEFAULT, SimMember } from '../../../../sim/sim-member.ts';
 
 /** The clock is read after every 64 entries, so a slice is up to 1 ms too long. */

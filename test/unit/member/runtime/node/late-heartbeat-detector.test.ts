@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { LateHeartbeatDetector } from '../../../../../src/member/runtime/node/late-heartbeat-detector.ts';
 import { Message, MessageType } from '../../../../../src/pb/index.ts';
-import { LateHeartbeatDetector } from '../../../../../src/server/member/node/late-heartbeat-detector.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 
 function setUp() {
   let nowMs = 0;

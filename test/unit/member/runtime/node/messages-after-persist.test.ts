@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { MessagesAfterPersist } from '../../../../../src/member/runtime/node/messages-after-persist.ts';
 import { Message } from '../../../../../src/pb/index.ts';
-import { MessagesAfterPersist } from '../../../../../src/server/member/node/messages-after-persist.ts';
 
 function setUp() {
   const sent: number[] = [];

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import type { MemberNodeOptions } from '../../../../../src/member/runtime/node/ports.ts';
+import { QuickElection } from '../../../../../src/member/runtime/node/quick-election.ts';
 import { type Message, MessageType } from '../../../../../src/pb/index.ts';
-import type { MemberNodeOptions } from '../../../../../src/server/member/node/ports.ts';
-import { QuickElection } from '../../../../../src/server/member/node/quick-election.ts';
+import { payload } from '../../../../support/core/raft/entries.ts';
+import { Network } from '../../../../support/core/raft/network.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
-import { payload } from '../../../../support/raft/entries.ts';
-import { Network } from '../../../../support/raft/network.ts';
 
 const OPTIONS = { heartbeatIntervalMs: 100, electionTimeoutMs: 1000 } as MemberNodeOptions;
 

@@ -5,8 +5,8 @@ import {
   LinearizableReads,
   READS_WAITING_MAX,
   type WaitingRead,
-} from '../../../../../src/server/member/node/reads.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+} from '../../../../../src/member/runtime/node/reads.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 
 /** Creates reads that record their runs and failures in `seen`. */
 class ReadRecorder {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { RequestIds } from '../../../../../src/server/member/node/request-ids.ts';
+import { RequestIds } from '../../../../../src/member/runtime/node/request-ids.ts';
 
 describe('request ids', () => {
   it('an ID is the low 16 bits of the member ID, then a counter seeded with the start time', () => {

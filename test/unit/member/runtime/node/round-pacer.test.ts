@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import {
   RoundPacer,
   UNCONFIRMED_ROUNDS_MAX,
-} from '../../../../../src/server/member/node/round-pacer.ts';
+} from '../../../../../src/member/runtime/node/round-pacer.ts';
 
 function setUp(mayOverlap = true) {
   const timers: [number, () => void][] = [];

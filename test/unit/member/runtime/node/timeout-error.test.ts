@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { ClusterMember } from '../../../../../src/server/cluster/member.ts';
+import type { ClusterMember } from '../../../../../src/member/cluster/member.ts';
 import {
   type TimeoutView,
   timeoutError,
-} from '../../../../../src/server/member/node/timeout-error.ts';
+} from '../../../../../src/member/runtime/node/timeout-error.ts';
 
 const members = [1n, 2n, 3n].map((id) => ({ id }) as ClusterMember);
 

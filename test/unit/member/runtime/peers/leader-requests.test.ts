@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { CodedError } from '../../../../../src/base/coded-error.ts';
 import { LeaseError } from '../../../../../src/lease/index.ts';
-import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
+import { Cluster } from '../../../../../src/member/cluster/cluster.ts';
 import {
   type LeaderRequest,
   LeaderRequestHandler,
   type LeaderRequests,
   type LeaderResult,
-} from '../../../../../src/server/member/peers/leader-requests.ts';
+} from '../../../../../src/member/runtime/peers/leader-requests.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 

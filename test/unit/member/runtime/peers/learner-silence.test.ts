@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { FileError } from '../../../../../src/base/ports/file-system.ts';
-import { MemberAddRequest } from '../../../../../src/pb/index.ts';
 import {
   HUNG_MS,
   LearnerSilence,
   NO_SPACE_SILENCE_MS,
-} from '../../../../../src/server/member/peers/learner-silence.ts';
+} from '../../../../../src/member/runtime/peers/learner-silence.ts';
+import { MemberAddRequest } from '../../../../../src/pb/index.ts';
 import { call } from '../../../../sim/planned/episodes.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';

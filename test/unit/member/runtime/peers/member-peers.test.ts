@@ -1,13 +1,16 @@
 /** `MemberPeers` and `peerCallbacks`, with a fake transport. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { Cluster } from '../../../../../src/member/cluster/cluster.ts';
+import type { ServerError } from '../../../../../src/member/cluster/server-error.ts';
+import { MemberEvents } from '../../../../../src/member/runtime/member-events.ts';
+import type { LeaderRequests } from '../../../../../src/member/runtime/peers/leader-requests.ts';
+import {
+  MemberPeers,
+  peerCallbacks,
+} from '../../../../../src/member/runtime/peers/member-peers.ts';
+import type { ReconfigurationDone } from '../../../../../src/member/runtime/peers/reconfiguration.ts';
 import { Message, MessageType } from '../../../../../src/pb/index.ts';
-import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
-import type { ServerError } from '../../../../../src/server/cluster/server-error.ts';
-import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
-import type { LeaderRequests } from '../../../../../src/server/member/peers/leader-requests.ts';
-import { MemberPeers, peerCallbacks } from '../../../../../src/server/member/peers/member-peers.ts';
-import type { ReconfigurationDone } from '../../../../../src/server/member/peers/reconfiguration.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 import { NO_TRANSPORT } from '../../../../support/server/stub-member-ports.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
-import type { ClusterMember } from '../../../../../src/server/cluster/member.ts';
-import { PeerLinks } from '../../../../../src/server/member/peers/peer-links.ts';
+import { Cluster } from '../../../../../src/member/cluster/cluster.ts';
+import type { ClusterMember } from '../../../../../src/member/cluster/member.ts';
+import { PeerLinks } from '../../../../../src/member/runtime/peers/peer-links.ts';
 import { NO_TRANSPORT } from '../../../../support/server/stub-member-ports.ts';
 
 const member = (id: bigint, ...peerURLs: string[]): ClusterMember => ({

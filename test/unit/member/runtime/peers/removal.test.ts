@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Removal } from '../../../../../src/server/member/peers/removal.ts';
+import { Removal } from '../../../../../src/member/runtime/peers/removal.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 

@@ -14,8 +14,8 @@ import {
   WatchRequest,
 } from '../../../../../src/pb/index.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
+import { FakeSink } from '../../../../support/core/watch/fake-sink.ts';
 import { answered, written } from '../../../../support/server/requests.ts';
-import { FakeSink } from '../../../../support/watch/fake-sink.ts';
 
 /** Long enough for the backend to commit each batch before the next one starts. */
 const SLEEP_MS = 1500;

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { CompactionLog } from '../../../../../src/member/runtime/state/compaction-report.ts';
+import type { StateSize } from '../../../../../src/member/runtime/state/state-size.ts';
 import type { FinishedCompaction } from '../../../../../src/mvcc/index.ts';
-import { CompactionLog } from '../../../../../src/server/member/state/compaction-report.ts';
-import type { StateSize } from '../../../../../src/server/member/state/state-size.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 describe('compaction log', () => {
   it("a compaction -> is reported to the meters, and logged with etcd's message", () => {

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { BackendError } from '../../../../../src/base/ports/backend.ts';
-import { DatabaseCopies } from '../../../../../src/server/member/state/database-copies.ts';
-import type { StateData } from '../../../../../src/server/member/state/state-data.ts';
-import { DatabaseFile } from '../../../../../src/server/storage/database-file.ts';
+import { DatabaseFile } from '../../../../../src/member/data-dir/database-file.ts';
+import { DatabaseCopies } from '../../../../../src/member/runtime/state/database-copies.ts';
+import type { StateData } from '../../../../../src/member/runtime/state/state-data.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 
 it('a stop with a database too large to write in time -> member/snap/db is skipped', async (t) => {
   const sim = new SimMember(1);

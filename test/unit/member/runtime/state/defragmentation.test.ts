@@ -3,9 +3,9 @@ import { describe, it } from 'node:test';
 import {
   type DefragmentationPorts,
   defragmentAtStart,
-} from '../../../../../src/server/member/state/defragmentation.ts';
+} from '../../../../../src/member/runtime/state/defragmentation.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 /** A backend of 5000 bytes, of which 2000 are reclaimable. */
 function setup() {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { ConfState } from '../../../../../src/pb/index.ts';
 import {
   type LogSnapshotPorts,
   LogSnapshots,
-} from '../../../../../src/server/member/state/log-snapshots.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+} from '../../../../../src/member/runtime/state/log-snapshots.ts';
+import { ConfState } from '../../../../../src/pb/index.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 
 const OPTIONS = {
   sendsOlderEntries: false,

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
+import type { Outcome } from '../../../../../src/member/apply/requests.ts';
+import { Quota } from '../../../../../src/member/runtime/state/quota.ts';
 import {
   AlarmRequest,
   AlarmResponse,
@@ -18,10 +20,8 @@ import {
   RequestOp,
   TxnRequest,
 } from '../../../../../src/pb/index.ts';
-import type { Outcome } from '../../../../../src/server/apply/requests.ts';
-import { Quota } from '../../../../../src/server/member/state/quota.ts';
 import { SimMember } from '../../../../sim/sim-member.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import type { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 import { answered, put, range, written } from '../../../../support/server/requests.ts';
 

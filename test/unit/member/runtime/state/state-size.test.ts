@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { StateSize } from '../../../../../src/server/member/state/state-size.ts';
+import { StateSize } from '../../../../../src/member/runtime/state/state-size.ts';
 
 /** A fake of a member's state, with its size on disk and in the buffer. */
 function state() {

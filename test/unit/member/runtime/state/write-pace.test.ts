@@ -4,7 +4,7 @@ import {
   isTooLarge,
   PACE_CHECK_MS,
   WritePace,
-} from '../../../../../src/server/member/state/write-pace.ts';
+} from '../../../../../src/member/runtime/state/write-pace.ts';
 
 /** When a write of `totalMb` with a 7 s timeout is aborted, if at all. `mbAt` is its progress. */
 function abortedAtMs(totalMb: number, mbAt: (ms: number) => number): number | undefined {

@@ -1,16 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { MvccError } from '../../../../../src/mvcc/index.ts';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
-import type { CompactionRetention } from '../../../../../src/server/config/compaction-retention.ts';
+import { ServerError } from '../../../../../src/member/cluster/server-error.ts';
+import type { CompactionRetention } from '../../../../../src/member/config/compaction-retention.ts';
 import {
   AutoCompaction,
   type AutoCompactionPorts,
-} from '../../../../../src/server/member/tasks/auto-compaction.ts';
+} from '../../../../../src/member/runtime/tasks/auto-compaction.ts';
+import { MvccError } from '../../../../../src/mvcc/index.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';
 
 const MINUTE_MS = 60_000;

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
-import type { FetchPeerVersions } from '../../../../../src/server/member/member-options.ts';
+import { Cluster } from '../../../../../src/member/cluster/cluster.ts';
+import { ServerError } from '../../../../../src/member/cluster/server-error.ts';
+import type { FetchPeerVersions } from '../../../../../src/member/runtime/member-options.ts';
 import {
   DowngradeMonitor,
   type DowngradeMonitorPorts,
-} from '../../../../../src/server/member/tasks/downgrade-monitor.ts';
+} from '../../../../../src/member/runtime/tasks/downgrade-monitor.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';

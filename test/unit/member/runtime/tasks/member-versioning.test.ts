@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
-import type { MemberView } from '../../../../../src/server/member/member-view.ts';
-import { MemberVersioning } from '../../../../../src/server/member/tasks/member-versioning.ts';
+import { Cluster } from '../../../../../src/member/cluster/cluster.ts';
+import type { MemberView } from '../../../../../src/member/runtime/member-view.ts';
+import { MemberVersioning } from '../../../../../src/member/runtime/tasks/member-versioning.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';
 import { NO_VERSIONS } from '../../../../support/server/stub-member-ports.ts';
 

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { MemberView } from '../../../../../src/server/member/member-view.ts';
-import { Publisher } from '../../../../../src/server/member/tasks/publisher.ts';
+import type { MemberView } from '../../../../../src/member/runtime/member-view.ts';
+import { Publisher } from '../../../../../src/member/runtime/tasks/publisher.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 describe('publisher', () => {
   it('the leader has not decided the version of a new cluster yet -> a follower waits for it', async () => {

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import type { VisitUsage } from '../../../../../src/mvcc/usage/key-usage.ts';
-import { noUsage } from '../../../../../src/mvcc/usage/key-usage.ts';
 import {
   QuotaWatch,
   type QuotaWatchPorts,
-} from '../../../../../src/server/member/tasks/quota-watch.ts';
+} from '../../../../../src/member/runtime/tasks/quota-watch.ts';
+import type { VisitUsage } from '../../../../../src/mvcc/usage/key-usage.ts';
+import { noUsage } from '../../../../../src/mvcc/usage/key-usage.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';
 
 const QUOTA = 1_000_000;

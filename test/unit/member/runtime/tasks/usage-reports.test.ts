@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { UsageReports } from '../../../../../src/server/member/tasks/usage-reports.ts';
-import { StoreHarness, turn } from '../../../../support/mvcc/store-harness.ts';
+import { UsageReports } from '../../../../../src/member/runtime/tasks/usage-reports.ts';
+import { StoreHarness, turn } from '../../../../support/core/mvcc/store-harness.ts';
 
 it('write rates cover five minutes, but nothing compacted, and during NOSPACE the time before it', async (t) => {
   const harness = await StoreHarness.open();

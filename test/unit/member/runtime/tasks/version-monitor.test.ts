@@ -1,15 +1,15 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Cluster } from '../../../../../src/server/cluster/cluster.ts';
-import type { ClusterMember } from '../../../../../src/server/cluster/member.ts';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
-import type { FetchPeerVersions } from '../../../../../src/server/member/member-options.ts';
+import { Cluster } from '../../../../../src/member/cluster/cluster.ts';
+import type { ClusterMember } from '../../../../../src/member/cluster/member.ts';
+import { ServerError } from '../../../../../src/member/cluster/server-error.ts';
+import type { RemoteCluster } from '../../../../../src/member/data-dir/remote-cluster.ts';
+import type { FetchPeerVersions } from '../../../../../src/member/runtime/member-options.ts';
 import {
   peerVersionFetcher,
   VersionMonitor,
   type VersionMonitorPorts,
-} from '../../../../../src/server/member/tasks/version-monitor.ts';
-import type { RemoteCluster } from '../../../../../src/server/storage/remote-cluster.ts';
+} from '../../../../../src/member/runtime/tasks/version-monitor.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import { SimScheduler } from '../../../../sim/sim-scheduler.ts';
 import { periodicTasks } from '../../../../support/server/periodic.ts';

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { type ConfChange, ConfChangeType } from '../../../../../src/pb/index.ts';
-import type { ProposeOutcome } from '../../../../../src/raft/index.ts';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
-import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
-import { RequestIds } from '../../../../../src/server/member/node/request-ids.ts';
+import { ServerError } from '../../../../../src/member/cluster/server-error.ts';
+import { MemberEvents } from '../../../../../src/member/runtime/member-events.ts';
+import { RequestIds } from '../../../../../src/member/runtime/node/request-ids.ts';
 import {
   CONF_CHANGES_WAITING_MAX,
   Writes,
-} from '../../../../../src/server/member/writes/writes.ts';
+} from '../../../../../src/member/runtime/writes/writes.ts';
+import { type ConfChange, ConfChangeType } from '../../../../../src/pb/index.ts';
+import type { ProposeOutcome } from '../../../../../src/raft/index.ts';
 
 const APPENDED: ProposeOutcome = { kind: 'appended', index: 5, term: 2 };
 const PENDING: ProposeOutcome = { kind: 'dropped', reason: 'conf-change-pending' };

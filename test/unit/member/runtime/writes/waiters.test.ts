@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { Waiter, Waiters } from '../../../../../src/server/member/writes/waiters.ts';
+import { Waiter, Waiters } from '../../../../../src/member/runtime/writes/waiters.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 
 describe('waiters', () => {

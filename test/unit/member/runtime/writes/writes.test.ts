@@ -1,13 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { InternalRaftRequest, PutRequest } from '../../../../../src/pb/index.ts';
-import type { ProposeOutcome, RoleName } from '../../../../../src/raft/index.ts';
-import { LocalUnaryCall } from '../../../../../src/server/api/local-call.ts';
-import type { Outcome } from '../../../../../src/server/apply/requests.ts';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
-import { MemberEvents } from '../../../../../src/server/member/member-events.ts';
-import { RequestIds } from '../../../../../src/server/member/node/request-ids.ts';
-import { Write, type WriteState } from '../../../../../src/server/member/writes/write.ts';
+import { LocalUnaryCall } from '../../../../../src/member/api/local-call.ts';
+import type { Outcome } from '../../../../../src/member/apply/requests.ts';
+import { ServerError } from '../../../../../src/member/cluster/server-error.ts';
+import { MemberEvents } from '../../../../../src/member/runtime/member-events.ts';
+import { RequestIds } from '../../../../../src/member/runtime/node/request-ids.ts';
+import { Write, type WriteState } from '../../../../../src/member/runtime/writes/write.ts';
 import {
   FORWARD_BYTES_MAX,
   REQUESTS_IN_FLIGHT_MAX,
@@ -16,7 +14,9 @@ import {
   UNAPPLIED_REVOCATIONS_MAX,
   Writes,
   type WritesOptions,
-} from '../../../../../src/server/member/writes/writes.ts';
+} from '../../../../../src/member/runtime/writes/writes.ts';
+import { InternalRaftRequest, PutRequest } from '../../../../../src/pb/index.ts';
+import type { ProposeOutcome, RoleName } from '../../../../../src/raft/index.ts';
 import { FakeUnaryCall } from '../../../../support/server/fake-calls.ts';
 
 const FIRST_ID = 0xabcd_0000_0000_0101n;

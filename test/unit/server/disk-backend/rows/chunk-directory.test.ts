@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
 import { revisionKey } from '../../../../../src/mvcc/backend/revision-key.ts';
-import type { ChunkAddress } from '../../../../../src/server/backend/rows/chunk-address.ts';
-import { ChunkDirectory } from '../../../../../src/server/backend/rows/chunk-directory.ts';
+import type { ChunkAddress } from '../../../../../src/server/disk-backend/rows/chunk-address.ts';
+import { ChunkDirectory } from '../../../../../src/server/disk-backend/rows/chunk-directory.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 
 const b = utf8Bytes;

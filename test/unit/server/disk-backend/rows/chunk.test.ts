@@ -9,7 +9,7 @@ import {
   rowsWithin,
   valueIn,
   writeRow,
-} from '../../../../../src/server/backend/rows/chunk.ts';
+} from '../../../../../src/server/disk-backend/rows/chunk.ts';
 
 function row(key: string, value: string): BackendRow {
   return { key: utf8Bytes(key), value: utf8Bytes(value) };

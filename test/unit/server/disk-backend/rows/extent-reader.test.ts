@@ -3,7 +3,7 @@ import { it } from 'node:test';
 import {
   READ_BUFFER_BYTES,
   readExtents,
-} from '../../../../../src/server/backend/rows/extent-reader.ts';
+} from '../../../../../src/server/disk-backend/rows/extent-reader.ts';
 
 const FILE = Uint8Array.from({ length: 4 * READ_BUFFER_BYTES }, (_, at) => at % 251);
 

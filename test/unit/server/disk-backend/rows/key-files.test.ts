@@ -9,12 +9,12 @@ import { Bucket } from '../../../../../src/base/ports/backend.ts';
 import { utf8Bytes } from '../../../../../src/base/utf8.ts';
 import { revisionKey } from '../../../../../src/mvcc/index.ts';
 import { KeyValue } from '../../../../../src/pb/index.ts';
-import { COLLECT_MS_MAX } from '../../../../../src/server/backend/rows/key-files.ts';
+import { COLLECT_MS_MAX } from '../../../../../src/server/disk-backend/rows/key-files.ts';
 import {
   PackedBackend,
   type PackedBackendOptions,
-} from '../../../../../src/server/backend/rows/packed-backend.ts';
-import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
+} from '../../../../../src/server/disk-backend/rows/packed-backend.ts';
+import { RowFile } from '../../../../../src/server/disk-backend/rows/row-file.ts';
 import { realClock } from '../../../../../src/server/platform/real-ports.ts';
 
 const BATCHES = 5;

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { readU64Be, writeU64Be } from '../../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../../src/base/ports/backend.ts';
-import type { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
+import type { PackedBackend } from '../../../../../src/server/disk-backend/rows/packed-backend.ts';
 
 export const VALUE_BYTES = 300;
 

@@ -11,10 +11,10 @@ import {
   Bucket,
 } from '../../../../../src/base/ports/backend.ts';
 import { FileError } from '../../../../../src/base/ports/file-system.ts';
-import { BucketDigests } from '../../../../../src/server/backend/bucket-digests.ts';
-import { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
-import { RowFile } from '../../../../../src/server/backend/rows/row-file.ts';
-import { allRows } from '../../../../../src/server/cluster/stored-membership.ts';
+import { allRows } from '../../../../../src/member/cluster/stored-membership.ts';
+import { BucketDigests } from '../../../../../src/server/disk-backend/bucket-digests.ts';
+import { PackedBackend } from '../../../../../src/server/disk-backend/rows/packed-backend.ts';
+import { RowFile } from '../../../../../src/server/disk-backend/rows/row-file.ts';
 import { SeededRandom } from '../../../../sim/seeded-random.ts';
 import {
   keyOf,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readU64Be } from '../../../../../src/base/bytes.ts';
 import { Bucket } from '../../../../../src/base/ports/backend.ts';
-import { PackedBackend } from '../../../../../src/server/backend/rows/packed-backend.ts';
+import { PackedBackend } from '../../../../../src/server/disk-backend/rows/packed-backend.ts';
 import { keyOf, remove, temporaryDirectory, upTo, write } from './numbered-rows.ts';
 
 for (const isInFlight of [false, true]) {

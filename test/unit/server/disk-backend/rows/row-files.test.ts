@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { describe, type TestContext, test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import { BackendError, type BackendErrorCode } from '../../../../../src/base/ports/backend.ts';
-import type { ChunkAddress } from '../../../../../src/server/backend/rows/chunk-address.ts';
-import { realMachine } from '../../../../../src/server/backend/rows/machine.ts';
-import { RowFiles } from '../../../../../src/server/backend/rows/row-files.ts';
+import type { ChunkAddress } from '../../../../../src/server/disk-backend/rows/chunk-address.ts';
+import { realMachine } from '../../../../../src/server/disk-backend/rows/machine.ts';
+import { RowFiles } from '../../../../../src/server/disk-backend/rows/row-files.ts';
 
 function hasCode(code: BackendErrorCode): (error: unknown) => boolean {
   return (error) => error instanceof BackendError && error.code === code;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it, type TestContext } from 'node:test';
 import { CertificateExpiry } from '../../../../../src/server/net/tls/certificate-expiry.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { Authority } from '../../../../support/tls/certificates.ts';
 import { TlsFiles } from '../../../../support/tls/tls-files.ts';
 

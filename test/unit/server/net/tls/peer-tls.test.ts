@@ -4,9 +4,9 @@ import { rmSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
 import { createServer, type TLSSocket, type TlsOptions } from 'node:tls';
-import type { PeerTlsConfig } from '../../../../../src/server/config/peer-tls-config.ts';
+import type { PeerTlsConfig } from '../../../../../src/member/config/tls/peer-tls-config.ts';
 import { PeerTls } from '../../../../../src/server/net/tls/peer-tls.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { Authority, type LeafOptions, type Pair } from '../../../../support/tls/certificates.ts';
 import { TlsFiles } from '../../../../support/tls/tls-files.ts';
 

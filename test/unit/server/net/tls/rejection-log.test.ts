@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { REPEATED_LINES_MAX } from '../../../../../src/base/bounded-log.ts';
 import { RejectionLog } from '../../../../../src/server/net/tls/rejection-log.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { ManualTime } from '../../../../support/peer/manual-time.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 function rejections(endpoint: 'client' | 'peer') {
   const time = new ManualTime();

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { readCredentials } from '../../../../../src/server/net/tls/credentials.ts';
 import { selfSigned } from '../../../../../src/server/net/tls/self-signed.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { temporaryFolder } from '../../../../support/processes.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
 
 const DAY_MS = 24 * 60 * 60 * 1000;
 

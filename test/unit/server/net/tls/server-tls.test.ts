@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { ServerTls } from '../../../../../src/server/net/tls/server-tls.ts';
-import { boundedRefresh } from '../../../../../src/server/platform/file-refresh.ts';
+import { boundedRefresh } from '../../../../../src/server/platform/files/file-refresh.ts';
 import { Authority } from '../../../../support/tls/certificates.ts';
 import { TlsFiles } from '../../../../support/tls/tls-files.ts';
 import { until } from '../../../../support/until.ts';

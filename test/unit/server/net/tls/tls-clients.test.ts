@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { describe, it } from 'node:test';
-import type { TlsConfig } from '../../../../../src/server/config/tls-config.ts';
+import type { TlsConfig } from '../../../../../src/member/config/tls/tls-config.ts';
 import { Authority, type Pair } from '../../../../support/tls/certificates.ts';
 import {
   alice,

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict';
 import { request } from 'node:http';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { LeaseError } from '../../../../../src/lease/index.ts';
+import { MembershipError } from '../../../../../src/member/cluster/membership-error.ts';
+import { ServerError } from '../../../../../src/member/cluster/server-error.ts';
 import { MvccError } from '../../../../../src/mvcc/index.ts';
 import {
   LeaseInternalRequest,
@@ -10,8 +12,6 @@ import {
   LeaseKeepAliveResponse,
   LeaseTimeToLiveRequest,
 } from '../../../../../src/pb/index.ts';
-import { MembershipError } from '../../../../../src/server/cluster/membership-error.ts';
-import { ServerError } from '../../../../../src/server/cluster/server-error.ts';
 import { HASH_REQUEST_BYTES_MAX } from '../../../../../src/server/peer/serve/hash-kv.ts';
 import { LEASE_REQUEST_BYTES_MAX } from '../../../../../src/server/peer/serve/leases.ts';
 import type { PeerServices } from '../../../../../src/server/peer/serve/peer-services.ts';

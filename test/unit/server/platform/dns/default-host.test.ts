@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { defaultInterface } from '../../../../src/server/platform/default-host.ts';
+import { defaultInterface } from '../../../../../src/server/platform/dns/default-host.ts';
 
 const HEAD =
   'Iface\tDestination\tGateway \tFlags\tRefCnt\tUse\tMetric\tMask\t\tMTU\tWindow\tIRTT\n';

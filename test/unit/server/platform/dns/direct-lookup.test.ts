@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import type { LookupOptions } from 'node:dns';
 import { it } from 'node:test';
-import { directLookup } from '../../../../src/server/platform/direct-lookup.ts';
-import { DnsServer } from '../../../support/dns-server.ts';
+import { directLookup } from '../../../../../src/server/platform/dns/direct-lookup.ts';
+import { DnsServer } from '../../../../support/fakes/dns-server.ts';
 
 const FILES: Record<string, string> = {
   '/etc/hosts': '# 10.9.9.9 m1\r\n10.0.0.1\tM1 alias # m2\r\nfd00::1 m1\r\n',

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { dnsNames, searchedNames } from '../../../../src/server/platform/dns-resolver.ts';
-import { DnsServer } from '../../../support/dns-server.ts';
+import { dnsNames, searchedNames } from '../../../../../src/server/platform/dns/dns-resolver.ts';
+import { DnsServer } from '../../../../support/fakes/dns-server.ts';
 
 describe('dns-resolver: search domains of resolv.conf', () => {
   const cases: readonly (readonly [string, string, readonly string[]])[] = [

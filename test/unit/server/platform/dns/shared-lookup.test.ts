@@ -6,7 +6,7 @@ import {
   SYSTEM_LOOKUP_WAIT_MS,
   shared,
   withBypass,
-} from '../../../../src/server/platform/shared-lookup.ts';
+} from '../../../../../src/server/platform/dns/shared-lookup.ts';
 
 type LookupCallback = Parameters<LookupFunction>[2];
 

@@ -3,7 +3,7 @@ import fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { tryFallocate } from '../../../../src/server/platform/fallocate.ts';
+import { tryFallocate } from '../../../../../src/server/platform/files/fallocate.ts';
 
 test('tryFallocate: reports whether the blocks were allocated, and keeps the content', (t) => {
   const directory = fs.mkdtempSync(join(tmpdir(), 'etcd-ts-fallocate-'));

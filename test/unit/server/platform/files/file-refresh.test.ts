@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { boundedRefresh } from '../../../../src/server/platform/file-refresh.ts';
+import { boundedRefresh } from '../../../../../src/server/platform/files/file-refresh.ts';
 
 function slowDisk() {
   const calls: (() => void)[] = [];

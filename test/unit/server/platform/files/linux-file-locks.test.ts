@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { LevelBackend } from '../../../../src/server/backend/level-backend.ts';
-import { linuxFileLocks } from '../../../../src/server/platform/linux-file-locks.ts';
+import { LevelBackend } from '../../../../../src/server/disk-backend/level-backend.ts';
+import { linuxFileLocks } from '../../../../../src/server/platform/files/linux-file-locks.ts';
 
 const BACKEND = fileURLToPath(
-  new URL('../../../../src/server/backend/level-backend.js', import.meta.url),
+  new URL('../../../../../src/server/disk-backend/level-backend.js', import.meta.url),
 );
 const HOLDER = `
   const { LevelBackend } = await import(${JSON.stringify(BACKEND)});

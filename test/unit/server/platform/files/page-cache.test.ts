@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { after, describe, it } from 'node:test';
-import { chooseResidentReads, type Host } from '../../../../src/server/platform/page-cache.ts';
-import { hasUnknownFilter } from '../../../../src/server/platform/process-facts.ts';
-import { temporaryFolder } from '../../../support/processes.ts';
+import {
+  chooseResidentReads,
+  type Host,
+} from '../../../../../src/server/platform/files/page-cache.ts';
+import { hasUnknownFilter } from '../../../../../src/server/platform/process-facts.ts';
+import { temporaryFolder } from '../../../../support/processes.ts';
 
 it('a system call filter is trusted only if it is declared', () => {
   const status = (mode: number) => `NoNewPrivs:\t1\nSeccomp:\t${mode}\nSeccomp_filters:\t0\n`;

@@ -5,8 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { FREE_BYTES_MIN, SpoolFiles } from '../../../../src/server/platform/spool-files.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import {
+  FREE_BYTES_MIN,
+  SpoolFiles,
+} from '../../../../../src/server/platform/files/spool-files.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 
 const BYTES = Uint8Array.of(1, 2, 3, 4);
 

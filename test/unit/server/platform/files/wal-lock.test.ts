@@ -3,8 +3,8 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
-import { WalLock } from '../../../../src/server/platform/wal-lock.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { WalLock } from '../../../../../src/server/platform/files/wal-lock.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 
 function walDirectory(t: TestContext, ...segments: string[]) {
   const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-wal-lock-'));

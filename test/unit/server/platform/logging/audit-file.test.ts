@@ -5,12 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { setImmediate, setTimeout } from 'node:timers/promises';
-import { logRotation } from '../../../../../src/server/config/log-rotation.ts';
+import { logRotation } from '../../../../../src/member/config/log-rotation.ts';
 import {
   AUDIT_WAITING_BYTES_MAX,
   AuditFile,
 } from '../../../../../src/server/platform/logging/audit-file.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'etcd-ts-audit-'));
 after(() => rmSync(directory, { recursive: true }));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { InvariantError } from '../../../../../src/base/assert.ts';
-import { LOG_LEVELS } from '../../../../../src/server/config/log-options.ts';
+import { LOG_LEVELS } from '../../../../../src/member/config/log-options.ts';
 import {
   type LogStyle,
   makeLogger,

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { GarbageEstimate } from '../../../../src/server/platform/garbage-estimate.ts';
+import { GarbageEstimate } from '../../../../../src/server/platform/memory/garbage-estimate.ts';
 
 const MIB = 1024 * 1024;
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { LimitCollector } from '../../../../src/server/platform/limit-collector.ts';
+import { LimitCollector } from '../../../../../src/server/platform/memory/limit-collector.ts';
 
 const MIB = 2 ** 20;
 

@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { describe, it } from 'node:test';
-import { REDUCER_DEADLINE_S } from '../../../../src/server/platform/v8-flags.ts';
-import { ROOT, run } from '../../../support/processes.ts';
+import { REDUCER_DEADLINE_S } from '../../../../../src/server/platform/memory/v8-flags.ts';
+import { ROOT, run } from '../../../../support/processes.ts';
 
-const MODULE = new URL('../../../../src/server/platform/v8-flags.js', import.meta.url);
+const MODULE = new URL('../../../../../src/server/platform/memory/v8-flags.js', import.meta.url);
 const MAJOR = Number.parseInt(process.versions.node, 10);
 
 describe('V8 flags', () => {

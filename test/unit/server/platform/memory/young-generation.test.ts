@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { run } from '../../../support/processes.ts';
+import { run } from '../../../../support/processes.ts';
 
 const MIB = 2 ** 20;
-const MODULE = new URL('../../../../src/server/platform/young-generation.js', import.meta.url);
+const MODULE = new URL(
+  '../../../../../src/server/platform/memory/young-generation.js',
+  import.meta.url,
+);
 
 /**
  * The size at which the young generation settles in a process whose new objects survive. It is

@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict';
 import { after, describe, it } from 'node:test';
-import { PASSWORDS_WAITING_MAX } from '../../../../src/server/authn/passwords.ts';
-import { ServerError } from '../../../../src/server/cluster/server-error.ts';
-import { runPasswordTask } from '../../../../src/server/platform/password-tasks.ts';
-import { isCost, PasswordThreads } from '../../../../src/server/platform/password-threads.ts';
-import { runWithSystemBcrypt } from '../../../../src/server/platform/system-bcrypt.ts';
-import { RecordingLogger } from '../../../support/recording-logger.ts';
+import { PASSWORDS_WAITING_MAX } from '../../../../../src/member/authn/passwords.ts';
+import { ServerError } from '../../../../../src/member/cluster/server-error.ts';
+import { runPasswordTask } from '../../../../../src/server/platform/passwords/password-tasks.ts';
+import {
+  isCost,
+  PasswordThreads,
+} from '../../../../../src/server/platform/passwords/password-threads.ts';
+import { runWithSystemBcrypt } from '../../../../../src/server/platform/passwords/system-bcrypt.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 
 /** The hash that etcd (golang.org/x/crypto/bcrypt) stored for the password `secret` at cost 4. */
 const GO_HASH = '$2a$04$Qpt.09.T36CO3NDD2o/4beaqqWxYFNhflmyG6a74doGypp8RVI6OK';

@@ -6,11 +6,11 @@ import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { Worker } from 'node:worker_threads';
 import { crc32 } from 'node:zlib';
-import { BATCH_BYTES_MAX } from '../../../../src/server/platform/reader-thread/read-queue.ts';
-import { ReaderThread } from '../../../../src/server/platform/reader-thread/reader-thread.ts';
-import { THREAD_LOADED } from '../../../../src/server/platform/thread-port.ts';
-import { temporaryFolder } from '../../../support/processes.ts';
-import { until } from '../../../support/until.ts';
+import { BATCH_BYTES_MAX } from '../../../../../src/server/platform/reader-thread/read-queue.ts';
+import { ReaderThread } from '../../../../../src/server/platform/reader-thread/reader-thread.ts';
+import { THREAD_LOADED } from '../../../../../src/server/platform/workers/thread-port.ts';
+import { temporaryFolder } from '../../../../support/processes.ts';
+import { until } from '../../../../support/until.ts';
 
 const CONTENT = randomBytes(2 * BATCH_BYTES_MAX);
 type Extent = readonly [position: number, length: number];

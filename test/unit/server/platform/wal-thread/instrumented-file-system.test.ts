@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import type { FileHandle } from '../../../../../src/base/ports/file-system.ts';
-import { WalMeters } from '../../../../../src/server/meters/disk-meters.ts';
+import { WalMeters } from '../../../../../src/member/meters/disk-meters.ts';
 import { instrumentedFileSystem } from '../../../../../src/server/platform/wal-thread/instrumented-file-system.ts';
-import { RecordingLogger } from '../../../../support/recording-logger.ts';
+import { RecordingLogger } from '../../../../support/fakes/recording-logger.ts';
 import { memoryFiles } from '../../../../support/wal-fixture.ts';
 
 function sleep(ms: number): void {

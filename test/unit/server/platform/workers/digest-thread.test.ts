@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
-import { sha256InThread } from '../../../../src/server/platform/digest-thread.ts';
+import { sha256InThread } from '../../../../../src/server/platform/workers/digest-thread.ts';
 
 describe('the digest thread', () => {
   it('hashes the first bytes of a file; a short or missing file -> undefined', async (t) => {

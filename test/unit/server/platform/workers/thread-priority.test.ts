@@ -4,7 +4,10 @@ import { getPriority } from 'node:os';
 import { it } from 'node:test';
 import { Worker } from 'node:worker_threads';
 
-const MODULE = new URL('../../../../src/server/platform/thread-priority.js', import.meta.url);
+const MODULE = new URL(
+  '../../../../../src/server/platform/workers/thread-priority.js',
+  import.meta.url,
+);
 
 it('thread priority: increments add up to at most 19, in the calling thread alone', async () => {
   const before = getPriority();

@@ -4,11 +4,14 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, it, type TestContext } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import { reservationObstacle } from '../../../../src/server/platform/reservable-memory.ts';
-import { THREAD_LOADED } from '../../../../src/server/platform/thread-port.ts';
-import { startRequiredThread, startThread } from '../../../../src/server/platform/thread-start.ts';
-import { WorkerScript } from '../../../../src/server/platform/worker-script.ts';
-import { temporaryFolder } from '../../../support/processes.ts';
+import { reservationObstacle } from '../../../../../src/server/platform/memory/reservable-memory.ts';
+import { THREAD_LOADED } from '../../../../../src/server/platform/workers/thread-port.ts';
+import {
+  startRequiredThread,
+  startThread,
+} from '../../../../../src/server/platform/workers/thread-start.ts';
+import { WorkerScript } from '../../../../../src/server/platform/workers/worker-script.ts';
+import { temporaryFolder } from '../../../../support/processes.ts';
 
 const SOURCE = `const { parentPort } = require('node:worker_threads');
   parentPort.once('message', () => parentPort.postMessage('ran'));
@@ -82,7 +85,9 @@ describe('startThread', () => {
   ]) {
     it(`${limit} -> a thread starts with ${enough} MiB left, and the process survives with ${scarce}`, (t) => {
       const module = (name: string) =>
-        JSON.stringify(new URL(`../../../../src/server/platform/${name}.js`, import.meta.url));
+        JSON.stringify(
+          new URL(`../../../../../src/server/platform/workers/${name}.js`, import.meta.url),
+        );
       const program = `
         import { execFileSync } from 'node:child_process';
         import { readFileSync } from 'node:fs';

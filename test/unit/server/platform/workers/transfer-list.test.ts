@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { freeBuffer } from '../../../../src/server/platform/transfer-list.ts';
+import { freeBuffer } from '../../../../../src/server/platform/workers/transfer-list.ts';
 
 it('freeBuffer: the memory is released without a garbage collection', () => {
   const bytes = new Uint8Array(64 << 20);

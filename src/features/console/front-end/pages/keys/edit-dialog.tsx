@@ -1,7 +1,7 @@
 /** The key editor. A save succeeds only if the key is unchanged since it was opened. */
 import { Braces, Plus } from 'lucide';
 import { useState } from 'preact/hooks';
-import { latin1 } from '../../../base/bytes.ts';
+import { latin1 } from '../../../../../base/bytes.ts';
 import { call, UserError } from '../../api/calls.ts';
 import { change, endedLeases, type KeyChange } from '../../api/keys.ts';
 import { mayWriteBelow, session } from '../../api/session.ts';

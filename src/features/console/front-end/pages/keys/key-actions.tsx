@@ -1,5 +1,5 @@
 /** Applies key changes with an undo, deletes keys, and exports them. */
-import { fromLatin1 } from '../../../base/bytes.ts';
+import { fromLatin1 } from '../../../../../base/bytes.ts';
 import { UserError } from '../../api/calls.ts';
 import { etcdctl } from '../../api/commands.ts';
 import { change, inTransactions, type KeyChange } from '../../api/keys.ts';

@@ -1,6 +1,6 @@
 /** The actions on the version of a key that is shown. */
 import { Copy, Download, Pencil, Radio, RotateCcw, Trash } from 'lucide';
-import { fromLatin1 } from '../../../base/bytes.ts';
+import { fromLatin1 } from '../../../../../base/bytes.ts';
 import { endedLeases, type KeyChange } from '../../api/keys.ts';
 import { mayWrite } from '../../api/session.ts';
 import type { Answered } from '../../api/wire.ts';
