@@ -46,7 +46,7 @@ export class Server {
 
   private constructor(served: Served) {
     this.failed = served.attempt.failed;
-    this.reloadable = served.serving;
+    this.reloadable = served.services;
     this.#served = served;
   }
 
@@ -84,11 +84,11 @@ export class Server {
 
   /** Breaks all connections now, and fails with `reason`. {@link stop} then only releases resources. */
   crash(reason: Error): void {
-    const { listeners, transport, serving, member } = this.#served;
+    const { listeners, transport, attempt, member } = this.#served;
     listeners.dropConnections();
     // After a crash, a failure to close is irrelevant.
     transport.stop().catch(() => undefined);
-    serving.backups?.skipLastUpload();
+    attempt.isCrash = true;
     member.fatal(reason);
   }
 

@@ -5,6 +5,8 @@ export class Attempt {
   readonly stack = new CloseStack();
   /** Rejects with the first error that was passed to {@link fail}. */
   readonly failed: Promise<never>;
+  /** Set by `Server.crash`. The stop then saves nothing that a real crash would lose. */
+  isCrash = false;
   readonly #failure = new AbortController();
 
   constructor() {

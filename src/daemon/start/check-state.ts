@@ -1,5 +1,6 @@
 /** Compares a member's state with its peers' before it joins raft, if the flags ask for that. */
 
+import { MAINTENANCE_LOGGER } from '../../features/feature.ts';
 import { checkStart } from '../../features/self-healing/start-check.ts';
 import { requestTimeoutMs } from '../../member/config/config.ts';
 import { CorruptionError } from '../../member/runtime/corruption/corruption-error.ts';
@@ -38,7 +39,7 @@ export async function checkState(
         mountPoints: new DataVolumes(config).mountPoints,
         comparesHashes: config.selfHealing.autoRepairIntervalMs > 0,
         scheduler: realScheduler,
-        logger: serverLogger.named('care'),
+        logger: serverLogger.named(MAINTENANCE_LOGGER),
       },
     ));
   if (storage.isNew || !config.initialCorruptCheck) return;

@@ -9,6 +9,7 @@ import { LeaderWatch, OpenCalls } from '../../member/api/open-calls.ts';
 import { RateLimiter } from '../../member/api/rate-limit/rate-limiter.ts';
 import { Redirector } from '../../member/api/redirect/redirector.ts';
 import { withMainThreadMethods } from '../../member/api/relayed/main-thread-methods.ts';
+import { failureOf } from '../../member/api/rpc-errors.ts';
 import { type ServiceOptions, serviceTable } from '../../member/api/service-table.ts';
 import { PasswordChecks } from '../../member/authn/password-checks.ts';
 import { enableAuth } from '../../member/authn/root-password.ts';
@@ -20,13 +21,14 @@ import type { NamedLogger } from '../../server/platform/logging/logger.ts';
 import { PasswordThreads } from '../../server/platform/passwords/password-threads.ts';
 import { realRandom, realScheduler } from '../../server/platform/real-ports.ts';
 import type { LiveSettings } from '../../server/reload/live-settings.ts';
+import type { Reloadable } from '../../server/reload/reloader.ts';
 import { openRequestLog, type RequestLog } from '../../server/request-log/request-log.ts';
 import { ConnectionThreads } from '../../server/threads/connection-threads.ts';
-import type { ServingParts } from './service-dependencies.ts';
+import type { Joined } from './member.ts';
 
-type ClientServicesParts = Pick<ServingParts, 'member' | 'logger'>;
+type ClientServicesParts = Pick<Joined, 'member' | 'logger'>;
 
-export class ClientServices {
+export class ClientServices implements Reloadable {
   settings: LiveSettings;
   readonly autoReload: ReloadMeters = { results: { applied: 0, failed: 0 }, waiting: [] };
   readonly calls: OpenCalls = new OpenCalls();
@@ -55,7 +57,7 @@ export class ClientServices {
     this.#audit = openAuditFile(config, logger);
     this.settings = settings;
     this.#config = config;
-    this.#parts = parts;
+    this.#parts = { member, logger: parts.logger };
     this.counters = new CallCounters({ hasExtensiveMetrics: config.hasExtensiveMetrics });
     this.requestLog = openRequestLog(config, { logger, meters, writeAudit });
     this.#bcrypt = new PasswordThreads({ cost: config.bcryptCost, logger: parts.logger });
@@ -106,6 +108,9 @@ export class ClientServices {
         calls: this.calls,
         redirector,
       },
+    );
+    member.events.servingChanged.on((serves) =>
+      this.calls.abortWhere(() => !serves, failureOf('API_REPAIRING')),
     );
   }
 

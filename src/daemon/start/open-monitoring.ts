@@ -1,10 +1,5 @@
 /** Connects the health checks and the metrics to their sources. */
-import type { Backups } from '../../features/backup/backups.ts';
-import { backupSeries } from '../../features/backup/wiring/backup-series.ts';
-import type { SelfHealing } from '../../features/self-healing/self-healing.ts';
-import { selfHealingSeries } from '../../features/self-healing/wiring/self-healing-series.ts';
-import type { V2Service } from '../../features/v2/wiring/v2-feature.ts';
-import { v2Series } from '../../features/v2/wiring/v2-series.ts';
+
 import type { Config } from '../../member/config/config.ts';
 import { comparisonReport } from '../../member/runtime/etcd-comparison/comparison-report.ts';
 import { memberHealth } from '../../server/http/health.ts';
@@ -12,14 +7,15 @@ import { certificateSeries } from '../../server/metrics-page/certificate-series.
 import { memberMetrics } from '../../server/metrics-page/member-metrics.ts';
 import { limitSeries, reloadSeries } from '../../server/metrics-page/reload-series.ts';
 import type { ClientServices } from './client-services.ts';
-import type { ServingParts } from './service-dependencies.ts';
+import type { Features } from './features.ts';
+import type { Joined } from './member.ts';
 
-/** What `Serving` opens before the handlers of the ports. */
+/** What the serve phase opens before the handlers of the ports. */
 export interface OpenedServices {
   readonly services: ClientServices;
-  readonly v2: V2Service;
-  readonly selfHealing: SelfHealing;
-  readonly backups: Backups | undefined;
+  readonly features: Features;
+  /** Whether the client port is not served yet. */
+  readonly isStarting: () => boolean;
 }
 
 interface Monitoring {
@@ -29,14 +25,12 @@ interface Monitoring {
 }
 
 export function openMonitoring(
-  config: Config,
-  parts: ServingParts,
-  { services, v2, selfHealing, backups }: OpenedServices,
+  { config, member, transport, disk, logger, listeners: { certificates } }: Joined,
+  { services, features, isStarting }: OpenedServices,
 ): Monitoring {
-  const { member, transport, disk, logger } = parts;
   const { table, counters, requests, threads, limits, autoReload } = services;
   return {
-    health: memberHealth(member, logger.named('health'), parts.isStarting),
+    health: memberHealth(member, logger.named('health'), isStarting),
     trialReport: () =>
       comparisonReport(member.etcdComparison, {
         isLearner: member.cluster.isLearner,
@@ -52,13 +46,8 @@ export function openMonitoring(
       features: config.gatedFeatures,
       more: [
         threads.metrics,
-        { series: v2Series(() => v2.tree?.replica) },
-        {
-          refresh: () => parts.certificates.refresh(),
-          series: certificateSeries(parts.certificates),
-        },
-        { series: backupSeries(backups) },
-        { series: selfHealingSeries(selfHealing) },
+        { refresh: () => certificates.refresh(), series: certificateSeries(certificates) },
+        { series: features.all.flatMap((feature) => feature.metrics ?? []) },
         {
           series: reloadsFiles(config) ? [limitSeries(limits), ...reloadSeries(autoReload)] : [],
         },

@@ -1,4 +1,5 @@
 import type { Scheduler } from '../../base/ports/scheduler.ts';
+import { MAINTENANCE_LOGGER } from '../../features/feature.ts';
 import { Rejoin } from '../../features/self-healing/rejoin.ts';
 import { ExtensionRpcClient } from '../../server/peer/rpc/extension-rpc-client.ts';
 import { startingMemberHandler } from '../../server/peer/serve/starting-member.ts';
@@ -37,7 +38,7 @@ export function openRejoin(
     clock: realClock,
     random: realRandom,
     scheduler,
-    logger: logger.named('care'),
+    logger: logger.named(MAINTENANCE_LOGGER),
     peerCallerFor: (cluster, networkMs) => (member, name, text) => {
       const extensionRpc = new ExtensionRpcClient(cluster, networkMs, dialTls);
       return extensionRpc.callText(member, name, text).finally(() => extensionRpc.close());

@@ -1,6 +1,5 @@
 /** Builds the request handlers of the client, metrics and peer ports. */
 import { peerServerVersion } from '../../member/cluster/versions.ts';
-import type { Config } from '../../member/config/config.ts';
 import type { Member } from '../../member/runtime/member.ts';
 import { HttpAccess } from '../../server/http/http-access.ts';
 import { clientHttpServer } from '../../server/http/http-server.ts';
@@ -12,19 +11,16 @@ import type { PortHandlers } from '../../server/net/member-listeners.ts';
 import { peerHttpHandler } from '../../server/peer/serve/peer-http-handler.ts';
 import { memberServices } from '../../server/peer/serve/peer-services.ts';
 import { realClock, realScheduler } from '../../server/platform/real-ports.ts';
+import type { Joined } from './member.ts';
 import { type OpenedServices, openMonitoring } from './open-monitoring.ts';
-import type { ServingParts } from './service-dependencies.ts';
 
-export function portHandlers(
-  config: Config,
-  parts: ServingParts,
-  opened: OpenedServices,
-  serveExtensionRpc: (name: string, body: Uint8Array) => Promise<Uint8Array | undefined>,
-): PortHandlers {
-  const { member, transport, profiler, logger } = parts;
+export function portHandlers(joined: Joined, opened: OpenedServices): PortHandlers {
+  const { config, member, transport, profiler, logger } = joined;
+  const { all: features, v2 } = opened.features;
+  const peerRequests = new Map(features.flatMap((one) => Object.entries(one.peerRequests ?? {})));
   const { table, counters, threads, requestLog, onHandlerError } = opened.services;
   const version = versionView(member);
-  const { health, metrics, trialReport } = openMonitoring(config, parts, opened);
+  const { health, metrics, trialReport } = openMonitoring(joined, opened);
   const calls = config.logLevel === 'debug' ? { table, counters } : undefined;
   return {
     table,
@@ -35,7 +31,7 @@ export function portHandlers(
     http: (grpc) =>
       clientHttpServer({
         access: new HttpAccess(config, () => member.auth),
-        v2: config.enableV2 ? opened.v2 : new V2DisabledHandler(logger.named('http')),
+        v2: v2 ?? new V2DisabledHandler(logger.named('http')),
         gateway: config.enableGrpcGateway ? new JsonGateway(config, grpc) : undefined,
         health,
         metrics,
@@ -46,7 +42,7 @@ export function portHandlers(
     metricsHttp: monitoringHandler({ health, metrics, trialReport }),
     peerHttp: peerHttpHandler({
       transport,
-      handleExtensionRpc: serveExtensionRpc,
+      handleExtensionRpc: async (name, body) => peerRequests.get(name)?.(body),
       snapshots: member.snapshots,
       services: memberServices(member, versionView(member, config.maxClusterVersion)),
       clock: realClock,

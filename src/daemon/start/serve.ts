@@ -1,72 +1,82 @@
 /** Phase 6: serves peers and metrics at once, and clients when the member is ready for them. */
-
-import { askPeersOver } from '../../member/runtime/corruption/peer-hashes.ts';
-import { DataVolumes } from '../../server/platform/files/data-volumes.ts';
+import type { PortHandlers } from '../../server/net/member-listeners.ts';
 import { awaitPeers } from './await-peers.ts';
+import { ClientServices } from './client-services.ts';
+import { type Features, openFeatures } from './features.ts';
 import type { Joined } from './member.ts';
+import { portHandlers } from './port-handlers.ts';
 import { warnOfCluster } from './preconditions.ts';
-import { Serving } from './services.ts';
 
 /** How long calls in flight may continue when the member stops. */
 const SHUTDOWN_GRACE_MS = 2000;
 
-export interface Served extends Pick<Joined, 'attempt' | 'listeners' | 'member' | 'transport'> {
-  readonly serving: Serving;
+/** What `Server` needs of a running member. The other results of the phases can then be freed. */
+export interface Served {
+  readonly attempt: Joined['attempt'];
+  readonly listeners: Joined['listeners'];
+  readonly member: Joined['member'];
+  readonly transport: Joined['transport'];
+  readonly services: ClientServices;
 }
 
 export async function serve(joined: Joined): Promise<Served> {
-  const { config, attempt, listeners, member } = joined;
+  const { attempt, listeners, member, transport } = joined;
   let isStarting = true;
-  const serving = openServing(joined, () => isStarting);
-  attempt.stack.push(() => serving.close());
-  attempt.stack.push(() => listeners.close(SHUTDOWN_GRACE_MS));
-  attempt.stack.push(() => {
-    listeners.stopAccepting();
-    serving.endCalls();
-  });
-  attempt.stack.push(() => member.handOver());
+  const services = new ClientServices(joined.settings, joined);
+  const features = openFeatures(joined, services);
+  const handlers = portHandlers(joined, { services, features, isStarting: () => isStarting });
+  pushShutdown(joined, services, features);
 
-  const { handlers, selfHealing, backups } = serving;
-  // `splice` frees the entries, which closures would otherwise keep alive through `joined`.
-  backups?.log.remember(joined.walEntries.splice(0));
   listeners.servePeers(handlers);
   listeners.serveMetrics(handlers);
-  // The console starts early, to show why a member has no quorum, unless that would bypass auth.
-  const awaitsAuth = config.rootPasswordFile !== '' && !member.auth.isEnabled;
-  if (!awaitsAuth) serving.openConsole(listeners);
-  const wait = (step: Promise<unknown>): Promise<unknown> =>
-    awaitPeers(joined, step, handlers.metricsHttp);
-  await wait(member.published);
-  await wait(selfHealing.start());
-  warnOfCluster(config, member, {
-    remote: joined.peerClients.remoteCluster,
-    logger: joined.logger,
-  });
-  backups?.start();
-  if (config.rootPasswordFile !== '') await wait(serving.services.enableAuth());
-  if (awaitsAuth) serving.openConsole(listeners);
+  await prepareForClients(joined, { services, features, handlers });
   await listeners.serveClients(handlers);
   attempt.throwIfFailed();
   isStarting = false;
-  return { attempt, listeners, member, transport: joined.transport, serving };
+  return { attempt, listeners, member, transport, services };
 }
 
-function openServing(joined: Joined, isStarting: () => boolean): Serving {
-  const { config, storage, logger, peerClients } = joined;
-  return new Serving(joined.settings, {
-    isStarting,
-    code: joined.code,
-    logger,
-    member: joined.member,
-    transport: joined.transport,
-    disk: joined.disk,
-    certificates: joined.listeners.certificates,
-    profiler: joined.profiler,
-    askPeers: askPeersOver(peerClients.remoteHashes, logger.named('care')),
-    extensionRpc: peerClients.extensionRpc,
-    provenance: joined.provenance,
-    mountPoints: new DataVolumes(config).mountPoints,
-    hasSnapshot: storage.snapshot.index > 0,
-    pendingV2Rows: storage.pendingV2Rows,
-  });
+async function prepareForClients(
+  joined: Joined,
+  opened: { services: ClientServices; features: Features; handlers: PortHandlers },
+): Promise<void> {
+  const { config, member, logger } = joined;
+  const { services, features, handlers } = opened;
+  const wait = (step: Promise<unknown>): Promise<unknown> =>
+    awaitPeers(joined, step, handlers.metricsHttp);
+  // The console starts early, to show why a member has no quorum, unless that would bypass auth.
+  const awaitsAuth = config.rootPasswordFile !== '' && !member.auth.isEnabled;
+  if (!awaitsAuth) features.serveConsole();
+  await wait(member.published);
+  for (const feature of features.all) {
+    const starting = feature.start?.();
+    if (starting !== undefined) await wait(starting);
+  }
+  warnOfCluster(config, member, { remote: joined.peerClients.remoteCluster, logger });
+  if (config.rootPasswordFile !== '') await wait(services.enableAuth());
+  if (awaitsAuth) features.serveConsole();
+}
+
+/** Adds the first steps of a stop. The earlier phases have added the rest: peers, raft and files. */
+function pushShutdown(
+  { attempt, listeners, member }: Joined,
+  services: ClientServices,
+  { all }: Features,
+): void {
+  const inOrder = [
+    // While peers and clients are still served, so that the cluster needs no election.
+    () => member.handOver(),
+    // Watches never complete. Ending them makes their clients fail over.
+    () => {
+      listeners.stopAccepting();
+      services.leaderWatch.stop();
+      for (const feature of all) feature.endCalls?.();
+      services.calls.endAll();
+    },
+    () => listeners.close(SHUTDOWN_GRACE_MS),
+    // No call is left, so the backup gets the last write, and the request logs the last line.
+    () => Promise.all([...all.map((one) => one.close?.(attempt.isCrash)), services.close()]),
+  ];
+  // The stack closes in reverse.
+  for (const step of inOrder.reverse()) attempt.stack.push(step);
 }

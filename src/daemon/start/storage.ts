@@ -3,6 +3,7 @@
 import { dirname, resolve } from 'node:path';
 import { isCorruption } from '../../base/ports/backend.ts';
 import { entriesBeforeSnapshot } from '../../features/backup/stored-entries.ts';
+import { MAINTENANCE_LOGGER } from '../../features/feature.ts';
 import { checkDisk } from '../../features/self-healing/disk-check.ts';
 import { type ClusterMember, hexId } from '../../member/cluster/member.ts';
 import type { Config } from '../../member/config/config.ts';
@@ -73,7 +74,8 @@ export async function openDataDirectory(planned: Planned): Promise<Stored> {
   logOpened(planned, opened);
   const files = new NodeFileSystem();
   const older =
-    config.backup && entriesBeforeSnapshot(opened, { files, logger: logger.named('care') });
+    config.backup &&
+    entriesBeforeSnapshot(opened, { files, logger: logger.named(MAINTENANCE_LOGGER) });
 
   log.open(opened, lock);
   const disownLog = stack.push(() => new Promise((closed) => log.close(closed)));

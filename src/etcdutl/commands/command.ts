@@ -1,5 +1,5 @@
 /**
- * The definition of an `etcdutl-ts` command: its subcommands, flags and action. `../cobra` parses
+ * The definition of an `etcdutl-ts` command: its subcommands, flags and action. `cli/cobra` parses
  * command lines and formats help and errors as etcdutl does.
  */
 

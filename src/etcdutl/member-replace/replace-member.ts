@@ -3,13 +3,22 @@
  * API. The two steps are not atomic and a removal cannot be undone, so all checks come first.
  */
 
+import { CodedError } from '../../base/coded-error.ts';
 import { messageOf } from '../../base/error-text.ts';
 import { retry } from '../../base/retry.ts';
-import { RepairError } from '../../features/self-healing/repair-error.ts';
 import { hexId } from '../../member/cluster/member.ts';
 import { ClusterService, type Member } from '../../pb/index.ts';
 import type { Session } from '../../server/client/session.ts';
 import type { MemberProbe, PeerView } from './member-probe.ts';
+
+/** A precondition of the replacement does not hold. The message names it. */
+class ReplaceError extends CodedError<'REPLACE_REJECTED'> {
+  override readonly name = 'ReplaceError';
+
+  constructor(message: string) {
+    super('REPLACE_REJECTED', message);
+  }
+}
 
 /**
  * etcd rejects membership changes with "unhealthy cluster" until its peers have been connected for
@@ -51,10 +60,10 @@ export interface Replaced {
 }
 
 /**
- * Replaces a member; a learner is replaced by a learner. Rejects with REPAIR_REJECTED, having
+ * Replaces a member; a learner is replaced by a learner. Rejects with REPLACE_REJECTED, having
  * changed nothing, if the member is unknown or ambiguous, the new name or peer URLs are taken, or
  * {@link checkPeerViews} fails. If the add fails after the removal, it also rejects with
- * REPAIR_REJECTED, and the message gives the command that finishes the job. Other failed calls
+ * REPLACE_REJECTED, and the message gives the command that finishes the job. Other failed calls
  * reject with RpcError.
  */
 export async function replaceMember(
@@ -69,20 +78,20 @@ export async function replaceMember(
     ({ ID, name }) => request.member === name || request.member === hexId(ID),
   );
   if (oldMember === undefined)
-    throw new RepairError(
+    throw new ReplaceError(
       `member ${request.member} not found; the members are: ${namesOf(members)}`,
     );
   if (twin !== undefined)
-    throw new RepairError(
+    throw new ReplaceError(
       `several members are named ${request.member}: give the member ID instead`,
     );
   const others = members.filter((member) => member !== oldMember);
   const peerURLs = [...(request.peerURLs.length > 0 ? request.peerURLs : oldMember.peerURLs)];
   const holders = others.filter((other) => other.peerURLs.some((url) => peerURLs.includes(url)));
   if (holders.length > 0)
-    throw new RepairError(`the peer URLs are already used by ${namesOf(holders)}`);
+    throw new ReplaceError(`the peer URLs are already used by ${namesOf(holders)}`);
   if (request.name !== '' && others.some(({ name }) => name === request.name))
-    throw new RepairError(`another member is named ${request.name}`);
+    throw new ReplaceError(`another member is named ${request.name}`);
   // Check before each attempt: the member may come back while the cluster rejects its removal.
   await retryUnhealthy(async () => {
     await checkPeerViews(ports, oldMember, members);
@@ -96,7 +105,7 @@ export async function replaceMember(
     return { oldMember, added: member, others };
   } catch (error) {
     const rest = `etcdctl member add ${request.member} --peer-urls ${peerURLs.join()}`;
-    throw new RepairError(
+    throw new ReplaceError(
       `${request.member} was removed, but adding the new member failed (${messageOf(error)}); run: ${rest}`,
     );
   }
@@ -113,7 +122,7 @@ async function checkQuorum(
   const failures = await Promise.all(members.map((member) => probe.failureOf(member)));
   const dead = members.filter((_, at) => failures[at] !== undefined);
   if (!dead.includes(oldMember))
-    throw new RepairError(`${namesOf([oldMember])} is still running: stop it first`);
+    throw new ReplaceError(`${namesOf([oldMember])} is still running: stop it first`);
   const voters = votersOf(members);
   const [alive, quorum] = [
     voters.filter((voter) => !dead.includes(voter)).length,
@@ -121,7 +130,7 @@ async function checkQuorum(
   ];
   if (alive >= quorum) return members.filter((member) => !dead.includes(member));
   const causes = dead.map((one) => `${namesOf([one])} (${failures[members.indexOf(one)]})`);
-  throw new RepairError(
+  throw new ReplaceError(
     `${alive} of ${voters.length} voters respond, and the quorum is ${quorum}; not responding: ${causes.join(', ')}. ` +
       'Start one of them, or see docs/guide/lost-quorum.md',
   );
@@ -151,7 +160,7 @@ async function checkPeerViews(
       objectToUnsynced(witnesses) ??
       objectToAdd(oldMember, members, witnesses);
     if (objection === undefined) return;
-    if (windows === WINDOWS) throw new RepairError(`${objection}; nothing was changed`);
+    if (windows === WINDOWS) throw new ReplaceError(`${objection}; nothing was changed`);
     before = after;
   }
 }

@@ -7,7 +7,7 @@ import type { Timer } from '../../base/ports/scheduler.ts';
 import type { BackupConfig } from '../../member/config/backup-config.ts';
 import type { BackupLocation } from '../../member/config/backup-url.ts';
 import { CONDITIONS } from '../../member/runtime/health/conditions.ts';
-import type { ExtensionRpc } from '../../member/runtime/peers/call-peer.ts';
+import type { TextRequests } from '../../member/runtime/peers/call-peer.ts';
 import { type PeriodicTask, PeriodicTasks } from '../../member/runtime/periodic-tasks.ts';
 import type { TaskPorts } from '../../member/runtime/task-ports.ts';
 import { LogArchive } from './log-archive.ts';
@@ -33,13 +33,13 @@ export class Backups {
   /** Separate tasks, so that a slow snapshot does not delay the log, nor a deletion a snapshot. */
   readonly tasks: readonly PeriodicTask[];
   readonly failures = { log: 0, snapshot: 0, retention: 0 };
+  readonly peerRequests: TextRequests = { archived: (text) => this.log.describe(text) };
   readonly #snapshots: SnapshotArchive;
   readonly #pruning: Pruning;
   readonly #store: BackupStore;
   readonly #ports: TaskPorts;
   readonly #periodic: PeriodicTasks;
   readonly #errors = new Map<Part, string>();
-  #skipsLastUpload = false;
 
   /**
    * Must be created before the member applies its first entry. `repair` is given when auto-repair
@@ -100,13 +100,11 @@ export class Backups {
     for (const task of this.tasks) void this.#periodic.withFixedDelay(task);
   }
 
-  /** Serves a peer request; undefined if it is not about the backup. */
-  serve(rpc: string, text: string): string | undefined {
-    return rpc === ('archived' satisfies ExtensionRpc) ? this.log.describe(text) : undefined;
-  }
-
-  /** Resolves when the last writes are in the backup and no file of it is open, or after a timeout. */
-  async close(): Promise<void> {
+  /**
+   * Resolves when the last writes are in the backup and no file of it is open, or after a timeout.
+   * A simulated crash uploads nothing.
+   */
+  async close(isCrash = false): Promise<void> {
     const { scheduler, logger } = this.#ports;
     this.#periodic.stop();
     this.#snapshots.close();
@@ -115,7 +113,7 @@ export class Backups {
     const timeout = new Promise<'timeout'>((resolve) => {
       timer = scheduler.after(CLOSING_MS, () => resolve('timeout'));
     });
-    if ((await Promise.race([this.#uploadLastWrites(), timeout])) === 'timeout') {
+    if (!isCrash && (await Promise.race([this.#uploadLastWrites(), timeout])) === 'timeout') {
       logger.warn('timed out uploading the last writes to the backup; stopping without them', {
         'waited-ms': CLOSING_MS,
       });
@@ -125,15 +123,9 @@ export class Backups {
   }
 
   async #uploadLastWrites(): Promise<void> {
-    if (this.#skipsLastUpload) return;
     await this.log.close().catch((error: unknown) => {
       this.#ports.logger.warn('failed to back up the raft log', { error });
     });
-  }
-
-  /** For a simulated crash. */
-  skipLastUpload(): void {
-    this.#skipsLastUpload = true;
   }
 
   #task(part: Part, work: { run(): Promise<void> }): PeriodicTask {

@@ -18,7 +18,7 @@ const CHECKS_IN_SYNC = 3;
 
 /**
  * Asks a learner for its `report`, and resolves to an error if it must not be promoted: it does not
- * respond, has not yet tried to compare its state, or has stopped serving (CARE-I10). Raft's match
+ * respond, has not yet tried to compare its state, or has stopped serving (HEAL-I10). Raft's match
  * index shows only that the log is complete, not that the state is correct.
  *
  * Resolves to undefined for a learner without a report, which cannot be checked, and for an ID

@@ -1,5 +1,5 @@
 /**
- * How empty members agree on a new cluster with a random ID (CARE-I5). Every peer connection checks
+ * How empty members agree on a new cluster with a random ID (HEAL-I5). Every peer connection checks
  * the cluster ID, so no data of another bootstrap can enter that cluster, even with the same flags.
  *
  * 1. The *creator*, the initial member whose name sorts first, draws the ID and reports it.

@@ -4,7 +4,7 @@
  * A member that has lost its WAL has forgotten its votes and the entries it acknowledged. Under its
  * old ID it could vote twice in a term, or help to elect a leader that lacks committed entries.
  * Several wiped members could even bootstrap a second, empty cluster with the same IDs. So an empty
- * member surveys the other initial members before it writes anything (CARE-I5), and then:
+ * member surveys the other initial members before it writes anything (HEAL-I5), and then:
  *
  * - bootstraps, if no peer has data and all agree on a new cluster (`new-cluster.ts`);
  * - joins with the ID that it has in the cluster, if it has never started;
@@ -287,7 +287,7 @@ export class Rejoin {
 
   /**
    * Sends `rejoin` once. The removal cannot be undone, so it is requested only if every volume that
-   * the peers remember for this member is mounted, and the dry run has passed (CARE-I9).
+   * the peers remember for this member is mounted, and the dry run has passed (HEAL-I9).
    */
   async #replace(found: Found, survey: Survey): Promise<Step> {
     const { peerCallerFor, disks, logger } = this.#ports;

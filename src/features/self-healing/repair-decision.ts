@@ -1,7 +1,7 @@
 /**
  * Turns the KV hashes and reports of the members into evidence for the judge. Pure: `hash-vote.ts`
  * collects the input, and `state-repair.ts` acts on the result. A repair destroys data, so unlike
- * in the divergence check, only a state that is at least as far along can outvote (CARE-I7).
+ * in the divergence check, only a state that is at least as far along can outvote (HEAL-I7).
  */
 
 import type { MemberId, Revision } from '../../base/ids.ts';

@@ -2,7 +2,7 @@
 import { CodedError } from '../../base/coded-error.ts';
 
 /**
- * Thrown when a repair, a member replacement or a leadership transfer is rejected. The message
+ * Thrown when a repair, a rejoin or a leadership transfer is rejected. The message
  * names the unmet condition, and reaches the requester if the step was a peer request.
  */
 export class RepairError extends CodedError<'REPAIR_REJECTED'> {

@@ -1,6 +1,6 @@
 /** Starts the self-healing tasks that the flags enable, and serves their peer requests. */
 import type { SelfHealingConfig } from '../../member/config/self-healing-config.ts';
-import type { ExtensionRpc } from '../../member/runtime/peers/call-peer.ts';
+import type { TextRequests } from '../../member/runtime/peers/call-peer.ts';
 import { PeriodicTasks } from '../../member/runtime/periodic-tasks.ts';
 import { AbsentMembers } from './absent-members.ts';
 import { addLearner } from './auto-join.ts';
@@ -68,19 +68,10 @@ export class SelfHealing {
     this.#periodic.stop();
   }
 
-  /** Serves a peer request. Undefined if it is unknown, or its task is not enabled on this member. */
-  async serve(rpc: string, text: string): Promise<string | undefined> {
-    switch (rpc as ExtensionRpc) {
-      case 'send-state':
-        return this.repair?.sendState(text);
-      case 'report':
-        return this.#introductions?.report(text, this.repair?.isTrusted ?? true);
-      case 'join':
-        return this.#introductions && addLearner(text, this.#autoJoinUrls, this.#ports);
-      case 'rejoin':
-        return this.#introductions && readmit(text, this.#ports);
-      default:
-        return undefined;
-    }
-  }
+  readonly peerRequests: TextRequests = {
+    'send-state': (text) => this.repair?.sendState(text),
+    report: (text) => this.#introductions?.report(text, this.repair?.isTrusted ?? true),
+    join: (text) => this.#introductions && addLearner(text, this.#autoJoinUrls, this.#ports),
+    rejoin: (text) => this.#introductions && readmit(text, this.#ports),
+  };
 }

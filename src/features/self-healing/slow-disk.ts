@@ -1,6 +1,6 @@
 /**
  * `--slow-disk-threshold`: a leader whose WAL fsyncs are slow transfers leadership to the voter with
- * the lowest fsync latency. Without the flag, only a stalled leader does. `member/health` measures.
+ * the lowest fsync latency. Without the flag, only a stalled leader does. `runtime/health` measures.
  */
 import { goDurationText } from '../../base/go-duration.ts';
 import { CONDITIONS } from '../../member/runtime/health/conditions.ts';

@@ -7,11 +7,11 @@
  * - Outvoted: another state prevails. It rejects clients, saves its state to a file, and requests a
  *   snapshot with `send-state`. It raises no alarm, so writes continue through the other members.
  * - Undecided: if another voter's state differs, that is a *tie*. Either side may be right, so
- *   it rejects clients and snapshots, raises CORRUPT, and replaces nothing (CARE-I1). If none
+ *   it rejects clients and snapshots, raises CORRUPT, and replaces nothing (HEAL-I1). If none
  *   differs, as when too many peers are down, it carries on and compares again.
  *
  * In every case the member keeps its ID, its WAL and its vote, so the quorum does not shrink.
- * `member/node/state-resync.ts` installs the snapshot.
+ * `member/runtime/node/state-resync.ts` installs the snapshot.
  */
 
 import type { MemberId } from '../../base/ids.ts';
@@ -317,7 +317,7 @@ export class StateRepair implements PeriodicTask {
 
   /**
    * Accepts or rejects every received snapshot, including those that raft sends to a lagging
-   * follower. A backend known to have diverged is saved first (CARE-I8). After a mismatch without a
+   * follower. A backend known to have diverged is saved first (HEAL-I8). After a mismatch without a
    * majority, this member's data may be the only correct copy, so the snapshot is rejected unless a
    * comparison, if one is due, resolves the mismatch.
    */

@@ -1,4 +1,4 @@
-/** DNS lookups; implemented by `platform/dns-resolver.ts`. */
+/** DNS lookups; implemented by `server/platform/dns/dns-resolver.ts`. */
 export interface NameResolver {
   /** The first address of a host: an IP address, without brackets. Rejects when there is none. */
   address(host: string): Promise<string>;

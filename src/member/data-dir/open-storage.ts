@@ -304,7 +304,7 @@ function walEnd(directory: string, snapshot: Snapshot | undefined, files: FileSy
 
 /**
  * Throws if a running etcd has locked the database. The caller locks the WAL
- * (`platform/wal-lock.ts`).
+ * (`server/platform/files/wal-lock.ts`).
  */
 function checkEtcdNotRunning({ database }: EtcdDbFiles, { locks }: StoragePorts): void {
   if (locks.lockedByOthers([database]).length === 0) return;

@@ -1,10 +1,10 @@
 /**
  * Moves a corrupt data directory aside, so that the member can rejoin with an empty one. No data is
- * deleted or overwritten (CARE-I8): the operator may need it.
+ * deleted or overwritten (HEAL-I8): the operator may need it.
  *
  * The move happens only after the cluster has replaced the member, which cannot be undone.
  * {@link rehearseQuarantine} and {@link probeDirectory} therefore run first, so that a read-only or
- * full disk fails the start while the membership is still intact (CARE-I9).
+ * full disk fails the start while the membership is still intact (HEAL-I9).
  */
 import { dirname } from 'node:path';
 import { CodedError } from '../../base/coded-error.ts';

@@ -1,6 +1,6 @@
 /**
  * The interface through which proxy services call the cluster. Implemented by `ClusterClient`
- * (`../client`) and by wrappers such as `Namespaced`.
+ * (`server/client`) and by wrappers such as `Namespaced`.
  */
 import { type Call, RpcError, type RpcFailure } from '../../grpc/index.ts';
 import { decoded } from '../../member/api/decoded-request.ts';

@@ -1,7 +1,6 @@
 /** The `node:http` server of the client port: pages, the JSON API, and its WebSockets. */
 import type { Server as HttpServer, IncomingMessage, RequestListener } from 'node:http';
 import type { Duplex } from 'node:stream';
-import { isV2Path, type V2Api } from '../../features/v2/http/v2-api.ts';
 import { httpServer } from '../net/http-server.ts';
 import { redirectToCleanPath } from '../net/request-target.ts';
 import { type DebugPorts, debugRoutes } from './debug/debug-routes.ts';
@@ -11,13 +10,14 @@ import type { JsonGateway } from './json/json-gateway.ts';
 import { type MonitoringPorts, monitoringRoutes } from './monitoring-routes.ts';
 import { sendText, serveVersion, type VersionView } from './responses.ts';
 import { dispatchByPath, onGet, type PageHandler, requestUrl } from './routes.ts';
+import { isV2Path } from './v2-paths.ts';
 
 export interface HttpPorts extends MonitoringPorts {
   readonly access: HttpAccess;
   /** The JSON API; undefined with `--enable-grpc-gateway=false`. */
   readonly gateway: Pick<JsonGateway, 'serve'> | undefined;
   /** The v2 API; undefined without `--enable-v2`. */
-  readonly v2?: Pick<V2Api, 'serve'> | undefined;
+  readonly v2?: { readonly serve: RequestListener } | undefined;
   readonly version: VersionView;
   readonly debug: DebugPorts;
 }

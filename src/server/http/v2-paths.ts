@@ -1,8 +1,13 @@
-/** Logs why v2 clients fail on a member without `--enable-v2`. */
+/** The paths of the v2 API, which are routed also on a member without `--enable-v2`. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Logger } from '../../base/ports/logger.ts';
 import { sendText } from './responses.ts';
 
+export function isV2Path(path: string): boolean {
+  return path === '/v2' || path.startsWith('/v2/');
+}
+
+/** Logs why v2 clients fail. */
 export class V2DisabledHandler {
   readonly #logger: Logger;
   #hasWarned = false;

@@ -1,4 +1,4 @@
-/** Per-peer traffic counters. `metrics/peer-series.ts` exports them as `etcd_network_*`. */
+/** Per-peer traffic counters. `metrics-page/peer-series.ts` exports them as `etcd_network_*`. */
 import { exponentialBounds, Histogram } from '../../base/histogram.ts';
 import type { MemberId } from '../../base/ids.ts';
 import { hexId } from '../../member/cluster/member.ts';

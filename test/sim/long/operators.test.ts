@@ -6,12 +6,12 @@ import { DISASTER_SITUATIONS } from '../disaster/situations.ts';
 import { runSeeds } from '../seeds/seed-suite.ts';
 
 describe('simulated clusters with an operator', () => {
-  it('CARE-I11: wipes, late mounts and diverged members -> no acknowledged write is lost, and no state that is known to differ is served', async () => {
+  it('HEAL-I11: wipes, late mounts and diverged members -> no acknowledged write is lost, and no state that is known to differ is served', async () => {
     const figures = await runSeeds({ preset: 'operator' }, [1, 30]);
     assert.ok(figures.of('acknowledged writes') > 1000);
   });
 
-  it('CARE-I2: diverged data, a wiped or slow disk, a full quota and a late learner -> the members recover', async () => {
+  it('HEAL-I2: diverged data, a wiped or slow disk, a full quota and a late learner -> the members recover', async () => {
     const figures = await runSeeds({ preset: 'self-healing' }, [1, 12]);
     assert.ok(figures.of('acknowledged writes') > 1200);
   });

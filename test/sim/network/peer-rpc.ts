@@ -110,8 +110,7 @@ export class PeerRpc implements LeaderRequests, RemoteCluster, RemoteHashes {
         if (transport?.clusterId !== cluster) throw unusable();
         const response =
           services.respond(question, text) ??
-          backups?.serve(question, text) ??
-          (await selfHealing?.serve(question, text));
+          (await { ...backups?.peerRequests, ...selfHealing?.peerRequests }[question]?.(text));
         return response ?? Promise.reject(new RpcError('Unimplemented', 'it does not offer this'));
       });
   }

@@ -1,44 +1,55 @@
-/** Creates the continuous backup. `serve.ts` starts it. */
+/** Connects the continuous backup to a member and its location. Loaded only with `--backup-url`. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
-import type { Config } from '../../../member/config/config.ts';
-import type { Member } from '../../../member/runtime/member.ts';
-import type { HttpPeerTransport } from '../../../server/peer/http-peer-transport.ts';
-import type { ExtensionRpcClient } from '../../../server/peer/rpc/extension-rpc-client.ts';
-import type { NamedLogger } from '../../../server/platform/logging/logger.ts';
+import { defined } from '../../../base/assert.ts';
+import type { Entry } from '../../../pb/index.ts';
 import { realRandom, realScheduler } from '../../../server/platform/real-ports.ts';
-import type { SelfHealing } from '../../self-healing/self-healing.ts';
+import {
+  type Feature,
+  type FeatureHost,
+  MAINTENANCE_LOGGER,
+  withTextBodies,
+} from '../../feature.ts';
 import { Backups } from '../backups.ts';
 import { decodeManifest, type Manifest, RESTORED_FROM } from '../manifest.ts';
+import type { RepairPort } from '../snapshot-archive.ts';
 import { openStore } from '../stores/open-store.ts';
+import { backupSeries } from './backup-series.ts';
+import { RestoreWindow } from './restore-window.ts';
 
-interface BackupParts {
-  readonly member: Member;
-  readonly transport: HttpPeerTransport;
-  readonly extensionRpc: ExtensionRpcClient;
-  readonly logger: NamedLogger;
+interface Dependencies {
+  /** The entries that the WAL held at the start. */
+  readonly walEntries: readonly Entry[];
+  /** Undefined without auto-repair. */
+  readonly repair: RepairPort | undefined;
 }
 
-export function openBackups(
-  config: Config,
-  parts: BackupParts,
-  selfHealing: SelfHealing,
-): Backups | undefined {
-  const { backup, dataDir } = config;
-  const { member, extensionRpc, logger } = parts;
+export function openBackup(
+  { config, member, transport, extensionRpc, logger }: FeatureHost,
+  { walEntries, repair }: Dependencies,
+): Feature & { readonly restoreWindow: RestoreWindow } {
+  const backupConfig = defined(config.backup, 'a backup must be configured');
   // Read at startup, where the main thread may wait for the disk.
-  const restoredFrom = backup && readRestoredFrom(dataDir);
+  const restoredFrom = readRestoredFrom(config.dataDir);
   const ports = {
     member,
     openStore,
     random: realRandom,
     restoredFrom: () => restoredFrom,
-    peers: parts.transport,
+    peers: transport,
     callPeer: extensionRpc.callText,
     scheduler: realScheduler,
-    logger: logger.named('care'),
+    logger: logger.named(MAINTENANCE_LOGGER),
   };
-  return backup && new Backups(backup, ports, selfHealing.repair);
+  const backups = new Backups(backupConfig, ports, repair);
+  backups.log.remember(walEntries);
+  return {
+    restoreWindow: new RestoreWindow(backupConfig.place, member, backups.log),
+    peerRequests: withTextBodies(backups.peerRequests),
+    metrics: backupSeries(backups),
+    start: () => backups.start(),
+    close: (isCrash) => backups.close(isCrash),
+  };
 }
 
 /**

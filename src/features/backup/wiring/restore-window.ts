@@ -3,71 +3,63 @@
  * so it also works without a leader, when a restore is most likely to be needed.
  */
 import { resolve } from 'node:path';
-import { messageOf } from '../../../base/error-text.ts';
-import type { ServiceEntry } from '../../../member/api/decoded-request.ts';
 import { hexId } from '../../../member/cluster/member.ts';
 import type { BackupLocation } from '../../../member/config/backup-url.ts';
-import type { Config } from '../../../member/config/config.ts';
 import type { MemberView } from '../../../member/runtime/member-view.ts';
-import { BackupResponse, ConsoleService, type Moment } from '../../../pb/generated/console.ts';
-import type { ConsoleMethods } from '../../console/api/console-method.ts';
-import { TimedCache } from '../../console/api/timed-cache.ts';
-import type { Backups } from '../backups.ts';
+import type { BackupResponse, Moment } from '../../../pb/generated/console.ts';
 import { endOf, intactBase, isEncrypted, type RestorePoint } from '../catalog.ts';
 import { type History, historiesOf } from '../history.ts';
+import type { LogArchive } from '../log-archive.ts';
 import { loadCatalog } from '../manifest.ts';
 import { HEAD_REQUEST, parseHead } from '../open-series.ts';
 import { openStore } from '../stores/open-store.ts';
 
-export interface BackupStatusPorts {
-  readonly config: Config;
-  readonly member: MemberView;
-  readonly backups: Backups | undefined;
-}
+export class RestoreWindow {
+  readonly #location: BackupLocation;
+  readonly #member: MemberView;
+  readonly #log: LogArchive;
 
-export function backupMethod(ports: BackupStatusPorts, { forRoot }: ConsoleMethods): ServiceEntry {
-  const location = ports.config.backup?.place;
-  const { Backup } = ConsoleService.methods;
-  if (location === undefined) return forRoot(Backup, () => BackupResponse.create());
-  const url = urlOf(location);
-  const cache = new TimedCache(ports.member.clock, () => readWindow(location, ports));
-  return forRoot(Backup, async () => {
-    const found = await cache.get().catch((error: unknown) => ({ error: messageOf(error) }));
-    return BackupResponse.create({ ...found, url });
-  });
-}
+  constructor(location: BackupLocation, member: MemberView, log: LogArchive) {
+    this.#location = location;
+    this.#member = member;
+    this.#log = log;
+  }
 
-async function readWindow(
-  location: BackupLocation,
-  ports: BackupStatusPorts,
-): Promise<Partial<BackupResponse>> {
-  const listedMs = ports.member.clock.wallMs();
-  const store = openStore(location);
-  const catalog = await loadCatalog(store).finally(() => void store.close());
-  const history = ownHistory(historiesOf(catalog), ports);
-  const [oldest, newest] = [history?.snapshots[0], history?.snapshots.at(-1)];
-  const end = history && endOf(history);
-  if (history === undefined || oldest === undefined || newest === undefined || end === undefined)
-    return { listedMs };
-  return {
-    listedMs,
-    first: momentOf(oldest),
-    last: momentOf(end),
-    newestSnapshotMs: newest.atMs,
-    isIntact: intactBase(history, end.index) !== undefined,
-    isEncrypted: isEncrypted(newest),
-  };
-}
+  get url(): string {
+    return urlOf(this.#location);
+  }
 
-/** The location may also hold backups of other clusters, and of clones with the same cluster ID. */
-function ownHistory(
-  histories: History[],
-  { member, backups }: BackupStatusPorts,
-): History | undefined {
-  const head = parseHead(backups?.log.describe(HEAD_REQUEST) ?? '0');
-  if (typeof head === 'object')
-    return histories.findLast(({ chain }) => chain.some(({ name }) => name === head.series));
-  return histories.findLast(({ tip }) => tip.cluster === hexId(member.cluster.id));
+  async read(): Promise<Partial<BackupResponse>> {
+    const listedMs = this.#member.clock.wallMs();
+    const store = openStore(this.#location);
+    const catalog = await loadCatalog(store).finally(() => void store.close());
+    const history = this.#ownHistory(historiesOf(catalog));
+    const [oldest, newest] = [history?.snapshots[0], history?.snapshots.at(-1)];
+    const end = history && endOf(history);
+    if (history === undefined || oldest === undefined || newest === undefined || end === undefined)
+      return { listedMs };
+    return {
+      listedMs,
+      first: momentOf(oldest),
+      last: momentOf(end),
+      newestSnapshotMs: newest.atMs,
+      isIntact: intactBase(history, end.index) !== undefined,
+      isEncrypted: isEncrypted(newest),
+    };
+  }
+
+  /**
+   * Picks this cluster's history. The location may also hold backups of other clusters, and of clones
+   * with the same cluster ID. So the name of the series that this cluster writes decides, and the
+   * cluster ID is used only while this member does not know that name.
+   */
+  #ownHistory(histories: History[]): History | undefined {
+    // Without a known series, this is the last archived index, a number.
+    const head = parseHead(this.#log.describe(HEAD_REQUEST));
+    if (typeof head === 'object')
+      return histories.findLast(({ chain }) => chain.some(({ name }) => name === head.series));
+    return histories.findLast(({ tip }) => tip.cluster === hexId(this.#member.cluster.id));
+  }
 }
 
 function momentOf({ atMs, revision }: RestorePoint): Moment {

@@ -90,11 +90,7 @@ export class ClusterMethods {
 
   async #callMember(id: MemberId, rpc: StatusRpc, body = EMPTY_BYTES): Promise<Uint8Array> {
     const { member, statusHandler, extensionRpc } = this.#ports;
-    if (id === member.cluster.localId)
-      return defined(
-        await statusHandler.serve(rpc, body),
-        'the handler must serve every StatusRpc',
-      );
+    if (id === member.cluster.localId) return statusHandler.requests[rpc](body);
     member.cluster.checkExists(id);
     return extensionRpc.ask(
       defined(member.cluster.member(id), 'the member must exist'),

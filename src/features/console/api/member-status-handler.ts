@@ -58,27 +58,18 @@ export class MemberStatusHandler {
     this.#member = ports.member;
   }
 
-  /** Resolves to the encoded response; to undefined if `rpc` is not a {@link StatusRpc}. */
-  async serve(rpc: string, body: Uint8Array): Promise<Uint8Array | undefined> {
-    switch (rpc as StatusRpc) {
-      case 'facts':
-        return MemberFacts.encode(this.#facts());
-      case 'series':
-        return SeriesResponse.encode(
-          this.series?.of(SeriesRequest.decode(body).isDay) ?? SeriesResponse.create(),
-        );
-      case 'origin':
-        return Author.encode(await this.#origin(OriginRequest.decode(body)));
-      case 'slow':
-        return SlowRequestsResponse.encode(await this.#slowRequests());
-      case 'defragment':
-        return this.#member.defragment().then(() => EMPTY_BYTES);
-      case 'hand-over':
-        return this.#moveLeader(MemberChoice.decode(body));
-      default:
-        return undefined;
-    }
-  }
+  /** Each handler resolves to the encoded response. */
+  readonly requests: Readonly<Record<StatusRpc, (body: Uint8Array) => Promise<Uint8Array>>> = {
+    facts: async () => MemberFacts.encode(this.#facts()),
+    series: async (body) =>
+      SeriesResponse.encode(
+        this.series?.of(SeriesRequest.decode(body).isDay) ?? SeriesResponse.create(),
+      ),
+    origin: async (body) => Author.encode(await this.#origin(OriginRequest.decode(body))),
+    slow: async () => SlowRequestsResponse.encode(await this.#slowRequests()),
+    defragment: async () => this.#member.defragment().then(() => EMPTY_BYTES),
+    'hand-over': async (body) => this.#moveLeader(MemberChoice.decode(body)),
+  };
 
   #facts(): MemberFacts {
     const { size, quota, raft, store, clock, conditions, divergence, health } = this.#member;

@@ -25,8 +25,8 @@ import {
   realScheduler as scheduler,
 } from '../../../server/platform/real-ports.ts';
 import { describeInAuditLog } from '../../../server/request-log/audit-log.ts';
-import { type BackupStatusPorts, backupMethod } from '../../backup/wiring/restore-window.ts';
 import { downloadName } from '../front-end/bytes/download-name.ts';
+import { type BackupMethodPorts, backupMethod } from './backup-method.ts';
 import { ChangeNotes, MARK_MS } from './change-notes.ts';
 import { type ClusterMethodPorts, ClusterMethods } from './cluster-methods.ts';
 import { type ApiServers, consoleHttpServer } from './console-http.ts';
@@ -58,7 +58,7 @@ const SNAPSHOT_PATHS = [
 
 export type WebConsolePorts = SessionPorts &
   ClusterMethodPorts &
-  BackupStatusPorts &
+  BackupMethodPorts &
   SeriesSources &
   Pick<GrpcServerPorts, 'counters' | 'record' | 'onHandlerError'> & {
     /** etcd's services. */

@@ -1,23 +1,43 @@
-/** Creates self-healing. `serve.ts` starts it. */
-
-import type { ServingParts } from '../../../daemon/start/service-dependencies.ts';
-import type { Config } from '../../../member/config/config.ts';
+/** Connects self-healing to a member and to the machine. */
+import { askPeersOver, type RemoteHashes } from '../../../member/runtime/corruption/peer-hashes.ts';
+import { DataVolumes } from '../../../server/platform/files/data-volumes.ts';
 import { quarantineState } from '../../../server/platform/files/quarantine.ts';
 import { realScheduler } from '../../../server/platform/real-ports.ts';
-import { SelfHealing } from '../self-healing.ts';
+import {
+  type Feature,
+  type FeatureHost,
+  MAINTENANCE_LOGGER,
+  withTextBodies,
+} from '../../feature.ts';
+import { SelfHealing, type SelfHealingPorts } from '../self-healing.ts';
+import { selfHealingSeries } from './self-healing-series.ts';
 
-export function openSelfHealing(config: Config, parts: ServingParts): SelfHealing {
-  const { member, transport, extensionRpc, askPeers, logger } = parts;
-  return new SelfHealing(config.selfHealing, {
-    provenance: parts.provenance,
-    mountPoints: parts.mountPoints,
-    hasSnapshot: parts.hasSnapshot,
+type Dependencies = Pick<SelfHealingPorts, 'provenance' | 'hasSnapshot'> & {
+  readonly remoteHashes: RemoteHashes;
+};
+
+export function openSelfHealing(
+  { config, member, transport, extensionRpc, logger: serverLogger }: FeatureHost,
+  { provenance, hasSnapshot, remoteHashes }: Dependencies,
+): Feature & Pick<SelfHealing, 'repair'> {
+  const logger = serverLogger.named(MAINTENANCE_LOGGER);
+  const selfHealing = new SelfHealing(config.selfHealing, {
+    provenance,
+    mountPoints: new DataVolumes(config).mountPoints,
+    hasSnapshot,
     member,
-    askPeers,
+    askPeers: askPeersOver(remoteHashes, logger),
     peers: transport,
     callPeer: extensionRpc.callText,
     scheduler: realScheduler,
-    logger: logger.named('care'),
+    logger,
     putAside: (state) => quarantineState(config, state),
   });
+  return {
+    repair: selfHealing.repair,
+    peerRequests: withTextBodies(selfHealing.peerRequests),
+    metrics: selfHealingSeries(selfHealing),
+    start: () => selfHealing.start(),
+    close: () => selfHealing.stop(),
+  };
 }

@@ -19,10 +19,6 @@ export interface V2Ports {
   readonly auth: Pick<AuthHandler, 'serve'>;
 }
 
-export function isV2Path(path: string): boolean {
-  return path === '/v2' || path.startsWith('/v2/');
-}
-
 export class V2Api {
   readonly #ports: V2Ports;
 
@@ -30,7 +26,7 @@ export class V2Api {
     this.#ports = ports;
   }
 
-  /** Handles a request whose path satisfies {@link isV2Path}. */
+  /** Handles a request for `/v2`, or a path below it. */
   serve(request: IncomingMessage, response: ServerResponse): void {
     const target = requestTarget(request);
     if (target === undefined) return sendText(response, 400, '400 Bad Request');

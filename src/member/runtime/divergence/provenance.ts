@@ -133,7 +133,7 @@ export class Provenance {
   /**
    * For every received snapshot, raft's own or a repair's. The state is marked as a copy before the
    * snapshot is stored; in the other order, a crash could leave a copy that counts as independent
-   * (CARE-I6). A file that stays unwritable must not keep a member from catching up, so the second
+   * (HEAL-I6). A file that stays unwritable must not keep a member from catching up, so the second
    * attempt continues with the mark in memory.
    */
   async beforeSnapshot(index: LogIndex): Promise<void> {

@@ -15,3 +15,8 @@ export type ExtensionRpc =
 
 /** Sends a short text to a peer, and resolves to the text of its response. */
 export type CallPeer = (member: ClusterMember, rpc: ExtensionRpc, text: string) => Promise<string>;
+
+/** The handlers of such requests. Undefined means that the request is not served on this member. */
+export type TextRequests = {
+  readonly [rpc in ExtensionRpc]?: (text: string) => Promise<string> | string | undefined;
+};

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import { parse } from 'yaml';
+import type { Backups } from '../../../../src/features/backup/backups.ts';
 import { backupSeries } from '../../../../src/features/backup/wiring/backup-series.ts';
 import type { SelfHealing } from '../../../../src/features/self-healing/self-healing.ts';
 import { selfHealingSeries } from '../../../../src/features/self-healing/wiring/self-healing-series.ts';
@@ -24,7 +25,7 @@ const RULES = (parse(textOf('contrib/helm/etcd-ts/files/alerts.yaml')) as RuleFi
 
 /** The series that depend on a flag. Only their names are used, so they need no sources. */
 const OPTIONAL = [
-  ...backupSeries(undefined),
+  ...backupSeries({} as Backups),
   ...selfHealingSeries({} as SelfHealing),
   limitSeries({} as RateLimiter),
   ...reloadSeries({ results: { applied: 0, failed: 0 }, waiting: [] }),
