@@ -4,6 +4,7 @@
  * `--quick` leaves out {@link SLOW} and `--shard i/n` runs every nth file; see `unit-quick.ts`.
  */
 import { readdirSync } from 'node:fs';
+import { it } from 'node:test';
 import { parseArgs } from 'node:util';
 
 /**
@@ -49,6 +50,12 @@ const sources = readdirSync(new URL('../../test/unit/', import.meta.url), {
   .filter((path) => values.quick !== true || !SLOW.some((prefix) => path.startsWith(prefix)))
   .sort()
   .filter((_path, index) => index % shards === shard);
+// Tests run in order, so this one holds the others until every file is loaded. A file that loads
+// while a test runs would see that test's changes to the process, such as its TMPDIR.
+let finishLoading = (): void => undefined;
+const loaded = new Promise<void>((resolve) => (finishLoading = resolve));
+it('every test file loads', () => loaded);
 for (const path of sources) {
   await import(new URL(`unit/${path.replace(/\.ts$/, '.js')}`, import.meta.url).href);
 }
+finishLoading();
