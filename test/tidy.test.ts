@@ -40,71 +40,28 @@ const TESTS = filesUnder('test', '.ts');
 const BENCH = filesUnder('bench', '.ts');
 const READMES = filesUnder('src', 'README.md');
 
-/** The packages of the server from the bottom up: each imports from itself and from lower ones only. */
-const SERVER_PACKAGES: readonly string[] = [
-  'cluster',
-  'apply',
-  'snapshot',
-  'meters',
-  'config',
-  'storage',
-  'member',
-  'authn',
-  'api',
-  'backup',
-  'self-healing',
-  'v2',
-  'platform',
-  'backup-stores',
-  'backend',
-  'net',
-  'client',
-  'offline',
-  'restore',
-  'member-replace',
-  'http',
-  'peer',
-  'metrics',
-  'request-log',
-  'reload',
-  'threads',
-  'console',
-  'discovery',
-  'proxy',
-  'cli',
-  'start',
-  'dry-run',
-].map((name) => `src/server/${name}`);
+/** For each folder whose children have an order, the page that lists them from the top down. */
+const LAYERS: Layers = new Map(
+  ['', 'daemon', 'etcdutl', 'proxy', 'features', 'server', 'member', 'member/runtime'].map(
+    (name) => {
+      const page = name === '' ? 'docs/ARCHITECTURE.md' : `src/${name}/README.md`;
+      return [posix.join('src', name), layersIn(readFileSync(join(ROOT, page), 'utf8'))];
+    },
+  ),
+);
+type Layers = ReadonlyMap<string, readonly (readonly string[])[]>;
 
-/** These packages reach the machine through injected interfaces, so that simulations can run them. */
-const SIMULATED_PACKAGES = SERVER_PACKAGES.slice(0, SERVER_PACKAGES.indexOf('src/server/platform'));
-
-/** Layers from the bottom up; a module imports only from itself and from lower layers. */
-const RANKS: readonly (readonly string[])[] = [
-  ['src/base'],
-  ['src/pb'],
-  ['src/raft', 'src/wal', 'src/mvcc', 'src/lease', 'src/auth', 'src/bbolt', 'src/http2', 'src/v2'],
-  ['src/grpc', 'src/console'],
-  ...SERVER_PACKAGES.map((name) => [name]),
-  ['src/server'],
-  ['src/library', 'bin'],
-];
+/** The names that begin each line of a page's `layers` block. `*.ts` exempts the folder's own files. */
+function layersIn(page: string): string[][] {
+  const lines = /```layers\n(.*?)```/s.exec(page)?.[1]?.split('\n') ?? [];
+  return lines.map((line) => line.split('  ')[0]?.match(/\S+(\/|\.ts)/g) ?? []);
+}
 
 /** Folders of the deterministic core: no clock, randomness, files, network or process. */
-const CORE = [
-  'base',
-  'pb',
-  'raft',
-  'wal',
-  'mvcc',
-  'lease',
-  'auth',
-  'bbolt',
-  'http2',
-  'grpc',
-  'v2',
-  'server/apply',
-].map((folder) => `src/${folder}/`);
+const CORE = /^src\/(base|pb|raft|wal|mvcc|lease|auth|bbolt|http2|grpc|v2|member\/apply)\//;
+
+/** What the simulator runs. It reaches the machine through injected interfaces. */
+const SIMULATED = /^src\/(member\/|features\/[^/]+\/[^/]+$)/;
 
 function importsOf(file: SourceFile): string[] {
   const pattern =
@@ -116,30 +73,47 @@ function resolved(file: SourceFile, target: string): string {
   return target.startsWith('.') ? posix.join(posix.dirname(file.path), target) : target;
 }
 
-function moduleOf(path: string): { name: string; rank: number } | undefined {
-  for (const [rank, modules] of RANKS.entries()) {
-    const name = modules.find((module) => path.startsWith(`${module}/`));
-    if (name !== undefined) return { name, rank };
-  }
-  return undefined;
+/** Each import by a file that matches `from`, for which `isWrong` holds, given its resolved path. */
+function wrongImports(
+  files: readonly SourceFile[],
+  from: RegExp,
+  isWrong: (target: string, path: string) => boolean,
+): string[] {
+  return files
+    .filter(({ path }) => from.test(path))
+    .flatMap((file) =>
+      importsOf(file)
+        .filter((target) => isWrong(resolved(file, target), file.path))
+        .map((target) => `${file.path} imports ${target}`),
+    );
 }
 
-/** Imports that go up or sideways in the layers. */
+/** For each folder of {@link LAYERS} that contains `path`: the child that it is in, and its line. */
+function placesOf(path: string): { folder: string; child: string; line: number }[] {
+  return [...LAYERS].flatMap(([folder, lines]) => {
+    if (!path.startsWith(`${folder}/`)) return [];
+    const child = /^[^/]+\/?/.exec(path.slice(folder.length + 1))?.[0] ?? '';
+    if (!child.endsWith('/') && lines.flat().includes('*.ts')) return [];
+    return [{ folder, child, line: lines.findIndex((names) => names.includes(child)) }];
+  });
+}
+
+function unlistedFiles(files: readonly SourceFile[]): string[] {
+  return files.map(({ path }) => path).filter((path) => placesOf(path).some((at) => at.line < 0));
+}
+
+/** Imports that go up or sideways in the layers. `bin` is beside the library. */
 function upwardImports(files: readonly SourceFile[]): string[] {
-  const found: string[] = [];
-  for (const file of files) {
-    const own = moduleOf(file.path);
-    if (own === undefined) {
-      found.push(`${file.path}: in no known layer`);
-      continue;
-    }
-    for (const target of importsOf(file)) {
-      const other = moduleOf(resolved(file, target));
-      if (other === undefined || other.name === own.name || other.rank < own.rank) continue;
-      found.push(`${file.path} imports ${target}`);
-    }
-  }
-  return found;
+  return wrongImports(files, /^(src|bin)\//, (target, path) => {
+    if (path.startsWith('bin/')) return target.startsWith('src/library/');
+    if (target.startsWith('bin/')) return true;
+    return placesOf(path).some((own) =>
+      placesOf(target).some(
+        ({ folder, child, line }) =>
+          folder === own.folder && child !== own.child && line <= own.line,
+      ),
+    );
+  });
 }
 
 /** A stream is a node of an intrusive list, and points to the list that it is in. */
@@ -160,96 +134,40 @@ function importCircles(files: readonly SourceFile[]): string[] {
 
 /** Node modules and npm packages imported by the deterministic core. */
 function impureImports(files: readonly SourceFile[]): string[] {
-  return files
-    .filter((file) => CORE.some((folder) => file.path.startsWith(folder)))
-    .flatMap((file) =>
-      importsOf(file)
-        .filter((target) => !target.startsWith('.'))
-        .map((target) => `${file.path} imports ${target}`),
-    );
+  return wrongImports(files, CORE, (target) => !target.startsWith('src/'));
 }
 
 /** What these modules reach of the machine: sockets, files, timers, threads, other processes. */
 const MACHINE =
   /^node:(fs|net|tls|https?|http2|dns|dgram|timers|worker_threads|child_process|process|os)\b|^(pino|level|ws)$/;
 
-/** Imports of the machine by packages that are to get it through ports. */
+/** Imports of the machine, or of code that may use it, by simulated code and by the browser's. */
 function machineImports(files: readonly SourceFile[]): string[] {
-  return files
-    .filter((file) => SIMULATED_PACKAGES.some((name) => file.path.startsWith(`${name}/`)))
-    .flatMap((file) =>
-      importsOf(file)
-        .filter((target) => MACHINE.test(target))
-        .map((target) => `${file.path} imports ${target}`),
-    );
+  const isAbove = (target: string) => /^src\/(server|features)\//.test(target);
+  return [
+    ...wrongImports(
+      files,
+      SIMULATED,
+      (target) => MACHINE.test(target) || (isAbove(target) && !SIMULATED.test(target)),
+    ),
+    ...wrongImports(files, /\/front-end\//, (target) =>
+      /^src\/(server|member|grpc|features(?!.*\/front-end\/))\//.test(target),
+    ),
+  ];
 }
 
-/** Features that a member runs without. Each list is one feature, whose parts may import each other. */
-const OPTIONAL_FEATURES: readonly (readonly string[])[] = [
-  ['src/server/backup/', 'src/server/backup-stores/', 'src/server/restore/'],
-  ['src/server/console/', 'src/console/'],
-  ['src/server/self-healing/', 'src/server/member-replace/'],
-  ['src/server/proxy/'],
-  ['src/server/v2/', 'src/v2/', 'src/server/http/v2/'],
-];
-const FEATURE_USERS = ['src/server/start/', 'src/server/cli/', 'src/server/metrics/'];
-const FEATURE_EXCEPTIONS = [
-  // The console's page for backups.
-  'src/server/console/backup-status.ts',
-  // v2's keys are reserved, and its paths are routed, even while it is off.
-  'src/server/api/reserved-keys.ts',
-  'src/server/http/http-server.ts',
-  // etcd's v2 store holds the membership, and keys that wait for their import.
-  'src/server/member/member.ts',
-  'src/server/storage/membership-replay.ts',
-  'src/server/storage/open-storage.ts',
-  'src/server/storage/pending-v2-import.ts',
-  'src/server/storage/take-over.ts',
-  'src/server/storage/v2-store.ts',
-];
+/** etcd's v2 store holds the membership, and keys that wait for their import. Its keys are reserved. */
+const V2_STORE_USERS =
+  /^src\/member\/(api\/reserved-keys|runtime\/member|data-dir\/(membership-replay|open-storage|pending-v2-import|take-over|v2-store))\.ts$/;
 
-/** The files outside {@link FEATURE_USERS} that import an optional feature other than their own. */
-function featureImporters(files: readonly SourceFile[]): string[] {
-  const featureOf = (path: string) =>
-    OPTIONAL_FEATURES.find((parts) => parts.some((part) => path.startsWith(part)));
-  return files
-    .filter(({ path }) => !FEATURE_USERS.some((user) => path.startsWith(user)))
-    .filter((file) =>
-      importsOf(file).some((target) => {
-        const feature = featureOf(resolved(file, target));
-        return feature !== undefined && feature !== featureOf(file.path);
-      }),
-    )
-    .map(({ path }) => path);
-}
-
-/** The directories of `member/` from the bottom up. The files at its top are shared by all. */
-const MEMBER_PARTS =
-  'node writes peers leases state catch-up health corruption divergence etcd-comparison leadership tasks'.split(
-    ' ',
+/** Imports that would keep a member from building without a feature. */
+function featureImports(files: readonly SourceFile[]): string[] {
+  const others = /^(?!src\/(daemon\/start|etcdutl\/(commands|restore))\/)/;
+  return wrongImports(files, others, (target, path) =>
+    target.startsWith('src/v2/')
+      ? !/^src\/(features\/)?v2\//.test(path) && !V2_STORE_USERS.test(path)
+      : target.startsWith('src/features/') && !path.startsWith('src/features/'),
   );
-
-/** Imports of a directory of `member/` that is not lower, and so could close a circle. */
-function upwardMemberImports(files: readonly SourceFile[]): string[] {
-  const partOf = (path: string) => /^src\/server\/member\/([^/]+)\//.exec(path)?.[1];
-  return files.flatMap((file) => {
-    const own = partOf(file.path);
-    if (own === undefined) return [];
-    const allowed = MEMBER_PARTS.slice(0, MEMBER_PARTS.indexOf(own) + 1);
-    return importsOf(file)
-      .filter((target) => !allowed.includes(partOf(resolved(file, target)) ?? own))
-      .map((target) => `${file.path} imports ${target}`);
-  });
-}
-
-/** The one file of the server that belongs to no package: it runs the phases of a start. */
-const WIRING = ['src/server/server.ts'];
-
-function looseFiles(files: readonly SourceFile[]): string[] {
-  return files
-    .map((file) => file.path)
-    .filter((path) => path.startsWith('src/server/') && !WIRING.includes(path))
-    .filter((path) => !SERVER_PACKAGES.some((name) => path.startsWith(`${name}/`)));
 }
 
 interface BannedForm {
@@ -294,7 +212,11 @@ function bannedWords(files: readonly SourceFile[]): string[] {
 
 const VAGUE_NAMES = /(^|\/)(utils?|helpers?|common|types|misc)\.ts$/;
 
-const ENTRY_POINTS = ['src/console/main.tsx', 'src/library/index.ts', 'src/library/entry.ts'];
+const ENTRY_POINTS = [
+  'src/features/console/front-end/main.tsx',
+  'src/library/index.ts',
+  'src/library/entry.ts',
+];
 
 /** Files that no other file of the product imports, entry points aside. */
 function deadFiles(files: readonly SourceFile[]): string[] {
@@ -334,24 +256,20 @@ describe('tidy: the tree', () => {
     assert.deepEqual(impureImports(SOURCES), []);
   });
 
-  it("server packages up to the v2 layer do not import Node's I/O modules", () => {
+  it('simulated code and the front end do not import the machine', () => {
     assert.deepEqual(machineImports(SOURCES), []);
   });
 
-  it('only start, cli and metrics import the optional features', () => {
-    assert.deepEqual(featureImporters(SOURCES), [...FEATURE_EXCEPTIONS].sort());
-  });
-
-  it("the member's directories do not import each other in circles", () => {
-    assert.deepEqual(upwardMemberImports(SOURCES), []);
+  it('only the start and the restore import a feature', () => {
+    assert.deepEqual(featureImports(SOURCES), []);
   });
 
   it('files do not import each other in circles', () => {
     assert.deepEqual(importCircles([...SOURCES, ...BENCH]), ALLOWED_CIRCLES);
   });
 
-  it('every file of the server is in a listed package', () => {
-    assert.deepEqual(looseFiles(SOURCES), []);
+  it('every file is in a listed layer', () => {
+    assert.deepEqual(unlistedFiles(SOURCES), []);
   });
 
   it('no banned words', () => {
@@ -398,51 +316,42 @@ describe('tidy: the tree', () => {
 describe('tidy: the rules themselves', () => {
   const file = (path: string, text: string): SourceFile => ({ path, text });
 
-  it('upwardImports reports imports from higher and sibling layers only', () => {
-    const up = file('src/raft/a.ts', "import { x } from '../server/b.ts';\n");
-    const sideways = file('src/raft/a.ts', "import type {\n  y,\n} from '../mvcc/b.ts';\n");
-    const down = file('src/raft/a.ts', "import { z } from '../base/b.ts';\n");
-    const inside = file('src/raft/a.ts', "export { w } from './b.ts';\n");
-    assert.equal(upwardImports([up, sideways, down, inside]).length, 2);
-  });
+  for (const [rule, path, target, isFound] of [
+    [upwardImports, 'src/raft/a.ts', 'src/server/net/b.ts', true],
+    [upwardImports, 'src/raft/a.ts', 'src/mvcc/b.ts', true],
+    [upwardImports, 'src/raft/a.ts', 'src/base/b.ts', false],
+    [upwardImports, 'src/raft/a.ts', 'src/raft/b.ts', false],
+    [upwardImports, 'src/raft/a.ts', 'bin/b.ts', true],
+    [upwardImports, 'bin/a.ts', 'src/library/b.ts', true],
+    [upwardImports, 'src/member/data-dir/a.ts', 'src/member/runtime/b.ts', true],
+    [upwardImports, 'src/member/runtime/node/a.ts', 'src/member/runtime/health/b.ts', true],
+    [upwardImports, 'src/member/runtime/tasks/a.ts', 'src/member/runtime/health/b.ts', false],
+    [upwardImports, 'src/daemon/start/a.ts', 'src/daemon/server.ts', true],
+    [upwardImports, 'src/features/console/api/a.ts', 'src/features/backup/b.ts', true],
+    [machineImports, 'src/member/api/a.ts', 'node:net', true],
+    [machineImports, 'src/member/api/a.ts', 'node:crypto', false],
+    [machineImports, 'src/server/net/a.ts', 'node:net', false],
+    [machineImports, 'src/features/backup/a.ts', 'node:fs', true],
+    [machineImports, 'src/features/backup/a.ts', 'src/server/platform/b.ts', true],
+    [machineImports, 'src/features/backup/a.ts', 'src/features/backup/stores/b.ts', true],
+    [machineImports, 'src/features/backup/stores/a.ts', 'node:fs', false],
+    [machineImports, 'src/features/console/front-end/a.ts', 'src/features/console/api/b.ts', true],
+    [machineImports, 'src/features/console/front-end/a.ts', 'src/member/api/b.ts', true],
+    [featureImports, 'src/proxy/grpc/a.ts', 'src/features/backup/b.ts', true],
+    [featureImports, 'src/server/peer/a.ts', 'src/v2/b.ts', true],
+    [featureImports, 'src/daemon/start/a.ts', 'src/features/backup/b.ts', false],
+  ] as const) {
+    it(`${rule.name}: ${path} imports ${target} -> ${isFound ? 'found' : 'allowed'}`, () => {
+      const from = target.includes(':') ? target : `./${posix.relative(dirname(path), target)}`;
+      for (const text of [`import type {\n  x,\n} from '${from}';`, `export { x } from '${from}';`])
+        assert.equal(rule([file(path, text)]).length, Number(isFound));
+    });
+  }
 
-  it('upwardImports reports imports from a higher server package, including type imports', () => {
-    const up = file('src/server/storage/a.ts', "import type { x } from '../member/b.ts';\n");
-    const wiring = file('src/server/member/a.ts', "import { y } from '../server.ts';\n");
-    const down = file('src/server/member/a/b.ts', "import { z } from '../../storage/b.ts';\n");
-    const top = file('src/server/server.ts', "import { z } from './cli/b.ts';\n");
-    assert.deepEqual(upwardImports([up, wiring, down, top]), [
-      'src/server/storage/a.ts imports ../member/b.ts',
-      'src/server/member/a.ts imports ../server.ts',
-    ]);
-  });
-
-  it('machineImports reports node:net in the api package, but allows it in the net package', () => {
-    const text = "import { connect } from 'node:net';\nimport { createHash } from 'node:crypto';\n";
-    const found = machineImports([
-      file('src/server/api/a.ts', text),
-      file('src/server/net/a.ts', text),
-    ]);
-    assert.deepEqual(found, ['src/server/api/a.ts imports node:net']);
-  });
-
-  it('featureImporters reports a package and another feature, but not the feature itself or start', () => {
-    const paths = ['peer', 'proxy', 'restore', 'start'].map((name) => `src/server/${name}/a.ts`);
-    const files = paths.map((path) => file(path, "import type { x } from '../backup/b.ts';\n"));
-    assert.deepEqual(featureImporters(files), paths.slice(0, 2));
-  });
-
-  it('upwardMemberImports reports imports from lower and unlisted directories', () => {
-    const files = ['node', 'unlisted', 'tasks'].map((name) =>
-      file(`src/server/member/${name}/a.ts`, "import type { x } from '../health/b.ts';\n"),
-    );
-    assert.equal(upwardMemberImports(files).length, 2);
-  });
-
-  it('looseFiles reports files outside the listed packages, except server.ts', () => {
-    const loose = ['src/server/new.ts', 'src/server/unlisted/a.ts'];
-    const files = ['src/server/server.ts', 'src/server/api/a.ts', ...loose];
-    assert.deepEqual(looseFiles(files.map((path) => file(path, ''))), loose);
+  it('unlistedFiles reports files and folders that no list names', () => {
+    const loose = ['src/server/new.ts', 'src/new/a.ts', 'src/member/runtime/new/a.ts'];
+    const files = ['src/daemon/server.ts', 'src/member/runtime/a.ts', ...loose];
+    assert.deepEqual(unlistedFiles(files.map((path) => file(path, ''))), loose);
   });
 
   it('impureImports: node modules and packages are found in the core only', () => {

@@ -148,7 +148,7 @@ describe('self-healing', { skip: liveSkipReason('etcdctl') }, () => {
     assert.doesNotMatch(victim.log, /has diverged from|KV hash differs/);
   });
 
-  it('CARE-I1: no serving or repair until a majority agrees on the hash; then CORRUPT is cleared', async (t) => {
+  it('HEAL-I1: no serving or repair until a majority agrees on the hash; then CORRUPT is cleared', async (t) => {
     const cluster = await clusterWith(t, 3, '--auto-repair-interval=1s');
     const [victim, sound, absent] = cluster.members as Three;
     await ctl(victim, 'put', 'k', 'as-written');

@@ -25,7 +25,7 @@ function join(text: string, { isLeader = true, hasLearner = false } = {}) {
 }
 
 describe('auto-join', () => {
-  it('CARE-I12: a peer URL in --auto-join-urls is added as a learner', async () => {
+  it('HEAL-I12: a peer URL in --auto-join-urls is added as a learner', async () => {
     const { added, response } = join(URL);
     assert.equal(await response, 'd4');
     assert.deepEqual(added, [{ id: 0xd4n, peerURLs: [URL], isLearner: true }]);
@@ -38,7 +38,7 @@ describe('auto-join', () => {
     ['asked as a follower', URL, { isLeader: false }, /not the leader/],
     ['a learner is waiting', URL, { hasLearner: true }, /has not been promoted/],
   ] as const) {
-    it(`CARE-I12: ${name} -> no member is added`, async () => {
+    it(`HEAL-I12: ${name} -> no member is added`, async () => {
       const { added, response } = join(text, options);
       await assert.rejects(response, reason);
       assert.deepEqual(added, []);

@@ -62,7 +62,7 @@ async function vote(
 }
 
 describe('hash vote', () => {
-  it('CARE-I13: the last deletion is compacted on one of two equal members -> no tie', async (t) => {
+  it('HEAL-I13: the last deletion is compacted on one of two equal members -> no tie', async (t) => {
     const [ahead, lagging] = [await open(t), await open(t)];
     await compact(ahead);
     for (const found of [await vote(ahead, [lagging]), await vote(lagging, [ahead])]) {
@@ -73,19 +73,19 @@ describe('hash vote', () => {
     }
   });
 
-  it('CARE-I13: the last deletion is compacted on both peers -> the lagging member is not outvoted', async (t) => {
+  it('HEAL-I13: the last deletion is compacted on both peers -> the lagging member is not outvoted', async (t) => {
     const peers = [await open(t), await open(t)];
     for (const peer of peers) await compact(peer);
     const { differing, outvotedBy } = await vote(await open(t), peers);
     assert.deepEqual([differing, outvotedBy], [[], []]);
   });
 
-  it('CARE-I14: equal hashes of an empty keyspace end a tie', async (t) => {
+  it('HEAL-I14: equal hashes of an empty keyspace end a tie', async (t) => {
     const { isConfirmed, agreeing } = await vote(await open(t), [await open(t)], ['2']);
     assert.deepEqual([isConfirmed, agreeing], [true, [2n]]);
   });
 
-  it('CARE-I14: a diverged member with an empty keyspace is repaired only from a majority', async (t) => {
+  it('HEAL-I14: a diverged member with an empty keyspace is repaired only from a majority', async (t) => {
     const own = await open(t, { value: 'diverged' });
     const peers = [await open(t), await open(t)];
     assert.deepEqual((await vote(own, peers, ['2'])).outvotedBy, [2n, 3n]);
@@ -94,7 +94,7 @@ describe('hash vote', () => {
   });
 
   for (const keepsKey of [false, true]) {
-    it(`CARE-I14: a restart after a compaction of the current revision, ${keepsKey ? 'with' : 'without'} keys -> confirmed`, async (t) => {
+    it(`HEAL-I14: a restart after a compaction of the current revision, ${keepsKey ? 'with' : 'without'} keys -> confirmed`, async (t) => {
       const [running, restarted] = [await open(t, { keepsKey }), await open(t, { keepsKey })];
       await compact(running);
       await compact(restarted);

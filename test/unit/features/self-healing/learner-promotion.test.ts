@@ -7,7 +7,7 @@ import { SimMember } from '../../../sim/sim-member.ts';
 import { REPORT } from '../../../support/server/member-reports.ts';
 
 describe('checkLearnerState', () => {
-  it('CARE-I10: rejects a learner under repair or unreachable; accepts an etcd one', async () => {
+  it('HEAL-I10: rejects a learner under repair or unreachable; accepts an etcd one', async () => {
     const sim = new SimMember(1);
     await sim.start();
     const { member } = sim;

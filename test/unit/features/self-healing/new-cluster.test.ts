@@ -27,13 +27,13 @@ function creator(seed: number) {
 }
 
 describe('NewCluster: the creator', () => {
-  it('CARE-I5: two bootstraps with the same flags -> two cluster IDs', () => {
+  it('HEAL-I5: two bootstraps with the same flags -> two cluster IDs', () => {
     const [one, other] = [creator(1).id, creator(2).id];
     assert.notEqual(one, other);
     assert.ok(isIdOf(PLAN, one) && !isIdOf({ ...PLAN, cluster: 7n }, one));
   });
 
-  it('CARE-I5: bootstraps only if permitted, and every peer echoes its proposed ID', () => {
+  it('HEAL-I5: bootstraps only if permitted, and every peer echoes its proposed ID', () => {
     const { id, decide } = creator(1);
     assert.deepEqual(decide(id), { ...PLAN, cluster: id });
     assert.match(decide(id, false) as string, /no member has data/);

@@ -142,7 +142,7 @@ async function start(scene: Scene) {
 }
 
 describe('Rejoin: an empty member with auto-rejoin', () => {
-  it('CARE-I5: if all peers are empty, echoes the proposed cluster ID and waits for the first member to bootstrap', async () => {
+  it('HEAL-I5: if all peers are empty, echoes the proposed cluster ID and waits for the first member to bootstrap', async () => {
     const { outcome, log, rejoin } = await start({ a: 'empty', b: 'empty' });
     const report = {
       member: hexId(OLD_ID),
@@ -154,7 +154,7 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     assert.match(log, /waiting for a to create the cluster/);
   });
 
-  it('CARE-I5: after a peer has seen an election, keeps its member ID only if it saw that cluster ID proposed', async () => {
+  it('HEAL-I5: after a peer has seen an election, keeps its member ID only if it saw that cluster ID proposed', async () => {
     const scene = { a: 'empty', b: 'down', later: { a: {}, b: {} } } as const;
     const expected = await start({ ...scene, cluster: DRAWN });
     assert.deepEqual([expected.outcome, expected.cluster], [OLD_ID, DRAWN]);
@@ -163,24 +163,24 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     assert.equal((await start({ a: {}, b: 'empty', hasLeader: false })).outcome, 'waits');
   });
 
-  it('CARE-I5: adopts the cluster ID of a peer that has bootstrapped, if no peer has data', async () => {
+  it('HEAL-I5: adopts the cluster ID of a peer that has bootstrapped, if no peer has data', async () => {
     const { outcome, cluster } = await start({ a: 'empty', b: UNUSED, cluster: EARLIER });
     assert.deepEqual([outcome, cluster], [OLD_ID, EARLIER]);
     assert.equal((await start({ a: 'empty', b: 'etcd' })).cluster, DERIVED);
     assert.equal((await start({ a: UNUSED, b: UNUSED, clusterOfB: EARLIER })).outcome, 'waits');
   });
 
-  it('CARE-I5: does not bootstrap if the only running peer has joined a cluster but received nothing', async () => {
+  it('HEAL-I5: does not bootstrap if the only running peer has joined a cluster but received nothing', async () => {
     const scene = { a: 'empty', b: UNUSED, cluster: EARLIER, isJoining: true } as const;
     assert.equal((await start(scene)).outcome, 'waits');
   });
 
-  it('CARE-I5: does not bootstrap if a restored peer has not yet seen an election', async () => {
+  it('HEAL-I5: does not bootstrap if a restored peer has not yet seen an election', async () => {
     for (const a of [{ ...UNUSED, hasData: true }, { term: 1 }])
       assert.equal((await start({ a, b: 'empty', hasLeader: false })).outcome, 'waits');
   });
 
-  it('CARE-I5: a peer is down, or another has its address -> waits, and logs it', async () => {
+  it('HEAL-I5: a peer is down, or another has its address -> waits, and logs it', async () => {
     for (const scene of [
       { a: UNUSED, b: 'down' },
       { a: UNUSED, b: UNUSED, isStale: true },
@@ -222,7 +222,7 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
     assert.equal((await start({ a, b: {}, isAdded: true })).outcome, NEW_ID);
   });
 
-  it('CARE-I9: an unmounted or unwritable disk -> does not request its removal', async () => {
+  it('HEAL-I9: an unmounted or unwritable disk -> does not request its removal', async () => {
     const a = { mountPoints: { [hexId(OLD_ID)]: ['/mnt/etcd'] } };
     const late = await start({ a, b: {}, disks: { unmounted: (expected) => expected } });
     assert.deepEqual([late.outcome, late.rejoins], ['waits', 0]);
@@ -245,7 +245,7 @@ describe('Rejoin: an empty member with auto-rejoin', () => {
 describe('Rejoin: an empty member that the running cluster does not list', () => {
   const scene = { a: {}, b: {}, isUnlisted: true, autoJoinUrls: NAMES.map(urlOf) };
 
-  it('CARE-I12: asks to be added and starts with the assigned ID, if its URL is in --auto-join-urls', async () => {
+  it('HEAL-I12: asks to be added and starts with the assigned ID, if its URL is in --auto-join-urls', async () => {
     const { outcome, texts } = await start(scene);
     assert.deepEqual([outcome, [...texts]], [NEW_ID, [`join ${urlOf('c')}`]]);
     const waiting = await start({ ...scene, hasLeader: false });
@@ -253,13 +253,13 @@ describe('Rejoin: an empty member that the running cluster does not list', () =>
     assert.match(waiting.log, /no leader has agreed to add it as a learner/);
   });
 
-  it('CARE-I12: fails to start if its URL is not in --auto-join-urls', async () => {
+  it('HEAL-I12: fails to start if its URL is not in --auto-join-urls', async () => {
     const { outcome, rejoins } = await start({ ...scene, autoJoinUrls: [urlOf('a')] });
     assert.match(String(outcome), /run etcdctl member add/);
     assert.equal(rejoins, 0);
   });
 
-  it('CARE-I12: a smaller cluster is still forming -> does not bootstrap another', async () => {
+  it('HEAL-I12: a smaller cluster is still forming -> does not bootstrap another', async () => {
     const smaller = clusterId([idOf('a'), idOf('b')]);
     const changes = { ...scene, cluster: smaller, proposed: smaller, b: 'empty' } as const;
     const { outcome, log } = await start({ ...changes, a: UNUSED });

@@ -25,7 +25,7 @@ function count(ballots: Ballot[], own: Partial<OwnBallot> = {}) {
 }
 
 describe('countBallots', () => {
-  it('CARE-I1: two independent voters that agree on another hash become repair sources; one alone does not', () => {
+  it('HEAL-I1: two independent voters that agree on another hash become repair sources; one alone does not', () => {
     assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222)]).outvotedBy, [2n, 3n]);
     for (const third of [ballot(3n, 333), ballot(4n, 222)]) {
       const { outvotedBy, differingVoters, isConfirmed } = count([ballot(2n, 222), third]);
@@ -33,13 +33,13 @@ describe('countBallots', () => {
     }
   });
 
-  it('CARE-I6: a member whose data was copied from a peer neither outvotes a member nor confirms that peer', () => {
+  it('HEAL-I6: a member whose data was copied from a peer neither outvotes a member nor confirms that peer', () => {
     assert.deepEqual(count([ballot(2n, 222), ballot(3n, 222, { isCopy: true })]).outvotedBy, []);
     assert.equal(count([ballot(2n, 222), ballot(3n, 111, { isCopy: true })]).isConfirmed, false);
     assert.equal(count([ballot(2n, 111), ballot(3n, 222)], { isCopy: true }).isConfirmed, false);
   });
 
-  it('CARE-I6: copied data is confirmed if all voters agree, as in a cluster that grew from one member', () => {
+  it('HEAL-I6: copied data is confirmed if all voters agree, as in a cluster that grew from one member', () => {
     const copies = [ballot(2n, 111, { isCopy: true }), ballot(3n, 111, { isCopy: true })];
     assert.equal(count(copies).isConfirmed, true);
     assert.equal(count(copies.slice(1)).isConfirmed, false);
@@ -56,7 +56,7 @@ describe('countBallots', () => {
     assert.deepEqual(count(third(222, 'unsupported')).outvotedBy, []);
   });
 
-  it('CARE-I7: a majority with a lower applied index or revision is not used as a repair source', () => {
+  it('HEAL-I7: a majority with a lower applied index or revision is not used as a repair source', () => {
     for (const report of [{ appliedIndex: 9 }, { revision: 4 }]) {
       const { outvotedBy, differingVoters } = count([
         ballot(2n, 222, report),
@@ -77,7 +77,7 @@ describe('countBallots', () => {
     assert.equal(count([ballot(2n, 111), ballot(3n, 111)], own).isConfirmed, false);
   });
 
-  it('CARE-I7: a member that is ahead is repaired only if it replayed the log onto a revision that the others have', () => {
+  it('HEAL-I7: a member that is ahead is repaired only if it replayed the log onto a revision that the others have', () => {
     const ballots = [ballot(2n, undefined), ballot(3n, undefined)];
     const own = { outvotedBy: [2n, 3n], revision: REPORT.revision + 5 };
     assert.deepEqual(count(ballots, own).outvotedBy, []);
@@ -85,7 +85,7 @@ describe('countBallots', () => {
     assert.deepEqual(count(ballots, { ...own, ownRevision: REPORT.revision }).outvotedBy, [2n, 3n]);
   });
 
-  it('CARE-I7: a peer with a lower revision counts as disagreeing, unless it merely lags', () => {
+  it('HEAL-I7: a peer with a lower revision counts as disagreeing, unless it merely lags', () => {
     assert.deepEqual(count([ballot(2n, undefined, { revision: 4 })]).differingVoters, [2n]);
     const lagging = ballot(2n, undefined, { revision: 4, appliedIndex: 9 });
     assert.deepEqual(count([lagging]).differingVoters, []);

@@ -32,7 +32,7 @@ function setUp(t: TestContext) {
 }
 
 describe('keeping corrupt and diverged data', () => {
-  it('CARE-I8: a second quarantine -> another name, beside the directory or inside a mount point', (t) => {
+  it('HEAL-I8: a second quarantine -> another name, beside the directory or inside a mount point', (t) => {
     const { wal, fill, tree, files } = setUp(t);
     const paths = [[], [], [wal], [wal]].flatMap((pinned) => {
       files.pinned = pinned;
@@ -48,7 +48,7 @@ describe('keeping corrupt and diverged data', () => {
     assert.deepEqual(readdirSync(wal), ['damaged', 'damaged.2']);
   });
 
-  it('CARE-I9: rehearseQuarantine leaves all files in place, even if one cannot be moved', (t) => {
+  it('HEAL-I9: rehearseQuarantine leaves all files in place, even if one cannot be moved', (t) => {
     const { wal, fill, tree, files } = setUp(t);
     fill();
     const before = tree();
@@ -61,7 +61,7 @@ describe('keeping corrupt and diverged data', () => {
     assert.deepEqual(tree(), before);
   });
 
-  it('CARE-I8: quarantineState writes a new file each time, and leaves no file if it fails', async (t) => {
+  it('HEAL-I8: quarantineState writes a new file each time, and leaves no file if it fails', async (t) => {
     const { root: dataDir, tree } = setUp(t);
     const save = (text: string) =>
       quarantineState(
