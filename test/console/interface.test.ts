@@ -144,6 +144,14 @@ const CASES: Cases = {
     assert.ok(
       await v.page.evaluate<boolean>('document.documentElement.scrollHeight <= innerHeight'),
     );
+    const plot = await v.page.locator('.plot .u-over').first().boundingBox();
+    assert.ok((plot?.width ?? 0) >= 250, 'a chart has space for several time labels');
+  },
+
+  'no key is selected -> the list also takes the space of the detail pane': async (v) => {
+    await v.page.setViewportSize({ width: 1366, height: 680 });
+    await v.open('keys');
+    assert.ok(((await v.page.locator('.panes > .list').boundingBox())?.width ?? 0) >= 800);
   },
 
   'the routes "live" and "care" open the Watch and Maintenance pages': async (v) => {

@@ -16,7 +16,8 @@ const ALL = {
   live: 'live',
   leases: 'leases',
   access: 'access',
-  care: 'care',
+  usage: 'usage',
+  maintenance: 'care',
   charts: 'charts',
 };
 
@@ -24,13 +25,13 @@ const url = `http://localhost:${await freePort()}`;
 const [member, browser] = await Promise.all([startDemo(url), launchChromium()]);
 try {
   // Charts need a past.
-  await sleep(folder === undefined ? 60_000 : 0);
+  await sleep(60_000);
   const page = await browser.newPage();
   for (const [name, place] of Object.entries(folder === undefined ? DOCUMENTED : ALL)) {
     await page.goto(`${url}/#/${place}`);
     await sleep(1000);
-    for (const width of folder === undefined ? [1280] : [1440, 1024, 390]) {
-      await page.setViewportSize({ width, height: 760 });
+    for (const width of folder === undefined ? [1280] : [1366, 1024, 390]) {
+      await page.setViewportSize({ width, height: width === 1366 ? 680 : 760 });
       for (const colorScheme of ['light', 'dark'] as const) {
         await page.emulateMedia({ colorScheme });
         const path = folder === undefined ? `docs/pictures/${name}` : `${folder}/${name}-${width}`;

@@ -159,13 +159,11 @@ export function KeysPage() {
             <Hits folder={folder} text={typed(text)} />
           )}
         </section>
-        <section class="detail">
-          {item === '' ? (
-            <Empty icon={KeyRound} text={t.chooseKey} />
-          ) : (
+        {item !== '' && (
+          <section class="detail">
             <KeyDetail key={item} name={item} folder={folder} />
-          )}
-        </section>
+          </section>
+        )}
       </div>
     </>
   );

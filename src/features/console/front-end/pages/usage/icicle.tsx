@@ -42,7 +42,9 @@ function Children({
             tabIndex={-1}
             title={t.usage.block(nameOf(row), row.liveBytes, row.historyBytes)}
           >
-            <code>{nameOf(row, parent.name.lastIndexOf('/') + 1)}</code>
+            <code>
+              <bdo dir="ltr">{nameOf(row, parent.name.lastIndexOf('/') + 1)}</bdo>
+            </code>
             <small>{size(bytesOf(row))}</small>
             <div class="parts">
               <i data-part="live" style={{ flexGrow: row.liveBytes }} />

@@ -18,7 +18,6 @@ export const keys = {
   noKeys: 'No keys under this prefix.',
   noReadableKeys: 'Your roles do not permit reading any key.',
   firstKey: 'Create a key',
-  chooseKey: 'Select a key to see its value and history.',
   noSuchKey: 'This key does not exist.',
   newKey: 'New key',
   edit: 'Edit',

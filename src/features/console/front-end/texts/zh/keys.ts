@@ -17,7 +17,6 @@ export const keys: typeof english = {
   noKeys: '此前缀下没有键。',
   noReadableKeys: '你的角色没有读取任何键的权限。',
   firstKey: '创建键',
-  chooseKey: '选择一个键以查看它的值和历史。',
   noSuchKey: '该键不存在。',
   newKey: '新建键',
   edit: '编辑',
